@@ -138,6 +138,22 @@ describe('the plan of the test runner', () => {
     );
   });
 
+  it.each(['real', 'both'])(
+    'has specs that know only embedded clusters once with --clusters %s',
+    async (kind) => {
+      expect(await namesFor('integration/coordinatorFaults', '--clusters', kind)).toEqual([
+        'integration/coordinatorFaults.spec.ts (embedded)',
+      ]);
+    },
+  );
+
+  it('has specs on both kinds of clusters if a helper starts their cluster', async () => {
+    expect(await namesFor('scalaTests/metrics', '--clusters', 'both')).toEqual([
+      'integration/scalaTests/metrics.spec.ts (embedded)',
+      'integration/scalaTests/metrics.spec.ts (real)',
+    ]);
+  });
+
   it('has all combinations of releases in the interop specs with --full', async () => {
     const envs = async (...args: string[]): Promise<unknown[]> =>
       (await plannedRuns(readArguments(['integration/ownership', 'interop/jvmGroup', ...args]))).map(

@@ -1,4 +1,5 @@
 import type { ClusterKind } from '../support/cluster/clusterKinds';
+import { canUseRealClusters } from './canUseRealClusters';
 import type { Requirement } from './requirements';
 import type { Selection } from './runJest';
 import type { RunnerArguments } from './runnerArguments';
@@ -41,7 +42,8 @@ function runsOf(file: string, clusters: readonly ClusterKind[], full: boolean): 
     const env: PlannedRun['env'] = full && project === 'interop' ? { INTEROP: 'full' } : {};
     return [{ name: file, selection, env, needs }];
   }
-  return clusters.map((kind) => ({
+  const kinds: readonly ClusterKind[] = canUseRealClusters(file) ? clusters : ['embedded'];
+  return kinds.map((kind) => ({
     name: `${file} (${kind})`,
     selection,
     env: { CLUSTERS: kind },
