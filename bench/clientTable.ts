@@ -11,7 +11,10 @@ export const CLIENT_NAMES = [
   'kafka-node',
 ] as const;
 
-export type ClientName = (typeof CLIENT_NAMES)[number];
+/** Clients that run only in the comparisons of targets/, not in each cell. */
+export const TARGET_CLIENT_NAMES = ['connector-coordinator'] as const;
+
+export type ClientName = (typeof CLIENT_NAMES | typeof TARGET_CLIENT_NAMES)[number];
 
 export interface Client {
   readonly name: ClientName;
@@ -20,6 +23,8 @@ export interface Client {
   /** A file in clients/, or the class in java/. */
   readonly program: 'connector' | 'bare' | 'java' | 'kafkajs' | 'kafkaNode';
   readonly delivery: Job['delivery'];
+  /** Default: 'zookeeper'. */
+  readonly membership?: Job['membership'];
   /** The share of a cell's messages to read. Slow clients would take minutes for all of them. */
   readonly share: number;
   /** Codecs that the client supports without native packages. */
@@ -79,6 +84,24 @@ export const CLIENTS: readonly Client[] = [
     codecs: ['none', 'gzip'], // its snappy codec is a native package
   },
 ];
+
+const TARGET_CLIENTS: readonly Client[] = [
+  {
+    name: 'connector-coordinator',
+    title: 'connector, batches(), coordinator group',
+    program: 'connector',
+    delivery: 'batches',
+    membership: 'coordinator',
+    share: 1,
+    codecs: ALL,
+  },
+];
+
+export function clientNamed(name: ClientName): Client {
+  const client = [...CLIENTS, ...TARGET_CLIENTS].find((one) => one.name === name);
+  if (client === undefined) throw new Error(`no client is named ${name}`);
+  return client;
+}
 
 /** A whole number of messages, at least one. */
 export function messagesFor(client: Client, cellMessages: number): number {

@@ -29,7 +29,7 @@ export interface Spread {
   readonly max: number;
 }
 
-export function isRed(run: Run): run is RedRun {
+export function isRed(run: object): run is RedRun {
   return 'red' in run;
 }
 

@@ -1,9 +1,9 @@
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
 
-import { findJavaTool } from '../spec/support/cluster/javaTools';
 import type { TestCluster } from '../spec/support/cluster/TestCluster';
 import type { Cell } from './cells';
+import { javaCommand } from './commands';
 import type { Contents } from './figures';
 
 export const PARTITIONS = 12;
@@ -23,13 +23,12 @@ export async function loadTopic(
   { sizeBytes, codec }: Cell,
   messages: number,
 ): Promise<LoadedTopic> {
-  const topic = `bench-${sizeBytes}-${codec}-${messages}`;
+  const topic = `bench-${sizeBytes}-${codec}-${messages}-${Date.now().toString(36)}`;
   await cluster.createTopic(topic, { partitions: PARTITIONS });
   const [broker] = cluster.brokers;
   if (broker === undefined) throw new Error('the cluster has no broker');
-  const what = [topic, PARTITIONS, messages, sizeBytes, codec].map(String);
-  const args = ['-cp', javaClasspath, 'Loader', `${broker.host}:${broker.port}`, ...what];
-  const { stdout } = await run(findJavaTool('java'), args, { timeout: LIMIT_MS });
+  const args = [`${broker.host}:${broker.port}`, topic, PARTITIONS, messages, sizeBytes, codec];
+  const { stdout } = await run(...javaCommand(javaClasspath, 'Loader', args), { timeout: LIMIT_MS });
   const loaded = JSON.parse(stdout.trim().split('\n').at(-1) ?? '{}') as Contents;
   if (loaded.messages !== messages) throw new Error(`${loaded.messages} of ${messages} messages were loaded`);
   return { topic, ...loaded };

@@ -5,14 +5,18 @@ import path from 'node:path';
 import { RealCluster } from '../spec/support/cluster/RealCluster';
 import { buildClients, installPeers, javaClasspath, ROOT } from './build';
 import { cellName, cellsOf, type KafkaVersion } from './cells';
-import { CLIENTS, type Client } from './clientTable';
+import { clientNamed, type Client } from './clientTable';
 import { isRed } from './figures';
 import { currentCommit, machineFacts } from './machine';
 import { resultsMarkdown } from './markdown';
 import { measureCell, redCell, type Surroundings } from './measureCell';
-import { HELP, readOptions, UsageError, type BenchOptions } from './options';
+import { HELP, readOptions, UsageError, type BenchOptions, type Part } from './options';
 import { profile } from './profile';
-import type { BenchResults, CellResult } from './results';
+import type { CellResult, RunFacts } from './results';
+import { compare } from './targets/compare';
+import { targetsMarkdown } from './targets/markdown';
+import { TOPIC_KIND } from './targets/plan';
+import { verdictsOf } from './targets/verdicts';
 
 const RESULTS = path.join(__dirname, 'results');
 /** Compile fully, and leave room for the producer's load. Specs need less. */
@@ -20,11 +24,17 @@ const BROKER_FLAGS = ['-Xmx1g', '-XX:TieredStopAtLevel=4'];
 
 const log = (line: string): void => void process.stderr.write(`${line}\n`);
 
-async function measure(options: BenchOptions, clients: readonly Client[]): Promise<number> {
+/** Each part prints its page, and resolves with whether it has passed. */
+const MEASURE: Readonly<Record<Part, (options: BenchOptions) => Promise<boolean>>> = {
+  throughput: measureThroughput,
+  targets: measureTargets,
+};
+
+/** Returns a function that describes the run from now until it is called. */
+async function beginRun(options: BenchOptions): Promise<() => Promise<RunFacts>> {
   const [startedMs, loadBefore] = [performance.now(), os.loadavg()];
   const commit = await currentCommit(ROOT);
-  const cells: CellResult[] = [];
-  const soFar = async (): Promise<BenchResults> => ({
+  return async () => ({
     date: new Date().toISOString().slice(0, 10),
     commit,
     command: ['npm run bench', ...(process.argv.length > 2 ? ['--', ...process.argv.slice(2)] : [])].join(
@@ -33,8 +43,13 @@ async function measure(options: BenchOptions, clients: readonly Client[]): Promi
     rounds: options.rounds,
     tookMinutes: (performance.now() - startedMs) / 60_000,
     machine: await machineFacts(loadBefore),
-    cells,
   });
+}
+
+async function measureThroughput(options: BenchOptions): Promise<boolean> {
+  const facts = await beginRun(options);
+  const clients = options.clients.map(clientNamed);
+  const cells: CellResult[] = [];
   for (const kafka of options.kafkas) {
     await withCluster(kafka, async (surroundings) => {
       for (const cell of cellsOf({ ...options, kafkas: [kafka] })) {
@@ -45,23 +60,39 @@ async function measure(options: BenchOptions, clients: readonly Client[]): Promi
           ),
         );
         // A full run takes long. Save after each cell, so that an interrupted run keeps its results.
-        if (options.isSaved) await save(await soFar());
+        if (options.isSaved) {
+          const results = { ...(await facts()), cells };
+          await save(
+            'latest.md',
+            resultsMarkdown(results),
+            `${results.date}-${results.commit}.json`,
+            results,
+          );
+        }
       }
     });
   }
-  process.stdout.write(resultsMarkdown(await soFar()));
+  process.stdout.write(resultsMarkdown({ ...(await facts()), cells }));
   const runs = cells.flatMap((cell) => cell.clients.flatMap((client) => client.runs));
-  return runs.some(isRed) ? 1 : 0;
+  return !runs.some(isRed);
 }
 
-async function save(results: BenchResults): Promise<void> {
+async function measureTargets(options: BenchOptions): Promise<boolean> {
+  const facts = await beginRun(options);
+  const comparisons = await withCluster(TOPIC_KIND.kafka, (surroundings) => compare(surroundings, options));
+  const results = { ...(await facts()), ...comparisons };
+  const page = targetsMarkdown(results);
+  process.stdout.write(page);
+  if (options.isSaved) await save('targets.md', page, 'targets.json', results);
+  const missed = verdictsOf(results).filter(({ isMet }) => !isMet);
+  for (const { target, measured } of missed) log(`MISSED: ${target} (${measured})`);
+  return missed.length === 0;
+}
+
+async function save(pageFile: string, page: string, runsFile: string, results: RunFacts): Promise<void> {
   await mkdir(RESULTS, { recursive: true });
-  const file = `${results.date}-${results.commit}.json`;
-  await writeFile(path.join(RESULTS, file), `${JSON.stringify(results, null, 1)}\n`);
-  await writeFile(
-    path.join(RESULTS, 'latest.md'),
-    `${resultsMarkdown(results)}\nEach single run: [${file}](${file}).\n`,
-  );
+  await writeFile(path.join(RESULTS, runsFile), `${JSON.stringify(results, null, 1)}\n`);
+  await writeFile(path.join(RESULTS, pageFile), `${page}\nEach single run: [${runsFile}](${runsFile}).\n`);
 }
 
 async function profileOne(options: BenchOptions, client: Client): Promise<number> {
@@ -77,13 +108,13 @@ async function profileOne(options: BenchOptions, client: Client): Promise<number
   return 0;
 }
 
-async function withCluster(
+async function withCluster<T>(
   kafka: KafkaVersion,
-  work: (surroundings: Surroundings) => Promise<void>,
-): Promise<void> {
+  work: (surroundings: Surroundings) => Promise<T>,
+): Promise<T> {
   const classpath = await javaClasspath(kafka);
   await using cluster = await RealCluster.start({ kafka, jvmFlags: BROKER_FLAGS });
-  await work({ cluster, javaClasspath: classpath, log });
+  return await work({ cluster, javaClasspath: classpath, log });
 }
 
 async function main(): Promise<number> {
@@ -97,9 +128,10 @@ async function main(): Promise<number> {
     }
     await installPeers();
     if (!options.isBuilt) await buildClients();
-    const clients = CLIENTS.filter(({ name }) => options.clients.includes(name));
-    const profiled = CLIENTS.find(({ name }) => name === options.profile);
-    return await (profiled === undefined ? measure(options, clients) : profileOne(options, profiled));
+    if (options.profile !== null) return await profileOne(options, clientNamed(options.profile));
+    let exitCode = 0;
+    for (const part of options.parts) if (!(await MEASURE[part](options))) exitCode = 1;
+    return exitCode;
   } catch (error) {
     if (error instanceof UsageError) {
       process.stderr.write(`${error.message}\n\n${HELP}`);

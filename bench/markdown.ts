@@ -1,7 +1,7 @@
 import { cellName } from './cells';
-import { CLIENTS, type ClientName } from './clientTable';
+import { clientNamed, type ClientName } from './clientTable';
 import { isRed, medianOf, ratioOf, spreadOf, type RunFigures } from './figures';
-import { runsOf, type BenchResults, type CellResult, type ClientResult } from './results';
+import { runsOf, type BenchResults, type CellResult, type ClientResult, type RunFacts } from './results';
 
 /** The connector's target, as a share of the bare loop. */
 const GOAL = 0.7;
@@ -26,14 +26,11 @@ const RATIOS: readonly Ratio[] = [
 
 /** Formats the results as a Markdown page. */
 export function resultsMarkdown(results: BenchResults): string {
-  const { machine, cells } = results;
+  const { cells } = results;
   const lines = [
     '# Throughput',
     '',
-    `Written by \`${results.command}\` on ${results.date} at commit ${results.commit}; it took ${results.tookMinutes.toFixed(0)} minutes.`,
-    '',
-    `- Machine: ${machine.cores} cores (${machine.processor}), ${machine.memoryGib} GiB, ${machine.system}; load average ${loads(machine.loadBefore)} before and ${loads(machine.loadAfter)} after.`,
-    `- Node ${machine.node}, Java ${machine.java}.`,
+    ...factLines(results),
     `- ZooKeeper and one broker run in one JVM, on the same cores as the clients. 12 partitions, null keys, JSON values, batches of 16 KiB from the Java producer of the same release.`,
     `- Each client runs in a separate process with its default settings, one after the other, for ${results.rounds} rounds. Messages per second are measured from the first delivered message to the last; processor time is user and system time of the client's process.`,
     `- Every client must read all messages of its topic, which is checked by count and checksum. Otherwise it is marked RED. Slow clients have smaller topics, as the tables show.`,
@@ -50,8 +47,18 @@ export function resultsMarkdown(results: BenchResults): string {
   return `${lines.join('\n')}\n`;
 }
 
+/** The command and the machine. Ends with a list, which a page can continue. */
+export function factLines({ command, date, commit, tookMinutes, machine }: RunFacts): string[] {
+  return [
+    `Written by \`${command}\` on ${date} at commit ${commit}; it took ${tookMinutes.toFixed(0)} minutes.`,
+    '',
+    `- Machine: ${machine.cores} cores (${machine.processor}), ${machine.memoryGib} GiB, ${machine.system}; load average ${loads(machine.loadBefore)} before and ${loads(machine.loadAfter)} after.`,
+    `- Node ${machine.node}, Java ${machine.java}.`,
+  ];
+}
+
 /** Says whether other processes disturbed the runs. */
-function othersText(cells: readonly CellResult[]): string {
+export function othersText(cells: readonly CellResult[]): string {
   const runs = cells.flatMap(({ clients }) => clients.flatMap((client) => client.runs));
   const cores = medianOf(runs.flatMap((run) => (isRed(run) ? [] : [run.otherCores])));
   const text = `In the median run other processes kept ${cores.toFixed(2)} cores busy`;
@@ -86,13 +93,13 @@ const CELL_HEADINGS = [
   'other cores',
 ];
 
-function cellTable({ clients }: CellResult): string[] {
+export function cellTable({ clients }: CellResult): string[] {
   return table(CELL_HEADINGS, clients.map(clientRow));
 }
 
 /** The row of a client: its figures, or the reason why there are none. */
 export function clientRow(result: ClientResult): string[] {
-  const title = CLIENTS.find(({ name }) => name === result.client)?.title ?? result.client;
+  const { title } = clientNamed(result.client);
   const { runs } = result;
   const words = (text: string): string[] => [
     title,

@@ -32,6 +32,7 @@ export function jobFor(
     group: `bench-${client.name}-${Date.now().toString(36)}`,
     messages,
     delivery: client.delivery,
+    membership: client.membership ?? 'zookeeper',
     fetchVersion: cell.kafka === '3.9.1' ? 10 : 2,
     profileFile: null,
     watchesEventLoop: false,

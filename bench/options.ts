@@ -1,9 +1,16 @@
 import { parseArgs } from 'node:util';
 
 import { CODECS, KAFKAS, SIZES, type CellChoice } from './cells';
-import { CLIENT_NAMES, type ClientName } from './clientTable';
+import { CLIENT_NAMES, TARGET_CLIENT_NAMES, type ClientName } from './clientTable';
+
+const PARTS = ['throughput', 'targets'] as const;
+/** Options that do not apply to the targets, whose clients and topics are fixed. */
+const THROUGHPUT_OPTIONS = ['kafka', 'size', 'codec', 'clients'] as const;
+
+export type Part = (typeof PARTS)[number];
 
 export interface BenchOptions extends CellChoice {
+  readonly parts: readonly Part[];
   readonly clients: readonly ClientName[];
   readonly rounds: number;
   /** Whether to write results/ even for a partial run. */
@@ -18,6 +25,7 @@ export const HELP = `Compares this package with other clients on real clusters a
 
   npm run bench -- [options]
 
+  --part ${PARTS.join(',')}          only these parts
   --kafka ${KAFKAS.join(',')}             only these releases
   --size ${SIZES.join(',')}                    only values of these sizes in bytes
   --codec ${CODECS.join(',')}  only these codecs
@@ -27,10 +35,14 @@ export const HELP = `Compares this package with other clients on real clusters a
   --quick                            a quick check that everything works: one round, few messages, few cells
   --save                             write bench/results/ even for a partial run
   --no-build                         use the existing build
-  --profile NAME                     profile one run of this client instead, in the first chosen cell
+  --profile NAME                     profile one run of this client instead, in the first chosen cell;
+                                     also takes ${TARGET_CLIENT_NAMES.join(', ')}
   --help                             print this text
 
-Only a full run writes bench/results/, unless --save is given. Slow clients read fewer messages.
+The part "throughput" runs all clients on each release, size and codec, and writes latest.md. Slow clients read fewer
+messages. --kafka, --size, --codec and --clients select from this part, and leave out the other one.
+The part "targets" measures rebalances and speeds that have a target, writes targets.md, and fails if one is missed.
+Only a full run of a part writes its page, unless --save is given.
 `;
 
 /** Invalid arguments. The message is meant for the user. */
@@ -44,24 +56,26 @@ export function readOptions(args: string[]): BenchOptions | 'help' {
   if (values.help) return 'help';
   const isQuick = values.quick;
   const clients = chosen('--clients', values.clients, CLIENT_NAMES) ?? CLIENT_NAMES;
-  const profile = chosen('--profile', values.profile, CLIENT_NAMES) ?? [];
+  const profile = chosen('--profile', values.profile, [...CLIENT_NAMES, ...TARGET_CLIENT_NAMES]) ?? [];
   if (profile.length > 1) throw new UsageError('--profile takes one client');
+  const filter = THROUGHPUT_OPTIONS.find((option) => values[option] !== undefined);
+  const parts: readonly Part[] =
+    chosen('--part', values.part, PARTS) ?? (filter === undefined ? PARTS : ['throughput']);
+  if (filter !== undefined && parts.includes('targets'))
+    throw new UsageError(`--${filter} does not apply to the part "targets"`);
+  const isWhole = !isQuick && (filter ?? values.rounds ?? values.messages) === undefined;
   return {
+    parts,
     kafkas: chosen('--kafka', values.kafka, KAFKAS) ?? KAFKAS,
     sizes: chosen('--size', values.size, SIZES) ?? (isQuick ? QUICK.sizes : SIZES),
     codecs: chosen('--codec', values.codec, CODECS) ?? (isQuick ? QUICK.codecs : CODECS),
     messages: wholeNumber('--messages', values.messages) ?? (isQuick ? QUICK.messages : null),
     rounds: wholeNumber('--rounds', values.rounds) ?? (isQuick ? QUICK.rounds : DEFAULT_ROUNDS),
     clients,
-    isSaved: values.save || isWhole(args),
+    isSaved: values.save || isWhole,
     isBuilt: values['no-build'],
     profile: profile[0] ?? null,
   };
-}
-
-/** Whether the arguments leave nothing out. */
-function isWhole(args: readonly string[]): boolean {
-  return args.every((arg) => arg === '--no-build' || arg === '--save');
 }
 
 function parse(args: string[]) {
@@ -69,6 +83,7 @@ function parse(args: string[]) {
     return parseArgs({
       args,
       options: {
+        part: { type: 'string' },
         kafka: { type: 'string' },
         size: { type: 'string' },
         codec: { type: 'string' },

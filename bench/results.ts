@@ -15,14 +15,18 @@ export interface CellResult extends Cell {
   readonly clients: readonly ClientResult[];
 }
 
-/** The format of the files in results/. */
-export interface BenchResults {
+/** When, where and how results were measured. */
+export interface RunFacts {
   readonly date: string;
   readonly commit: string;
   readonly command: string;
   readonly rounds: number;
   readonly tookMinutes: number;
   readonly machine: MachineFacts;
+}
+
+/** The format of the dated files in results/. */
+export interface BenchResults extends RunFacts {
   readonly cells: readonly CellResult[];
 }
 

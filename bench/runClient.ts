@@ -1,10 +1,8 @@
 import { spawn } from 'node:child_process';
-import path from 'node:path';
 
-import { findJavaTool } from '../spec/support/cluster/javaTools';
-import { CLIENTS_FOLDER } from './build';
 import type { Client } from './clientTable';
 import type { ClientReport, Job } from './clients/job';
+import { javaCommand, nodeCommand, type Command } from './commands';
 import { faultOf, type Contents, type Run } from './figures';
 import { machineCpuMs, processCpuMs } from './machine';
 
@@ -48,23 +46,21 @@ export async function runClient(settings: RunSettings): Promise<Run> {
   };
 }
 
-function commandOf({ client, job, javaClasspath }: RunSettings): [string, string[]] {
+function commandOf({ client, job, javaClasspath }: RunSettings): Command {
   const { broker, topic, group, messages } = job;
   switch (client.program) {
-    case 'java': {
-      const args = [`${broker.host}:${broker.port}`, topic, group, String(messages)];
-      return [findJavaTool('java'), ['-cp', javaClasspath, 'ConsumerClient', ...args]];
-    }
+    case 'java':
+      return javaCommand(javaClasspath, 'ConsumerClient', [
+        `${broker.host}:${broker.port}`,
+        topic,
+        group,
+        messages,
+      ]);
     case 'bare':
       return nodeCommand(job.fetchVersion === 2 ? 'bareLoop' : 'bareBatchLoop', job);
     default:
       return nodeCommand(client.program, job);
   }
-}
-
-function nodeCommand(program: string, job: Job): [string, string[]] {
-  const file = path.join(CLIENTS_FOLDER, `${program}.js`);
-  return [process.execPath, [file, JSON.stringify(job)]];
 }
 
 /** Runs a client to its end, and parses the last line of its output. */

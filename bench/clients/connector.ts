@@ -2,12 +2,14 @@ import { ZookeeperConsumerConnector } from '../../lib';
 import { failAndExit, readJob, reportAndExit } from './job';
 import { Measure } from './Measure';
 
-/** This package with its default settings: offsets in ZooKeeper, committed once a minute as in the Scala connector. */
+/** This package with the default settings of the job's kind of group. */
 async function main(): Promise<void> {
   const job = readJob();
   const measure = new Measure(job);
   const connector = new ZookeeperConsumerConnector({
-    'zookeeper.connect': job.zookeeper,
+    ...(job.membership === 'zookeeper'
+      ? { 'zookeeper.connect': job.zookeeper }
+      : { 'group.membership': 'coordinator', 'bootstrap.servers': `${job.broker.host}:${job.broker.port}` }),
     'group.id': job.group,
     'auto.offset.reset': 'smallest',
   });

@@ -11,6 +11,8 @@ export interface Job {
   readonly messages: number;
   /** Whether to read batches or single messages, for clients that support both. */
   readonly delivery: 'batches' | 'messages';
+  /** The kind of group, for the connector. */
+  readonly membership: 'zookeeper' | 'coordinator';
   /** Fetch version, for clients that do not negotiate it. */
   readonly fetchVersion: 2 | 10;
   /** File for a CPU profile from the first message to the last; null for no profile. */

@@ -43,6 +43,7 @@ describe('the options', () => {
   it('by default select everything, with five rounds and saved results', () => {
     expect(readOptions([])).toEqual({
       ...ALL,
+      parts: ['throughput', 'targets'],
       clients: CLIENT_NAMES,
       rounds: 5,
       isSaved: true,
@@ -51,9 +52,10 @@ describe('the options', () => {
     });
   });
 
-  it('can select a part, whose results are saved only on request', () => {
+  it('can select some cells, whose results are saved only on request', () => {
     const args = ['--kafka', '3.9.1', '--size', '1024', '--codec', 'zstd,none', '--clients', 'java,bare'];
     expect(readOptions([...args, '--rounds', '2', '--messages', '70'])).toMatchObject({
+      parts: ['throughput'],
       kafkas: ['3.9.1'],
       sizes: [1024],
       codecs: ['none', 'zstd'],
@@ -65,6 +67,12 @@ describe('the options', () => {
     expect(readOptions([...args, '--save'])).toMatchObject({ isSaved: true });
     expect(readOptions(['--rounds', '1'])).toMatchObject({ isSaved: false });
     expect(readOptions(['--no-build'])).toMatchObject({ isSaved: true, isBuilt: true });
+  });
+
+  it('can select the targets, whose results are saved after a full run', () => {
+    expect(readOptions(['--part', 'targets'])).toMatchObject({ parts: ['targets'], isSaved: true });
+    expect(readOptions(['--part', 'targets', '--quick'])).toMatchObject({ isSaved: false });
+    expect(readOptions(['--part', 'targets', '--messages', '9'])).toMatchObject({ isSaved: false });
   });
 
   it('reduce a quick run to a few messages, and do not save its results', () => {
@@ -83,6 +91,7 @@ describe('the options', () => {
     [['--clients', 'bare,'], 'Unknown value "" of --clients. Valid values: connector-batches'],
     [['--rounds', '0'], '--rounds must be a whole number of at least 1, not "0"'],
     [['--profile', 'java,bare'], '--profile takes one client'],
+    [['--part', 'targets', '--codec', 'gzip'], '--codec does not apply to the part "targets"'],
     [['--fast'], "Unknown option '--fast'"],
   ])('reject %j', (args, text) => {
     expect(() => readOptions(args)).toThrow(UsageError);

@@ -1,0 +1,40 @@
+import { LineProcess } from '../../spec/support/LineProcess';
+import type { MemberJob } from '../clients/member';
+import { javaCommand, nodeCommand } from '../commands';
+import type { MemberName } from './plan';
+import { parseDelivery, type Delivery } from './silence';
+
+/** A member of a group in a separate process, and what it has delivered. */
+export class MemberProcess implements AsyncDisposable {
+  readonly deliveries: Delivery[] = [];
+  readonly process: LineProcess;
+  /** Time of the last delivery, by partition. */
+  readonly #lastMs = new Map<number, number>();
+
+  constructor(name: MemberName, job: MemberJob, javaClasspath: string) {
+    const { broker, topic, group, heartbeatMs, sessionMs } = job;
+    const [command, args] =
+      name === 'java'
+        ? javaCommand(javaClasspath, 'Member', [broker, topic, group, heartbeatMs, sessionMs])
+        : nodeCommand(`${name}Member`, job);
+    this.process = new LineProcess({ command, args, onLine: (line) => this.#record(line) });
+  }
+
+  /** The partitions of which it has delivered a message after this time. */
+  partitionsAfter(timeMs: number): number[] {
+    return [...this.#lastMs].filter(([, lastMs]) => lastMs > timeMs).map(([partition]) => partition);
+  }
+
+  /** Each group is used once, so its members need not leave it. */
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.process.kill();
+  }
+
+  #record(line: string): boolean {
+    const delivery = parseDelivery(line);
+    if (delivery === null) return false;
+    this.deliveries.push(delivery);
+    this.#lastMs.set(delivery.partition, delivery.atMs);
+    return true;
+  }
+}

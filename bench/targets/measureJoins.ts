@@ -1,0 +1,78 @@
+import { setTimeout as delay } from 'node:timers/promises';
+
+import { LineProcess } from '../../spec/support/LineProcess';
+import { waitFor } from '../../spec/support/waitFor';
+import { javaCommand } from '../commands';
+import { isRed } from '../figures';
+import { rotated, type Surroundings } from '../measureCell';
+import { MemberProcess } from './MemberProcess';
+import { JOIN, MEMBERS, TOPIC_KIND, type MemberName } from './plan';
+import type { JoinFigures, JoinResult, JoinRun } from './results';
+import { longestSilenceMs } from './silence';
+
+/** Puts a new topic under steady load, and lets a second member join a new group of each client in each round. */
+export async function measureJoins(
+  { cluster, javaClasspath, log }: Surroundings,
+  partitions: number,
+  rounds: number,
+): Promise<JoinResult> {
+  const { loadIntervalMs, heartbeatMs, sessionMs } = JOIN;
+  const topic = `bench-join-${partitions}`;
+  const broker = cluster.brokers.map(({ host, port }) => `${host}:${port}`).join();
+  await cluster.createTopic(topic, { partitions });
+  const load = [broker, topic, partitions, TOPIC_KIND.sizeBytes, loadIntervalMs];
+  const [command, args] = javaCommand(javaClasspath, 'SteadyProducer', load);
+  const producer = new LineProcess({ command, args, onLine: () => false });
+  const runs: Record<MemberName, JoinRun[]> = { connector: [], kafkajs: [], java: [] };
+  try {
+    for (let round = 0; round < rounds; round++) {
+      for (const name of rotated(MEMBERS, round)) {
+        const job = { broker, topic, group: `${topic}-${name}-${round}`, heartbeatMs, sessionMs };
+        const run = await joinOnce(() => new MemberProcess(name, job, javaClasspath), partitions).catch(
+          (error: unknown) => ({ red: String(error) }),
+        );
+        if (producer.hasExited) throw new Error(`the producer has exited. ${producer.logTail()}`);
+        runs[name].push(run);
+        const text = isRed(run) ? `RED: ${run.red}` : `${run.joinMs} ms (alone: ${run.aloneMs} ms)`;
+        log(`  round ${round + 1}, ${name}: ${text}`);
+      }
+    }
+  } finally {
+    await producer.kill();
+  }
+  return { partitions, runs };
+}
+
+async function joinOnce(startMember: () => MemberProcess, partitions: number): Promise<JoinFigures> {
+  await using first = startMember();
+  await untilDelivered([first], partitions, 'the first member reads all partitions');
+  const aloneAt = Date.now();
+  await delay(JOIN.watchMs);
+
+  const joinAt = Date.now();
+  await using second = startMember();
+  await untilDelivered([second], partitions / 2, 'the second member reads half of the partitions');
+  await delay(JOIN.watchMs);
+
+  // The length of a silence is only known when it has ended.
+  const endAt = Date.now();
+  await untilDelivered([first, second], partitions, 'the group reads all partitions again');
+  const deliveries = [...first.deliveries, ...second.deliveries];
+  return {
+    aloneMs: longestSilenceMs(deliveries, aloneAt, joinAt),
+    joinMs: longestSilenceMs(deliveries, joinAt, endAt),
+  };
+}
+
+/** Waits until these members have delivered messages of this many partitions, counted from now. */
+async function untilDelivered(
+  members: readonly MemberProcess[],
+  partitions: number,
+  description: string,
+): Promise<void> {
+  const now = Date.now();
+  await waitFor(() => new Set(members.flatMap((member) => member.partitionsAfter(now))).size >= partitions, {
+    description,
+    details: () => members.map((member) => member.process.logTail()).join('\n'),
+  });
+}

@@ -1,0 +1,48 @@
+import type { Cell } from '../cells';
+import type { ClientName } from '../clientTable';
+
+/** The release is the last one that has both ZooKeeper and coordinators. */
+export const TOPIC_KIND = { kafka: '3.9.1', sizeBytes: 100, codec: 'none' } as const satisfies Partial<Cell>;
+
+export const JOIN = {
+  partitionCounts: [12, 100],
+  /** Each partition gets a message this often, so no silence is shorter. */
+  loadIntervalMs: 10,
+  /** Shorter than the default, to keep runs short: the first member learns of the second from a heartbeat. */
+  heartbeatMs: 500,
+  sessionMs: 10_000,
+  /** How long the group is watched before the second member starts, and after it has taken over. */
+  watchMs: 500,
+} as const;
+
+export const PEERS = ['kafkajs', 'java'] as const;
+export const MEMBERS = ['connector', ...PEERS] as const;
+
+export type MemberName = (typeof MEMBERS)[number];
+
+export const MEMBER_TITLES: Readonly<Record<MemberName, string>> = {
+  connector: 'connector',
+  kafkajs: 'kafkajs',
+  java: 'KafkaConsumer (Java)',
+};
+
+/** Two clients read the same topic. */
+export interface SpeedTarget {
+  readonly title: string;
+  readonly ours: ClientName;
+  readonly theirs: ClientName;
+  /** The lowest ratio of their messages per second that meets the target. */
+  readonly atLeast: number;
+  readonly messages: number;
+}
+
+export const SPEED_TARGETS: readonly SpeedTarget[] = [
+  {
+    title: 'A coordinator group is as fast as a ZooKeeper group',
+    ours: 'connector-coordinator',
+    theirs: 'connector-batches',
+    // Of two equally fast clients, either would miss a ratio of 1 in half of all runs.
+    atLeast: 0.95,
+    messages: 5_000_000,
+  },
+];

@@ -1,0 +1,32 @@
+import type { RedRun } from '../figures';
+import type { CellResult, RunFacts } from '../results';
+import type { MemberName, SpeedTarget } from './plan';
+
+/** The longest silence of any partition in one run. */
+export interface JoinFigures {
+  /** While the first member was alone. */
+  readonly aloneMs: number;
+  /** While the second member joined. */
+  readonly joinMs: number;
+}
+
+export type JoinRun = JoinFigures | RedRun;
+
+export interface JoinResult {
+  readonly partitions: number;
+  /** One run per round. */
+  readonly runs: Readonly<Record<MemberName, readonly JoinRun[]>>;
+}
+
+export interface SpeedResult {
+  readonly target: SpeedTarget;
+  readonly cell: CellResult;
+}
+
+export interface Comparisons {
+  readonly joins: readonly JoinResult[];
+  readonly speeds: readonly SpeedResult[];
+}
+
+/** The format of results/targets.json. */
+export type TargetResults = RunFacts & Comparisons;
