@@ -17,13 +17,16 @@ export interface PlannedRun {
 const NEEDS_OF_PROJECTS: Readonly<Record<string, Requirement>> = { unit: 'node', package: 'node' };
 const NEEDS_OF_FILES: Readonly<Record<string, Requirement>> = {
   'clients/coordinatorKafkajs.spec.ts': 'node',
+  'clients/coordinatorKcat.spec.ts': 'kcat',
   'clients/kafkajs.spec.ts': 'node',
   'clients/kcat.spec.ts': 'kcat',
 };
+/** The end of the names of slow spec files, which run only with `--full`. */
+const ONLY_IN_FULL = '.full.spec.ts';
 
 /** Plans one process for the unit specs, and one for each other file. What needs only Node comes first. */
 export async function plannedRuns({ patterns, clusters, full }: RunnerArguments): Promise<PlannedRun[]> {
-  const files = await specFiles(patterns);
+  const files = (await specFiles(patterns)).filter((file) => full || !file.endsWith(ONLY_IN_FULL));
   const unit = files.filter((file) => projectOf(file) === 'unit');
   const runs: PlannedRun[] = [];
   if (unit.length > 0) {

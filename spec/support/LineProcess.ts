@@ -14,6 +14,8 @@ export interface LineProcessOptions {
   readonly args: readonly string[];
   /** Called for each line of stdout. Returns `false` if the line belongs to the log. */
   readonly onLine: (line: string) => boolean;
+  /** Called for each line of stderr, which also goes to the log. */
+  readonly onErrorLine?: (line: string) => void;
 }
 
 /**
@@ -30,12 +32,15 @@ export class LineProcess {
   #guard: ChildProcess | null = null;
   #end: string | null = null;
 
-  constructor({ command, args, onLine }: LineProcessOptions) {
+  constructor({ command, args, onLine, onErrorLine }: LineProcessOptions) {
     this.#child = spawn(command, args, { cwd: ROOT, stdio: 'pipe' });
     createInterface({ input: this.#child.stdout }).on('line', (line) => {
       if (!onLine(line)) this.#keep(line);
     });
-    createInterface({ input: this.#child.stderr }).on('line', (line) => this.#keep(line));
+    createInterface({ input: this.#child.stderr }).on('line', (line) => {
+      onErrorLine?.(line);
+      this.#keep(line);
+    });
     // Something was written after the process had exited; `exited` reports that.
     this.#child.stdin.on('error', () => undefined);
     this.exited = new Promise((resolve) => {

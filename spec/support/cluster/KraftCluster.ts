@@ -90,25 +90,16 @@ export class KraftCluster implements AsyncDisposable {
   async createTopic(topic: string, options: TopicOptions = {}): Promise<void> {
     const { partitions = 1, replicas = 1, config = {} } = options;
     const assignment = options.assignment ?? roundRobin(partitions, this.brokers.length, replicas);
-    const connection = new BrokerConnection(this.#first, { timeoutMs: TOPIC_LIMIT_MS });
-    try {
-      const errorCode = await connection.ask(createTopicRequest(topic, assignment, config, TOPIC_LIMIT_MS));
-      if (errorCode !== 0) throw new Error(`Topic ${topic} cannot be created: error ${errorCode}`);
-    } finally {
-      connection.close();
-    }
-    await waitFor(
-      async () => {
-        const lack = await whatTopicLacks(this.brokers, topic, assignment.length, 1);
-        if (lack !== null) throw new Error(lack);
-        return true;
-      },
-      {
-        timeoutMs: TOPIC_LIMIT_MS,
-        description: `topic ${topic} with ${assignment.length} partitions`,
-        details: () => this.log,
-      },
+    await this.#change(
+      topic,
+      assignment.length,
+      createTopicRequest(topic, assignment, config, TOPIC_LIMIT_MS),
     );
+  }
+
+  /** Resolves like `createTopic`. The controller chooses the brokers of the new partitions. */
+  async addPartitions(topic: string, total: number): Promise<void> {
+    await this.#change(topic, total, createPartitionsRequest(topic, total, TOPIC_LIMIT_MS));
   }
 
   async stop(): Promise<void> {
@@ -125,9 +116,31 @@ export class KraftCluster implements AsyncDisposable {
     if (first === undefined) throw new Error('The cluster has no broker');
     return first;
   }
+
+  async #change(topic: string, partitions: number, request: Request<number>): Promise<void> {
+    const connection = new BrokerConnection(this.#first, { timeoutMs: TOPIC_LIMIT_MS });
+    try {
+      const errorCode = await connection.ask(request);
+      if (errorCode !== 0)
+        throw new Error(`Topic ${topic} cannot get ${partitions} partitions: error ${errorCode}`);
+    } finally {
+      connection.close();
+    }
+    await waitFor(
+      async () => {
+        const lack = await whatTopicLacks(this.brokers, topic, partitions, 1);
+        if (lack !== null) throw new Error(lack);
+        return true;
+      },
+      {
+        timeoutMs: TOPIC_LIMIT_MS,
+        description: `topic ${topic} with ${partitions} partitions`,
+        details: () => this.log,
+      },
+    );
+  }
 }
 
-/** The response is the error code. */
 function createTopicRequest(
   topic: string,
   assignment: readonly number[][],
@@ -140,10 +153,23 @@ function createTopicRequest(
     body.int32(partition).array(replicas, (id) => body.int32(id));
   });
   body.array(Object.entries(config), ([name, value]) => body.string(name).string(value));
+  return topicRequest({ apiKey: 19, apiVersion: 2 }, body, timeoutMs);
+}
+
+function createPartitionsRequest(topic: string, total: number, timeoutMs: number): Request<number> {
+  const body = new ByteWriter().int32(1).string(topic).int32(total).int32(-1); // no assignment
+  return topicRequest({ apiKey: 37, apiVersion: 0 }, body, timeoutMs);
+}
+
+/** Both requests end alike. The response is the error code. */
+function topicRequest(
+  api: Pick<Request<number>, 'apiKey' | 'apiVersion'>,
+  body: ByteWriter,
+  timeoutMs: number,
+): Request<number> {
   body.int32(timeoutMs).int8(0); // not only to validate
   return {
-    apiKey: 19,
-    apiVersion: 2,
+    ...api,
     body: body.toBuffer(),
     read: (answer) => {
       answer.int32(); // throttle time

@@ -1,17 +1,15 @@
 import type { TopicPartition } from '../../../lib';
 import { EmbeddedTestCluster } from '../cluster/EmbeddedTestCluster';
 import { usesZookeeper } from '../cluster/kafkaJars';
-import { KraftCluster } from '../cluster/KraftCluster';
 import { RealCluster } from '../cluster/RealCluster';
-import type { TestCluster } from '../cluster/TestCluster';
+import { startRealBrokers, type Brokers } from '../cluster/startRealBrokers';
 import { compareDeliveries, type DeliveryReport, type Receiver } from '../deliveries';
-import { SteadyLoad } from '../produce/SteadyLoad';
+import { SteadyLoad, type ProducedAt } from '../produce/SteadyLoad';
 import { waitFor } from '../waitFor';
 import { LocalMember, type LocalMemberOptions } from './LocalMember';
 import { NodeMember } from './NodeMember';
 
 const LIMIT_MS = 90_000;
-const TOPIC = 'shared';
 const PARTITIONS = 6;
 
 /** Any member of the group, whatever its client. */
@@ -25,7 +23,21 @@ export interface GroupPeer extends Receiver {
 /** A member that leaves the group cleanly. */
 export type LeavingPeer = GroupPeer & AsyncDisposable & { stop(): Promise<unknown> };
 
-type Cluster = Pick<TestCluster, 'kafka' | 'brokers' | 'createTopic' | 'stop'>;
+interface ScenePlace {
+  readonly cluster: Brokers;
+  /** Where the members register; null if the brokers coordinate the group. */
+  readonly zookeeper: RealCluster | null;
+  /** Whether other scenes use the cluster, too. */
+  readonly isShared: boolean;
+}
+
+export interface Flaws extends Pick<DeliveryReport, 'missing' | 'repeated'> {
+  readonly errors: readonly unknown[];
+}
+
+export const FLAWLESS: Flaws = { missing: [], repeated: [], errors: [] };
+
+type Properties = LocalMemberOptions['properties'];
 
 /** Who manages the group, as in the setting `group.membership`. */
 export type Membership = 'coordinator' | 'zookeeper';
@@ -33,32 +45,37 @@ export type Membership = 'coordinator' | 'zookeeper';
 /** Any release of Kafka will do. */
 const ZOOKEEPER_RELEASE = '3.9.1';
 
+let started = 0;
+
 /** A group with members of any client, which reads one topic under steady load. */
 export class GroupScene implements AsyncDisposable {
-  readonly group = 'readers';
-  readonly topic = TOPIC;
-  readonly cluster: Cluster;
+  readonly group: string;
+  readonly topic: string;
+  readonly cluster: Brokers;
   /** Every member that ever joined. */
   readonly members: (GroupPeer & AsyncDisposable)[] = [];
-  readonly #load: SteadyLoad;
-  /** Where the members register; null if the brokers coordinate the group. */
-  readonly #zookeeper: RealCluster | null;
+  readonly #place: ScenePlace;
+  #partitions: number;
+  #load: SteadyLoad;
+  /** The messages of earlier loads that the group must receive. */
+  #produced: readonly ProducedAt[] = [];
 
-  private constructor(cluster: Cluster, zookeeper: RealCluster | null) {
-    this.cluster = cluster;
-    this.#zookeeper = zookeeper;
-    const magic = usesZookeeper(cluster.kafka) ? 0 : 2;
-    this.#load = new SteadyLoad(cluster, TOPIC, PARTITIONS, { magic });
+  private constructor(place: ScenePlace, topic: string, partitions: number) {
+    this.#place = place;
+    this.cluster = place.cluster;
+    this.topic = topic;
+    this.group = `readers-of-${topic}`;
+    this.#partitions = partitions;
+    this.#load = this.#startLoad();
   }
 
   /** With real brokers of this release. A group in ZooKeeper has a separate ZooKeeper, which Kafka 4 does not use. */
   static async real(kafka: string, membership: Membership = 'coordinator'): Promise<GroupScene> {
-    const options = { kafka, brokers: 2 };
     const zookeeper =
       membership === 'zookeeper' ? await RealCluster.start({ kafka: ZOOKEEPER_RELEASE, brokers: 0 }) : null;
     try {
-      const cluster = await (usesZookeeper(kafka) ? RealCluster.start(options) : KraftCluster.start(options));
-      return await GroupScene.#on(cluster, zookeeper);
+      const cluster = await startRealBrokers({ kafka, brokers: 2 });
+      return await GroupScene.#start({ cluster, zookeeper, isShared: false });
     } catch (error) {
       await zookeeper?.stop();
       throw error;
@@ -66,15 +83,22 @@ export class GroupScene implements AsyncDisposable {
   }
 
   static async embedded(kafka: string): Promise<GroupScene> {
-    return GroupScene.#on(await EmbeddedTestCluster.start({ kafka, brokers: 2 }));
+    const cluster = await EmbeddedTestCluster.start({ kafka, brokers: 2 });
+    return GroupScene.#start({ cluster, zookeeper: null, isShared: false });
   }
 
-  static async #on(cluster: Cluster, zookeeper: RealCluster | null = null): Promise<GroupScene> {
+  /** With a new topic and a new group on a cluster that outlives the scene. */
+  static on(cluster: Brokers, partitions = PARTITIONS): Promise<GroupScene> {
+    return GroupScene.#start({ cluster, zookeeper: null, isShared: true }, partitions);
+  }
+
+  static async #start(place: ScenePlace, partitions = PARTITIONS): Promise<GroupScene> {
+    const topic = `shared-${++started}`;
     try {
-      await cluster.createTopic(TOPIC, { partitions: PARTITIONS });
-      return new GroupScene(cluster, zookeeper);
+      await place.cluster.createTopic(topic, { partitions });
+      return new GroupScene(place, topic, partitions);
     } catch (error) {
-      await cluster.stop();
+      if (!place.isShared) await place.cluster.stop();
       throw error;
     }
   }
@@ -84,14 +108,18 @@ export class GroupScene implements AsyncDisposable {
   }
 
   /** One of our members, in this process. */
-  async join(): Promise<LocalMember> {
-    const member = await LocalMember.start(this.#options());
-    return this.add(member);
+  join(properties?: Properties, options?: Pick<LocalMemberOptions, 'handle'>): Promise<LocalMember> {
+    return this.prepare(properties, options).start();
+  }
+
+  /** Like `join`, but the spec starts the member. */
+  prepare(properties?: Properties, options?: Pick<LocalMemberOptions, 'handle'>): LocalMember {
+    return this.add(new LocalMember({ ...this.#options(properties), ...options }));
   }
 
   /** One of our members that can be killed. It also commits at short intervals. */
-  async joinProcess(): Promise<NodeMember> {
-    return this.add(await NodeMember.start(this.#options({ 'auto.commit.interval.ms': 500 })));
+  async joinProcess(properties?: Properties): Promise<NodeMember> {
+    return this.add(await NodeMember.start(this.#options({ 'auto.commit.interval.ms': 500, ...properties })));
   }
 
   add<M extends GroupPeer & AsyncDisposable>(member: M): M {
@@ -104,13 +132,13 @@ export class GroupScene implements AsyncDisposable {
    * messages to its owner.
    */
   async untilShared(...members: readonly GroupPeer[]): Promise<void> {
-    await this.#until(`an equal share for each of ${members.length} members`, () => {
+    await this.until(`an equal share for each of ${members.length} members`, () => {
       const shares = members.map(ownedBy);
-      const isEqual = shares.every((owned) => owned.length === PARTITIONS / members.length);
-      return isEqual && new Set(shares.flat()).size === PARTITIONS;
+      const isEqual = shares.every((owned) => owned.length === this.#partitions / members.length);
+      return isEqual && new Set(shares.flat()).size === this.#partitions;
     });
     const before = members.map(({ messages }) => messages.length);
-    await this.#until('new messages of each partition', () =>
+    await this.until('new messages of each partition', () =>
       members.every((member, n) => {
         const read = new Set(member.messages.slice(before[n]).map(textOf));
         return ownedBy(member).every((at) => read.has(at));
@@ -135,30 +163,73 @@ export class GroupScene implements AsyncDisposable {
     await this.untilShared(second);
   }
 
+  /** The group need not receive what was produced so far, as with `auto.offset.reset=latest`. Nothing is produced during `first`. */
+  async countFromNow(first?: () => Promise<void>): Promise<void> {
+    await this.#load.stop();
+    await first?.();
+    this.#produced = [];
+    this.#load = this.#startLoad();
+  }
+
+  /** Resolves when the new partitions have their first messages. */
+  async addPartitions(total: number): Promise<void> {
+    await this.cluster.addPartitions(this.topic, total);
+    this.#partitions = total;
+    await this.#restartLoad();
+    await this.until('messages in the new partitions', () =>
+      this.#load.produced.some(({ partition }) => partition === total - 1),
+    );
+  }
+
+  /** Does the work while nothing is produced, and no message is on its way to a member. */
+  async whileQuiet(work: () => Promise<void>): Promise<void> {
+    await this.finish();
+    await work();
+    await this.#restartLoad();
+  }
+
   /** Ends the load, and resolves when the members have received everything. */
   async finish(): Promise<DeliveryReport & { readonly count: number }> {
-    const produced = await this.#load.stop();
+    const produced = [...this.#produced, ...(await this.#load.stop())];
     const report = (): DeliveryReport => compareDeliveries(produced, this.members);
-    await this.#until(`all of ${produced.length} messages`, () => report().missing.length === 0);
+    await this.until(`all of ${produced.length} messages`, () => {
+      const { missing } = report();
+      if (missing.length > 0) throw new Error(`${missing.length} missing: ${missing.slice(0, 10).join(' ')}`);
+      return true;
+    });
     return { ...report(), count: produced.length };
+  }
+
+  /** Finishes, and resolves with all that went wrong; compare it with `FLAWLESS`. */
+  async flaws(): Promise<Flaws> {
+    const { missing, repeated } = await this.finish();
+    return { missing, repeated, errors: this.members.flatMap(({ errors }) => errors) };
+  }
+
+  async until(description: string, condition: () => boolean): Promise<void> {
+    await waitFor(condition, {
+      timeoutMs: LIMIT_MS,
+      description,
+      details: () => this.members.map(({ log }) => log).join('\n'),
+    });
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
     await this.#load.stop().catch(() => undefined); // finish() reports it
     await Promise.allSettled(this.members.map((member) => member[Symbol.asyncDispose]()));
-    await this.cluster.stop();
-    await this.#zookeeper?.stop();
+    if (!this.#place.isShared) await this.cluster.stop();
+    await this.#place.zookeeper?.stop();
   }
 
-  #options(properties: LocalMemberOptions['properties'] = {}): LocalMemberOptions {
+  #options(properties: Properties): LocalMemberOptions {
     return {
-      zookeeperConnect: this.#zookeeper?.zookeeperConnect ?? 'unused:2181',
+      zookeeperConnect: this.#place.zookeeper?.zookeeperConnect ?? 'unused:2181',
       group: this.group,
-      topics: { [TOPIC]: 1 },
+      topics: { [this.topic]: 1 },
       properties: {
         'bootstrap.servers': this.bootstrapServers,
         // The shortest session that brokers allow by default.
-        ...(this.#zookeeper === null
+        ...(this.#place.zookeeper === null
           ? { 'group.membership': 'coordinator', 'session.timeout.ms': 6_000, 'heartbeat.interval.ms': 500 }
           : {}),
         ...properties,
@@ -166,12 +237,14 @@ export class GroupScene implements AsyncDisposable {
     };
   }
 
-  async #until(description: string, condition: () => boolean): Promise<void> {
-    await waitFor(condition, {
-      timeoutMs: LIMIT_MS,
-      description,
-      details: () => this.members.map(({ log }) => log).join('\n'),
-    });
+  #startLoad(): SteadyLoad {
+    const magic = usesZookeeper(this.cluster.kafka) ? 0 : 2;
+    return new SteadyLoad(this.cluster, this.topic, this.#partitions, { magic });
+  }
+
+  async #restartLoad(): Promise<void> {
+    this.#produced = [...this.#produced, ...(await this.#load.stop())];
+    this.#load = this.#startLoad();
   }
 }
 

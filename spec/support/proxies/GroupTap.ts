@@ -39,7 +39,26 @@ interface Hold {
   readonly released: Promise<number | null>;
 }
 
-/** Between all clients and the one broker of an embedded cluster: records requests and holds back responses. */
+/** A request that is still on its way to the broker. */
+export interface DelayedRequest {
+  /** Resolves when the client has sent it. */
+  readonly sent: Promise<void>;
+  /** Lets it arrive. Resolves when the broker has responded, which the client never learns. */
+  deliver(): Promise<void>;
+}
+
+interface Delay extends Pick<Hold, 'api' | 'clientId'> {
+  readonly keep: (frame: Buffer) => void;
+}
+
+interface Passing {
+  readonly header: RequestHeader;
+  readonly request: unknown;
+  readonly hold?: Hold | undefined;
+  readonly delay?: Delay | undefined;
+}
+
+/** Between all clients and the one broker of a cluster: records requests, and holds them or their responses back. */
 export class GroupTap implements AsyncDisposable {
   /** Set when the broker runs. */
   target = 0;
@@ -48,6 +67,7 @@ export class GroupTap implements AsyncDisposable {
   readonly #sockets = new Set<Socket>();
   readonly #seen: SeenRequest[] = [];
   readonly #holds: Hold[] = [];
+  readonly #delays: Delay[] = [];
 
   private constructor(generation: Generation) {
     this.#generation = generation;
@@ -84,6 +104,21 @@ export class GroupTap implements AsyncDisposable {
     return { arrived, release };
   }
 
+  /** Keeps the next request of this kind from the broker, also after the client has given up its connection. */
+  delay(api: ApiName, clientId: string): DelayedRequest {
+    const frame = new Promise<Buffer>((keep) => this.#delays.push({ api, clientId, keep }));
+    return {
+      sent: frame.then(() => undefined),
+      deliver: async () => {
+        const bytes = withLength(await frame);
+        const socket = connect(this.target, HOST);
+        socket.write(bytes);
+        await once(socket, 'data');
+        socket.destroy();
+      },
+    };
+  }
+
   async [Symbol.asyncDispose](): Promise<void> {
     const closed = once(this.#server, 'close');
     this.#server.close();
@@ -93,13 +128,17 @@ export class GroupTap implements AsyncDisposable {
 
   #carry(near: Socket): void {
     const far = connect(this.target, HOST);
-    const pending: { header: RequestHeader; request: unknown; hold: Hold | undefined }[] = [];
+    const pending: Passing[] = [];
     let sent = Promise.resolve();
     const requests = new FrameSplitter();
     near.on('data', (chunk: Buffer) => {
       for (const frame of requests.push(chunk)) {
-        pending.push(this.#note(frame));
-        far.write(withLength(frame));
+        const passing = this.#note(frame);
+        if (passing.delay !== undefined) passing.delay.keep(frame);
+        else {
+          pending.push(passing);
+          far.write(withLength(frame));
+        }
       }
     });
     const responses = new FrameSplitter();
@@ -134,18 +173,22 @@ export class GroupTap implements AsyncDisposable {
     }
   }
 
-  #note(frame: Buffer): { header: RequestHeader; request: unknown; hold: Hold | undefined } {
+  #note(frame: Buffer): Passing {
     const { header, body } = readHeader(frame, (key) => flexibleSinceOf(this.#generation, key));
     const handler = HANDLERS_BY_KEY.get(header.apiKey);
-    if (handler === undefined) throw new Error(`Unknown request ${header.apiKey}`);
+    // The controller of a real cluster also comes this way.
+    if (handler === undefined) return { header, request: null };
     const request = readRequest(handler.api, header.version, body);
     const { clientId } = header;
     const api = handler.api.name as ApiName;
     this.#seen.push({ api, clientId, request: request as SeenRequest['request'] });
-    const index = this.#holds.findIndex(
-      (hold) => hold.api === api && (hold.clientId === undefined || hold.clientId === clientId),
-    );
-    return { header, request, hold: index < 0 ? undefined : this.#holds.splice(index, 1)[0] };
+    const takeFrom = <T extends Hold | Delay>(all: T[]): T | undefined => {
+      const index = all.findIndex(
+        (one) => one.api === api && (one.clientId === undefined || one.clientId === clientId),
+      );
+      return index < 0 ? undefined : all.splice(index, 1)[0];
+    };
+    return { header, request, hold: takeFrom(this.#holds), delay: takeFrom(this.#delays) };
   }
 }
 
