@@ -1,9 +1,10 @@
 import { ConnectorError } from '../errors';
 import type { BrokerView } from '../fetch/BrokerView';
-import type { JoinedMember, JoinGroupResponse } from '../kafka/groupMembership';
+import type { JoinedMember } from '../kafka/groupMembership';
 import type { Logger } from '../logger';
 import { assignToMembers, type SubscribedMember } from './assignors';
-import { decodeSubscription, encodeAssignment } from './consumerProtocol';
+import { decodeAssignment, decodeSubscription, encodeAssignment } from './consumerProtocol';
+import type { LedGroup } from './groupToLead';
 import type { NewPartitions } from './NewPartitions';
 
 interface ReportingMember extends SubscribedMember {
@@ -36,20 +37,23 @@ export class GroupLeader {
   }
 
   /** Divides the partitions among all members, from fresh metadata. */
-  async assign(joined: JoinGroupResponse): Promise<ReadonlyMap<string, Buffer>> {
-    const { members, protocolName, skipAssignment } = joined;
+  async assign({ members, protocolName, inherited }: LedGroup): Promise<ReadonlyMap<string, Buffer>> {
     const subscribed = members.map((member) => this.#subscriptionOf(member));
     const topics = new Set(subscribed.flatMap((member) => [...member.topics]));
+    if (inherited !== undefined) {
+      this.#assigned = partitionsIn(inherited, topics);
+      this.#newPartitions.inherit(this.#assigned);
+      return new Map();
+    }
     const partitions = await this.#partitionsOf(topics);
     this.#assigned = partitions;
-    // A static leader that has restarted: everyone keeps their partitions.
-    if (skipAssignment) return new Map();
-    const userData = await this.#newPartitions.merge(subscribed.map(({ report }) => report));
+    const reports = new Map(subscribed.map(({ memberId, report }) => [memberId, report]));
+    const corrections = await this.#newPartitions.corrections(reports, partitions);
     const assignor = protocolName === 'range' ? 'range' : 'roundrobin';
     return new Map(
       Array.from(assignToMembers(assignor, subscribed, partitions), ([memberId, mine]) => [
         memberId,
-        encodeAssignment({ partitions: mine, userData }),
+        encodeAssignment({ partitions: mine, userData: corrections.get(memberId) ?? Buffer.alloc(0) }),
       ]),
     );
   }
@@ -87,4 +91,14 @@ export class GroupLeader {
     }
     return partitions;
   }
+}
+
+/** The partitions of these topics that are assigned to any member. */
+function partitionsIn(assignments: readonly Buffer[], topics: Iterable<string>): Partitions {
+  const partitions = new Map(Array.from(topics, (topic): [string, number[]] => [topic, []]));
+  for (const { topic, partition } of assignments.flatMap((bytes) => decodeAssignment(bytes).partitions)) {
+    partitions.get(topic)?.push(partition);
+  }
+  for (const ids of partitions.values()) ids.sort((a, b) => a - b);
+  return partitions;
 }

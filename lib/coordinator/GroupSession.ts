@@ -82,6 +82,7 @@ export class GroupSession implements CommittingMember {
       config,
       cluster,
       logger,
+      hasMemberId: () => this.#memberId !== '',
       onFenced: (error) => {
         this.#end();
         options.onFenced(error);

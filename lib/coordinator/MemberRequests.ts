@@ -10,6 +10,7 @@ import type { Logger } from '../logger';
 import { GroupCoordinator } from '../offsets/GroupCoordinator';
 import { delay } from '../util/delay';
 import { thisMoment, type Moment } from '../zookeeper/sessionTypes';
+import { AbandonedJoins } from './AbandonedJoins';
 import { groupFailure } from './groupFailure';
 import { reactionTo, type MemberRequest, type Outcome } from './reactions';
 
@@ -33,6 +34,7 @@ export interface MemberRequestsOptions {
   readonly config: ResolvedConfig;
   readonly cluster: Cluster;
   readonly logger: Logger;
+  readonly hasMemberId: () => boolean;
   /** Another process has joined with the same `group.instance.id`. */
   readonly onFenced: (error: ConnectorError) => void;
 }
@@ -52,6 +54,7 @@ export class MemberRequests {
   readonly #coordinator: GroupCoordinator;
   /** The coordinator handles the requests of a connection one after the other, so only one is sent at a time. */
   readonly #queue = new PQueue({ concurrency: 1 });
+  readonly #abandoned = new AbandonedJoins();
   /** Of the last coordinator that was asked. */
   #versions: BrokerVersions | null = null;
 
@@ -97,7 +100,8 @@ export class MemberRequests {
     request: (versions: BrokerVersions) => KafkaRequest<R>,
     { limitMs, signal }: Limits,
   ): Promise<MemberResponse<R>> {
-    const { config, logger, onFenced } = this.#options;
+    const { config, logger, hasMemberId, onFenced } = this.#options;
+    const isFirstJoin = name === 'JoinGroup' && !hasMemberId();
     const retryUntilMs = performance.now() + Math.min(limitMs, RETRY_LIMIT_MS);
     for (let pauseMs = SHORTEST_PAUSE_MS; ; pauseMs = Math.min(2 * pauseMs, LONGEST_PAUSE_MS)) {
       let sentAt = thisMoment();
@@ -105,6 +109,7 @@ export class MemberRequests {
         (versions) => {
           this.#versions = versions;
           sentAt = thisMoment();
+          if (isFirstJoin) this.#abandoned.sent();
           return request(versions);
         },
         {
@@ -113,7 +118,9 @@ export class MemberRequests {
           ...(HELD_BACK.has(name) && { checkAfterMs: config['socket.timeout.ms'] }),
         },
       );
-      const reaction = reactionTo(name, response.errorCode);
+      if (isFirstJoin) this.#abandoned.answered();
+      let reaction = reactionTo(name, response.errorCode);
+      if (reaction === 'stop' && this.#abandoned.takeOne()) reaction = 'join as a new member';
       if (reaction === 'find coordinator') this.#coordinator.drop();
       else if (reaction === 'stop' || reaction === 'fail') {
         const error = groupFailure(name, response.errorCode, { config, broker });

@@ -5,7 +5,13 @@ import type { Logger } from '../logger';
 import type { OffsetStore } from '../offsets/OffsetStore';
 import { keyOf } from '../stream/PartitionTopicInfo';
 import type { TopicPartition } from '../types';
-import { decodeReport, encodeReport, mergeReports, type KnownPartitions } from './knownPartitions';
+import {
+  decodeReport,
+  encodeReport,
+  mergeReports,
+  type KnownPartitions,
+  type PartitionReport,
+} from './knownPartitions';
 
 const NONE: ReadonlySet<string> = new Set();
 const NO_REPORT = Buffer.alloc(0);
@@ -22,7 +28,7 @@ export interface NewPartitionsOptions {
  * Finds the partitions that were created while the group was running. It notices them some time after their first messages, which
  * nobody would read with `auto.offset.reset=largest`. So they are read from their first message.
  *
- * Each member knows which partitions there were when it started. It tells the leader when it joins, and the leader tells all members what
+ * Each member knows which partitions there were when it started. It tells the leader when it joins, and the leader passes on what
  * the oldest of them knows, so that a member that has just started gets it right, too. Leaders of other kinds ignore this; then each
  * member uses what it knows itself.
  */
@@ -58,17 +64,40 @@ export class NewPartitions {
     return encodeReport({ known: ofTopics, isExperienced: this.#isExperienced });
   }
 
-  /** As the leader: what all members must know. */
-  async merge(reports: readonly Buffer[]): Promise<Buffer> {
-    const { config, logger } = this.#options;
-    const merged = mergeReports(reports.flatMap((bytes) => decodeReport(bytes) ?? []));
-    if (merged.isExperienced || !config['auto.commit.enable']) return encodeReport(merged);
-    try {
-      return encodeReport({ ...merged, known: await this.#knownBefore(merged.known) });
-    } catch (error) {
-      logger.info('partitions that were added while the group had no members cannot be found', { error });
-      return encodeReport(merged);
-    }
+  /**
+   * As the leader: what to tell the members that would start a partition at the wrong place, by member id. The others are told nothing,
+   * because brokers refuse consumers with `group.protocol=consumer` while any assignment of the group has user data.
+   */
+  async corrections(
+    userData: ReadonlyMap<string, Buffer>,
+    existing: ReadonlyMap<string, readonly number[]>,
+  ): Promise<ReadonlyMap<string, Buffer>> {
+    const members = [...userData].flatMap(([memberId, bytes]) => {
+      const report = decodeReport(bytes);
+      return report === null ? [] : [{ memberId, ...report }];
+    });
+    const merged = await this.#merge(members);
+    const isMistaken = ({ known }: PartitionReport, at: TopicPartition): boolean =>
+      known.has(at.topic) && isNew(at, known) !== isNew(at, merged.known);
+    const disputed = await this.#withoutOffset(
+      [...existing]
+        .flatMap(([topic, ids]) => ids.map((partition) => ({ topic, partition })))
+        .filter((at) => members.some((member) => isMistaken(member, at))),
+    );
+    const mistaken = members.filter((member) => disputed.some((at) => isMistaken(member, at)));
+    return new Map(mistaken.map(({ memberId }) => [memberId, encodeReport(merged)]));
+  }
+
+  /** As a static leader that has restarted: partitions that it had not assigned were added while it was away. */
+  inherit(assigned: ReadonlyMap<string, readonly number[]>): void {
+    if (this.#known === null) return;
+    this.#known = new Map(
+      Array.from(this.#known, ([topic, count]) => {
+        const before = assigned.get(topic)?.length ?? 0;
+        // A topic without any may be an old one that the group did not subscribe to.
+        return [topic, before === 0 ? count : Math.min(before, count)];
+      }),
+    );
   }
 
   /** What the leader has told this member. */
@@ -86,12 +115,29 @@ export class NewPartitions {
     const known = this.#known;
     if (known === null) return NONE;
     return new Set(
-      partitions
-        .filter(
-          (at) => typeof offsets.get(keyOf(at)) !== 'number' && at.partition >= (known.get(at.topic) ?? 0),
-        )
-        .map(keyOf),
+      partitions.filter((at) => typeof offsets.get(keyOf(at)) !== 'number' && isNew(at, known)).map(keyOf),
     );
+  }
+
+  /** What all members together know. */
+  async #merge(reports: readonly PartitionReport[]): Promise<PartitionReport> {
+    const { config, logger } = this.#options;
+    const merged = mergeReports(reports);
+    if (merged.isExperienced || !config['auto.commit.enable']) return merged;
+    try {
+      return { ...merged, known: await this.#knownBefore(merged.known) };
+    } catch (error) {
+      logger.info('partitions that were added while the group had no members cannot be found', { error });
+      return merged;
+    }
+  }
+
+  /** All of them if the offsets cannot be read. */
+  async #withoutOffset(partitions: readonly TopicPartition[]): Promise<readonly TopicPartition[]> {
+    if (partitions.length === 0) return partitions;
+    const { store, signal } = this.#options;
+    const offsets = await store.read(partitions, signal).catch(() => null);
+    return partitions.filter((at) => typeof offsets?.get(keyOf(at)) !== 'number');
   }
 
   /**
@@ -117,4 +163,8 @@ export class NewPartitions {
     }
     return before;
   }
+}
+
+function isNew({ topic, partition }: TopicPartition, known: KnownPartitions): boolean {
+  return partition >= (known.get(topic) ?? 0);
 }

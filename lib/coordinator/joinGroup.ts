@@ -4,6 +4,7 @@ import { joinGroupRequest, syncGroupRequest, type JoinGroupResponse } from '../k
 import { delay } from '../util/delay';
 import type { AssignorName } from './assignors';
 import type { GroupSession } from './GroupSession';
+import { groupToLead, type LedGroup } from './groupToLead';
 import { supported, type MemberResponse } from './MemberRequests';
 
 /** The coordinator responds to JoinGroup after the rebalance timeout at the latest; this is for the way. */
@@ -29,7 +30,7 @@ export interface JoinOptions {
   readonly sessionTimeoutMs: number;
   readonly rebalanceTimeoutMs: number;
   /** Divides the partitions among all members, by member id. Called if this member is the leader. */
-  readonly assign: (joined: JoinGroupResponse) => Promise<ReadonlyMap<string, Buffer>>;
+  readonly assign: (group: LedGroup) => Promise<ReadonlyMap<string, Buffer>>;
   readonly signal: AbortSignal;
 }
 
@@ -83,7 +84,8 @@ export async function joinGroup(session: GroupSession, options: JoinOptions): Pr
     session.enter(generation);
 
     // 2. The leader assigns the partitions. Everyone else syncs at once, and waits for that.
-    const assignments = joined.leaderId === memberId ? await assign(joined) : new Map<string, Buffer>();
+    const led = await groupToLead(session, joined, { limitMs: sessionTimeoutMs, signal });
+    const assignments = led === null ? new Map<string, Buffer>() : await assign(led);
 
     // 3. Sync. The coordinator responds when the leader has sent the assignment.
     const synced = await session.request(

@@ -16,7 +16,8 @@ import {
   UNSUPPORTED_VERSION,
 } from '../kafka/errorCodes';
 
-export type MemberRequest = 'JoinGroup' | 'SyncGroup' | 'Heartbeat' | 'LeaveGroup' | 'OffsetCommit';
+export type MemberRequest =
+  'JoinGroup' | 'SyncGroup' | 'Heartbeat' | 'LeaveGroup' | 'OffsetCommit' | 'DescribeGroups';
 
 /**
  * What a member does when the coordinator responds with an error.
@@ -74,6 +75,7 @@ const REACTIONS: Readonly<Record<MemberRequest, Readonly<Record<number, Reaction
   LeaveGroup: { ...ALWAYS, [UNKNOWN_MEMBER_ID]: 'accept', [FENCED_INSTANCE_ID]: 'accept' },
   // The next owner continues from the last commit that was accepted.
   OffsetCommit: ALWAYS,
+  DescribeGroups: ALWAYS,
 };
 
 /** Errors that are not in the table, such as UNKNOWN_SERVER_ERROR, may be temporary. */

@@ -317,6 +317,23 @@ describe('static members', () => {
     expect(member.errors).toEqual([]);
   });
 
+  it('go on if a join that they had given up arrives after the next one', async () => {
+    await using group = await CoordinatedGroup.withTap({ kafka: '3.9', topics: { t: 2 } });
+    const late = group.tap.delay('JoinGroup', 'member');
+    const member = await group.member('member', {
+      properties: {
+        'group.instance.id': 'same',
+        'max.poll.interval.ms': 1_000,
+        'rebalance.drain.timeout.ms': 50,
+      },
+    });
+    await late.deliver();
+    await waitFor(() => lostBy(member) > 0, { description: 'the loss of the partitions' });
+    group.cluster.produce('t', numbered(10));
+    await group.untilReceived([member], numbered(10));
+    expect(member.errors).toEqual([]);
+  });
+
   it('stop for good, with a clear error, when another process takes their group.instance.id', async () => {
     await using group = await CoordinatedGroup.start({ kafka: '3.9', topics: { t: 2 } });
     const first = await group.member('first', asStatic('same'));

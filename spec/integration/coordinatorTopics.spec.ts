@@ -1,3 +1,4 @@
+import { decodeAssignment } from '../../lib/coordinator/consumerProtocol';
 import { silentLogger } from '../../lib/logger';
 import { CoordinatedGroup, numbered, valuesOf } from '../support/members/CoordinatedGroup';
 import { waitFor } from '../support/waitFor';
@@ -76,6 +77,37 @@ describe('a coordinated group', () => {
     const second = await group.member('second', { properties: largest });
     await group.untilReceived([second], ['a']);
     expect(valuesOf([first, second])).toEqual(['a']);
+  });
+
+  it('with auto.offset.reset=largest, also reads one so that was added while its static leader restarted', async () => {
+    await using group = await CoordinatedGroup.start({ kafka: '3.9', topics: { t: 1 } });
+    const asStatic = {
+      ...properties,
+      'auto.offset.reset': 'largest',
+      'group.instance.id': 'one',
+      'session.timeout.ms': 300_000,
+    } as const;
+    const first = await group.member('first', { properties: asStatic });
+    await first.stop();
+    group.cluster.addPartitions('t', 2);
+    group.cluster.produce('t', [{ value: 'a', partition: 1 }]);
+    const second = await group.member('second', { properties: asStatic });
+    await group.untilReceived([second], ['a']);
+    expect(second.owned).toEqual(['t/0', 't/1']);
+  });
+
+  it('has no user data in its assignments once the added partitions have offsets', async () => {
+    await using group = await CoordinatedGroup.withTap({ kafka: '3.9', topics: { t: 1 } });
+    const largest = { ...properties, 'auto.offset.reset': 'largest' } as const;
+    const first = await group.member('first', { properties: largest });
+    group.cluster.addPartitions('t', 2);
+    group.cluster.produce('t', [{ value: 'a', partition: 1 }]);
+    await group.untilReceived([first], ['a']);
+    await group.untilShared([first, await group.member('second', { properties: largest })]);
+    const sent = group.tap.requests('SyncGroup').flatMap(({ assignments }) => assignments);
+    expect(new Set(sent.map(({ assignment }) => String(decodeAssignment(assignment).userData)))).toEqual(
+      new Set(['']),
+    );
   });
 
   it('logs one warning for a misspelt topic, and one for a filter that selects nothing', async () => {

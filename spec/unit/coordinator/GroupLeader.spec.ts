@@ -1,9 +1,9 @@
 import { decodeAssignment, encodeSubscription } from '../../../lib/coordinator/consumerProtocol';
 import { GroupLeader } from '../../../lib/coordinator/GroupLeader';
+import type { LedGroup } from '../../../lib/coordinator/groupToLead';
 import type { NewPartitions } from '../../../lib/coordinator/NewPartitions';
 import { ConnectorError } from '../../../lib/errors';
 import type { BrokerView } from '../../../lib/fetch/BrokerView';
-import type { JoinGroupResponse } from '../../../lib/kafka/groupMembership';
 import { silentLogger } from '../../../lib/logger';
 import type { TopicPartition } from '../../../lib/types';
 
@@ -19,21 +19,16 @@ function leaderOf(topics: Record<string, number | ConnectorError>): GroupLeader 
     partitionsOf: (names: Iterable<string>) =>
       Promise.resolve(new Map(Array.from(names, (name) => [name, describe(name)]))),
   } as unknown as BrokerView;
-  const newPartitions = { merge: () => Promise.resolve(NO_DATA) } as unknown as NewPartitions;
+  const newPartitions = {
+    corrections: () => Promise.resolve(new Map()),
+    inherit: () => undefined,
+  } as unknown as NewPartitions;
   return new GroupLeader(cluster, newPartitions, silentLogger);
 }
 
-function joined(
-  metadata: Record<string, Buffer>,
-  options: Partial<JoinGroupResponse> = {},
-): JoinGroupResponse {
+function joined(metadata: Record<string, Buffer>, options: Partial<LedGroup> = {}): LedGroup {
   return {
-    errorCode: 0,
-    generationId: 1,
     protocolName: 'range',
-    leaderId: 'a',
-    skipAssignment: false,
-    memberId: 'a',
     members: Object.entries(metadata).map(([memberId, bytes]) => ({
       memberId,
       instanceId: null,
@@ -43,7 +38,7 @@ function joined(
   };
 }
 
-async function assignedBy(leader: GroupLeader, response: JoinGroupResponse): Promise<Record<string, string>> {
+async function assignedBy(leader: GroupLeader, response: LedGroup): Promise<Record<string, string>> {
   const assignments = await leader.assign(response);
   const text = ({ topic, partition }: TopicPartition): string => `${topic}/${partition}`;
   return Object.fromEntries(
@@ -102,7 +97,10 @@ describe('the leader of a coordinated group', () => {
   it('that has restarted as a static member assigns nothing, but watches the topics', async () => {
     const topics = { t: 1 };
     const leader = leaderOf(topics);
-    expect(await assignedBy(leader, joined({ a: subscribing('t') }, { skipAssignment: true }))).toEqual({});
+    const members = { a: subscribing('t') };
+    const inherited = [...(await leaderOf(topics).assign(joined(members))).values()];
+    expect(await assignedBy(leader, joined(members, { inherited }))).toEqual({});
+    expect(await leader.mustAssignAgain()).toBe(false);
     topics.t = 2;
     expect(await leader.mustAssignAgain()).toBe(true);
   });
