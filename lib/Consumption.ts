@@ -2,7 +2,7 @@ import type { Claim } from './Claim';
 import type { ResolvedConfig } from './config/configTable';
 import { ConnectorError } from './errors';
 import type { Events } from './events';
-import { claimedPartition, isUnbroken } from './fetch/claimedPartition';
+import { ClaimedPartitions } from './fetch/ClaimedPartitions';
 import { ConsumerFetcherManager } from './fetch/ConsumerFetcherManager';
 import type { Codecs } from './kafka/compression/codecs';
 import type { Logger } from './logger';
@@ -12,7 +12,7 @@ import type { WriteOptions } from './offsets/OffsetStore';
 import { assertOffset } from './offsets/partitionArguments';
 import { isPending, readPendingPositions } from './offsets/pendingPositions';
 import type { MessageStream } from './stream/MessageStream';
-import { keyOf, type PartitionTopicInfo } from './stream/PartitionTopicInfo';
+import type { PartitionTopicInfo } from './stream/PartitionTopicInfo';
 import type { NextOffset, OwnedPartition, TopicPartition } from './types';
 import { delay } from './util/delay';
 
@@ -42,8 +42,8 @@ const POSITIONS_LIMIT_MS = 5_000;
  * Controls fetchers, streams and positions for a membership, which only says which partitions to consume: it calls
  * `claim` and `start`, later `stop`, `commit…` and `release`, or `letGo` if the claim is lost.
  *
- * States: partitions are claimed from `claim` to `release` or `letGo`. At any other time nothing is owned and nothing
- * is committed. While partitions are claimed, messages are delivered from `start` to `stop`.
+ * A partition is owned from `claim` to `release` or `letGo`. At any other time nothing is committed for it. While it is
+ * owned, its messages are delivered from `start` to `stop`. Partitions that a call does not name keep their state.
  */
 export class Consumption {
   readonly #config: ResolvedConfig;
@@ -53,18 +53,13 @@ export class Consumption {
   readonly #codecs: Codecs;
   /** All streams, by topic (or {@link ALL_TOPICS}) and thread id. */
   readonly #streams = new Map<string, Stream>();
-  /** The partitions of the last claim, by key. They keep their positions if they are claimed again. */
-  #infos = new Map<string, PartitionTopicInfo>();
-  /** The tenures of the last claim. */
-  #tenures: Claim['tenures'] = new Map();
-  /** The current claim; null between two claims. */
+  readonly #partitions: ClaimedPartitions;
+  /** The latest claim; null once all partitions are released. */
   #claim: Claim | null = null;
   /** The fetchers of the current claim, until `stop`. They run from `start` on. */
   #fetchers: ConsumerFetcherManager | null = null;
-  /** Whether these fetchers run. */
-  #isRunning = false;
-  /** The partitions that the application has paused, by key. Survives rebalances. */
-  readonly #paused = new Set<string>();
+  /** The partitions that they fetch; null while they do not run. */
+  #running: ReadonlySet<PartitionTopicInfo> | null = null;
   readonly #commits: OffsetCommits;
   readonly #firstPositions: FirstPositions;
   /** Aborted when the claim ends. */
@@ -75,14 +70,12 @@ export class Consumption {
     this.#events = events;
     this.#logger = logger;
     this.#codecs = codecs;
-    this.#commits = new OffsetCommits(
-      events,
-      (info) => this.#claim !== null && this.#infos.get(keyOf(info)) === info,
-    );
+    this.#partitions = new ClaimedPartitions(config['fetch.message.max.bytes']);
+    this.#commits = new OffsetCommits(events, this.#partitions.isOwned);
     this.#firstPositions = new FirstPositions({
-      claimed: () => (this.#claim === null ? null : [...this.#infos.values()]),
+      claimed: () => (this.#claim === null ? null : this.#partitions.owned),
       commit: config['auto.commit.enable']
-        ? (infos) => this.#commitProcessed(infos, { retryOnFailure: false })
+        ? (infos) => this.commitProcessed(infos, { retryOnFailure: false })
         : null,
       logger,
     });
@@ -100,6 +93,11 @@ export class Consumption {
     this.#streams.clear();
   }
 
+  /** All claimed partitions. Released and lost ones count until the next claim: they may still have to be stopped. */
+  get partitions(): ReadonlySet<TopicPartition> {
+    return new Set(this.#partitions.all);
+  }
+
   /** Whether partitions are claimed, so that their positions can be stored. */
   get isClaimed(): boolean {
     return this.#claim !== null;
@@ -107,52 +105,66 @@ export class Consumption {
 
   /** Whether messages are fetched and delivered. */
   get isRunning(): boolean {
-    return this.#claim !== null && this.#isRunning;
+    return this.#claim !== null && this.#running !== null;
   }
 
   /** Whether exactly these partitions are claimed and being consumed. */
   isConsuming(partitions: Claim['partitions']): boolean {
-    if (!this.isRunning || partitions.length !== this.#infos.size) return false;
-    return partitions.every((at) => this.#infos.get(keyOf(at))?.threadId === at.threadId);
+    if (!this.isRunning || partitions.length !== this.#running?.size) return false;
+    return partitions.every((at) => this.#partitions.among([at])[0]?.threadId === at.threadId);
   }
 
   /**
-   * Stops fetching and delivery, and discards what was fetched. Then waits until the application has processed its
-   * current messages, at most `rebalance.drain.timeout.ms`. The partitions stay claimed, so positions can be stored.
+   * Stops fetching and delivering these partitions, and discards what was fetched. Then waits until the application has
+   * processed their current messages, at most `rebalance.drain.timeout.ms`. They stay owned, so positions can be stored.
    */
-  async stop(): Promise<void> {
+  async stop(partitions: Iterable<TopicPartition>): Promise<void> {
+    const stopping = new Set(this.#partitions.among(partitions));
+    const others = new Set([...(this.#running ?? [])].filter((info) => !stopping.has(info)));
+    const isStopped = (info: PartitionTopicInfo): boolean => !others.has(info);
     const streams = [...this.#streams.values()];
-    for (const stream of streams) stream.stop();
-    this.#isRunning = false;
+    for (const stream of streams) stream.stop(isStopped);
+    this.#running = null;
     await this.#fetchers?.stop();
     this.#fetchers = null;
-    for (const stream of streams) stream.stop(); // the last responses may have arrived in the meantime
+    for (const stream of streams) stream.stop(isStopped); // the last responses may have arrived in the meantime
+    if (others.size > 0 && this.#claim !== null) {
+      this.#fetchers = this.#newFetchers(this.#claim);
+      this.#run([...others]);
+    }
     const drained = new AbortController();
     await Promise.race([
-      Promise.all(streams.map((stream) => stream.drained())),
+      Promise.all(streams.map((stream) => stream.drained(isStopped))),
       delay(this.#config['rebalance.drain.timeout.ms'], drained.signal),
     ]);
     drained.abort();
-    for (const { inProgress } of streams) if (inProgress !== null) this.#warnOfSlowProcessing(inProgress);
-    for (const info of this.#infos.values()) info.discardFetched();
+    for (const stream of streams) {
+      const message = stream.inProgress(isStopped);
+      if (message !== null) this.#warnOfSlowProcessing(message);
+    }
+    for (const info of stopping) info.discardFetched();
   }
 
   /**
    * Whether messages would be repeated if the next owner started at the stored position. Also valid after `release`.
    */
   isAhead(at: TopicPartition): boolean {
-    return this.#infos.get(keyOf(at))?.isAhead ?? false;
+    return this.#partitions.among([at]).some((info) => info.isAhead);
   }
 
-  /** Stores the positions after the last processed messages. */
-  commitProcessed(options: WriteOptions): Promise<void> {
-    return this.#commitProcessed([...this.#infos.values()], options);
+  /** Stores the positions after the last processed messages of those of these partitions that are owned. */
+  commitProcessed(partitions: Iterable<TopicPartition>, options: WriteOptions): Promise<void> {
+    const infos = this.#partitions.among(partitions).filter(this.#partitions.isOwned);
+    return this.#commit(
+      infos.map((info) => [info, info.processedOffset]),
+      options,
+    );
   }
 
   /** Stores the positions after the last delivered messages. */
   async commitDelivered(): Promise<void> {
     await this.#commit(
-      Array.from(this.#infos.values(), (info) => [info, info.deliveredOffset]),
+      this.#partitions.owned.map((info) => [info, info.deliveredOffset]),
       { retryOnFailure: true },
     );
   }
@@ -160,20 +172,19 @@ export class Consumption {
   /** Stores exactly these positions. If a partition is listed several times, the last one counts. */
   async commitExactly(offsets: readonly NextOffset[]): Promise<void> {
     for (const at of offsets) assertOffset('commitOffsets', at, at.nextOffset);
-    const positions = new Map(offsets.map((at) => [this.#owned(at), at.nextOffset]));
+    const positions = new Map(offsets.map((at) => [this.#partitions.getOwned(at), at.nextOffset]));
     await this.#commit(positions, { retryOnFailure: true });
   }
 
   /**
-   * Ends the claim. From now on nothing can be committed for it. Waits for a commit that is already running, so that it
-   * cannot overwrite one of the next owner. Positions are kept for the next claim.
+   * Gives up these partitions, which must be stopped. From now on nothing can be committed for them. Waits for a commit
+   * that is already running, so that it cannot overwrite one of the next owner. Positions are kept for the next claim.
    */
-  async release(): Promise<void> {
+  async release(partitions: Iterable<TopicPartition>): Promise<void> {
     if (this.#claim === null) return;
-    this.#claimEnds.abort();
-    this.#claim = null;
+    const released = this.#disown(partitions);
     await this.#commits.idle();
-    this.#events.emit('partitions:released', { partitions: this.#partitions() });
+    this.#events.emit('partitions:released', { partitions: released });
   }
 
   /**
@@ -182,57 +193,34 @@ export class Consumption {
    */
   letGo(): void {
     if (this.#claim === null) return;
-    this.#claimEnds.abort();
-    this.#claim = null;
+    const lost = this.#disown(this.partitions);
+    this.#running = null;
     for (const stream of this.#streams.values()) stream.stop();
     void this.#fetchers?.stop();
-    this.#events.emit('partitions:lost', { partitions: this.#partitions() });
+    this.#events.emit('partitions:lost', { partitions: lost });
   }
 
-  /** Sets the partitions that this member owns. Their positions can now be moved and stored. Nothing is fetched yet. */
+  /** Adds partitions to those that this member owns. Their positions can now be moved and stored. They are not fetched yet. */
   claim(claim: Claim): void {
-    this.#infos = new Map(claim.partitions.map((at) => [keyOf(at), this.#infoFor(at, claim)]));
-    this.#tenures = claim.tenures;
-    this.#claim = claim;
-    const { changed } = this.#firstPositions;
-    this.#fetchers = new ConsumerFetcherManager({
-      config: this.#config,
-      events: this.#events,
-      logger: this.#logger,
-      codecs: this.#codecs,
-      cluster: claim.cluster,
-      onReset: changed,
+    this.#partitions.add(claim, ({ topic, threadId }) => {
+      const stream =
+        this.#streams.get(`${topic}/${threadId}`) ?? this.#streams.get(`${ALL_TOPICS}/${threadId}`);
+      if (stream === undefined) throw new Error(`no stream for ${topic} of ${threadId}`);
+      return stream.queue;
     });
-    this.#claimEnds = new AbortController();
-    void this.#firstPositions.store(this.#claimEnds.signal);
-    changed();
+    const isFirst = this.#claim === null;
+    this.#claim = claim;
+    if (this.#running === null) this.#fetchers = this.#newFetchers(claim);
+    if (isFirst) {
+      this.#claimEnds = new AbortController();
+      void this.#firstPositions.store(this.#claimEnds.signal);
+    }
+    this.#firstPositions.changed();
   }
 
   /** Starts to fetch the claimed partitions, and to deliver their messages to the streams of their threads. */
   start(): void {
-    const claim = this.#claim;
-    if (claim === null || this.#fetchers === null) {
-      throw new ConnectorError('SESSION_LOST', 'the session was lost before the fetchers were started');
-    }
-    this.#isRunning = true;
-    this.#fetchers.start(this.#infos.values());
-    for (const stream of this.#streams.values()) stream.start(claim.lease);
-    const pending: PartitionTopicInfo[] = [];
-    for (const info of this.#infos.values()) {
-      const { failure: error, queue, epoch } = info;
-      if (error === null) continue;
-      if (isPending(error)) pending.push(info);
-      else queue.put({ kind: 'failure', info, epoch, error });
-    }
-    void readPendingPositions({
-      infos: pending,
-      store: claim.store,
-      signal: this.#claimEnds.signal,
-      onPosition: () => {
-        this.#firstPositions.changed();
-        this.#fetchers?.wake();
-      },
-    });
+    this.#run(this.#partitions.owned.filter((info) => this.#running?.has(info) !== true));
   }
 
   /**
@@ -255,16 +243,14 @@ export class Consumption {
 
   /** The streams that own partitions, but have had no loop for this long. */
   unreadStreams(ms: number): Pick<Stream, 'threadId' | 'topic'>[] {
-    const infos = this.#claim === null ? [] : [...this.#infos.values()];
+    const infos = this.#partitions.owned;
     return [...this.#streams.values()].filter(
       ({ queue, unreadMs }) => unreadMs >= ms && infos.some((info) => info.queue === queue && !info.paused),
     );
   }
 
   ownedPartitions(): OwnedPartition[] {
-    if (this.#claim === null) return [];
-    return Array.from(
-      this.#infos.values(),
+    return this.#partitions.owned.map(
       ({ topic, partition, threadId, deliveredOffset, highWatermark, paused }) => ({
         topic,
         partition,
@@ -277,22 +263,12 @@ export class Consumption {
   }
 
   pause(partitions: Iterable<TopicPartition>): void {
-    for (const info of Array.from(partitions, (at) => this.#owned(at))) {
-      info.paused = true;
-      this.#paused.add(keyOf(info));
-    }
+    this.#partitions.pause(partitions);
     this.#fetchers?.wake(); // its queued chunks no longer block the other partitions
   }
 
   resume(partitions: Iterable<TopicPartition>): void {
-    // A paused partition may belong to another member now. Otherwise it would still be paused when it comes back.
-    for (const at of Array.from(partitions, (one) =>
-      this.#paused.has(keyOf(one)) ? one : this.#owned(one),
-    )) {
-      this.#paused.delete(keyOf(at));
-      const info = this.#infos.get(keyOf(at));
-      if (info !== undefined) info.paused = false;
-    }
+    this.#partitions.resume(partitions);
     this.#wake();
   }
 
@@ -301,7 +277,7 @@ export class Consumption {
    * before the offset was known: the partition may still be owned afterwards.
    */
   async seek(at: TopicPartition, to: number | 'smallest' | 'largest'): Promise<boolean> {
-    const info = this.#owned(at);
+    const info = this.#partitions.getOwned(at);
     const isNamed = to === 'smallest' || to === 'largest';
     if (!isNamed) assertOffset('seek', at, to);
     const nextOffset = isNamed ? await this.#lookUp(info, to) : to;
@@ -320,11 +296,51 @@ export class Consumption {
     );
   }
 
-  #commitProcessed(infos: readonly PartitionTopicInfo[], options: WriteOptions): Promise<void> {
-    return this.#commit(
-      infos.map((info) => [info, info.processedOffset]),
-      options,
-    );
+  #newFetchers({ cluster }: Claim): ConsumerFetcherManager {
+    return new ConsumerFetcherManager({
+      config: this.#config,
+      events: this.#events,
+      logger: this.#logger,
+      codecs: this.#codecs,
+      cluster,
+      onReset: this.#firstPositions.changed,
+    });
+  }
+
+  #run(infos: readonly PartitionTopicInfo[]): void {
+    const [claim, fetchers] = [this.#claim, this.#fetchers];
+    if (claim === null || fetchers === null) {
+      throw new ConnectorError('SESSION_LOST', 'the session was lost before the fetchers were started');
+    }
+    this.#running = new Set([...(this.#running ?? []), ...infos]);
+    fetchers.start(infos);
+    for (const stream of this.#streams.values()) stream.start(claim.lease);
+    const pending: PartitionTopicInfo[] = [];
+    for (const info of infos) {
+      const { failure: error, queue, epoch } = info;
+      if (error === null) continue;
+      if (isPending(error)) pending.push(info);
+      else queue.put({ kind: 'failure', info, epoch, error });
+    }
+    void readPendingPositions({
+      infos: pending,
+      store: claim.store,
+      signal: fetchers.stopped,
+      onPosition: () => {
+        this.#firstPositions.changed();
+        fetchers.wake();
+      },
+    });
+  }
+
+  /** Returns those that were owned. The claim ends with its last partition. */
+  #disown(partitions: Iterable<TopicPartition>): TopicPartition[] {
+    const released = this.#partitions.release(partitions);
+    if (this.#partitions.owned.length === 0) {
+      this.#claimEnds.abort();
+      this.#claim = null;
+    }
+    return released;
   }
 
   /** Null if the fetchers are stopped before the offset is known. */
@@ -332,9 +348,9 @@ export class Consumption {
     const fetchers = this.#fetchers;
     try {
       const offset = await fetchers?.lookUpOffset(info, time);
-      return fetchers === null || fetchers.isStopped ? null : (offset ?? null);
+      return fetchers === null || fetchers.stopped.aborted ? null : (offset ?? null);
     } catch (error) {
-      if (fetchers?.isStopped === true) return null;
+      if (fetchers?.stopped.aborted === true) return null;
       throw error;
     }
   }
@@ -351,41 +367,8 @@ export class Consumption {
     return this.#commits.commit(store, wanted, options);
   }
 
-  #infoFor(at: Claim['partitions'][number], { tenures, offsets, added }: Claim): PartitionTopicInfo {
-    const key = keyOf(at);
-    const streams = [at.topic, ALL_TOPICS].map((topic) => this.#streams.get(`${topic}/${at.threadId}`));
-    const queue = streams.find((stream) => stream !== undefined)?.queue;
-    if (queue === undefined) throw new Error(`no stream for ${at.topic} of ${at.threadId}`);
-    // If the store has lost its data (a new ZooKeeper, for example), this member still knows the position. A topic that
-    // was created again has other messages there.
-    const known = added.has(key) ? null : this.#infos.get(key)?.storedOffset;
-    const info = claimedPartition(at, queue, {
-      stored: offsets.get(key) ?? known ?? null,
-      before: isUnbroken(this.#tenures.get(key), tenures.get(key)) ? this.#infos.get(key) : undefined,
-      fetchSizeBytes: this.#config['fetch.message.max.bytes'],
-    });
-    info.paused = this.#paused.has(key);
-    info.isAdded = added.has(key);
-    return info;
-  }
-
-  #owned(at: TopicPartition): PartitionTopicInfo {
-    const info = this.#claim === null ? undefined : this.#infos.get(keyOf(at));
-    if (info === undefined) throw notOwned(at);
-    return info;
-  }
-
-  #partitions(): TopicPartition[] {
-    return Array.from(this.#infos.values(), ({ topic, partition }) => ({ topic, partition }));
-  }
-
   #wake(): void {
     for (const stream of this.#streams.values()) stream.wake();
     this.#fetchers?.wake();
   }
-}
-
-function notOwned({ topic, partition }: TopicPartition): ConnectorError {
-  const text = `${topic}/${partition} is not owned by this member at the moment; see ownedPartitions()`;
-  return new ConnectorError('NOT_OWNED', text, { topic, partition });
 }

@@ -112,12 +112,12 @@ export class ZKRebalanceListener implements GroupMembership {
     }
 
     // 1. Stop the fetchers, clear the queues, let the application process its current messages, and commit.
-    await this.#runs.step('stop-fetchers', () => consumption.stop());
+    await this.#runs.step('stop-fetchers', () => consumption.stop(consumption.partitions));
     if (config['auto.commit.enable']) await this.#runs.step('commit', () => this.#commit());
     await callbacks.beforeReleasingPartitions(consumption.ownedPartitions());
 
     // 2. Delete our owner nodes. From here on other members may claim the partitions.
-    await consumption.release();
+    await consumption.release(consumption.partitions);
     await this.#runs.step('release', () => member.ownership.release((at) => consumption.isAhead(at)));
 
     // 3. Assign, from the current data in ZooKeeper: the previous steps may have taken a while.
@@ -136,7 +136,7 @@ export class ZKRebalanceListener implements GroupMembership {
       await callbacks.beforeStartingFetchers(consumerId, plan.assignment);
       await this.#runs.step('start-fetchers', () => consumption.start());
     } catch (error) {
-      await consumption.release();
+      await consumption.release(consumption.partitions);
       // What cannot be released now will be released by the next attempt, before it claims.
       await this.#runs.try('release', () => member.ownership.release((at) => consumption.isAhead(at)));
       throw error;
@@ -162,11 +162,11 @@ export class ZKRebalanceListener implements GroupMembership {
   /** The reverse of joining. Leaves nothing behind in ZooKeeper, and no handle in this process. */
   async #leave(): Promise<void> {
     const { consumption, config } = this.#options;
-    await this.#runs.try('stop-fetchers', () => consumption.stop());
+    await this.#runs.try('stop-fetchers', () => consumption.stop(consumption.partitions));
     if (config['auto.commit.enable']) {
       await this.#runs.try('commit', () => commitBeforeRelease(consumption, config));
     }
-    await consumption.release();
+    await consumption.release(consumption.partitions);
     await this.#runs.try('release', async () => this.#membership.current?.ownership.release());
     await this.#membership.close();
   }

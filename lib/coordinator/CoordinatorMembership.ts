@@ -160,10 +160,10 @@ export class CoordinatorMembership implements GroupMembership {
     }
 
     // 1. Stop the fetchers, clear queues and streams, let the application finish the messages being processed, commit.
-    await this.#runs.step('stop-fetchers', () => consumption.stop());
+    await this.#runs.step('stop-fetchers', () => consumption.stop(consumption.partitions));
     await this.#commit();
     await callbacks.beforeReleasingPartitions(consumption.ownedPartitions());
-    await this.#runs.step('release', () => consumption.release());
+    await this.#runs.step('release', () => consumption.release(consumption.partitions));
     if (this.#streams.areAllSilent) {
       // Other members get the partitions until the application reads a stream again.
       await this.#session.leave();
@@ -185,7 +185,7 @@ export class CoordinatorMembership implements GroupMembership {
       await callbacks.beforeStartingFetchers(consumerId, ownersOf(partitions));
       await this.#runs.step('start-fetchers', () => consumption.start());
     } catch (error) {
-      await consumption.release();
+      await consumption.release(consumption.partitions);
       throw error;
     }
     this.#runs.finished({ trigger, startedMs, mine: partitions, changed: true });
@@ -260,11 +260,11 @@ export class CoordinatorMembership implements GroupMembership {
 
   async #leave(): Promise<void> {
     const { consumption, config } = this.#options;
-    await this.#runs.try('stop-fetchers', () => consumption.stop());
+    await this.#runs.try('stop-fetchers', () => consumption.stop(consumption.partitions));
     if (config['auto.commit.enable']) {
       await this.#runs.try('commit', () => commitBeforeRelease(consumption, config));
     }
-    await consumption.release();
+    await consumption.release(consumption.partitions);
     await this.#session.leave();
     this.#session.close();
     this.#store.close();

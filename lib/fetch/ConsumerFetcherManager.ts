@@ -69,8 +69,10 @@ export class ConsumerFetcherManager {
     });
   }
 
+  /** Starts to fetch these partitions, in addition to those of earlier calls. */
   start(infos: Iterable<PartitionTopicInfo>): void {
     this.#leaderFinder.add(infos);
+    if (this.#running.size > 0) return;
     this.#track(this.#leaderFinder.run(this.#stopping.signal));
     this.#track(this.#stalled.run(this.#stopping.signal));
   }
@@ -80,9 +82,9 @@ export class ConsumerFetcherManager {
     for (const fetcher of this.#fetchers.values()) fetcher.wake();
   }
 
-  /** Whether `stop` was called. It ends look-ups of offsets. */
-  get isStopped(): boolean {
-    return this.#stopping.signal.aborted;
+  /** Aborted by `stop`, which also ends look-ups of offsets. */
+  get stopped(): AbortSignal {
+    return this.#stopping.signal;
   }
 
   /** The first offset in the log of a partition, or the next offset after its end. */

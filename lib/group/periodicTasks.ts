@@ -48,7 +48,7 @@ export function startPeriodicTasks({
   void every(UNREAD_INTERVAL_MS, (log) => warnOfUnread(consumption, log));
   if (config['auto.commit.enable']) {
     void every(config['auto.commit.interval.ms'], () =>
-      consumption.commitProcessed({ retryOnFailure: false }),
+      consumption.commitProcessed(consumption.partitions, { retryOnFailure: false }),
     );
   }
 }

@@ -14,6 +14,7 @@ export function commitBeforeRelease(consumption: Consumption, config: ResolvedCo
       'COMMIT_FAILED',
       `not committed within offsets.channel.socket.timeout.ms (${limitMs})`,
     );
-  const commit = (): Promise<void> => consumption.commitProcessed({ retryOnFailure: true });
+  const commit = (): Promise<void> =>
+    consumption.commitProcessed(consumption.partitions, { retryOnFailure: true });
   return config['offsets.storage'] === 'zookeeper' ? commit() : withinTime({ limitMs, late }, commit);
 }

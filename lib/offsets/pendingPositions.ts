@@ -28,7 +28,7 @@ export interface PendingReading {
   /** Partitions whose positions could not be read when they were claimed. */
   readonly infos: readonly PartitionTopicInfo[];
   readonly store: OffsetStore;
-  /** Aborted at the end of the claim. */
+  /** Aborted when the fetchers stop. */
   readonly signal: AbortSignal;
   /** Called when one of them can be fetched. */
   readonly onPosition: () => void;

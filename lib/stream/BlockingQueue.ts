@@ -1,6 +1,6 @@
 import type { ConnectorError } from '../errors';
 import type { MessageCursor } from '../kafka/records/MessageCursor';
-import type { PartitionTopicInfo } from './PartitionTopicInfo';
+import { ALL, type PartitionTopicInfo, type Selection } from './PartitionTopicInfo';
 
 interface ChunkBase {
   readonly info: PartitionTopicInfo;
@@ -52,7 +52,7 @@ export type Chunk = MessageChunk | ResetChunk | FailureChunk | UnauthorizedChunk
  */
 export class BlockingQueue {
   /** Oldest first. */
-  readonly #chunks: Chunk[] = [];
+  #chunks: Chunk[] = [];
   /** `queued.max.message.chunks` */
   readonly #capacity: number;
   /** Called when a chunk has been added, because the stream may be waiting for it. */
@@ -98,8 +98,8 @@ export class BlockingQueue {
     this.#chunks.unshift(chunk);
   }
 
-  clear(): void {
-    this.#chunks.length = 0;
+  clear(which: Selection = ALL): void {
+    this.#chunks = this.#chunks.filter(({ info }) => !which(info));
     this.onSpace();
   }
 

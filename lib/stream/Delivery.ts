@@ -2,7 +2,7 @@ import type { ConnectorError } from '../errors';
 import type { Message, MessageBatch, StreamOptions, TopicPartition } from '../types';
 import type { BlockingQueue, Chunk, MessageChunk } from './BlockingQueue';
 import { MessageDecoder } from './decoders';
-import type { PartitionTopicInfo } from './PartitionTopicInfo';
+import { ALL, type PartitionTopicInfo, type Selection } from './PartitionTopicInfo';
 
 /** Proof that this member still owns its partitions. */
 export interface Lease {
@@ -64,8 +64,8 @@ export class Delivery<K, V> {
   }
 
   /** The last message in progress; null if the application has requested the next one. */
-  get inProgress(): (TopicPartition & { readonly offset: number }) | null {
-    if (this.#inProgress === null) return null;
+  inProgress(which: Selection = ALL): (TopicPartition & { readonly offset: number }) | null {
+    if (this.#inProgress === null || !which(this.#inProgress)) return null;
     const { topic, partition } = this.#inProgress;
     return { topic, partition, offset: this.#inProgressNext - 1 };
   }
@@ -84,11 +84,17 @@ export class Delivery<K, V> {
     this.#inProgress = null;
   }
 
-  /** Stops delivery and discards everything that was fetched. The message in progress stays in progress. */
-  stop(): void {
+  /** Stops delivery and discards what was fetched for these partitions. Messages in progress stay in progress. */
+  stop(which: Selection = ALL): void {
     this.#stopped = true;
+    this.putBack();
+    this.#queue.clear(which);
+  }
+
+  /** Returns the rest of the current chunk to the queue. */
+  putBack(): void {
+    if (this.#chunk !== undefined) this.#queue.putBack(this.#chunk);
     this.#chunk = undefined;
-    this.#queue.clear();
   }
 
   /** Delivers messages, as long as the lease is valid. */

@@ -7,7 +7,7 @@ import { BlockingQueue } from './BlockingQueue';
 import { Delivery, type Lease } from './Delivery';
 import type { EventLoopTurn } from './EventLoopTurn';
 import { MessageReadable } from './MessageReadable';
-import type { PartitionTopicInfo } from './PartitionTopicInfo';
+import { ALL, type PartitionTopicInfo, type Selection } from './PartitionTopicInfo';
 import { StreamLoop, type LoopSource } from './StreamLoop';
 import { assertLoopOptions } from './streamOptions';
 
@@ -198,9 +198,9 @@ export class MessageStream<K, V> implements KafkaStream<K, V>, LoopSource {
     }
   }
 
-  /** Stops delivery and discards everything that was fetched. The message in progress stays in progress. */
-  stop(): void {
-    this.#delivery.stop();
+  /** Stops delivery and discards what was fetched for these partitions. Messages in progress stay in progress. */
+  stop(which: Selection = ALL): void {
+    this.#delivery.stop(which);
   }
 
   /** How long ago the application stopped reading the stream; 0 while a loop runs or the stream is paused on purpose. */
@@ -214,13 +214,13 @@ export class MessageStream<K, V> implements KafkaStream<K, V>, LoopSource {
   }
 
   /** The message that the running loop is processing (of a batch, the last one); null if there is none. */
-  get inProgress(): (TopicPartition & { readonly offset: number }) | null {
-    return this.#loop === null ? null : this.#delivery.inProgress;
+  inProgress(which: Selection): (TopicPartition & { readonly offset: number }) | null {
+    return this.#loop === null ? null : this.#delivery.inProgress(which);
   }
 
   /** Resolves when no message is in progress: the application has requested the next one, or no loop runs. */
-  drained(): Promise<void> {
-    if (this.inProgress === null) return Promise.resolve();
+  drained(which: Selection = ALL): Promise<void> {
+    if (this.inProgress(which) === null) return Promise.resolve();
     return new Promise((resolve) => {
       this.#onDrained = () => {
         this.#onDrained = null;

@@ -174,6 +174,11 @@ export class PartitionTopicInfo implements TopicPartition {
   }
 }
 
+/** Selects some partitions of a stream. */
+export type Selection = (info: PartitionTopicInfo) => boolean;
+
+export const ALL: Selection = () => true;
+
 /** The key of a partition in maps. Topic names contain no slash. */
 export function keyOf(at: TopicPartition): string {
   return `${at.topic}/${at.partition}`;

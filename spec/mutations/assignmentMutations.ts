@@ -89,7 +89,7 @@ export const ASSIGNMENT_MUTATIONS: readonly Mutation[] = [
         file: 'lib/ZKRebalanceListener.ts',
         find: 'const before = await this.#lookAhead(member);',
         replace:
-          "await this.#runs.step('stop-fetchers', () => consumption.stop());\n    const before = await this.#lookAhead(member);",
+          "await this.#runs.step('stop-fetchers', () => consumption.stop(consumption.partitions));\n    const before = await this.#lookAhead(member);",
       },
     ],
     spec: SPECS.malformedRegistration,

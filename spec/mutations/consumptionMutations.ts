@@ -11,7 +11,7 @@ export const CONSUMPTION_MUTATIONS: readonly Mutation[] = [
     edits: [
       {
         file: FILE,
-        find: 'Promise.all(streams.map((stream) => stream.drained())),',
+        find: 'Promise.all(streams.map((stream) => stream.drained(isStopped))),',
         replace: 'Promise.resolve(),',
       },
     ],
@@ -33,12 +33,12 @@ export const CONSUMPTION_MUTATIONS: readonly Mutation[] = [
     edits: [
       {
         file: FILE,
-        find: 'for (const stream of streams) stream.stop();\n    this.#isRunning = false;',
-        replace: 'this.#isRunning = false;',
+        find: 'for (const stream of streams) stream.stop(isStopped);\n    this.#running = null;',
+        replace: 'this.#running = null;',
       },
       {
         file: FILE,
-        find: 'for (const stream of streams) stream.stop(); // the last',
+        find: 'for (const stream of streams) stream.stop(isStopped); // the last',
         replace: '// the last',
       },
     ],
@@ -49,7 +49,7 @@ export const CONSUMPTION_MUTATIONS: readonly Mutation[] = [
     edits: [
       {
         file: FILE,
-        find: 'for (const info of this.#infos.values()) info.discardFetched();',
+        find: 'for (const info of stopping) info.discardFetched();',
         replace: '',
       },
     ],
@@ -60,15 +60,15 @@ export const CONSUMPTION_MUTATIONS: readonly Mutation[] = [
     edits: [
       {
         file: FILE,
-        find: 'this.#claim = null;\n    await this.#commits.idle();',
-        replace: 'await this.#commits.idle();',
+        find: 'const released = this.#disown(partitions);',
+        replace: 'const released = [...partitions];',
       },
     ],
     spec: SPECS.commitDuringRebalance,
   },
   {
     fault: 'partitions of a lost session stay claimed',
-    edits: [{ file: FILE, find: 'this.#claim = null;\n    for (const stream', replace: 'for (const stream' }],
+    edits: [{ file: FILE, find: 'this.#disown(this.partitions);', replace: '[...this.partitions];' }],
     spec: SPECS.expiredSession,
   },
   {

@@ -28,7 +28,7 @@ export const COORDINATOR_MUTATIONS: readonly Mutation[] = [
     fault: 'a member of a coordinated group does not stop its streams before it joins again',
     edits: [
       inMembership(
-        "await this.#runs.step('stop-fetchers', () => consumption.stop());",
+        "await this.#runs.step('stop-fetchers', () => consumption.stop(consumption.partitions));",
         "await this.#runs.step('stop-fetchers', () => undefined);",
       ),
     ],

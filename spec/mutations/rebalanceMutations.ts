@@ -3,11 +3,11 @@ import { SPECS } from './specNames';
 
 const FILE = 'lib/ZKRebalanceListener.ts';
 
-const STOP = "await this.#runs.step('stop-fetchers', () => consumption.stop());";
+const STOP = "await this.#runs.step('stop-fetchers', () => consumption.stop(consumption.partitions));";
 const COMMIT = "if (config['auto.commit.enable']) await this.#runs.step('commit', () => this.#commit());";
-const COMMIT_PROCESSED = '=> consumption.commitProcessed({ retryOnFailure: true });';
+const COMMIT_PROCESSED = 'consumption.commitProcessed(consumption.partitions, { retryOnFailure: true });';
 const BEFORE_RELEASE = 'await callbacks.beforeReleasingPartitions(consumption.ownedPartitions());';
-const RELEASE = `await consumption.release();
+const RELEASE = `await consumption.release(consumption.partitions);
     await this.#runs.step('release', () => member.ownership.release((at) => consumption.isAhead(at)));`;
 const ASSIGN = "const plan = await this.#runs.step('assign', () => member.plan());";
 const CLAIM = "const tenures = await this.#runs.step('claim', () => member.ownership.claim(plan.mine));";
@@ -59,7 +59,7 @@ export const REBALANCE_MUTATIONS: readonly Mutation[] = [
   },
   {
     fault: 'a rebalance commits delivered messages that were not processed',
-    edits: [inCommit(COMMIT_PROCESSED, '=> consumption.commitDelivered();')],
+    edits: [inCommit(COMMIT_PROCESSED, 'consumption.commitDelivered();')],
     spec: SPECS.drainTimeout,
   },
   {
@@ -68,7 +68,7 @@ export const REBALANCE_MUTATIONS: readonly Mutation[] = [
       without(COMMIT),
       without(
         RELEASE,
-        `await this.#runs.step('release', () => member.ownership.release());\n    ${COMMIT}\n    await consumption.release();`,
+        `await this.#runs.step('release', () => member.ownership.release());\n    ${COMMIT}\n    await consumption.release(consumption.partitions);`,
       ),
     ],
     spec: SPECS.strictOrder,

@@ -35,7 +35,7 @@ describe('Consumption, commits', () => {
     await member.claim([0]);
     const open = member.store.block();
     const commit = member.consumption.commitExactly([{ ...member.at(0), nextOffset: 3 }]);
-    const release = member.consumption.release();
+    const release = member.consumption.release(member.consumption.partitions);
     expect(await isPending(release)).toBe(true);
     open();
     await Promise.all([commit, release]);
@@ -49,11 +49,11 @@ describe('Consumption, commits', () => {
     await member.claim([0]);
     const loop = member.stream.messages();
     for (let count = 0; count < 3; count += 1) await loop.next();
-    await consumption.commitProcessed({ retryOnFailure: false });
+    await consumption.commitProcessed(consumption.partitions, { retryOnFailure: false });
     expect(store.stored.get('orders/0')).toBe(2);
     await consumption.commitDelivered();
     expect(store.stored.get('orders/0')).toBe(3);
-    await consumption.commitProcessed({ retryOnFailure: false }); // positions never go back
+    await consumption.commitProcessed(consumption.partitions, { retryOnFailure: false }); // positions never go back
     await consumption.commitExactly([
       { ...member.at(0), nextOffset: 5 },
       { ...member.at(0), nextOffset: 4 },
@@ -321,7 +321,7 @@ describe('Consumption, stopped partitions', () => {
     await member.consumption.seek(member.at(0), 1);
     await reader.until(5);
     expect(reader.seen).toEqual([...range(1, 0, 2), ...range(0, 1, 2)]);
-    await member.consumption.commitProcessed({ retryOnFailure: false });
+    await member.consumption.commitProcessed(member.consumption.partitions, { retryOnFailure: false });
     await member.rebalance([0, 1]);
     expect(store.stored.get('orders/0')).toBe(3);
     expect(reader.errors).toHaveLength(2);

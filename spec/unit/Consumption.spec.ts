@@ -164,14 +164,14 @@ describe('Consumption, between two claims', () => {
     ]);
     expect(consumption.isConsuming([{ ...member.at(0), threadId: 'g_a-1' }])).toBe(false);
     expect(consumption.isConsuming([{ ...member.at(1), threadId: 'g_a-0' }])).toBe(false);
-    await consumption.stop();
+    await consumption.stop(consumption.partitions);
     expect([consumption.isConsuming(assigned), consumption.isRunning, consumption.isClaimed]).toEqual([
       false,
       false,
       true,
     ]);
-    await consumption.release();
-    await consumption.release();
+    await consumption.release(consumption.partitions);
+    await consumption.release(consumption.partitions);
     expect(member.recorded.filter(([event]) => event === 'partitions:released')).toHaveLength(1);
   });
 
@@ -228,7 +228,7 @@ describe('Consumption, stopping', () => {
     await member.claim([1]);
     work.open();
     await reader.until(8);
-    await member.consumption.commitProcessed({ retryOnFailure: false });
+    await member.consumption.commitProcessed(member.consumption.partitions, { retryOnFailure: false });
     await member.consumption.commitDelivered();
     expect(member.store.stored).toEqual(
       new Map([
@@ -265,7 +265,7 @@ describe('Consumption, stopping', () => {
     member.consumption.letGo();
     broker.produce('orders', 0, 'f');
     expect(await isPending(reader.done)).toBe(true);
-    await member.consumption.commitProcessed({ retryOnFailure: false });
+    await member.consumption.commitProcessed(member.consumption.partitions, { retryOnFailure: false });
     await member.consumption.commitDelivered();
     expect([member.store.writes, member.consumption.ownedPartitions()]).toEqual([[], []]);
     expect(member.recorded.map(([event]) => event)).toEqual(['partitions:lost']);

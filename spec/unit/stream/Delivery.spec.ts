@@ -53,13 +53,17 @@ describe('Delivery, message by message', () => {
     feed(p.a, 2);
     feed(p.b, 1);
     expect(next(p)).toBe('0@0');
-    expect([p.a.deliveredOffset, p.a.processedOffset, p.delivery.inProgress !== null]).toEqual([1, 0, true]);
+    expect([p.a.deliveredOffset, p.a.processedOffset, p.delivery.inProgress() !== null]).toEqual([
+      1,
+      0,
+      true,
+    ]);
     expect(next(p)).toBe('0@1');
     expect([p.a.deliveredOffset, p.a.processedOffset]).toEqual([2, 1]);
     expect(next(p)).toBe('1@0');
     expect([p.a.processedOffset, p.b.deliveredOffset, p.b.processedOffset]).toEqual([2, 1, 0]);
     expect(next(p)).toBeNull();
-    expect([p.b.processedOffset, p.delivery.inProgress !== null]).toEqual([1, false]);
+    expect([p.b.processedOffset, p.delivery.inProgress() !== null]).toEqual([1, false]);
   });
 
   it('distinguishes null and empty keys and values', () => {
@@ -139,10 +143,10 @@ describe('Delivery, when it is stopped', () => {
     feed(p.a, 2);
     next(p);
     p.delivery.stop();
-    expect([p.queue.size, p.delivery.inProgress !== null]).toEqual([0, true]);
+    expect([p.queue.size, p.delivery.inProgress() !== null]).toEqual([0, true]);
     feed(p.a, 1);
     expect(next(p)).toBeNull();
-    expect([p.a.processedOffset, p.delivery.inProgress !== null]).toEqual([1, false]);
+    expect([p.a.processedOffset, p.delivery.inProgress() !== null]).toEqual([1, false]);
     p.delivery.start(PROVED);
     expect(next(p)).toBe('0@2');
   });

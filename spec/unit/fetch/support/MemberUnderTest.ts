@@ -76,9 +76,10 @@ export class MemberUnderTest implements AsyncDisposable {
 
   /** Releases the partitions in order, as a rebalance does. */
   async release(): Promise<void> {
-    await this.consumption.stop();
-    if (this.#config['auto.commit.enable']) await this.consumption.commitProcessed({ retryOnFailure: true });
-    await this.consumption.release();
+    await this.consumption.stop(this.consumption.partitions);
+    if (this.#config['auto.commit.enable'])
+      await this.consumption.commitProcessed(this.consumption.partitions, { retryOnFailure: true });
+    await this.consumption.release(this.consumption.partitions);
   }
 
   /** Claims these partitions, by thread. */
@@ -106,7 +107,7 @@ export class MemberUnderTest implements AsyncDisposable {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    await this.consumption.stop();
+    await this.consumption.stop(this.consumption.partitions);
     this.consumption.close();
   }
 }
