@@ -11,8 +11,9 @@ import { OffsetCommits } from './offsets/OffsetCommits';
 import type { WriteOptions } from './offsets/OffsetStore';
 import { assertOffset } from './offsets/partitionArguments';
 import { isPending, readPendingPositions } from './offsets/pendingPositions';
+import type { BlockingQueue } from './stream/BlockingQueue';
 import type { MessageStream } from './stream/MessageStream';
-import type { PartitionTopicInfo } from './stream/PartitionTopicInfo';
+import { ALL, type PartitionTopicInfo } from './stream/PartitionTopicInfo';
 import type { NextOffset, OwnedPartition, TopicPartition } from './types';
 import { delay } from './util/delay';
 
@@ -24,10 +25,13 @@ type Stream = Pick<
   | 'queue'
   | 'askCount'
   | 'isWaiting'
+  | 'setLeftOut'
   | 'unreadMs'
   | 'stop'
   | 'inProgress'
   | 'drained'
+  | 'interrupt'
+  | 'assign'
   | 'start'
   | 'wake'
   | 'close'
@@ -98,6 +102,11 @@ export class Consumption {
     return new Set(this.#partitions.all);
   }
 
+  /** The owned partitions of the stream with this queue. */
+  partitionsOf(queue: BlockingQueue): TopicPartition[] {
+    return this.#partitions.owned.filter((info) => info.queue === queue);
+  }
+
   /** Whether partitions are claimed, so that their positions can be stored. */
   get isClaimed(): boolean {
     return this.#claim !== null;
@@ -138,7 +147,9 @@ export class Consumption {
       delay(this.#config['rebalance.drain.timeout.ms'], drained.signal),
     ]);
     drained.abort();
+    const limit = `rebalance.drain.timeout.ms (${this.#config['rebalance.drain.timeout.ms']})`;
     for (const stream of streams) {
+      stream.interrupt(isStopped, `the work has not finished within ${limit}`);
       const message = stream.inProgress(isStopped);
       if (message !== null) this.#warnOfSlowProcessing(message);
     }
@@ -195,7 +206,10 @@ export class Consumption {
     if (this.#claim === null) return;
     const lost = this.#disown(this.partitions);
     this.#running = null;
-    for (const stream of this.#streams.values()) stream.stop();
+    for (const stream of this.#streams.values()) {
+      stream.stop();
+      stream.interrupt(ALL, 'the session was lost');
+    }
     void this.#fetchers?.stop();
     this.#events.emit('partitions:lost', { partitions: lost });
   }
@@ -237,7 +251,7 @@ export class Consumption {
   }
 
   /** All streams, to see which of them the application reads. */
-  get streams(): Iterable<Pick<Stream, 'threadId' | 'topic' | 'askCount' | 'isWaiting'>> {
+  get streams(): Iterable<Pick<Stream, 'threadId' | 'topic' | 'askCount' | 'isWaiting' | 'setLeftOut'>> {
     return this.#streams.values();
   }
 
@@ -312,9 +326,16 @@ export class Consumption {
     if (claim === null || fetchers === null) {
       throw new ConnectorError('SESSION_LOST', 'the session was lost before the fetchers were started');
     }
-    this.#running = new Set([...(this.#running ?? []), ...infos]);
+    const running = [...(this.#running ?? []), ...infos];
+    this.#running = new Set(running);
     fetchers.start(infos);
-    for (const stream of this.#streams.values()) stream.start(claim.lease);
+    for (const stream of this.#streams.values()) {
+      stream.assign({
+        infos: running.filter(({ queue }) => queue === stream.queue),
+        findEnds: fetchers.findEnds,
+      });
+      stream.start(claim.lease);
+    }
     const pending: PartitionTopicInfo[] = [];
     for (const info of infos) {
       const { failure: error, queue, epoch } = info;

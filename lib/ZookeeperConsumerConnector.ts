@@ -7,7 +7,7 @@ import { assertConnectorOptions, type ConnectorOptions } from './ConnectorOption
 import { CoordinatorMembership } from './coordinator/CoordinatorMembership';
 import { assertRebalanceListener, type ConsumerRebalanceListener } from './ConsumerRebalanceListener';
 import { Consumption } from './Consumption';
-import { ConnectorError } from './errors';
+import { closedError, ConnectorError } from './errors';
 import { Events, type ConnectorEvents } from './events';
 import { consumerIdString, threadId } from './group/consumerId';
 import { startPeriodicTasks } from './group/periodicTasks';
@@ -21,7 +21,8 @@ import type { Connect } from './kafka/metadataFromAnyOf';
 import { guarded, silentLogger, type Logger } from './logger';
 import { consoleLogger } from './logging/consoleLogger';
 import { logEvents } from './logging/eventLog';
-import { partitionGiven, partitionsGiven } from './offsets/partitionArguments';
+import { ManualPositions } from './offsets/ManualPositions';
+import { partitionsGiven } from './offsets/partitionArguments';
 import { EventLoopTurn } from './stream/EventLoopTurn';
 import { MessageStream } from './stream/MessageStream';
 import { assertStreamOptions } from './stream/streamOptions';
@@ -34,11 +35,7 @@ import type {
   StreamOptions,
   TopicPartition,
 } from './types';
-import { delay } from './util/delay';
 import { ZKRebalanceListener } from './ZKRebalanceListener';
-
-/** The pause before `seek` tries again after a rebalance. */
-const SEEK_PAUSE_MS = 50;
 
 /**
  * The high-level consumer of Apache Kafka (kafka.consumer.ZookeeperConsumerConnector, Kafka 0.8 to 1.1). It joins a
@@ -70,6 +67,7 @@ export class ZookeeperConsumerConnector implements AsyncDisposable {
   readonly #events: Events;
   /** Controls streams, positions and fetchers. */
   readonly #consumption: Consumption;
+  readonly #positions: ManualPositions;
   /** Gives the event loop a turn between messages. Shared by all streams. */
   readonly #turn = new EventLoopTurn();
   /** Calls the application's rebalance listener. */
@@ -112,6 +110,13 @@ export class ZookeeperConsumerConnector implements AsyncDisposable {
       this.#logger,
       codecsWith(options.codecs ?? {}),
     );
+    this.#positions = new ManualPositions({
+      consumption: this.#consumption,
+      untilClaimed: () => this.#untilClaimed(),
+      hasStreams: () => this.#phase !== 'idle',
+      isListener: () => this.#callbacks.isCaller,
+      closing: this.#closing.signal,
+    });
 
     let resolveClosed = (): void => undefined;
     this.closed = new Promise((resolve) => (resolveClosed = resolve));
@@ -204,27 +209,17 @@ export class ZookeeperConsumerConnector implements AsyncDisposable {
    * Commits offsets. Without an argument it stores the position after the last delivered message of each partition, as
    * in Scala. With an argument it stores exactly these positions.
    *
+   * Do not call it without an argument while other streams are read with `for await`, `batches` or `toReadable`: it
+   * also commits the messages that they are still working on, and a crash loses those. Use `stream.commitOffsets()`.
+   * Unfinished work of `forEach` is never included.
+   *
    * Positions before the last one stored by this member are ignored, except after a seek. During a rebalance the call
    * waits for its end.
    *
    * @throws ConnectorError COMMIT_FAILED, NOT_OWNED, OFFSET_INVALID, CONNECTOR_CLOSED, CONFIG_INVALID (wrong arguments)
    */
-  async commitOffsets(offsets?: Iterable<NextOffset>): Promise<void> {
-    const given =
-      offsets === undefined
-        ? undefined
-        : partitionsGiven(offsets, 'commitOffsets takes a list of { topic, partition, nextOffset }');
-    // Await only if necessary: messages that are delivered after this call must not be included.
-    if (!this.#consumption.isClaimed) await this.#untilClaimed();
-    if (given !== undefined) return this.#consumption.commitExactly(given);
-    // In the rebalance listener it is no error if there is nothing to store.
-    if (this.#phase !== 'idle' && !this.#callbacks.isCaller && !this.#consumption.isClaimed) {
-      throw new ConnectorError(
-        'COMMIT_FAILED',
-        'no partition is claimed at the moment, because the last rebalance failed',
-      );
-    }
-    return this.#consumption.commitDelivered();
+  commitOffsets(offsets?: Iterable<NextOffset>): Promise<void> {
+    return offsets === undefined ? this.#positions.commitDelivered() : this.#positions.commitExactly(offsets);
   }
 
   /**
@@ -251,16 +246,8 @@ export class ZookeeperConsumerConnector implements AsyncDisposable {
    * @throws ConnectorError NOT_OWNED, OFFSET_INVALID, BROKER_UNREACHABLE, SESSION_LOST, CONFIG_INVALID (wrong
    *   arguments)
    */
-  async seek(to: TopicPartition & { nextOffset: number | 'smallest' | 'largest' }): Promise<void> {
-    partitionGiven(to, 'seek takes { topic, partition, nextOffset }');
-    if (!this.#consumption.isClaimed) await this.#untilClaimed();
-    while (!(await this.#consumption.seek(to, to.nextOffset))) {
-      // The rebalance waits for its listener, which therefore cannot wait for the rebalance.
-      if (this.#callbacks.isCaller) throw beingReleased(to);
-      if (this.#shutdown !== null) throw closedError();
-      await this.#untilClaimed();
-      await delay(SEEK_PAUSE_MS, this.#closing.signal); // the attempt may have failed after it stopped the fetchers
-    }
+  seek(to: TopicPartition & { nextOffset: number | 'smallest' | 'largest' }): Promise<void> {
+    return this.#positions.seek(to);
   }
 
   /**
@@ -322,6 +309,8 @@ export class ZookeeperConsumerConnector implements AsyncDisposable {
         ...options,
         topic,
         turn: this.#turn,
+        logger: this.#logger,
+        commit: (queue) => this.#positions.commitStream(queue),
         threadId: threadId(this.consumerId, n),
         maxChunks: this.#config['queued.max.message.chunks'],
         timeoutMs: this.#config['consumer.timeout.ms'],
@@ -378,13 +367,4 @@ export class ZookeeperConsumerConnector implements AsyncDisposable {
     if (this.#phase === 'closed') throw closedError();
     await this.#listener?.attempt;
   }
-}
-
-function beingReleased({ topic, partition }: TopicPartition): ConnectorError {
-  const text = `${topic}/${partition} is being released, so its offsets cannot be looked up`;
-  return new ConnectorError('NOT_OWNED', text, { topic, partition });
-}
-
-function closedError(): ConnectorError {
-  return new ConnectorError('CONNECTOR_CLOSED', 'the connector was shut down; create a new one');
 }

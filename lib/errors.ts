@@ -81,3 +81,7 @@ export class ConnectorError extends Error {
     return typeof error === 'object' && error !== null && BRAND in error;
   }
 }
+
+export function closedError(): ConnectorError {
+  return new ConnectorError('CONNECTOR_CLOSED', 'the connector was shut down; create a new one');
+}

@@ -7,17 +7,23 @@ export { ConnectorError, type ConnectorErrorCode, type ErrorContext } from './er
 export type { ConnectorEvents, RebalanceStep, RebalanceTrigger } from './events';
 export type { CodecName, Codecs, Decompressor } from './kafka/compression/codecs';
 export type { Logger } from './logger';
-export { decoders } from './stream/decoders';
+export { decoders, type JsonDecoder } from './stream/decoders';
 export { Blacklist, TopicFilter, Whitelist } from './TopicFilter';
 export type {
   ConnectorState,
   DecodedField,
   Decoder,
+  FailureContext,
+  ForEachBatchOptions,
+  ForEachOptions,
   KafkaStream,
+  LoopOptions,
   Message,
   MessageBatch,
   NextOffset,
   OwnedPartition,
   StreamOptions,
   TopicPartition,
+  Work,
+  WorkContext,
 } from './types';

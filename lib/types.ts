@@ -70,10 +70,68 @@ export interface StreamOptions<K, V> {
   readonly signal?: AbortSignal;
 }
 
+/** When a loop over a stream ends, other than by `shutdown()`. */
+export interface LoopOptions {
+  /** Aborting it ends the loop without an error. Work that is running may finish. */
+  signal?: AbortSignal;
+  /**
+   * Ends the loop when each partition of the stream has reached the end that it had when the loop started, or when it
+   * was assigned. With `read_committed`, the end is the last stable offset.
+   */
+  until?: 'end';
+}
+
+/** The second argument of the function that `forEach` calls. */
+export interface WorkContext {
+  /** Aborted when the partition is gone. The result of the call is then ignored, and the message is repeated. */
+  readonly signal: AbortSignal;
+}
+
+/** Processes a message or a batch. It is done when the function has returned, and its promise has resolved. */
+export type Work<Item> = (item: Item, context: WorkContext) => unknown;
+
+/** The third argument of `onFailure`. */
+export interface FailureContext<Raw = Message> extends WorkContext {
+  /** The message or batch with its original bytes, for example for a dead-letter topic. */
+  readonly raw: Raw;
+}
+
+/** Options of `forEach`. `Item` is what the work receives, and `Raw` is the same without decoders. */
+export interface ForEachOptions<Item = Message, Raw = Message> extends LoopOptions {
+  /** How many calls may run at once. Default: 1. */
+  concurrency?: number;
+  /**
+   * Which messages run one after the other: all of a partition (the default), those of a partition that have the same
+   * key, or none. Messages without a key count as having the same key.
+   */
+  order?: 'partition' | 'key' | 'none';
+  /**
+   * A partition pauses when this many messages after its oldest unfinished one are done or wait for their key.
+   * Default: 1,000. `forEachBatch` counts batches, and its default is 100.
+   */
+  maxAhead?: number;
+  /** How often failed work is tried again: after 100 ms, then twice as long each time, up to 30 s. Default: 0. */
+  retries?: number;
+  /**
+   * Called when the last attempt has failed, or with the raw message if a decoder throws. If it resolves, the message
+   * counts as done. If it throws, the loop rejects with its error.
+   */
+  onFailure?: (item: Item | Raw, error: unknown, context: FailureContext<Raw>) => unknown;
+}
+
+/** Options of `forEachBatch`. A batch has many keys, so `order: 'key'` runs one batch of a partition at a time. */
+export interface ForEachBatchOptions<K = Buffer, V = Buffer> extends ForEachOptions<
+  MessageBatch<K, V>,
+  MessageBatch
+> {
+  /** The largest size of a batch. Default: 1,000. */
+  maxMessages?: number;
+}
+
 /**
- * The messages of one consumer thread (Scala's KafkaStream). Read it with `for await`.
+ * The messages of one consumer thread (Scala's KafkaStream). Read it with `for await`, or concurrently with `forEach`.
  *
- * A message counts as processed when the loop requests the next one. `break`, `return` and an exception in the loop
+ * In `for await`, a message counts as processed when the loop requests the next one. `break`, `return` and an exception in the loop
  * body leave the message unprocessed.
  *
  * Only one loop can run at a time (STREAM_BUSY). After CONSUMER_TIMEOUT, or an error about one message, start a new
@@ -84,16 +142,30 @@ export interface KafkaStream<K = Buffer, V = Buffer> extends AsyncIterable<Messa
   readonly threadId: string;
   /** The topic of the stream; `null` for a stream of several topics. */
   readonly topic: string | null;
-  /** The same as iterating over the stream itself, with an optional signal that ends the loop. */
-  messages(options?: { signal?: AbortSignal }): AsyncIterableIterator<Message<K, V>>;
+  /** The same as iterating over the stream itself, with options that end the loop. */
+  messages(options?: LoopOptions): AsyncIterableIterator<Message<K, V>>;
   /**
    * Batches of consecutive messages of one partition. This is the fastest way to consume. A batch has at most
    * `maxMessages` messages (default 1,000).
    */
-  batches(options?: {
-    signal?: AbortSignal;
-    maxMessages?: number;
-  }): AsyncIterableIterator<MessageBatch<K, V>>;
+  batches(options?: LoopOptions & { maxMessages?: number }): AsyncIterableIterator<MessageBatch<K, V>>;
+  /**
+   * Calls `work` for each message, up to `concurrency` calls at once. Commits never pass the oldest unfinished message of
+   * a partition, so a crash may repeat messages, but loses none.
+   *
+   * Resolves on `shutdown()`, and as `signal` and `until` say. If work fails for good and there is no `onFailure`, it
+   * rejects once running work has finished, and the next loop starts with the failed message.
+   */
+  forEach(work: Work<Message<K, V>>, options?: ForEachOptions<Message<K, V>>): Promise<void>;
+  /** Like `forEach`, for batches of consecutive messages of one partition. */
+  forEachBatch(work: Work<MessageBatch<K, V>>, options?: ForEachBatchOptions<K, V>): Promise<void>;
+  /**
+   * Commits the positions of this stream only. Inside `for await`, the current message or batch counts as done. With
+   * `forEach`, it commits up to the oldest unfinished message of each partition.
+   *
+   * @throws ConnectorError COMMIT_FAILED, CONNECTOR_CLOSED
+   */
+  commitOffsets(): Promise<void>;
   /**
    * The messages as a Node stream in object mode.
    *

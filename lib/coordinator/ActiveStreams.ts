@@ -9,6 +9,8 @@ export interface AskedStream {
   readonly askCount: number;
   /** Whether it is waiting for one now. */
   readonly isWaiting: boolean;
+  /** Tells it whether it has to wait for a rebalance to get its share of the partitions. */
+  setLeftOut(isLeftOut: boolean): void;
 }
 
 export interface ActiveStreamsOptions {
@@ -52,6 +54,13 @@ export class ActiveStreams {
     return this.#silences.size > 0 && [...this.#silences.keys()].every((stream) => this.#isSilent(stream));
   }
 
+  /** Runs a rebalance. The streams that are active before and after it then have their partitions. */
+  async include(rebalance: () => Promise<void>): Promise<void> {
+    const active = [...this.#silences.keys()].filter((stream) => !this.#isSilent(stream));
+    await rebalance();
+    for (const stream of active) stream.setLeftOut(this.#isSilent(stream));
+  }
+
   /** Watches the streams until the signal is aborted. Called once the application has them. */
   async watch(signal: AbortSignal): Promise<void> {
     const { streams, limitMs, onChange } = this.#options;
@@ -68,6 +77,7 @@ export class ActiveStreams {
         const hasAsked = stream.isWaiting || stream.askCount !== silence.askCount;
         silence.ms = hasAsked ? 0 : silence.ms + passedMs;
         silence.askCount = stream.askCount;
+        if (this.#isSilent(stream)) stream.setLeftOut(true);
         if (this.#isSilent(stream) !== wasSilent) hasChanged = true;
       }
       if (hasChanged) onChange();

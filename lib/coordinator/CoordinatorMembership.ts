@@ -67,7 +67,7 @@ export class CoordinatorMembership implements GroupMembership {
       callbacks,
       events,
       logger,
-      rebalance: (trigger) => this.#rebalance(trigger),
+      rebalance: (trigger) => this.#streams.include(() => this.#rebalance(trigger)),
       pauseFor: (ms) => Promise.resolve(ms),
     });
     const { signal } = this.#runs;

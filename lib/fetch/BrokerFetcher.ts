@@ -17,6 +17,7 @@ import { fetchFailure, isUnauthorized, partitionFailure, tooLarge } from './fetc
 import { FetchOrder, type RequestedPartition } from './FetchOrder';
 import { FetchPace } from './FetchPace';
 import { isAlive } from './isAlive';
+import { foundNothing } from './logEnds';
 import { reviewTimeOf, type ReadSource } from './readSource';
 import { resetPositions } from './resetPositions';
 
@@ -260,7 +261,7 @@ export class BrokerFetcher {
         } else if (this.#enqueue(info, one.offset, fetched, isCut && fetched === partitions.at(-1))) {
           moved = true;
           this.#partitions.moveToEnd(info);
-        }
+        } else foundNothing(info, fetched, partitions, this.#settings.config);
         continue;
       }
       const isOutOfRange = fetched.errorCode === OFFSET_OUT_OF_RANGE && this.#settings.source !== 'replica';

@@ -6,13 +6,17 @@ import type { Events } from '../events';
 import { brokerAddress, type BrokerEndpoint } from '../kafka/brokerVersions';
 import type { Codecs } from '../kafka/compression/codecs';
 import type { Logger } from '../logger';
+import type { Share } from '../stream/EndOffsets';
 import type { PartitionTopicInfo } from '../stream/PartitionTopicInfo';
 import type { TopicPartition } from '../types';
 import { delay } from '../util/delay';
 import { javaHashCode } from '../util/javaString';
+import { untilAnyAborted } from '../util/withinTime';
 import { BrokerFetcher } from './BrokerFetcher';
-import { lookUpOffset, type Cluster } from './cluster';
+import type { Cluster } from './cluster';
 import { LeaderFinder } from './LeaderFinder';
+import { findEnds } from './logEnds';
+import { lookUpOffsets } from './lookUpOffsets';
 import type { ReadSource } from './readSource';
 import { StalledPartitions } from './StalledPartitions';
 
@@ -90,13 +94,27 @@ export class ConsumerFetcherManager {
   /** The first offset in the log of a partition, or the next offset after its end. */
   lookUpOffset(at: TopicPartition, time: 'smallest' | 'largest'): Promise<number> {
     const { cluster, config } = this.#settings;
-    return lookUpOffset(
-      cluster,
-      at,
-      { time, isolationLevel: config['isolation.level'] },
-      this.#stopping.signal,
-    );
+    return new Promise((resolve, reject) => {
+      void lookUpOffsets([at], {
+        cluster,
+        time,
+        isolationLevel: config['isolation.level'],
+        signal: this.stopped,
+        onOffset: (_, offset) => resolve(offset),
+        onError: (_, error) => reject(error),
+      });
+    });
   }
+
+  readonly findEnds: Share['findEnds'] = (infos, onOffset, loopEnds) => {
+    const { cluster, config, logger } = this.#settings;
+    const isolationLevel = config['isolation.level'];
+    this.#track(
+      untilAnyAborted([loopEnds, this.stopped], (signal) =>
+        findEnds(infos, { cluster, isolationLevel, signal, onOffset }, logger),
+      ),
+    );
+  };
 
   /** Resolves when everything has ended. No message arrives after that. */
   async stop(): Promise<void> {

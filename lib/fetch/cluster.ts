@@ -1,9 +1,6 @@
 import { ConnectorError } from '../errors';
 import { knownBroker, type BrokerEndpoint } from '../kafka/brokerVersions';
 import { TOPIC_AUTHORIZATION_FAILED, UNKNOWN_TOPIC_OR_PARTITION } from '../kafka/errorCodes';
-import { errorName } from '../kafka/errorNames';
-import type { IsolationLevel } from '../kafka/isolationLevel';
-import { listOffsetsRequest } from '../kafka/listOffsets';
 import { mayCreateTopics, type PartitionMetadata } from '../kafka/metadata';
 import { metadataFromAnyOf, type Connect } from '../kafka/metadataFromAnyOf';
 import { keyOf } from '../stream/PartitionTopicInfo';
@@ -79,37 +76,6 @@ export async function findLeaders<P extends TopicPartition>(
     );
   };
   return { leaders: new Map(partitions.map((at) => [at, leaderOf(at)])), brokers };
-}
-
-/** The first offset in the log of a partition, or the next offset after its end, from its leader. */
-export async function lookUpOffset(
-  cluster: Cluster,
-  at: TopicPartition,
-  {
-    time,
-    isolationLevel,
-  }: { readonly time: 'smallest' | 'largest'; readonly isolationLevel: IsolationLevel },
-  signal: AbortSignal,
-): Promise<number> {
-  const { topic, partition } = at;
-  const { leaders } = await findLeaders(cluster, [at], signal);
-  const leader = leaders.get(at) ?? notInZookeeper(at);
-  if (ConnectorError.is(leader)) throw leader;
-  const connection = await cluster.connect(leader, signal);
-  try {
-    const request = listOffsetsRequest(
-      connection.versions.listOffsets,
-      [{ topic, partition, time }],
-      isolationLevel,
-    );
-    const [listed] = await connection.request(request, { signal });
-    if (listed?.offset != null) return listed.offset;
-    const answer = listed === undefined ? 'nothing' : errorName(listed.errorCode);
-    const text = `the leader of ${topic}/${partition} responded with ${answer} when asked for its ${time} offset`;
-    throw new ConnectorError('BROKER_UNREACHABLE', text, { topic, partition });
-  } finally {
-    connection.close();
-  }
 }
 
 function notInZookeeper({ topic, partition }: TopicPartition): ConnectorError {

@@ -44,7 +44,7 @@ export async function resetPositions(
     info.fetchOffset = to;
     info.resetsInARow += 1;
     // If nothing was delivered before, set the position at once, so that a rebalance before the next message keeps it.
-    if (info.processedOffset === from) info.moveTo(to);
+    if (info.processedOffset === from) info.restartAt(to);
     // Otherwise the reset goes through the queue, because earlier messages are still delivered.
     else info.queue.put({ kind: 'reset', info, epoch, nextOffset: to });
   }

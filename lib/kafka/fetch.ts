@@ -36,6 +36,8 @@ export interface FetchedPartition {
   readonly errorCode: number;
   /** -1 if there is an error. */
   readonly highWatermark: number;
+  /** Where the first open transaction starts; the high watermark before version 4. */
+  readonly lastStableOffset: number;
   /** The aborted transactions that overlap `records`, in no particular order; only with `read_committed`. */
   readonly abortedTransactions: readonly AbortedTransaction[];
   /** The id of the replica that the leader wants the client to read from instead; -1 for none. There are then no records. */
@@ -133,12 +135,21 @@ function readPartition(reader: ByteReader, version: FetchVersion, topic: string)
   const partition = reader.int32();
   const errorCode = reader.int16();
   const highWatermark = reader.int64();
-  if (version >= 4) reader.int64(); // last stable offset
+  const lastStableOffset = version >= 4 ? reader.int64() : highWatermark;
   if (version >= 5) reader.int64(); // log start
   const abortedTransactions = version >= 4 ? readAbortedTransactions(reader) : [];
   const preferredReplica = version >= 11 ? reader.int32() : NO_REPLICA;
   const records = reader.bytes();
-  return { topic, partition, errorCode, highWatermark, abortedTransactions, preferredReplica, records };
+  return {
+    topic,
+    partition,
+    errorCode,
+    highWatermark,
+    lastStableOffset,
+    abortedTransactions,
+    preferredReplica,
+    records,
+  };
 }
 
 function readAbortedTransactions(reader: ByteReader): AbortedTransaction[] {

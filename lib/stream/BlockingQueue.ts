@@ -1,6 +1,10 @@
 import type { ConnectorError } from '../errors';
 import type { MessageCursor } from '../kafka/records/MessageCursor';
+import type { MessageFields } from '../kafka/records/MessageFields';
 import { ALL, type PartitionTopicInfo, type Selection } from './PartitionTopicInfo';
+
+/** Reads the messages of a chunk. */
+export type Cursor = MessageFields & Pick<MessageCursor, 'advance' | 'stepBack'>;
 
 interface ChunkBase {
   readonly info: PartitionTopicInfo;
@@ -13,7 +17,7 @@ interface ChunkBase {
 /** Messages of one partition. Each one is decoded when it is delivered. */
 export interface MessageChunk extends ChunkBase {
   readonly kind: 'messages';
-  readonly cursor: MessageCursor;
+  readonly cursor: Cursor;
   /** The position after the chunk. */
   readonly nextOffset: number;
   /** Why the next message cannot be delivered. Set when the messages before it were delivered as a batch. */
@@ -55,7 +59,9 @@ export class BlockingQueue {
   #chunks: Chunk[] = [];
   /** `queued.max.message.chunks` */
   readonly #capacity: number;
-  /** Called when a chunk has been added, because the stream may be waiting for it. */
+  /** Replaces the capacity while `forEach` runs. */
+  #hasSpace: Selection | null = null;
+  /** Called when a chunk has been added or the end of a partition found, because the stream may be waiting for it. */
   onChunk: () => void = () => undefined;
   /** Called when a chunk has been taken and there is space for another one, so fetchers can continue. */
   onSpace: () => void = () => undefined;
@@ -69,12 +75,19 @@ export class BlockingQueue {
     return this.#chunks.length;
   }
 
+  /** Gives each partition a limit of its own, so that a slow one does not block the others; null ends this. */
+  limitBy(hasSpace: Selection | null): void {
+    this.#hasSpace = hasSpace;
+    this.onSpace();
+  }
+
   /** Whether another chunk of this partition may be fetched. */
   accepts(info: PartitionTopicInfo): boolean {
+    if (this.#hasSpace !== null) return this.#hasSpace(info) && !this.#has(info);
     if (this.#chunks.length < this.#capacity) return true;
-    // Chunks of paused partitions may stay for a long time. They must not block the other partitions, so each of those
+    // Chunks of held partitions may stay for a long time. They must not block the other partitions, so each of those
     // gets space for one chunk.
-    return !this.#isFullOfRunning() && !this.#chunks.some((chunk) => chunk.info === info);
+    return !this.#isFullOfRunning() && !this.#has(info);
   }
 
   put(chunk: Chunk): void {
@@ -82,10 +95,10 @@ export class BlockingQueue {
     this.onChunk();
   }
 
-  /** The oldest chunk whose partition is not paused. Stale chunks before it are discarded. */
+  /** The oldest chunk whose partition is not held. Stale chunks before it are discarded. */
   take(): Chunk | undefined {
     for (;;) {
-      const index = this.#chunks.findIndex((chunk) => isStale(chunk) || !chunk.info.paused);
+      const index = this.#chunks.findIndex((chunk) => isStale(chunk) || !isHeld(chunk));
       if (index < 0) return undefined;
       const [chunk] = this.#chunks.splice(index, 1);
       if (!this.#isFullOfRunning()) this.onSpace();
@@ -103,13 +116,39 @@ export class BlockingQueue {
     this.onSpace();
   }
 
+  #has(info: PartitionTopicInfo): boolean {
+    return this.#chunks.some((chunk) => chunk.info === info);
+  }
+
   #isFullOfRunning(): boolean {
     let count = 0;
-    return this.#chunks.some(({ info }) => !info.paused && (count += 1) === this.#capacity);
+    return this.#chunks.some(({ info }) => !info.isHeld && (count += 1) === this.#capacity);
   }
 }
 
 /** Whether the position has changed since the chunk was fetched. */
 function isStale({ epoch, info }: Chunk): boolean {
   return epoch !== info.epoch;
+}
+
+/** Without the permission to read a partition, its end cannot be looked up either, so that error does not wait for it. */
+function isHeld({ kind, info }: Chunk): boolean {
+  return kind === 'unauthorized' ? info.paused : info.isHeld;
+}
+
+/**
+ * Moves the cursor to the next message, unless that is beyond the end of the loop (`until: 'end'`).
+ *
+ * @throws ConnectorError if the message cannot be read
+ */
+export function advanceBeforeEnd({
+  info,
+  cursor,
+  failure,
+}: MessageChunk): 'message' | 'end of chunk' | 'end of loop' {
+  if (failure !== undefined) throw failure;
+  if (!cursor.advance()) return 'end of chunk';
+  if (cursor.offset < info.endOffset) return 'message';
+  cursor.stepBack();
+  return 'end of loop';
 }

@@ -1,7 +1,7 @@
 import type { ConnectorError } from '../errors';
 import type { Message, MessageBatch, StreamOptions, TopicPartition } from '../types';
-import type { BlockingQueue, Chunk, MessageChunk } from './BlockingQueue';
-import { MessageDecoder } from './decoders';
+import { advanceBeforeEnd, type BlockingQueue, type Chunk, type MessageChunk } from './BlockingQueue';
+import { MessageDecoder, rawMessage } from './decoders';
 import { ALL, type PartitionTopicInfo, type Selection } from './PartitionTopicInfo';
 
 /** Proof that this member still owns its partitions. */
@@ -63,6 +63,14 @@ export class Delivery<K, V> {
     this.#onFailure = onFailure;
   }
 
+  get lease(): Lease {
+    return this.#lease;
+  }
+
+  get isStopped(): boolean {
+    return this.#stopped;
+  }
+
   /** The last message in progress; null if the application has requested the next one. */
   inProgress(which: Selection = ALL): (TopicPartition & { readonly offset: number }) | null {
     if (this.#inProgress === null || !which(this.#inProgress)) return null;
@@ -80,8 +88,13 @@ export class Delivery<K, V> {
 
   /** Called when the application requests the next item, which means that it has processed the last one. */
   markProcessed(): void {
-    this.#inProgress?.processed(this.#inProgressNext, this.#inProgressEpoch);
+    this.acknowledge();
     this.#inProgress = null;
+  }
+
+  /** Lets commits include the item in progress. A rebalance still waits for it. */
+  acknowledge(): void {
+    this.#inProgress?.processed(this.#inProgressNext, this.#inProgressEpoch);
   }
 
   /** Stops delivery and discards what was fetched for these partitions. Messages in progress stay in progress. */
@@ -109,7 +122,7 @@ export class Delivery<K, V> {
     if (chunk === undefined) return undefined;
     let message: Message<K, V>;
     try {
-      message = this.#decoder.decode(chunk);
+      message = this.#decoder.decode(rawMessage(chunk));
     } catch (error) {
       throw this.#failPartition(chunk.info, error as ConnectorError);
     }
@@ -126,10 +139,14 @@ export class Delivery<K, V> {
     let nextOffset = cursor.offset;
     try {
       do {
-        messages.push(this.#decoder.decode(chunk));
+        messages.push(this.#decoder.decode(rawMessage(chunk)));
         nextOffset = cursor.offset + 1;
         // A decoder may have called seek. Then the messages after this one are no longer wanted.
-      } while (messages.length < maxMessages && chunk.epoch === info.epoch && cursor.advance());
+      } while (
+        messages.length < maxMessages &&
+        chunk.epoch === info.epoch &&
+        advanceBeforeEnd(chunk) === 'message'
+      );
     } catch (error) {
       if (messages.length === 0) throw this.#failPartition(info, error as ConnectorError);
       chunk.failure = error as ConnectorError; // thrown when the next batch of this partition is requested
@@ -163,31 +180,37 @@ export class Delivery<K, V> {
         case 'reset':
           chunk.info.moveTo(chunk.nextOffset);
           break;
-        case 'messages':
-          if (this.#advance(chunk)) return chunk;
+        case 'messages': {
+          const step = this.#advance(chunk);
+          if (step === 'message') return chunk;
           // After the last message there may be offsets without a message (compaction).
-          chunk.info.deliveredOffset = Math.max(chunk.nextOffset, chunk.info.deliveredOffset ?? 0);
-          chunk.info.processed(chunk.nextOffset, chunk.epoch);
+          const { info, epoch } = chunk;
+          const position = step === 'end of chunk' ? chunk.nextOffset : info.endOffset;
+          info.deliveredOffset = Math.max(position, info.deliveredOffset ?? 0);
+          info.processed(position, epoch);
+          if (step === 'end of loop') this.putBack();
+          if (info.isHeld) this.#queue.onSpace();
+        }
       }
       this.#chunk = undefined;
     }
   }
 
   #currentChunk(): Chunk | undefined {
-    const current = this.#chunk;
-    if (current?.info.paused === true) this.#queue.putBack(current);
-    if (current === undefined || current.info.paused || current.epoch !== current.info.epoch) {
-      this.#chunk = this.#queue.take();
+    if (this.#chunk?.info.isHeld === true) {
+      this.putBack();
+      this.#queue.onSpace(); // its chunks no longer block the other partitions
     }
+    const current = this.#chunk;
+    if (current === undefined || current.epoch !== current.info.epoch) this.#chunk = this.#queue.take();
     return this.#chunk;
   }
 
-  #advance({ info, cursor, failure }: MessageChunk): boolean {
+  #advance(chunk: MessageChunk): ReturnType<typeof advanceBeforeEnd> {
     try {
-      if (failure !== undefined) throw failure;
-      return cursor.advance();
+      return advanceBeforeEnd(chunk);
     } catch (error) {
-      throw this.#failPartition(info, error as ConnectorError);
+      throw this.#failPartition(chunk.info, error as ConnectorError);
     }
   }
 

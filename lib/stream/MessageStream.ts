@@ -2,17 +2,31 @@ import { setMaxListeners } from 'node:events';
 import type { Readable } from 'node:stream';
 
 import { ConnectorError } from '../errors';
-import type { KafkaStream, Message, MessageBatch, StreamOptions, TopicPartition } from '../types';
+import type { Logger } from '../logger';
+import type {
+  ForEachBatchOptions,
+  ForEachOptions,
+  KafkaStream,
+  LoopOptions,
+  Message,
+  MessageBatch,
+  StreamOptions,
+  TopicPartition,
+  Work,
+} from '../types';
 import { BlockingQueue } from './BlockingQueue';
+import { MessageDecoder } from './decoders';
 import { Delivery, type Lease } from './Delivery';
+import { EndOffsets, type Share } from './EndOffsets';
 import type { EventLoopTurn } from './EventLoopTurn';
+import { ForEachLoop, type RunningForEach } from './forEach/ForEachLoop';
+import { batchPlan, messagePlan, type Plan } from './forEach/plans';
 import { MessageReadable } from './MessageReadable';
 import { ALL, type PartitionTopicInfo, type Selection } from './PartitionTopicInfo';
 import { StreamLoop, type LoopSource } from './StreamLoop';
-import { assertLoopOptions } from './streamOptions';
+import { assertLoopOptions, assertNoOffsets, assertWork, DEFAULT_BATCH_MESSAGES } from './streamOptions';
 
 const DONE: IteratorResult<never, undefined> = { value: undefined, done: true };
-const DEFAULT_BATCH_MESSAGES = 1000;
 
 /** What a stream needs from its connector. */
 export interface MessageStreamSettings<K, V> extends StreamOptions<K, V> {
@@ -23,6 +37,9 @@ export interface MessageStreamSettings<K, V> extends StreamOptions<K, V> {
   /** `consumer.timeout.ms`; negative: wait forever. */
   readonly timeoutMs: number;
   readonly turn: EventLoopTurn;
+  readonly logger: Logger;
+  /** Stores the processed positions of the partitions that feed this queue. */
+  readonly commit: (queue: BlockingQueue) => Promise<void>;
   /** Called when a message of this partition cannot be delivered. */
   readonly onFailure: (info: PartitionTopicInfo, error: ConnectorError) => void;
 }
@@ -47,6 +64,9 @@ export class MessageStream<K, V> implements KafkaStream<K, V>, LoopSource {
   readonly #delivery: Delivery<K, V>;
   /** The running loop, and the signals that end it. */
   #loop: { readonly owner: object; readonly signals: readonly AbortSignal[] } | null = null;
+  /** The running loop, if it is one of `forEach`. */
+  #forEach: RunningForEach | null = null;
+  readonly #ends = new EndOffsets();
   /** When the last loop ended, or the stream was created, by performance.now(). */
   #leftMs = performance.now();
   /** The waiting call of next(). */
@@ -76,34 +96,43 @@ export class MessageStream<K, V> implements KafkaStream<K, V>, LoopSource {
     return this.messages();
   }
 
-  messages(options: { signal?: AbortSignal } = {}): AsyncIterableIterator<Message<K, V>> {
+  messages(options: LoopOptions = {}): AsyncIterableIterator<Message<K, V>> {
     assertLoopOptions('messages', options);
     const take = (nowMs: number): Message<K, V> | undefined => this.#delivery.takeMessage(nowMs);
-    return new StreamLoop(this, take, [this.#settings.signal, options.signal]);
+    return new StreamLoop(this, take, options);
   }
 
-  batches(
-    options: { signal?: AbortSignal; maxMessages?: number } = {},
-  ): AsyncIterableIterator<MessageBatch<K, V>> {
+  batches(options: LoopOptions & { maxMessages?: number } = {}): AsyncIterableIterator<MessageBatch<K, V>> {
     assertLoopOptions('batches', options);
     const { maxMessages = DEFAULT_BATCH_MESSAGES } = options;
-    if (!Number.isSafeInteger(maxMessages) || maxMessages < 1) {
-      const text = `batches: maxMessages must be a whole number from 1, not ${String(maxMessages)}`;
-      throw new ConnectorError('CONFIG_INVALID', text);
-    }
     const take = (nowMs: number): MessageBatch<K, V> | undefined =>
       this.#delivery.takeBatch(nowMs, maxMessages);
-    return new StreamLoop(this, take, [this.#settings.signal, options.signal]);
+    return new StreamLoop(this, take, options);
   }
 
   toReadable(options: { signal?: AbortSignal; highWaterMark?: number } = {}): Readable {
     assertLoopOptions('toReadable', options);
-    const { signal, highWaterMark = 0 } = options;
-    if (!Number.isSafeInteger(highWaterMark) || highWaterMark < 0) {
-      const text = `toReadable: highWaterMark must be a whole number from 0, not ${String(highWaterMark)}`;
-      throw new ConnectorError('CONFIG_INVALID', text);
-    }
+    const { signal } = options;
     return new MessageReadable(this.messages(signal === undefined ? {} : { signal }));
+  }
+
+  async forEach(work: Work<Message<K, V>>, options: ForEachOptions<Message<K, V>> = {}): Promise<void> {
+    assertWork('forEach', work);
+    assertLoopOptions('forEach', options);
+    await this.#run(messagePlan(work, options, new MessageDecoder(this.#settings)), options);
+  }
+
+  async forEachBatch(work: Work<MessageBatch<K, V>>, options: ForEachBatchOptions<K, V> = {}): Promise<void> {
+    assertWork('forEachBatch', work);
+    assertLoopOptions('forEachBatch', options);
+    await this.#run(batchPlan(work, options, new MessageDecoder(this.#settings)), options);
+  }
+
+  async commitOffsets(...given: readonly unknown[]): Promise<void> {
+    assertNoOffsets(given);
+    // A loop that was left may have failed at its last message.
+    if (this.#loop !== null) this.#delivery.acknowledge();
+    await this.#settings.commit(this.queue);
   }
 
   pause(): void {
@@ -115,16 +144,41 @@ export class MessageStream<K, V> implements KafkaStream<K, V>, LoopSource {
     this.wake();
   }
 
+  async #run<Item, Raw>(plan: Plan<Item, Raw>, options: LoopOptions): Promise<void> {
+    const loop = new ForEachLoop(plan, {
+      ...this.#settings,
+      queue: this.queue,
+      delivery: this.#delivery,
+      timeoutError: () => this.#timeoutError(),
+      isAtEnd: () => this.#isAtEnd(),
+      onAsk: () => (this.askCount += 1),
+    });
+    this.enter(loop, options);
+    this.#forEach = loop;
+    this.askCount += 1;
+    this.#delivery.markProcessed();
+    this.#delivery.putBack();
+    this.wake();
+    try {
+      await loop.run();
+    } finally {
+      this.#forEach = null;
+      this.leave(loop);
+    }
+  }
+
   // --- the loop's side (LoopSource) -----------------------------------------------------------------------------
 
   serves(owner: object): boolean {
     return this.#loop?.owner === owner;
   }
 
-  enter(owner: object, signals: readonly AbortSignal[]): void {
+  enter(owner: object, options: LoopOptions): void {
     if (this.#loop !== null)
       throw this.#busy('already has a loop; end it (break, return) before starting another');
+    const signals = [this.#settings.signal, options.signal].filter((signal) => signal !== undefined);
     this.#loop = { owner, signals };
+    if (options.until === 'end') this.#ends.set();
     for (const signal of signals) {
       setMaxListeners(Infinity, signal); // all streams of a connector may share it, which is not a leak
       signal.addEventListener('abort', this.#onAbort);
@@ -135,6 +189,7 @@ export class MessageStream<K, V> implements KafkaStream<K, V>, LoopSource {
     if (this.#loop?.owner !== owner) return;
     for (const signal of this.#loop.signals) signal.removeEventListener('abort', this.#onAbort);
     this.#loop = null;
+    this.#ends.clear();
     this.#leftMs = performance.now();
     const waiter = this.#waiter;
     this.#waiter = null;
@@ -158,6 +213,10 @@ export class MessageStream<K, V> implements KafkaStream<K, V>, LoopSource {
       try {
         const item = take(nowMs);
         if (item !== undefined) return Promise.resolve({ value: item, done: false });
+        if (this.#isAtEnd()) {
+          this.leave(owner);
+          return Promise.resolve(DONE);
+        }
       } catch (error) {
         this.leave(owner);
         return Promise.reject(error);
@@ -175,8 +234,11 @@ export class MessageStream<K, V> implements KafkaStream<K, V>, LoopSource {
 
   // --- the connector's side -------------------------------------------------------------------------------------
 
-  /** Tries again to resolve the waiting call of next(). */
+  /** Lets the loop look again for a message, or for its end. */
   wake(): void {
+    if (this.#closed) this.#forEach?.close(this.#failure);
+    else if (this.#isOver()) this.#forEach?.abort();
+    else this.#forEach?.wake();
     const waiter = this.#waiter;
     if (waiter === null) return;
     if (this.#isOver()) {
@@ -189,6 +251,7 @@ export class MessageStream<K, V> implements KafkaStream<K, V>, LoopSource {
       const item = waiter.take(this.#delivery.nowMs);
       if (item === undefined) {
         this.#waiter = waiter;
+        if (this.#loop !== null && this.#isAtEnd()) this.leave(this.#loop.owner);
         return;
       }
       clearTimeout(waiter.timer);
@@ -201,6 +264,22 @@ export class MessageStream<K, V> implements KafkaStream<K, V>, LoopSource {
   /** Stops delivery and discards what was fetched for these partitions. Messages in progress stay in progress. */
   stop(which: Selection = ALL): void {
     this.#delivery.stop(which);
+    this.#forEach?.stop(which);
+  }
+
+  /** Aborts the unfinished work of `forEach` on these partitions, which must be stopped. */
+  interrupt(which: Selection, why: string): void {
+    this.#forEach?.interrupt(which, why);
+  }
+
+  /** Sets the partitions of the stream, before `start`. */
+  assign(share: Share): void {
+    this.#ends.assign(share);
+  }
+
+  setLeftOut(isLeftOut: boolean): void {
+    this.#ends.isLeftOut = isLeftOut;
+    this.wake();
   }
 
   /** How long ago the application stopped reading the stream; 0 while a loop runs or the stream is paused on purpose. */
@@ -210,7 +289,7 @@ export class MessageStream<K, V> implements KafkaStream<K, V>, LoopSource {
 
   /** Whether the application is waiting for a message. */
   get isWaiting(): boolean {
-    return this.#waiter !== null;
+    return this.#forEach?.isWaiting ?? this.#waiter !== null;
   }
 
   /** The message that the running loop is processing (of a batch, the last one); null if there is none. */
@@ -220,6 +299,7 @@ export class MessageStream<K, V> implements KafkaStream<K, V>, LoopSource {
 
   /** Resolves when no message is in progress: the application has requested the next one, or no loop runs. */
   drained(which: Selection = ALL): Promise<void> {
+    if (this.#forEach !== null) return this.#forEach.drained(which);
     if (this.inProgress(which) === null) return Promise.resolve();
     return new Promise((resolve) => {
       this.#onDrained = () => {
@@ -256,12 +336,19 @@ export class MessageStream<K, V> implements KafkaStream<K, V>, LoopSource {
     return false;
   }
 
+  #isAtEnd(): boolean {
+    return !this.#delivery.isStopped && this.#ends.areReached();
+  }
+
   #timeOut(waiter: Waiter): void {
     this.wake(); // after a blocked event loop, timers fire before the turn that ready messages may be waiting for
-    if (this.#waiter !== waiter) return;
+    if (this.#waiter === waiter) this.#fail(waiter, this.#timeoutError());
+  }
+
+  #timeoutError(): ConnectorError {
     const { timeoutMs } = this.#settings;
     const text = `no message came within consumer.timeout.ms (${timeoutMs}) for ${this.threadId}; start a new loop to continue`;
-    this.#fail(waiter, new ConnectorError('CONSUMER_TIMEOUT', text));
+    return new ConnectorError('CONSUMER_TIMEOUT', text);
   }
 
   /** Rejects the waiting call and ends its loop. */

@@ -2,6 +2,10 @@ import type { ConnectorError } from '../errors';
 import type { TopicPartition } from '../types';
 import type { BlockingQueue } from './BlockingQueue';
 
+/** Values of `endOffset`: no loop reads to the end, or the end is being looked up. */
+export const NO_END = Number.POSITIVE_INFINITY;
+export const END_UNKNOWN = -1;
+
 /**
  * The positions of one owned partition (Scala's PartitionTopicInfo). The fetchers move `fetchOffset`, the stream moves
  * `deliveredOffset` and `processedOffset`, and commits move `storedOffset`.
@@ -17,7 +21,10 @@ export class PartitionTopicInfo implements TopicPartition {
   readonly queue: BlockingQueue;
   /** The next offset to fetch; null until `auto.offset.reset` has been looked up. */
   fetchOffset: number | null;
-  /** The position after the last delivered message; null as long as `fetchOffset` has never been known. */
+  /**
+   * The position after the last delivered message; null as long as `fetchOffset` has never been known. `forEach` keeps
+   * it at `processedOffset`, so that no kind of commit includes unfinished work.
+   */
   deliveredOffset: number | null;
   /** The position after the last processed message. This is what commits store. */
   processedOffset: number | null;
@@ -53,6 +60,10 @@ export class PartitionTopicInfo implements TopicPartition {
   outOfRangeOffset: number | null = null;
   /** Resets in a row, without data in between. More than one means that the broker contradicts itself. */
   resetsInARow = 0;
+  /** Where the current loop stops (`until: 'end'`). */
+  endOffset = NO_END;
+  /** The epoch that `fail` has started. */
+  #stoppedEpoch = -1;
 
   constructor(
     at: TopicPartition,
@@ -70,6 +81,24 @@ export class PartitionTopicInfo implements TopicPartition {
     this.fetchOffset = this.deliveredOffset = this.processedOffset = storedOffset;
   }
 
+  /** Whether the current loop has read all that it wants. */
+  get isAtEnd(): boolean {
+    const { deliveredOffset: position, endOffset } = this;
+    if (position === null || position < endOffset || endOffset === END_UNKNOWN) return false;
+    // A position beyond the end may be out of range, and about to be reset. Only a fetch can tell.
+    return position === endOffset || position <= this.highWatermark || position < (this.fetchOffset ?? 0);
+  }
+
+  /** Whether its messages must stay in the queue for now. */
+  get isHeld(): boolean {
+    return this.paused || (this.endOffset !== NO_END && (this.endOffset === END_UNKNOWN || this.isAtEnd));
+  }
+
+  /** Whether a loop has received its `failure`. */
+  get hasStopped(): boolean {
+    return this.#stoppedEpoch === this.epoch;
+  }
+
   /** Sets the stored position, which could not be read when the partition was claimed. */
   startAt(storedOffset: number | null): void {
     this.failure = null;
@@ -84,18 +113,24 @@ export class PartitionTopicInfo implements TopicPartition {
    */
   fail(error: ConnectorError): void {
     this.epoch += 1;
+    this.#stoppedEpoch = this.epoch;
     this.failure = error;
     this.endsInDamage = false;
   }
 
   /** Moves the position (seek). Earlier fetches and deliveries no longer count. */
   jump(nextOffset: number): void {
-    this.epoch += 1;
     this.failure = null;
     this.endsInDamage = false;
     this.outOfRangeOffset = null;
     this.resetsInARow = 0;
     this.fetchOffset = nextOffset;
+    this.restartAt(nextOffset);
+  }
+
+  /** Like `moveTo`, from outside the stream: the end of a chunk that it still holds must not move the position back. */
+  restartAt(nextOffset: number): void {
+    this.epoch += 1;
     this.moveTo(nextOffset);
   }
 

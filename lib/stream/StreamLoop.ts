@@ -1,9 +1,11 @@
+import type { LoopOptions } from '../types';
+
 /** What a loop needs from its stream. */
 export interface LoopSource {
   /** Whether this loop is the stream's current one. After an error, or after its end, it no longer is. */
   serves(loop: object): boolean;
   /** Makes this loop the current one. Throws STREAM_BUSY if there is another. */
-  enter(loop: object, signals: readonly AbortSignal[]): void;
+  enter(loop: object, options: LoopOptions): void;
   /** Requests the next item. Done after the end. */
   ask<T>(loop: object, take: (nowMs: number) => T | undefined): Promise<IteratorResult<T, undefined>>;
   /** Ends the loop. The item that it received last does not count as processed. */
@@ -19,19 +21,14 @@ export class StreamLoop<T> implements AsyncIterableIterator<T> {
   readonly #source: LoopSource;
   /** Takes the next item, if there is one; may throw. */
   readonly #take: (nowMs: number) => T | undefined;
-  /** Aborting any of these ends the loop. */
-  readonly #signals: readonly AbortSignal[];
+  readonly #options: LoopOptions;
   /** return() was called, so there are no more items. */
   #left = false;
 
-  constructor(
-    source: LoopSource,
-    take: (nowMs: number) => T | undefined,
-    signals: readonly (AbortSignal | undefined)[],
-  ) {
+  constructor(source: LoopSource, take: (nowMs: number) => T | undefined, options: LoopOptions) {
     this.#source = source;
     this.#take = take;
-    this.#signals = signals.filter((signal) => signal !== undefined);
+    this.#options = options;
   }
 
   next(): Promise<IteratorResult<T, undefined>> {
@@ -39,12 +36,15 @@ export class StreamLoop<T> implements AsyncIterableIterator<T> {
     // Enter with the first call, so that an unused iterator does not block other loops, and again after an error.
     if (!this.#source.serves(this)) {
       try {
-        this.#source.enter(this, this.#signals);
+        this.#source.enter(this, this.#options);
       } catch (error) {
         return Promise.reject(error);
       }
     }
-    return this.#source.ask(this, this.#take);
+    const result = this.#source.ask(this, this.#take);
+    if (this.#options.until === undefined) return result;
+    // Once it is done, another call must not look for a new end.
+    return result.then((step) => (step.done === true ? this.return() : step));
   }
 
   return(): Promise<IteratorResult<T, undefined>> {

@@ -1,6 +1,15 @@
 import { ConnectorError } from '../errors';
 import type { DecodedField, Decoder, Message, StreamOptions } from '../types';
+import { shownValue } from '../util/shownValue';
 import type { MessageChunk } from './BlockingQueue';
+
+/** Parses JSON. Use it as it is, with a type (`decoders.json<Order>`), or with a check (`decoders.json(isOrder)`). */
+export interface JsonDecoder {
+  /** A decoder that fails for each value for which `isValid` throws or does not return `true`. */
+  <T = unknown>(isValid?: ((value: unknown) => value is T) | ((value: unknown) => boolean)): Decoder<T>;
+  // eslint-disable-next-line @typescript-eslint/no-unnecessary-type-parameters -- the caller states the type
+  <T = unknown>(bytes: Buffer, at: DecodedField): T;
+}
 
 /**
  * The built-in decoders. The default, `view`, copies nothing, so a buffer that you keep also keeps its whole fetch
@@ -10,15 +19,35 @@ export const decoders: {
   readonly view: Decoder<Buffer>;
   readonly copy: Decoder<Buffer>;
   readonly utf8: Decoder<string>;
-  readonly json: Decoder<unknown>;
+  readonly json: JsonDecoder;
 } = {
   view: (bytes) => bytes,
   copy: (bytes) => Buffer.from(bytes),
   utf8: (bytes) => bytes.toString('utf8'),
-  json: (bytes) => JSON.parse(bytes.toString('utf8')) as unknown,
+  json: json as JsonDecoder,
 };
 
-/** Creates the application's message from the one at the cursor of a chunk. */
+function json(given?: Buffer | ((value: unknown) => unknown)): unknown {
+  if (given === undefined) return json;
+  if (typeof given !== 'function') return JSON.parse(given.toString('utf8'));
+  return (bytes: Buffer): unknown => {
+    const value = json(bytes);
+    const verdict = given(value);
+    if (verdict === true) return value;
+    // The value itself may be confidential.
+    const shown = verdict ? `a value of type ${typeof verdict}` : shownValue(verdict);
+    throw new TypeError(`the check passed to decoders.json returned ${shown} instead of true`);
+  };
+}
+
+/** The message at the cursor of a chunk, as it was fetched. */
+export function rawMessage({ info, cursor }: MessageChunk): Message {
+  const { topic, partition, highWatermark } = info;
+  const { offset, key, value, timestamp, timestampType, headers } = cursor;
+  return { topic, partition, offset, key, value, highWatermark, timestamp, timestampType, headers };
+}
+
+/** Applies the decoders of a stream. */
 export class MessageDecoder<K, V> {
   /** undefined: the bytes are delivered without a decoder call, which is faster. */
   readonly #key: Decoder<K> | undefined;
@@ -29,14 +58,14 @@ export class MessageDecoder<K, V> {
     this.#value = valueDecoder === (decoders.view as unknown) ? undefined : valueDecoder;
   }
 
-  decode({ info, cursor }: MessageChunk): Message<K, V> {
-    const { offset, key, value } = cursor;
-    const { topic, partition } = info;
+  decode(raw: Message): Message<K, V> {
+    // Without a decoder K and V are Buffer.
+    if (this.#key === undefined && this.#value === undefined) return raw as Message<K, V>;
+    const { topic, partition, offset, key, value, highWatermark, timestamp, timestampType, headers } = raw;
     return {
       topic,
       partition,
       offset,
-      // Without a decoder K and V are Buffer.
       key:
         key === null || this.#key === undefined
           ? (key as K | null)
@@ -45,10 +74,10 @@ export class MessageDecoder<K, V> {
         value === null || this.#value === undefined
           ? (value as V | null)
           : decodeField(this.#value, value, { topic, partition, offset, field: 'value' }),
-      highWatermark: info.highWatermark,
-      timestamp: cursor.timestamp,
-      timestampType: cursor.timestampType,
-      headers: cursor.headers,
+      highWatermark,
+      timestamp,
+      timestampType,
+      headers,
     };
   }
 }

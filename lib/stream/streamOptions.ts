@@ -1,12 +1,20 @@
 import type { KafkaStream, StreamOptions } from '../types';
+import { shownValue } from '../util/shownValue';
 import { faultsOfNames, wrongArguments } from '../util/wrongArguments';
 
+export const DEFAULT_BATCH_MESSAGES = 1000;
+
 /** The methods that read a stream, and their options. */
-interface LoopOptions {
+interface OptionsOfLoops {
   readonly messages: NonNullable<Parameters<KafkaStream['messages']>[0]>;
   readonly batches: NonNullable<Parameters<KafkaStream['batches']>[0]>;
   readonly toReadable: NonNullable<Parameters<KafkaStream['toReadable']>[0]>;
+  readonly forEach: NonNullable<Parameters<KafkaStream['forEach']>[1]>;
+  readonly forEachBatch: NonNullable<Parameters<KafkaStream['forEachBatch']>[1]>;
 }
+
+/** Returns what the value must be, or null if it is valid. */
+type Rule = (value: unknown) => string | null;
 
 const STREAM_OPTION_NAMES = Object.keys({
   keyDecoder: true,
@@ -14,10 +22,26 @@ const STREAM_OPTION_NAMES = Object.keys({
   signal: true,
 } satisfies Record<keyof StreamOptions<unknown, unknown>, true>);
 
-const LOOP_OPTIONS: { readonly [L in keyof LoopOptions]: Readonly<Record<keyof LoopOptions[L], true>> } = {
-  messages: { signal: true },
-  batches: { signal: true, maxMessages: true },
-  toReadable: { signal: true, highWaterMark: true },
+const until = oneOf('end');
+const maxMessages = wholeFrom(1);
+const FOR_EACH_RULES = {
+  until,
+  concurrency: wholeFrom(1),
+  order: oneOf('partition', 'key', 'none'),
+  maxAhead: wholeFrom(1),
+  retries: (value: unknown) => (value === Infinity ? null : wholeFrom(0)(value)),
+  onFailure: (value: unknown) => (typeof value === 'function' ? null : 'a function'),
+};
+
+/** All of them also take a signal. */
+const RULES: {
+  readonly [L in keyof OptionsOfLoops]: Readonly<Record<Exclude<keyof OptionsOfLoops[L], 'signal'>, Rule>>;
+} = {
+  messages: { until },
+  batches: { maxMessages, until },
+  toReadable: { highWaterMark: wholeFrom(0) },
+  forEach: FOR_EACH_RULES,
+  forEachBatch: { ...FOR_EACH_RULES, maxMessages },
 };
 
 /** Rejects options that would only fail at the first message, or silently have no effect. */
@@ -33,10 +57,18 @@ export function assertStreamOptions(options: StreamOptions<unknown, unknown>): v
   if (faults.length > 0) throw wrongArguments(faults);
 }
 
-/** Rejects options that are not an object, an invalid signal, and names that this method does not know. */
-export function assertLoopOptions<L extends keyof LoopOptions>(loop: L, options: LoopOptions[L]): void {
-  const faults = faultsOfNames(options, Object.keys(LOOP_OPTIONS[loop]), `the options of ${loop}`);
-  const signalFault = faultOfSignal(options.signal);
+/** Rejects options that are not an object, invalid values, and names that this method does not know. */
+export function assertLoopOptions(loop: keyof OptionsOfLoops, options: object): void {
+  const faults = faultsOfNames(options, ['signal', ...Object.keys(RULES[loop])], `the options of ${loop}`);
+  for (const [name, rule] of Object.entries<Rule>(RULES[loop])) {
+    const value: unknown = Reflect.get(options, name);
+    const valid = value === undefined ? null : rule(value);
+    if (valid === null) continue;
+    faults.push(
+      `${loop}: ${name} must be ${valid}, not ${typeof value === 'number' ? value : shownValue(value)}`,
+    );
+  }
+  const signalFault = faultOfSignal(Reflect.get(options, 'signal'));
   if (signalFault !== null) faults.push(signalFault);
   if (faults.length > 0) throw wrongArguments(faults);
 }
@@ -48,4 +80,27 @@ export function faultOfSignal(signal: unknown): string | null {
   return typeof addEventListener === 'function'
     ? null
     : `signal must be an AbortSignal, not ${typeof signal}`;
+}
+
+export function assertWork(loop: 'forEach' | 'forEachBatch', work: unknown): void {
+  if (typeof work === 'function') return;
+  throw wrongArguments([`${loop} takes a function as its first argument, not ${shownValue(work)}`]);
+}
+
+/** Ignoring them would commit other positions than the caller means. */
+export function assertNoOffsets(given: readonly unknown[]): void {
+  if (given.every((one) => one === undefined)) return;
+  throw wrongArguments([
+    'stream.commitOffsets takes no arguments; pass positions to connector.commitOffsets',
+  ]);
+}
+
+function wholeFrom(least: number): Rule {
+  return (value) =>
+    Number.isSafeInteger(value) && Number(value) >= least ? null : `a whole number from ${least}`;
+}
+
+function oneOf(...choices: readonly string[]): Rule {
+  return (value) =>
+    choices.some((one) => one === value) ? null : choices.map((one) => `'${one}'`).join(' or ');
 }

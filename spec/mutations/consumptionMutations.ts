@@ -109,7 +109,7 @@ export const CONSUMPTION_MUTATIONS: readonly Mutation[] = [
     edits: [
       {
         file: 'lib/fetch/resetPositions.ts',
-        find: 'if (info.processedOffset === from) info.moveTo(to);',
+        find: 'if (info.processedOffset === from) info.restartAt(to);',
         replace: 'if (info.processedOffset === from) continue;',
       },
     ],

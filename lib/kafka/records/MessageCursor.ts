@@ -130,6 +130,14 @@ export class MessageCursor implements MessageFields {
     }
   }
 
+  /** Undoes the `advance()` that has just returned true. Its entry is opened again. */
+  stepBack(): void {
+    this.#nextOffset = this.offset;
+    this.#at = this.#entryAt;
+    this.#lastOffset = this.#lastOffsetBefore;
+    this.#run = null;
+  }
+
   #advance(): boolean {
     for (;;) {
       if (this.#run !== null) {

@@ -8,6 +8,7 @@ const streamOf = (threadId: string, isWaiting: boolean): Changing => ({
   topic: 't',
   askCount: 0,
   isWaiting,
+  setLeftOut: () => undefined,
 });
 
 describe('a stream', () => {

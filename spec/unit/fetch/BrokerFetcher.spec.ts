@@ -1,4 +1,4 @@
-import type { MessageCursor } from '../../../lib/kafka/records/MessageCursor';
+import type { Cursor } from '../../../lib/stream/BlockingQueue';
 import { holdUp, TurnMeter } from '../../support/TurnMeter';
 import { waitFor } from '../../support/waitFor';
 import { isPending } from '../stream/support/parts';
@@ -253,7 +253,7 @@ describe('BrokerFetcher, the size of requests', () => {
     for (const partition of [0, 1, 2]) t.add(partition);
     t.run();
     await until('the first answer', () => t.queue.size === 3);
-    const cursors = new Map<number, MessageCursor>();
+    const cursors = new Map<number, Cursor>();
     for (let chunk = t.queue.take(); chunk?.kind === 'messages'; chunk = t.queue.take()) {
       cursors.set(chunk.info.partition, chunk.cursor);
     }

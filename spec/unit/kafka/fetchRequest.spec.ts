@@ -99,7 +99,11 @@ describe('fetchRequest', () => {
   });
 
   it.each(FETCH_VERSIONS)('decodes version %d, with empty values for null', (version) => {
-    const none = { abortedTransactions: [], records: Buffer.alloc(0) };
+    const none = {
+      lastStableOffset: version >= 4 ? 2 ** 40 + 3 : -1,
+      abortedTransactions: [],
+      records: Buffer.alloc(0),
+    };
 
     expect(answerOf(fetchRequest(version, args), answer(version))).toEqual({
       errorCode: 0,
@@ -111,6 +115,7 @@ describe('fetchRequest', () => {
           partition: 2,
           errorCode: 0,
           highWatermark: 2 ** 40 + 9,
+          lastStableOffset: 2 ** 40 + (version >= 4 ? 3 : 9),
           abortedTransactions: version >= 4 ? aborted : [],
           preferredReplica: -1,
           records: Buffer.from('set'),

@@ -1,4 +1,5 @@
 import { decoders } from '../../../lib/stream/decoders';
+import type { Decoder } from '../../../lib/types';
 
 const AT = { topic: 'orders', partition: 0, offset: 7, field: 'value' } as const;
 
@@ -19,5 +20,32 @@ describe('decoders', () => {
     expect(decoders.json(bytes, AT)).toEqual({ käse: 1 });
     expect(decoders.utf8(Buffer.alloc(0), AT)).toBe('');
     expect(() => decoders.json(Buffer.alloc(0), AT)).toThrow(SyntaxError);
+  });
+});
+
+describe('decoders.json', () => {
+  interface Order {
+    readonly id: number;
+  }
+  const isOrder = (value: unknown): value is Order => typeof (value as Partial<Order>).id === 'number';
+  /** Infers the type as `createMessageStreams` does. */
+  const decoded = <V = Buffer>(decoder: Decoder<V>, text = '{"id":7}'): V => decoder(Buffer.from(text), AT);
+
+  it('returns the type that is stated or checked, and otherwise unknown', () => {
+    expect(decoded(decoders.json<Order>).id).toBe(7);
+    expect(decoded(decoders.json<Order>()).id).toBe(7);
+    expect(decoded(decoders.json(isOrder)).id).toBe(7);
+    expect(decoded(decoders.json as Decoder<Order>).id).toBe(7);
+    // @ts-expect-error The value is unknown.
+    expect(decoded(decoders.json).id).toBe(7);
+    // @ts-expect-error An order has no name.
+    expect(decoded(decoders.json<Order>).name).toBeUndefined();
+  });
+
+  it('fails unless the check returns true', () => {
+    expect(() => decoded(decoders.json(isOrder), '{}')).toThrow('returned false (boolean) instead of true');
+    expect(() => decoded(decoders.json(isOrder), 'null')).toThrow(TypeError);
+    const later = (): boolean => Promise.resolve(false) as never;
+    expect(() => decoded(decoders.json(later))).toThrow('returned a value of type object instead of true');
   });
 });

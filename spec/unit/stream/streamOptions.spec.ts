@@ -59,7 +59,7 @@ describe('the options', () => {
     [
       'messages',
       { maxMessages: 1 },
-      'Unknown name "maxMessages" in the options of messages. Valid names: signal',
+      'Unknown name "maxMessages" in the options of messages. Valid names: signal, until',
     ],
     [
       'batches',

@@ -57,6 +57,9 @@ export class MemberUnderTest implements AsyncDisposable {
         threadId: `g_a-${thread}`,
         topic,
         turn,
+        logger,
+        commit: (queue) =>
+          this.consumption.commitProcessed(this.consumption.partitionsOf(queue), { retryOnFailure: true }),
         maxChunks: this.#config['queued.max.message.chunks'],
         timeoutMs: -1,
         onFailure: () => undefined,

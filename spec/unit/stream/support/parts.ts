@@ -2,6 +2,7 @@ import { setImmediate as turn } from 'node:timers/promises';
 
 import type { ConnectorError } from '../../../../lib/errors';
 import { MessageCursor } from '../../../../lib/kafka/records/MessageCursor';
+import { silentLogger } from '../../../../lib/logger';
 import type { BlockingQueue, MessageChunk } from '../../../../lib/stream/BlockingQueue';
 import type { Lease } from '../../../../lib/stream/Delivery';
 import { EventLoopTurn } from '../../../../lib/stream/EventLoopTurn';
@@ -77,6 +78,8 @@ export function streamOf(settings: Partial<MessageStreamSettings<Buffer, Buffer>
     maxChunks: 2,
     timeoutMs: -1,
     turn: new EventLoopTurn(),
+    logger: silentLogger,
+    commit: () => Promise.reject(new Error('this stream has no connector')),
     onFailure: (_, error) => failures.push(error),
     ...settings,
   });

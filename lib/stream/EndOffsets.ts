@@ -1,0 +1,72 @@
+import { END_UNKNOWN, keyOf, NO_END, type PartitionTopicInfo } from './PartitionTopicInfo';
+
+/** The partitions of one stream, from one rebalance to the next. */
+export interface Share {
+  readonly infos: readonly PartitionTopicInfo[];
+  /** Looks up where partitions end, until all ends are known, the signal is aborted or the next rebalance begins. */
+  readonly findEnds: (
+    infos: readonly PartitionTopicInfo[],
+    onEnd: (info: PartitionTopicInfo, offset: number) => void,
+    signal: AbortSignal,
+  ) => void;
+}
+
+/**
+ * Where a loop with `until: 'end'` stops. A partition delivers nothing while its end is looked up, so messages that the
+ * loop itself causes are never part of it.
+ */
+export class EndOffsets {
+  /** Whether the stream has lost its partitions because nobody read it. A loop waits until they come back. */
+  isLeftOut = false;
+  /** Null before the first successful rebalance. */
+  #share: Share | null = null;
+  /** Ends the look-up; null unless a loop reads to the end. */
+  #lookUp: AbortController | null = null;
+
+  /** Partitions that stay with the stream keep their ends. */
+  assign(share: Share): void {
+    const isSet = this.#lookUp !== null;
+    const known = new Map(this.#infos.map((info) => [keyOf(info), info.endOffset]));
+    this.clear();
+    this.#share = share;
+    if (isSet) this.set(known);
+  }
+
+  /** Makes the partitions stop at their current ends, or at these known ones. */
+  set(known: ReadonlyMap<string, number> = new Map()): void {
+    this.#lookUp = new AbortController();
+    for (const info of this.#infos) info.endOffset = known.get(keyOf(info)) ?? END_UNKNOWN;
+    const unknown = this.#infos.filter(({ endOffset }) => endOffset === END_UNKNOWN);
+    this.#share?.findEnds(unknown, setEnd, this.#lookUp.signal);
+  }
+
+  /**
+   * Whether all partitions are at their ends.
+   *
+   * @throws ConnectorError if only partitions are left that have stopped with an error: they would never get there
+   */
+  areReached(): boolean {
+    if (this.#lookUp === null || this.#share === null || this.isLeftOut) return false;
+    if (!this.#infos.every((info) => info.isAtEnd || info.hasStopped)) return false;
+    const failure = this.#infos.find((info) => !info.isAtEnd)?.failure ?? null;
+    if (failure !== null) throw failure;
+    return true;
+  }
+
+  /** Lets the partitions continue beyond their ends. */
+  clear(): void {
+    this.#lookUp?.abort();
+    this.#lookUp = null;
+    for (const info of this.#infos) info.endOffset = NO_END;
+  }
+
+  get #infos(): Share['infos'] {
+    return this.#share?.infos ?? [];
+  }
+}
+
+function setEnd(info: PartitionTopicInfo, offset: number): void {
+  info.endOffset = offset;
+  info.queue.onSpace(); // if the partition is at its end, its chunks no longer block the others
+  info.queue.onChunk();
+}

@@ -1,0 +1,107 @@
+import type { ConnectorError } from '../../errors';
+import type { Message } from '../../types';
+import { advanceBeforeEnd, type Chunk, type MessageChunk } from '../BlockingQueue';
+import { rawMessage } from '../decoders';
+import type { PartitionTopicInfo } from '../PartitionTopicInfo';
+import { ReplayCursor } from '../ReplayCursor';
+
+/** One is read while the next one is fetched. */
+const MOST_CHUNKS = 2;
+
+/** Reads the chunks of one partition in one epoch. */
+export class ChunkReader {
+  readonly info: PartitionTopicInfo;
+  readonly epoch: number;
+  /** The position after everything that was read; null if nothing was. */
+  nextOffset: number | null = null;
+  /** Oldest first. */
+  readonly #chunks: Chunk[] = [];
+
+  constructor(info: PartitionTopicInfo) {
+    this.info = info;
+    this.epoch = info.epoch;
+  }
+
+  get hasSpace(): boolean {
+    return this.#chunks.length < MOST_CHUNKS;
+  }
+
+  add(chunk: Chunk): void {
+    this.#chunks.push(chunk);
+  }
+
+  /**
+   * The next messages, if there are any.
+   *
+   * @param isIdle - whether all earlier messages are done. Resets and errors wait for that, because the position moves
+   *   after them, and would skip unfinished messages.
+   * @throws ConnectorError if the partition cannot be read
+   */
+  read(maxMessages: number, isIdle: boolean): Message[] | undefined {
+    const { info } = this;
+    for (;;) {
+      const chunk = this.#chunks[0];
+      if (chunk === undefined) return undefined;
+      if (chunk.kind === 'unauthorized') {
+        this.#shift();
+        throw chunk.error;
+      }
+      if (info.isHeld) return undefined;
+      if (chunk.kind === 'messages') {
+        if (this.nextOffset !== null && this.nextOffset >= info.endOffset) return undefined;
+        const messages = this.#readFrom(chunk, maxMessages);
+        if (messages !== undefined) return messages;
+      } else if (!isIdle) return undefined;
+      else if (chunk.kind === 'reset') {
+        info.moveTo(chunk.nextOffset);
+        this.nextOffset = null;
+        this.#shift();
+      } else {
+        info.fail(chunk.error);
+        throw chunk.error;
+      }
+    }
+  }
+
+  /** Returns these messages, and everything that was not read, to the front of the stream's queue. */
+  putBack(unfinished: readonly Message[]): void {
+    const { info, epoch, nextOffset } = this;
+    for (const chunk of this.#chunks.splice(0).reverse()) info.queue.putBack(chunk);
+    if (nextOffset === null || unfinished.length === 0) return;
+    info.queue.putBack({ kind: 'messages', info, epoch, cursor: new ReplayCursor(unfinished), nextOffset });
+  }
+
+  #readFrom(chunk: MessageChunk, maxMessages: number): Message[] | undefined {
+    let messages: Message[] | undefined;
+    try {
+      for (;;) {
+        const step = advanceBeforeEnd(chunk);
+        if (step !== 'message') {
+          // After the last message there may be offsets without a message (compaction, transaction markers).
+          const position = step === 'end of chunk' ? chunk.nextOffset : this.info.endOffset;
+          this.nextOffset = Math.max(position, this.nextOffset ?? 0);
+          if (step === 'end of chunk') this.#shift();
+          return messages;
+        }
+        const message = rawMessage(chunk);
+        this.nextOffset = message.offset + 1;
+        if (messages === undefined) messages = [message];
+        else messages.push(message);
+        if (messages.length === maxMessages) return messages;
+      }
+    } catch (error) {
+      this.#chunks[0] = {
+        kind: 'failure',
+        info: this.info,
+        epoch: this.epoch,
+        error: error as ConnectorError,
+      };
+      return messages;
+    }
+  }
+
+  #shift(): void {
+    this.#chunks.shift();
+    this.info.queue.onSpace();
+  }
+}

@@ -1,0 +1,333 @@
+import { ConnectorError } from '../../errors';
+import type { Logger } from '../../logger';
+import type { BlockingQueue } from '../BlockingQueue';
+import type { Lease } from '../Delivery';
+import type { EventLoopTurn } from '../EventLoopTurn';
+import { ALL, keyOf, type PartitionTopicInfo, type Selection } from '../PartitionTopicInfo';
+import { PartitionWork } from './PartitionWork';
+import type { Plan } from './plans';
+import { runTask, type Outcome, type TaskOwner } from './runTask';
+import { SLOW_CHECK_MS, SlowTasks } from './SlowTasks';
+import type { Task } from './Task';
+
+/** More offsets would only make a warning longer. */
+const MOST_NAMED = 10;
+
+/** What the loop needs from its stream. */
+export interface ForEachSource {
+  readonly queue: BlockingQueue;
+  readonly turn: EventLoopTurn;
+  readonly logger: Logger;
+  readonly delivery: {
+    readonly lease: Lease;
+    readonly isStopped: boolean;
+    readonly paused: boolean;
+    readonly onProved: () => void;
+  };
+  /** `consumer.timeout.ms`; negative: wait forever. */
+  readonly timeoutMs: number;
+  readonly timeoutError: () => ConnectorError;
+  /** Whether `until: 'end'` is fulfilled; may throw. */
+  readonly isAtEnd: () => boolean;
+  /** Called when a task has ended, which is the same as asking for a message. */
+  readonly onAsk: () => void;
+  /** Called when a partition cannot be read. */
+  readonly onFailure: (info: PartitionTopicInfo, error: ConnectorError) => void;
+}
+
+/** What the stream needs from the loop, whatever its items are. */
+export type RunningForEach = Pick<
+  ForEachLoop<unknown, unknown>,
+  'isWaiting' | 'wake' | 'abort' | 'stop' | 'drained' | 'interrupt' | 'close'
+>;
+
+/**
+ * - `running`: starts tasks
+ * - `failing`: starts only tasks that come before a failed one, and ends when none runs
+ * - `ending`: starts nothing, and ends when no task runs
+ * - `closed`: ends at once, because the shutdown has already waited
+ *
+ * The state only moves down this list.
+ */
+type State = 'running' | 'failing' | 'ending' | 'closed';
+
+interface Failure {
+  readonly error: unknown;
+  readonly partition?: PartitionWork;
+  /** Of the failed task. */
+  readonly index?: number;
+}
+
+/** One call of `forEach` or `forEachBatch`. Shares `concurrency` among the partitions, and decides when the call ends. */
+export class ForEachLoop<Item, Raw> implements TaskOwner {
+  readonly #plan: Plan<Item, Raw>;
+  readonly #source: ForEachSource;
+  #state: State = 'running';
+  /** What the loop rejects with. */
+  #failure: Failure | null = null;
+  /** By key. */
+  readonly #partitions = new Map<string, PartitionWork>();
+  /** The partitions that may have a task to start, in the order of their turns. */
+  readonly #ready: PartitionWork[] = [];
+  #runningCount = 0;
+  /** Whether anything has happened other than the end of a task. */
+  #hasNews = true;
+  /** What the monotonic clock said about the lease at the last news, which includes each turn of the event loop. */
+  #wasProved = false;
+  /** Whether the event loop must turn before the next task starts. */
+  #waitsForTurn = false;
+  /** Whether it has just turned. One task starts then, even if other streams have already used up the time. */
+  #hasTurn = false;
+  /** Wakes `run`; null while it is awake. */
+  #resume: (() => void) | null = null;
+  /** The rebalance that waits for running tasks. */
+  #drain: { readonly which: Selection; readonly resolve: () => void } | null = null;
+  /** Runs while no task does, with `consumer.timeout.ms`. */
+  #idleTimer: NodeJS.Timeout | undefined;
+  #hasTimedOut = false;
+
+  constructor(plan: Plan<Item, Raw>, source: ForEachSource) {
+    this.#plan = plan;
+    this.#source = source;
+  }
+
+  /** Whether it could take another message. */
+  get isWaiting(): boolean {
+    return this.#state === 'running' && this.#runningCount < this.#plan.concurrency;
+  }
+
+  get isProved(): boolean {
+    const { lease } = this.#source.delivery;
+    return lease.isProved && Date.now() < lease.endsAtMs;
+  }
+
+  /** Tasks start only here, never inside a call from the application, a fetcher or a rebalance. */
+  async run(): Promise<void> {
+    const { queue, logger } = this.#source;
+    const slow = new SlowTasks(logger);
+    const checks = setInterval(
+      () => this.#partitions.forEach((one) => slow.check(one)),
+      SLOW_CHECK_MS,
+    ).unref();
+    queue.limitBy((info) => this.#partitions.get(keyOf(info))?.hasSpace ?? true);
+    try {
+      await Promise.resolve();
+      for (;;) {
+        if (this.#hasNews) this.#takeNews();
+        this.#startTasks();
+        if (this.#hasNews) continue;
+        if (this.#drain !== null && this.#isDrained(this.#drain.which)) this.#drain.resolve();
+        if (this.#isOver()) break;
+        await new Promise(this.#sleep);
+      }
+    } finally {
+      clearInterval(checks);
+      clearTimeout(this.#idleTimer);
+      this.#putBack();
+      queue.limitBy(null);
+      this.#drain?.resolve();
+    }
+    if (this.#failure !== null) throw this.#failure.error;
+  }
+
+  /** Called for a new chunk, a seek, a resumed partition, or a new proof of the session. */
+  wake(): void {
+    this.#hasNews = true;
+    this.#continue();
+  }
+
+  /** The application's signal was aborted. */
+  abort(): void {
+    if (this.#state !== 'closed') this.#state = 'ending';
+    for (const partition of this.#partitions.values()) partition.endRetries();
+    this.wake();
+  }
+
+  /** A rebalance or shutdown begins. */
+  stop(which: Selection): void {
+    for (const partition of this.#select(which)) partition.stop();
+  }
+
+  /** Resolves when no task of these partitions runs. */
+  drained(which: Selection): Promise<void> {
+    return new Promise((resolve) => {
+      this.#drain = { which, resolve };
+      this.wake();
+    });
+  }
+
+  /** These partitions are given up. Results that come later are ignored. */
+  interrupt(which: Selection, why: string): void {
+    this.#drain?.resolve();
+    this.#drain = null;
+    for (const work of this.#select(which)) {
+      const { topic, partition } = work.info;
+      const name = keyOf(work.info);
+      const { state, lastError: error } = work.oldest ?? {};
+      const reason = new ConnectorError('NOT_OWNED', `${name} was given up: ${why}`, { topic, partition });
+      const offsets = work.interrupt(reason);
+      if (offsets.length === 0) continue;
+      const more = offsets.length > MOST_NAMED ? ` and ${offsets.length - MOST_NAMED} more` : '';
+      this.#source.logger.warn(
+        `processing ${name} at offset ${offsets.slice(0, MOST_NAMED).join(', ')}${more} was interrupted and will be repeated: ` +
+          (state === 'unfinished' ? 'it has failed, and its partition is released' : why),
+        error === undefined ? undefined : { error },
+      );
+    }
+    this.wake();
+  }
+
+  /** The connector has ended; with this error, if there is one. */
+  close(failure: ConnectorError | null): void {
+    this.#state = 'closed';
+    if (failure !== null) this.#failure ??= { error: failure };
+    this.interrupt(ALL, 'the connector has ended');
+  }
+
+  taskEnded(task: Task, partition: PartitionWork, outcome: Outcome): void {
+    this.#runningCount -= 1;
+    partition.end(task, outcome === 'done' ? 'done' : 'unfinished');
+    if (outcome === 'failed') this.#fail({ error: task.lastError, partition, index: task.index });
+    this.#source.onAsk();
+    this.#enqueue(partition);
+    this.#continue();
+  }
+
+  #takeNews(): void {
+    const { queue, delivery } = this.#source;
+    this.#hasNews = false;
+    this.#wasProved = delivery.lease.isProved;
+    while (!delivery.isStopped) {
+      const chunk = queue.take();
+      if (chunk === undefined) break;
+      const key = keyOf(chunk.info);
+      const partition = this.#partitions.get(key) ?? new PartitionWork(chunk.info, this.#plan);
+      this.#partitions.set(key, partition);
+      partition.add(chunk);
+    }
+    for (const [key, partition] of this.#partitions) {
+      partition.followSeek();
+      if (partition.isOver) this.#partitions.delete(key);
+      else this.#enqueue(partition);
+    }
+  }
+
+  #startTasks(): void {
+    const { concurrency } = this.#plan;
+    const ready = this.#ready;
+    while (this.#runningCount < concurrency && ready.length > 0 && this.#mayStart()) {
+      const partition = ready.shift() as PartitionWork;
+      // Slow tasks would take over all calls in the end. So a partition gets only its share while others are waiting.
+      if (partition.running.length * (ready.length + 1) >= concurrency) {
+        ready.push(partition);
+        continue;
+      }
+      partition.isQueued = false;
+      const task = this.#nextOf(partition);
+      if (task === undefined) continue;
+      if (this.#plan.order !== 'partition') this.#enqueue(partition);
+      this.#runningCount += 1;
+      this.#hasTurn = false;
+      if (this.#idleTimer !== undefined) this.#stopIdleTimer();
+      void runTask(task, partition, this.#plan, this);
+    }
+  }
+
+  /** Checks the clock for each task: when a stopped process resumes, no timer may have fired yet. */
+  #mayStart(): boolean {
+    const { delivery, turn } = this.#source;
+    if (this.#state === 'ending' || this.#state === 'closed' || delivery.paused || this.#waitsForTurn)
+      return false;
+    const nowMs = Date.now();
+    if (!this.#wasProved || nowMs >= delivery.lease.endsAtMs) {
+      delivery.lease.whenProved(delivery.onProved);
+      return false;
+    }
+    if (!this.#hasTurn && turn.isDue(nowMs)) {
+      this.#waitsForTurn = true;
+      turn.schedule(this.#afterTurn);
+      return false;
+    }
+    return true;
+  }
+
+  #nextOf(partition: PartitionWork): Task | undefined {
+    try {
+      return partition.startNext(this.#state === 'failing');
+    } catch (error) {
+      this.#fail({ error });
+      this.#source.onFailure(partition.info, error as ConnectorError);
+      return undefined;
+    }
+  }
+
+  /** The first failure counts, unless an earlier message of its partition fails, too. */
+  #fail(failure: Failure): void {
+    if (this.#state === 'running') this.#state = 'failing';
+    const first = this.#failure ?? failure;
+    const isEarlier = failure.partition === first.partition && (failure.index ?? 0) < (first.index ?? 0);
+    this.#failure = isEarlier ? failure : first;
+  }
+
+  #isDrained(which: Selection): boolean {
+    // A task that has to run before the release may be waiting for its turn.
+    const mayStart = this.#waitsForTurn || this.#runningCount === this.#plan.concurrency;
+    return this.#select(which).every(
+      ({ running, hasOvertaken }) => running.every((task) => task.isAborted) && !(mayStart && hasOvertaken),
+    );
+  }
+
+  #isOver(): boolean {
+    if (this.#state === 'closed') return true;
+    if (this.#runningCount > 0 || this.#waitsForTurn) return false;
+    const { isAtEnd, timeoutMs, timeoutError } = this.#source;
+    if (this.#state !== 'running' || isAtEnd()) return true;
+    if (this.#hasTimedOut) throw timeoutError();
+    if (timeoutMs >= 0) this.#idleTimer ??= setTimeout(this.#timeOut, timeoutMs);
+    return false;
+  }
+
+  /** The failed message goes back last, so that the next loop gets it first. */
+  #putBack(): void {
+    const failed = this.#failure?.partition;
+    for (const partition of this.#partitions.values()) if (partition !== failed) partition.putBack();
+    failed?.putBack();
+  }
+
+  #select(which: Selection): PartitionWork[] {
+    return [...this.#partitions.values()].filter(({ info }) => which(info));
+  }
+
+  #enqueue(partition: PartitionWork): void {
+    if (partition.isQueued) return;
+    partition.isQueued = true;
+    this.#ready.push(partition);
+  }
+
+  #stopIdleTimer(): void {
+    clearTimeout(this.#idleTimer);
+    this.#idleTimer = undefined;
+    this.#hasTimedOut = false;
+  }
+
+  #continue(): void {
+    const resume = this.#resume;
+    this.#resume = null;
+    resume?.();
+  }
+
+  readonly #sleep = (resume: (value?: undefined) => void): void => {
+    this.#resume = resume;
+  };
+
+  readonly #afterTurn = (): void => {
+    this.#waitsForTurn = false;
+    this.#hasTurn = true;
+    this.wake();
+  };
+
+  readonly #timeOut = (): void => {
+    this.#hasTimedOut = true;
+    this.wake();
+  };
+}

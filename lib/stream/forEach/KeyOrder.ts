@@ -1,0 +1,68 @@
+import type { Message } from '../../types';
+import type { Task } from './Task';
+
+/** A partition is not read further while this many bytes wait for their keys. */
+const MOST_WAITING_BYTES = 4 * 1024 * 1024;
+
+/** Lets the messages of one partition that have the same key run one after the other. */
+export class KeyOrder {
+  /** The keys that are in use, each with the tasks that wait for it. */
+  readonly #waiting = new Map<string, Task[]>();
+  /** Tasks that have waited, and now hold their key. */
+  readonly #ready: Task[] = [];
+  #waitingBytes = 0;
+
+  get isFull(): boolean {
+    return this.#waitingBytes >= MOST_WAITING_BYTES;
+  }
+
+  /** Whether the task gets its key at once. Otherwise `takeReady` returns it later. */
+  acquire(task: Task): boolean {
+    const waiting = this.#waiting.get(task.key);
+    if (waiting === undefined) {
+      this.#waiting.set(task.key, []);
+      return true;
+    }
+    task.messages = task.messages.map(copyOf); // a view would keep its whole response in memory
+    this.#waitingBytes += bytesOf(task);
+    waiting.push(task);
+    return false;
+  }
+
+  release({ key }: Task): void {
+    const next = this.#waiting.get(key)?.shift();
+    if (next === undefined) this.#waiting.delete(key);
+    else this.#ready.push(next);
+  }
+
+  /** A task whose turn has come, with an index below this one. */
+  takeReady(belowIndex: number): Task | undefined {
+    const at = this.#ready.findIndex(({ index }) => index < belowIndex);
+    const [task] = at < 0 ? [] : this.#ready.splice(at, 1);
+    if (task !== undefined) this.#waitingBytes -= bytesOf(task);
+    return task;
+  }
+
+  /** Forgets all tasks except these running ones, which keep their keys. */
+  reset(running: readonly Task[]): void {
+    this.#waiting.clear();
+    this.#ready.length = 0;
+    this.#waitingBytes = 0;
+    for (const { key } of running) this.#waiting.set(key, []);
+  }
+}
+
+function copyOf(message: Message): Message {
+  const copy = (bytes: Buffer | null): Buffer | null => (bytes === null ? null : Buffer.from(bytes));
+  const headers = message.headers.map(({ key, value }) => ({ key, value: copy(value) }));
+  return { ...message, key: copy(message.key), value: copy(message.value), headers };
+}
+
+function bytesOf({ messages }: Task): number {
+  let bytes = 0;
+  for (const message of messages) {
+    for (const { key, value } of [message, ...message.headers])
+      bytes += (key?.length ?? 0) + (value?.length ?? 0);
+  }
+  return bytes;
+}

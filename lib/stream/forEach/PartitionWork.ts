@@ -1,0 +1,200 @@
+import type { ConnectorError } from '../../errors';
+import type { Chunk } from '../BlockingQueue';
+import type { PartitionTopicInfo } from '../PartitionTopicInfo';
+import { ChunkReader } from './ChunkReader';
+import { KeyOrder } from './KeyOrder';
+import type { Schedule } from './plans';
+import { Task } from './Task';
+
+const NO_MESSAGES = [] as const;
+
+/**
+ * The tasks of one partition: which one may start next, and how far the position may move.
+ *
+ * The position is always that of the oldest unfinished task, so no commit can pass it. Calls that are still running
+ * after a seek or an interruption no longer move the position, but later messages still wait for them as `order` says.
+ */
+export class PartitionWork {
+  /** Whether it waits for a turn in its loop. */
+  isQueued = false;
+
+  readonly #schedule: Schedule;
+  /** Null unless the order is `key`. */
+  readonly #keys: KeyOrder | null;
+  #reader: ChunkReader;
+  /** `stopping`: from the start of a rebalance or shutdown. `stopped`: until the partition is fetched again. */
+  #state: 'open' | 'stopping' | 'stopped' = 'open';
+  /** The ends of the list of tasks, which starts with the oldest unfinished one. */
+  #oldest: Task | null = null;
+  #newest: Task | null = null;
+  /** In no particular order. */
+  readonly #running: Task[] = [];
+  #nextIndex = 0;
+  /** The highest index that has been started. */
+  #startedIndex = -1;
+  /** The lowest index that has ended unfinished. */
+  #unfinishedIndex = Infinity;
+
+  constructor(info: PartitionTopicInfo, schedule: Schedule) {
+    this.#schedule = schedule;
+    this.#keys = schedule.order === 'key' ? new KeyOrder() : null;
+    this.#reader = new ChunkReader(info);
+  }
+
+  get info(): PartitionTopicInfo {
+    return this.#reader.info;
+  }
+
+  get running(): readonly Task[] {
+    return this.#running;
+  }
+
+  /** The task that the position waits for. */
+  get oldest(): Task | null {
+    return this.#oldest;
+  }
+
+  /** Whether nothing more is read until the oldest task is done. */
+  get isFull(): boolean {
+    const ahead = this.#oldest === null ? 0 : this.#nextIndex - this.#oldest.index - this.#running.length;
+    return ahead >= this.#schedule.maxAhead || this.#keys?.isFull === true;
+  }
+
+  /** Whether later tasks have started while the oldest one still waits. */
+  get hasOvertaken(): boolean {
+    return this.#oldest?.state === 'waiting' && this.#oldest.index < this.#startedIndex;
+  }
+
+  /** Whether the partition is gone, and nothing is left of its work. */
+  get isOver(): boolean {
+    return this.#state === 'stopped' && this.#running.length === 0;
+  }
+
+  /** Whether another chunk may be fetched. */
+  get hasSpace(): boolean {
+    return this.#reader.hasSpace || this.#reader.epoch !== this.info.epoch;
+  }
+
+  add(chunk: Chunk): void {
+    if (this.#state === 'stopped') {
+      this.#state = 'open';
+      this.#reader = new ChunkReader(chunk.info);
+    }
+    this.followSeek();
+    this.#reader.add(chunk);
+  }
+
+  /** Drops all tasks if the position has been moved. */
+  followSeek(): void {
+    if (this.#reader.epoch !== this.info.epoch) this.#reset();
+  }
+
+  /**
+   * Starts the next task, if there is one that may start.
+   *
+   * @param isEnding - whether the loop has failed. It still finishes the messages before the failed one, so that the
+   *   next loop can start there.
+   * @throws ConnectorError if the partition cannot be read
+   */
+  startNext(isEnding: boolean): Task | undefined {
+    this.followSeek();
+    if (this.info.paused || (isEnding && this.#unfinishedIndex === Infinity)) return undefined;
+    if (this.#schedule.order === 'partition' && this.#running.length > 0) return undefined;
+    // Before a release, only tasks start that others have overtaken. Otherwise the next owner would repeat those others.
+    const task =
+      this.#state === 'open' && !isEnding
+        ? (this.#keys?.takeReady(Infinity) ?? this.#read())
+        : this.#keys?.takeReady(Math.min(this.#startedIndex, this.#unfinishedIndex));
+    if (task === undefined) return undefined;
+    task.state = 'running';
+    task.slot = this.#running.push(task) - 1;
+    if (task.index > this.#startedIndex) this.#startedIndex = task.index;
+    if (this.#state !== 'open') task.endRetries();
+    return task;
+  }
+
+  /** Called when a task no longer runs. */
+  end(task: Task, state: 'done' | 'unfinished'): void {
+    this.followSeek();
+    const last = this.#running.pop();
+    if (last !== undefined && last !== task) this.#running[(last.slot = task.slot)] = last;
+    task.state = state;
+    // An unfinished task keeps its key, so that later messages cannot overtake it.
+    if (state === 'done' || task.isVoid) this.#keys?.release(task);
+    if (task.isVoid) return;
+    if (state === 'done') task.messages = NO_MESSAGES;
+    else this.#unfinishedIndex = Math.min(this.#unfinishedIndex, task.index);
+    this.#movePosition();
+  }
+
+  endRetries(): void {
+    for (const task of this.#running) task.endRetries();
+  }
+
+  /** A rebalance or shutdown begins. */
+  stop(): void {
+    if (this.#state === 'open') this.#state = 'stopping';
+    this.endRetries();
+  }
+
+  /** The partition is given up. Returns the offsets of the interrupted tasks, lowest first. */
+  interrupt(reason: ConnectorError): number[] {
+    this.followSeek();
+    const offsets = this.#unfinished()
+      .filter(({ index }) => index <= this.#startedIndex)
+      .map(({ offset }) => offset);
+    this.#state = 'stopped';
+    this.#reset();
+    for (const task of this.#running) task.abort(reason);
+    return offsets;
+  }
+
+  /** The loop has ended. The next one continues with the unfinished messages. */
+  putBack(): void {
+    this.followSeek();
+    // After a rebalance they are fetched again.
+    if (this.#state === 'open') this.#reader.putBack(this.#unfinished().flatMap(({ messages }) => messages));
+  }
+
+  #read(): Task | undefined {
+    while (!this.isFull) {
+      const messages = this.#reader.read(this.#schedule.maxMessages, this.#oldest === null);
+      if (messages === undefined) break;
+      const key = this.#keys === null ? '' : (messages[0]?.key?.toString('latin1') ?? '');
+      const task = new Task(messages, this.#nextIndex++, key);
+      if (this.#newest === null) this.#oldest = task;
+      else this.#newest.next = task;
+      this.#newest = task;
+      if (this.#keys === null || this.#keys.acquire(task)) return task;
+    }
+    this.#movePosition();
+    return undefined;
+  }
+
+  #movePosition(): void {
+    while (this.#oldest?.state === 'done') {
+      const done: Task = this.#oldest;
+      this.#oldest = done.next;
+      done.next = null; // an application that keeps one context must not keep all later tasks
+    }
+    if (this.#oldest === null) this.#newest = null;
+    const position = this.#oldest === null ? this.#reader.nextOffset : this.#oldest.offset;
+    if (position !== null) this.info.deliveredOffset = this.info.processedOffset = position;
+  }
+
+  #unfinished(): Task[] {
+    const tasks: Task[] = [];
+    for (let task = this.#oldest; task !== null; task = task.next)
+      if (task.state !== 'done') tasks.push(task);
+    return tasks;
+  }
+
+  #reset(): void {
+    for (const task of this.#running) task.isVoid = true;
+    this.endRetries();
+    this.#keys?.reset(this.#running);
+    this.#oldest = this.#newest = null;
+    this.#unfinishedIndex = Infinity;
+    this.#reader = new ChunkReader(this.info);
+  }
+}

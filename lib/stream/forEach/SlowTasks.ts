@@ -1,0 +1,60 @@
+import type { Logger } from '../../logger';
+import { keyOf } from '../PartitionTopicInfo';
+import type { PartitionWork } from './PartitionWork';
+import type { Task } from './Task';
+
+export const SLOW_CHECK_MS = 250;
+/** A task is logged after this time if its partition has reached `maxAhead`, or else after the longer time. */
+const FULL_PATIENCE_MS = 1_000;
+const PATIENCE_MS = 10_000;
+const LONGEST_PATIENCE_MS = 300_000;
+
+interface Sighting {
+  readonly task: Task;
+  ms: number;
+  isLogged: boolean;
+}
+
+/** Warns about messages that hold up their partitions. It samples them, so it costs nothing per message. */
+export class SlowTasks {
+  readonly #logger: Logger;
+  readonly #sightings = new WeakMap<PartitionWork, Sighting>();
+  /** The longest time that successful work has taken. Work that is always slow must not fill the log. */
+  #usualMs = 0;
+
+  constructor(logger: Logger) {
+    this.#logger = logger;
+  }
+
+  /** Called every {@link SLOW_CHECK_MS} for each partition. */
+  check(partition: PartitionWork): void {
+    const task = partition.oldest?.state === 'running' ? partition.oldest : partition.running[0];
+    const seen = this.#sightings.get(partition);
+    if (seen === undefined || seen.task !== task) {
+      if (seen?.task.state === 'done' && seen.task.lastError === undefined) {
+        this.#usualMs = Math.max(this.#usualMs, seen.ms);
+      }
+      if (task === undefined) this.#sightings.delete(partition);
+      else this.#sightings.set(partition, { task, ms: 0, isLogged: false });
+      return;
+    }
+    seen.ms += SLOW_CHECK_MS;
+    const patienceMs = Math.max(partition.isFull ? FULL_PATIENCE_MS : PATIENCE_MS, 2 * this.#usualMs);
+    if (seen.isLogged || seen.ms < Math.min(patienceMs, LONGEST_PATIENCE_MS)) return;
+    seen.isLogged = true;
+    const { offset, lastError: error } = seen.task;
+    const text =
+      `processing ${keyOf(partition.info)} at offset ${offset} has not finished after ${Math.round(seen.ms / 1000)} s. ` +
+      consequenceOf(seen.task, partition);
+    if (error === undefined) this.#logger.warn(text);
+    else this.#logger.warn(`${text}. Its last attempt failed`, { error });
+  }
+}
+
+function consequenceOf({ isVoid }: Task, { isFull }: PartitionWork): string {
+  if (isVoid)
+    return 'Its result is no longer needed, but later messages may be waiting for the call to return';
+  return isFull
+    ? 'The partition is paused until it does, because later messages have reached the limit (maxAhead)'
+    : 'No later message of the partition is committed until it does';
+}

@@ -1,0 +1,89 @@
+import type { ForEachBatchOptions, ForEachOptions, Message, MessageBatch, Work } from '../../types';
+import type { MessageDecoder } from '../decoders';
+import { DEFAULT_BATCH_MESSAGES } from '../streamOptions';
+
+const DEFAULT_MESSAGES_AHEAD = 1000;
+const DEFAULT_BATCHES_AHEAD = 100;
+
+/** Which tasks may run at the same time. */
+export interface Schedule {
+  readonly concurrency: number;
+  readonly order: 'partition' | 'key' | 'none';
+  readonly maxAhead: number;
+  /** Per task. */
+  readonly maxMessages: number;
+}
+
+/** What a loop does with its items: messages or batches. */
+export interface Plan<Item, Raw> extends Schedule {
+  readonly work: Work<Item>;
+  readonly retries: number;
+  readonly onFailure: ForEachOptions<Item, Raw>['onFailure'];
+  /**
+   * The item of these messages, up to the first one that cannot be decoded.
+   *
+   * @throws ConnectorError DECODE_FAILED if that is the first one
+   */
+  readonly decode: (messages: readonly Message[]) => Item;
+  readonly sizeOf: (item: Item) => number;
+  readonly rawOf: (messages: readonly Message[]) => Raw;
+}
+
+export function messagePlan<K, V>(
+  work: Work<Message<K, V>>,
+  options: ForEachOptions<Message<K, V>>,
+  decoder: MessageDecoder<K, V>,
+): Plan<Message<K, V>, Message> {
+  return {
+    ...withDefaults(options),
+    work,
+    maxAhead: options.maxAhead ?? DEFAULT_MESSAGES_AHEAD,
+    maxMessages: 1,
+    decode: (messages) => decoder.decode(firstOf(messages)),
+    sizeOf: () => 1,
+    rawOf: firstOf,
+  };
+}
+
+export function batchPlan<K, V>(
+  work: Work<MessageBatch<K, V>>,
+  options: ForEachBatchOptions<K, V>,
+  decoder: MessageDecoder<K, V>,
+): Plan<MessageBatch<K, V>, MessageBatch> {
+  return {
+    ...withDefaults(options),
+    work,
+    order: options.order === 'none' ? 'none' : 'partition', // a batch has many keys
+    maxAhead: options.maxAhead ?? DEFAULT_BATCHES_AHEAD,
+    maxMessages: options.maxMessages ?? DEFAULT_BATCH_MESSAGES,
+    decode: (messages) => {
+      const decoded: Message<K, V>[] = [];
+      try {
+        for (const message of messages) decoded.push(decoder.decode(message));
+      } catch (error) {
+        if (decoded.length === 0) throw error;
+      }
+      return batchOf(decoded);
+    },
+    sizeOf: ({ messages }) => messages.length,
+    rawOf: batchOf,
+  };
+}
+
+function withDefaults<Item, Raw>(
+  options: ForEachOptions<Item, Raw>,
+): Pick<Plan<Item, Raw>, 'concurrency' | 'order' | 'retries' | 'onFailure'> {
+  const { concurrency = 1, order = 'partition', retries = 0, onFailure } = options;
+  return { concurrency, order, retries, onFailure };
+}
+
+function firstOf<M>(messages: readonly M[]): M {
+  const first = messages[0];
+  if (first === undefined) throw new Error('a task without messages was started');
+  return first;
+}
+
+function batchOf<K, V>(messages: readonly Message<K, V>[]): MessageBatch<K, V> {
+  const { topic, partition, offset, highWatermark } = firstOf(messages.slice(-1));
+  return { topic, partition, messages, nextOffset: offset + 1, highWatermark };
+}

@@ -1,0 +1,166 @@
+import { ConnectorError } from '../../../../lib/errors';
+import type { MessageBatch } from '../../../../lib/types';
+import { until } from '../../fetch/support/consumption';
+import { feedKeys, ManualWork } from '../support/ManualWork';
+import { feedCorrupt, parts, read } from '../support/messageStreams';
+import { FakeLease, feed, isPending } from '../support/parts';
+
+const UNORDERED = { concurrency: 4, order: 'none' } as const;
+const fails = (): Promise<never> => Promise.reject(new Error('no database'));
+const errorOf = (loop: Promise<void>): Promise<unknown> => loop.catch((error: unknown) => error);
+
+/** Cannot decode the message at offset 1. */
+function valueDecoder(bytes: Buffer): Buffer {
+  if (String(bytes) === '1') throw new Error('unreadable');
+  return Buffer.from(`decoded ${String(bytes)}`);
+}
+
+describe('forEach with work that fails', () => {
+  let { stream, a, b, failures } = parts();
+  let calls: ManualWork;
+
+  beforeEach(() => {
+    ({ stream, a, b, failures } = parts());
+    calls = new ManualWork();
+  });
+  afterEach(() => {
+    stream.close();
+    jest.useRealTimers();
+  });
+
+  it('retries with increasing delays, and waits for onFailure', async () => {
+    jest.useFakeTimers();
+    feed(a, 1);
+    const times: number[] = [];
+    void stream.forEach(() => (times.push(Date.now()), fails()), {
+      retries: 10,
+      onFailure: (message, _, context) => calls.work(message, context),
+    });
+    await jest.advanceTimersByTimeAsync(100_000);
+    const delays = times.slice(1).map((ms, index) => ms - (times[index] ?? 0));
+    expect(delays).toEqual([100, 200, 400, 800, 1600, 3200, 6400, 12_800, 25_600, 30_000]);
+    expect(a.processedOffset).toBe(0);
+    await calls.finish('0@0');
+    expect(a.processedOffset).toBe(1);
+  });
+
+  it('does not retry while the session is not proved', async () => {
+    jest.useFakeTimers();
+    const lease = new FakeLease(Date.now() + 50);
+    stream.start(lease);
+    feed(a, 1);
+    const work = jest.fn().mockImplementationOnce(fails);
+    void stream.forEach(work, { retries: 1 });
+    await jest.advanceTimersByTimeAsync(5000);
+    expect(work).toHaveBeenCalledTimes(1);
+    lease.extend(Infinity);
+    await jest.advanceTimersByTimeAsync(200);
+    expect(a.processedOffset).toBe(1);
+  });
+
+  it('passes neighbours that fail together to onFailure, each after all its attempts', async () => {
+    feed(a, 2);
+    const work = jest.fn(fails);
+    const dead: number[] = [];
+    void stream.forEach(work, { ...UNORDERED, retries: 2, onFailure: ({ offset }) => dead.push(offset) });
+    await until('both are done', () => a.processedOffset === 2);
+    expect([dead.sort(), work.mock.calls.length]).toEqual([[0, 1], 6]);
+  });
+
+  it('rejects after running work, and the next loop starts with the lowest failed message', async () => {
+    feed(b, 1);
+    feed(a, 6);
+    const error = errorOf(stream.forEach(calls.work, UNORDERED));
+    await calls.finish('0@0');
+    await calls.fail('0@3');
+    feed(b, 1);
+    expect(await calls.fail('0@1')).toEqual(['0@2', '1@0']);
+    expect(await isPending(error)).toBe(true);
+    await calls.finish('0@2', '1@0');
+    expect([await error, a.processedOffset]).toEqual([new Error('0@1 failed'), 1]);
+    expect(await read(stream, 4)).toEqual(['1', '3', '4', '5']);
+  });
+
+  it('finishes earlier messages that wait for their key, but not later ones', async () => {
+    feedKeys(a, 'xxyxy');
+    const error = errorOf(stream.forEach(calls.work, { concurrency: 4, order: 'key' }));
+    await calls.fail('0@2');
+    expect(await calls.finish('0@0', '0@1')).toEqual([]);
+    expect([await error, a.processedOffset]).toEqual([new Error('0@2 failed'), 2]);
+  });
+
+  it('rejects with the error of onFailure, and keeps the message', async () => {
+    feed(a, 2);
+    const onFailure = (): Promise<never> => Promise.reject(new Error('no dead letter'));
+    await expect(stream.forEach(fails, { onFailure })).rejects.toThrow('no dead letter');
+    expect([a.processedOffset, await read(stream, 1)]).toEqual([0, ['0']]);
+  });
+
+  it('stops retrying at an abort, without onFailure, and keeps the message', async () => {
+    feed(a, 1);
+    const ending = new AbortController();
+    const onFailure = jest.fn();
+    const work = jest.fn(fails);
+    const loop = stream.forEach(work, { retries: Infinity, onFailure, signal: ending.signal });
+    await until('an attempt', () => work.mock.calls.length);
+    ending.abort();
+    await loop;
+    expect([onFailure.mock.calls, a.processedOffset, await read(stream, 1)]).toEqual([[], 0, ['0']]);
+  });
+
+  it('gives onFailure the original bytes, whether the work or the decoder has failed', async () => {
+    ({ stream, a } = parts({ valueDecoder }));
+    feed(a, 2);
+    const dead: unknown[] = [];
+    void stream.forEach(fails, {
+      onFailure: ({ value }, error, { raw }) =>
+        dead.push([String(value), String(raw.value), ConnectorError.is(error) && error.code]),
+    });
+    await until('both are done', () => a.processedOffset === 2);
+    expect(dead).toEqual([
+      ['decoded 0', '0', false],
+      ['1', '1', 'DECODE_FAILED'],
+    ]);
+  });
+
+  it('splits a batch at a message that cannot be decoded', async () => {
+    ({ stream, a } = parts({ valueDecoder }));
+    feed(a, 5);
+    const seen: string[] = [];
+    const record = (name: string) => (batch: MessageBatch) =>
+      seen.push(
+        `${name} ${batch.messages.map(({ value }) => String(value)).join()} up to ${batch.nextOffset}`,
+      );
+    await expect(stream.forEachBatch(record('work'))).rejects.toMatchObject({ context: { offset: 1 } });
+    expect(a.processedOffset).toBe(1);
+    void stream.forEachBatch(record('work'), {
+      maxMessages: 3,
+      retries: Infinity,
+      onFailure: record('dead'),
+    });
+    await until('all are done', () => a.processedOffset === 5);
+    expect(seen).toEqual([
+      'work decoded 0 up to 1',
+      'dead 1 up to 2',
+      'work decoded 2,decoded 3 up to 4',
+      'work decoded 4 up to 5',
+    ]);
+  });
+
+  it('rejects for a corrupt message once those before it are done, so that a seek skips nothing else', async () => {
+    feed(a, 1);
+    feedCorrupt(a);
+    const error = errorOf(stream.forEach(calls.work, UNORDERED));
+    expect([await calls.settled(), failures]).toEqual([['0@0'], []]);
+    await calls.finish('0@0');
+    expect(await error).toMatchObject({ code: 'MESSAGE_CORRUPT', context: { nextOffset: 2 } });
+    expect([failures, a.processedOffset]).toEqual([[await error], 1]);
+  });
+
+  it('rejects with the error that has ended the connector', async () => {
+    const loop = stream.forEach(calls.work);
+    stream.close(new ConnectorError('BROKER_ERROR', 'fenced'));
+    await expect(loop).rejects.toThrow('fenced');
+    await expect(stream.forEach(calls.work)).rejects.toThrow('fenced');
+  });
+});

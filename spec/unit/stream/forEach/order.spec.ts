@@ -1,0 +1,177 @@
+import { silentLogger } from '../../../../lib/logger';
+import { waitFor } from '../../../support/waitFor';
+import { messageSet } from '../../kafka/support/encodeMessageSet';
+import { feedKeys, ManualWork } from '../support/ManualWork';
+import { parts, read } from '../support/messageStreams';
+import { chunkOf, FakeLease, feed, isPending } from '../support/parts';
+
+describe('forEach', () => {
+  const warnings: string[] = [];
+  const logger = { ...silentLogger, warn: (text: string) => warnings.push(text) };
+  let { stream, a, b } = parts();
+  let calls: ManualWork;
+
+  beforeEach(() => {
+    ({ stream, a, b } = parts({ logger }));
+    calls = new ManualWork();
+    warnings.length = 0;
+  });
+  afterEach(() => stream.close());
+
+  it.each([
+    { options: {}, running: ['0@0'] },
+    { options: { concurrency: 10 }, running: ['0@0', '1@0'] },
+    { options: { concurrency: 10, order: 'key' }, running: ['0@0', '0@2', '1@0'] },
+    { options: { concurrency: 4, order: 'none' }, running: ['0@0', '0@1', '1@0', '1@1'] },
+  ] as const)('runs $running at once with $options', async ({ options, running }) => {
+    feedKeys(a, 'xxy');
+    feed(b, 3);
+    void stream.forEach(calls.work, options);
+    expect(await calls.settled()).toEqual(running);
+  });
+
+  it('keeps the position at the oldest unfinished message, also at the end of a chunk', async () => {
+    a.queue.put(chunkOf(a, messageSet([{ offset: 0 }, { offset: 1 }, { offset: 4 }]), 9));
+    void stream.forEach(calls.work, { concurrency: 10, order: 'none' });
+    await calls.finish('0@4');
+    expect([a.processedOffset, a.deliveredOffset]).toEqual([0, 0]);
+    await calls.finish('0@0');
+    expect([a.processedOffset, a.deliveredOffset]).toEqual([1, 1]);
+    await calls.finish('0@1');
+    expect([a.processedOffset, a.deliveredOffset]).toEqual([9, 9]);
+  });
+
+  it('applies an offset reset only after the earlier messages are done', async () => {
+    feed(a, 1);
+    a.queue.put({ kind: 'reset', info: a, epoch: a.epoch, nextOffset: (a.fetchOffset = 50) });
+    feed(a, 1);
+    void stream.forEach(calls.work, { concurrency: 10, order: 'none' });
+    expect([await calls.settled(), a.processedOffset]).toEqual([['0@0'], 0]);
+    expect([await calls.finish('0@0'), a.processedOffset]).toEqual([['0@50'], 50]);
+  });
+
+  it('pauses the partition of a message that hangs, names the message, and continues with other partitions', async () => {
+    for (const info of [a, b]) for (let chunk = 0; chunk < 2; chunk += 1) feed(info, 5000);
+    let later = 0;
+    void stream.forEach(
+      (message, context) => {
+        if (message.partition === 1) return null;
+        return message.offset === 7 ? calls.work(message, context) : (later += Number(message.offset > 7));
+      },
+      { concurrency: 2, order: 'none' },
+    );
+    await waitFor(() => warnings.length > 0 && b.processedOffset === 10_000, { description: 'a warning' });
+    expect(warnings).toEqual([expect.stringMatching(/orders\/0 at offset 7 .* paused .*maxAhead/)]);
+    expect([later, a.processedOffset]).toEqual([1000, 7]);
+    expect([a, b].map((info) => stream.queue.accepts(info))).toEqual([false, true]);
+    await calls.finish('0@7');
+    await waitFor(() => a.processedOffset === 10_000, { description: 'the rest' });
+  });
+
+  it.each([
+    { limit: 'number', maxAhead: 5, valueBytes: 1 },
+    { limit: 'size', maxAhead: 1000, valueBytes: 1_000_000 },
+  ])('limits the $limit of messages that wait for their key', async ({ maxAhead, valueBytes }) => {
+    feedKeys(a, 'xxxxxxy', valueBytes);
+    void stream.forEach(calls.work, { concurrency: 10, order: 'key', maxAhead });
+    expect(await calls.settled()).toEqual(['0@0']);
+    expect(await calls.finish('0@0')).toEqual(['0@1', '0@6']);
+  });
+
+  it('does not give all calls to a slow partition while another one is waiting', async () => {
+    feed(a, 100);
+    void stream.forEach(calls.work, { concurrency: 2, order: 'none' });
+    await calls.settled();
+    feed(b, 3);
+    expect(await calls.finish('0@0', '1@0', '1@1', '1@2')).toEqual(['0@1', '0@2']);
+  });
+
+  it('follows a seek once the running call has returned, and ignores its result', async () => {
+    feed(a, 5);
+    void stream.forEach(calls.work, { concurrency: 10 });
+    await calls.finish('0@0', '0@1');
+    a.jump(0);
+    feed(a, 5);
+    expect(await calls.settled()).toEqual(['0@2']);
+    expect([await calls.finish('0@2'), a.processedOffset]).toEqual([['0@0'], 0]);
+  });
+
+  it('starts nothing for a paused partition or stream', async () => {
+    feedKeys(a, 'xx');
+    feed(b, 3);
+    void stream.forEach(calls.work, { concurrency: 10, order: 'key' });
+    await calls.settled();
+    a.paused = true;
+    expect(await calls.finish('0@0', '1@0')).toEqual(['1@1']);
+    stream.pause();
+    a.paused = false;
+    expect(await calls.finish('1@1')).toEqual([]);
+    stream.resume();
+    expect(await calls.settled()).toEqual(['0@1', '1@2']);
+  });
+
+  it('starts nothing while the session is not proved', async () => {
+    const lease = new FakeLease(Infinity);
+    stream.start(lease);
+    feed(a, 2);
+    void stream.forEach(calls.work);
+    await calls.settled();
+    lease.endsAtMs = Date.now();
+    expect(await calls.finish('0@0')).toEqual([]);
+    lease.extend(Infinity);
+    expect(await calls.settled()).toEqual(['0@1']);
+  });
+
+  it('lets the event loop turn while messages are ready', async () => {
+    feed(a, 20);
+    const atFirstTurn = new Promise((resolve) => setImmediate(() => resolve(a.processedOffset)));
+    void stream.forEach(() => Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 2));
+    expect(await atFirstTurn).toBeLessThan(20);
+  });
+
+  it('takes over from other loops, and leaves the rest to them after an abort', async () => {
+    feed(a, 5);
+    expect(await read(stream, 1)).toEqual(['0']);
+    const ending = new AbortController();
+    const loop = stream.forEach(calls.work, { signal: ending.signal });
+    await expect(stream.forEach(calls.work)).rejects.toMatchObject({ code: 'STREAM_BUSY' });
+    await calls.settled();
+    ending.abort();
+    expect(await isPending(loop)).toBe(true);
+    expect(await calls.finish('0@1')).toEqual([]);
+    await loop;
+    expect([a.processedOffset, await read(stream, 3)]).toEqual([2, ['2', '3', '4']]);
+  });
+
+  it('counts as asking for messages only while a call is free', async () => {
+    feed(a, 1);
+    void stream.forEach(calls.work);
+    expect([await calls.settled(), stream.isWaiting]).toEqual([['0@0'], false]);
+    expect([await calls.finish('0@0'), stream.isWaiting]).toEqual([[], true]);
+  });
+
+  it('rejects after consumer.timeout.ms without work', async () => {
+    ({ stream, a } = parts({ timeoutMs: 1 }));
+    feed(a, 2);
+    const slow = (): Promise<void> => new Promise((resolve) => setTimeout(resolve, 20));
+    await expect(stream.forEach(slow)).rejects.toMatchObject({ code: 'CONSUMER_TIMEOUT' });
+    expect(a.processedOffset).toBe(2);
+  });
+
+  it.each([
+    [{ concurrency: 0 }, 'concurrency must be a whole number from 1, not 0'],
+    [{ concurrency: '10' }, 'not "10" (string)'],
+    [{ concurency: 2 }, 'concurrency'],
+    [{ order: 'keys' }, "order must be 'partition' or 'key' or 'none'"],
+    [{ retries: -1 }, 'retries must be a whole number from 0'],
+    [{ maxAhead: Infinity }, 'maxAhead must be'],
+    [{ onFailure: 'skip' }, 'onFailure must be a function'],
+    [{ until: 'latest' }, "until must be 'end'"],
+  ])('rejects the options %j', async (options, text) => {
+    await expect(stream.forEach(calls.work, options as never)).rejects.toThrow(text);
+  });
+
+  it('rejects work that is not a function', async () => {
+    await expect(stream.forEachBatch({} as never)).rejects.toThrow('forEachBatch takes a function');
+  });
+});

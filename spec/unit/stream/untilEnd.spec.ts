@@ -1,0 +1,129 @@
+import type { KafkaStream, Message } from '../../../lib/types';
+import { brokerWith, range, until } from '../fetch/support/consumption';
+import { MemberUnderTest } from '../fetch/support/MemberUnderTest';
+import { clusterOf, values } from '../fetch/support/parts';
+import { CRC_AT, damaged, entry } from '../kafka/support/encodeMessageSet';
+import { isPending } from './support/parts';
+
+type Loop = (stream: KafkaStream, see: (message: Message) => void) => Promise<void>;
+
+const END = { until: 'end' } as const;
+const NOT_LEADER = 6;
+const TOPIC_AUTHORIZATION_FAILED = 29;
+const LOOPS: Record<string, Loop> = {
+  messages: async (stream, see) => {
+    for await (const message of stream.messages(END)) see(message);
+  },
+  batches: async (stream, see) => {
+    for await (const { messages } of stream.batches(END)) messages.forEach(see);
+  },
+  forEach: (stream, see) => stream.forEach(see, { ...END, concurrency: 4, order: 'none' }),
+  forEachBatch: (stream, see) => stream.forEachBatch(({ messages }) => messages.forEach(see), END),
+};
+
+describe.each(Object.entries(LOOPS))("%s with until: 'end'", (_, loop) => {
+  async function readAll({ stream }: MemberUnderTest, seen: string[] = []): Promise<string[]> {
+    await loop(stream, ({ partition, offset }) => seen.push(`${partition}@${offset}`));
+    return seen.sort();
+  }
+
+  it('waits for the first assignment, reads to the ends, and counts all messages as processed', async () => {
+    await using broker = await brokerWith(3, 2);
+    broker.log('orders', 2);
+    await using member = new MemberUnderTest(clusterOf([broker]));
+    const seen = readAll(member);
+    expect(await isPending(seen)).toBe(true);
+    await member.claim([0, 1, 2]);
+    expect(await seen).toEqual([...range(0, 0, 2), ...range(1, 0, 2)]);
+    await member.stream.commitOffsets();
+    expect(Object.fromEntries(member.store.stored)).toEqual({ 'orders/0': 3, 'orders/1': 3, 'orders/2': 0 });
+    expect(await readAll(member)).toEqual([]);
+  });
+
+  it('ends on a stream without partitions', async () => {
+    await using member = new MemberUnderTest(clusterOf([]));
+    await member.claim([]);
+    expect(await readAll(member)).toEqual([]);
+  });
+
+  it('leaves later messages to the next loop, even in the same chunk, and is not blocked by them', async () => {
+    await using broker = await brokerWith(1, 4);
+    broker.produce('orders', 3, ...values(6));
+    broker.log('orders', 0).end += 2; // a gap before the end
+    const settings = { 'fetch.message.max.bytes': 80, 'queued.max.message.chunks': 1 };
+    await using member = new MemberUnderTest(clusterOf([broker]), { settings });
+    const all = [0, 1, 2, 3].map((partition) => member.at(partition));
+    for (const { partition } of all) member.store.stored.set(`orders/${partition}`, 0);
+    await member.claim([0, 1, 2, 3]);
+    member.consumption.pause(all);
+    const seen = readAll(member);
+    await until('the ends are known', () => broker.listed.length === 4);
+    for (const { partition } of all) broker.produce('orders', partition, 'later');
+    member.consumption.resume(all);
+    expect(await seen).toEqual(['0@0', '1@0', '2@0', ...range(3, 0, 6)]);
+    expect(await readAll(member)).toEqual(['0@3', '1@1', '2@1', '3@7']);
+  });
+
+  it('ends if compaction has removed the last messages', async () => {
+    await using broker = await brokerWith(2);
+    broker.log('orders', 0).end = 9;
+    await using member = new MemberUnderTest(clusterOf([broker]));
+    await member.claim([0]);
+    expect(await readAll(member)).toEqual(range(0, 0, 1));
+  });
+
+  it('does not take a full response for the end of a partition', async () => {
+    await using broker = await brokerWith(0, 3);
+    for (const partition of [0, 1, 2]) broker.produce('orders', partition, 'x'.repeat(500), 'y'.repeat(500));
+    await using member = new MemberUnderTest(clusterOf([broker]), {
+      settings: { 'fetch.message.max.bytes': 80 },
+    });
+    await member.claim([0, 1, 2]);
+    expect(await readAll(member)).toEqual([0, 1, 2].flatMap((partition) => range(partition, 0, 1)));
+  });
+
+  it('does not take a stored offset that is out of range for the end', async () => {
+    await using broker = await brokerWith(2);
+    await using member = new MemberUnderTest(clusterOf([broker]));
+    member.store.stored.set('orders/0', 99);
+    await member.claim([0]);
+    expect(await readAll(member)).toEqual(range(0, 0, 1));
+  });
+
+  it('reads other partitions while an end is unknown, and keeps known ends in a rebalance', async () => {
+    await using broker = await brokerWith(1, 3);
+    broker.log('orders', 1).listErrorCode = NOT_LEADER;
+    await using member = new MemberUnderTest(clusterOf([broker]));
+    await member.claim([0, 1]);
+    const seen: string[] = [];
+    const all = readAll(member, seen);
+    await until('the first message', () => seen.length);
+    for (const partition of [0, 2]) broker.produce('orders', partition, 'later');
+    await member.rebalance([0, 1, 2]);
+    await until('the new partition', () => seen.length === 3);
+    broker.log('orders', 1).listErrorCode = 0;
+    expect(await all).toEqual(['0@0', '1@0', '2@0', '2@1']);
+  });
+
+  it('rejects instead of waiting for a partition that has stopped', async () => {
+    await using broker = await brokerWith(1);
+    broker.log('orders', 0).appendRaw(1, damaged(entry({ offset: 1 }), CRC_AT));
+    broker.produce('orders', 0, 'after');
+    await using member = new MemberUnderTest(clusterOf([broker]));
+    await member.claim([0]);
+    await expect(readAll(member)).rejects.toMatchObject({ code: 'MESSAGE_CORRUPT' });
+    await expect(readAll(member)).rejects.toMatchObject({ code: 'MESSAGE_CORRUPT' });
+    await member.consumption.seek(member.at(0), 2);
+    expect(await readAll(member)).toEqual(['0@2']);
+  });
+
+  it('rejects without the permission to read the topic', async () => {
+    await using broker = await brokerWith(1);
+    broker.topicErrors.set('orders', TOPIC_AUTHORIZATION_FAILED);
+    await using member = new MemberUnderTest(clusterOf([broker]));
+    await member.claim([0]);
+    await expect(readAll(member)).rejects.toMatchObject({
+      context: { brokerCode: TOPIC_AUTHORIZATION_FAILED },
+    });
+  });
+});
