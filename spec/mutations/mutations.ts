@@ -1,6 +1,7 @@
 import { ASSIGNMENT_MUTATIONS } from './assignmentMutations';
 import { CONSUMPTION_MUTATIONS } from './consumptionMutations';
 import { COORDINATOR_MUTATIONS } from './coordinatorMutations';
+import { FOR_EACH_MUTATIONS } from './forEachMutations';
 import type { Mutation } from './mutation';
 import { OWNERSHIP_MUTATIONS } from './ownershipMutations';
 import { REBALANCE_MUTATIONS } from './rebalanceMutations';
@@ -14,4 +15,5 @@ export const MUTATIONS: readonly Mutation[] = [
   ...ASSIGNMENT_MUTATIONS,
   ...SESSION_MUTATIONS,
   ...COORDINATOR_MUTATIONS,
+  ...FOR_EACH_MUTATIONS,
 ];

@@ -9,9 +9,14 @@ import { pack, type Tarball } from './support/tarball';
 /** For those who work on the package: only in the repository. */
 const FOR_CONTRIBUTORS = ['architecture.md', 'contributing.md'];
 /** Those that can be copied. */
-const EXAMPLES = ['ConsumerGroupExample', 'batches', 'poisonMessages', 'runExample', 'topicFilter'].map(
-  (name) => `examples/${name}.ts`,
-);
+const EXAMPLES = [
+  'ConsumerGroupExample',
+  'batches',
+  'poisonMessages',
+  'recipes',
+  'runExample',
+  'topicFilter',
+].map((name) => `examples/${name}.ts`);
 
 describe('the tarball', () => {
   let folder: string;

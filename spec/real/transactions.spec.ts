@@ -121,6 +121,30 @@ describe.each(['0.11.0.3', '2.8.2', '3.9.1'])('transactions of Kafka %s', (kafka
     }
   });
 
+  it("end a loop with until: 'end' at the last stable offset, and do not keep it waiting at a marker", async () => {
+    const topic = await scene.newTopic();
+    await outside.send(topic, 0, values('before', 1));
+    await first.begin();
+    await first.send(topic, 0, values('open', 1));
+    await second.begin();
+    await second.send(topic, 0, values('aborted', 1));
+    await second.abort();
+    await scene.untilEnd(topic, 4);
+    await using member = await scene.member(topic, { properties: COMMITTED });
+    const stream = member.streams.get(topic)?.[0];
+    const seen: Message[] = [];
+    for await (const message of stream?.messages({ until: 'end' }) ?? []) seen.push(message);
+    expect(namesOf(seen)).toEqual(['before 0']);
+    await first.commit();
+    await scene.untilEnd(topic, 5);
+    await waitFor(() => member.connector.ownedPartitions()[0]?.highWatermark === 5, {
+      description: 'a fetch',
+    });
+    await stream?.forEach((message) => seen.push(message), { until: 'end' });
+    await stream?.commitOffsets();
+    expect([namesOf(seen), await scene.stored(topic)]).toEqual([['before 0', 'open 0'], 5]);
+  });
+
   it('can be read by several members in turn, each from the last commit', async () => {
     const topic = await scene.newTopic();
     await second.begin();
