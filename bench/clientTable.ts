@@ -12,7 +12,7 @@ export const CLIENT_NAMES = [
 ] as const;
 
 /** Clients that run only in the comparisons of targets/, not in each cell. */
-export const TARGET_CLIENT_NAMES = ['connector-coordinator'] as const;
+export const TARGET_CLIENT_NAMES = ['connector-coordinator', 'connector-foreach', 'kafkajs-message'] as const;
 
 export type ClientName = (typeof CLIENT_NAMES | typeof TARGET_CLIENT_NAMES)[number];
 
@@ -32,6 +32,8 @@ export interface Client {
 }
 
 const ALL: readonly Codec[] = ['none', 'gzip', 'snappy', 'lz4', 'zstd'];
+/** kafkajs-snappy is plain JavaScript. */
+const KAFKAJS_CODECS: readonly Codec[] = ['none', 'gzip', 'snappy'];
 
 export const CLIENTS: readonly Client[] = [
   {
@@ -73,7 +75,7 @@ export const CLIENTS: readonly Client[] = [
     program: 'kafkajs',
     delivery: 'batches',
     share: 0.25,
-    codecs: ['none', 'gzip', 'snappy'], // kafkajs-snappy is plain JavaScript
+    codecs: KAFKAJS_CODECS,
   },
   {
     name: 'kafka-node',
@@ -94,6 +96,22 @@ const TARGET_CLIENTS: readonly Client[] = [
     membership: 'coordinator',
     share: 1,
     codecs: ALL,
+  },
+  {
+    name: 'connector-foreach',
+    title: 'connector, forEach(), concurrency 100',
+    program: 'connector',
+    delivery: 'forEach',
+    share: 1,
+    codecs: ALL,
+  },
+  {
+    name: 'kafkajs-message',
+    title: 'kafkajs, eachMessage',
+    program: 'kafkajs',
+    delivery: 'messages',
+    share: 1,
+    codecs: KAFKAJS_CODECS,
   },
 ];
 

@@ -1,4 +1,4 @@
-import { ZookeeperConsumerConnector } from '../../lib';
+import { ZookeeperConsumerConnector, type Message } from '../../lib';
 import { failAndExit, readJob, reportAndExit } from './job';
 import { Measure } from './Measure';
 
@@ -22,6 +22,15 @@ async function main(): Promise<void> {
       for (const message of messages) isLast = measure.add(message.value);
       if (isLast) break;
     }
+  } else if (job.delivery === 'forEach') {
+    // forEach itself only resolves on shutdown, which is not part of the measurement.
+    await new Promise<void>((resolve, reject) => {
+      // eslint-disable-next-line @typescript-eslint/require-await -- the cost of an async function is measured
+      const work = async ({ value }: Message): Promise<void> => {
+        if (measure.add(value)) resolve();
+      };
+      stream.forEach(work, { concurrency: 100 }).catch(reject);
+    });
   } else {
     for await (const message of stream) if (measure.add(message.value)) break;
   }

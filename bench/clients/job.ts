@@ -9,8 +9,8 @@ export interface Job {
   readonly group: string;
   /** Number of messages in the topic. */
   readonly messages: number;
-  /** Whether to read batches or single messages, for clients that support both. */
-  readonly delivery: 'batches' | 'messages';
+  /** Batches, single messages, or the connector's `forEach`, for clients that have a choice. */
+  readonly delivery: 'batches' | 'messages' | 'forEach';
   /** The kind of group, for the connector. */
   readonly membership: 'zookeeper' | 'coordinator';
   /** Fetch version, for clients that do not negotiate it. */

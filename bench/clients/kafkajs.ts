@@ -13,6 +13,14 @@ async function main(): Promise<void> {
   const consumer = kafka.consumer({ groupId: job.group });
   await consumer.connect();
   await consumer.subscribe({ topics: [job.topic], fromBeginning: true });
+  if (job.delivery === 'messages') {
+    return consumer.run({
+      // eslint-disable-next-line @typescript-eslint/require-await -- the type requires a promise
+      eachMessage: async ({ message }) => {
+        if (measure.add(message.value)) reportAndExit(measure.report());
+      },
+    });
+  }
   let isOver = false;
   await consumer.run({
     // eslint-disable-next-line @typescript-eslint/require-await -- the type requires a promise

@@ -36,8 +36,9 @@ export function targetsMarkdown(results: TargetResults): string {
     `- Both clients of a comparison read the same topic of ${PARTITIONS} partitions with their default settings. The connector is in a ZooKeeper group unless the table says otherwise.`,
     '- The only work for each message is to count it and add it to a checksum. A run with a wrong count or checksum is marked RED.',
     '- Messages per second are measured from the first delivered message to the last. A ratio is the median of the ratios in each round. "As fast as" leaves a margin for the noise between runs.',
+    '- Two things favour kafkajs: it verifies no checksums, and it decodes its first response before the clock starts.',
     `- ${othersText(speeds.map(({ cell }) => cell))}`,
-    ...speeds.flatMap(({ target, cell }) => ['', `### Target: ${target.title}`, '', ...cellTable(cell)]),
+    ...speeds.flatMap(({ target, cell }) => ['', `### ${target.title}`, '', ...cellTable(cell)]),
   ];
   return `${lines.join('\n')}\n`;
 }

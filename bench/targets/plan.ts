@@ -45,4 +45,11 @@ export const SPEED_TARGETS: readonly SpeedTarget[] = [
     atLeast: 0.95,
     messages: 5_000_000,
   },
+  {
+    title: "`forEach` with an async function is faster than kafkajs's `eachMessage`",
+    ours: 'connector-foreach',
+    theirs: 'kafkajs-message',
+    atLeast: 3,
+    messages: 2_000_000,
+  },
 ];
