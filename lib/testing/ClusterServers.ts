@@ -6,6 +6,7 @@ import type {
   ResolvedClusterOptions,
 } from './EmbeddedClusterOptions';
 import { EmbeddedKafka } from './kafka/EmbeddedKafka';
+import { isSince } from './kafka/protocol/Generation';
 import { EmbeddedNetwork } from './network/EmbeddedNetwork';
 import { ArgumentFaults } from './util/ArgumentFaults';
 import { stoppedError } from './util/stoppedError';
@@ -44,7 +45,7 @@ export class ClusterServers {
     this.#zookeeper = new ZookeeperEnsemble({
       network: this.network,
       servers: zookeepers,
-      release: kafka === '3.9' ? '3.8' : '3.4',
+      release: isSince(kafka, '3.9') ? '3.8' : '3.4',
       tickTimeMs,
       minSessionTimeoutMs,
       maxSessionTimeoutMs,

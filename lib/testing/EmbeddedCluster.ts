@@ -147,7 +147,7 @@ export class EmbeddedCluster implements AsyncDisposable {
    *
    * @returns partition and offset of each message
    * @throws TypeError for invalid arguments, RangeError for an unknown topic or partition, and for messages that are
-   * too large
+   * too large or too far in the future
    */
   produce(
     topic: string,
@@ -211,7 +211,7 @@ export class EmbeddedCluster implements AsyncDisposable {
 
   // ZooKeeper. All paths are full paths, with the chroot.
 
-  /** All open sessions, including those of the brokers. */
+  /** All open sessions, including those of the brokers before Kafka 4. */
   sessions(): readonly EmbeddedSession[] {
     return this.#servers.zookeeper.sessions();
   }

@@ -21,7 +21,8 @@ export type EmbeddedBrokerProperties = Readonly<Record<string, string>>;
 export interface EmbeddedClusterOptions {
   /**
    * The Kafka release that the brokers imitate in their protocol, znodes and message format: 0.8.2.2, 0.9.0.1,
-   * 0.10.2.2, 1.1.1 or 3.9.1. ZooKeeper is 3.4.6, or 3.8.4 with Kafka 3.9. Default '3.9'.
+   * 0.10.2.2, 1.1.1, 3.9.1 or 4.0.0. ZooKeeper is 3.4.6, or 3.8.4 from Kafka 3.9 on. Brokers of '4' do not use it, so
+   * ZooKeeper groups also need bootstrap.servers. Default '3.9'.
    */
   readonly kafka?: Generation;
   /** Number of brokers, with ids from 1. Default 1; with 0 there is only ZooKeeper. */

@@ -2,7 +2,7 @@ import { types } from 'node:util';
 
 import { CODEC_NAMES, type LogCodec } from './kafka/log/codecs';
 import { isExactTime } from './kafka/log/entryLayout';
-import type { Generation } from './kafka/protocol/Generation';
+import { type Generation, isSince } from './kafka/protocol/Generation';
 import { ArgumentFaults } from './util/ArgumentFaults';
 
 /** A message for `produce`. A string stands for `{ value: string }`. */
@@ -27,7 +27,7 @@ export interface EmbeddedMessageHeader {
 
 /** Options of `produce`. */
 export interface ProduceOptions {
-  /** Compresses the messages of each partition as one set. Default 'none'. Only Kafka 3.9 supports 'zstd'. */
+  /** Compresses the messages of each partition as one set. Default 'none'. 'zstd' needs Kafka 3.9 or 4. */
   readonly compression?: LogCodec;
 }
 
@@ -61,7 +61,7 @@ export function checkedMessages(
     "an object such as { compression: 'gzip' }",
   );
   if (fields?.compression !== undefined) {
-    const known = CODEC_NAMES.filter((name) => name !== 'zstd' || kafka === '3.9');
+    const known = CODEC_NAMES.filter((name) => name !== 'zstd' || isSince(kafka, '3.9'));
     faults.oneOf(`compression with Kafka ${kafka}`, fields.compression, known);
   }
   faults.refuse();

@@ -30,7 +30,7 @@ const PRODUCE_VERSIONS = { 0: 0, 1: 2, 2: 7 } as const;
 /**
  * Appends messages to the logs of a topic's partitions. If one message is refused, none is written.
  *
- * @throws RangeError for an unknown partition, and for messages that are too large
+ * @throws RangeError for an unknown partition, and for messages that are too large or too far in the future
  */
 export function produceInto(
   topic: TopicState,
@@ -38,7 +38,10 @@ export function produceInto(
   codec: LogCodec = 'none',
 ): EmbeddedMessagePlace[] {
   const loads = loadsOf(topic, messages, codec);
-  const refusals = loads.flatMap(({ partition, records }) => refusalOf(topic.name, partition, records));
+  const refusals = loads.flatMap((load) => [
+    ...refusalOfSize(topic.name, load),
+    ...refusalOfTime(topic.name, load, messages),
+  ]);
   if (refusals.length > 0) throw new RangeError(refusals.join('\n'));
   const places: EmbeddedMessagePlace[] = [];
   for (const { partition, indexes, records } of loads) {
@@ -112,8 +115,22 @@ export function partitionOf({ name, partitions }: TopicState, partition: number)
   );
 }
 
-/** Says why the log would refuse a set. */
-function refusalOf(topic: string, { partition, log }: PartitionState, records: Buffer): readonly string[] {
+/** Says why the log would refuse a set with a timestamp in the future. */
+function refusalOfTime(
+  topic: string,
+  { partition: { partition, log }, indexes }: Load,
+  messages: readonly EmbeddedMessage[],
+): readonly string[] {
+  const latest = indexes.reduce((most, index) => Math.max(most, messages[index]?.timestampMs ?? 0), 0);
+  if (latest <= log.latestTimestampMs) return [];
+  return [
+    `Partition ${topic}/${partition} refuses the messages: INVALID_TIMESTAMP, ` +
+      `${latest} is more than message.timestamp.after.max.ms (${log.options.maxAheadMs}) in the future`,
+  ];
+}
+
+/** Says why the log would refuse a large set. */
+function refusalOfSize(topic: string, { partition: { partition, log }, records }: Load): readonly string[] {
   const { maxMessageBytes } = log.options;
   const largest = splitEntries(records).reduce((most, { length }) => Math.max(most, length), 0);
   if (largest <= maxMessageBytes) return [];

@@ -58,6 +58,15 @@ export function checkTopicOptions(
     const expected = `a list with the broker ids of each partition, such as [[1, 2], [2, 1]] (ids 1 to ${brokers}, each once per partition)`;
     faults.check(isList, `${where}assignment`, expected, assignment);
     if (isList) checkSizes(faults, assignment, { partitions, replicas }, where);
+    if (isList && kafka === '4') {
+      const isEven = new Set(assignment.map(({ length }) => length)).size === 1;
+      faults.check(
+        isEven,
+        `${where}assignment`,
+        'a list with equally many replicas for each partition in Kafka 4',
+        assignment,
+      );
+    }
   }
   if (config !== undefined) checkTopicConfig(faults, `${where}config`, config, kafka);
 }

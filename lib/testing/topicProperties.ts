@@ -34,9 +34,10 @@ const TIMESTAMPS: Kind = {
 const VERSION: Kind = { pattern: /^\d+(\.\d+)+(-IV\d+)?$/, expected: 'a Kafka version, such as "0.10.2"' };
 
 /**
- * The properties of topics, by the release that introduced them. Only five have an effect on embedded brokers:
- * max.message.bytes, message.format.version, message.timestamp.type, min.insync.replicas and
- * unclean.leader.election.enable. The others are only stored: nothing is flushed, compacted or deleted automatically.
+ * The properties of topics, by the release that introduced them. Only six have an effect on embedded brokers:
+ * max.message.bytes, message.format.version, message.timestamp.after.max.ms, message.timestamp.type,
+ * min.insync.replicas and unclean.leader.election.enable. The others are only stored: nothing is flushed, compacted or
+ * deleted automatically.
  */
 const BROUGHT_BY: Partial<Record<Generation, Readonly<Record<string, Kind>>>> = {
   '0.8': {
@@ -82,6 +83,12 @@ const BROUGHT_BY: Partial<Record<Generation, Readonly<Record<string, Kind>>>> = 
   },
 };
 
+const REMOVED_BY_4: readonly string[] = [
+  'message.downconversion.enable',
+  'message.format.version',
+  'message.timestamp.difference.max.ms',
+];
+
 /** Adds all errors in the configuration of a topic. */
 export function checkTopicConfig(
   faults: ArgumentFaults,
@@ -106,5 +113,6 @@ export function checkTopicConfig(
 
 function kindsOf(generation: Generation): Readonly<Record<string, Kind>> {
   const upTo = GENERATIONS.slice(0, GENERATIONS.indexOf(generation) + 1);
-  return Object.fromEntries(upTo.flatMap((one) => Object.entries(BROUGHT_BY[one] ?? {})));
+  const brought = upTo.flatMap((one) => Object.entries(BROUGHT_BY[one] ?? {}));
+  return Object.fromEntries(brought.filter(([name]) => generation !== '4' || !REMOVED_BY_4.includes(name)));
 }

@@ -5,7 +5,7 @@ import type { PlannedFailure } from '../util/PlannedFailures';
 import { RandomNumbers } from '../util/RandomNumbers';
 import { stoppedError } from '../util/stoppedError';
 import type { LocalSession } from '../zookeeper/LocalSession';
-import type { ZookeeperEnsemble } from '../zookeeper/ZookeeperEnsemble';
+import { ZookeeperEnsemble } from '../zookeeper/ZookeeperEnsemble';
 import { Broker } from './Broker';
 import { BrokerProperties } from './cluster/BrokerProperties';
 import type { KafkaState, LiveBroker } from './cluster/KafkaState';
@@ -65,7 +65,8 @@ export class EmbeddedKafka implements KafkaState {
     this.#clusterId = this.#random.id().toString('base64url');
     this.groups = new GroupCoordinator(this, this.#random);
     this.#admin = new TopicAdmin(this, this.#random);
-    this.#brokers = Array.from({ length: options.brokers }, (_, index) => this.#makeBroker(index + 1));
+    const store = metadataStoreOf(options);
+    this.#brokers = Array.from({ length: options.brokers }, (_, index) => this.#makeBroker(index + 1, store));
     this.#election = new ControllerElection(this.#brokers, this.#makeControlled());
   }
 
@@ -210,14 +211,14 @@ export class EmbeddedKafka implements KafkaState {
     return { topic, partition };
   }
 
-  #makeBroker(id: number): Broker {
-    const { network, zookeeper, chroot, properties } = this.#options;
+  #makeBroker(id: number, store: ZookeeperEnsemble): Broker {
+    const { network, chroot, properties } = this.#options;
     return new Broker(id, {
       network,
       cluster: this,
       groups: this.groups,
       failures: this.#failures,
-      openSession: () => zookeeper.openSession(chroot),
+      openSession: () => store.openSession(chroot),
       propertiesOf: properties,
       controllerMayBeGone: () => this.#election.settleSoon(),
       settle: () => this.#election.settle(),
@@ -248,6 +249,14 @@ export class EmbeddedKafka implements KafkaState {
       },
     };
   }
+}
+
+/**
+ * Where the brokers keep registrations, topics and leaders. Kafka 4 has its own log for this (KRaft). In its place, the
+ * controller works on a tree whose server never starts, so no client and no control of the cluster can reach it.
+ */
+function metadataStoreOf({ generation, zookeeper, network }: EmbeddedKafkaOptions): ZookeeperEnsemble {
+  return generation === '4' ? new ZookeeperEnsemble({ network, release: '3.8' }) : zookeeper;
 }
 
 /** Reports a bug of the embedded brokers, which must not go unnoticed. */

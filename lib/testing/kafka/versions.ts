@@ -1,5 +1,5 @@
 import type { RequestHeader } from './protocol/Api';
-import { type Generation, GENERATIONS } from './protocol/Generation';
+import { type Generation, GENERATIONS, isSince } from './protocol/Generation';
 import { apiVersions } from './requests/apiVersions';
 import { fetch } from './requests/fetch';
 import { findCoordinator } from './requests/findCoordinator';
@@ -23,7 +23,7 @@ function supportedBy(generation: Generation): ReadonlyMap<number, VersionRange> 
   const supported = new Map<number, VersionRange>();
   for (const [key, { api }] of HANDLERS_BY_KEY) {
     const max = api.newest[generation];
-    if (max !== null) supported.set(key, { min: 0, max });
+    if (max !== null) supported.set(key, { min: api.oldest?.[generation] ?? 0, max });
   }
   return supported;
 }
@@ -54,7 +54,7 @@ export function versionsOf(generation: Generation): ReadonlyMap<number, VersionR
  *   Heartbeat with error -1. No client of its time sends that, so embedded brokers of 0.8 do not know it.)
  * - 0.9 does the same for five kinds of requests, and ignores all other requests that it does not know.
  * - Later releases close the connection, except for ApiVersions: their response says that the version is unsupported,
- *   without any versions, or in 3.9 with the supported versions of ApiVersions.
+ *   without any versions, or from 3.9 on with the supported versions of ApiVersions.
  */
 export function readingOf(
   generation: Generation,
@@ -81,6 +81,6 @@ export function onUnreadable(generation: Generation): 'close' | 'silent' {
  * versions: they read the tagged fields of a newer client as the beginning of the body.
  */
 export function flexibleSinceOf(generation: Generation, apiKey: number): number {
-  if (generation !== '3.9') return Infinity;
+  if (!isSince(generation, '3.9')) return Infinity;
   return HANDLERS_BY_KEY.get(apiKey)?.api.flexibleSince ?? Infinity;
 }

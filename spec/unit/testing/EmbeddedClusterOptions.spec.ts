@@ -52,7 +52,7 @@ describe('the options of an embedded cluster', () => {
     [
       'a release instead of a generation',
       { kafka: '0.8.2.2' },
-      'kafka must be "0.8", "0.9", "0.10.2", "1.1" or "3.9", not "0.8.2.2" (string)',
+      'kafka must be "0.8", "0.9", "0.10.2", "1.1", "3.9" or "4", not "0.8.2.2" (string)',
     ],
     ['half a broker', { brokers: 1.5 }, 'brokers must be a whole number from 0 to 100, not 1.5 (number)'],
     [
@@ -137,7 +137,7 @@ describe('the options of an embedded cluster', () => {
 
   it('are refused with one line per error', () => {
     const wrong = {
-      kafka: '4',
+      kafka: '5',
       brokers: 2,
       topics: { a: { replicas: 3, config: { x: 1 } }, b: '1' },
       seed: null,

@@ -3,6 +3,9 @@ import type { Generation } from '../protocol/Generation';
 
 type Default = string | Readonly<Record<Generation, string>>;
 
+/** Java's largest long. */
+const NO_LIMIT = '9223372036854775807';
+
 /** The properties that have an effect, with Kafka's defaults. */
 const KNOWN: Readonly<Record<string, Default>> = {
   'advertised.host.name': '',
@@ -11,7 +14,14 @@ const KNOWN: Readonly<Record<string, Default>> = {
   'auto.create.topics.enable': 'true',
   'broker.rack': '',
   'default.replication.factor': '1',
-  'delete.topic.enable': { '0.8': 'false', '0.9': 'false', '0.10.2': 'false', '1.1': 'true', '3.9': 'true' },
+  'delete.topic.enable': {
+    '0.8': 'false',
+    '0.9': 'false',
+    '0.10.2': 'false',
+    '1.1': 'true',
+    '3.9': 'true',
+    '4': 'true',
+  },
   'fetch.max.bytes': '57671680',
   'group.initial.rebalance.delay.ms': '3000',
   'group.max.session.timeout.ms': {
@@ -20,9 +30,18 @@ const KNOWN: Readonly<Record<string, Default>> = {
     '0.10.2': '300000',
     '1.1': '300000',
     '3.9': '1800000',
+    '4': '1800000',
   },
   'group.min.session.timeout.ms': '6000',
   'log.message.format.version': '',
+  'log.message.timestamp.after.max.ms': {
+    '0.8': NO_LIMIT,
+    '0.9': NO_LIMIT,
+    '0.10.2': NO_LIMIT,
+    '1.1': NO_LIMIT,
+    '3.9': NO_LIMIT,
+    '4': '3600000',
+  },
   'log.message.timestamp.type': 'CreateTime',
   'message.max.bytes': {
     '0.8': '1000012',
@@ -30,6 +49,7 @@ const KNOWN: Readonly<Record<string, Default>> = {
     '0.10.2': '1000012',
     '1.1': '1000012',
     '3.9': '1048588',
+    '4': '1048588',
   },
   'min.insync.replicas': '1',
   'num.partitions': '1',
@@ -43,6 +63,7 @@ const KNOWN: Readonly<Record<string, Default>> = {
     '0.10.2': 'true',
     '1.1': 'false',
     '3.9': 'false',
+    '4': 'false',
   },
 };
 

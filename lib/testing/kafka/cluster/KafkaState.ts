@@ -2,7 +2,7 @@ import type { LocalSession } from '../../zookeeper/LocalSession';
 import type { PartitionLog } from '../log/PartitionLog';
 import type { Generation } from '../protocol/Generation';
 
-/** A broker that is registered in ZooKeeper, with the address that it advertises. */
+/** A broker that is registered, with the address that it advertises. */
 export interface LiveBroker {
   readonly id: number;
   readonly host: string;
@@ -48,11 +48,12 @@ export interface KafkaState {
   /**
    * Creates a topic as auto.create.topics.enable does: with num.partitions partitions, __consumer_offsets with
    * offsets.topic.num.partitions. Leaders are elected shortly afterwards.
-   * Returns LEADER_NOT_AVAILABLE, or the error code that says why the topic is not created.
+   * Returns LEADER_NOT_AVAILABLE, or the error code that says why the topic is not created. Kafka 4 always returns
+   * UNKNOWN_TOPIC_OR_PARTITION.
    */
   autoCreate(topic: string): number;
   /** An unused producer id, from the block of 1000 that the broker has reserved. */
   nextProducerId(brokerId: number): number;
-  /** The brokers' own session, below the chroot. */
+  /** The brokers' own session, below the chroot. In Kafka 4, its tree is not the one that clients see. */
   readonly zookeeper: LocalSession;
 }

@@ -1,5 +1,5 @@
 import { type LogOptions, type MessageFormat, PartitionLog } from '../log/PartitionLog';
-import type { Generation } from '../protocol/Generation';
+import { type Generation, isSince } from '../protocol/Generation';
 import type { TopicState } from './KafkaState';
 import { Partition } from './Partition';
 
@@ -17,6 +17,7 @@ const NEWEST_FORMAT: Readonly<Record<Generation, MessageFormat>> = {
   '0.10.2': 1,
   '1.1': 2,
   '3.9': 2,
+  '4': 2,
 };
 
 /** A topic with its partitions; all brokers see the same one. */
@@ -50,8 +51,9 @@ export class Topic implements TopicState {
   /** The message format of existing partitions does not change. */
   configure(config: ReadonlyMap<string, string>): void {
     this.#config = config;
-    const { timestampType, maxMessageBytes } = this.#logOptionsOf(config);
-    for (const { log } of this.#partitions) Object.assign(log.options, { timestampType, maxMessageBytes });
+    const { timestampType, maxMessageBytes, maxAheadMs } = this.#logOptionsOf(config);
+    for (const { log } of this.#partitions)
+      Object.assign(log.options, { timestampType, maxMessageBytes, maxAheadMs });
   }
 
   /** Sets the replicas of each partition. Adds missing partitions, but never removes any. */
@@ -90,18 +92,21 @@ export function logOptionsOf(
 ): LogOptions {
   const timestampType = config.get('message.timestamp.type') ?? property('log.message.timestamp.type');
   const version = config.get('message.format.version') ?? property('log.message.format.version');
+  const aheadMs =
+    config.get('message.timestamp.after.max.ms') ?? property('log.message.timestamp.after.max.ms');
   return {
     generation,
     format: formatOf(generation, version),
     timestampType: timestampType === 'LogAppendTime' ? 'LogAppendTime' : 'CreateTime',
     maxMessageBytes: Number(config.get('max.message.bytes') ?? property('message.max.bytes')),
+    maxAheadMs: isSince(generation, '3.9') ? Number(aheadMs) : Infinity,
   };
 }
 
-/** @param version - of Kafka, such as "0.10.0-IV1"; '' for the broker's version. Kafka 3.9 ignores it. */
+/** @param version - of Kafka, such as "0.10.0-IV1"; '' for the broker's version. Ignored from 3.9 on. */
 function formatOf(generation: Generation, version: string): MessageFormat {
   const newest = NEWEST_FORMAT[generation];
-  if (generation === '3.9' || version === '') return newest;
+  if (isSince(generation, '3.9') || version === '') return newest;
   const wanted = /^0\.[89](\D|$)/.test(version) ? 0 : version.startsWith('0.10') ? 1 : 2;
   return wanted < newest ? wanted : newest;
 }

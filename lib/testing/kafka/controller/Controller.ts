@@ -203,7 +203,8 @@ export class Controller {
   /** Updates leader and in-sync replicas of each partition. */
   #settle(topic: Topic): void {
     const live = new Set(this.#registered.keys());
-    const rules = { live, isUncleanAllowed: this.#isUncleanAllowed(topic) };
+    const keepsEpoch = this.#cluster.generation === '4';
+    const rules = { live, keepsEpoch, isUncleanAllowed: this.#isUncleanAllowed(topic) };
     for (const partition of topic.partitions) this.#settlePartition(topic, partition, rules);
   }
 

@@ -5,6 +5,7 @@ import {
   INVALID_REPLICATION_FACTOR,
   LEADER_NOT_AVAILABLE,
   UNKNOWN_SERVER_ERROR,
+  UNKNOWN_TOPIC_OR_PARTITION,
 } from '../protocol/errorCodes';
 import { readTopicNode, writeConfigNode, writeTopicNode } from './topicNodes';
 
@@ -54,7 +55,8 @@ export class TopicAdmin {
   /** See KafkaState.autoCreate. */
   autoCreate(name: string): number {
     const { liveBrokers, generation } = this.#cluster;
-    if (this.#exists(name)) return LEADER_NOT_AVAILABLE;
+    const notReady = generation === '4' ? UNKNOWN_TOPIC_OR_PARTITION : LEADER_NOT_AVAILABLE;
+    if (this.#exists(name)) return notReady;
     const isForOffsets = name === OFFSETS_TOPIC;
     const partitions = Number(
       this.#cluster.property(isForOffsets ? 'offsets.topic.num.partitions' : 'num.partitions'),
@@ -63,13 +65,15 @@ export class TopicAdmin {
       ? Math.min(liveBrokers.length, Number(this.#cluster.property('offsets.topic.replication.factor')))
       : Number(this.#cluster.property('default.replication.factor'));
     if (replicas > liveBrokers.length || liveBrokers.length === 0) {
+      // Brokers of 4 respond before their controller has refused the topic.
+      if (generation === '4') return notReady;
       const hasCode = generation !== '0.8' && generation !== '0.9';
       return hasCode ? INVALID_REPLICATION_FACTOR : UNKNOWN_SERVER_ERROR;
     }
     const ids = liveBrokers.map(({ id }) => id);
     const assignment = assignReplicas(ids, partitions, replicas, this.#random);
     this.#write(name, assignment, isForOffsets ? OFFSETS_CONFIG : {});
-    return LEADER_NOT_AVAILABLE;
+    return notReady;
   }
 
   #exists(name: string): boolean {

@@ -1,7 +1,7 @@
 import type { LocalSession } from '../../zookeeper/LocalSession';
 import type { BrokerProperties } from '../cluster/BrokerProperties';
 import type { LiveBroker } from '../cluster/KafkaState';
-import { type Generation, GENERATIONS } from '../protocol/Generation';
+import { type Generation, isSince } from '../protocol/Generation';
 import { readObject } from './topicNodes';
 
 const LISTENER = /^PLAINTEXT:\/\/(.*):(\d+)$/;
@@ -84,6 +84,7 @@ export function writeRegistration(
         rack,
       });
     case '3.9':
+    case '4':
       return JSON.stringify({
         features: {},
         listener_security_protocol_map,
@@ -152,8 +153,4 @@ export function nextControllerEpoch(session: LocalSession, generation: Generatio
 export function storeFeatures(session: LocalSession, generation: Generation): void {
   if (generation !== '3.9' || session.get('/feature') !== null) return;
   session.create('/feature', JSON.stringify({ features: {}, version: 2, status: 1 }));
-}
-
-function isSince(generation: Generation, since: Generation): boolean {
-  return GENERATIONS.indexOf(generation) >= GENERATIONS.indexOf(since);
 }

@@ -7,6 +7,8 @@ export interface ElectionRules {
   readonly live: ReadonlySet<number>;
   /** As in unclean.leader.election.enable: without a live in-sync replica, any live replica may lead. */
   readonly isUncleanAllowed: boolean;
+  /** True if the leader epoch stays the same when only a follower is lost. */
+  readonly keepsEpoch: boolean;
 }
 
 /** The first live replica leads a new partition. Null if all replicas are dead. */
@@ -20,12 +22,15 @@ export function firstLeadership({ replicas }: Partition, live: ReadonlySet<numbe
 export function withoutDead(
   { replicas }: Partition,
   before: Leadership,
-  { live, isUncleanAllowed }: ElectionRules,
+  { live, isUncleanAllowed, keepsEpoch }: ElectionRules,
 ): Leadership {
   const { isr, leader } = before;
   const liveIsr = isr.filter((id) => live.has(id));
   const leaderEpoch = before.leaderEpoch + 1;
-  if (live.has(leader)) return liveIsr.length === isr.length ? before : { leader, leaderEpoch, isr: liveIsr };
+  if (live.has(leader)) {
+    if (liveIsr.length === isr.length) return before;
+    return { leader, leaderEpoch: keepsEpoch ? before.leaderEpoch : leaderEpoch, isr: liveIsr };
+  }
   const liveReplicas = replicas.filter((id) => live.has(id));
   const clean = liveReplicas.find((id) => liveIsr.includes(id));
   if (clean !== undefined) return { leader: clean, leaderEpoch, isr: liveIsr };

@@ -1,5 +1,5 @@
 import type { Leadership } from '../cluster/Partition';
-import type { Generation } from '../protocol/Generation';
+import { type Generation, isSince } from '../protocol/Generation';
 
 /** The data of /brokers/topics/T. */
 export interface TopicNode {
@@ -28,7 +28,7 @@ export function readTopicNode(data: Buffer): TopicNode | null {
 /** The fields have the order in which the release writes them. */
 export function writeTopicNode(generation: Generation, { assignment, topicId }: TopicNode): string {
   const partitions = Object.fromEntries(assignment.entries());
-  if (generation !== '3.9' || topicId === null) return JSON.stringify({ version: 1, partitions });
+  if (!isSince(generation, '3.9') || topicId === null) return JSON.stringify({ version: 1, partitions });
   const topic_id = Buffer.from(topicId, 'hex').toString('base64url');
   return JSON.stringify({ partitions, topic_id, adding_replicas: {}, removing_replicas: {}, version: 3 });
 }

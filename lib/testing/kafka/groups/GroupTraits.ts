@@ -67,4 +67,5 @@ export const GROUP_TRAITS: Readonly<Record<Generation, GroupTraits>> = {
   '0.10.2': KAFKA_0_10_2,
   '1.1': KAFKA_1_1,
   '3.9': KAFKA_3_9,
+  '4': KAFKA_3_9,
 };

@@ -1,5 +1,5 @@
 import { errorCodeOf, NONE, OFFSET_OUT_OF_RANGE } from '../protocol/errorCodes';
-import type { Generation } from '../protocol/Generation';
+import { type Generation, isSince } from '../protocol/Generation';
 import { acceptOldSet, acceptSet } from './acceptSet';
 import { AppendRefusal, RequestRefusal } from './AppendRefusal';
 import { checkEntries, producedEntries } from './checkEntries';
@@ -19,6 +19,8 @@ export interface LogOptions {
   timestampType: 'CreateTime' | 'LogAppendTime';
   /** As `max.message.bytes`: the largest size of an entry, including its offset and size. */
   maxMessageBytes: number;
+  /** As `message.timestamp.after.max.ms`: how far in the future a producer's timestamp may be. */
+  maxAheadMs: number;
 }
 
 export interface AppendResult {
@@ -80,6 +82,12 @@ export class PartitionLog {
   /** Offset of the next message. */
   get endOffset(): number {
     return this.#endOffset;
+  }
+
+  /** The latest timestamp that a new message may have at this moment. */
+  get latestTimestampMs(): number {
+    const { timestampType, maxAheadMs } = this.options;
+    return timestampType === 'CreateTime' ? Date.now() + maxAheadMs : Infinity;
   }
 
   /**
@@ -170,7 +178,12 @@ export class PartitionLog {
     const appendTimeMs = !isOld && timestampType === 'LogAppendTime' ? Date.now() : null;
     const accepted = isOld
       ? acceptOldSet(entries, accepting)
-      : acceptSet(entries, { ...accepting, appendTimeMs, leaderEpoch: this.leaderEpoch });
+      : acceptSet(entries, {
+          ...accepting,
+          appendTimeMs,
+          latestTimestampMs: this.latestTimestampMs,
+          leaderEpoch: this.leaderEpoch,
+        });
     const ofProducers = accepted.filter(isBatch).map(readBatchHeader).filter(hasProducer);
     for (const header of ofProducers) {
       const duplicate = this.#producers.duplicateOf(header);
@@ -198,7 +211,7 @@ export class PartitionLog {
 
   #refusal(refusal: AppendRefusal): AppendResult {
     // Brokers before 2.4 have no separate error code for an invalid record.
-    const isOlder = refusal.errorName === 'INVALID_RECORD' && this.options.generation !== '3.9';
+    const isOlder = refusal.errorName === 'INVALID_RECORD' && !isSince(this.options.generation, '3.9');
     const errorName = isOlder ? 'CORRUPT_MESSAGE' : refusal.errorName;
     const isTold =
       errorName !== 'CORRUPT_MESSAGE' &&

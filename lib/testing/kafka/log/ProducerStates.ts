@@ -1,4 +1,4 @@
-import type { Generation } from '../protocol/Generation';
+import { type Generation, isSince } from '../protocol/Generation';
 import { AppendRefusal } from './AppendRefusal';
 import type { BatchHeader } from './recordBatch';
 
@@ -47,7 +47,7 @@ export class ProducerStates {
     const state = this.#states.get(producerId);
     if (state === undefined) {
       // From 2.5 on, a producer that the log does not know (any more) may start with any sequence number (KIP-360).
-      if (this.#generation === '3.9' || baseSequence === 0) return;
+      if (isSince(this.#generation, '3.9') || baseSequence === 0) return;
       throw new AppendRefusal('UNKNOWN_PRODUCER_ID', `unknown producer ${producerId}`);
     }
     if (producerEpoch < state.epoch) {
@@ -77,7 +77,7 @@ export class ProducerStates {
 
   /** Forgets producers whose batches were deleted; brokers from 2.5 on remember them. */
   forgetBefore(offset: number): void {
-    if (this.#generation === '3.9') return;
+    if (isSince(this.#generation, '3.9')) return;
     for (const [producerId, { batches }] of this.#states) {
       if ((batches.at(-1)?.lastOffset ?? -1) < offset) this.#states.delete(producerId);
     }

@@ -1,4 +1,4 @@
-import type { Generation } from '../protocol/Generation';
+import { type Generation, isSince } from '../protocol/Generation';
 import { AppendRefusal } from './AppendRefusal';
 import { checkBatch, checkSize } from './checkEntries';
 import { compressed, LZ4, NO_CODEC } from './codecs';
@@ -26,6 +26,8 @@ interface Acceptance {
   readonly nextOffset: number;
   /** The broker's time if it replaces the producer's timestamps; otherwise null. */
   readonly appendTimeMs: number | null;
+  /** Messages with a later timestamp are refused. */
+  readonly latestTimestampMs: number;
   readonly leaderEpoch: number;
 }
 
@@ -37,14 +39,14 @@ interface Acceptance {
 export function acceptSet(entries: readonly Buffer[], acceptance: Acceptance): Buffer[] {
   const { generation, format, maxMessageBytes } = acceptance;
   const codec = codecOf(entries);
-  if (generation === '3.9') checkOneBatch(entries, codec);
+  if (isSince(generation, '3.9')) checkOneBatch(entries, codec);
   const isOfFormat = entries.every((entry) => entry.readInt8(MAGIC_AT) === format);
   if (codec === NO_CODEC && isOfFormat) return placedEntries(entries, acceptance);
   const [first] = entries;
   if (codec !== NO_CODEC && isOfFormat && entries.length === 1 && first !== undefined && format > 0) {
     const placed = placedSet(first, acceptance);
     if (placed !== null) return [placed];
-    if (generation === '3.9' && format === 2) {
+    if (isSince(generation, '3.9') && format === 2) {
       // The real broker has skipped keys and values by then, so it fails to write them again.
       throw new AppendRefusal('UNKNOWN_SERVER_ERROR', 'a compressed batch whose offsets do not start at 0');
     }
@@ -161,12 +163,12 @@ function walk(entry: Buffer, acceptance: Acceptance, visit: (place: MessagePlace
 function checkTime(
   timestampMs: number,
   isAppendTime: boolean,
-  { generation, appendTimeMs }: Acceptance,
+  { generation, appendTimeMs, latestTimestampMs }: Acceptance,
 ): void {
-  if (!isExactTime(timestampMs))
+  if (!isExactTime(timestampMs) || timestampMs > latestTimestampMs)
     throw new AppendRefusal('INVALID_TIMESTAMP', `invalid timestamp ${timestampMs}`);
-  // Kafka 3.9 checks who set the timestamp only if it does not check the timestamp itself.
-  const isSeen = generation !== '3.9' || appendTimeMs !== null || timestampMs === NO_TIMESTAMP;
+  // From 3.9 on, Kafka checks who set the timestamp only if it does not check the timestamp itself.
+  const isSeen = !isSince(generation, '3.9') || appendTimeMs !== null || timestampMs === NO_TIMESTAMP;
   if (isAppendTime && isSeen)
     throw new AppendRefusal('INVALID_TIMESTAMP', 'only brokers may set append times');
 }

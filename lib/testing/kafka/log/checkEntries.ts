@@ -1,4 +1,4 @@
-import type { Generation } from '../protocol/Generation';
+import { type Generation, isSince } from '../protocol/Generation';
 import { AppendRefusal, RequestRefusal } from './AppendRefusal';
 import { ZSTD } from './codecs';
 import { MAGIC_AT, type MessageFormat, readInt64, splitEntries } from './entryLayout';
@@ -22,7 +22,7 @@ export function producedEntries(records: Buffer, generation: Generation, produce
     checkOneBatch(entries, generation, produceVersion);
     return entries;
   } catch (error) {
-    if (error instanceof AppendRefusal && generation !== '3.9')
+    if (error instanceof AppendRefusal && !isSince(generation, '3.9'))
       throw new RangeError(error.message, { cause: error });
     throw error;
   }
@@ -33,7 +33,7 @@ function checkOneBatch(entries: readonly Buffer[], generation: Generation, produ
   if (first === undefined) throw new RequestRefusal('INVALID_RECORD', 'no batch');
   const format = first.readInt8(MAGIC_AT);
   if (format !== 2) throw new RequestRefusal('INVALID_RECORD', `a batch of format ${format}`);
-  if (generation === '3.9' && produceVersion < ZSTD_SINCE && codecOfEntry(first) === ZSTD) {
+  if (isSince(generation, '3.9') && produceVersion < ZSTD_SINCE && codecOfEntry(first) === ZSTD) {
     throw new RequestRefusal('UNSUPPORTED_COMPRESSION_TYPE', `zstd in version ${produceVersion}`);
   }
   if (entries.length > 1) throw new RequestRefusal('INVALID_RECORD', `${entries.length} batches`);
@@ -45,6 +45,7 @@ const NEWEST_FORMAT: Readonly<Record<Generation, MessageFormat>> = {
   '0.10.2': 1,
   '1.1': 2,
   '3.9': 2,
+  '4': 2,
 };
 
 /** Checks each entry of a produced set without its content. Throws AppendRefusal. */
@@ -65,10 +66,10 @@ export function checkEntries(
       throw new AppendRefusal('CORRUPT_MESSAGE', 'a wrong checksum');
     }
     const codec = codecOfEntry(entry);
-    if (codec === ZSTD && format < 2 && generation === '3.9') {
+    if (codec === ZSTD && format < 2 && isSince(generation, '3.9')) {
       throw new AppendRefusal('INVALID_RECORD', 'old formats do not support zstd');
     }
-    if (codec > ZSTD || (codec === ZSTD && generation !== '3.9')) {
+    if (codec > ZSTD || (codec === ZSTD && !isSince(generation, '3.9'))) {
       throw new AppendRefusal('UNKNOWN_SERVER_ERROR', `unknown codec ${codec}`);
     }
   }

@@ -10,7 +10,9 @@ export interface Api<Q, R> {
   readonly name: string;
   /** First version with compact lengths and tagged fields (KIP-482). */
   readonly flexibleSince: number;
-  /** The newest version that each release supports; null if it does not know the request. The oldest is always 0. */
+  /** The oldest version in releases that have removed some (KIP-896). Default 0. */
+  readonly oldest?: Readonly<Partial<Record<Generation, number>>>;
+  /** The newest version that each release supports; null if it does not know the request. */
   readonly newest: Readonly<Record<Generation, number | null>>;
   readonly request: Readable<Q>;
   readonly response: Writable<R>;

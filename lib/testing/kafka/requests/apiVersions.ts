@@ -1,12 +1,13 @@
 /*
  * ApiVersions: versions 0 to 4, in each Kafka release up to `apiVersions.newest`; 0.8 and 0.9 do not know it.
- * Leaves out: features (there are none to agree on) and quotas.
+ * Leaves out: features (3.9 has none to agree on, and those of 4 are not imitated) and quotas.
  */
 import type { Api, ResponseOf } from '../protocol/Api';
 import { INVALID_REQUEST, NONE, UNSUPPORTED_VERSION } from '../protocol/errorCodes';
-import type { Generation } from '../protocol/Generation';
+import { type Generation, isSince } from '../protocol/Generation';
 import { field, struct } from '../protocol/struct';
 import { array, bool, int16, int32, int64, string } from '../protocol/types';
+import { produce } from './produce';
 import { requestHandler, type RequestContext } from './RequestHandler';
 
 const request = struct({
@@ -34,7 +35,7 @@ export const apiVersions = {
   key: 18,
   name: 'ApiVersions',
   flexibleSince: 3,
-  newest: { '0.8': null, '0.9': null, '0.10.2': 0, '1.1': 1, '3.9': 4 },
+  newest: { '0.8': null, '0.9': null, '0.10.2': 0, '1.1': 1, '3.9': 4, '4': 4 },
   request,
   response,
 } satisfies Api<unknown, never>;
@@ -63,10 +64,15 @@ export function unsupportedApiVersions(
   versions: RequestContext['versions'],
 ): Response {
   const own = supportedVersions(versions).filter(({ apiKey }) => apiKey === apiVersions.key);
-  return { errorCode: UNSUPPORTED_VERSION, apiKeys: generation === '3.9' ? own : [] };
+  return { errorCode: UNSUPPORTED_VERSION, apiKeys: isSince(generation, '3.9') ? own : [] };
 }
 
 function supportedVersions(versions: RequestContext['versions']): readonly SupportedVersions[] {
   const supported = [...versions].sort(([a], [b]) => a - b);
-  return supported.map(([apiKey, { min, max }]) => ({ apiKey, minVersion: min, maxVersion: max }));
+  return supported.map(([apiKey, { min, max }]) => ({
+    apiKey,
+    // Kafka 4 lists the versions of Produce that it refuses, because librdkafka does not compress without them.
+    minVersion: apiKey === produce.key ? 0 : min,
+    maxVersion: max,
+  }));
 }

@@ -1,9 +1,9 @@
 /*
- * DescribeGroups: versions 0 to 5, in each Kafka release up to `describeGroups.newest`; 0.8 does not know it.
+ * DescribeGroups: versions 0 to 6, in each Kafka release up to `describeGroups.newest`; 0.8 does not know it.
  * Leaves out: authorization (clients may do everything) and quotas.
  */
 import type { Api } from '../protocol/Api';
-import { NONE } from '../protocol/errorCodes';
+import { GROUP_ID_NOT_FOUND, NONE } from '../protocol/errorCodes';
 import { field, struct } from '../protocol/struct';
 import { array, bool, bytes, int16, int32, nullableString, string } from '../protocol/types';
 import { requestHandler } from './RequestHandler';
@@ -20,6 +20,7 @@ const response = struct({
     array(
       struct({
         errorCode: field(int16),
+        errorMessage: field(nullableString, { since: 6 }),
         groupId: field(string),
         groupState: field(string),
         protocolType: field(string),
@@ -46,27 +47,35 @@ export const describeGroups = {
   key: 15,
   name: 'DescribeGroups',
   flexibleSince: 5,
-  newest: { '0.8': null, '0.9': 0, '0.10.2': 0, '1.1': 1, '3.9': 5 },
+  newest: { '0.8': null, '0.9': 0, '0.10.2': 0, '1.1': 1, '3.9': 5, '4': 6 },
   request,
   response,
 } satisfies Api<unknown, never>;
 
 /** A bit for each operation; without an authorizer, a client may do all of them. */
 const GROUP_OPERATIONS = 0x0148;
+/** Groups of Kafka 4 also have a configuration that clients may describe and alter. */
+const GROUP_OPERATIONS_OF_4 = 0x0d48;
+const FIRST_WITH_UNKNOWN_GROUP = 6;
 
 export const describeGroupsHandler = requestHandler(describeGroups, {
-  respond: ({ groups: groupIds, includeAuthorizedOperations }, { brokerId, groups }) => ({
+  respond: ({ groups: groupIds, includeAuthorizedOperations }, { brokerId, generation, groups, header }) => ({
     groups: groupIds.map((groupId) => {
       const errorCode = groups.refusal(groupId, brokerId);
       if (errorCode !== null) return { errorCode, groupId };
       const { state, protocolType, protocol, members } = groups.describeGroup(groupId);
+      if (state === 'Dead' && header.version >= FIRST_WITH_UNKNOWN_GROUP) {
+        const errorMessage = `Group ${groupId} not found.`;
+        return { errorCode: GROUP_ID_NOT_FOUND, errorMessage, groupId, groupState: state };
+      }
+      const authorizedOperations = generation === '4' ? GROUP_OPERATIONS_OF_4 : GROUP_OPERATIONS;
       return {
         errorCode: NONE,
         groupId,
         groupState: state,
         protocolType,
         protocolData: protocol,
-        ...(includeAuthorizedOperations && { authorizedOperations: GROUP_OPERATIONS }),
+        ...(includeAuthorizedOperations && { authorizedOperations }),
         members: members.map(({ metadata, assignment, ...member }) => ({
           ...member,
           memberMetadata: metadata,

@@ -1,5 +1,5 @@
 /*
- * Fetch: versions 0 to 17, in each Kafka release up to `fetch.newest`.
+ * Fetch: versions 0 to 17, in each Kafka release from `oldest` to `newest`.
  * Leaves out: fetch sessions (the session id is always 0, so clients send full requests), transactions (no batch is ever
  * aborted), diverging epochs, snapshots and quotas.
  */
@@ -17,6 +17,7 @@ import {
   UNKNOWN_TOPIC_OR_PARTITION,
   UNSUPPORTED_COMPRESSION_TYPE,
 } from '../protocol/errorCodes';
+import { isSince } from '../protocol/Generation';
 import { field, struct } from '../protocol/struct';
 import {
   array,
@@ -127,7 +128,8 @@ export const fetch = {
   key: 1,
   name: 'Fetch',
   flexibleSince: 12,
-  newest: { '0.8': 0, '0.9': 1, '0.10.2': 3, '1.1': 7, '3.9': 17 },
+  oldest: { '4': 4 },
+  newest: { '0.8': 0, '0.9': 1, '0.10.2': 3, '1.1': 7, '3.9': 17, '4': 17 },
   request,
   response,
 } satisfies Api<unknown, never>;
@@ -251,7 +253,9 @@ function read(wanted: readonly Wanted[], asked: Request, context: RequestContext
 }
 
 function limitOf({ maxBytes }: Request, { generation, cluster }: RequestContext): number {
-  return generation === '3.9' ? Math.min(maxBytes, Number(cluster.property('fetch.max.bytes'))) : maxBytes;
+  return isSince(generation, '3.9')
+    ? Math.min(maxBytes, Number(cluster.property('fetch.max.bytes')))
+    : maxBytes;
 }
 
 function access({ topic, partition: wanted }: Wanted, asked: Request, context: RequestContext): Access {
@@ -261,7 +265,7 @@ function access({ topic, partition: wanted }: Wanted, asked: Request, context: R
   if (topic === null) return refuse(unknown(index, UNKNOWN_TOPIC_ID, context));
   const { errorCode, partition } = accessPartition(topic, index, context, {
     leaderEpoch: currentLeaderEpoch,
-    isFollowerEnough: context.generation === '3.9' && version >= FIRST_FROM_FOLLOWERS,
+    isFollowerEnough: isSince(context.generation, '3.9') && version >= FIRST_FROM_FOLLOWERS,
   });
   if (partition === null || errorCode === UNKNOWN_TOPIC_OR_PARTITION) {
     return refuse(unknown(index, errorCode, context));
@@ -282,7 +286,7 @@ function nearestReplica(
   { rackId }: Request,
   { brokerId, generation, cluster }: RequestContext,
 ): number | null {
-  const isSelecting = generation === '3.9' && cluster.property('replica.selector.class') === RACK_AWARE;
+  const isSelecting = isSince(generation, '3.9') && cluster.property('replica.selector.class') === RACK_AWARE;
   if (!isSelecting || rackId === '' || partition.leader !== brokerId) return null;
   return preferredReplica(partition, rackId, cluster);
 }
@@ -321,7 +325,7 @@ function emptyResponse(
     partitionIndex,
     errorCode: NONE,
     highWatermark: log.endOffset,
-    lastStableOffset: isCommittedOnly || generation === '3.9' ? log.endOffset : -1,
+    lastStableOffset: isCommittedOnly || isSince(generation, '3.9') ? log.endOffset : -1,
     logStartOffset: log.startOffset,
     abortedTransactions: isCommittedOnly ? [] : null,
     records: NOTHING,
@@ -333,14 +337,14 @@ function formatOf(version: number): MessageFormat {
   return version < 2 ? 0 : version < 4 ? 1 : 2;
 }
 
-/** Brokers of 3.9 return an empty list of aborted transactions here, and null for all other errors. */
+/** Brokers from 3.9 on return an empty list of aborted transactions here, and null for all other errors. */
 function unknown(
   partitionIndex: number,
   errorCode: number,
   { generation }: RequestContext,
 ): PartitionResponse {
   const refusal = failed(partitionIndex, errorCode);
-  return generation === '3.9' ? { ...refusal, abortedTransactions: [] } : refusal;
+  return isSince(generation, '3.9') ? { ...refusal, abortedTransactions: [] } : refusal;
 }
 
 function refused(
@@ -357,7 +361,7 @@ function refused(
 function responseOf(partitions: PartitionResponses, { generation, cluster }: RequestContext): Response {
   const topics = new Map<string, { topic: string; topicId: string; partitions: PartitionResponse[] }>();
   const leaders = new Set<number>();
-  for (const [{ topic, topicId }, one] of inOrder(partitions, generation === '3.9')) {
+  for (const [{ topic, topicId }, one] of inOrder(partitions, isSince(generation, '3.9'))) {
     const key = topic ?? topicId;
     const known = topics.get(key) ?? { topic: topic ?? '', topicId, partitions: [] };
     known.partitions.push(one);
@@ -367,7 +371,7 @@ function responseOf(partitions: PartitionResponses, { generation, cluster }: Req
   return { responses: [...topics.values()], nodeEndpoints: endpointsOf(cluster, leaders) };
 }
 
-/** Brokers of 3.9 put unknown partitions last. */
+/** Brokers from 3.9 on put unknown partitions last. */
 function inOrder(
   partitions: PartitionResponses,
   isModern: boolean,

@@ -7,6 +7,7 @@ import { OFFSETS_TOPIC } from '../cluster/Topic';
 import { coordinatorPartition } from '../groups/GroupCoordinator';
 import type { Api } from '../protocol/Api';
 import { COORDINATOR_NOT_AVAILABLE, INVALID_REQUEST, NONE } from '../protocol/errorCodes';
+import { isSince } from '../protocol/Generation';
 import { field, struct } from '../protocol/struct';
 import { array, int16, int32, int8, nullableString, string } from '../protocol/types';
 import { requestHandler } from './RequestHandler';
@@ -44,7 +45,7 @@ export const findCoordinator = {
   key: 10,
   name: 'FindCoordinator',
   flexibleSince: 3,
-  newest: { '0.8': 0, '0.9': 0, '0.10.2': 0, '1.1': 1, '3.9': 6 },
+  newest: { '0.8': 0, '0.9': 0, '0.10.2': 0, '1.1': 1, '3.9': 6, '4': 6 },
   request,
   response,
 } satisfies Api<unknown, never>;
@@ -58,7 +59,7 @@ const INVALID_REQUEST_TEXT =
   'This most likely occurs because of a request being malformed by the client library or the message was sent to an ' +
   'incompatible broker. See the broker logs for more details.';
 
-/** The error messages of brokers of 3.9 in versions 1 to 3. */
+/** The error messages of brokers from 3.9 on, in versions 1 to 3. */
 const MESSAGES: ReadonlyMap<number, string> = new Map([
   [NONE, 'NONE'],
   [COORDINATOR_NOT_AVAILABLE, 'The coordinator is not available.'],
@@ -74,14 +75,15 @@ interface Found {
 
 export const findCoordinatorHandler = requestHandler(findCoordinator, {
   respond({ key, keyType, coordinatorKeys }, { header, generation, cluster }) {
-    const isKnownType =
-      keyType >= GROUP && (keyType < SHARE || (keyType === SHARE && header.version >= FIRST_WITH_SHARE));
+    // With default settings, Kafka 4.0 refuses this type in all versions.
+    const knowsShare = generation === '3.9' && header.version >= FIRST_WITH_SHARE;
+    const isKnownType = keyType >= GROUP && (keyType < SHARE || (keyType === SHARE && knowsShare));
     // Up to 1.1, brokers cannot even read such a request.
-    if (!isKnownType && generation !== '3.9') throw new RangeError(`unknown key type ${keyType}`);
+    if (!isKnownType && !isSince(generation, '3.9')) throw new RangeError(`unknown key type ${keyType}`);
     const found = isKnownType ? find(cluster, keyType, key) : notFound(INVALID_REQUEST);
     return {
       ...found,
-      errorMessage: generation === '3.9' ? (MESSAGES.get(found.errorCode) ?? '') : null,
+      errorMessage: isSince(generation, '3.9') ? (MESSAGES.get(found.errorCode) ?? '') : null,
       coordinators: coordinatorKeys.map((one) => ({
         key: one,
         ...(isKnownType ? find(cluster, keyType, one) : notFound(INVALID_REQUEST)),

@@ -25,7 +25,7 @@ export const heartbeat = {
   key: 12,
   name: 'Heartbeat',
   flexibleSince: 4,
-  newest: { '0.8': null, '0.9': 0, '0.10.2': 0, '1.1': 1, '3.9': 4 },
+  newest: { '0.8': null, '0.9': 0, '0.10.2': 0, '1.1': 1, '3.9': 4, '4': 4 },
   request,
   response,
 } satisfies Api<unknown, never>;

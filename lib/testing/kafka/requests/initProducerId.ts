@@ -1,5 +1,5 @@
 /*
- * InitProducerId: versions 0 to 5, in each Kafka release up to `initProducerId.newest`; only 1.1 and 3.9 know it.
+ * InitProducerId: versions 0 to 5, in each Kafka release up to `initProducerId.newest`; known from 1.1 on.
  * Leaves out: transactions (a transactional id is refused) and quotas.
  */
 import type { Api, ResponseOf } from '../protocol/Api';
@@ -26,7 +26,7 @@ export const initProducerId = {
   key: 22,
   name: 'InitProducerId',
   flexibleSince: 2,
-  newest: { '0.8': null, '0.9': null, '0.10.2': null, '1.1': 0, '3.9': 5 },
+  newest: { '0.8': null, '0.9': null, '0.10.2': null, '1.1': 0, '3.9': 5, '4': 5 },
   request,
   response,
 } satisfies Api<unknown, never>;

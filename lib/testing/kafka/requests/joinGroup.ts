@@ -1,5 +1,5 @@
 /*
- * JoinGroup: versions 0 to 9, in each Kafka release up to `joinGroup.newest`; 0.8 does not know it.
+ * JoinGroup: versions 0 to 9, in each Kafka release from `oldest` to `newest`; 0.8 does not know it.
  * Leaves out: group.max.size, the reason that a client gives, and quotas.
  */
 import type { RandomNumbers } from '../../util/RandomNumbers';
@@ -55,7 +55,8 @@ export const joinGroup = {
   key: 11,
   name: 'JoinGroup',
   flexibleSince: 6,
-  newest: { '0.8': null, '0.9': 0, '0.10.2': 1, '1.1': 2, '3.9': 9 },
+  oldest: { '4': 2 },
+  newest: { '0.8': null, '0.9': 0, '0.10.2': 1, '1.1': 2, '3.9': 9, '4': 9 },
   request,
   response,
 } satisfies Api<unknown, never>;

@@ -1,5 +1,5 @@
 /*
- * ListOffsets: versions 0 to 9, in each Kafka release up to `listOffsets.newest`.
+ * ListOffsets: versions 0 to 10, in each Kafka release from `oldest` to `newest`.
  * Leaves out: transactions, tiered storage and quotas. A log has a single segment, which shows in version 0.
  */
 import type { PartitionState } from '../cluster/KafkaState';
@@ -12,6 +12,7 @@ import {
   UNSUPPORTED_FOR_MESSAGE_FORMAT,
   UNSUPPORTED_VERSION,
 } from '../protocol/errorCodes';
+import { isSince } from '../protocol/Generation';
 import { field, struct } from '../protocol/struct';
 import { array, int16, int32, int64, int8 } from '../protocol/types';
 import { accessPartition, groupByTopic, namesOf } from './partitions';
@@ -29,6 +30,7 @@ const request = struct({
       maxNumOffsets: field(int32, { until: 0, fallback: 1 }),
     }),
   ),
+  timeoutMs: field(int32, { since: 10 }),
 });
 
 const response = struct({
@@ -50,7 +52,8 @@ export const listOffsets = {
   key: 2,
   name: 'ListOffsets',
   flexibleSince: 6,
-  newest: { '0.8': 0, '0.9': 0, '0.10.2': 1, '1.1': 2, '3.9': 9 },
+  oldest: { '4': 1 },
+  newest: { '0.8': 0, '0.9': 0, '0.10.2': 1, '1.1': 2, '3.9': 9, '4': 10 },
   request,
   response,
 } satisfies Api<unknown, never>;
@@ -69,7 +72,7 @@ const LATEST_TIERED = -5;
 /** A replica id with which any replica may respond. */
 const DEBUGGING_CONSUMER = -2;
 
-/** The first version in which brokers of 3.9 accept each of them. Older brokers treat -3 and below as plain times. */
+/** From 3.9 on, the first version that accepts each of them. Older brokers treat -3 and below as plain times. */
 const SINCE: ReadonlyMap<number, number> = new Map([
   [LATEST, 0],
   [EARLIEST, 0],
@@ -103,7 +106,7 @@ export const listOffsetsHandler = requestHandler(listOffsets, {
   topicsOf: ({ topics }) => namesOf(topics),
 });
 
-/** Brokers of 3.9 respond for each place in which a partition is named, older ones once. */
+/** Brokers of 3.9 respond for each place in which a partition is named, all others once. */
 function withoutRepetitions(topics: Request['topics'], { generation }: RequestContext): Request['topics'] {
   if (generation === '3.9') return topics;
   const wanted = groupByTopic(
@@ -133,7 +136,7 @@ function find(
 ): PartitionResponse {
   const { partitionIndex, timestamp, currentLeaderEpoch: leaderEpoch } = wanted;
   const { header, generation } = context;
-  const isModern = generation === '3.9';
+  const isModern = isSince(generation, '3.9');
   if (isModern && timestamp < 0 && !((SINCE.get(timestamp) ?? Infinity) <= header.version)) {
     return failed(wanted, UNSUPPORTED_VERSION);
   }

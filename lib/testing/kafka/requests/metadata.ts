@@ -1,5 +1,5 @@
 /*
- * Metadata: versions 0 to 12, in each Kafka release up to `metadata.newest`.
+ * Metadata: versions 0 to 13, in each Kafka release up to `metadata.newest`.
  * Leaves out: authorization (clients may do everything) and quotas.
  */
 import type { PartitionState, TopicState } from '../cluster/KafkaState';
@@ -15,6 +15,7 @@ import {
   UNKNOWN_TOPIC_ID,
   UNKNOWN_TOPIC_OR_PARTITION,
 } from '../protocol/errorCodes';
+import { isSince } from '../protocol/Generation';
 import { field, struct } from '../protocol/struct';
 import { array, bool, int16, int32, nullableArray, nullableString, string, uuid } from '../protocol/types';
 import { namesOf } from './partitions';
@@ -75,6 +76,7 @@ const response = struct({
     ),
   ),
   clusterAuthorizedOperations: field(int32, { since: 8, until: 10, fallback: UNKNOWN_OPERATIONS }),
+  errorCode: field(int16, { since: 13 }),
 });
 
 /** Null asks for all topics; version 0 has no null and uses the empty list instead. */
@@ -82,7 +84,7 @@ export const metadata = {
   key: 3,
   name: 'Metadata',
   flexibleSince: 9,
-  newest: { '0.8': 0, '0.9': 0, '0.10.2': 2, '1.1': 5, '3.9': 12 },
+  newest: { '0.8': 0, '0.9': 0, '0.10.2': 2, '1.1': 5, '3.9': 12, '4': 13 },
   request,
   response,
 } satisfies Api<unknown, never>;
@@ -171,7 +173,7 @@ function refusalOf({ topics }: Request, version: number): number {
 /** Such a response says nothing about the cluster. */
 function refused({ topics }: Request, errorCode: number): Response {
   const named = (topics ?? []).map(({ name, topicId }) => ({ errorCode, name: name ?? '', topicId }));
-  return { brokers: [], clusterId: null, controllerId: -1, topics: named };
+  return { brokers: [], clusterId: null, controllerId: -1, topics: named, errorCode };
 }
 
 function topicsById(asked: Request, context: RequestContext): readonly TopicResponse[] {
@@ -218,7 +220,7 @@ function describePartition(
   const hasLeader = live.has(leader);
   // Brokers of 0.10.2 lose the order of the replicas on the way from the controller.
   const replicaNodes = generation === '0.10.2' ? [...replicas].sort((a, b) => a - b) : replicas;
-  const isrNodes = hasLeader || generation === '3.9' ? isr : [];
+  const isrNodes = hasLeader || isSince(generation, '3.9') ? isr : [];
   const common = { partitionIndex, leaderId: hasLeader ? leader : NO_LEADER, leaderEpoch, offlineReplicas };
   if (header.version > 0) {
     const errorCode = hasLeader ? NONE : LEADER_NOT_AVAILABLE;

@@ -1,5 +1,5 @@
 /*
- * OffsetCommit: versions 0 to 9, in each Kafka release up to `offsetCommit.newest`. Version 0 stores offsets in
+ * OffsetCommit: versions 0 to 9, in each Kafka release from `oldest` to `newest`. Version 0 stores offsets in
  * ZooKeeper, later versions with the group's coordinator.
  * Leaves out: retention (offsets never expire), transactions, member epochs (KIP-848) and quotas.
  */
@@ -9,6 +9,7 @@ import { storeInZookeeper } from '../groups/OffsetStore';
 import type { Api, RequestOf } from '../protocol/Api';
 import {
   COORDINATOR_NOT_AVAILABLE,
+  GROUP_ID_NOT_FOUND,
   ILLEGAL_GENERATION,
   NONE,
   NOT_COORDINATOR,
@@ -17,6 +18,7 @@ import {
   UNKNOWN_SERVER_ERROR,
   UNKNOWN_TOPIC_OR_PARTITION,
 } from '../protocol/errorCodes';
+import { isSince } from '../protocol/Generation';
 import { field, struct } from '../protocol/struct';
 import { int16, int32, int64, nullableString, string } from '../protocol/types';
 import { namesOf } from './partitions';
@@ -49,7 +51,8 @@ export const offsetCommit = {
   key: 8,
   name: 'OffsetCommit',
   flexibleSince: 8,
-  newest: { '0.8': 1, '0.9': 2, '0.10.2': 2, '1.1': 3, '3.9': 9 },
+  oldest: { '4': 2 },
+  newest: { '0.8': 1, '0.9': 2, '0.10.2': 2, '1.1': 3, '3.9': 9, '4': 9 },
   request,
   response,
 } satisfies Api<unknown, never>;
@@ -58,6 +61,9 @@ type Request = RequestOf<typeof offsetCommit>;
 type Committed = Request['topics'][number]['partitions'][number];
 /** Stores the offset of a partition, and returns the error code. */
 type Commit = (topic: string, partition: Committed) => number;
+
+/** First version with an error code for a group that does not exist. */
+const FIRST_WITH_UNKNOWN_GROUP = 9;
 
 export const offsetCommitHandler = requestHandler(offsetCommit, {
   respond(asked, context) {
@@ -137,13 +143,17 @@ function commitInGroup(asked: Request, context: RequestContext): Commit {
 }
 
 /** The error code if the whole commit is rejected, otherwise null. A commit without a generation creates a missing group. */
-function refusalInGroup(asked: Request, { groups, brokerId }: RequestContext): number | null {
+function refusalInGroup(
+  asked: Request,
+  { groups, brokerId, generation, header }: RequestContext,
+): number | null {
   const { groupId, generationIdOrMemberEpoch: generationId } = asked;
   const refusal = groups.refusal(groupId, brokerId);
   if (refusal !== null) return refusal;
   const group = groups.find(groupId);
   if (group !== undefined) return refusalOfMember(asked, group);
-  if (generationId >= 0) return ILLEGAL_GENERATION;
+  const namesGroup = generation === '4' && header.version >= FIRST_WITH_UNKNOWN_GROUP;
+  if (generationId >= 0) return namesGroup ? GROUP_ID_NOT_FOUND : ILLEGAL_GENERATION;
   if (groups.traits.keepsEmptyGroups) groups.create(groupId);
   return null;
 }
@@ -161,15 +171,16 @@ function refusalOfMember(asked: Request, group: Group): number | null {
   return refusal;
 }
 
-/** Only 3.9 checks the partition as well as the topic. */
+/** From 3.9 on, brokers check the partition as well as the topic. */
 function refusalOfPartition(
   topic: string,
   { partitionIndex }: Committed,
   { generation, cluster }: RequestContext,
 ): number | null {
   const partitions = cluster.topics.get(topic)?.partitions;
-  const isKnown =
-    generation === '3.9' ? partitions?.[partitionIndex] !== undefined : partitions !== undefined;
+  const isKnown = isSince(generation, '3.9')
+    ? partitions?.[partitionIndex] !== undefined
+    : partitions !== undefined;
   return isKnown ? null : UNKNOWN_TOPIC_OR_PARTITION;
 }
 

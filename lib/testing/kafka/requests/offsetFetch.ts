@@ -1,12 +1,13 @@
 /*
- * OffsetFetch: versions 0 to 9, in each Kafka release up to `offsetFetch.newest`. Version 0 reads offsets from ZooKeeper,
- * later versions from the group's coordinator.
+ * OffsetFetch: versions 0 to 9, in each Kafka release from `oldest` to `newest`. Version 0 reads offsets from
+ * ZooKeeper, later versions from the group's coordinator.
  * Leaves out: transactions (`requireStable` has no effect), member epochs (KIP-848) and quotas.
  */
 import type { KafkaState } from '../cluster/KafkaState';
 import { readFromZookeeper, type StoredOffset } from '../groups/OffsetStore';
 import type { Api, RequestOf } from '../protocol/Api';
 import { NONE, UNKNOWN_SERVER_ERROR, UNKNOWN_TOPIC_OR_PARTITION } from '../protocol/errorCodes';
+import { isSince } from '../protocol/Generation';
 import { field, struct } from '../protocol/struct';
 import { array, bool, int16, int32, int64, nullableArray, nullableString, string } from '../protocol/types';
 import { namesOf } from './partitions';
@@ -55,7 +56,8 @@ export const offsetFetch = {
   key: 9,
   name: 'OffsetFetch',
   flexibleSince: 6,
-  newest: { '0.8': 1, '0.9': 1, '0.10.2': 2, '1.1': 3, '3.9': 9 },
+  oldest: { '4': 1 },
+  newest: { '0.8': 1, '0.9': 1, '0.10.2': 2, '1.1': 3, '3.9': 9, '4': 9 },
   request,
   response,
 } satisfies Api<unknown, never>;
@@ -125,8 +127,8 @@ function fetchGroup(groupId: string, wanted: WantedTopics, context: RequestConte
   const { header, generation, brokerId, groups } = context;
   const refusal = groups.refusal(groupId, brokerId);
   if (refusal !== null) {
-    // Version 1 can report the error only in the partitions; brokers of 3.9 leave them out.
-    const isInPartitions = header.version < FIRST_WITH_ERROR && generation !== '3.9';
+    // Version 1 can report the error only in the partitions; brokers from 3.9 on leave them out.
+    const isInPartitions = header.version < FIRST_WITH_ERROR && !isSince(generation, '3.9');
     const topics = isInPartitions ? refusedTopics(wanted ?? [], refusal, context) : [];
     return { errorCode: refusal, topics };
   }
@@ -136,7 +138,9 @@ function fetchGroup(groupId: string, wanted: WantedTopics, context: RequestConte
   }
   const topics = wanted.map(({ name, partitionIndexes }) => ({
     name,
-    partitions: distinct(partitionIndexes).map((partition) => fetchOne(groupId, name, partition, context)),
+    partitions: (generation === '4' ? partitionIndexes : distinct(partitionIndexes)).map((partition) =>
+      fetchOne(groupId, name, partition, context),
+    ),
   }));
   return { errorCode: NONE, topics };
 }
@@ -206,7 +210,7 @@ function fetchOneFromZookeeper(
   }
 }
 
-/** A partition that is named twice appears once in the response. */
+/** Before Kafka 4, a partition that is named twice appears once in the response. */
 function distinct(partitions: readonly number[]): readonly number[] {
   return [...new Set(partitions)];
 }

@@ -6,6 +6,7 @@ import {
   UNKNOWN_LEADER_EPOCH,
   UNKNOWN_TOPIC_OR_PARTITION,
 } from '../protocol/errorCodes';
+import { isSince } from '../protocol/Generation';
 import type { RequestContext } from './RequestHandler';
 
 export interface PartitionAccess {
@@ -32,7 +33,7 @@ export function accessPartition(
   if (partition === undefined) return { errorCode: UNKNOWN_TOPIC_OR_PARTITION, partition: null };
   const isReplica = partition.replicas.includes(brokerId);
   // Up to 1.1, a broker knows only partitions of which it has a replica.
-  if (!isReplica && generation !== '3.9') {
+  if (!isReplica && !isSince(generation, '3.9')) {
     return { errorCode: UNKNOWN_TOPIC_OR_PARTITION, partition };
   }
   if (leaderEpoch >= 0 && leaderEpoch !== partition.leaderEpoch) {

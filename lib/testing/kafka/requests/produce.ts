@@ -1,5 +1,5 @@
 /*
- * Produce: versions 0 to 11, in each Kafka release up to `produce.newest`.
+ * Produce: versions 0 to 12, in each Kafka release from `oldest` to `newest`.
  * Leaves out: transactions (a transactional batch is refused), quotas, and the errors of single records. Replicas share
  * one log, so acks=all never waits for followers; it only checks min.insync.replicas.
  */
@@ -14,6 +14,7 @@ import {
   NOT_LEADER_OR_FOLLOWER,
   REQUEST_TIMED_OUT,
 } from '../protocol/errorCodes';
+import { isSince } from '../protocol/Generation';
 import { field, struct } from '../protocol/struct';
 import { array, int16, int32, int64, nullableBytes, nullableString, string } from '../protocol/types';
 import { accessPartition, endpointsOf, groupByTopic, leaderOf, namesOf } from './partitions';
@@ -67,7 +68,8 @@ export const produce = {
   key: 0,
   name: 'Produce',
   flexibleSince: 9,
-  newest: { '0.8': 0, '0.9': 1, '0.10.2': 2, '1.1': 5, '3.9': 11 },
+  oldest: { '4': 3 },
+  newest: { '0.8': 0, '0.9': 1, '0.10.2': 2, '1.1': 5, '3.9': 11, '4': 12 },
   request,
   response,
 } satisfies Api<unknown, never>;
@@ -106,7 +108,7 @@ export const produceHandler = requestHandler(produce, {
       [...partitions.values()].some((one) => one.records === null),
     );
     if (isNull && context.generation === '0.9') return null;
-    if (isNull && context.generation === '3.9') {
+    if (isNull && isSince(context.generation, '3.9')) {
       // The real broker's handler fails, and the broker ignores everything else that arrives on the connection.
       await elapsed(LONGEST_DELAY_MS, context.signal);
       return null;
@@ -190,5 +192,5 @@ function minInSync(topic: string, { replicas }: PartitionState, context: Request
   const ofTopic = cluster.topics.get(topic)?.config.get(MIN_IN_SYNC);
   // Brokers of 0.8 do not apply their own setting to topics.
   const min = Number(ofTopic ?? (generation === '0.8' ? 1 : cluster.property(MIN_IN_SYNC)));
-  return generation === '3.9' ? Math.min(min, replicas.length) : min;
+  return isSince(generation, '3.9') ? Math.min(min, replicas.length) : min;
 }

@@ -37,7 +37,7 @@ export const syncGroup = {
   key: 14,
   name: 'SyncGroup',
   flexibleSince: 4,
-  newest: { '0.8': null, '0.9': 0, '0.10.2': 0, '1.1': 1, '3.9': 5 },
+  newest: { '0.8': null, '0.9': 0, '0.10.2': 0, '1.1': 1, '3.9': 5, '4': 5 },
   request,
   response,
 } satisfies Api<unknown, never>;

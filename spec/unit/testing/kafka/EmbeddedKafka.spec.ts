@@ -39,7 +39,7 @@ const FRESH = {
 };
 
 describe('a cluster that starts', () => {
-  it.each(GENERATIONS)('creates the nodes of Kafka %s', async (generation) => {
+  it.each(GENERATIONS.filter((one) => one !== '4'))('creates the nodes of Kafka %s', async (generation) => {
     await using brokers = await TestBrokers.start({ generation });
     const paths = [...brokers.zookeeper.tree('/kafka').keys()].map(
       (path) => path.slice('/kafka'.length) || '/',

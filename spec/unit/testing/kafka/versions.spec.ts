@@ -62,6 +62,14 @@ describe('readingOf', () => {
     ['3.9', 'Metadata', 3, 13, 'close'],
     ['3.9', 'ApiVersions', 18, 5, 'unsupported'],
     ['3.9', 'a request of no release', 100, 0, 'close'],
+    ['4', 'Produce', 0, 2, 'close'],
+    ['4', 'Fetch', 1, 3, 'close'],
+    ['4', 'Fetch', 1, 4, 4],
+    ['4', 'ListOffsets', 2, 0, 'close'],
+    ['4', 'Metadata', 3, 13, 13],
+    ['4', 'OffsetCommit', 8, 1, 'close'],
+    ['4', 'OffsetFetch', 9, 0, 'close'],
+    ['4', 'JoinGroup', 11, 1, 'close'],
   ])('for Kafka %s, %s with key %d and version %d, is %s', (generation, _name, apiKey, version, reading) => {
     expect(readingOf(generation, { apiKey, version })).toBe(reading);
   });
@@ -75,7 +83,7 @@ describe('onUnreadable', () => {
 });
 
 describe('flexibleSinceOf', () => {
-  it('knows headers with tagged fields only for 3.9', () => {
+  it('knows headers with tagged fields only from 3.9 on', () => {
     for (const { key, flexibleSince } of ALL_APIS) {
       expect(flexibleSinceOf('3.9', key)).toBe(flexibleSince);
       expect(flexibleSinceOf('1.1', key)).toBe(Infinity);

@@ -2,7 +2,8 @@ import { GENERATIONS } from '../../../../../lib/testing/kafka/protocol/Generatio
 import { GroupCluster } from './support/GroupCluster';
 import { commit, fetchOffsets } from './support/offsetRequests';
 
-describe.each(GENERATIONS)('committed offsets in %s', (generation) => {
+// Kafka 4 has no versions 0 and 1 of OffsetCommit.
+describe.each(GENERATIONS.filter((one) => one !== '4'))('committed offsets in %s', (generation) => {
   it('are those of the last commit, with their metadata', async () => {
     using cluster = new GroupCluster(generation);
     expect(await commit(cluster, { 0: 5, 1: 6 })).toEqual({ 0: 0, 1: 0 });

@@ -26,6 +26,7 @@ function logOf(captured: CapturedLog): PartitionLog {
     generation,
     format: FORMAT[generation],
     timestampType: 'CreateTime',
+    maxAheadMs: Infinity,
     maxMessageBytes: 1_000_000,
   });
   for (const entry of asProduced(captured)) {

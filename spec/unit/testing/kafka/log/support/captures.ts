@@ -7,7 +7,9 @@ import { capturedTopics } from '../../../../../support/records/capturedAnswers';
 import { readAnswer } from '../../../../../support/records/readAnswer';
 import { decodeByReference } from '../../../../../support/records/referenceDecoder';
 
-const GENERATION_OF: Readonly<Record<string, Generation>> = {
+type CapturedGeneration = Exclude<Generation, '4'>;
+
+const GENERATION_OF: Readonly<Record<string, CapturedGeneration>> = {
   '0.8.2.2': '0.8',
   '0.9.0.1': '0.9',
   '0.10.2.2': '0.10.2',
@@ -27,7 +29,7 @@ export interface CapturedRead {
 
 export interface CapturedLog {
   readonly name: string;
-  readonly generation: Generation;
+  readonly generation: CapturedGeneration;
   readonly scenario: string;
   readonly codec: string;
   readonly reads: readonly CapturedRead[];

@@ -14,6 +14,7 @@ export const STORED_FORMAT: Readonly<Record<Generation, MessageFormat>> = {
   '0.10.2': 1,
   '1.1': 2,
   '3.9': 2,
+  '4': 2,
 };
 export const NOW_MS = 1_700_000_000_000;
 /** Limits that return everything. */
@@ -26,6 +27,7 @@ export function newLog(generation: Generation, options: Partial<LogOptions> = {}
     format,
     timestampType: 'CreateTime',
     maxMessageBytes: 4000,
+    maxAheadMs: Infinity,
     ...options,
   });
 }
