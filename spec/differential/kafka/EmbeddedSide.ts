@@ -1,15 +1,24 @@
 import { EmbeddedCluster } from '../../../lib/testing/EmbeddedCluster';
+import { usesZookeeper } from '../../support/cluster/kafkaJars';
 import type { Release } from './releases';
-import { BROKERS, BROKER_PROPERTIES, type Side } from './Side';
+import { BROKERS, brokerPropertiesOf, type Side } from './Side';
 
 /** The same chroot as in real clusters. */
 const CHROOT = '/kafka';
 
-export function startEmbedded({ generation }: Release): Promise<Side> {
-  return EmbeddedCluster.start({
-    kafka: generation,
+export async function startEmbedded(release: Release): Promise<Side> {
+  const cluster = await EmbeddedCluster.start({
+    kafka: release.generation,
     brokers: BROKERS,
     chroot: CHROOT,
-    brokerProperties: BROKER_PROPERTIES,
+    brokerProperties: brokerPropertiesOf(release),
   });
+  if (usesZookeeper(release.kafka)) return cluster;
+  return {
+    brokers: cluster.brokers,
+    controls: cluster,
+    stopBroker: (id) => cluster.stopBroker(id),
+    startBroker: (id) => cluster.startBroker(id),
+    stop: () => cluster.stop(),
+  };
 }

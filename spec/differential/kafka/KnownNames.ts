@@ -23,6 +23,7 @@ export interface Expected {
 /** Replaces values that differ between clusters, such as ports and random ids, with names. */
 export class KnownNames {
   readonly #brokers: readonly BrokerAddress[];
+  readonly #isControllerRandom: boolean;
   /** Names by value, with each byte as one character. */
   readonly #known = new Map<string, string>();
   /** Replacements for UUIDs, such as those in member ids. They are numbered in order of appearance. */
@@ -30,7 +31,9 @@ export class KnownNames {
   /** Number of replacements, by field name without indices. */
   readonly mapped = new Map<string, number>();
 
-  constructor(brokers: readonly BrokerAddress[]) {
+  /** @param isControllerRandom - brokers without ZooKeeper name a random broker as the controller */
+  constructor(brokers: readonly BrokerAddress[], isControllerRandom: boolean) {
+    this.#isControllerRandom = isControllerRandom;
     this.#brokers = brokers;
   }
 
@@ -53,12 +56,18 @@ export class KnownNames {
       const broker = this.#brokers.find(({ port }) => port === bytes.readInt32BE());
       if (broker !== undefined) return this.#name(field, Buffer.from(`<port of broker ${broker.id}>`));
     }
+    if (this.#isRandomController(plain, bytes)) return this.#name(field, Buffer.from('<any broker>'));
     if (bytes.length === 8 && Math.abs(Number(bytes.readBigInt64BE()) - Date.now()) < CLOCK_MARGIN_MS) {
       return { field: field + CLOCK, bytes };
     }
     const known = this.#known.get(bytes.toString('latin1'));
     const translated = known === undefined ? this.#number(bytes) : Buffer.from(known);
     return translated === bytes ? { field, bytes } : this.#name(field, translated);
+  }
+
+  #isRandomController(field: string, bytes: Buffer): boolean {
+    if (!this.#isControllerRandom || field !== 'controllerId') return false;
+    return this.#brokers.some(({ id }) => id === bytes.readInt32BE());
   }
 
   #number(bytes: Buffer): Buffer {

@@ -1,9 +1,11 @@
+import { usesZookeeper } from '../../support/cluster/kafkaJars';
 import { RealCluster } from '../../support/cluster/RealCluster';
 import type { BrokerProperties } from '../../support/cluster/TestCluster';
 import { ZookeeperAdmin } from '../../support/cluster/ZookeeperAdmin';
+import { startKraft } from './KraftSide';
 import { readJson } from './readJson';
 import type { Release } from './releases';
-import { BROKERS, BROKER_PROPERTIES, type Side } from './Side';
+import { BROKERS, brokerPropertiesOf, type Side } from './Side';
 
 const MOST_STARTS = 12;
 
@@ -29,11 +31,13 @@ function keepMessages({ format }: Release): BrokerProperties {
  * several attempts.
  */
 export async function startReal(release: Release): Promise<Side> {
+  const brokerProperties = { ...brokerPropertiesOf(release), ...REAL_PROPERTIES, ...keepMessages(release) };
+  if (!usesZookeeper(release.kafka)) return startKraft(release.kafka, brokerProperties);
   for (let starts = 1; ; starts++) {
     const cluster = await RealCluster.start({
       kafka: release.kafka,
       brokers: BROKERS,
-      brokerProperties: { ...BROKER_PROPERTIES, ...REAL_PROPERTIES, ...keepMessages(release) },
+      brokerProperties,
     });
     if ((await controllerOf(cluster)) === 1) return cluster;
     await cluster.stop();

@@ -1,11 +1,15 @@
+import type { EmbeddedCluster } from '../../../lib/testing';
 import type { BrokerAddress } from '../../support/cluster/clusterFiles';
+import type { Release } from './releases';
 
 /** One of the two clusters to compare: the real or the embedded one. */
 export interface Side {
   /** Includes stopped brokers. Ids start at 1. */
   readonly brokers: readonly BrokerAddress[];
-  /** "host:port[,host:port]/chroot". */
-  readonly zookeeperConnect: string;
+  /** "host:port[,host:port]/chroot"; missing if the brokers use no ZooKeeper. */
+  readonly zookeeperConnect?: string;
+  /** Embedded brokers have no administrative requests, so without ZooKeeper their topics need these controls. */
+  readonly controls?: Pick<EmbeddedCluster, 'createTopic' | 'addPartitions' | 'deleteTopic'>;
   stopBroker(id: number): Promise<void>;
   startBroker(id: number): Promise<void>;
   stop(): Promise<void>;
@@ -14,14 +18,19 @@ export interface Side {
 /** With two brokers, a partition that one of them does not lead belongs to the other. */
 export const BROKERS = 2;
 
-/** Settings for all brokers on both sides. */
-export const BROKER_PROPERTIES: Readonly<Record<string, string>> = {
+const BROKER_PROPERTIES: Readonly<Record<string, string>> = {
   'num.partitions': '2',
   'message.max.bytes': '10000',
-  'offsets.topic.num.partitions': '3',
   'offsets.topic.replication.factor': '1',
   // The specs also compare what remains after a deletion.
   'delete.topic.enable': 'true',
   // Embedded brokers do not wait. Without a delay, the first generations are the same.
   'group.initial.rebalance.delay.ms': '0',
 };
+
+/** Settings for all brokers on both sides. */
+export function brokerPropertiesOf({ generation }: Release): Readonly<Record<string, string>> {
+  // Kafka 4 shuffles the brokers after each round, so with a third partition, chance would decide which groups share a
+  // coordinator.
+  return { ...BROKER_PROPERTIES, 'offsets.topic.num.partitions': generation === '4' ? '2' : '3' };
+}

@@ -40,7 +40,8 @@ export const CLIENT_ID = 'spec';
 export class Stage implements AsyncDisposable {
   readonly release: Release;
   readonly side: Side;
-  readonly zookeeper: ZookeeperAdmin;
+  /** Null if the brokers use no ZooKeeper. */
+  readonly zookeeper: ZookeeperAdmin | null;
   readonly names: KnownNames;
   readonly recorded: Recorded[] = [];
   readonly definitions: MessageDefinitions;
@@ -52,20 +53,24 @@ export class Stage implements AsyncDisposable {
   private constructor(
     release: Release,
     side: Side,
-    zookeeper: ZookeeperAdmin,
+    zookeeper: ZookeeperAdmin | null,
     definitions: MessageDefinitions,
   ) {
     this.release = release;
     this.side = side;
     this.zookeeper = zookeeper;
     this.definitions = definitions;
-    this.names = new KnownNames(side.brokers);
+    this.names = new KnownNames(side.brokers, zookeeper === null);
   }
 
   static async open(release: Release, side: Side, definitions: MessageDefinitions): Promise<Stage> {
-    const zookeeper = await ZookeeperAdmin.connect(side.zookeeperConnect);
+    const { zookeeperConnect } = side;
+    const zookeeper = zookeeperConnect === undefined ? null : await ZookeeperAdmin.connect(zookeeperConnect);
     const stage = new Stage(release, side, zookeeper, definitions);
-    const { id } = await readJson(zookeeper, '/cluster/id');
+    const id =
+      zookeeper === null
+        ? (await stage.look(1, 'Metadata', stage.newest('Metadata'), {}))['clusterId']
+        : (await readJson(zookeeper, '/cluster/id'))['id'];
     if (typeof id === 'string') stage.names.add('cluster id', id);
     return stage;
   }
@@ -129,7 +134,7 @@ export class Stage implements AsyncDisposable {
     const cut = (bytes: Buffer): CutAnswer =>
       cutAnswer(this.definitions.api(api), layoutOf(this.release, api, version), bytes);
     const translate = (parts: readonly Part[]): readonly Piece[] => {
-      const ordered = withoutOrder(api, this.release.format, parts);
+      const ordered = withoutOrder(api, this.release, parts);
       return (arrange?.(ordered) ?? ordered).map((part) => this.names.translate(part, expected));
     };
     const { parts, fields } = cut(raw);
@@ -177,7 +182,7 @@ export class Stage implements AsyncDisposable {
 
   async [Symbol.asyncDispose](): Promise<void> {
     for (const connection of this.#connections.values()) connection.close();
-    await this.zookeeper.close();
+    await this.zookeeper?.close();
   }
 
   #record(request: string, answer: Answer, source?: Recorded['source']): void {

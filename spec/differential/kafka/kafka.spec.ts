@@ -42,7 +42,7 @@ describe.each(RELEASES)('embedded brokers of $generation and real brokers of Kaf
   let embedded: Run;
 
   beforeAll(async () => {
-    const definitions = await MessageDefinitions.load();
+    const definitions = await MessageDefinitions.load(release.kafka);
     // Run both at the same time, because each spends most of its time waiting for responses.
     [real, embedded] = await Promise.all([
       startReal(release).then((side) => runOn(side, release, definitions)),

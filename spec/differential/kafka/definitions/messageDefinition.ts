@@ -1,6 +1,6 @@
 import path from 'node:path';
 
-import { kafkaJars } from '../../../support/cluster/kafkaJars';
+import { kafkaJars, usesZookeeper } from '../../../support/cluster/kafkaJars';
 import { Jar } from './Jar';
 
 /** The value of a field. Structs use the field names of Kafka's definitions in camelCase. */
@@ -72,7 +72,7 @@ interface JsonMessage {
   readonly commonStructs?: readonly JsonField[];
 }
 
-/** This release defines all versions of all requests, including the oldest. */
+/** The last release that defines the versions of all earlier ones. */
 const DEFINING_RELEASE = '3.9.1';
 
 /** Kafka's message definitions from the client's jar. They are independent of the embedded brokers' code. */
@@ -84,10 +84,12 @@ export class MessageDefinitions {
     this.#jar = jar;
   }
 
-  static async load(): Promise<MessageDefinitions> {
-    const jars = await kafkaJars(DEFINING_RELEASE);
-    const jar = jars.find((file) => path.basename(file) === `kafka-clients-${DEFINING_RELEASE}.jar`);
-    if (jar === undefined) throw new Error(`the jars of ${DEFINING_RELEASE} include no client`);
+  /** The definitions for requests to brokers of this release. */
+  static async load(kafka: string): Promise<MessageDefinitions> {
+    const defining = usesZookeeper(kafka) ? DEFINING_RELEASE : kafka;
+    const jars = await kafkaJars(defining);
+    const jar = jars.find((file) => path.basename(file) === `kafka-clients-${defining}.jar`);
+    if (jar === undefined) throw new Error(`the jars of ${defining} include no client`);
     return new MessageDefinitions(new Jar(jar));
   }
 

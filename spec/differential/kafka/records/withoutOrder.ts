@@ -1,5 +1,6 @@
 import { withoutIndices } from '../../Comparison';
 import type { Part } from '../definitions/PartReader';
+import type { Release } from '../releases';
 import { sortedEntries } from './sortedEntries';
 
 type Key = readonly [array: string, by: string];
@@ -44,8 +45,8 @@ const FETCH_OF_OLD: readonly Key[] = [
 const ORDER: Part = { field: 'order (of a hash table)', bytes: Buffer.alloc(0), isInside: true };
 
 /** Sorts the arrays whose order does not matter. */
-export function withoutOrder(api: string, format: number, parts: readonly Part[]): readonly Part[] {
-  const keys = ORDERLESS[api] ?? (api === 'Fetch' && format === 0 ? FETCH_OF_OLD : []);
+export function withoutOrder(api: string, release: Release, parts: readonly Part[]): readonly Part[] {
+  const keys = keysOf(api, release);
   const hasOrder = parts.some(({ field }) => keys.some(([array]) => isSecondOf(field, array)));
   if (!hasOrder) return parts;
   const sorted = keys.reduce<readonly Part[]>(
@@ -53,6 +54,13 @@ export function withoutOrder(api: string, format: number, parts: readonly Part[]
     parts,
   );
   return [...sorted, ORDER];
+}
+
+function keysOf(api: string, { format, generation }: Release): readonly Key[] {
+  if (api === 'Fetch' && format === 0) return FETCH_OF_OLD;
+  const keys = ORDERLESS[api] ?? [];
+  // Kafka 4 collects the groups by their partitions of the offsets topic.
+  return api === 'DescribeGroups' && generation === '4' ? [['groups', 'groupId'], ...keys] : keys;
 }
 
 function isSecondOf(field: string, array: string): boolean {

@@ -8,7 +8,8 @@ async function run(stage: Stage): Promise<void> {
   const served = new Set(
     Object.keys(stage.release.versions).map((name) => stage.definitions.api(name).request.apiKey),
   );
-  const arrange = (parts: readonly Part[]): Part[] => onlyOf(parts, served);
+  const arrange = (parts: readonly Part[]): Part[] =>
+    onlyOf(stage.release.generation === '4' ? withoutFeatures(parts) : parts, served);
   const versions = stage.versions('ApiVersions');
   // Brokers that do not know this request may not respond.
   const options = { arrange, ...(versions.length === 0 && { timeoutMs: SILENCE_MS }) };
@@ -23,6 +24,14 @@ async function run(stage: Stage): Promise<void> {
       await stage.ask(1, 'ApiVersions', version, { ...SOFTWARE, clientSoftwareName }, { arrange, note });
     }
   }
+}
+
+/** Joins the tagged fields at the end into one part. They list features such as the version of the KRaft log. */
+function withoutFeatures(parts: readonly Part[]): readonly Part[] {
+  const from = parts.findIndex(({ field }) => field === 'tags');
+  if (from < 0) return parts;
+  const bytes = Buffer.concat(parts.slice(from).map((part) => part.bytes));
+  return [...parts.slice(0, from), { field: 'features (not embedded)', bytes }];
 }
 
 /** Names the supported requests by their keys, and joins those that embedded brokers do not support into one part. */

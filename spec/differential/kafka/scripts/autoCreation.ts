@@ -1,11 +1,10 @@
 import { waitFor } from '../../../support/waitFor';
 import type { Fields } from '../definitions/messageDefinition';
 import type { Part } from '../definitions/PartReader';
-import { readJson } from '../readJson';
 import type { Script } from '../script';
 import type { Stage } from '../Stage';
 import { notePaths } from './nodes';
-import { learnTopicId } from '../topics';
+import { leadersOf, learnTopicId } from '../topics';
 
 const LIMIT_MS = 15_000;
 
@@ -46,24 +45,14 @@ async function ready(stage: Stage, topic: string): Promise<void> {
   );
 }
 
-async function leadersOf(stage: Stage, topic: string): Promise<ReadonlyMap<number, number>> {
-  const path = `/brokers/topics/${topic}/partitions`;
-  const leaders = new Map<number, number>();
-  for (const partition of await stage.zookeeper.children(path)) {
-    const { leader } = await readJson(stage.zookeeper, `${path}/${partition}/state`);
-    leaders.set(Number(partition), Number(leader));
-  }
-  return leaders;
-}
-
-/** The first partition's broker is random, so compare the response with ZooKeeper instead. */
+/** The first partition's broker is random, so compare the response with the cluster's leaders instead. */
 function drawn(part: Part, parts: readonly Part[], leaders: ReadonlyMap<number, number>): Part {
   const [, partition, isBroker] =
     /^(.*\.partitions\[\d+\])\.(leaderId|\w+Nodes\[0\])$/.exec(part.field) ?? [];
   if (isBroker === undefined) return part;
   const index = parts.find(({ field }) => field === `${partition}.partitionIndex`)?.bytes.readInt32BE();
   const isLeader = part.bytes.readInt32BE() === leaders.get(index ?? -1);
-  return isLeader ? { ...part, bytes: Buffer.from('<as in ZooKeeper>') } : part;
+  return isLeader ? { ...part, bytes: Buffer.from('<the leader>') } : part;
 }
 
 export const autoCreation: Script = { subject: 'Automatic creation', run };

@@ -1,12 +1,11 @@
 import { waitFor } from '../../../support/waitFor';
 import type { Fields } from '../definitions/messageDefinition';
 import type { Expected } from '../KnownNames';
-import { readJson } from '../readJson';
 import type { Script } from '../script';
 import type { Stage } from '../Stage';
+import { leadersOf } from '../topics';
 
 const OFFSETS_TOPIC = '__consumer_offsets';
-const OFFSETS_PARTITIONS = 3;
 const LIMIT_MS = 15_000;
 
 /** Finds the group's coordinator, and waits until it is ready and all brokers know it. */
@@ -17,18 +16,25 @@ export function coordinatorOf(stage: Stage, group: string): Promise<number> {
         stage.side.brokers.map(({ id }) => stage.look(id, 'FindCoordinator', 0, { key: group })),
       );
       const isKnown = answers.every(({ errorCode }) => errorCode === 0);
-      return isKnown && Number(answers[0]?.['nodeId']);
+      const broker = Number(answers[0]?.['nodeId']);
+      return isKnown && (await hasLoaded(stage, broker, group)) && broker;
     },
     { timeoutMs: LIMIT_MS, description: `the coordinator of ${group}` },
   );
+}
+
+/** Brokers name a coordinator before it has loaded its groups. Version 2 of OffsetFetch is the first that tells. */
+async function hasLoaded(stage: Stage, broker: number, groupId: string): Promise<boolean> {
+  if (stage.newest('OffsetFetch') < 2) return true;
+  return (await stage.look(broker, 'OffsetFetch', 2, { groupId, topics: null }))['errorCode'] === 0;
 }
 
 /**
  * The partitions of the offsets topic are on random brokers, so check that the coordinator leads the group's partition.
  */
 export async function expectedFor(stage: Stage, group: string): Promise<Record<string, Expected>> {
-  const path = `/brokers/topics/${OFFSETS_TOPIC}/partitions/${partitionOf(group)}/state`;
-  const leader = Number((await readJson(stage.zookeeper, path))['leader']);
+  const leaders = await leadersOf(stage, OFFSETS_TOPIC);
+  const leader = leaders.get(partitionOf(group, leaders.size)) ?? -1;
   const port = stage.side.brokers.find(({ id }) => id === leader)?.port ?? -1;
   const nodeId = { bytes: int32(leader), name: 'leader of the partition' };
   const portOfNode = { bytes: int32(port), name: 'its port' };
@@ -41,10 +47,10 @@ export async function expectedFor(stage: Stage, group: string): Promise<Record<s
 }
 
 /** The absolute value of Java's String.hashCode, modulo the number of partitions. */
-function partitionOf(group: string): number {
+function partitionOf(group: string, partitions: number): number {
   let hash = 0;
   for (let at = 0; at < group.length; at++) hash = (Math.imul(hash, 31) + group.charCodeAt(at)) | 0;
-  return (hash & 0x7fff_ffff) % OFFSETS_PARTITIONS;
+  return (hash & 0x7fff_ffff) % partitions;
 }
 
 function int32(value: number): Buffer {

@@ -1,3 +1,4 @@
+import type { ZookeeperAdmin } from '../../../support/cluster/ZookeeperAdmin';
 import { waitFor } from '../../../support/waitFor';
 import type { Fields, Value } from '../definitions/messageDefinition';
 import type { Part } from '../definitions/PartReader';
@@ -37,6 +38,7 @@ async function run(stage: Stage): Promise<void> {
   const isLeaderless = (partitions: readonly Fields[]): boolean =>
     partitions.length === 1 && partitions.every(({ leaderId }) => leaderId === -1);
   await until(stage, 'a partition without a leader', isLeaderless, [LONELY]);
+  if (stage.zookeeper === null) await untilAlone(stage);
   await questions(stage, id, 'without broker 2');
   await stage.side.startBroker(2);
   await inSync(stage);
@@ -44,19 +46,31 @@ async function run(stage: Stage): Promise<void> {
   await questions(stage, id, 'with broker 2 again', stage.release.format === 0 ? withoutInSync : undefined);
 }
 
-async function inSync(stage: Stage): Promise<void> {
+/** Without ZooKeeper, a broker that stops is still listed for a moment after it has lost all its partitions. */
+async function untilAlone(stage: Stage): Promise<void> {
+  await waitFor(async () => ((await stage.look(1, 'Metadata', 1, {}))['brokers'] as Value[]).length === 1, {
+    timeoutMs: LIMIT_MS,
+    description: 'broker 1 to be alone',
+  });
+}
+
+async function inSyncInNodes(zookeeper: ZookeeperAdmin): Promise<void> {
   const paths = [TOPIC, STRICT].flatMap((topic) =>
     [0, 1].map((partition) => `/brokers/topics/${topic}/partitions/${partition}/state`),
   );
   for (const path of paths) {
     await waitFor(
       async () => {
-        const { isr } = await readJson(stage.zookeeper, path);
+        const { isr } = await readJson(zookeeper, path);
         return Array.isArray(isr) && isr.length === 2;
       },
       { timeoutMs: LIMIT_MS, description: `two in-sync replicas in ${path}` },
     );
   }
+}
+
+async function inSync(stage: Stage): Promise<void> {
+  if (stage.zookeeper !== null) await inSyncInNodes(stage.zookeeper);
   // Brokers of 0.8 are not notified of this change.
   if (stage.release.format === 0) return;
   await until(stage, 'broker 2 to be in sync', (partitions) =>

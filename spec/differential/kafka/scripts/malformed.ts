@@ -27,12 +27,13 @@ async function run(stage: Stage): Promise<void> {
   await severalAtOnce(stage);
 }
 
-/** Unknown request keys and versions. */
+/** Unknown request keys and versions, including those that the release has removed. */
 function unknownRequests(stage: Stage): Odd[] {
   const keys = [-1, 99, 1000].map((apiKey) => ({ note: `key ${apiKey}`, bytes: framed(header(apiKey, 0)) }));
-  const versions = Object.entries(stage.release.versions).flatMap(([api, [, newest]]) => {
+  const versions = Object.entries(stage.release.versions).flatMap(([api, [oldest, newest]]) => {
     const fields = api === 'Metadata' ? { topics: [{ name: TOPIC }] } : {};
-    return [-1, newest + 1, newest + 2].map((version) => ({
+    const removed = Array.from({ length: oldest }, (_, version) => version);
+    return [-1, ...removed, newest + 1, newest + 2].map((version) => ({
       note: 'unknown version',
       bytes: framed(stage.request(api, version, fields)),
       api,

@@ -7,7 +7,9 @@ const KNOWN = 'meta-one';
 const OTHER = 'meta-two';
 
 async function run(stage: Stage): Promise<void> {
-  await createTopic(stage, KNOWN, { assignment: [[1, 2], [2, 1], [1]] });
+  // Kafka 4 requires the same number of replicas for all partitions.
+  const last = stage.release.generation === '4' ? [1, 2] : [1];
+  await createTopic(stage, KNOWN, { assignment: [[1, 2], [2, 1], last] });
   await createTopic(stage, OTHER, { assignment: [[2]] });
   const id = await learnTopicId(stage, KNOWN);
   const ask = (version: number, note: string, fields: Fields): Promise<Fields> =>

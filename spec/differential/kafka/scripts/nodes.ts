@@ -5,12 +5,13 @@ import type { Stage } from '../Stage';
 const CLOCK_IN_TEXT = /1[5-9]\d{11}/g;
 const PORTS_IN_TEXT = /(?<=[:"/])\d{4,5}(?=[",\]}/]|$)/g;
 
-/** Records all nodes at and below a path, with type, version and data. */
+/** Records all nodes at and below a path, with type, version and data, if the brokers use ZooKeeper. */
 export async function notePaths(
   stage: Stage,
   path: string,
   isOf: (path: string) => boolean = () => true,
 ): Promise<void> {
+  if (stage.zookeeper === null) return;
   const pieces: Piece[] = [];
   for (const at of (await stage.zookeeper.tree(path)).keys()) {
     const node = await stage.zookeeper.get(at);

@@ -72,6 +72,9 @@ async function commits(stage: Stage, version: number): Promise<void> {
     broker = coordinator,
   ): Promise<Fields> =>
     stage.ask(broker, 'OffsetCommit', version, commitFields(version, group, topics, more), { note });
+  await ask('a generation of an unknown group', [committed(TOPIC, { 0: 1 })], {
+    generationIdOrMemberEpoch: 3,
+  });
   await ask('one', [committed(TOPIC, { 0: 7 })]);
   await ask('more', [committed(TOPIC, { 0: 8, 1: 3, 2: 2 ** 40 }, 'ü'), committed(OTHER, { 0: 0 }, null)]);
   await ask('back', [committed(TOPIC, { 0: 5 }, '')]);

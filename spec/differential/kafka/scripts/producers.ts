@@ -4,7 +4,7 @@ import type { Fields } from '../definitions/messageDefinition';
 import type { Part } from '../definitions/PartReader';
 import { CLOCK } from '../KnownNames';
 import { compressedFields } from '../records/compressedFields';
-import { recordSet, someMessages } from '../records/sets';
+import { FIRST_TIME, recordSet, someMessages } from '../records/sets';
 import type { Script } from '../script';
 import type { Stage } from '../Stage';
 import { fetchFields } from './fetchLogs';
@@ -13,12 +13,16 @@ import { createTopic, learnTopicId } from '../topics';
 
 const TOPIC = 'producers';
 const APPEND_TIME = 'append-time';
+const LIMITED = 'limited-time';
+/** Later versions of Produce explain the errors of single records, which embedded brokers leave out. */
+const LAST_WITHOUT_RECORD_ERRORS = 7;
 const LIMIT_MS = 10_000;
 
 async function run(stage: Stage): Promise<void> {
   if (stage.release.format > 0) await appendTime(stage);
   if (stage.versions('InitProducerId').length === 0) return;
   await createTopic(stage, TOPIC, { assignment: [[1], [1]] });
+  await futureTimes(stage);
   await producerIdsReady(stage);
   let producer: Fields = {};
   for (const version of stage.versions('InitProducerId')) {
@@ -91,6 +95,25 @@ async function appendTime(stage: Stage): Promise<void> {
       note: 'append time',
       arrange: (parts) => clockedChecksums(compressedFields(parts)),
     });
+  }
+}
+
+/** Timestamps in the future, with the release's limit and with that of a topic. */
+async function futureTimes(stage: Stage): Promise<void> {
+  await createTopic(stage, LIMITED, { config: { 'message.timestamp.after.max.ms': '7200000' } });
+  for (const [topic, partition] of [
+    [TOPIC, 1],
+    [LIMITED, 0],
+    [APPEND_TIME, 0],
+  ] as const) {
+    for (const minutes of [55, 65, 125]) {
+      for (const codec of [0, GZIP]) {
+        const later = Date.now() + minutes * 60_000 - FIRST_TIME;
+        const fields = produceFields(topic, [[partition, recordSet(2, [{ value: 'x', later }], { codec })]]);
+        const note = `${minutes} minutes ahead in ${topic}, codec ${codec}`;
+        await stage.ask(1, 'Produce', LAST_WITHOUT_RECORD_ERRORS, fields, { note });
+      }
+    }
   }
 }
 

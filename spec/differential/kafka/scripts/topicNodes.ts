@@ -1,13 +1,10 @@
-import { writeMorePartitions } from '../../../support/cluster/topics';
-import { waitFor } from '../../../support/waitFor';
 import type { Script } from '../script';
 import type { Stage } from '../Stage';
 import { notePaths } from './nodes';
-import { createTopic, deleteTopic, topicReady } from '../topics';
+import { addPartition, createTopic, deleteTopic } from '../topics';
 
 const TOPIC = 'nodes';
 const CONFIGURED = 'nodes-configured';
-const LIMIT_MS = 15_000;
 
 /** The nodes of a topic after its creation, after more partitions are added, and after its deletion. */
 async function run(stage: Stage): Promise<void> {
@@ -30,13 +27,8 @@ async function run(stage: Stage): Promise<void> {
   });
   await createTopic(stage, CONFIGURED, { config: { 'retention.ms': '1000000000000' } });
   await note();
-  await writeMorePartitions(stage.zookeeper, TOPIC, 3, stage.side.brokers.length);
-  await waitFor(() => stage.zookeeper.exists(`/brokers/topics/${TOPIC}/partitions/2/state`), {
-    timeoutMs: LIMIT_MS,
-    description: 'the state of the new partition',
-  });
+  await addPartition(stage, TOPIC, 3);
   await note();
-  await topicReady(stage, TOPIC, 3);
   await stage.ask(
     1,
     'Metadata',
