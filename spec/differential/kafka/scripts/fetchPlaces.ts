@@ -78,7 +78,7 @@ async function waits(stage: Stage, version: number, id: string): Promise<void> {
   for (const [note, fields] of cases) {
     const start = process.hrtime.bigint();
     await stage.ask(1, 'Fetch', version, fields, { note: `waiting ${note}` });
-    const hasWaited = process.hrtime.bigint() - start >= BigInt(WAIT_MS - 2) * 1_000_000n;
+    const hasWaited = process.hrtime.bigint() - start >= BigInt(Number(fields['maxWaitMs']) - 2) * 1_000_000n;
     stage.note(`Fetch v${version} ${note}, time`, [
       { field: 'hasWaited', bytes: Buffer.from(String(hasWaited)) },
     ]);
