@@ -10,6 +10,9 @@ import { JOIN, MEMBERS, TOPIC_KIND, type MemberName } from './plan';
 import type { JoinFigures, JoinResult, JoinRun } from './results';
 import { longestSilenceMs } from './silence';
 
+/** On a busy machine, a JVM can take more than half a minute to deliver its first message. */
+const LIMIT_MS = 90_000;
+
 /** Puts a new topic under steady load, and lets a second member join a new group of each client in each round. */
 export async function measureJoins(
   { cluster, javaClasspath, log }: Surroundings,
@@ -73,6 +76,7 @@ async function untilDelivered(
   const now = Date.now();
   await waitFor(() => new Set(members.flatMap((member) => member.partitionsAfter(now))).size >= partitions, {
     description,
+    timeoutMs: LIMIT_MS,
     details: () => members.map((member) => member.process.logTail()).join('\n'),
   });
 }
