@@ -103,7 +103,7 @@ export class ZookeeperConsumerConnector implements AsyncDisposable {
     this.#callbacks = this.#callbacksTo({});
     this.consumerId = consumerIdString(resolved['group.id'], resolved['consumer.id']);
     this.#events = new Events(this.#logger);
-    logEvents(this.#events, this.#logger);
+    logEvents(this.#events, this.#logger, resolved['group.membership']);
     this.#consumption = new Consumption(
       resolved,
       this.#events,

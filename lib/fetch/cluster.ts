@@ -91,7 +91,7 @@ function withoutLeader(
   { topic, partition }: TopicPartition,
   topicError: number | undefined,
   found: PartitionMetadata | undefined,
-  { isToBeDeleted }: ExistingTopic,
+  { isToBeDeleted, isAssumed = false }: ExistingTopic,
 ): ConnectorError {
   const context = { topic, partition };
   if (topicError === TOPIC_AUTHORIZATION_FAILED) {
@@ -110,7 +110,7 @@ function withoutLeader(
     : 'it is new, or the client needs Describe permission for it (brokers from 0.10.1 to 0.11 do not say which)';
   return new ConnectorError(
     'BROKER_UNREACHABLE',
-    `the brokers do not know ${topic}/${partition}, which is in ZooKeeper: ${why}`,
+    `the brokers do not know ${topic}/${partition}${isAssumed ? '. Unless it was deleted,' : ', which is in ZooKeeper:'} ${why}`,
     { ...context, brokerCode: UNKNOWN_TOPIC_OR_PARTITION },
   );
 }

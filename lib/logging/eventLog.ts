@@ -10,7 +10,10 @@ import type { Logger } from '../logger';
 const FETCH_FAILURE_LOG_MS = 10_000;
 
 /** Logs the events that matter to an operator. The rest is for event listeners. */
-export function logEvents(events: Events, logger: Logger): void {
+export function logEvents(events: Events, logger: Logger, membership: 'zookeeper' | 'coordinator'): void {
+  const server = membership === 'zookeeper' ? 'ZooKeeper' : 'the group coordinator';
+  const renewal =
+    membership === 'zookeeper' ? 'there is a new ZooKeeper session' : 'this member has rejoined its group';
   /** When a failure was last logged, by broker. */
   const writtenMs = new Map<string | null, number>();
   events.on('rebalance:finished', ({ changed, ...fields }) => {
@@ -20,9 +23,9 @@ export function logEvents(events: Events, logger: Logger): void {
     logger[level](message, fields);
   });
   // Messages continue for as long as the session is proved alive, so that a server can restart.
-  events.on('session:suspended', (fields) => logger.info('no connection to ZooKeeper', fields));
+  events.on('session:suspended', (fields) => logger.info(`no connection to ${server}`, fields));
   events.on('session:lost', ({ error }) => {
-    logger.warn('messages stop until there is a new ZooKeeper session', { error });
+    logger.warn(`messages stop until ${renewal}`, { error });
   });
   events.on('partitions:lost', (fields) => logger.info('partitions lost without a commit', fields));
   events.on('partition:failed', (fields) => logger.error('a partition has stopped', fields));

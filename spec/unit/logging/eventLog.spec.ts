@@ -3,7 +3,11 @@ import { Events } from '../../../lib/events';
 import { silentLogger } from '../../../lib/logger';
 import { logEvents } from '../../../lib/logging/eventLog';
 
-function parts(): { events: Events; lines: string[]; fields: unknown[] } {
+function parts(membership: 'zookeeper' | 'coordinator' = 'zookeeper'): {
+  events: Events;
+  lines: string[];
+  fields: unknown[];
+} {
   const lines: string[] = [];
   const fields: unknown[] = [];
   const write =
@@ -13,12 +17,16 @@ function parts(): { events: Events; lines: string[]; fields: unknown[] } {
       fields.push(more);
     };
   const events = new Events(silentLogger);
-  logEvents(events, {
-    debug: write('debug'),
-    info: write('info'),
-    warn: write('warn'),
-    error: write('error'),
-  });
+  logEvents(
+    events,
+    {
+      debug: write('debug'),
+      info: write('info'),
+      warn: write('warn'),
+      error: write('error'),
+    },
+    membership,
+  );
   return { events, lines, fields };
 }
 
@@ -31,6 +39,16 @@ describe('the log', () => {
     events.emit('offset:reset', { ...at, from: 5, to: 9, why: 'out-of-range' });
     expect(lines.map((line) => line.split(':')[0])).toEqual(['info', 'warn']);
   });
+
+  it.each(['zookeeper', 'coordinator'] as const)(
+    'blames ZooKeeper only if the group is there: %s',
+    (kind) => {
+      const { events, lines } = parts(kind);
+      events.emit('session:suspended', { sessionId: 's' });
+      events.emit('session:lost', { sessionId: 's', error: new ConnectorError('SESSION_LOST', 'x') });
+      expect(lines.map((line) => line.includes('ZooKeeper'))).toEqual(Array(2).fill(kind === 'zookeeper'));
+    },
+  );
 
   it('reports a stopped partition as an error', () => {
     const { events, lines } = parts();
