@@ -31,6 +31,7 @@ export async function inBatches({ stream, storeAll }: Application): Promise<void
 export async function withDeadLetters({ stream, store, producer }: Application): Promise<void> {
   await stream.forEach(store, {
     concurrency: 10,
+    order: 'key',
     retries: 2,
     async onFailure({ topic, partition, offset }, error, { raw }) {
       const own = Object.fromEntries(raw.headers.map(({ key, value }) => [key, value ?? '']));

@@ -160,8 +160,9 @@ export interface KafkaStream<K = Buffer, V = Buffer> extends AsyncIterable<Messa
   /** Like `forEach`, for batches of consecutive messages of one partition. */
   forEachBatch(work: Work<MessageBatch<K, V>>, options?: ForEachBatchOptions<K, V>): Promise<void>;
   /**
-   * Commits the positions of this stream only. Inside `for await`, the current message or batch counts as done. With
-   * `forEach`, it commits up to the oldest unfinished message of each partition.
+   * Commits the positions of this stream only. Inside `for await`, the current message or batch counts as done, so
+   * call it from the loop body, not from a timer. With `forEach`, it
+   * commits up to the oldest unfinished message of each partition.
    *
    * @throws ConnectorError COMMIT_FAILED, CONNECTOR_CLOSED
    */

@@ -245,8 +245,14 @@ export class CoordinatorMembership implements GroupMembership {
     return (this.#lastAssigned = { ...joined, tenures: tenuresOf(joined, this.#lastAssigned) });
   }
 
-  #toStreams({ partitions }: Assigned, { threadsOf }: WantedTopics): Claim['partitions'] {
-    return assignToStreams(partitions, threadsOf);
+  /** Only the partitions of silent streams move. A loop that reads to the end must not lose those that it is reading. */
+  #toStreams({ partitions }: Assigned, { threadsOf, isActive }: WantedTopics): Claim['partitions'] {
+    const all = assignToStreams(partitions, threadsOf);
+    const unread = all.filter((at) => !isActive(at.topic, at.threadId));
+    return [
+      ...all.filter((at) => isActive(at.topic, at.threadId)),
+      ...assignToStreams(unread, (topic) => threadsOf(topic).filter((thread) => isActive(topic, thread))),
+    ];
   }
 
   /** What cannot be committed must not keep the group from rebalancing: the next owner processes it again. */

@@ -12,8 +12,9 @@ import type { ActiveStreams } from './ActiveStreams';
 export interface WantedTopics {
   /** Sorted. Without those whose streams the application does not read. */
   readonly topics: readonly string[];
-  /** The threads that the application reads. */
   readonly threadsOf: (topic: string) => readonly string[];
+  /** Whether the application reads this thread's stream. */
+  readonly isActive: (topic: string, threadId: string) => boolean;
 }
 
 export interface MemberSubscriptionOptions {
@@ -51,14 +52,15 @@ export class MemberSubscription {
     const countOf = (topic: string): number =>
       subscription.pattern === 'static' ? (subscription.subscription.get(topic) ?? 0) : first;
     const threadsOf = (topic: string): readonly string[] =>
-      Array.from({ length: countOf(topic) }, (_, n) => threadId(consumerId, n)).filter((thread) =>
-        streams.isActive(topic, thread),
-      );
+      Array.from({ length: countOf(topic) }, (_, n) => threadId(consumerId, n));
+    const isActive = (topic: string, thread: string): boolean => streams.isActive(topic, thread);
     if (subscription.pattern === 'static') await this.#warnOfAbsent([...selected]);
     else if (selected.size === 0) warnOfEmptyFilter(logger, subscription);
-    const topics = [...selected].filter((topic) => threadsOf(topic).length > 0).sort();
+    const topics = [...selected]
+      .filter((topic) => threadsOf(topic).some((thread) => isActive(topic, thread)))
+      .sort();
     for (const topic of selected) if (!topics.includes(topic)) this.#warnOfSilence(topic);
-    return { topics, threadsOf };
+    return { topics, threadsOf, isActive };
   }
 
   /** If the brokers are unavailable, there is more to report than this. */

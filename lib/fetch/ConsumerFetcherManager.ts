@@ -109,10 +109,8 @@ export class ConsumerFetcherManager {
   readonly findEnds: Share['findEnds'] = (infos, onOffset, loopEnds) => {
     const { cluster, config, logger } = this.#settings;
     const isolationLevel = config['isolation.level'];
-    this.#track(
-      untilAnyAborted([loopEnds, this.stopped], (signal) =>
-        findEnds(infos, { cluster, isolationLevel, signal, onOffset }, logger),
-      ),
+    return untilAnyAborted([loopEnds, this.stopped], (signal) =>
+      findEnds(infos, { cluster, isolationLevel, signal, onOffset }, logger),
     );
   };
 

@@ -1,4 +1,8 @@
+import { delay } from '../util/delay';
 import { END_UNKNOWN, keyOf, NO_END, type PartitionTopicInfo } from './PartitionTopicInfo';
+
+/** How often to check whether a log has become shorter. */
+const REVIEW_MS = 1_000;
 
 /** The partitions of one stream, from one rebalance to the next. */
 export interface Share {
@@ -8,7 +12,7 @@ export interface Share {
     infos: readonly PartitionTopicInfo[],
     onEnd: (info: PartitionTopicInfo, offset: number) => void,
     signal: AbortSignal,
-  ) => void;
+  ) => Promise<void>;
 }
 
 /**
@@ -36,8 +40,7 @@ export class EndOffsets {
   set(known: ReadonlyMap<string, number> = new Map()): void {
     this.#lookUp = new AbortController();
     for (const info of this.#infos) info.endOffset = known.get(keyOf(info)) ?? END_UNKNOWN;
-    const unknown = this.#infos.filter(({ endOffset }) => endOffset === END_UNKNOWN);
-    this.#share?.findEnds(unknown, setEnd, this.#lookUp.signal);
+    if (this.#share !== null) void keepEnds(this.#share, this.#lookUp.signal);
   }
 
   /**
@@ -65,8 +68,20 @@ export class EndOffsets {
   }
 }
 
+/** Looks up the ends. A log may become shorter (a recreated topic, an unclean election), and then never reach its end. */
+async function keepEnds({ infos, findEnds }: Share, signal: AbortSignal): Promise<void> {
+  while (!signal.aborted) {
+    const doubtful = infos.filter(
+      ({ endOffset, fetchOffset, highWatermark }) =>
+        endOffset === END_UNKNOWN || (fetchOffset === highWatermark && highWatermark < endOffset),
+    );
+    if (doubtful.length > 0) await findEnds(doubtful, setEnd, signal);
+    await delay(REVIEW_MS, signal);
+  }
+}
+
 function setEnd(info: PartitionTopicInfo, offset: number): void {
-  info.endOffset = offset;
+  info.endOffset = info.endOffset === END_UNKNOWN ? offset : Math.min(offset, info.endOffset);
   info.queue.onSpace(); // if the partition is at its end, its chunks no longer block the others
   info.queue.onChunk();
 }

@@ -318,6 +318,7 @@ export class MessageStream<K, V> implements KafkaStream<K, V>, LoopSource {
   /** Ends every loop, now and later; with this error, if there is one. */
   close(failure: ConnectorError | null = null): void {
     this.stop();
+    this.#ends.clear();
     this.#closed = true;
     this.#failure ??= failure;
     this.#onDrained?.();

@@ -1,12 +1,13 @@
 import { ConnectorError } from '../errors';
 import type { DecodedField, Decoder, Message, StreamOptions } from '../types';
-import { shownValue } from '../util/shownValue';
+import { wrongArguments } from '../util/wrongArguments';
 import type { MessageChunk } from './BlockingQueue';
 
 /** Parses JSON. Use it as it is, with a type (`decoders.json<Order>`), or with a check (`decoders.json(isOrder)`). */
 export interface JsonDecoder {
-  /** A decoder that fails for each value for which `isValid` throws or does not return `true`. */
+  /** A decoder that fails for each value for which `isValid` throws or returns `false`. */
   <T = unknown>(isValid?: ((value: unknown) => value is T) | ((value: unknown) => boolean)): Decoder<T>;
+  /** Parses the bytes without a check. */
   // eslint-disable-next-line @typescript-eslint/no-unnecessary-type-parameters -- the caller states the type
   <T = unknown>(bytes: Buffer, at: DecodedField): T;
 }
@@ -27,17 +28,29 @@ export const decoders: {
   json: json as JsonDecoder,
 };
 
-function json(given?: Buffer | ((value: unknown) => unknown)): unknown {
+const CHECK_ADVICE =
+  'decoders.json takes a function that returns true or false; for a parser such as schema.parse, ' +
+  'use the decoder (bytes, at) => schema.parse(decoders.json(bytes, at))';
+
+/** The check is wrong, not the message. */
+class WrongCheck extends TypeError {}
+
+function json(given?: Buffer | string | ((value: unknown) => unknown)): unknown {
   if (given === undefined) return json;
-  if (typeof given !== 'function') return JSON.parse(given.toString('utf8'));
+  if (typeof given === 'string' || ArrayBuffer.isView(given)) return JSON.parse(given.toString());
+  if (typeof given !== 'function') throw wrongArguments([CHECK_ADVICE]);
   return (bytes: Buffer): unknown => {
     const value = json(bytes);
     const verdict = given(value);
     if (verdict === true) return value;
-    // The value itself may be confidential.
-    const shown = verdict ? `a value of type ${typeof verdict}` : shownValue(verdict);
-    throw new TypeError(`the check passed to decoders.json returned ${shown} instead of true`);
+    if (verdict === undefined || Boolean(verdict)) throw new WrongCheck(CHECK_ADVICE);
+    throw new TypeError('the value does not pass the check of decoders.json');
   };
+}
+
+/** Whether a decoder has failed in a way that would send every valid message to `onFailure`. */
+export function isWrongDecoder(error: unknown): boolean {
+  return ConnectorError.is(error) && error.code === 'CONFIG_INVALID';
 }
 
 /** The message at the cursor of a chunk, as it was fetched. */
@@ -58,9 +71,15 @@ export class MessageDecoder<K, V> {
     this.#value = valueDecoder === (decoders.view as unknown) ? undefined : valueDecoder;
   }
 
+  /** May return `raw` itself. */
   decode(raw: Message): Message<K, V> {
     // Without a decoder K and V are Buffer.
     if (this.#key === undefined && this.#value === undefined) return raw as Message<K, V>;
+    return this.decodeCopy(raw);
+  }
+
+  /** Returns a new object, so that `raw` stays as it is if the application changes the message. */
+  decodeCopy(raw: Message): Message<K, V> {
     const { topic, partition, offset, key, value, highWatermark, timestamp, timestampType, headers } = raw;
     return {
       topic,
@@ -86,11 +105,12 @@ function decodeField<T>(decoder: Decoder<T>, bytes: Buffer, at: DecodedField): T
   try {
     return decoder(bytes, at);
   } catch (cause) {
+    if (cause instanceof WrongCheck) throw wrongArguments([cause.message]);
     const { topic, partition, offset, field } = at;
     throw new ConnectorError(
       'DECODE_FAILED',
       `the ${field} decoder threw at ${topic}/${partition}, offset ${offset}: ${thrownText(cause)}; ` +
-        'fix the decoder, or seek to nextOffset to skip the message',
+        'fix the decoder, or skip the message (seek to nextOffset, or onFailure of forEach)',
       { topic, partition, offset, nextOffset: offset + 1, cause },
     );
   }

@@ -17,6 +17,7 @@ interface Member {
   readonly stream: KafkaStream;
   /** The same as `stream` if there is only one. */
   readonly last: KafkaStream;
+  readonly streams: readonly KafkaStream[];
   readonly warnings: string[];
 }
 
@@ -68,9 +69,10 @@ async function join(
     { logger: { ...silentLogger, warn: (text) => warnings.push(text) } },
   );
   connectors.push(connector);
-  const [stream, last] = (await connector.createMessageStreams({ orders: threads })).get('orders') ?? [];
+  const streams = (await connector.createMessageStreams({ orders: threads })).get('orders') ?? [];
+  const [stream] = streams;
   if (stream === undefined) throw new Error('no stream');
-  return { connector, stream, last: last ?? stream, warnings };
+  return { connector, stream, streams, last: streams.at(-1) ?? stream, warnings };
 }
 
 describe.each(['zookeeper', 'coordinator'] as const)('in a %s group', (kind) => {
@@ -179,4 +181,21 @@ it("a stream that has lost its partitions by not being read gets them back befor
   const seen: number[] = [];
   await last.forEach(({ value }) => seen.push(Number(value)), { until: 'end' });
   expect(seen).toEqual([1, 3]);
+});
+
+it('streams that are read keep their partitions when another one is no longer read', async () => {
+  cluster.addPartitions('orders', 6);
+  const { connector, stream, streams } = await join('coordinator', { 'max.poll.interval.ms': 1500 }, 3);
+  const kept = connector.ownedPartitions().filter(({ threadId }) => threadId !== stream.threadId);
+  for (const other of streams.slice(1)) void other.forEach(forever);
+  const owned = await waitFor(
+    () => {
+      const others = connector.ownedPartitions().filter(({ threadId }) => threadId !== stream.threadId);
+      return others.length === 6 && others;
+    },
+    { description: 'the hand-over' },
+  );
+  expect(kept).toHaveLength(4);
+  for (const { partition, threadId } of kept)
+    expect(owned).toContainEqual(expect.objectContaining({ partition, threadId }));
 });

@@ -14,7 +14,7 @@ export const FOR_EACH_MUTATIONS: readonly Mutation[] = [
     edits: [{ file: WORK, find: ': this.#oldest.offset;', replace: ': this.#reader.nextOffset;' }],
     spec: {
       file: 'integration/recipes.spec.ts',
-      test: 'the recipes lose nothing if the process is killed at random moments: %s',
+      test: 'the recipes lose nothing if the process is killed at random moments: concurrently',
     },
   },
   {

@@ -13,6 +13,13 @@ import type { Task } from './Task';
 /** More offsets would only make a warning longer. */
 const MOST_NAMED = 10;
 
+const STATE_AFTER = {
+  done: 'done',
+  split: 'waiting',
+  interrupted: 'unfinished',
+  failed: 'unfinished',
+} as const;
+
 /** What the loop needs from its stream. */
 export interface ForEachSource {
   readonly queue: BlockingQueue;
@@ -29,7 +36,7 @@ export interface ForEachSource {
   readonly timeoutError: () => ConnectorError;
   /** Whether `until: 'end'` is fulfilled; may throw. */
   readonly isAtEnd: () => boolean;
-  /** Called when a task has ended, which is the same as asking for a message. */
+  /** Called when an attempt has ended, which is the same as asking for a message. */
   readonly onAsk: () => void;
   /** Called when a partition cannot be read. */
   readonly onFailure: (info: PartitionTopicInfo, error: ConnectorError) => void;
@@ -70,6 +77,8 @@ export class ForEachLoop<Item, Raw> implements TaskOwner {
   /** The partitions that may have a task to start, in the order of their turns. */
   readonly #ready: PartitionWork[] = [];
   #runningCount = 0;
+  /** How many of the running tasks have lost their partitions. The loop does not wait for them. */
+  #abortedCount = 0;
   /** Whether anything has happened other than the end of a task. */
   #hasNews = true;
   /** What the monotonic clock said about the lease at the last news, which includes each turn of the event loop. */
@@ -91,9 +100,10 @@ export class ForEachLoop<Item, Raw> implements TaskOwner {
     this.#source = source;
   }
 
-  /** Whether it could take another message. */
+  /** Whether it waits for a message or a retry, and not only for the application. */
   get isWaiting(): boolean {
-    return this.#state === 'running' && this.#runningCount < this.#plan.concurrency;
+    if (this.#state === 'running' && this.#runningCount < this.#plan.concurrency) return true;
+    return this.#select(ALL).some(({ running }) => running.some((task) => task.waitsForRetry));
   }
 
   get isProved(): boolean {
@@ -165,6 +175,7 @@ export class ForEachLoop<Item, Raw> implements TaskOwner {
       const name = keyOf(work.info);
       const { state, lastError: error } = work.oldest ?? {};
       const reason = new ConnectorError('NOT_OWNED', `${name} was given up: ${why}`, { topic, partition });
+      this.#abortedCount += work.running.filter((task) => !task.isAborted).length;
       const offsets = work.interrupt(reason);
       if (offsets.length === 0) continue;
       const more = offsets.length > MOST_NAMED ? ` and ${offsets.length - MOST_NAMED} more` : '';
@@ -184,10 +195,21 @@ export class ForEachLoop<Item, Raw> implements TaskOwner {
     this.interrupt(ALL, 'the connector has ended');
   }
 
+  attemptFailed(): void {
+    this.#source.onAsk();
+  }
+
   taskEnded(task: Task, partition: PartitionWork, outcome: Outcome): void {
     this.#runningCount -= 1;
-    partition.end(task, outcome === 'done' ? 'done' : 'unfinished');
-    if (outcome === 'failed') this.#fail({ error: task.lastError, partition, index: task.index });
+    if (task.isAborted) this.#abortedCount -= 1;
+    partition.end(task, STATE_AFTER[outcome]);
+    if (outcome === 'failed') {
+      const { lastError: error, offset, index } = task;
+      // The application's own error does not say which message it is about.
+      const text = `forEach ends, because processing ${keyOf(partition.info)} at offset ${offset} has failed`;
+      if (this.#failure === null) this.#source.logger.warn(text, { error });
+      this.#fail({ error, partition, index });
+    }
     this.#source.onAsk();
     this.#enqueue(partition);
     this.#continue();
@@ -261,12 +283,14 @@ export class ForEachLoop<Item, Raw> implements TaskOwner {
     }
   }
 
-  /** The first failure counts, unless an earlier message of its partition fails, too. */
+  /** The first failure counts, unless an earlier message of its partition fails, too. Only those are still retried. */
   #fail(failure: Failure): void {
     if (this.#state === 'running') this.#state = 'failing';
     const first = this.#failure ?? failure;
     const isEarlier = failure.partition === first.partition && (failure.index ?? 0) < (first.index ?? 0);
     this.#failure = isEarlier ? failure : first;
+    const { partition, index } = this.#failure;
+    for (const one of this.#partitions.values()) one.endRetries(one === partition ? index : 0);
   }
 
   #isDrained(which: Selection): boolean {
@@ -279,7 +303,7 @@ export class ForEachLoop<Item, Raw> implements TaskOwner {
 
   #isOver(): boolean {
     if (this.#state === 'closed') return true;
-    if (this.#runningCount > 0 || this.#waitsForTurn) return false;
+    if (this.#runningCount > this.#abortedCount || this.#waitsForTurn) return false;
     const { isAtEnd, timeoutMs, timeoutError } = this.#source;
     if (this.#state !== 'running' || isAtEnd()) return true;
     if (this.#hasTimedOut) throw timeoutError();

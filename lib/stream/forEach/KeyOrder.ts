@@ -1,5 +1,5 @@
 import type { Message } from '../../types';
-import type { Task } from './Task';
+import { takeBelow, type Task } from './Task';
 
 /** A partition is not read further while this many bytes wait for their keys. */
 const MOST_WAITING_BYTES = 4 * 1024 * 1024;
@@ -37,8 +37,7 @@ export class KeyOrder {
 
   /** A task whose turn has come, with an index below this one. */
   takeReady(belowIndex: number): Task | undefined {
-    const at = this.#ready.findIndex(({ index }) => index < belowIndex);
-    const [task] = at < 0 ? [] : this.#ready.splice(at, 1);
+    const task = takeBelow(this.#ready, belowIndex);
     if (task !== undefined) this.#waitingBytes -= bytesOf(task);
     return task;
   }

@@ -4,7 +4,7 @@ import type { PartitionTopicInfo } from '../PartitionTopicInfo';
 import { ChunkReader } from './ChunkReader';
 import { KeyOrder } from './KeyOrder';
 import type { Schedule } from './plans';
-import { Task } from './Task';
+import { takeBelow, Task, type TaskState } from './Task';
 
 const NO_MESSAGES = [] as const;
 
@@ -29,6 +29,8 @@ export class PartitionWork {
   #newest: Task | null = null;
   /** In no particular order. */
   readonly #running: Task[] = [];
+  /** Batches that were split, and whose rest has not started yet. */
+  readonly #split: Task[] = [];
   #nextIndex = 0;
   /** The highest index that has been started. */
   #startedIndex = -1;
@@ -101,10 +103,10 @@ export class PartitionWork {
     if (this.info.paused || (isEnding && this.#unfinishedIndex === Infinity)) return undefined;
     if (this.#schedule.order === 'partition' && this.#running.length > 0) return undefined;
     // Before a release, only tasks start that others have overtaken. Otherwise the next owner would repeat those others.
+    const isOpen = this.#state === 'open' && !isEnding;
+    const below = isOpen ? Infinity : Math.min(this.#startedIndex, this.#unfinishedIndex);
     const task =
-      this.#state === 'open' && !isEnding
-        ? (this.#keys?.takeReady(Infinity) ?? this.#read())
-        : this.#keys?.takeReady(Math.min(this.#startedIndex, this.#unfinishedIndex));
+      takeBelow(this.#split, below) ?? this.#keys?.takeReady(below) ?? (isOpen ? this.#read() : undefined);
     if (task === undefined) return undefined;
     task.state = 'running';
     task.slot = this.#running.push(task) - 1;
@@ -114,7 +116,7 @@ export class PartitionWork {
   }
 
   /** Called when a task no longer runs. */
-  end(task: Task, state: 'done' | 'unfinished'): void {
+  end(task: Task, state: Exclude<TaskState, 'running'>): void {
     this.followSeek();
     const last = this.#running.pop();
     if (last !== undefined && last !== task) this.#running[(last.slot = task.slot)] = last;
@@ -123,12 +125,14 @@ export class PartitionWork {
     if (state === 'done' || task.isVoid) this.#keys?.release(task);
     if (task.isVoid) return;
     if (state === 'done') task.messages = NO_MESSAGES;
+    else if (state === 'waiting') this.#split.push(task);
     else this.#unfinishedIndex = Math.min(this.#unfinishedIndex, task.index);
     this.#movePosition();
   }
 
-  endRetries(): void {
-    for (const task of this.#running) task.endRetries();
+  /** Ends the retries of the running tasks from this index on. */
+  endRetries(fromIndex = 0): void {
+    for (const task of this.#running) if (task.index >= fromIndex) task.endRetries();
   }
 
   /** A rebalance or shutdown begins. */
@@ -141,7 +145,7 @@ export class PartitionWork {
   interrupt(reason: ConnectorError): number[] {
     this.followSeek();
     const offsets = this.#unfinished()
-      .filter(({ index }) => index <= this.#startedIndex)
+      .filter(({ index, state }) => state !== 'waiting' || index < this.#startedIndex)
       .map(({ offset }) => offset);
     this.#state = 'stopped';
     this.#reset();
@@ -193,6 +197,7 @@ export class PartitionWork {
     for (const task of this.#running) task.isVoid = true;
     this.endRetries();
     this.#keys?.reset(this.#running);
+    this.#split.length = 0;
     this.#oldest = this.#newest = null;
     this.#unfinishedIndex = Infinity;
     this.#reader = new ChunkReader(this.info);

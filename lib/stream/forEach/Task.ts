@@ -27,6 +27,7 @@ export class Task {
   lastError: unknown;
   /** Whether the position has left it behind, by a seek or with the loss of the partition. Its result is ignored. */
   isVoid = false;
+  waitsForRetry = false;
   /** Whether it may still be retried. */
   #mayRetry = true;
   #retryWait: AbortController | null = null;
@@ -59,7 +60,9 @@ export class Task {
 
   /** Resolves with false as soon as there must be no further attempt. */
   async waitForRetry(ms: number): Promise<boolean> {
+    this.waitsForRetry = true;
     if (this.#mayRetry) await delay(ms, (this.#retryWait ??= new AbortController()).signal);
+    this.waitsForRetry = false;
     return this.#mayRetry;
   }
 
@@ -69,15 +72,27 @@ export class Task {
   }
 }
 
+/** Removes and returns the first of these tasks whose index is below this one. */
+export function takeBelow(tasks: Task[], belowIndex: number): Task | undefined {
+  const at = tasks.length === 0 ? -1 : tasks.findIndex(({ index }) => index < belowIndex);
+  return at < 0 ? undefined : tasks.splice(at, 1)[0];
+}
+
 /** What the application sees of a task. */
 export class TaskContext implements WorkContext {
+  /** An own property, so that `{ ...context }` keeps the signal. */
+  static readonly #SIGNAL: PropertyDescriptor = {
+    enumerable: true,
+    get(this: TaskContext) {
+      return this.#task.signal;
+    },
+  };
+
+  declare readonly signal: AbortSignal;
   readonly #task: Task;
 
   constructor(task: Task) {
     this.#task = task;
-  }
-
-  get signal(): AbortSignal {
-    return this.#task.signal;
+    Object.defineProperty(this, 'signal', TaskContext.#SIGNAL);
   }
 }

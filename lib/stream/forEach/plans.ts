@@ -39,7 +39,7 @@ export function messagePlan<K, V>(
     work,
     maxAhead: options.maxAhead ?? DEFAULT_MESSAGES_AHEAD,
     maxMessages: 1,
-    decode: (messages) => decoder.decode(firstOf(messages)),
+    decode: (messages) => decoder.decodeCopy(firstOf(messages)),
     sizeOf: () => 1,
     rawOf: firstOf,
   };
@@ -59,7 +59,7 @@ export function batchPlan<K, V>(
     decode: (messages) => {
       const decoded: Message<K, V>[] = [];
       try {
-        for (const message of messages) decoded.push(decoder.decode(message));
+        for (const message of messages) decoded.push(decoder.decodeCopy(message));
       } catch (error) {
         if (decoded.length === 0) throw error;
       }

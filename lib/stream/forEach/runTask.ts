@@ -1,3 +1,4 @@
+import { isWrongDecoder } from '../decoders';
 import type { PartitionWork } from './PartitionWork';
 import type { Plan } from './plans';
 import { TaskContext, type Task } from './Task';
@@ -6,13 +7,14 @@ import { TaskContext, type Task } from './Task';
 const FIRST_RETRY_MS = 100;
 const LONGEST_RETRY_MS = 30_000;
 
-/** `failed`: the loop must reject with the task's last error. */
-export type Outcome = 'done' | 'interrupted' | 'failed';
+/** `split`: the first part of a batch is done. `failed`: the loop must reject with the task's last error. */
+export type Outcome = 'done' | 'split' | 'interrupted' | 'failed';
 
 /** What a task needs from its loop. */
 export interface TaskOwner {
   /** Whether the partitions are proved to belong to this member. */
   readonly isProved: boolean;
+  attemptFailed(): void;
   taskEnded(task: Task, partition: PartitionWork, outcome: Outcome): void;
 }
 
@@ -29,7 +31,7 @@ export async function runTask<Item, Raw>(
   const { work, onFailure } = plan;
   let outcome: Outcome = 'interrupted';
   try {
-    for (let attempt = 0; !task.isVoid;) {
+    for (let attempt = 0; outcome === 'interrupted'; attempt += 1) {
       let item: Item | undefined;
       let size = 1;
       try {
@@ -38,33 +40,30 @@ export async function runTask<Item, Raw>(
         await work(item, new TaskContext(task));
       } catch (error) {
         task.lastError = error;
+        owner.attemptFailed();
+        partition.followSeek();
         if (item !== undefined && attempt < plan.retries) {
-          if (await untilRetry(task, attempt++, owner)) continue;
+          const delayMs = Math.min(LONGEST_RETRY_MS, FIRST_RETRY_MS * 2 ** attempt);
+          if ((await task.waitForRetry(delayMs)) && (await untilProved(task, owner))) continue;
           break;
         }
-        if (task.isAborted) break;
-        if (onFailure === undefined) throw error;
+        if (onFailure === undefined || (item === undefined && isWrongDecoder(error))) throw error;
+        if (!(await untilProved(task, owner))) break;
         const raw = plan.rawOf(task.messages.slice(0, size));
         await onFailure(item ?? raw, error, { raw, signal: task.signal });
       }
-      if (size === task.messages.length) {
-        outcome = 'done';
-        break;
-      }
-      task.messages = task.messages.slice(size);
-      attempt = 0;
-      partition.followSeek();
+      outcome = size === task.messages.length ? 'done' : 'split';
+      if (outcome === 'split') task.messages = task.messages.slice(size);
     }
   } catch (error) {
     task.lastError = error;
-    if (!task.isAborted) outcome = 'failed';
+    if (!task.isVoid) outcome = 'failed';
   }
   owner.taskEnded(task, partition, outcome);
 }
 
-/** Resolves with false if there must be no further attempt. Like a delivery, a retry needs a proved session. */
-async function untilRetry(task: Task, attempt: number, owner: TaskOwner): Promise<boolean> {
-  let mayRetry = await task.waitForRetry(Math.min(LONGEST_RETRY_MS, FIRST_RETRY_MS * 2 ** attempt));
-  while (mayRetry && !owner.isProved) mayRetry = await task.waitForRetry(FIRST_RETRY_MS);
-  return mayRetry;
+/** Like a delivery, each further call needs a proved session. Resolves with false if there must be none. */
+async function untilProved(task: Task, owner: TaskOwner): Promise<boolean> {
+  while (!owner.isProved) if (!(await task.waitForRetry(FIRST_RETRY_MS))) return false;
+  return !task.isVoid;
 }

@@ -43,9 +43,10 @@ describe('decoders.json', () => {
   });
 
   it('fails unless the check returns true', () => {
-    expect(() => decoded(decoders.json(isOrder), '{}')).toThrow('returned false (boolean) instead of true');
+    expect(() => decoded(decoders.json(isOrder), '{}')).toThrow('does not pass the check');
     expect(() => decoded(decoders.json(isOrder), 'null')).toThrow(TypeError);
     const later = (): boolean => Promise.resolve(false) as never;
-    expect(() => decoded(decoders.json(later))).toThrow('returned a value of type object instead of true');
+    expect(() => decoded(decoders.json(later))).toThrow('returns true or false');
+    expect(() => decoders.json({} as never)).toThrow('takes a function');
   });
 });

@@ -72,6 +72,20 @@ describe.each(Object.entries(LOOPS))("%s with until: 'end'", (_, loop) => {
     expect(await readAll(member)).toEqual(range(0, 0, 1));
   });
 
+  it('ends if the log becomes shorter', async () => {
+    await using broker = await brokerWith(2);
+    broker.log('orders', 0).end = 9;
+    await using member = new MemberUnderTest(clusterOf([broker]));
+    member.store.stored.set('orders/0', 0);
+    await member.claim([0]);
+    member.consumption.pause([member.at(0)]);
+    const seen = readAll(member);
+    await until('the end is known', () => broker.listed.length);
+    broker.log('orders', 0).end = 2;
+    member.consumption.resume([member.at(0)]);
+    expect(await seen).toEqual(range(0, 0, 1));
+  });
+
   it('does not take a full response for the end of a partition', async () => {
     await using broker = await brokerWith(0, 3);
     for (const partition of [0, 1, 2]) broker.produce('orders', partition, 'x'.repeat(500), 'y'.repeat(500));

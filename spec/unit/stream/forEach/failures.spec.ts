@@ -1,4 +1,6 @@
 import { ConnectorError } from '../../../../lib/errors';
+import { silentLogger } from '../../../../lib/logger';
+import { decoders } from '../../../../lib/stream/decoders';
 import type { MessageBatch } from '../../../../lib/types';
 import { until } from '../../fetch/support/consumption';
 import { feedKeys, ManualWork } from '../support/ManualWork';
@@ -123,6 +125,16 @@ describe('forEach with work that fails', () => {
     ]);
   });
 
+  it('does not send valid messages to onFailure because a check returns no boolean, and names where it ends', async () => {
+    const [onFailure, warn] = [jest.fn(), jest.fn()];
+    const wrong = decoders.json<Buffer>((value) => ({ value }) as never);
+    ({ stream, a } = parts({ valueDecoder: wrong, logger: { ...silentLogger, warn } }));
+    feed(a, 1);
+    await expect(stream.forEach(calls.work, { onFailure })).rejects.toMatchObject({ code: 'CONFIG_INVALID' });
+    expect([onFailure.mock.calls, a.processedOffset]).toEqual([[], 0]);
+    expect(warn).toHaveBeenCalledWith(expect.stringContaining('orders/0 at offset 0'), expect.anything());
+  });
+
   it('splits a batch at a message that cannot be decoded', async () => {
     ({ stream, a } = parts({ valueDecoder }));
     feed(a, 5);
@@ -145,6 +157,61 @@ describe('forEach with work that fails', () => {
       'work decoded 2,decoded 3 up to 4',
       'work decoded 4 up to 5',
     ]);
+  });
+
+  it('starts the parts of a split batch like any other work, and commits each', async () => {
+    ({ stream, a } = parts({ valueDecoder }));
+    feed(a, 5);
+    const onFailure = jest.fn();
+    void stream.forEachBatch(() => stream.pause(), { onFailure });
+    await calls.settled();
+    expect([onFailure.mock.calls, a.processedOffset]).toEqual([[], 1]);
+    stream.resume();
+    await until('all are done', () => a.processedOffset === 5);
+  });
+
+  it('calls onFailure only with a proved session, and with the bytes from before the work changed the message', async () => {
+    const lease = new FakeLease(Infinity);
+    stream.start(lease);
+    feed(a, 1);
+    const dead: string[] = [];
+    void stream.forEach(
+      (message, context) => calls.work(Object.assign(message, { value: null }), { ...context }),
+      {
+        onFailure: (_message, _error, { raw }) => dead.push(String(raw.value)),
+      },
+    );
+    await calls.settled();
+    expect(calls.running.get('0@0')?.signal.aborted).toBe(false);
+    lease.isProved = false;
+    await calls.fail('0@0');
+    expect(dead).toEqual([]);
+    lease.extend(Infinity);
+    await until('the dead letter', () => a.processedOffset === 1);
+    expect(dead).toEqual(['0']);
+  });
+
+  it('counts as asking while it waits for a retry', async () => {
+    feed(a, 1);
+    void stream.forEach(fails, { retries: Infinity });
+    await calls.settled();
+    expect(stream.isWaiting).toBe(true);
+  });
+
+  it('rejects although another partition would retry forever', async () => {
+    feed(a, 1);
+    feedCorrupt(b);
+    const loop = stream.forEach(fails, { ...UNORDERED, retries: Infinity });
+    await expect(loop).rejects.toMatchObject({ code: 'MESSAGE_CORRUPT' });
+  });
+
+  it('ignores the failure of a message that a seek has skipped', async () => {
+    feed(a, 1);
+    void stream.forEach(calls.work);
+    await calls.settled();
+    a.jump(5);
+    feed(a, 1);
+    expect(await calls.fail('0@0')).toEqual(['0@5']);
   });
 
   it('rejects for a corrupt message once those before it are done, so that a seek skips nothing else', async () => {

@@ -65,6 +65,15 @@ describe('forEach in a rebalance', () => {
     expect(onFailure).not.toHaveBeenCalled();
   });
 
+  it('reaches its end although work on a partition that is gone never returns', async () => {
+    await using broker = await brokerWith(1);
+    await using member = new MemberUnderTest(clusterOf([broker]));
+    const loop = member.stream.forEach(calls.work, { until: 'end' });
+    await claimAndRun(member, 1);
+    await member.rebalance([]);
+    await expect(loop).resolves.toBeUndefined();
+  });
+
   it('does not wait for retries', async () => {
     await using broker = await brokerWith(1);
     await using member = new MemberUnderTest(clusterOf([broker]), PATIENT);
