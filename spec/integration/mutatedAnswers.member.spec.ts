@@ -11,11 +11,13 @@ import { range } from '../support/members/readOn';
 import { waitFor } from '../support/waitFor';
 
 const SEED = 20_151_130;
-/**
- * The minimum that must arrive. Only members that get partitions despite the ZooKeeper mutations send requests to
- * brokers.
- */
+/** The minimum that must arrive. */
 const ANSWERS = { zookeeper: 250, broker: 150 };
+/**
+ * A member that has lost its session rarely gets through a whole rebalance while ZooKeeper's responses are mutated, and
+ * sends nothing to the broker until then. So these mutations pause while they are this far ahead of the broker's.
+ */
+const MOST_LEAD = 0.25;
 const MIB = 1024 * 1024;
 /**
  * Members accept frames of up to 128 MiB, so they may allocate that much (memory that is not touched before data
@@ -65,11 +67,14 @@ describe.each(['0.8.2.2', '3.9.1'])('connectors on Kafka %s', (kafka) => {
     const brokerProxy = brokers.at(-1);
     const [target] = cluster.zookeeperServers;
     if (brokerProxy === undefined || target === undefined) throw new Error('no server');
-    await using zookeeperProxy = await MutatingProxy.start({
+    await using zookeeperProxy: MutatingProxy = await MutatingProxy.start({
       target,
       seed: SEED,
       mutations: zookeeperMutations().filter(({ isPlausible }) => isPlausible !== true),
-      share: () => 0.15,
+      share: () => {
+        const brokerPart = brokerProxy.log.deliveredCount / ANSWERS.broker;
+        return zookeeperProxy.log.deliveredCount / ANSWERS.zookeeper < brokerPart + MOST_LEAD ? 0.15 : 0;
+      },
       isAnswer: byXid,
     });
     const proxies = [zookeeperProxy, brokerProxy];
