@@ -4,7 +4,7 @@ import type { PartitionTopicInfo } from '../PartitionTopicInfo';
 import { ChunkReader } from './ChunkReader';
 import { KeyOrder } from './KeyOrder';
 import type { Schedule } from './plans';
-import { takeBelow, Task, type TaskState } from './Task';
+import { takeBelow, Task, type TaskContext, type TaskState } from './Task';
 
 const NO_MESSAGES = [] as const;
 
@@ -17,6 +17,8 @@ const NO_MESSAGES = [] as const;
 export class PartitionWork {
   /** Whether it waits for a turn in its loop. */
   isQueued = false;
+  /** Of tasks that have ended. */
+  readonly spareContexts: TaskContext[] = [];
 
   readonly #schedule: Schedule;
   /** Null unless the order is `key`. */
@@ -179,7 +181,7 @@ export class PartitionWork {
     while (this.#oldest?.state === 'done') {
       const done: Task = this.#oldest;
       this.#oldest = done.next;
-      done.next = null; // an application that keeps one context must not keep all later tasks
+      done.next = null; // a spare context must not keep all later tasks in memory
     }
     if (this.#oldest === null) this.#newest = null;
     const position = this.#oldest === null ? this.#reader.nextOffset : this.#oldest.offset;

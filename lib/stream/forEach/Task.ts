@@ -78,7 +78,7 @@ export function takeBelow(tasks: Task[], belowIndex: number): Task | undefined {
   return at < 0 ? undefined : tasks.splice(at, 1)[0];
 }
 
-/** What the application sees of a task. */
+/** What the application sees of a task. Creating one is slow, so later tasks of the partition use it again. */
 export class TaskContext implements WorkContext {
   /** An own property, so that `{ ...context }` keeps the signal. */
   static readonly #SIGNAL: PropertyDescriptor = {
@@ -89,10 +89,16 @@ export class TaskContext implements WorkContext {
   };
 
   declare readonly signal: AbortSignal;
-  readonly #task: Task;
+  #task: Task;
 
-  constructor(task: Task) {
+  private constructor(task: Task) {
     this.#task = task;
     Object.defineProperty(this, 'signal', TaskContext.#SIGNAL);
+  }
+
+  static for(task: Task, spare: TaskContext | undefined): TaskContext {
+    if (spare === undefined) return new TaskContext(task);
+    spare.#task = task;
+    return spare;
   }
 }

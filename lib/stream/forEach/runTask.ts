@@ -29,6 +29,7 @@ export async function runTask<Item, Raw>(
   owner: TaskOwner,
 ): Promise<void> {
   const { work, onFailure } = plan;
+  const context = TaskContext.for(task, partition.spareContexts.pop());
   let outcome: Outcome = 'interrupted';
   try {
     for (let attempt = 0; outcome === 'interrupted'; attempt += 1) {
@@ -37,7 +38,7 @@ export async function runTask<Item, Raw>(
       try {
         item = plan.decode(task.messages); // for each attempt, because the last one may have changed it
         size = plan.sizeOf(item);
-        await work(item, new TaskContext(task));
+        await work(item, context);
       } catch (error) {
         task.lastError = error;
         owner.attemptFailed();
@@ -59,6 +60,7 @@ export async function runTask<Item, Raw>(
     task.lastError = error;
     if (!task.isVoid) outcome = 'failed';
   }
+  partition.spareContexts.push(context);
   owner.taskEnded(task, partition, outcome);
 }
 
