@@ -9,7 +9,6 @@ import type { GroupMembership, GroupMembershipOptions } from '../group/GroupMemb
 import { RebalanceRuns } from '../group/RebalanceRuns';
 import { commitBeforeRelease } from '../offsets/commitBeforeRelease';
 import { KafkaOffsetStore } from '../offsets/KafkaOffsetStore';
-import type { OffsetStore } from '../offsets/OffsetStore';
 import { keyOf } from '../stream/PartitionTopicInfo';
 import { untilAnyAborted } from '../util/withinTime';
 import type { TopicPartition } from '../types';
@@ -45,7 +44,7 @@ export class CoordinatorMembership implements GroupMembership {
   readonly #runs: RebalanceRuns;
   readonly #cluster: BrokerView;
   readonly #session: GroupSession;
-  readonly #store: OffsetStore;
+  readonly #store: KafkaOffsetStore;
   readonly #streams: ActiveStreams;
   readonly #subscription: MemberSubscription;
   readonly #leader: GroupLeader;
@@ -207,6 +206,7 @@ export class CoordinatorMembership implements GroupMembership {
     wanted: WantedTopics,
   ): Promise<{ assigned: Assigned; offsets: Claim['offsets'] }> {
     const { signal } = this.#runs;
+    this.#store.prepare(); // after the join, nobody reads our partitions until the offsets are known
     await this.#newPartitions.look(wanted.topics);
     for (;;) {
       const assigned = this.#assigned ?? (await this.#runs.step('assign', () => this.#join(wanted.topics)));

@@ -85,6 +85,11 @@ export class GroupCoordinator {
     return this.#send(await this.#open(limits), request, limits);
   }
 
+  /** Opens the connection before a request needs it. Rejects like `ask`. */
+  async connect(limits: RequestLimits): Promise<void> {
+    if (this.#connection?.closed !== false) await this.#open(limits);
+  }
+
   /** Closes the connection. The next request looks up the coordinator again. */
   drop(): void {
     this.#connection?.close();

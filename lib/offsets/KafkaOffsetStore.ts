@@ -29,6 +29,9 @@ import {
 } from './partitionResults';
 import { isPending } from './pendingPositions';
 
+/** Requests wait for `prepare`, so it gives up early. */
+const PREPARE_LIMIT_MS = 1_000;
+
 /** The coordinator accepts commits of a managed group only from members of the current generation. */
 export interface CommittingMember {
   readonly generation: GenerationIdentity | null;
@@ -90,6 +93,12 @@ export class KafkaOffsetStore implements OffsetStore {
     this.#options = options;
     const { group, clusterBrokers, connect } = options;
     this.#coordinator = new GroupCoordinator({ group, clusterBrokers, connect });
+  }
+
+  /** Connects in the background. If that fails, the next request tries again and reports why. */
+  prepare(): void {
+    const limits = { signal: this.#closing.signal, untilMs: performance.now() + PREPARE_LIMIT_MS };
+    this.#queue.add(() => this.#coordinator.connect(limits)).catch(() => undefined);
   }
 
   /**
