@@ -39,6 +39,11 @@ export class ByteWriter {
     return at;
   }
 
+  #uint8(value: number): void {
+    const at = this.#room(1); // may replace the buffer
+    this.#buffer[at] = value;
+  }
+
   int8(value: number): void {
     const at = this.#room(1);
     this.#buffer.writeInt8(value, at);
@@ -87,8 +92,8 @@ export class ByteWriter {
   /** An unsigned varint. Flexible versions (KIP-482) use it for lengths, plus one so that 0 means null. */
   uvarint(value: number): void {
     let rest = value;
-    for (; rest >= 0x80; rest = Math.floor(rest / 0x80)) this.#buffer[this.#room(1)] = (rest % 0x80) | 0x80;
-    this.#buffer[this.#room(1)] = rest;
+    for (; rest >= 0x80; rest = Math.floor(rest / 0x80)) this.#uint8((rest % 0x80) | 0x80);
+    this.#uint8(rest);
   }
 
   compactString(value: string | null): void {

@@ -29,6 +29,17 @@ describe('ByteWriter', () => {
     expect(bytes.toString('hex')).toBe('fe' + '0102' + 'fffffffd' + '0000010000000005');
   });
 
+  it.each([
+    [5, '05'],
+    [300, 'ac02'],
+  ])('writes the varint %s also where its buffer has to grow', (value, hex) => {
+    const bytes = written((writer) => {
+      for (let n = 0; n < 1_100; n += 1) writer.uvarint(value);
+    });
+
+    expect(bytes.toString('hex')).toBe(hex.repeat(1_100));
+  });
+
   it('writes every safe int64 as two halves', () => {
     fc.assert(
       fc.property(fc.maxSafeInteger(), (value) => {
