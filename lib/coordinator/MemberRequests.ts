@@ -7,8 +7,9 @@ import type { BrokerVersions } from '../kafka/brokerVersions';
 import { errorName } from '../kafka/errorNames';
 import type { KafkaRequest } from '../kafka/wire';
 import type { Logger } from '../logger';
-import { GroupCoordinator } from '../offsets/GroupCoordinator';
+import { GroupCoordinator, type CoordinatorResponse } from '../offsets/GroupCoordinator';
 import { delay } from '../util/delay';
+import { untilAnyAborted } from '../util/withinTime';
 import { thisMoment, type Moment } from '../zookeeper/sessionTypes';
 import { AbandonedJoins } from './AbandonedJoins';
 import { groupFailure } from './groupFailure';
@@ -22,6 +23,9 @@ const RETRY_LIMIT_MS = 10_000;
 
 /** The coordinator responds to these when other members have sent theirs. */
 const HELD_BACK: ReadonlySet<MemberRequest> = new Set(['JoinGroup', 'SyncGroup']);
+/** The longest session that Kafka 0.9 allows by default, and the time for the way. */
+const LONGEST_SESSION_OF_09_MS = 30_000;
+const MARGIN_MS = 5_000;
 
 export interface MemberResponse<R> {
   readonly response: R;
@@ -105,18 +109,15 @@ export class MemberRequests {
     const retryUntilMs = performance.now() + Math.min(limitMs, RETRY_LIMIT_MS);
     for (let pauseMs = SHORTEST_PAUSE_MS; ; pauseMs = Math.min(2 * pauseMs, LONGEST_PAUSE_MS)) {
       let sentAt = thisMoment();
-      const { response, broker } = await this.#coordinator.ask(
+      const { response, broker } = await this.#ask(
+        name,
         (versions) => {
           this.#versions = versions;
           sentAt = thisMoment();
           if (isFirstJoin) this.#abandoned.sent();
           return request(versions);
         },
-        {
-          signal,
-          untilMs: performance.now() + limitMs,
-          ...(HELD_BACK.has(name) && { checkAfterMs: config['socket.timeout.ms'] }),
-        },
+        { limitMs, signal },
       );
       if (isFirstJoin) this.#abandoned.answered();
       let reaction = reactionTo(name, response.errorCode);
@@ -135,6 +136,42 @@ export class MemberRequests {
       logger.debug(`${text}: the request is repeated`);
       await delay(pauseMs, signal);
       signal.throwIfAborted();
+    }
+  }
+
+  /**
+   * Kafka 0.9 loses the requests that it reads together with ApiVersions of any client. It holds a response back only for the longest
+   * session in the group, so waiting for `max.poll.interval.ms` would be in vain.
+   */
+  async #ask<R>(
+    name: MemberRequest,
+    request: (versions: BrokerVersions) => KafkaRequest<R>,
+    { limitMs, signal }: Limits,
+  ): Promise<CoordinatorResponse<R>> {
+    const untilMs = performance.now() + limitMs;
+    if (!HELD_BACK.has(name)) return this.#coordinator.ask(request, { signal, untilMs });
+
+    const { config } = this.#options;
+    const lostAfterMs = Math.max(config['session.timeout.ms'], LONGEST_SESSION_OF_09_MS) + MARGIN_MS;
+    const lost = new AbortController();
+    const giveUp = (): void => {
+      const text = `the group coordinator has not responded to ${name} within ${lostAfterMs} ms`;
+      lost.abort(new ConnectorError('BROKER_UNREACHABLE', text));
+      this.#coordinator.drop();
+    };
+    let timer: NodeJS.Timeout | undefined;
+    const timed = (versions: BrokerVersions): KafkaRequest<R> => {
+      clearTimeout(timer);
+      const isKafka09 = versions.fetch === 1;
+      if (isKafka09 && lostAfterMs < limitMs) timer = setTimeout(giveUp, lostAfterMs);
+      return request(versions);
+    };
+    try {
+      return await untilAnyAborted([signal, lost.signal], (ending) =>
+        this.#coordinator.ask(timed, { signal: ending, untilMs, checkAfterMs: config['socket.timeout.ms'] }),
+      );
+    } finally {
+      clearTimeout(timer);
     }
   }
 }
