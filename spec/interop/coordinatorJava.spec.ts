@@ -1,6 +1,6 @@
-import type { DeliveryReport } from '../support/deliveries';
-import { JavaConsumer } from '../support/jvm/JavaConsumer';
-import { GroupScene } from '../support/members/GroupScene';
+import { joinJava } from '../support/clients/joinJava';
+import { FLAWLESS, GroupScene } from '../support/members/GroupScene';
+import { LATEST } from './support/coordinators';
 import { isFull } from './support/isFull';
 
 interface Cell {
@@ -18,35 +18,35 @@ const CELLS: readonly Cell[] = [
 ];
 const ALWAYS = ['0.10.2.2', '4.4.0'];
 
-/** For groups whose leader assigns the partitions. With `group.protocol=consumer`, the broker has these settings. */
-const CLASSIC = { 'session.timeout.ms': '6000', 'heartbeat.interval.ms': '500' };
-
-async function play(
-  scene: GroupScene,
-  release: string,
-  properties: Readonly<Record<string, string>>,
-): Promise<Pick<DeliveryReport, 'missing' | 'repeated'> & { readonly errors: readonly unknown[] }> {
-  const { bootstrapServers, group, topic } = scene;
-  const options = { release, bootstrapServers, group, topics: [topic], properties };
-  await scene.leadInTurn(() => JavaConsumer.start(options));
-  const { missing, repeated } = await scene.finish();
-  return { missing, repeated, errors: scene.members.flatMap(({ errors }) => errors) };
-}
-
-const FLAWLESS = { missing: [], repeated: [], errors: [] };
-
 describe('a group of our members and Java consumers', () => {
   it.each(CELLS.filter(({ consumer }) => isFull() || ALWAYS.includes(consumer)))(
     'shares the partitions with Java $consumer on embedded brokers of $kafka, whichever client leads, and loses and repeats nothing',
     async ({ consumer, kafka }) => {
       await using scene = await GroupScene.embedded(kafka);
-      await expect(play(scene, consumer, CLASSIC)).resolves.toEqual(FLAWLESS);
+      await scene.leadInTurn(() => joinJava(scene, consumer));
+      expect(await scene.flaws()).toEqual(FLAWLESS);
     },
   );
 
-  it('shares the partitions on Kafka 4.4.0 if the broker assigns them (group.protocol=consumer)', async () => {
-    await using scene = await GroupScene.real('4.4.0');
-    const played = play(scene, '4.4.0', { 'group.protocol': 'consumer' });
-    await expect(played).resolves.toEqual(FLAWLESS);
-  });
+  it.each(isFull() ? ['4.0.0', '4.4.0'] : ['4.4.0'])(
+    'shares the partitions on Kafka %s while consumers with group.protocol=consumer come and go',
+    async (kafka) => {
+      await using scene = await GroupScene.real(kafka);
+      // The broker has to take over a group that our member leads, which it refuses if an assignment has user data.
+      let ours = await scene.join(LATEST);
+      await scene.untilShared(ours);
+      await scene.countFromNow();
+      for (let turn = 0; turn < (isFull() ? 3 : 1); turn += 1) {
+        const java = scene.add(await joinJava(scene, '4.4.0', { 'group.protocol': 'consumer' }));
+        await scene.untilShared(ours, java);
+        await ours.stop();
+        await scene.untilShared(java);
+        ours = await scene.join(LATEST);
+        await scene.untilShared(ours, java);
+        await java.stop();
+        await scene.untilShared(ours);
+      }
+      expect(await scene.flaws()).toEqual(FLAWLESS);
+    },
+  );
 });

@@ -154,6 +154,11 @@ describe('the plan of the test runner', () => {
     ]);
   });
 
+  it('has files named *.full.spec.ts only with --full', async () => {
+    expect(await namesFor('coordinatorStatic')).not.toContain('interop/coordinatorStatic.full.spec.ts');
+    expect(await namesFor('coordinatorStatic', '--full')).toContain('interop/coordinatorStatic.full.spec.ts');
+  });
+
   it('has all combinations of releases in the interop specs with --full', async () => {
     const envs = async (...args: string[]): Promise<unknown[]> =>
       (await plannedRuns(readArguments(['integration/ownership', 'interop/jvmGroup', ...args]))).map(

@@ -5,7 +5,7 @@ import { RealCluster } from '../cluster/RealCluster';
 import { startRealBrokers, type Brokers } from '../cluster/startRealBrokers';
 import { compareDeliveries, type DeliveryReport, type Receiver } from '../deliveries';
 import { SteadyLoad, type ProducedAt } from '../produce/SteadyLoad';
-import { waitFor } from '../waitFor';
+import { BUSY_MS, waitFor } from '../waitFor';
 import { LocalMember, type LocalMemberOptions } from './LocalMember';
 import { NodeMember } from './NodeMember';
 
@@ -239,7 +239,9 @@ export class GroupScene implements AsyncDisposable {
 
   #startLoad(): SteadyLoad {
     const magic = usesZookeeper(this.cluster.kafka) ? 0 : 2;
-    return new SteadyLoad(this.cluster, this.topic, this.#partitions, { magic });
+    // Kafka 0.9 may lose a request when a member starts, see docs/compatibility.md.
+    const limits = { timeoutMs: LIMIT_MS, attemptMs: BUSY_MS };
+    return new SteadyLoad(this.cluster, this.topic, this.#partitions, { magic, ...limits });
   }
 
   async #restartLoad(): Promise<void> {

@@ -16,6 +16,8 @@ export interface ProducerOptions {
   readonly brokers: readonly BrokerAddress[];
   /** The maximum time for one call, including retries. */
   readonly timeoutMs?: number;
+  /** A request without a response is retried after this time. Default: `timeoutMs`, so never. */
+  readonly attemptMs?: number;
   /** Default format of the messages: 0. Kafka 4 needs 2. */
   readonly magic?: MessageSetOptions['magic'];
 }
@@ -29,6 +31,7 @@ const PRODUCE_VERSIONS = { 0: 0, 1: 2, 2: 3 } as const;
 export class Producer implements AsyncDisposable {
   readonly #bootstrap: readonly BrokerAddress[];
   readonly #timeoutMs: number;
+  readonly #attemptMs: number;
   readonly #magic: 0 | 1 | 2;
   /** By "host:port". */
   readonly #connections = new Map<string, BrokerConnection>();
@@ -36,9 +39,10 @@ export class Producer implements AsyncDisposable {
   readonly #leaders = new Map<string, BrokerAddress>();
   #closed = false;
 
-  constructor({ brokers, timeoutMs = 20_000, magic = 0 }: ProducerOptions) {
+  constructor({ brokers, timeoutMs = 20_000, attemptMs = timeoutMs, magic = 0 }: ProducerOptions) {
     this.#bootstrap = brokers;
     this.#timeoutMs = timeoutMs;
+    this.#attemptMs = attemptMs;
     this.#magic = magic;
   }
 
@@ -143,7 +147,7 @@ export class Producer implements AsyncDisposable {
     const name = `${broker.host}:${broker.port}`;
     const known = this.#connections.get(name);
     if (known?.isUsable) return known;
-    const made = new BrokerConnection(broker, { timeoutMs: this.#timeoutMs });
+    const made = new BrokerConnection(broker, { timeoutMs: this.#attemptMs });
     this.#connections.set(name, made);
     return made;
   }

@@ -27,7 +27,7 @@ export class SteadyLoad implements AsyncDisposable {
     cluster: Pick<TestCluster, 'brokers'>,
     topic: string,
     partitions: number,
-    options: Pick<ProducerOptions, 'magic'> = {},
+    options: Omit<ProducerOptions, 'brokers'> = {},
   ) {
     this.#producer = new Producer({ brokers: cluster.brokers, ...options });
     this.#running = this.#run(topic, partitions);

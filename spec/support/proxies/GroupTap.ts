@@ -62,6 +62,8 @@ interface Passing {
 export class GroupTap implements AsyncDisposable {
   /** Set when the broker runs. */
   target = 0;
+  /** Whether ApiVersions is kept from the broker. A real one of 0.9 does not respond to it, and loses other requests over it. */
+  dropsApiVersions = false;
   readonly #generation: Generation;
   readonly #server: Server;
   readonly #sockets = new Set<Socket>();
@@ -81,8 +83,12 @@ export class GroupTap implements AsyncDisposable {
     return tap;
   }
 
+  get port(): number {
+    return (this.#server.address() as AddressInfo).port;
+  }
+
   get address(): string {
-    return `${HOST}:${(this.#server.address() as AddressInfo).port}`;
+    return `${HOST}:${this.port}`;
   }
 
   /** The requests of this kind so far, of one client or of all. */
@@ -134,6 +140,7 @@ export class GroupTap implements AsyncDisposable {
     near.on('data', (chunk: Buffer) => {
       for (const frame of requests.push(chunk)) {
         const passing = this.#note(frame);
+        if (this.dropsApiVersions && passing.header.apiKey === HANDLERS.ApiVersions.api.key) continue;
         if (passing.delay !== undefined) passing.delay.keep(frame);
         else {
           pending.push(passing);

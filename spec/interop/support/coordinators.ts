@@ -1,0 +1,44 @@
+import { startRealBrokers, type Brokers } from '../../support/cluster/startRealBrokers';
+import { GroupTap } from '../../support/proxies/GroupTap';
+
+/** The releases on which coordinator groups are tested. */
+export const COORDINATORS = ['0.9.0.1', '0.10.2.2', '1.1.1', '3.9.1', '4.0.0', '4.4.0'];
+
+/** For members whose session must not end. Brokers before 0.10.1 allow no more. */
+export const LONG_SESSION = { 'session.timeout.ms': 30_000 };
+/** With this setting, our members add user data to their subscriptions. */
+export const LATEST = { 'auto.offset.reset': 'largest' } as const;
+
+/** The cluster of the current tests, and the tap in front of it. `useBrokers` or `useTappedBroker` sets them. */
+export let cluster: Brokers;
+export let tap: GroupTap;
+
+/** Starts two real brokers before all tests of the describe block, and stops them afterwards. */
+export function useBrokers(kafka: string): void {
+  beforeAll(async () => {
+    cluster = await startRealBrokers({ kafka, brokers: 2 });
+  });
+  afterAll(() => cluster.stop());
+}
+
+/** The same with one broker, which clients reach through the tap. */
+export function useTappedBroker(kafka: string): void {
+  beforeAll(async () => {
+    tap = await GroupTap.listen('3.9'); // knows all versions that our members send
+    const brokerProperties = { 'advertised.listeners': `PLAINTEXT://${tap.address}` };
+    const real = await startRealBrokers({ kafka, brokerProperties });
+    tap.target = real.brokers[0]?.port ?? 0;
+    tap.dropsApiVersions = kafka.startsWith('0.9.');
+    cluster = {
+      kafka,
+      brokers: real.brokers.map((broker) => ({ ...broker, port: tap.port })),
+      createTopic: (topic, options) => real.createTopic(topic, options),
+      addPartitions: (topic, total) => real.addPartitions(topic, total),
+      stop: () => real.stop(),
+    };
+  });
+  afterAll(async () => {
+    await tap[Symbol.asyncDispose]();
+    await cluster.stop();
+  });
+}
