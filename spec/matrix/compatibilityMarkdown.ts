@@ -45,10 +45,16 @@ const COORDINATOR = `## Coordinator groups
 
 [Coordinator groups](coordinator-groups.md) were tested with
 
-- real brokers of Kafka 0.9.0.1, 0.10.2.2, 1.1.1, 3.9.1, 4.0.0 and 4.4.0, while members join, leave and are killed,
+- real brokers of Kafka 0.9.0.1, 0.10.2.2, 1.1.1, 3.9.1, 4.0.0 and 4.4.0, while members join, leave, stand still and are
+  killed, and while responses are lost,
 - Java consumers of 0.9.0.1 to 4.4.0, kcat and kafkajs in the same group. Each client leads the group in turn. With Java
-  consumers that use \`group.protocol=consumer\`, the broker assigns the partitions (Kafka 4.4.0).
+  consumers that use \`group.protocol=consumer\`, the broker assigns the partitions (Kafka 4.0.0 and 4.4.0).
 - faults on [embedded brokers](testing.md): members hang, and the coordinator moves, stops and returns errors.
+
+Kafka 0.9.0.1 does not know the request ApiVersions, which a connector of either kind sends to each broker when it
+starts. The broker logs an error, and loses the requests of other clients that it has read at the same moment. These
+clients wait until their request times out. A member repeats a lost join after 35 s, or 5 s after \`session.timeout.ms\`
+if that is later. On these brokers, avoid starting many members at once.
 
 Some features need later brokers:
 

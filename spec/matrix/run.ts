@@ -7,15 +7,17 @@ import { runCell } from './runCell';
 import { runGroup } from './runGroup';
 import { redReasons, verdictsOf } from './verdict';
 
-const HELP = `npm run matrix [-- RELEASE...] runs groups against real clusters: ${kafkaVersions().join(', ')}
-(default: all), and writes spec/matrix/results.json and docs/compatibility.md.`;
+const HELP = `npm run matrix [-- [--groups] RELEASE...] runs groups against real clusters: ${kafkaVersions().join(', ')}
+(default: all), and writes spec/matrix/results.json and docs/compatibility.md.
+--groups runs only the rows of the table under "Coordinator groups".`;
 
 /**
  * `npm run matrix [-- RELEASE...]`: runs the cells of these releases, by default all, one after the other.
  * Writes results.json and docs/compatibility.md after each release. The exit code is 1 if a cell is red, or if
  * all were requested and a required version is not covered.
  */
-async function main(asked: readonly string[]): Promise<number> {
+async function main(args: readonly string[]): Promise<number> {
+  const asked = args.filter((arg) => arg !== '--groups');
   if (asked.includes('--help') || asked.includes('-h')) {
     console.log(HELP);
     return 0;
@@ -34,7 +36,7 @@ async function main(asked: readonly string[]): Promise<number> {
       for (const reason of reasons) console.log(`  RED: ${reason}`);
       if (reasons.length > 0) red += 1;
     };
-    if (usesZookeeper(release)) {
+    if (usesZookeeper(release) && !args.includes('--groups')) {
       const cell = { ...(await runCell(release, say)), ...state };
       judge(redReasons(cell));
       writeResults(withCells(readResults(), [cell]));
