@@ -123,8 +123,7 @@ class Model {
 
   /** Requests the next message or batch. Returns true if there was anything. */
   #ask(most: number | null): boolean {
-    if (this.inProgress !== null)
-      this.processed[this.inProgress] = this.positions[this.inProgress] ?? -1;
+    if (this.inProgress !== null) this.processed[this.inProgress] = this.positions[this.inProgress] ?? -1;
     this.inProgress = null;
     this.delivery.markProcessed();
     try {
