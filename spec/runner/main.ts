@@ -9,6 +9,7 @@ import { plannedRuns, type PlannedRun } from './plannedRuns';
 import { whatLacks } from './requirements';
 import { PROCESS_LIMIT_MS, runJest } from './runJest';
 import { readArguments, UsageError, type RunnerArguments } from './runnerArguments';
+import { projectOf } from './specFiles';
 
 async function runCheck(): Promise<Outcome> {
   const startedAt = performance.now();
@@ -41,13 +42,19 @@ async function runAll(runs: readonly PlannedRun[], withCheck: boolean): Promise<
       console.log(describeOutcome(outcome));
     };
   };
-  const tasksOf = (isForJava: boolean): Task[] =>
-    runs
-      .filter(({ needs }) => (needs === 'java') === isForJava)
-      .map(({ name, selection, env }) => taskOf(() => runJest(name, selection, { env })));
-  const withoutJava = [...(withCheck ? [taskOf(runCheck)] : []), ...tasksOf(false)];
-  const withJava = tasksOf(true);
-  await inLanes(availableParallelism() > 1 ? [withoutJava, withJava] : [[...withoutJava, ...withJava]]);
+  const tasksOf = (some: readonly PlannedRun[]): Task[] =>
+    some.map(({ name, selection, env }) => taskOf(() => runJest(name, selection, { env })));
+  // The checks and the package specs all write dist/, so they are one task, which other lanes cannot split.
+  const packing = runs.filter(({ name }) => projectOf(name) === 'package');
+  const building: Task = async () => {
+    if (withCheck) await taskOf(runCheck)();
+    for (const task of tasksOf(packing)) await task();
+  };
+  const withoutJava = tasksOf(runs.filter((run) => run.needs !== 'java' && !packing.includes(run)));
+  const withJava = tasksOf(runs.filter(({ needs }) => needs === 'java'));
+  // Most specs wait for timeouts more than they compute, so two cores serve four lanes. The empty one helps the others.
+  const lanes = [[building], withoutJava, withJava, []];
+  await inLanes(availableParallelism() > 1 ? lanes : [lanes.flat()]);
   return outcomes;
 }
 
@@ -57,7 +64,7 @@ async function runAll(runs: readonly PlannedRun[], withCheck: boolean): Promise<
  * each spec file of the other projects in its own process. With patterns it runs only the spec files whose
  * path, such as integration/ownership.spec.ts, contains one of them. Integration specs run on embedded
  * clusters by default, on real ones, or on both. With `--full`, the interop specs run all combinations of
- * releases. With two or more cores, specs that need Java run in parallel with the others. Specs that cannot
+ * releases. With two or more cores, four processes run in parallel. Specs that cannot
  * run on this machine are left out and listed at the end; with CI=true they count as failed.
  */
 async function main(args: RunnerArguments): Promise<number> {
