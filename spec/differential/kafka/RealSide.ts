@@ -1,8 +1,8 @@
 import { usesZookeeper } from '../../support/cluster/kafkaJars';
+import { KraftCluster } from '../../support/cluster/KraftCluster';
 import { RealCluster } from '../../support/cluster/RealCluster';
 import type { BrokerProperties } from '../../support/cluster/TestCluster';
 import { ZookeeperAdmin } from '../../support/cluster/ZookeeperAdmin';
-import { startKraft } from './KraftSide';
 import { readJson } from './readJson';
 import type { Release } from './releases';
 import { BROKERS, brokerPropertiesOf, type Side } from './Side';
@@ -27,12 +27,27 @@ function keepMessages({ format }: Release): BrokerProperties {
 }
 
 /**
+ * In a controlled shutdown, an old broker leaves the in-sync replicas while it still fetches. Its last fetch may add it
+ * again, so the leader epoch would depend on timing.
+ */
+function stopAtOnce({ format }: Release): BrokerProperties {
+  return format < 2 ? { 'controlled.shutdown.enable': 'false' } : {};
+}
+
+/**
  * Starts a real cluster with broker 1 as controller. The fastest broker becomes the controller, so this may take
  * several attempts.
  */
 export async function startReal(release: Release): Promise<Side> {
-  const brokerProperties = { ...brokerPropertiesOf(release), ...REAL_PROPERTIES, ...keepMessages(release) };
-  if (!usesZookeeper(release.kafka)) return startKraft(release.kafka, brokerProperties);
+  const brokerProperties = {
+    ...brokerPropertiesOf(release),
+    ...REAL_PROPERTIES,
+    ...keepMessages(release),
+    ...stopAtOnce(release),
+  };
+  if (!usesZookeeper(release.kafka)) {
+    return KraftCluster.start({ kafka: release.kafka, brokers: BROKERS, brokerProperties });
+  }
   for (let starts = 1; ; starts++) {
     const cluster = await RealCluster.start({
       kafka: release.kafka,

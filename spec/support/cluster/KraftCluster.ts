@@ -102,6 +102,14 @@ export class KraftCluster implements AsyncDisposable {
     await this.#change(topic, total, createPartitionsRequest(topic, total, TOPIC_LIMIT_MS));
   }
 
+  async stopBroker(id: number): Promise<void> {
+    await this.#process.command(`stop ${id}`);
+  }
+
+  async startBroker(id: number): Promise<void> {
+    await this.#process.command(`start ${id}`);
+  }
+
   async stop(): Promise<void> {
     await this.#process.stop();
     await rm(this.directory, { recursive: true, force: true });
