@@ -9,6 +9,7 @@ import {
   UNKNOWN_MEMBER_ID,
 } from '../../lib/kafka/errorCodes';
 import { usesZookeeper } from '../support/cluster/kafkaJars';
+import { KraftCluster } from '../support/cluster/KraftCluster';
 import { RealCluster } from '../support/cluster/RealCluster';
 import { GroupOffsets } from '../support/GroupOffsets';
 import { FLAWLESS, GroupScene } from '../support/members/GroupScene';
@@ -125,27 +126,40 @@ describe('a join that Kafka 0.9.0.1 has lost', () => {
 });
 
 describe('a group whose coordinator stops', () => {
-  it.each(COORDINATORS.filter(usesZookeeper))(
-    'commits and rebalances with the next one on Kafka %s',
-    async (kafka) => {
-      const brokerProperties = { 'offsets.topic.replication.factor': '2' };
-      await using brokers = await RealCluster.start({ kafka, brokers: 2, brokerProperties });
-      await using scene = await GroupScene.on(brokers);
-      const first = await scene.join(LONG_SESSION);
-      await scene.untilShared(first);
-      await scene.whileQuiet(async () => {
-        await first.connector.commitOffsets();
-        const offsets = new GroupOffsets(brokers.brokers, scene.group);
-        const { id } = await offsets.coordinator();
-        await brokers.stopBroker(id);
-        await waitFor(async () => (await offsets.coordinator()).id !== id, {
-          description: 'the next coordinator',
-        });
-        await brokers.startBroker(id);
+  it.each(COORDINATORS)('commits and rebalances with the next one on Kafka %s', async (kafka) => {
+    const brokerProperties = { 'offsets.topic.replication.factor': '2' };
+    const options = { kafka, brokers: 2, brokerProperties };
+    await using brokers = await (usesZookeeper(kafka) ? RealCluster : KraftCluster).start(options);
+    await using scene = await GroupScene.on(brokers);
+    const group = brokers instanceof KraftCluster ? await groupAwayFromController(brokers) : scene.group;
+    const properties = { ...LONG_SESSION, 'group.id': group };
+    const first = await scene.join(properties);
+    await scene.untilShared(first);
+    await scene.whileQuiet(async () => {
+      await first.connector.commitOffsets();
+      const offsets = new GroupOffsets(brokers.brokers, group);
+      const { id } = await offsets.coordinator();
+      await brokers.stopBroker(id);
+      await waitFor(async () => (await offsets.coordinator()).id !== id, {
+        description: 'the next coordinator',
       });
-      await scene.untilShared(first);
-      await scene.untilShared(first, await scene.join(LONG_SESSION));
-      expect(await scene.flaws()).toEqual(FLAWLESS);
-    },
-  );
+      await brokers.startBroker(id);
+    });
+    await scene.untilShared(first);
+    await scene.untilShared(first, await scene.join(properties));
+    expect(await scene.flaws()).toEqual(FLAWLESS);
+  });
 });
+
+/** A group whose coordinator may stop: broker 1 is the only controller, and has to elect the next one. */
+function groupAwayFromController({ brokers }: KraftCluster): Promise<string> {
+  let tried = 0;
+  return waitFor(
+    async () => {
+      const group = `moving-${++tried}`;
+      const { id } = await new GroupOffsets(brokers, group).coordinator();
+      return id === 1 ? null : group;
+    },
+    { description: 'a group that broker 1 does not coordinate' },
+  );
+}
