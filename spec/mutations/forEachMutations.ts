@@ -13,8 +13,8 @@ export const FOR_EACH_MUTATIONS: readonly Mutation[] = [
     fault: 'forEach commits past unfinished messages',
     edits: [{ file: WORK, find: ': this.#oldest.offset;', replace: ': this.#reader.nextOffset;' }],
     spec: {
-      file: 'integration/recipes.spec.ts',
-      test: 'the recipes lose nothing if the process is killed at random moments: concurrently',
+      file: 'unit/stream/forEach/order.spec.ts',
+      test: 'forEach keeps the position at the oldest unfinished message, also at the end of a chunk',
     },
   },
   {
