@@ -25,10 +25,11 @@ export class StreamLoop<T> implements AsyncIterableIterator<T> {
   /** return() was called, so there are no more items. */
   #left = false;
 
-  constructor(source: LoopSource, take: (nowMs: number) => T | undefined, options: LoopOptions) {
+  constructor(source: LoopSource, take: (nowMs: number) => T | undefined, { signal, until }: LoopOptions) {
     this.#source = source;
     this.#take = take;
-    this.#options = options;
+    // A copy, because the application may reuse its object before the first call of next().
+    this.#options = { ...(signal && { signal }), ...(until && { until }) };
   }
 
   next(): Promise<IteratorResult<T, undefined>> {

@@ -266,3 +266,14 @@ describe('MessageStream, messages that cannot be delivered', () => {
     expect(await read(stream, 1)).toEqual(['0']);
   });
 });
+
+describe('the options of a loop', () => {
+  it('count as they were when the loop was created', async () => {
+    const { stream, a } = parts();
+    feed(a, 1);
+    const options = { signal: AbortSignal.abort() };
+    const loop = stream.messages(options);
+    options.signal = new AbortController().signal;
+    expect(await loop.next()).toEqual(DONE);
+  });
+});
