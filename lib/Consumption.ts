@@ -163,7 +163,7 @@ export class Consumption {
     return this.#partitions.among([at]).some((info) => info.isAhead);
   }
 
-  /** Stores the positions after the last processed messages of those of these partitions that are owned. */
+  /** Stores the positions after the last processed messages of these partitions. Skips any that are not owned. */
   commitProcessed(partitions: Iterable<TopicPartition>, options: WriteOptions): Promise<void> {
     const infos = this.#partitions.among(partitions).filter(this.#partitions.isOwned);
     return this.#commit(

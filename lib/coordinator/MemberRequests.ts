@@ -23,7 +23,7 @@ const RETRY_LIMIT_MS = 10_000;
 
 /** The coordinator responds to these when other members have sent theirs. */
 const HELD_BACK: ReadonlySet<MemberRequest> = new Set(['JoinGroup', 'SyncGroup']);
-/** The longest session that Kafka 0.9 allows by default, and the time for the way. */
+/** The longest session that Kafka 0.9 allows by default, and a margin for the network. */
 const LONGEST_SESSION_OF_09_MS = 30_000;
 const MARGIN_MS = 5_000;
 
