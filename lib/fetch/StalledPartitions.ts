@@ -5,7 +5,7 @@ import { delay } from '../util/delay';
 import { Wakeup } from '../util/Wakeup';
 
 /** An election or the restart of a broker takes less time. If messages stop for longer, the log must say why. */
-const PATIENCE_MS = 5_000;
+export const PATIENCE_MS = 5_000;
 const LOOK_MS = 500;
 
 interface Stall {

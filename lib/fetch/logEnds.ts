@@ -6,11 +6,10 @@ import type { Logger } from '../logger';
 import { END_UNKNOWN, namesOf, NO_END, type PartitionTopicInfo } from '../stream/PartitionTopicInfo';
 import { delay } from '../util/delay';
 import { lookUpOffsets, type OffsetLookUp } from './lookUpOffsets';
+import { PATIENCE_MS } from './StalledPartitions';
 
 const SHORTEST_PAUSE_MS = 100;
 const LONGEST_PAUSE_MS = 2_000;
-/** An election or the restart of a broker takes less time. */
-const PATIENCE_MS = 5_000;
 
 /** Looks up the ends of partitions, until all are known or the signal is aborted. Never rejects. */
 export async function findEnds(

@@ -1,7 +1,7 @@
 import type { ConnectorError } from '../errors';
 import type { Message, MessageBatch, StreamOptions, TopicPartition } from '../types';
 import { advanceBeforeEnd, type BlockingQueue, type Chunk, type MessageChunk } from './BlockingQueue';
-import { MessageDecoder, rawMessage } from './decoders';
+import { MessageDecoder } from './decoders';
 import { ALL, type PartitionTopicInfo, type Selection } from './PartitionTopicInfo';
 
 /** Proof that this member still owns its partitions. */
@@ -122,7 +122,7 @@ export class Delivery<K, V> {
     if (chunk === undefined) return undefined;
     let message: Message<K, V>;
     try {
-      message = this.#decoder.decode(rawMessage(chunk));
+      message = this.#decoder.decode(chunk.info, chunk.cursor);
     } catch (error) {
       throw this.#failPartition(chunk.info, error as ConnectorError);
     }
@@ -139,7 +139,7 @@ export class Delivery<K, V> {
     let nextOffset = cursor.offset;
     try {
       do {
-        messages.push(this.#decoder.decode(rawMessage(chunk)));
+        messages.push(this.#decoder.decode(info, cursor));
         nextOffset = cursor.offset + 1;
         // A decoder may have called seek. Then the messages after this one are no longer wanted.
       } while (

@@ -224,7 +224,11 @@ const MOST_NAMED = 10;
 
 /** Partitions as they are listed in a log message. */
 export function namesOf(partitions: readonly TopicPartition[]): string {
-  const names = partitions.slice(0, MOST_NAMED).map(keyOf);
-  const others = partitions.length - names.length;
-  return names.join(', ') + (others > 0 ? ` and ${others} others` : '');
+  return shortList(partitions.map(keyOf));
+}
+
+/** The first of these items and the number of the others, for a log message. */
+export function shortList(items: readonly (string | number)[]): string {
+  const others = items.length - MOST_NAMED;
+  return items.slice(0, MOST_NAMED).join(', ') + (others > 0 ? ` and ${others} others` : '');
 }

@@ -1,7 +1,7 @@
 import { ConnectorError } from '../errors';
+import type { MessageFields } from '../kafka/records/MessageFields';
 import type { DecodedField, Decoder, Message, StreamOptions } from '../types';
 import { wrongArguments } from '../util/wrongArguments';
-import type { MessageChunk } from './BlockingQueue';
 
 /** Parses JSON. Use it as it is, with a type (`decoders.json<Order>`), or with a check (`decoders.json(isOrder)`). */
 export interface JsonDecoder {
@@ -53,13 +53,6 @@ export function isWrongDecoder(error: unknown): boolean {
   return ConnectorError.is(error) && error.code === 'CONFIG_INVALID';
 }
 
-/** The message at the cursor of a chunk, as it was fetched. */
-export function rawMessage({ info, cursor }: MessageChunk): Message {
-  const { topic, partition, highWatermark } = info;
-  const { offset, key, value, timestamp, timestampType, headers } = cursor;
-  return { topic, partition, offset, key, value, highWatermark, timestamp, timestampType, headers };
-}
-
 /** Applies the decoders of a stream. */
 export class MessageDecoder<K, V> {
   /** undefined: the bytes are delivered without a decoder call, which is faster. */
@@ -71,20 +64,16 @@ export class MessageDecoder<K, V> {
     this.#value = valueDecoder === (decoders.view as unknown) ? undefined : valueDecoder;
   }
 
-  /** May return `raw` itself. */
-  decode(raw: Message): Message<K, V> {
-    // Without a decoder K and V are Buffer.
-    if (this.#key === undefined && this.#value === undefined) return raw as Message<K, V>;
-    return this.decodeCopy(raw);
-  }
-
-  /** Returns a new object, so that `raw` stays as it is if the application changes the message. */
-  decodeCopy(raw: Message): Message<K, V> {
-    const { topic, partition, offset, key, value, highWatermark, timestamp, timestampType, headers } = raw;
+  /** Creates a new message from the fields at a cursor, or from those of a raw message. */
+  decode(
+    { topic, partition, highWatermark }: Pick<Message, 'topic' | 'partition' | 'highWatermark'>,
+    { offset, key, value, timestamp, timestampType, headers }: MessageFields,
+  ): Message<K, V> {
     return {
       topic,
       partition,
       offset,
+      // Without a decoder K and V are Buffer.
       key:
         key === null || this.#key === undefined
           ? (key as K | null)

@@ -131,17 +131,17 @@ describe.each(['0.11.0.3', '2.8.2', '3.9.1'])('transactions of Kafka %s', (kafka
     await second.abort();
     await scene.untilEnd(topic, 4);
     await using member = await scene.member(topic, { properties: COMMITTED });
-    const stream = member.streams.get(topic)?.[0];
+    const stream = member.stream();
     const seen: Message[] = [];
-    for await (const message of stream?.messages({ until: 'end' }) ?? []) seen.push(message);
+    for await (const message of stream.messages({ until: 'end' })) seen.push(message);
     expect(namesOf(seen)).toEqual(['before 0']);
     await first.commit();
     await scene.untilEnd(topic, 5);
     await waitFor(() => member.connector.ownedPartitions()[0]?.highWatermark === 5, {
       description: 'a fetch',
     });
-    await stream?.forEach((message) => seen.push(message), { until: 'end' });
-    await stream?.commitOffsets();
+    await stream.forEach((message) => seen.push(message), { until: 'end' });
+    await stream.commitOffsets();
     expect([namesOf(seen), await scene.stored(topic)]).toEqual([['before 0', 'open 0'], 5]);
   });
 

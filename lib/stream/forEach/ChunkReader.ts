@@ -1,12 +1,14 @@
 import type { ConnectorError } from '../../errors';
 import type { Message } from '../../types';
 import { advanceBeforeEnd, type Chunk, type MessageChunk } from '../BlockingQueue';
-import { rawMessage } from '../decoders';
+import { MessageDecoder } from '../decoders';
 import type { PartitionTopicInfo } from '../PartitionTopicInfo';
 import { ReplayCursor } from '../ReplayCursor';
 
 /** One is read while the next one is fetched. */
 const MOST_CHUNKS = 2;
+/** Tasks keep the original bytes, for retries and `onFailure`. */
+const RAW = new MessageDecoder<Buffer, Buffer>({});
 
 /** Reads the chunks of one partition in one epoch. */
 export class ChunkReader {
@@ -83,7 +85,7 @@ export class ChunkReader {
           if (step === 'end of chunk') this.#shift();
           return messages;
         }
-        const message = rawMessage(chunk);
+        const message = RAW.decode(this.info, chunk.cursor);
         this.nextOffset = message.offset + 1;
         if (messages === undefined) messages = [message];
         else messages.push(message);

@@ -3,15 +3,12 @@ import type { Logger } from '../../logger';
 import type { BlockingQueue } from '../BlockingQueue';
 import type { Lease } from '../Delivery';
 import type { EventLoopTurn } from '../EventLoopTurn';
-import { ALL, keyOf, type PartitionTopicInfo, type Selection } from '../PartitionTopicInfo';
+import { ALL, keyOf, shortList, type PartitionTopicInfo, type Selection } from '../PartitionTopicInfo';
 import { PartitionWork } from './PartitionWork';
 import type { Plan } from './plans';
 import { runTask, type Outcome, type TaskOwner } from './runTask';
 import { SLOW_CHECK_MS, SlowTasks } from './SlowTasks';
 import type { Task } from './Task';
-
-/** More offsets would only make a warning longer. */
-const MOST_NAMED = 10;
 
 const STATE_AFTER = {
   done: 'done',
@@ -87,7 +84,7 @@ export class ForEachLoop<Item, Raw> implements TaskOwner {
   #waitsForTurn = false;
   /** Whether it has just turned. One task starts then, even if other streams have already used up the time. */
   #hasTurn = false;
-  /** Wakes `run`; null while it is awake. */
+  /** Wakes `run`; null while it is awake. A `Wakeup` would add and remove an abort listener for each message. */
   #resume: (() => void) | null = null;
   /** The rebalance that waits for running tasks. */
   #drain: { readonly which: Selection; readonly resolve: () => void } | null = null;
@@ -178,9 +175,8 @@ export class ForEachLoop<Item, Raw> implements TaskOwner {
       this.#abortedCount += work.running.filter((task) => !task.isAborted).length;
       const offsets = work.interrupt(reason);
       if (offsets.length === 0) continue;
-      const more = offsets.length > MOST_NAMED ? ` and ${offsets.length - MOST_NAMED} more` : '';
       this.#source.logger.warn(
-        `processing ${name} at offset ${offsets.slice(0, MOST_NAMED).join(', ')}${more} was interrupted and will be repeated: ` +
+        `processing ${name} at offset ${shortList(offsets)} was interrupted and will be repeated: ` +
           (state === 'unfinished' ? 'it has failed, and its partition is released' : why),
         error === undefined ? undefined : { error },
       );

@@ -96,16 +96,16 @@ export class PartitionWork {
   /**
    * Starts the next task, if there is one that may start.
    *
-   * @param isEnding - whether the loop has failed. It still finishes the messages before the failed one, so that the
+   * @param isFailing - whether the loop has failed. It still finishes the messages before the failed one, so that the
    *   next loop can start there.
    * @throws ConnectorError if the partition cannot be read
    */
-  startNext(isEnding: boolean): Task | undefined {
+  startNext(isFailing: boolean): Task | undefined {
     this.followSeek();
-    if (this.info.paused || (isEnding && this.#unfinishedIndex === Infinity)) return undefined;
+    if (this.info.paused || (isFailing && this.#unfinishedIndex === Infinity)) return undefined;
     if (this.#schedule.order === 'partition' && this.#running.length > 0) return undefined;
-    // Before a release, only tasks start that others have overtaken. Otherwise the next owner would repeat those others.
-    const isOpen = this.#state === 'open' && !isEnding;
+    // Before a release, only overtaken tasks start. Otherwise the next owner would repeat the ones that overtook them.
+    const isOpen = this.#state === 'open' && !isFailing;
     const below = isOpen ? Infinity : Math.min(this.#startedIndex, this.#unfinishedIndex);
     const task =
       takeBelow(this.#split, below) ?? this.#keys?.takeReady(below) ?? (isOpen ? this.#read() : undefined);

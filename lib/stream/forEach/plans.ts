@@ -39,7 +39,10 @@ export function messagePlan<K, V>(
     work,
     maxAhead: options.maxAhead ?? DEFAULT_MESSAGES_AHEAD,
     maxMessages: 1,
-    decode: (messages) => decoder.decodeCopy(firstOf(messages)),
+    decode: (messages) => {
+      const raw = firstOf(messages);
+      return decoder.decode(raw, raw);
+    },
     sizeOf: () => 1,
     rawOf: firstOf,
   };
@@ -59,7 +62,7 @@ export function batchPlan<K, V>(
     decode: (messages) => {
       const decoded: Message<K, V>[] = [];
       try {
-        for (const message of messages) decoded.push(decoder.decodeCopy(message));
+        for (const raw of messages) decoded.push(decoder.decode(raw, raw));
       } catch (error) {
         if (decoded.length === 0) throw error;
       }

@@ -1,3 +1,4 @@
+import { TOPIC_AUTHORIZATION_FAILED } from '../../../lib/kafka/errorCodes';
 import type { KafkaStream, Message } from '../../../lib/types';
 import { brokerWith, range, until } from '../fetch/support/consumption';
 import { MemberUnderTest } from '../fetch/support/MemberUnderTest';
@@ -9,7 +10,6 @@ type Loop = (stream: KafkaStream, see: (message: Message) => void) => Promise<vo
 
 const END = { until: 'end' } as const;
 const NOT_LEADER = 6;
-const TOPIC_AUTHORIZATION_FAILED = 29;
 const LOOPS: Record<string, Loop> = {
   messages: async (stream, see) => {
     for await (const message of stream.messages(END)) see(message);
