@@ -89,14 +89,15 @@ describe('the programs on the pages', () => {
       const hasMessage = async (): Promise<boolean> =>
         /4711/.test(output) || (await readFile(path.join(home, WRITTEN_FILE), 'utf8')).includes('4711');
       await waitFor(hasMessage, { description, details: () => output });
-      child.kill('SIGTERM');
+      // A program that reads to the end exits by itself. A signal during its exit would kill it.
+      if (!code.includes("until: 'end'")) child.kill('SIGTERM');
       return await withDeadline(exited, 30_000, `the end of ${file}`);
     } finally {
       child.kill('SIGKILL');
     }
   }
 
-  it('read a topic, and commit and leave the group at SIGTERM', async () => {
+  it('read a topic, and commit and leave the group at SIGTERM or at its end', async () => {
     const programs = (await Promise.all(PAGES.map(programsOf))).flat();
     expect([...new Set(programs.map(({ page }) => page))]).toEqual(PAGES);
     for (const program of programs.filter(({ code }) => code.includes(ZOOKEEPER_ADDRESS))) {
