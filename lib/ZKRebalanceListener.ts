@@ -33,7 +33,7 @@ export class ZKRebalanceListener implements GroupMembership {
 
   constructor(options: GroupMembershipOptions) {
     this.#options = options;
-    const { config, consumerId, subscription, connect, events, callbacks, logger } = options;
+    const { config, consumerId, subscription, connect, openSession, events, callbacks, logger } = options;
     this.#runs = new RebalanceRuns({
       config,
       callbacks,
@@ -47,6 +47,7 @@ export class ZKRebalanceListener implements GroupMembership {
       consumerId,
       subscription,
       connect,
+      openSession,
       logger: this.#runs.logger,
       events,
       signal: this.#runs.signal,

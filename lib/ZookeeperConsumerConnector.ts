@@ -1,9 +1,7 @@
 import { setMaxListeners } from 'node:events';
 
-import type { ResolvedConfig } from './config/configTable';
 import type { ConnectorSettings } from './config/ConnectorConfig';
-import { resolveConfig } from './config/resolveConfig';
-import { assertConnectorOptions, type ConnectorOptions } from './ConnectorOptions';
+import type { ConnectorOptions } from './ConnectorOptions';
 import { CoordinatorMembership } from './coordinator/CoordinatorMembership';
 import { assertRebalanceListener, type ConsumerRebalanceListener } from './ConsumerRebalanceListener';
 import { Consumption } from './Consumption';
@@ -16,13 +14,10 @@ import { RebalanceCallbacks } from './group/RebalanceCallbacks';
 import type { Subscription } from './group/registration';
 import { filterSubscriptionOf, subscriptionOf } from './group/subscription';
 import { codecsWith } from './kafka/compression/codecs';
-import { connectWith } from './fetch/connectWith';
-import type { Connect } from './kafka/metadataFromAnyOf';
-import { guarded, silentLogger, type Logger } from './logger';
-import { consoleLogger } from './logging/consoleLogger';
 import { logEvents } from './logging/eventLog';
 import { ManualPositions } from './offsets/ManualPositions';
 import { partitionsGiven } from './offsets/partitionArguments';
+import { setUpClient, type ClientSetup } from './setUpClient';
 import { EventLoopTurn } from './stream/EventLoopTurn';
 import { MessageStream } from './stream/MessageStream';
 import { assertStreamOptions } from './stream/streamOptions';
@@ -60,10 +55,7 @@ export class ZookeeperConsumerConnector implements AsyncDisposable {
    */
   readonly closed: Promise<void>;
 
-  readonly #config: ResolvedConfig;
-  /** Opens connections to brokers. */
-  readonly #connect: Connect;
-  readonly #logger: Logger;
+  readonly #client: ClientSetup;
   readonly #events: Events;
   /** Controls streams, positions and fetchers. */
   readonly #consumption: Consumption;
@@ -89,27 +81,18 @@ export class ZookeeperConsumerConnector implements AsyncDisposable {
    * Checks all settings. Does not connect yet.
    *
    * @param config - `group.id` is required, and `zookeeper.connect` or, with `group.membership=coordinator`, `bootstrap.servers`
-   * @param options - `logger`, `signal`, `codecs`
+   * @param options - see {@link ConnectorOptions}
    * @throws ConnectorError CONFIG_INVALID with all problems in `context.faults`
    */
   constructor(config: ConnectorSettings, options: ConnectorOptions = {}) {
-    const { config: resolved, security, warnings } = resolveConfig(config);
-    this.#config = resolved;
-    this.#connect = connectWith(resolved, security);
-    assertConnectorOptions(options);
-    const { logger = consoleLogger(resolved['group.id']), signal } = options;
-    this.#logger = guarded(logger ?? silentLogger);
-    for (const warning of warnings) this.#logger.warn(warning);
+    this.#client = setUpClient(config, options);
+    const { config: resolved, logger } = this.#client;
+    const { signal } = options;
     this.#callbacks = this.#callbacksTo({});
     this.consumerId = consumerIdString(resolved['group.id'], resolved['consumer.id']);
-    this.#events = new Events(this.#logger);
-    logEvents(this.#events, this.#logger, resolved['group.membership']);
-    this.#consumption = new Consumption(
-      resolved,
-      this.#events,
-      this.#logger,
-      codecsWith(options.codecs ?? {}),
-    );
+    this.#events = new Events(logger);
+    logEvents(this.#events, logger, resolved['group.membership']);
+    this.#consumption = new Consumption(resolved, this.#events, logger, codecsWith(options.codecs ?? {}));
     this.#positions = new ManualPositions({
       consumption: this.#consumption,
       untilClaimed: () => this.#untilClaimed(),
@@ -287,7 +270,8 @@ export class ZookeeperConsumerConnector implements AsyncDisposable {
   }
 
   #callbacksTo(listener: ConsumerRebalanceListener): RebalanceCallbacks {
-    return new RebalanceCallbacks(listener, this.#config['rebalance.drain.timeout.ms'], this.#logger);
+    const { config, logger } = this.#client;
+    return new RebalanceCallbacks(listener, config['rebalance.drain.timeout.ms'], logger);
   }
 
   /** Streams exist as soon as they are requested, so a second call in the meantime is rejected, too. */
@@ -309,11 +293,11 @@ export class ZookeeperConsumerConnector implements AsyncDisposable {
         ...options,
         topic,
         turn: this.#turn,
-        logger: this.#logger,
+        logger: this.#client.logger,
         commit: (queue) => this.#positions.commitStream(queue),
         threadId: threadId(this.consumerId, n),
-        maxChunks: this.#config['queued.max.message.chunks'],
-        timeoutMs: this.#config['consumer.timeout.ms'],
+        maxChunks: this.#client.config['queued.max.message.chunks'],
+        timeoutMs: this.#client.config['consumer.timeout.ms'],
         onFailure: ({ topic, partition }, error) =>
           this.#events.emit('partition:failed', { topic, partition, error }),
       });
@@ -325,16 +309,14 @@ export class ZookeeperConsumerConnector implements AsyncDisposable {
     this.#phase = 'connecting';
     for (const stream of streams) this.#consumption.addStream(stream);
     const Membership =
-      this.#config['group.membership'] === 'zookeeper' ? ZKRebalanceListener : CoordinatorMembership;
+      this.#client.config['group.membership'] === 'zookeeper' ? ZKRebalanceListener : CoordinatorMembership;
     this.#listener = new Membership({
-      config: this.#config,
+      ...this.#client,
       consumerId: this.consumerId,
       subscription,
       consumption: this.#consumption,
       events: this.#events,
-      logger: this.#logger,
       callbacks: this.#callbacks,
-      connect: this.#connect,
       onFenced: (error) => void (this.#shutdown ??= this.#close(error)),
     });
     try {
@@ -354,9 +336,9 @@ export class ZookeeperConsumerConnector implements AsyncDisposable {
     if (this.#shutdown !== null) return this.#shutdown;
     this.#phase = 'active';
     startPeriodicTasks({
-      config: this.#config,
+      config: this.#client.config,
       consumption: this.#consumption,
-      logger: this.#logger,
+      logger: this.#client.logger,
       check: () => this.#listener?.trigger('interval'),
       signal: this.#closing.signal,
     });

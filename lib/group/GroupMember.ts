@@ -1,20 +1,19 @@
 import { parseBootstrapServers } from '../config/bootstrapServers';
 import type { ResolvedConfig } from '../config/configTable';
-import { parseZookeeperAuth } from '../config/zookeeperAuth';
 import type { BrokerEndpoint } from '../kafka/brokerVersions';
 import type { Connect } from '../kafka/metadataFromAnyOf';
 import type { Logger } from '../logger';
 import type { OffsetStore } from '../offsets/OffsetStore';
 import { offsetStoreOf } from '../offsets/offsetStoreOf';
 import { inParallel } from '../util/inParallel';
-import { parseConnectString } from '../zookeeper/connectString';
-import { BROKER_TOPICS_PATH, CONSUMERS_PATH, GroupPaths } from '../zookeeper/paths';
-import { ZookeeperSession, type SessionOptions, type SessionState } from '../zookeeper/ZookeeperSession';
+import { BROKER_TOPICS_PATH, GroupPaths } from '../zookeeper/paths';
+import type { SessionState, ZookeeperSession } from '../zookeeper/ZookeeperSession';
 import type { Assignment, TopicToAssign } from './assignment';
 import { ClusterView } from './ClusterView';
 import { consumerOfThread } from './consumerId';
 import { ConsumerRegistry, type RegisteredMember } from './ConsumerRegistry';
 import { excludedTopics, GroupSubscriptions } from './GroupSubscriptions';
+import type { OpenSession } from './openSessionWith';
 import { PartitionOwnership, type AssignedPartition } from './PartitionOwnership';
 import { rangeAssign } from './rangeAssignor';
 import type { Registration, Subscription } from './registration';
@@ -36,6 +35,7 @@ export interface GroupMemberOptions {
   readonly consumerId: string;
   readonly subscription: Subscription;
   readonly connect: Connect;
+  readonly openSession: OpenSession;
   /** How many owner nodes this member has created in all its sessions, by topic. */
   readonly ownersMade: Map<string, number>;
   /** Logs a repeated problem only once. */
@@ -105,27 +105,14 @@ export class GroupMember {
   static async join(options: GroupMemberOptions, last: ZookeeperSession | null): Promise<GroupMember> {
     const { config, logger, signal, events } = options;
     const paths = new GroupPaths(config['group.id']);
-    const { hosts: servers, chroot } = parseConnectString(config['zookeeper.connect']);
-    const auth = config['zookeeper.auth'];
-    const sessionOptions: SessionOptions = {
-      servers,
-      chroot,
-      logger,
-      signal,
-      sessionTimeoutMs: config['zookeeper.session.timeout.ms'],
-      connectionTimeoutMs: config['zookeeper.connection.timeout.ms'],
-      credentials: auth === undefined ? undefined : parseZookeeperAuth(auth),
-      // As in Kafka, everyone may create groups below the common parent.
-      accessOf: (path) => (config['zookeeper.set.acl'] && path !== CONSUMERS_PATH ? 'creator' : 'open'),
-      onWatch: (path) => {
-        if (path === paths.ids) events.membersChanged();
-        else if (path.startsWith(BROKER_TOPICS_PATH)) events.topicChanged();
-        else if (path.startsWith(`${paths.owners}/`) && member.ownership.watchFired(path))
-          events.conflictGone();
-      },
-      onState: (state) => events.stateChanged(state, session),
+    const onWatch = (path: string): void => {
+      if (path === paths.ids) events.membersChanged();
+      else if (path.startsWith(BROKER_TOPICS_PATH)) events.topicChanged();
+      else if (path.startsWith(`${paths.owners}/`) && member.ownership.watchFired(path))
+        events.conflictGone();
     };
-    const session = await ZookeeperSession.open(sessionOptions, last);
+    const onState = (state: SessionState): void => events.stateChanged(state, session);
+    const session = await options.openSession({ logger, signal, onWatch, onState }, last);
     events.stateChanged('connected', session);
     const member = new GroupMember(options, session, paths);
     try {

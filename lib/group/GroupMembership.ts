@@ -4,6 +4,7 @@ import type { Events, RebalanceTrigger } from '../events';
 import type { Connect } from '../kafka/metadataFromAnyOf';
 import type { Logger } from '../logger';
 import type { SessionState } from '../zookeeper/sessionTypes';
+import type { OpenSession } from './openSessionWith';
 import type { RebalanceCallbacks } from './RebalanceCallbacks';
 import type { Subscription } from './registration';
 
@@ -15,6 +16,7 @@ export interface GroupMembershipOptions {
   readonly callbacks: RebalanceCallbacks;
   readonly consumption: Consumption;
   readonly connect: Connect;
+  readonly openSession: OpenSession;
   readonly events: Events;
   readonly logger: Logger;
 }

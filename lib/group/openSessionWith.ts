@@ -1,0 +1,30 @@
+import type { ConfigResult } from '../config/resolveConfig';
+import { parseZookeeperAuth } from '../config/zookeeperAuth';
+import { parseConnectString } from '../zookeeper/connectString';
+import { CONSUMERS_PATH } from '../zookeeper/paths';
+import { ZookeeperSession, type SessionOptions } from '../zookeeper/ZookeeperSession';
+
+/** Opens a ZooKeeper session. `last` is the previous session of the same member, whose nodes may still exist. */
+export type OpenSession = (
+  options: Pick<SessionOptions, 'logger' | 'signal' | 'onWatch' | 'onState'>,
+  last: ZookeeperSession | null,
+) => Promise<ZookeeperSession>;
+
+/** How sessions are opened with these settings. */
+export function openSessionWith({ config }: ConfigResult): OpenSession {
+  return (options, last) => {
+    const { hosts: servers, chroot } = parseConnectString(config['zookeeper.connect']);
+    const auth = config['zookeeper.auth'];
+    const sessionOptions: SessionOptions = {
+      ...options,
+      servers,
+      chroot,
+      sessionTimeoutMs: config['zookeeper.session.timeout.ms'],
+      connectionTimeoutMs: config['zookeeper.connection.timeout.ms'],
+      credentials: auth === undefined ? undefined : parseZookeeperAuth(auth),
+      // As in Kafka, everyone may create groups below the common parent.
+      accessOf: (path) => (config['zookeeper.set.acl'] && path !== CONSUMERS_PATH ? 'creator' : 'open'),
+    };
+    return ZookeeperSession.open(sessionOptions, last);
+  };
+}

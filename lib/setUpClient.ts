@@ -1,0 +1,26 @@
+import { resolveConfig, type ResolvedConfig } from './config/resolveConfig';
+import { assertConnectorOptions, type ConnectorOptions } from './ConnectorOptions';
+import { connectWith } from './fetch/connectWith';
+import { openSessionWith, type OpenSession } from './group/openSessionWith';
+import type { Connect } from './kafka/metadataFromAnyOf';
+import { guarded, silentLogger, type Logger } from './logger';
+import { consoleLogger } from './logging/consoleLogger';
+
+/** What a client needs to talk to a cluster. */
+export interface ClientSetup {
+  readonly config: ResolvedConfig;
+  readonly logger: Logger;
+  readonly connect: Connect;
+  readonly openSession: OpenSession;
+}
+
+/** Checks settings and options, and logs their warnings. Does not connect. */
+export function setUpClient(settings: unknown, options: ConnectorOptions): ClientSetup {
+  const resolved = resolveConfig(settings);
+  const { config, security, warnings } = resolved;
+  assertConnectorOptions(options);
+  const { logger: given = consoleLogger(config['group.id']) } = options;
+  const logger = guarded(given ?? silentLogger);
+  for (const warning of warnings) logger.warn(warning);
+  return { config, logger, connect: connectWith(config, security), openSession: openSessionWith(resolved) };
+}
