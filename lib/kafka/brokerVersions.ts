@@ -18,6 +18,9 @@ import { OFFSET_COMMIT_API_KEY, type OffsetCommitVersion } from './offsetCommit'
 import { OFFSET_FETCH_API_KEY, type OffsetFetchVersion } from './offsetFetch';
 import { SASL_AUTHENTICATE_API_KEY, SASL_HANDSHAKE_API_KEY } from './sasl/saslRequests';
 
+export const DELETE_GROUPS_API_KEY = 42;
+export const CONSUMER_GROUP_DESCRIBE_API_KEY = 69;
+
 /** A broker's address, and what is known about the broker. */
 export interface BrokerEndpoint {
   readonly id?: number;
@@ -44,6 +47,10 @@ export interface BrokerVersions {
   readonly syncGroup: SyncGroupVersion | null;
   readonly heartbeat: HeartbeatVersion | null;
   readonly leaveGroup: LeaveGroupVersion | null;
+  /** Null before Kafka 1.1. */
+  readonly deleteGroups: 0 | null;
+  /** Null if the broker does not have the group protocol of KIP-848. */
+  readonly consumerGroupDescribe: 0 | null;
 }
 
 /** How SASL tokens are sent: raw, or inside SaslAuthenticate requests (KIP-152). */
@@ -81,6 +88,8 @@ export function versionsWithoutAnswer({ registrationVersion = 1 }: BrokerEndpoin
     syncGroup: membership,
     heartbeat: membership,
     leaveGroup: membership,
+    deleteGroups: null,
+    consumerGroupDescribe: null,
   };
 }
 
@@ -133,6 +142,8 @@ export function chooseVersions(endpoint: BrokerEndpoint, answer: ApiVersionsAnsw
     syncGroup: best<SyncGroupVersion>(SYNC_GROUP_API_KEY, [3, 1, 0]),
     heartbeat: best<HeartbeatVersion>(HEARTBEAT_API_KEY, [3, 1, 0]),
     leaveGroup: best<LeaveGroupVersion>(LEAVE_GROUP_API_KEY, [1, 0]),
+    deleteGroups: best(DELETE_GROUPS_API_KEY, [0]),
+    consumerGroupDescribe: best(CONSUMER_GROUP_DESCRIBE_API_KEY, [0]),
   };
 }
 

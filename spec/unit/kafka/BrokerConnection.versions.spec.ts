@@ -34,7 +34,8 @@ const askedTimes = (broker: FakeBroker): number =>
   broker.requests.filter((request) => request.apiKey === API_VERSIONS).length;
 
 /** Of a broker that names none of these requests. */
-const NO_GROUPS = { joinGroup: null, syncGroup: null, heartbeat: null, leaveGroup: null };
+const NO_ADMIN = { deleteGroups: null, consumerGroupDescribe: null };
+const NO_GROUPS = { ...NO_ADMIN, joinGroup: null, syncGroup: null, heartbeat: null, leaveGroup: null };
 
 describe('BrokerConnection.connect', () => {
   it.each<
@@ -179,6 +180,7 @@ describe('BrokerConnection.connect', () => {
           expect(connection.versions).toEqual({
             ...{ fetch, fetchNearest: null, offsetCommit, ...expected },
             ...{ joinGroup: groups, syncGroup: groups, heartbeat: groups, leaveGroup: groups },
+            ...NO_ADMIN,
           });
         }
         expect(broker.sockets).toHaveLength(6);
