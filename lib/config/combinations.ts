@@ -2,7 +2,7 @@ import { shownValue } from '../util/shownValue';
 import { namesEncryption } from './bootstrapServers';
 import { CONFIG_TABLE, type ResolvedConfig } from './configTable';
 import type { GivenSettings } from './givenSettings';
-import { expectedText } from './settingText';
+import { noEffectText } from './settingText';
 import type { IntSetting, Setting } from './settingTypes';
 import { readSettingValue, type ConfigValue } from './settingValue';
 
@@ -20,10 +20,6 @@ export function combinationFaults(
     if (limit === undefined) continue;
     const got = given.has(name) ? `got ${shownValue(given.get(name))}` : `the default is ${value}`;
     faults.push(`${nameOf(name)}: ${got}; expected ${limit.text}, the value of ${nameOf(limit.from)}`);
-  }
-  if (values.get('zookeeper.set.acl') === true && !given.has('zookeeper.auth')) {
-    const right = expectedText(CONFIG_TABLE['zookeeper.auth']);
-    faults.push(`zookeeper.set.acl: is true, but zookeeper.auth is missing; expected ${right} there`);
   }
   const protocol = values.get('security.protocol');
   const servers = values.get('bootstrap.servers');
@@ -63,10 +59,7 @@ export function combinationWarnings(
     );
   }
   const warnings: string[] = [];
-  if (ignored.size > 0) {
-    const verb = ignored.size === 1 ? 'has' : 'have';
-    warnings.push(`${[...ignored.keys()].join(', ')} ${verb} no effect: group.membership is zookeeper.`);
-  }
+  if (ignored.size > 0) warnings.push(noEffectText([...ignored.keys()], 'group.membership is zookeeper'));
   if (config['dual.commit.enabled'] && config['offsets.storage'] === 'zookeeper') {
     warnings.push('dual.commit.enabled has no effect: offsets.storage is zookeeper.');
   }

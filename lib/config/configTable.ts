@@ -2,7 +2,8 @@ import { FETCH_SETTINGS } from './settings/fetchSettings';
 import { GROUP_SETTINGS } from './settings/groupSettings';
 import { OFFSET_SETTINGS } from './settings/offsetSettings';
 import { REBALANCE_SETTINGS } from './settings/rebalanceSettings';
-import { SASL_SETTINGS, TLS_SETTINGS } from './settings/securitySettings';
+import { SASL_SETTINGS } from './settings/saslSettings';
+import { TLS_SETTINGS } from './settings/securitySettings';
 import { ZOOKEEPER_SETTINGS } from './settings/zookeeperSettings';
 import type { Membership, Setting, Settings, ValueOf } from './settingTypes';
 

@@ -1,4 +1,5 @@
 import { CONFIG_TABLE, settingIn } from './configTable';
+import { noEffectText } from './settingText';
 import type { Membership, Setting } from './settingTypes';
 import { readSettingValue } from './settingValue';
 
@@ -42,12 +43,33 @@ export function givenSettings(
         warnings.push(`${other} has no effect: ${own} has another value, and is used instead.`);
       }
     }
+    if (setting.emptyIsUnset && isBlank(given.get(name))) given.delete(name);
     if (only !== undefined && only !== membership && given.has(name)) {
       ignored.set(name, given.get(name));
       given.delete(name);
     }
   }
+  warnings.push(...dropSwitchedOff(given));
   return { given, ignored, nameOf: (name) => names.get(name) ?? name, warnings };
+}
+
+function isBlank(value: unknown): boolean {
+  return typeof value === 'string' && value.trim() === '';
+}
+
+/** Removes the settings that need a switch which is off, and returns a warning for each such switch. */
+function dropSwitchedOff(given: Map<string, unknown>): string[] {
+  const settings = Object.entries<Setting>(CONFIG_TABLE);
+  return settings.flatMap(([switchName, setting]) => {
+    const names = settings
+      .filter(([name, { needs }]) => needs === switchName && given.has(name))
+      .map(([name]) => name);
+    if (names.length === 0) return [];
+    const read = readSettingValue(setting, given.get(switchName) ?? setting.default);
+    if ('value' in read && read.value === true) return [];
+    for (const name of names) given.delete(name);
+    return [noEffectText(names, `${switchName} is false`)];
+  });
 }
 
 /** Whether both names were given, with values that do not mean the same. */

@@ -4,13 +4,15 @@ import type { BrokerSecurity } from '../kafka/brokerSecurity';
 import { excerpt } from '../util/excerpt';
 import { hiddenValue } from '../util/shownValue';
 import { combinationFaults, combinationWarnings } from './combinations';
-import { CONFIG_TABLE, settingIn, type ResolvedConfig } from './configTable';
+import { CONFIG_TABLE, settingIn, type ConfigKey, type ResolvedConfig } from './configTable';
 import { givenSettings, membershipIn, type GivenSettings } from './givenSettings';
 import { readingWarnings } from './loadConsumerProperties';
 import { isExternalName, similarName, unknownNameWarnings } from './propertyNames';
 import { brokerSecurity } from './security/brokerSecurity';
+import type { LoginOptions } from './security/loginOptions';
 import type { SecurityInput } from './security/securityInput';
 import { unmetRequestFaults } from './security/unmetRequests';
+import { zookeeperSecurity, type ZookeeperSecurity } from './security/zookeeperSecurity';
 import { expectedText } from './settingText';
 import { MAX_INT, type Setting } from './settingTypes';
 import { readSettingValue, type ConfigValue } from './settingValue';
@@ -21,6 +23,8 @@ export interface ConfigResult {
   readonly config: ResolvedConfig;
   /** How to connect to brokers, with the certificates and keys from the files in the settings. */
   readonly security: BrokerSecurity;
+  /** The same for ZooKeeper. */
+  readonly zookeeper: ZookeeperSecurity;
   /** Sentences for the log, mostly about settings that have no effect. */
   readonly warnings: string[];
 }
@@ -35,7 +39,7 @@ type Values = Map<string, ConfigValue | undefined>;
  * Checks the settings of a connector, adds the defaults and reads the files of certificates and keys. If anything is wrong,
  * it throws CONFIG_INVALID with all faults.
  */
-export function resolveConfig(input: unknown): ConfigResult {
+export function resolveConfig(input: unknown, logins: LoginOptions = {}): ConfigResult {
   const properties = givenProperties(input);
   const membership = membershipIn(properties);
   const settings: SettingsByName = new Map(
@@ -65,7 +69,9 @@ export function resolveConfig(input: unknown): ConfigResult {
   fillDefaults(settings, given, values);
   lowerOthers(settings, values);
   faults.push(...combinationFaults(settings, givenParts, values));
-  const security = brokerSecurity(securityInput({ given, unknown, values, faults, warnings }));
+  const checked = securityInput({ given, unknown, values, faults, warnings });
+  const security = brokerSecurity(checked, logins);
+  const zookeeper = zookeeperSecurity(checked);
   faults.push(
     ...unmetRequestFaults(given, unknown, {
       brokersHaveTls: security.protocol.endsWith('SSL'),
@@ -75,7 +81,7 @@ export function resolveConfig(input: unknown): ConfigResult {
   if (faults.length > 0) throw configError(faults);
   // The loops have set a checked value for each name in the table.
   const config = Object.freeze(Object.fromEntries(values)) as unknown as ResolvedConfig;
-  return { config, security, warnings: [...warnings, ...combinationWarnings(givenParts, config)] };
+  return { config, security, zookeeper, warnings: [...warnings, ...combinationWarnings(givenParts, config)] };
 }
 
 function securityInput(parts: {
@@ -87,11 +93,8 @@ function securityInput(parts: {
 }): SecurityInput {
   const { given, unknown, values, faults, warnings } = parts;
   return {
-    isGiven: (name) => given.has(name),
-    valueOf: (name) => {
-      const value = values.get(name);
-      return typeof value === 'string' ? value : undefined;
-    },
+    isGiven: (name) => given.has(name) && !unknown.includes(name),
+    valueOf: <K extends ConfigKey>(name: K) => values.get(name) as ResolvedConfig[K] | undefined,
     hintFor: (name) => meantHint(name, unknown),
     faults,
     warnings,

@@ -69,3 +69,8 @@ export function writingAdvice(value: string): string | undefined {
   if (/^(["'])[^]*\1$/.test(value.trim())) return 'remove the quotes, because they are part of the value';
   return undefined;
 }
+
+/** The warning about settings that have no effect. */
+export function noEffectText(names: readonly string[], why: string): string {
+  return `${names.join(', ')} ${names.length === 1 ? 'has' : 'have'} no effect: ${why}.`;
+}

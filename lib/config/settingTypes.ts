@@ -16,11 +16,16 @@ interface SettingBase {
     | 'org.apache.kafka.clients.consumer.ConsumerConfig'
     | 'org.apache.kafka.common.config.SaslConfigs'
     | 'org.apache.kafka.common.config.SslConfigs'
+    | 'org.apache.zookeeper.client.ZKClientConfig'
     | 'this package';
   /** The name of the same setting in the Java consumer. Both names work in all groups. */
   readonly javaName?: string;
   /** The setting has an effect only in groups of this kind. In others, its value is not even checked. */
   readonly only?: Membership;
+  /** A boolean setting. Unless it is true, this one has no effect and is not checked. */
+  readonly needs?: string;
+  /** A blank text counts as not given. */
+  readonly emptyIsUnset?: true;
 }
 
 /** The default is a part of another setting's value, or all of it, within these limits. */

@@ -16,35 +16,46 @@ const NOT_TLS = new Set([
   ...['ERR_SSL_RECORD_LAYER_FAILURE', 'ERR_SSL_UNKNOWN_PROTOCOL', 'ERR_SSL_BAD_RECORD_TYPE'],
 ]);
 
-/**
- * Explains a permanent TLS error and names the setting to check. Returns undefined for all other errors.
- */
-export function tlsAdvice(error: unknown): string | undefined {
+/** What a kind of server and its settings are called. */
+const WORDS = {
+  broker: {
+    server: 'the broker',
+    ssl: 'ssl',
+    trust: 'ssl.truststore.location and ssl.truststore.certificates',
+    hosts: 'advertised.listeners of the broker',
+    tlsSwitch: 'security.protocol',
+  },
+  zookeeper: {
+    server: 'the server',
+    ssl: 'zookeeper.ssl',
+    trust: 'zookeeper.ssl.truststore.location',
+    hosts: 'zookeeper.connect',
+    tlsSwitch: 'zookeeper.ssl.client.enable',
+  },
+} as const;
+
+/** Explains a permanent TLS error and names the setting to check. Returns undefined for all other errors. */
+export function tlsAdvice(error: unknown, peer: keyof typeof WORDS = 'broker'): string | undefined {
+  const { server, ssl, trust, hosts, tlsSwitch } = WORDS[peer];
   const code = opensslCode(error);
-  if (UNTRUSTED.has(code))
-    return "the broker's certificate is not trusted; check ssl.truststore.location and ssl.truststore.certificates";
+  if (UNTRUSTED.has(code)) return `${server}'s certificate is not trusted; check ${trust}`;
   if (OUT_OF_TIME.has(code)) {
-    return (
-      "a certificate in the broker's chain has expired, or this machine's clock is wrong; renew it on the broker, or in " +
-      'ssl.truststore.location and ssl.truststore.certificates'
-    );
+    return `a certificate in ${server}'s chain has expired, or this machine's clock is wrong; renew it on ${server}, or in ${trust}`;
   }
   if (code === 'ERR_TLS_CERT_ALTNAME_INVALID') {
-    return (
-      "the broker's certificate is for another host; check advertised.listeners of the broker, or set " +
-      'ssl.endpoint.identification.algorithm to an empty text'
-    );
+    return `${server}'s certificate is for another host; check ${hosts}, or set ${ssl}.endpoint.identification.algorithm to an empty text`;
   }
-  if (NOT_TLS.has(code)) return 'the server does not use TLS; check security.protocol';
+  if (NOT_TLS.has(code)) return `the server does not use TLS; check ${tlsSwitch}`;
   if (/ALERT_PROTOCOL_VERSION|UNSUPPORTED_PROTOCOL|NO_PROTOCOLS_AVAILABLE/.test(code))
-    return 'no common TLS version; check ssl.enabled.protocols';
-  if (/NO_(SHARED_)?CIPHER|NO_CIPHERS/.test(code)) return 'no common cipher suite; check ssl.cipher.suites';
+    return `no common TLS version; check ${ssl}.enabled.protocols`;
+  if (/NO_(SHARED_)?CIPHER|NO_CIPHERS/.test(code))
+    return `no common cipher suite; check ${ssl}.cipher.suites`;
   if (/ALERT_HANDSHAKE_FAILURE/.test(code)) {
-    return 'the broker aborted the handshake: it requires a client certificate (ssl.keystore.location) or another cipher suite (ssl.cipher.suites)';
+    return `${server} aborted the handshake: it requires a client certificate (${ssl}.keystore.location) or another cipher suite (${ssl}.cipher.suites)`;
   }
   // Without a client certificate, Kafka 0.9 and 0.10 repeat their last handshake message instead of sending an alert.
   if (/ALERT_.*(CERTIFICATE|UNKNOWN_CA|ACCESS_DENIED)/.test(code) || code === 'ERR_SSL_UNEXPECTED_MESSAGE')
-    return "the broker rejects this client's certificate or requires one; check ssl.keystore.location";
+    return `${server} rejects this client's certificate or requires one; check ${ssl}.keystore.location`;
   return undefined;
 }
 

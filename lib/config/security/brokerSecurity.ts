@@ -6,8 +6,10 @@ import {
   type SecurityProtocol,
 } from '../../kafka/brokerSecurity';
 import { expectedText } from '../settingText';
-import { SASL_SETTINGS, TLS_SETTINGS } from '../settings/securitySettings';
+import { SASL_SETTINGS } from '../settings/saslSettings';
+import { TLS_SETTINGS } from '../settings/securitySettings';
 import { parseJaasConfig, PLAIN_LOGIN_MODULE, SCRAM_LOGIN_MODULE } from './jaasConfig';
+import type { LoginOptions } from './loginOptions';
 import { addFault, warnOfNoEffect, type SecurityInput, type SecurityKey } from './securityInput';
 import { tlsSettings } from './tlsContext';
 
@@ -15,7 +17,7 @@ const TLS_KEYS = keysOf(TLS_SETTINGS).filter((name) => name !== 'security.protoc
 const SASL_KEYS = keysOf(SASL_SETTINGS);
 
 /** How to connect to brokers. Reads the store files. If it reports faults, its result must not be used. */
-export function brokerSecurity(input: SecurityInput): BrokerSecurity {
+export function brokerSecurity(input: SecurityInput, _logins: LoginOptions): BrokerSecurity {
   const protocol = input.valueOf('security.protocol') as SecurityProtocol | undefined;
   // The value was refused, so it is not known which of the other settings matter.
   if (protocol === undefined) return PLAINTEXT;

@@ -69,7 +69,11 @@ function sourcesInText(input: SecurityInput): Record<'key' | 'chain', Source> | 
   return key && chain && { key, chain };
 }
 
-function sourceInText(input: SecurityInput, name: SecurityKey, expected: string): Source | undefined {
+function sourceInText(
+  input: SecurityInput,
+  name: 'ssl.keystore.key' | 'ssl.keystore.certificate.chain',
+  expected: string,
+): Source | undefined {
   const text = input.valueOf(name);
   return text === undefined ? undefined : { name, text, subject: `got ${hiddenValue(text)}`, expected };
 }

@@ -1,13 +1,14 @@
-import type { SASL_SETTINGS, TLS_SETTINGS } from '../settings/securitySettings';
+import type { ConfigKey, ResolvedConfig } from '../configTable';
+import { noEffectText } from '../settingText';
 
-export type SecurityKey = keyof typeof TLS_SETTINGS | keyof typeof SASL_SETTINGS;
+export type SecurityKey = ConfigKey;
 
-/** The security settings, each of them checked, and what is found to be wrong with them together. */
+/** The settings, each of them checked, and what is found to be wrong with the security settings together. */
 export interface SecurityInput {
   /** Also true if the value was refused, which has been reported then. */
   isGiven(name: SecurityKey): boolean;
   /** The value or the default; undefined if there is neither, or if the given value was refused. */
-  valueOf(name: SecurityKey): string | undefined;
+  valueOf<K extends SecurityKey>(name: K): ResolvedConfig[K] | undefined;
   /** ` (found "x" instead)` if an unknown property has a similar name, otherwise empty. */
   hintFor(name: SecurityKey): string;
   readonly faults: string[];
@@ -21,8 +22,7 @@ export function addFault(input: SecurityInput, name: SecurityKey, wrong: string,
 
 /** Warns about settings that have no effect. */
 export function warnOfNoEffect(input: SecurityInput, names: readonly SecurityKey[], why: string): void {
-  const verb = names.length === 1 ? 'has' : 'have';
-  input.warnings.push(`${names.join(', ')} ${verb} no effect: ${why}.`);
+  input.warnings.push(noEffectText(names, why));
 }
 
 /** Whether a setting was given with a value that was refused, so that nothing more can be said about it. */

@@ -4,13 +4,29 @@ import { expectedText } from '../settingText';
 import { TLS_SETTINGS } from '../settings/securitySettings';
 import { keyPair } from './keyStore';
 import { opensslReason } from './pem';
-import { addFault, type SecurityInput } from './securityInput';
+import { addFault, type SecurityInput, type SecurityKey } from './securityInput';
 import type { KeyPair } from './storeFile';
 import { isOfTls13, parseCipherSuites, parseTlsVersions } from './tlsProtocol';
 import { trustedCertificates } from './trustStore';
 
 /** The TLS settings for a protocol that uses TLS; undefined if a fault was reported, here or before. */
-export function tlsSettings(input: SecurityInput): TlsSettings | undefined {
+export function tlsSettings(all: SecurityInput, prefix: '' | 'zookeeper.' = ''): TlsSettings | undefined {
+  const full = <K extends SecurityKey>(name: K): K => `${prefix}${name}` as K;
+  const input: SecurityInput = {
+    isGiven: (name) => all.isGiven(full(name)),
+    valueOf: (name) => all.valueOf(full(name)),
+    hintFor: (name) => all.hintFor(full(name)),
+    faults: [],
+    warnings: [],
+  };
+  const settings = readTlsSettings(input);
+  const withFullNames = (text: string): string => text.replace(/(?<=^| )ssl\./g, `${prefix}ssl.`);
+  all.faults.push(...input.faults.map(withFullNames));
+  all.warnings.push(...input.warnings.map(withFullNames));
+  return settings;
+}
+
+function readTlsSettings(input: SecurityInput): TlsSettings | undefined {
   const before = input.faults.length;
   const trusted = trustedCertificates(input);
   const own = keyPair(input) ?? {};

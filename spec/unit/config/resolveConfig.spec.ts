@@ -75,6 +75,7 @@ describe('resolveConfig', () => {
         'sasl.jaas.config': undefined,
       },
       security: { protocol: 'PLAINTEXT' },
+      zookeeper: {},
       warnings: [],
     });
   });

@@ -1,0 +1,2 @@
+/** The constructor options that take part in a login. */
+export type LoginOptions = object;
