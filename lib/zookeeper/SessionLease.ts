@@ -24,6 +24,8 @@ export class SessionLease implements Lease {
   provedUntilMs = 0;
   /** When it ends, by Date.now(); 0 if it is over. */
   endsAtMs = 0;
+  /** When the last request that proved the session was sent, by performance.now(); null before the first. */
+  provedAtMs: number | null = null;
   readonly #events: SessionLeaseEvents;
   /** The state of the event loop at the last proof. */
   #loadBefore = performance.eventLoopUtilization();
@@ -59,6 +61,7 @@ export class SessionLease implements Lease {
 
   /** Extends the proof. The leader started the session's timeout at this moment or later. */
   extend(from: Moment, timeoutMs: number): void {
+    this.provedAtMs = from.ms;
     this.provedUntilMs = from.ms + timeoutMs;
     this.endsAtMs = from.wallMs + timeoutMs;
     this.#isDoubted = false;
