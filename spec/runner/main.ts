@@ -6,7 +6,7 @@ import { inLanes, type Task } from './inLanes';
 import { describeLeftOut } from './leftOut';
 import { countsLine, describeOutcome, sum, type Outcome } from './outcome';
 import { plannedRuns, type PlannedRun } from './plannedRuns';
-import { whatLacks } from './requirements';
+import { usesJava, whatLacks } from './requirements';
 import { PROCESS_LIMIT_MS, runJest } from './runJest';
 import { readArguments, UsageError, type RunnerArguments } from './runnerArguments';
 import { projectOf } from './specFiles';
@@ -50,8 +50,8 @@ async function runAll(runs: readonly PlannedRun[], withCheck: boolean): Promise<
     if (withCheck) await taskOf(runCheck)();
     for (const task of tasksOf(packing)) await task();
   };
-  const withoutJava = tasksOf(runs.filter((run) => run.needs !== 'java' && !packing.includes(run)));
-  const withJava = tasksOf(runs.filter(({ needs }) => needs === 'java'));
+  const withoutJava = tasksOf(runs.filter((run) => !usesJava(run.needs) && !packing.includes(run)));
+  const withJava = tasksOf(runs.filter(({ needs }) => usesJava(needs)));
   // Most specs wait for timeouts more than they compute, so two cores serve four lanes. The empty one helps the others.
   const lanes = [[building], withoutJava, withJava, []];
   await inLanes(availableParallelism() > 1 ? lanes : [lanes.flat()]);

@@ -1,6 +1,6 @@
 import type { ClusterKind } from '../support/cluster/clusterKinds';
 import { canUseRealClusters } from './canUseRealClusters';
-import type { Requirement } from './requirements';
+import { usesJava, type Requirement } from './requirements';
 import type { Selection } from './runJest';
 import type { RunnerArguments } from './runnerArguments';
 import { projectOf, specFiles } from './specFiles';
@@ -34,14 +34,15 @@ export async function plannedRuns({ patterns, clusters, full }: RunnerArguments)
     runs.push({ name: 'unit', selection, env: {}, needs: 'node' });
   }
   runs.push(...files.filter((file) => !unit.includes(file)).flatMap((file) => runsOf(file, clusters, full)));
-  return [...runs.filter(({ needs }) => needs !== 'java'), ...runs.filter(({ needs }) => needs === 'java')];
+  return [...runs.filter(({ needs }) => !usesJava(needs)), ...runs.filter(({ needs }) => usesJava(needs))];
 }
 
 function runsOf(file: string, clusters: readonly ClusterKind[], full: boolean): PlannedRun[] {
   const selection = { files: [file] };
   const project = projectOf(file);
   if (project !== 'integration') {
-    const needs = NEEDS_OF_FILES[file] ?? NEEDS_OF_PROJECTS[project] ?? 'java';
+    const needs =
+      NEEDS_OF_FILES[file] ?? NEEDS_OF_PROJECTS[project] ?? (/kerberos/i.test(file) ? 'kerberos' : 'java');
     const env: PlannedRun['env'] = full && project === 'interop' ? { INTEROP: 'full' } : {};
     return [{ name: file, selection, env, needs }];
   }

@@ -1,0 +1,167 @@
+import { existsSync } from 'node:fs';
+import { mkdtemp, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import path from 'node:path';
+
+import { runCommand } from '../clients/runCommand';
+import { freePorts, startOnFreePorts } from '../cluster/freePorts';
+import { LineProcess } from '../LineProcess';
+import { waitFor } from '../waitFor';
+import { installKerberos } from './installKerberos';
+import { pathWithKdc, whatKerberosLacks } from './kerberosTools';
+
+const REALM = 'EXAMPLE.COM';
+
+/** Creates the realm and serves it until stdin ends. Then it removes the folder, which is its argument. */
+const SERVE = `
+  trap 'kill $!; wait; rm -rf "$1"' EXIT
+  trap exit INT TERM
+  kdb5_util create -s -r ${REALM} -P master-password || exit
+  krb5kdc -n &
+  read line`;
+
+/**
+ * An MIT Kerberos KDC on loopback. While it runs, the environment of this process leads connectors to it and to the npm
+ * package `kerberos`, and away from the user's own tickets.
+ */
+export class Kdc {
+  readonly #folder: string;
+  readonly #process: LineProcess;
+  readonly #environmentBefore = new Map<string, string | undefined>();
+
+  private constructor(folder: string, modules: string) {
+    this.#folder = folder;
+    const args = [...this.#toolEnvironment, 'sh', '-c', SERVE, 'sh', folder];
+    this.#process = new LineProcess({ command: 'env', args, onLine: () => false });
+    const environment = {
+      KRB5_CONFIG: this.#pathOf('krb5.conf'),
+      KRB5CCNAME: this.#pathOf('default.tickets'),
+      NODE_PATH: modules,
+    };
+    for (const name of Object.keys(environment)) this.#environmentBefore.set(name, process.env[name]);
+    Object.assign(process.env, environment);
+  }
+
+  static async start(): Promise<Kdc> {
+    const lack = whatKerberosLacks();
+    if (lack !== null) throw new Error(lack);
+    const modules = await installKerberos();
+    return startOnFreePorts(async () => {
+      const folder = await mkdtemp(path.join(tmpdir(), 'kdc-'));
+      const [port = 0] = await freePorts(1);
+      await writeFile(path.join(folder, 'krb5.conf'), clientProfile(port));
+      await writeFile(path.join(folder, 'kdc.conf'), kdcProfile(port, folder));
+      const kdc = new Kdc(folder, modules);
+      try {
+        await waitFor(() => kdc.log.includes('commencing operation'), {
+          description: 'the start of the KDC',
+          details: () => kdc.log,
+        });
+        return kdc;
+      } catch (error) {
+        await kdc.stop();
+        throw error;
+      }
+    });
+  }
+
+  /** Leads a JVM to this KDC. */
+  get jvmFlag(): string {
+    return `-Djava.security.krb5.conf=${this.#pathOf('krb5.conf')}`;
+  }
+
+  /** Has a line for each of the latest tickets. */
+  get log(): string {
+    return this.#process.logTail(Infinity);
+  }
+
+  /** The path of a principal's keytab. The first call creates both. */
+  async keytab(name: string): Promise<string> {
+    const keytab = this.#pathOf(`${name}.keytab`);
+    if (!existsSync(keytab)) {
+      await this.administer('addprinc', '-randkey', name);
+      await this.administer('ktadd', '-k', keytab, name);
+    }
+    return keytab;
+  }
+
+  /** A JAAS entry with the keytab of a principal, for a server or a client. */
+  async loginModule(name: string): Promise<string> {
+    const options = `useKeyTab=true storeKey=true keyTab="${await this.keytab(name)}" principal="${name}@${REALM}"`;
+    return `com.sun.security.auth.module.Krb5LoginModule required ${options};`;
+  }
+
+  /** Runs kinit, and returns the path of the ticket cache. */
+  async ticketCache(name: string): Promise<string> {
+    const cache = this.#pathOf(`${name}.tickets`);
+    await this.#run('kinit', '-k', '-t', await this.keytab(name), '-c', cache, name);
+    return cache;
+  }
+
+  /** Runs a command of kadmin. */
+  administer(...command: string[]): Promise<void> {
+    return this.#run('kadmin.local', ...command);
+  }
+
+  /** Writes a file that is removed with the KDC, and returns its path. */
+  async file(name: string, text: string): Promise<string> {
+    await writeFile(this.#pathOf(name), text);
+    return this.#pathOf(name);
+  }
+
+  async stop(): Promise<void> {
+    for (const [name, value] of this.#environmentBefore) {
+      if (value === undefined) Reflect.deleteProperty(process.env, name);
+      else process.env[name] = value;
+    }
+    await this.#process.stop();
+  }
+
+  get #toolEnvironment(): string[] {
+    return [
+      `PATH=${pathWithKdc()}`,
+      `KRB5_CONFIG=${this.#pathOf('krb5.conf')}`,
+      `KRB5_KDC_PROFILE=${this.#pathOf('kdc.conf')}`,
+      'LC_ALL=C',
+    ];
+  }
+
+  async #run(...command: string[]): Promise<void> {
+    await runCommand('env', [...this.#toolEnvironment, ...command]);
+  }
+
+  #pathOf(name: string): string {
+    return path.join(this.#folder, name.replaceAll('/', '-'));
+  }
+}
+
+/** A krb5.conf for a KDC at this port of 127.0.0.1, with TCP and without DNS. */
+export function clientProfile(port: number): string {
+  return `[libdefaults]
+  default_realm = ${REALM}
+  dns_lookup_kdc = false
+  dns_lookup_realm = false
+  dns_canonicalize_hostname = false
+  qualify_shortname = ""
+  rdns = false
+  udp_preference_limit = 1
+[realms]
+  ${REALM} = {
+    kdc = 127.0.0.1:${port}
+  }
+`;
+}
+
+function kdcProfile(port: number, folder: string): string {
+  return `[kdcdefaults]
+  kdc_listen = 127.0.0.1:${port}
+  kdc_tcp_listen = 127.0.0.1:${port}
+[realms]
+  ${REALM} = {
+    database_name = ${folder}/principals
+    key_stash_file = ${folder}/stash
+  }
+[logging]
+  kdc = STDERR
+`;
+}
