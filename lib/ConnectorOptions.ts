@@ -1,5 +1,7 @@
+import { faultsOfLogin } from './config/security/loginOptions';
 import { faultsOfCodecs, type Codecs } from './kafka/compression/codecs';
 import type { Logger } from './logger';
+import type { SaslLogin } from './sasl/SaslExchange';
 import { faultOfSignal } from './stream/streamOptions';
 import { faultsOfNames, wrongArguments } from './util/wrongArguments';
 
@@ -24,9 +26,14 @@ export interface ConnectorOptions {
    * ```
    */
   readonly codecs?: Partial<Codecs>;
+  /**
+   * How to log in to brokers, instead of `sasl.jaas.config`: `oauthBearer(getToken)`, or a mechanism of your own.
+   * `security.protocol` must be `SASL_SSL` or `SASL_PLAINTEXT`. If the login throws, the error is BROKER_ERROR.
+   */
+  readonly sasl?: SaslLogin;
 }
 
-const OPTION_NAMES = Object.keys({ logger: true, signal: true, codecs: true } satisfies Record<
+const OPTION_NAMES = Object.keys({ logger: true, signal: true, codecs: true, sasl: true } satisfies Record<
   keyof ConnectorOptions,
   true
 >);
@@ -36,6 +43,6 @@ export function assertConnectorOptions(options: ConnectorOptions): void {
   const faults = faultsOfNames(options, OPTION_NAMES, 'the options of the connector');
   const signalFault = faultOfSignal(options.signal);
   if (signalFault !== null) faults.push(signalFault);
-  faults.push(...faultsOfCodecs(options.codecs));
+  faults.push(...faultsOfCodecs(options.codecs), ...faultsOfLogin(options.sasl));
   if (faults.length > 0) throw wrongArguments(faults);
 }

@@ -7,6 +7,9 @@ export { ConnectorError, type ConnectorErrorCode, type ErrorContext } from './er
 export type { ConnectorEvents, RebalanceStep, RebalanceTrigger } from './events';
 export type { CodecName, Codecs, Decompressor } from './kafka/compression/codecs';
 export type { Logger } from './logger';
+export { oauthBearer } from './sasl/oauthBearer';
+export type { OAuthToken } from './sasl/OAuthToken';
+export type { SaslContext, SaslExchange, SaslLogin } from './sasl/SaslExchange';
 export { decoders, type JsonDecoder } from './stream/decoders';
 export { Blacklist, TopicFilter, Whitelist } from './TopicFilter';
 export type {

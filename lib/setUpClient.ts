@@ -16,9 +16,9 @@ export interface ClientSetup {
 
 /** Checks settings and options, and logs their warnings. Does not connect. */
 export function setUpClient(settings: unknown, options: ConnectorOptions): ClientSetup {
-  const resolved = resolveConfig(settings);
-  const { config, security, warnings } = resolved;
   assertConnectorOptions(options);
+  const resolved = resolveConfig(settings, options);
+  const { config, security, warnings } = resolved;
   const { logger: given = consoleLogger(config['group.id']) } = options;
   const logger = guarded(given ?? silentLogger);
   for (const warning of warnings) logger.warn(warning);

@@ -556,22 +556,39 @@ export interface ConnectorConfig {
   readonly 'ssl.endpoint.identification.algorithm'?: 'https' | '';
 
   /**
-   * How to log in. Required if `security.protocol` is `SASL_PLAINTEXT` or `SASL_SSL`. GSSAPI (Kerberos), the
-   * default of the JVM, is not supported.
-   * - Allowed: "PLAIN", "SCRAM-SHA-256" or "SCRAM-SHA-512"
+   * How to log in if `security.protocol` is `SASL_PLAINTEXT` or `SASL_SSL`. Without it, the mechanism is that
+   * of the constructor option `sasl`, or else GSSAPI (Kerberos), as in Java. GSSAPI needs the npm package
+   * `kerberos`, and OAUTHBEARER needs the option `sasl`. Leave it out for a mechanism of your own.
+   * - Allowed: "PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512", "GSSAPI" or "OAUTHBEARER"
    * - Default: none
    */
-  readonly 'sasl.mechanism'?: 'PLAIN' | 'SCRAM-SHA-256' | 'SCRAM-SHA-512';
+  readonly 'sasl.mechanism'?: 'PLAIN' | 'SCRAM-SHA-256' | 'SCRAM-SHA-512' | 'GSSAPI' | 'OAUTHBEARER';
 
   /**
-   * User name and password of the login, in the syntax of the JVM. Required if `security.protocol` is
-   * `SASL_PLAINTEXT` or `SASL_SSL`. Use PlainLoginModule for PLAIN and ScramLoginModule for the SCRAM
-   * mechanisms.
-   * - Allowed: org.apache.kafka.common.security.plain.PlainLoginModule (or ….scram.ScramLoginModule) required
-   *   username="…" password="…";
+   * The login to brokers, in the syntax of the JVM. Use PlainLoginModule for PLAIN, ScramLoginModule for the
+   * SCRAM mechanisms, and Krb5LoginModule for GSSAPI.
+   * - Allowed: a login module with its options, such as
+   *   org.apache.kafka.common.security.plain.PlainLoginModule required username="…" password="…";
    * - Default: none
    */
   readonly 'sasl.jaas.config'?: string;
+
+  /**
+   * The JAAS file that a JVM gets in the system property of this name. Its section `KafkaClient` is the login
+   * to brokers, unless `sasl.jaas.config` is set, and its section `Client` is the login to ZooKeeper. It is
+   * read when the connector is created.
+   * - Allowed: the path of a JAAS file
+   * - Default: none
+   */
+  readonly 'java.security.auth.login.config'?: string;
+
+  /**
+   * The first part of the brokers' Kerberos principals: `kafka` for `kafka/broker1.example.com@EXAMPLE.COM`.
+   * Required for GSSAPI, unless Krb5LoginModule has the option `serviceName`.
+   * - Allowed: a name such as "kafka"
+   * - Default: none
+   */
+  readonly 'sasl.kerberos.service.name'?: string;
 }
 
 /**

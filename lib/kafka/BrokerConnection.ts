@@ -1,20 +1,21 @@
 import { ConnectorError } from '../errors';
 import { apiVersionsRequest } from './apiVersions';
 import { BrokerRequests, type RequestOptions } from './BrokerRequests';
-import { PLAINTEXT, type BrokerSecurity, type SaslSettings } from './brokerSecurity';
+import { PLAINTEXT, type BrokerSecurity } from './brokerSecurity';
 import { openBrokerSocket } from './brokerSocket';
 import {
   brokerAddress,
   chooseVersions,
   isOld,
   mustAnswer,
-  saslVersion,
+  saslVersions,
   versionsWithoutAnswer,
   type BrokerEndpoint,
   type BrokerVersions,
-  type SaslVersion,
+  type SaslVersions,
 } from './brokerVersions';
 import type { BrokerVersionsMemory } from './BrokerVersionsMemory';
+import { ExpiringLogin } from './sasl/ExpiringLogin';
 import { logIn } from './sasl/logIn';
 import type { KafkaRequest } from './wire';
 
@@ -22,7 +23,7 @@ export type { BrokerEndpoint, BrokerVersions } from './brokerVersions';
 
 export interface BrokerConnectionOptions {
   readonly clientId: string;
-  /** Timeout of each wait in `connect` (at most five), and the default timeout of a request. */
+  /** Timeout of each wait in `connect`, and the default timeout of a request. */
   readonly timeoutMs: number;
   /** Longer responses are rejected. */
   readonly maxFrameBytes: number;
@@ -37,6 +38,8 @@ export interface BrokerConnectionOptions {
 /** On ApiVersions, 0.8 closes the connection and 0.9 never responds. */
 const VERSIONS_TIMEOUT_MS = 2000;
 
+const SASL_OF_0_9: SaslVersions = { handshake: null, authenticate: null };
+
 /**
  * One authenticated connection to one broker, with the request versions to use. The first error closes it. It never
  * retries; the owner opens a new connection.
@@ -46,6 +49,8 @@ export class BrokerConnection {
   /** The request versions to use with this broker. */
   readonly versions: BrokerVersions;
   readonly #requests: BrokerRequests;
+  /** Set if the broker limits the lifetime of the login. */
+  #login: ExpiringLogin | null = null;
 
   private constructor(broker: BrokerEndpoint, versions: BrokerVersions, requests: BrokerRequests) {
     this.broker = broker;
@@ -59,35 +64,59 @@ export class BrokerConnection {
    * versions, the broker would have to convert every message, and messages would lose their timestamps.
    */
   static async connect(broker: BrokerEndpoint, options: BrokerConnectionOptions): Promise<BrokerConnection> {
-    const { memory, signal, timeoutMs, maxFrameBytes, security = PLAINTEXT } = options;
-    // Brokers that do not respond to ApiVersions do not support SASL.
-    const strict = mustAnswer(broker) || security.sasl !== undefined;
+    const { memory, signal, timeoutMs, security = PLAINTEXT } = options;
+    const isKerberos = security.sasl?.mechanism === 'GSSAPI';
+    // Brokers that do not respond to ApiVersions have no other mechanism.
+    const strict = mustAnswer(broker) || (security.sasl !== undefined && !isKerberos);
     if (strict || !memory?.isMute(broker)) {
       const requests = await open(broker, options);
       let isAnswered = false;
       try {
         const answer = await requests.request(apiVersionsRequest(), {
-          timeoutMs: strict ? timeoutMs : Math.min(timeoutMs, VERSIONS_TIMEOUT_MS),
+          timeoutMs: strict || isKerberos ? timeoutMs : Math.min(timeoutMs, VERSIONS_TIMEOUT_MS),
           ...(signal && { signal }),
         });
         isAnswered = true;
-        const versions = chooseVersions(broker, answer);
-        if (security.sasl) await logInWith(requests, security.sasl, saslVersion(answer), signal);
-        requests.open(maxFrameBytes);
-        return new BrokerConnection(broker, versions, requests);
+        const connection = new BrokerConnection(broker, chooseVersions(broker, answer), requests);
+        await connection.#getIn(saslVersions(answer), options);
+        return connection;
       } catch (error) {
         requests.close();
         const isSilent = !isAnswered && ConnectorError.is(error) && error.code === 'BROKER_UNREACHABLE';
         if (!isSilent || signal?.aborted) throw error;
-        if (security.sasl && isOld(broker)) throw noLogin(requests.address, error);
-        // Only 0.8 closes the connection on ApiVersions, and 0.8 does not support TLS.
-        if (strict || (security.tls && requests.isHungUp)) throw error;
+        // A SASL listener of 0.9 takes the request for an invalid Kerberos token, and closes the connection.
+        const isKerberosOf09 = isKerberos && !strict && requests.isHungUp;
+        if (security.sasl && !isKerberosOf09) throw isOld(broker) ? noLogin(requests.address, error) : error;
+        // Without SASL, only 0.8 closes the connection on ApiVersions, and 0.8 does not support TLS.
+        if (strict || (security.protocol === 'SSL' && requests.isHungUp)) throw error;
       }
     }
-    const requests = await open(broker, options);
+    const connection = new BrokerConnection(
+      broker,
+      versionsWithoutAnswer(broker),
+      await open(broker, options),
+    );
+    try {
+      await connection.#getIn(SASL_OF_0_9, options);
+    } catch (error) {
+      connection.close();
+      throw error;
+    }
     memory?.rememberMute(broker);
+    return connection;
+  }
+
+  /** Logs in if the protocol has SASL, and opens the connection for all requests. */
+  async #getIn(versions: SaslVersions | null, options: BrokerConnectionOptions): Promise<void> {
+    const { timeoutMs, maxFrameBytes, security: { sasl } = PLAINTEXT } = options;
+    const requests = this.#requests;
+    if (sasl !== undefined) {
+      if (versions === null) throw noLogin(requests.address);
+      const plan = { broker: this.broker, sasl, versions, timeoutMs };
+      const validity = await logIn(requests, plan, options.signal);
+      if (validity.lifetimeMs !== Infinity) this.#login = new ExpiringLogin(requests, plan, validity);
+    }
     requests.open(maxFrameBytes);
-    return new BrokerConnection(broker, versionsWithoutAnswer(broker), requests);
   }
 
   get closed(): boolean {
@@ -96,7 +125,7 @@ export class BrokerConnection {
 
   /** Rejects with BROKER_UNREACHABLE (network, timeout, abort, closed) or BROKER_ERROR (a malformed response). */
   request<T>(request: KafkaRequest<T>, options?: RequestOptions): Promise<T> {
-    return this.#requests.request(request, options);
+    return (this.#login ?? this.#requests).request(request, options);
   }
 
   /** Closes immediately and rejects all pending requests. */
@@ -127,16 +156,6 @@ async function open(broker: BrokerEndpoint, options: BrokerConnectionOptions): P
     if (!signal?.aborted) memory?.forget(broker);
     throw error;
   }
-}
-
-async function logInWith(
-  requests: BrokerRequests,
-  sasl: SaslSettings,
-  version: SaslVersion | null,
-  signal: AbortSignal | undefined,
-): Promise<void> {
-  if (version !== null) return logIn(requests, sasl, version, signal && { signal });
-  throw noLogin(requests.address);
 }
 
 function noLogin(broker: string, cause?: unknown): ConnectorError {

@@ -70,6 +70,7 @@ export class BrokerRequests implements LoginConnection {
   #isHungUp = false;
   /** Why the connection was closed; null while it is open. */
   #closedBy: ConnectorError | null = null;
+  readonly #closing = new AbortController();
 
   /** @param socket - from `openBrokerSocket` */
   constructor({ socket, readInto }: BrokerSocket, options: BrokerRequestsOptions) {
@@ -113,6 +114,10 @@ export class BrokerRequests implements LoginConnection {
     return this.#closedBy !== null;
   }
 
+  get closeSignal(): AbortSignal {
+    return this.#closing.signal;
+  }
+
   get isHungUp(): boolean {
     return this.#isHungUp;
   }
@@ -140,10 +145,13 @@ export class BrokerRequests implements LoginConnection {
   /** Sends a raw SASL token, prefixed with its length, and resolves with the token in the response. */
   exchangeToken(token: Buffer, options: RequestOptions = {}): Promise<Buffer> {
     return this.#send('a SASL token', options, () => {
-      const writer = new ByteWriter();
-      writer.bytes(token);
-      return { id: null, frame: writer.toBuffer(), headBytes: 0, read: (body) => body };
+      return { id: null, frame: encodeToken(token), headBytes: 0, read: (body) => body };
     });
+  }
+
+  /** Sends a raw SASL token that gets no response. */
+  sendToken(token: Buffer): void {
+    if (this.#closedBy === null) this.#socket.write(encodeToken(token));
   }
 
   /** `prepare` is called only while the connection is open. It may throw if the request cannot be encoded. */
@@ -256,6 +264,7 @@ export class BrokerRequests implements LoginConnection {
     this.#frames.stop();
     this.#socket.destroy();
     for (const pending of this.#pending.splice(0)) pending.fail(error);
+    this.#closing.abort(error);
   }
 
   #unreachable(why: string, cause?: unknown): ConnectorError {
@@ -267,6 +276,12 @@ export class BrokerRequests implements LoginConnection {
     const broker = this.address;
     return new ConnectorError('BROKER_ERROR', `broker ${broker}: ${why}`, { broker, cause });
   }
+}
+
+function encodeToken(token: Buffer): Buffer {
+  const writer = new ByteWriter();
+  writer.bytes(token);
+  return writer.toBuffer();
 }
 
 /** The request header: length, API key, version, correlation id and client id. */

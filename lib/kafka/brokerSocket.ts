@@ -1,10 +1,10 @@
 import { KafkaClient } from 'kafka-node';
 import type { LookupAddress } from 'node:dns';
-import { isIP, type OnReadOpts, type Socket, type TcpNetConnectOpts } from 'node:net';
+import type { OnReadOpts, Socket, TcpNetConnectOpts } from 'node:net';
 import type { ConnectionOptions } from 'node:tls';
 import { addressesOf } from '../util/hosts';
 import { ConnectorError } from '../errors';
-import type { TlsSettings } from './brokerSecurity';
+import { tlsOptions, type TlsSettings } from './brokerSecurity';
 import { brokerAddress } from './brokerVersions';
 import { EarlyBytes, type BytesSink } from './EarlyBytes';
 import { errorText, isHangUp } from '../util/errorText';
@@ -181,15 +181,4 @@ function createSocket({ host, port, tls }: BrokerSocketOptions, connecting: Conn
   socket.on('error', noop);
   socket.pause();
   return socket;
-}
-
-function tlsOptions(host: string, { context, checkHostName }: TlsSettings): ConnectionOptions {
-  return {
-    secureContext: context,
-    rejectUnauthorized: true,
-    // The certificate is checked against `host`. SNI does not allow addresses.
-    host,
-    ...(isIP(host) === 0 && { servername: host }),
-    ...(!checkHostName && { checkServerIdentity: () => undefined }),
-  };
 }

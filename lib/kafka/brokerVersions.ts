@@ -53,8 +53,13 @@ export interface BrokerVersions {
   readonly consumerGroupDescribe: 0 | null;
 }
 
-/** How SASL tokens are sent: raw, or inside SaslAuthenticate requests (KIP-152). */
-export type SaslVersion = 0 | 1;
+/** The versions of the requests of a login. */
+export interface SaslVersions {
+  /** Null for Kafka 0.9, which has only Kerberos and expects its first token at once. */
+  readonly handshake: 0 | 1 | null;
+  /** Null before Kafka 1.0, where tokens are sent without a request header. */
+  readonly authenticate: 0 | 1 | null;
+}
 
 /** `host:port`, with brackets around an IPv6 address. */
 export function brokerAddress({ host, port }: BrokerEndpoint): string {
@@ -148,10 +153,11 @@ export function chooseVersions(endpoint: BrokerEndpoint, answer: ApiVersionsAnsw
 }
 
 /** How to send SASL tokens to a broker with these versions; null if it does not support SASL. */
-export function saslVersion({ apis }: ApiVersionsAnswer): SaslVersion | null {
+export function saslVersions({ apis }: ApiVersionsAnswer): SaslVersions | null {
   const handshake = apis.find(({ apiKey }) => apiKey === SASL_HANDSHAKE_API_KEY);
   if (handshake === undefined || handshake.min > 1) return null;
-  const byRequests = apis.some(({ apiKey, min }) => apiKey === SASL_AUTHENTICATE_API_KEY && min === 0);
-  if (handshake.max >= 1 && byRequests) return 1;
-  return handshake.min === 0 ? 0 : null;
+  const authenticate = apis.find(({ apiKey, min }) => apiKey === SASL_AUTHENTICATE_API_KEY && min <= 1);
+  if (handshake.max >= 1 && authenticate)
+    return { handshake: 1, authenticate: authenticate.max >= 1 ? 1 : 0 };
+  return handshake.min === 0 ? { handshake: 0, authenticate: null } : null;
 }

@@ -1,6 +1,7 @@
 import { ConnectorError } from '../errors';
 import type { BrokerEndpoint } from './brokerVersions';
 import { inOrderToAsk, type Connect } from './metadataFromAnyOf';
+import { MechanismInterrupted } from './sasl/loginErrors';
 
 /** Enough brokers to tell wrong settings from a faulty broker. */
 const BROKERS_ASKED = 3;
@@ -17,21 +18,35 @@ export async function failuresToGetIn(
   connect: Connect,
   signal: AbortSignal,
 ): Promise<readonly ConnectorError[]> {
+  const asked = inOrderToAsk(brokers).slice(0, BROKERS_ASKED);
+  const failures = await tryAll(asked, connect, signal, LIMIT_MS);
+  // A slow KDC or token source says nothing about the broker. Its result decides, and `connect` limits the wait.
+  const undecided = asked.filter((_, at) => failures[at]?.cause instanceof MechanismInterrupted);
+  const final =
+    undecided.length === 0 || signal.aborted ? failures : await tryAll(undecided, connect, signal);
+  return final.filter((error) => ConnectorError.is(error));
+}
+
+/** The errors in the order of the brokers; none if one of them lets this client in. */
+async function tryAll(
+  brokers: readonly BrokerEndpoint[],
+  connect: Connect,
+  signal: AbortSignal,
+  limitMs?: number,
+): Promise<readonly Error[]> {
   const stopping = new AbortController();
   const stop = (): void => stopping.abort(signal.reason);
-  const timer = setTimeout(() => stopping.abort(new Error(`no response within ${LIMIT_MS} ms`)), LIMIT_MS);
+  const timer =
+    limitMs && setTimeout(() => stopping.abort(new Error(`no response within ${limitMs} ms`)), limitMs);
   signal.addEventListener('abort', stop);
   if (signal.aborted) stop();
-  const tries = inOrderToAsk(brokers)
-    .slice(0, BROKERS_ASKED)
-    .map((broker) => connect(broker, stopping.signal));
+  const tries = brokers.map((broker) => connect(broker, stopping.signal));
   for (const attempt of tries) void attempt.then((connection) => connection.close()).catch(() => undefined);
   try {
     await Promise.any(tries);
     return [];
   } catch (failure) {
-    const { errors } = failure as { errors: readonly unknown[] };
-    return errors.filter((error) => ConnectorError.is(error));
+    return (failure as { errors: readonly Error[] }).errors;
   } finally {
     clearTimeout(timer);
     signal.removeEventListener('abort', stop);

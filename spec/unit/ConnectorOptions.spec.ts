@@ -25,7 +25,7 @@ describe('the options of a connector', () => {
       'Unknown name "loger" in the options of the connector. Did you mean "logger"?',
       'Unknown name "singal" in the options of the connector. Did you mean "signal"?',
       'Unknown name "codec" in the options of the connector. Did you mean "codecs"?',
-      'Unknown name "timeout" in the options of the connector. Valid names: logger, signal, codecs',
+      'Unknown name "timeout" in the options of the connector. Valid names: logger, signal, codecs, sasl',
       'signal must be an AbortSignal, not number',
       expect.stringMatching(/^codecs must be an object/),
     ]);

@@ -1,2 +1,21 @@
+import type { SaslLogin } from '../../sasl/SaslExchange';
+
 /** The constructor options that take part in a login. */
-export type LoginOptions = object;
+export interface LoginOptions {
+  readonly sasl?: SaslLogin;
+}
+
+/** RFC 4422 allows only 20 characters in upper case, but Kafka does not enforce that. */
+const MECHANISM_NAME = /^[\w-]{1,100}$/;
+
+/** The value is not shown, because other clients take a user name and password in an option of this name. */
+export function faultsOfLogin(sasl: unknown): string[] {
+  if (sasl === undefined) return [];
+  const { mechanism, exchange } = (sasl ?? {}) as Partial<Record<keyof SaslLogin, unknown>>;
+  if (typeof mechanism === 'string' && MECHANISM_NAME.test(mechanism) && typeof exchange === 'function')
+    return [];
+  return [
+    'sasl must be oauthBearer(getToken), or an object with a name in mechanism and a function in exchange; ' +
+      'a user name and password belong in the setting sasl.jaas.config',
+  ];
+}

@@ -1,18 +1,18 @@
 import { faultOf } from '../../util/parseFault';
-import { parseJaasConfig } from '../security/jaasConfig';
+import { parseJaasEntry } from '../security/jaasSyntax';
 import type { Settings } from '../settingTypes';
 
 /** How this client logs in to the brokers. */
 export const SASL_SETTINGS = {
   'sasl.mechanism': {
     type: 'choice',
-    choices: ['PLAIN', 'SCRAM-SHA-256', 'SCRAM-SHA-512'],
+    choices: ['PLAIN', 'SCRAM-SHA-256', 'SCRAM-SHA-512', 'GSSAPI', 'OAUTHBEARER'],
     default: 'none',
     hints: {
-      GSSAPI: 'Kerberos, the default of the JVM, is not supported',
-      OAUTHBEARER: 'login with a token is not supported',
+      AWS_MSK_IAM: 'MSK accepts the same identities with OAUTHBEARER and the option sasl',
+      kerberos: 'its mechanism is called GSSAPI',
     },
-    doc: 'How to log in. Required if `security.protocol` is `SASL_PLAINTEXT` or `SASL_SSL`. GSSAPI (Kerberos), the default of the JVM, is not supported.',
+    doc: 'How to log in if `security.protocol` is `SASL_PLAINTEXT` or `SASL_SSL`. Without it, the mechanism is that of the constructor option `sasl`, or else GSSAPI (Kerberos), as in Java. GSSAPI needs the npm package `kerberos`, and OAUTHBEARER needs the option `sasl`. Leave it out for a mechanism of your own.',
     source: 'org.apache.kafka.common.config.SaslConfigs',
   },
   'sasl.jaas.config': {
@@ -20,9 +20,31 @@ export const SASL_SETTINGS = {
     default: 'none',
     secret: true,
     expected:
-      'org.apache.kafka.common.security.plain.PlainLoginModule (or ….scram.ScramLoginModule) required username="…" password="…";',
-    fault: faultOf(parseJaasConfig),
-    doc: 'User name and password of the login, in the syntax of the JVM. Required if `security.protocol` is `SASL_PLAINTEXT` or `SASL_SSL`. Use PlainLoginModule for PLAIN and ScramLoginModule for the SCRAM mechanisms.',
+      'a login module with its options, such as org.apache.kafka.common.security.plain.PlainLoginModule required username="…" password="…";',
+    fault: faultOf(parseJaasEntry),
+    doc: 'The login to brokers, in the syntax of the JVM. Use PlainLoginModule for PLAIN, ScramLoginModule for the SCRAM mechanisms, and Krb5LoginModule for GSSAPI.',
+    source: 'org.apache.kafka.common.config.SaslConfigs',
+  },
+  'java.security.auth.login.config': {
+    type: 'string',
+    default: 'none',
+    emptyIsUnset: true,
+    expected: 'the path of a JAAS file',
+    fault: checkedWhenUsed,
+    doc: 'The JAAS file that a JVM gets in the system property of this name. Its section `KafkaClient` is the login to brokers, unless `sasl.jaas.config` is set, and its section `Client` is the login to ZooKeeper. It is read when the connector is created.',
+    source: 'this package',
+  },
+  'sasl.kerberos.service.name': {
+    type: 'string',
+    default: 'none',
+    emptyIsUnset: true,
+    expected: 'a name such as "kafka"',
+    fault: checkedWhenUsed,
+    doc: "The first part of the brokers' Kerberos principals: `kafka` for `kafka/broker1.example.com@EXAMPLE.COM`. Required for GSSAPI, unless Krb5LoginModule has the option `serviceName`.",
     source: 'org.apache.kafka.common.config.SaslConfigs',
   },
 } as const satisfies Settings;
+
+function checkedWhenUsed(): undefined {
+  return undefined;
+}

@@ -1,7 +1,7 @@
 import { createHash, createHmac, pbkdf2, randomBytes, timingSafeEqual } from 'node:crypto';
 import { promisify } from 'node:util';
 
-import { SaslError, type SaslExchange } from './SaslExchange';
+import { SaslError, type SaslExchange } from '../../sasl/SaslExchange';
 
 const deriveKey = promisify(pbkdf2);
 

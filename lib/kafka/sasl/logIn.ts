@@ -1,15 +1,19 @@
-import { ConnectorError } from '../../errors';
-import type { SaslSettings } from '../brokerSecurity';
-import type { SaslVersion } from '../brokerVersions';
-import { ILLEGAL_SASL_STATE, NONE, UNSUPPORTED_SASL_MECHANISM } from '../errorCodes';
+import { performance } from 'node:perf_hooks';
+
+import { SaslError, type SaslExchange } from '../../sasl/SaslExchange';
+import { untilAnyAborted, withinTime } from '../../util/withinTime';
+import type { DescribedLogin, SaslSettings } from '../brokerSecurity';
+import type { BrokerEndpoint, SaslVersions } from '../brokerVersions';
+import { NONE } from '../errorCodes';
 import { errorName } from '../errorNames';
-import { errorText } from '../../util/errorText';
+import { listOffsetsRequest } from '../listOffsets';
 import type { KafkaRequest } from '../wire';
-import { PlainExchange, SaslError, type SaslExchange } from './SaslExchange';
-import { ScramExchange } from './ScramExchange';
+import { handshakeRefused, loginAborted, loginRefused, mechanismFailed, shown } from './loginErrors';
+import { passwordLogin } from './passwordLogin';
 import { saslAuthenticateRequest, saslHandshakeRequest } from './saslRequests';
 
-const MAX_SHOWN_CHARACTERS = 300;
+/** A short timeout for brokers must not fail a mechanism that derives a key or starts a process on a busy machine. */
+const LEAST_MECHANISM_LIMIT_MS = 10_000;
 
 /** The parts of a connection that authentication needs. */
 export interface LoginConnection {
@@ -17,138 +21,133 @@ export interface LoginConnection {
   readonly address: string;
   /** True once the broker has closed the connection. */
   readonly isHungUp: boolean;
-  request<T>(request: KafkaRequest<T>, options?: LoginOptions): Promise<T>;
+  /** Aborted with the error that closes the connection. */
+  readonly closeSignal: AbortSignal;
+  request<T>(request: KafkaRequest<T>, options: Abortable): Promise<T>;
   /** Sends a raw token and resolves with the one in the response. */
-  exchangeToken(token: Buffer, options?: LoginOptions): Promise<Buffer>;
+  exchangeToken(token: Buffer, options: Abortable): Promise<Buffer>;
+  sendToken(token: Buffer): void;
 }
 
-interface LoginOptions {
-  /** Aborts authentication and closes the connection. */
-  readonly signal?: AbortSignal;
+interface Abortable {
+  readonly signal: AbortSignal;
+}
+
+export interface LoginPlan {
+  readonly broker: BrokerEndpoint;
+  readonly sasl: SaslSettings;
+  readonly versions: SaslVersions;
+  /** How long the mechanism may take for one token. */
+  readonly timeoutMs: number;
+}
+
+export interface LoginValidity {
+  /** The `performance.now()` at which the last token was sent. The broker starts counting a little later. */
+  readonly fromMs: number;
+  /** Infinity if the broker sets no limit. */
+  readonly lifetimeMs: number;
 }
 
 /**
- * Authenticates a new connection after ApiVersions. Rejects with BROKER_ERROR for a permanent refusal, and with
- * BROKER_UNREACHABLE if the connection is lost.
+ * Authenticates a connection that has no request in progress. Rejects with BROKER_ERROR if the broker refuses or the
+ * mechanism fails, and with BROKER_UNREACHABLE if the connection is lost or the signal is aborted.
  */
-export async function logIn(
+export function logIn(
   connection: LoginConnection,
-  sasl: SaslSettings,
-  version: SaslVersion,
-  options?: LoginOptions,
-): Promise<void> {
-  const { address } = connection;
-  const handshake = await connection.request(saslHandshakeRequest(version, sasl.mechanism), options);
-  if (handshake.errorCode !== NONE) throw handshakeRefused(address, sasl, handshake);
-  const exchange = saslExchange(sasl);
-  try {
-    let challenge: Buffer | null = null;
-    for (;;) {
-      // Deriving a key may take a second.
-      const token: Buffer | null = await unlessAborted(exchange.next(challenge), address, options?.signal);
-      if (token === null) return;
-      challenge = await (version === 0
-        ? exchangeBare(connection, token, sasl, options)
-        : authenticate(connection, token, sasl, options));
-    }
-  } catch (error) {
-    if (!(error instanceof SaslError)) throw error;
-    throw refused(address, sasl, errorText(error));
+  plan: LoginPlan,
+  signal = new AbortController().signal,
+): Promise<LoginValidity> {
+  return new LoginAttempt(connection, plan, signal).run();
+}
+
+class LoginAttempt {
+  readonly #connection: LoginConnection;
+  readonly #plan: LoginPlan;
+  readonly #login: DescribedLogin;
+  readonly #options: Abortable;
+  #exchange: SaslExchange | undefined;
+  #validity: LoginValidity = { fromMs: 0, lifetimeMs: Infinity };
+
+  constructor(connection: LoginConnection, plan: LoginPlan, signal: AbortSignal) {
+    this.#connection = connection;
+    this.#plan = plan;
+    this.#login = 'exchange' in plan.sasl ? plan.sasl : passwordLogin(plan.sasl);
+    this.#options = { signal };
   }
-}
 
-/** KIP-152: the response contains the reason. */
-async function authenticate(
-  connection: LoginConnection,
-  token: Buffer,
-  sasl: SaslSettings,
-  options?: LoginOptions,
-): Promise<Buffer> {
-  const answer = await connection.request(saslAuthenticateRequest(token), options);
-  if (answer.errorCode === NONE) return answer.token;
-  const why = `${errorName(answer.errorCode)}: ${shown(answer.errorMessage ?? 'no reason given')}`;
-  throw refused(connection.address, sasl, why, answer.errorCode);
-}
-
-/** Before KIP-152, the broker closes the connection if it rejects a token. */
-async function exchangeBare(
-  connection: LoginConnection,
-  token: Buffer,
-  sasl: SaslSettings,
-  options?: LoginOptions,
-): Promise<Buffer> {
-  try {
-    return await connection.exchangeToken(token, options);
-  } catch (error) {
-    if (!connection.isHungUp) throw error;
-    throw refused(connection.address, sasl, 'it closed the connection', undefined, error);
+  async run(): Promise<LoginValidity> {
+    const { handshake, authenticate } = this.#plan.versions;
+    if (handshake !== null) await this.#shakeHands(handshake);
+    await (authenticate === null ? this.#sendRawTokens() : this.#sendRequests(authenticate));
+    return this.#validity;
   }
-}
 
-function handshakeRefused(
-  broker: string,
-  { mechanism }: SaslSettings,
-  { errorCode, mechanisms }: { readonly errorCode: number; readonly mechanisms: readonly string[] },
-): ConnectorError {
-  const start = `broker ${broker} rejects the SASL mechanism ${mechanism} (${errorName(errorCode)})`;
-  const context = { broker, brokerCode: errorCode };
-  if (errorCode === UNSUPPORTED_SASL_MECHANISM) {
-    const theirs = mechanisms.length === 0 ? 'none' : shown(mechanisms.join(', '));
-    return new ConnectorError(
-      'BROKER_ERROR',
-      `${start}: it supports ${theirs}; check sasl.mechanism`,
-      context,
+  async #shakeHands(version: 0 | 1): Promise<void> {
+    const answer = await this.#connection.request(
+      saslHandshakeRequest(version, this.#login.mechanism),
+      this.#options,
     );
+    if (answer.errorCode !== NONE) throw handshakeRefused(this.#connection.address, this.#login, answer);
   }
-  const advice =
-    errorCode === ILLEGAL_SASL_STATE ? ': this listener does not use SASL; check security.protocol' : '';
-  return new ConnectorError('BROKER_ERROR', `${start}${advice}`, context);
-}
 
-function refused(
-  broker: string,
-  { mechanism, username }: SaslSettings,
-  why: string,
-  brokerCode?: number,
-  cause?: unknown,
-): ConnectorError {
-  const text =
-    `broker ${broker} rejects user ${JSON.stringify(username)} with ${mechanism}: ${why}; ` +
-    'check the user name and password in sasl.jaas.config, and sasl.mechanism';
-  return new ConnectorError('BROKER_ERROR', text, {
-    broker,
-    ...(brokerCode !== undefined && { brokerCode }),
-    cause,
-  });
-}
-
-/** Shortens text from an unauthenticated server and removes control characters. */
-function shown(text: string): string {
-  return text.slice(0, MAX_SHOWN_CHARACTERS).replace(/\p{C}+/gu, ' ');
-}
-
-function saslExchange({ mechanism, username, password }: SaslSettings): SaslExchange {
-  switch (mechanism) {
-    case 'PLAIN':
-      return new PlainExchange(username, password);
-    case 'SCRAM-SHA-256':
-      return new ScramExchange('sha256', username, password);
-    case 'SCRAM-SHA-512':
-      return new ScramExchange('sha512', username, password);
+  /** KIP-152: every token gets a response, and a refusal has a reason. */
+  async #sendRequests(version: 0 | 1): Promise<void> {
+    let token = await this.#nextToken(null);
+    while (token !== null) {
+      const fromMs = performance.now();
+      const answer = await this.#connection.request(saslAuthenticateRequest(version, token), this.#options);
+      if (answer.errorCode !== NONE) {
+        const why = `${errorName(answer.errorCode)}: ${shown(answer.errorMessage ?? 'no reason given')}`;
+        throw loginRefused(this.#connection.address, this.#login, why, { brokerCode: answer.errorCode });
+      }
+      if (answer.lifetimeMs > 0) this.#validity = { fromMs, lifetimeMs: answer.lifetimeMs };
+      token = this.#exchange?.isComplete ? null : await this.#nextToken(answer.token);
+    }
   }
-}
 
-/** Resolves with the result of the work, or rejects with BROKER_UNREACHABLE as soon as the signal is aborted. */
-function unlessAborted<T>(work: Promise<T>, broker: string, signal: AbortSignal | undefined): Promise<T> {
-  if (signal === undefined) return work;
-  return new Promise<T>((resolve, reject) => {
-    const onAbort = (): void => {
-      const text = `broker ${broker}: authentication was aborted`;
-      reject(new ConnectorError('BROKER_UNREACHABLE', text, { broker, cause: signal.reason }));
-    };
-    signal.addEventListener('abort', onAbort, { once: true });
-    if (signal.aborted) onAbort();
-    const settle = (): void => signal.removeEventListener('abort', onAbort);
-    void work.then(resolve, reject).finally(settle);
-  });
+  /** Before KIP-152, the broker closes the connection if it rejects a token. */
+  async #sendRawTokens(): Promise<void> {
+    const connection = this.#connection;
+    try {
+      let token = await this.#nextToken(null);
+      while (token !== null && !this.#exchange?.isComplete) {
+        token = await this.#nextToken(await connection.exchangeToken(token, this.#options));
+      }
+      if (token === null) return;
+      connection.sendToken(token);
+      // Only the next response shows that the broker has accepted it. This request asks for nothing.
+      await connection.request(listOffsetsRequest(0, [], 'read_uncommitted'), this.#options);
+    } catch (cause) {
+      if (!connection.isHungUp) throw cause;
+      const doubt =
+        this.#plan.versions.handshake === null ? ', as it also does if security.protocol is wrong' : '';
+      throw loginRefused(connection.address, this.#login, `it closed the connection${doubt}`, { cause });
+    }
+  }
+
+  /** The mechanism may be the application's code, and may wait for a KDC or for another server. */
+  async #nextToken(challenge: Buffer | null): Promise<Buffer | null> {
+    const { address, closeSignal } = this.#connection;
+    const { signal } = this.#options;
+    const limitMs = Math.max(this.#plan.timeoutMs, LEAST_MECHANISM_LIMIT_MS);
+    const late = (): Error => new Error(`the mechanism returned no token within ${limitMs} ms`);
+    try {
+      return await untilAnyAborted([signal, closeSignal], (either) =>
+        withinTime({ limitMs, late, signal: either }, () => this.#askMechanism(challenge)),
+      );
+    } catch (error) {
+      closeSignal.throwIfAborted();
+      if (signal.aborted) throw loginAborted(address, signal.reason);
+      if (error instanceof SaslError) throw loginRefused(address, this.#login, error.message);
+      throw mechanismFailed(address, this.#login, error);
+    }
+  }
+
+  async #askMechanism(challenge: Buffer | null): Promise<Buffer | null> {
+    const { host, port } = this.#plan.broker;
+    this.#exchange ??= this.#login.exchange({ host, port, signal: this.#connection.closeSignal });
+    const token: unknown = await this.#exchange.next(challenge);
+    if (Buffer.isBuffer(token) || (token === null && challenge !== null)) return token;
+    throw new TypeError('next() must return a Buffer, or null after at least one token');
+  }
 }

@@ -13,6 +13,8 @@ export interface SaslAuthenticateAnswer {
   readonly errorCode: number;
   readonly errorMessage: string | null;
   readonly token: Buffer;
+  /** How long the login is valid, in the last response of a login; 0 for no limit. */
+  readonly lifetimeMs: number;
 }
 
 /** KIP-43. After version 0, the client sends raw tokens; after version 1 (KIP-152), SaslAuthenticate requests. */
@@ -26,21 +28,19 @@ export function saslHandshakeRequest(version: 0 | 1, mechanism: string): KafkaRe
   };
 }
 
-/**
- * KIP-152. Uses version 0, although version 1 (KIP-368) returns the session lifetime, with which a client can authenticate again
- * on the same connection. With `connections.max.reauth.ms`, brokers since 2.2 close a connection at the first request after the
- * session has ended, whatever version was used. That only costs a new connection and one lookup of the leader.
- */
-export function saslAuthenticateRequest(token: Buffer): KafkaRequest<SaslAuthenticateAnswer> {
+/** KIP-152. Version 1 (KIP-368, Kafka 2.2) adds the lifetime of the login. */
+export function saslAuthenticateRequest(version: 0 | 1, token: Buffer): KafkaRequest<SaslAuthenticateAnswer> {
   return {
     apiKey: SASL_AUTHENTICATE_API_KEY,
-    apiVersion: 0,
-    name: 'SaslAuthenticate v0',
+    apiVersion: version,
+    name: `SaslAuthenticate v${version}`,
     write: (writer) => writer.bytes(token),
     read: (reader) => ({
       errorCode: reader.int16(),
       errorMessage: reader.nullableString(),
       token: reader.bytes(),
+      // In two halves, because a broker may be configured with more than 2^53.
+      lifetimeMs: version === 0 ? 0 : reader.int32() * 2 ** 32 + (reader.int32() >>> 0),
     }),
   };
 }

@@ -73,6 +73,8 @@ describe('resolveConfig', () => {
         'ssl.endpoint.identification.algorithm': 'https',
         'sasl.mechanism': undefined,
         'sasl.jaas.config': undefined,
+        'java.security.auth.login.config': undefined,
+        'sasl.kerberos.service.name': undefined,
       },
       security: { protocol: 'PLAINTEXT' },
       zookeeper: {},
@@ -252,14 +254,14 @@ describe('zookeeper.set.acl', () => {
 });
 
 describe('Warnings', () => {
-  it.each([
-    'mirror.topics.whitelist',
-    'mirror.consumer.numthreads',
-    'ssl.protocol',
-    'sasl.kerberos.service.name',
-  ])('report that %s is not supported', (name) => {
-    expect(warnings({ [name]: 'x' })).toEqual([`The property "${name}" is not supported and has no effect.`]);
-  });
+  it.each(['mirror.topics.whitelist', 'mirror.consumer.numthreads', 'ssl.protocol', 'sasl.login.class'])(
+    'report that %s is not supported',
+    (name) => {
+      expect(warnings({ [name]: 'x' })).toEqual([
+        `The property "${name}" is not supported and has no effect.`,
+      ]);
+    },
+  );
 
   it.each([
     ['auto.comit.enable', 'auto.commit.enable'],

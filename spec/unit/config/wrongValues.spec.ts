@@ -178,12 +178,11 @@ describe('A choice', () => {
     ['ssl.keystore.type', 'jks', '"keytool -importkeystore -srckeystore client.jks'],
     ['ssl.keystore.type', 'BCFKS', 'expected "PEM" or "PKCS12"'],
     ['ssl.endpoint.identification.algorithm', 'LDAPS', 'expected "https" or ""'],
-    ['sasl.mechanism', 'GSSAPI', 'Kerberos, the default of the JVM, is not supported'],
-    ['sasl.mechanism', 'OAUTHBEARER', 'login with a token is not supported'],
+    ['sasl.mechanism', 'Kerberos', 'its mechanism is called GSSAPI'],
+    ['sasl.mechanism', 'AWS_MSK_IAM', 'with OAUTHBEARER and the option sasl'],
     ['sasl.mechanism', 'plain', 'write "PLAIN", because upper and lower case matter here'],
     ['sasl.mechanism', 'Scram-Sha-256', 'write "SCRAM-SHA-256", because'],
-    ['sasl.mechanism', 'gssapi', 'Kerberos, the default of the JVM, is not supported'],
-    ['sasl.mechanism', 'SCRAM', 'got "SCRAM" (string); expected "PLAIN", "SCRAM-SHA-256" or "SCRAM-SHA-512"'],
+    ['sasl.mechanism', 'SCRAM', 'got "SCRAM" (string); expected "PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512"'],
   ])('of %s cannot be %j', (name, value, why) => {
     expect(onlyFaultOf(name, value)).toContain(why);
   });

@@ -26,7 +26,7 @@ describe('security.protocol', () => {
   it('with SASL provides user name and password', () => {
     expect(resolve({ 'security.protocol': 'SASL_PLAINTEXT', ...PLAIN }).security).toEqual({
       protocol: 'SASL_PLAINTEXT',
-      sasl: { mechanism: 'PLAIN', username: 'alice', password: 'pass-word' },
+      sasl: { mechanism: 'PLAIN', username: 'alice', password: 'pass-word', setting: 'sasl.jaas.config' },
     });
     const both = resolve({
       'security.protocol': 'SASL_SSL',
@@ -61,9 +61,8 @@ describe('security.protocol', () => {
 });
 
 describe('A login', () => {
-  it('requires sasl.mechanism and sasl.jaas.config', () => {
-    expect(faultsOf({ 'security.protocol': 'SASL_SSL' })).toEqual([
-      'sasl.mechanism: is missing, but security.protocol requires it; expected "PLAIN", "SCRAM-SHA-256" or "SCRAM-SHA-512"',
+  it('with a password requires sasl.jaas.config', () => {
+    expect(faultsOf({ 'security.protocol': 'SASL_SSL', 'sasl.mechanism': 'PLAIN' })).toEqual([
       expect.stringMatching(
         /^sasl\.jaas\.config: is missing, but security.protocol requires it; expected org\.apache/,
       ),
@@ -72,7 +71,7 @@ describe('A login', () => {
 
   it('points to a misspelt setting', () => {
     expect(faultsOf({ 'security.protocol': 'SASL_SSL', 'sasl.mechanisms': 'PLAIN' })[0]).toContain(
-      'sasl.mechanism: is missing (found "sasl.mechanisms" instead)',
+      'sasl.mechanism is missing (found "sasl.mechanisms" instead)',
     );
   });
 
@@ -111,7 +110,7 @@ describe('A repeated password', () => {
       ...PLAIN,
       'sasl.jaas.config': login,
     });
-    expect(security.sasl?.password).toBe('last');
+    expect(security.sasl).toMatchObject({ password: 'last' });
     expect(warnings).toEqual([
       'sasl.jaas.config contains password more than once; as in Java, the last value is used.',
     ]);
@@ -125,7 +124,7 @@ describe('All faults', () => {
       'ssl.truststore.location': '/nonexistent/ca.pem',
       'ssl.keystore.key': fixture('client.key'),
       'ssl.enabled.protocols': 'TLSv1,TLSv1.2',
-      'sasl.mechanism': 'GSSAPI',
+      'sasl.mechanism': 'NTLM',
       'sasl.jaas.config': 'x',
       'rebalance.backoff.ms': 'y',
     });
@@ -151,7 +150,7 @@ describe('All faults', () => {
       'zookeeper.auth': 'pass-word-4',
     };
     const shown = [...faultsOf({ 'security.protocol': 'SASL_SSL', ...secrets })];
-    expect(shown).toHaveLength(5);
+    expect(shown).toHaveLength(4);
     shown.push(...tlsFaultsOf({ 'ssl.keystore.key': key, 'ssl.keystore.certificate.chain': key }));
     shown.push(
       ...resolve({ ...secrets, 'sasl.jaas.config': PLAIN_LOGIN, 'zookeeper.auth': undefined }).warnings,

@@ -1,7 +1,8 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { parseJaasConfig, parseJaasEntry } from '../../../../lib/config/security/jaasConfig';
+import { parseJaasEntry } from '../../../../lib/config/security/jaasSyntax';
 import { connectorErrorOf } from '../../connectorErrorOf';
+import { faultsOf, resolve, type GivenSettings } from '../support/securitySettings';
 
 const PLAIN = 'org.apache.kafka.common.security.plain.PlainLoginModule';
 const SCRAM = 'org.apache.kafka.common.security.scram.ScramLoginModule';
@@ -18,6 +19,13 @@ const VECTORS = JSON.parse(
 const accepted = VECTORS.filter(({ options }) => options !== null);
 const refused = VECTORS.filter(({ options }) => options === null);
 
+const settingsWith = (text: string): GivenSettings => ({
+  'security.protocol': 'SASL_PLAINTEXT',
+  'sasl.mechanism': text.startsWith(SCRAM) ? 'SCRAM-SHA-256' : 'PLAIN',
+  'sasl.jaas.config': text,
+});
+const loginOf = (text: string): unknown => resolve(settingsWith(text)).security.sasl;
+
 describe('sasl.jaas.config', () => {
   it.each(accepted)('is read as in Java: $text', ({ text, options }) => {
     expect(Object.fromEntries(parseJaasEntry(text).options)).toEqual(options);
@@ -28,35 +36,30 @@ describe('sasl.jaas.config', () => {
   });
 
   it('contains a user name and a password', () => {
-    expect(parseJaasConfig(`${PLAIN} required username="alice" password="se\\"cr\\\\et";`)).toEqual({
-      module: PLAIN,
+    expect(loginOf(`${PLAIN} required username="alice" password="se\\"cr\\\\et";`)).toMatchObject({
       username: 'alice',
       password: 'se"cr\\et',
-      others: 0,
-      repeated: [],
     });
   });
 
   // As in the Kafka clients 2.8.2 and 3.9.1, like the next test.
   it.each(['required', 'REQUISITE', 'sufficient', 'Optional'])('accepts the control flag %s', (flag) => {
     const text = `${PLAIN} ${flag} username="a" password="b";`;
-    expect(parseJaasConfig(text)).toMatchObject({ username: 'a', password: 'b' });
+    expect(loginOf(text)).toMatchObject({ username: 'a', password: 'b' });
   });
 
   it('uses the last value of a repeated option, and reports the repetition', () => {
     const text = `${SCRAM} required username="a" password="x" password="y" username="b" z="1" z="2";`;
-    expect(parseJaasConfig(text)).toEqual({
-      module: SCRAM,
-      username: 'b',
-      password: 'y',
-      others: 1,
-      repeated: ['username', 'password'],
-    });
+    expect(loginOf(text)).toMatchObject({ username: 'b', password: 'y' });
+    expect(resolve(settingsWith(text)).warnings).toEqual([
+      expect.stringContaining('(1)'),
+      expect.stringContaining('username and password more than once'),
+    ]);
   });
 
   it('counts options that have no effect', () => {
     const text = `${SCRAM} required username='a' password='b' serviceName=kafka tokenauth="false";`;
-    expect(parseJaasConfig(text).others).toBe(2);
+    expect(resolve(settingsWith(text)).warnings).toEqual([expect.stringContaining('(2)')]);
   });
 
   it.each([
@@ -73,10 +76,9 @@ describe('sasl.jaas.config', () => {
     [`${PLAIN} required username="a" password=;`, 'is not a list of name="value" (1 can be read)'],
     ['username=a password=b', 'not followed by "required"'],
     [`${SCRAM} required username="a" password="b" tokenauth="TRUE";`, 'delegation token'],
-    ['com.sun.security.auth.module.Krb5LoginModule required;', 'Krb5LoginModule" is not supported'],
+    ['com.example.OwnLoginModule required;', 'OwnLoginModule" is not supported'],
   ])('refuses %j', (text, why) => {
-    const error = connectorErrorOf(() => parseJaasConfig(text));
-    expect(error.context.faults).toEqual([expect.stringContaining(why)]);
+    expect(faultsOf(settingsWith(text))).toEqual([expect.stringContaining(why)]);
   });
 
   it.each([
@@ -88,6 +90,6 @@ describe('sasl.jaas.config', () => {
     `${PLAIN} required username="hidden1" password="hidden2`,
     `${PLAIN} required username="hidden1" password="hidden2"; hidden3`,
   ])('is not shown in messages, not even in part: %s', (text) => {
-    expect(connectorErrorOf(() => parseJaasConfig(text)).message).not.toContain('hidden');
+    expect(connectorErrorOf(() => resolve(settingsWith(text))).message).not.toMatch(/hidden\d/);
   });
 });

@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 
-import { SaslError } from '../../../../lib/kafka/sasl/SaslExchange';
+import { SaslError } from '../../../../lib/sasl/SaslExchange';
 import { ScramExchange, type ScramHash } from '../../../../lib/kafka/sasl/ScramExchange';
 import { ScramServer, type ServerHash } from '../support/ScramServer';
 

@@ -3,7 +3,7 @@ import { getEventListeners } from 'node:events';
 import type { Socket } from 'node:net';
 
 import { BrokerConnection } from '../../../../lib/kafka/BrokerConnection';
-import { PlainExchange } from '../../../../lib/kafka/sasl/SaslExchange';
+import { PlainExchange } from '../../../../lib/kafka/sasl/PlainExchange';
 import { blob, blobRequest } from '../support/blob';
 import { int32 } from '../support/bytes';
 import { API_VERSIONS, FakeBroker, type Handler } from '../support/FakeBroker';
@@ -83,7 +83,7 @@ describe.each(WAYS)('A login with $mechanism and SaslHandshake v$version', (way)
     );
   });
 
-  const token = version === 0 ? 'a SASL token' : 'SaslAuthenticate v0';
+  const token = version === 0 ? 'a SASL token' : 'SaslAuthenticate v1';
   const phases = [
     { count: 1, asked: 'ApiVersions v0' },
     { count: 2, asked: `SaslHandshake v${version}` },

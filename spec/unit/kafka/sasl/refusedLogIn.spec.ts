@@ -115,7 +115,7 @@ describe('A login to a broker without SASL', () => {
       'version 1 with another version of SaslAuthenticate',
       [
         [SASL_HANDSHAKE, 1, 1],
-        [SASL_AUTHENTICATE, 1, 2],
+        [SASL_AUTHENTICATE, 2, 3],
       ],
     ],
   ])('fails if the broker supports %s', async (_name, apis) => {

@@ -1,6 +1,6 @@
 import type { Socket } from 'node:net';
 
-import { array, bytes, int16, string } from './bytes';
+import { array, bytes, int16, int64, string } from './bytes';
 import {
   API_VERSIONS,
   apiVersionsBody,
@@ -27,6 +27,8 @@ export interface SaslListenerOptions {
   readonly version: 0 | 1;
   /** How many tokens a login takes. */
   readonly tokens: number;
+  /** How long a login is said to be valid. Default: without a limit. */
+  readonly lifetimeMs?: number | bigint;
   /** The error text of SaslAuthenticate. */
   readonly refusal?: string | null;
   /**
@@ -85,6 +87,7 @@ class SaslConnection {
   }
 
   handle(request: ReceivedRequest): void {
+    if (request.apiKey === SASL_HANDSHAKE) this.#tokens = 0;
     if (this.#tokens === this.#options.tokens) {
       this.#options.handler(request);
       return;
@@ -110,11 +113,12 @@ class SaslConnection {
       if (version === 0) request.takeTokens((token) => this.#takeBare(token, request));
       return Buffer.concat([int16(0), names]);
     }
-    if (apiKey !== SASL_AUTHENTICATE || version !== 1 || apiVersion !== 0 || !this.#server) return null;
+    if (apiKey !== SASL_AUTHENTICATE || version !== 1 || apiVersion !== 1 || !this.#server) return null;
     const token = this.#next(body.subarray(4));
-    if (token !== null) return Buffer.concat([int16(0), string(null), bytes(token)]);
+    if (token !== null)
+      return Buffer.concat([int16(0), string(null), bytes(token), int64(this.#options.lifetimeMs ?? 0)]);
     const { refusal = 'Authentication failed' } = this.#options;
-    return Buffer.concat([int16(AUTHENTICATION_FAILED), string(refusal), bytes(Buffer.alloc(0))]);
+    return Buffer.concat([int16(AUTHENTICATION_FAILED), string(refusal), bytes(Buffer.alloc(0)), int64(0)]);
   }
 
   #takeBare(token: Buffer, { socket, takeTokens }: ReceivedRequest): void {

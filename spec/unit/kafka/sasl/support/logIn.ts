@@ -6,7 +6,7 @@ import {
   type BrokerConnectionOptions,
   type BrokerEndpoint,
 } from '../../../../../lib/kafka/BrokerConnection';
-import type { SaslMechanism, SaslSettings } from '../../../../../lib/kafka/brokerSecurity';
+import type { PasswordSettings, SaslMechanism } from '../../../../../lib/kafka/brokerSecurity';
 import { answerBlob } from '../../support/blob';
 import { array, int16, string } from '../../support/bytes';
 import { failureOf } from '../../support/failureOf';
@@ -30,7 +30,7 @@ export const WRONG_PASSWORD = 'a-wrong-password';
 export const LARGE_BYTES = 1_000_000;
 
 export function optionsFor(
-  sasl: Partial<SaslSettings> = {},
+  sasl: Partial<PasswordSettings> = {},
   options: Partial<BrokerConnectionOptions> = {},
 ): BrokerConnectionOptions {
   return {
@@ -71,11 +71,12 @@ export async function refusal(
     expect(broker.sockets).toHaveLength(1);
   });
   if (failure === undefined) throw new Error('No connection was attempted');
-  expectNoSecret(failure, options.security?.sasl?.password);
+  const sasl = options.security?.sasl;
+  expectNoSecret(failure, sasl && 'password' in sasl ? sasl.password : WRONG_PASSWORD);
   return failure;
 }
 
-function expectNoSecret(failure: ConnectorError, password = ''): void {
+function expectNoSecret(failure: ConnectorError, password: string): void {
   const everything = inspect(failure, { depth: 20, showHidden: true, maxStringLength: null });
   const token = Buffer.from(password);
   expect(everything).not.toContain(password);
@@ -91,5 +92,5 @@ export const answering =
     if (body) socket.write(frame(correlationId, body));
   };
 
-export const WITH_LOGIN = apiVersionsBody([...MODERN, [SASL_HANDSHAKE, 0, 1], [SASL_AUTHENTICATE, 0, 2]]);
+export const WITH_LOGIN = apiVersionsBody([...MODERN, [SASL_HANDSHAKE, 0, 1], [SASL_AUTHENTICATE, 0, 0]]);
 export const HANDSHAKE_DONE = Buffer.concat([int16(0), array([[string('PLAIN')]])]);

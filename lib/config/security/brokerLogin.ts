@@ -1,0 +1,87 @@
+import type { DescribedLogin, SaslSettings } from '../../kafka/brokerSecurity';
+import { kerberosLogin } from '../../sasl/kerberosLogin';
+import type { SaslLogin } from '../../sasl/SaslExchange';
+import { brokerEntry, passwordSettings, type BrokerEntry } from './jaasConfig';
+import { JAAS_FILE } from './jaasFile';
+import { kerberosCredentials, warnOfNoRenewal } from './kerberosCredentials';
+import { addFault, isRefused, warnOfNoEffect, type SecurityInput } from './securityInput';
+
+const SERVICE_NAME = 'sasl.kerberos.service.name';
+
+/** The login for a protocol with SASL. If it reports faults, its result must not be used. */
+export function brokerLogin(input: SecurityInput, own: SaslLogin | undefined): SaslSettings | undefined {
+  if (own !== undefined) return ownLogin(input, own);
+  if (isRefused(input, 'sasl.mechanism')) return undefined;
+  const mechanism = input.valueOf('sasl.mechanism') ?? 'GSSAPI';
+  if (mechanism === 'OAUTHBEARER') {
+    addFault(
+      input,
+      'sasl.mechanism',
+      'is OAUTHBEARER, but there is no source of tokens',
+      'the option { sasl: oauthBearer(getToken) } in the second argument of the constructor',
+    );
+    return undefined;
+  }
+  if (mechanism === 'GSSAPI' && !input.isGiven('sasl.jaas.config') && !input.isGiven(JAAS_FILE)) {
+    warnOfNoRenewal(input);
+    return withKerberos(input);
+  }
+  const entry = brokerEntry(input, mechanism);
+  if (entry === undefined) return undefined;
+  return mechanism === 'GSSAPI' ? withKerberos(input, entry) : passwordSettings(input, mechanism, entry);
+}
+
+function ownLogin(input: SecurityInput, own: SaslLogin): DescribedLogin {
+  const { mechanism } = own;
+  const configured = input.valueOf('sasl.mechanism') ?? mechanism;
+  if (configured !== mechanism) {
+    addFault(
+      input,
+      'sasl.mechanism',
+      `is ${configured}, but the option sasl is for ${mechanism}`,
+      'no value',
+    );
+  }
+  if (input.isGiven('sasl.jaas.config'))
+    warnOfNoEffect(input, ['sasl.jaas.config'], 'the option sasl replaces it');
+  return {
+    mechanism,
+    exchange: (context) => own.exchange(context),
+    who: 'the login',
+    source: 'the option sasl',
+  };
+}
+
+/** Without an entry, the tickets are those that the Kerberos library finds by itself. */
+function withKerberos(input: SecurityInput, entry?: BrokerEntry): DescribedLogin | undefined {
+  const credentials = entry ? kerberosCredentials(input, entry.setting, entry.options) : {};
+  const serviceName = serviceNameOf(input, entry?.options.get('serviceName'));
+  if (serviceName === undefined) return undefined;
+  const tickets = entry ? `Krb5LoginModule in ${entry.setting}` : 'the ticket cache (klist)';
+  return {
+    ...kerberosLogin(serviceName, credentials),
+    who:
+      credentials.principal === undefined
+        ? 'the login'
+        : `principal ${JSON.stringify(credentials.principal)}`,
+    source: `${tickets}, ${SERVICE_NAME} and krb5.conf`,
+  };
+}
+
+function serviceNameOf(input: SecurityInput, inEntry: string | undefined): string | undefined {
+  if (isRefused(input, SERVICE_NAME)) return undefined;
+  const name = input.valueOf(SERVICE_NAME) ?? inEntry;
+  const expected = 'the first part of the principal of the brokers, usually "kafka"';
+  if (name === undefined) {
+    const why = input.isGiven('sasl.mechanism')
+      ? ''
+      : `, and is used because sasl.mechanism is missing${input.hintFor('sasl.mechanism')}`;
+    const wrong = `is missing${input.hintFor(SERVICE_NAME)}, but Kerberos requires it${why}`;
+    addFault(input, SERVICE_NAME, wrong, expected);
+  } else if (!/^[^\s/@]+$/.test(name)) {
+    addFault(input, SERVICE_NAME, 'is empty, or contains a space, a host or a realm', expected);
+  } else if (inEntry !== undefined && inEntry !== name) {
+    addFault(input, SERVICE_NAME, 'differs from serviceName in Krb5LoginModule', 'only one of them');
+  }
+  return name;
+}

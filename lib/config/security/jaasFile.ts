@@ -1,0 +1,65 @@
+import { readFileSync, statSync } from 'node:fs';
+import { homedir, userInfo } from 'node:os';
+import { sep } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { ConnectorError } from '../../errors';
+import { errorCode } from '../../util/errorText';
+import { refuseText } from '../../util/parseFault';
+import { parseJaasFile, type JaasEntry } from './jaasSyntax';
+import type { SecurityInput } from './securityInput';
+
+export const JAAS_FILE = 'java.security.auth.login.config';
+
+/** The settings that can contain a login. */
+export type JaasKey = typeof JAAS_FILE | 'sasl.jaas.config';
+
+const MAX_BYTES = 1024 * 1024;
+
+/** Java replaces `${name}` in a file's values with a system property. These have a meaning without a JVM. */
+const SYSTEM_PROPERTIES: ReadonlyMap<string, () => string> = new Map([
+  ['user.home', homedir],
+  ['user.name', () => userInfo().username],
+  ['user.dir', () => process.cwd()],
+  ['file.separator', () => sep],
+  ['/', () => sep],
+]);
+
+/** The entries of a section of the JAAS file, or none. Undefined if no file is given, or if a fault was reported. */
+export function jaasSection(input: SecurityInput, section: string): readonly JaasEntry[] | undefined {
+  const location = input.valueOf(JAAS_FILE);
+  if (location === undefined) return undefined;
+  try {
+    return (parseJaasFile(textAt(location)).get(section) ?? []).map(expanded);
+  } catch (error) {
+    // Neither the path nor the system's message is shown: the value may be a login that belongs in sasl.jaas.config.
+    const wrong = ConnectorError.is(error)
+      ? error.context.faults?.[0]
+      : `cannot read the file (${String(errorCode(error))})`;
+    const fault = `${JAAS_FILE}: ${String(wrong)}; expected the path of a JAAS file with sections such as KafkaClient { … };`;
+    // Brokers and ZooKeeper use the same file.
+    if (!input.faults.includes(fault)) input.faults.push(fault);
+    return undefined;
+  }
+}
+
+function textAt(location: string): string {
+  const path = location.startsWith('file:') ? fileURLToPath(location) : location;
+  const stats = statSync(path);
+  if (!stats.isFile() || stats.size > MAX_BYTES) refuseText(JAAS_FILE, 'it is not a file of at most 1 MiB');
+  return readFileSync(path, 'utf8');
+}
+
+function expanded(entry: JaasEntry): JaasEntry {
+  const options = [...entry.options].map(
+    ([name, value]) => [name, value.replace(/\$\{([^{}]+)\}/g, systemProperty)] as const,
+  );
+  return { ...entry, options: new Map(options) };
+}
+
+function systemProperty(_placeholder: string, name: string): string {
+  const known = [...SYSTEM_PROPERTIES.keys()].join(', ');
+  return (
+    SYSTEM_PROPERTIES.get(name)?.() ??
+    refuseText(JAAS_FILE, `a value contains \${…} with a system property other than ${known}`)
+  );
+}

@@ -1,0 +1,50 @@
+import { checkedToken, type OAuthToken } from './OAuthToken';
+
+/** Less than the part after which connections renew their logins, so that they get a new token then. */
+const USED_PART = 0.8;
+
+/** Keeps an application's token for all connections. It needs no timer, because only a login needs a valid token. */
+export class BearerTokens {
+  readonly #getToken: () => unknown;
+  #kept: { readonly token: OAuthToken; readonly renewAt: number; readonly expiresAt: number } | null = null;
+  /** The call that parallel logins share. */
+  #renewal: Promise<OAuthToken> | null = null;
+
+  constructor(getToken: () => unknown) {
+    this.#getToken = getToken;
+  }
+
+  /** @param signal - aborted if the login is given up. The call may hang, so later logins then make their own. */
+  async get(signal: AbortSignal): Promise<OAuthToken> {
+    if (this.#kept !== null && Date.now() < this.#kept.renewAt) return this.#kept.token;
+    const renewal = (this.#renewal ??= this.#renew());
+    const stopSharing = (): void => {
+      if (this.#renewal === renewal) this.#renewal = null;
+    };
+    signal.addEventListener('abort', stopSharing);
+    try {
+      return await renewal;
+    } finally {
+      signal.removeEventListener('abort', stopSharing);
+      stopSharing();
+    }
+  }
+
+  /** For a token that a broker has refused. */
+  forget(token: OAuthToken): void {
+    if (this.#kept?.token === token) this.#kept = null;
+  }
+
+  async #renew(): Promise<OAuthToken> {
+    try {
+      const token = checkedToken(await this.#getToken());
+      const now = Date.now();
+      const { expiresAt = now } = token;
+      this.#kept = { token, expiresAt, renewAt: now + (expiresAt - now) * USED_PART };
+      return token;
+    } catch (error) {
+      if (this.#kept !== null && Date.now() < this.#kept.expiresAt) return this.#kept.token;
+      throw error;
+    }
+  }
+}
