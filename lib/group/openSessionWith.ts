@@ -11,7 +11,7 @@ export type OpenSession = (
 ) => Promise<ZookeeperSession>;
 
 /** How sessions are opened with these settings. */
-export function openSessionWith({ config }: ConfigResult): OpenSession {
+export function openSessionWith({ config, zookeeper: security }: ConfigResult): OpenSession {
   return (options, last) => {
     const { hosts: servers, chroot } = parseConnectString(config['zookeeper.connect']);
     const auth = config['zookeeper.auth'];
@@ -22,6 +22,7 @@ export function openSessionWith({ config }: ConfigResult): OpenSession {
       sessionTimeoutMs: config['zookeeper.session.timeout.ms'],
       connectionTimeoutMs: config['zookeeper.connection.timeout.ms'],
       credentials: auth === undefined ? undefined : parseZookeeperAuth(auth),
+      security,
       // As in Kafka, everyone may create groups below the common parent.
       accessOf: (path) => (config['zookeeper.set.acl'] && path !== CONSUMERS_PATH ? 'creator' : 'open'),
     };

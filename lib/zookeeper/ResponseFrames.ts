@@ -3,6 +3,9 @@ const MAX_FRAME_BYTES = 32 * 1024 * 1024;
 
 const LENGTH_BYTES = 4;
 
+/** The first two bytes of a TLS alert, which some servers send when they receive unencrypted data. */
+const TLS_ALERT = 0x1503;
+
 /** Splits the data from a ZooKeeper server into frames. */
 export class ResponseFrames {
   /** Received data that was not taken yet. */
@@ -20,6 +23,7 @@ export class ResponseFrames {
     if (this.#sizeBytes < LENGTH_BYTES) return null;
     const [first = this.#join()] = this.#chunks;
     const length = (first.length < LENGTH_BYTES ? this.#join() : first).readInt32BE(0);
+    if (length >> 16 === TLS_ALERT) throw new Error('this port requires TLS: set zookeeper.ssl.client.enable=true');
     if (length < 0 || length > MAX_FRAME_BYTES) {
       throw new Error(
         `a response of ${length} bytes cannot come from ZooKeeper (maximum ${MAX_FRAME_BYTES})`,

@@ -1,17 +1,24 @@
 import { setMaxListeners } from 'node:events';
 
 import type { Logger } from '../logger';
-import { errorText } from '../util/errorText';
-import { addressShares } from '../util/hosts';
+import { addressShares, type AddressShares } from '../util/hosts';
 import { askIfServing } from './askIfServing';
-import type { ConnectionManager, ServerAddress } from './sessionGuards';
-import { thisMoment, type Moment } from './sessionTypes';
+import { ConnectionLogin } from './ConnectionLogin';
+import { HANG_UPS, ServerFailures, socketFailure, type AttemptStep, type ServerFailure } from './ServerFailures';
+import { openServerSocket, type ServerAddress } from './serverSocket';
+import { attachSocket, replaceConnect, type ConnectionManager } from './sessionGuards';
+import { thisMoment, type Moment, type ZookeeperSecurity } from './sessionTypes';
 
 /** While an attempt is unanswered, all servers are asked this often whether they serve clients. */
 const SEARCH_INTERVAL_MS = 700;
 
+/** The number of logins that are tried only to close a session. */
+const LOGINS_TO_CLOSE = 2;
+
 export interface ServerAttemptsOptions {
   readonly connections: ConnectionManager;
+  readonly servers: readonly ServerAddress[];
+  readonly security: ZookeeperSecurity;
   /** The time from the start of an attempt to the server's response. Then the next server is tried. */
   readonly attemptTimeoutMs: number;
   /** The pause between two rounds. Each round tries every server once. */
@@ -34,9 +41,10 @@ export class ServerAttempts {
   started: Moment = { ms: 0, wallMs: 0 };
   /** The server of the current attempt or connection. */
   server: ServerAddress | undefined;
-  /** The result of the last attempt at each server (`host:port`), in the order of the attempts. */
-  readonly failures = new Map<string, string>();
+  readonly failures: ServerFailures;
   readonly #options: ServerAttemptsOptions;
+  /** In random order, so that clients spread over the ensemble. */
+  readonly #servers: readonly ServerAddress[];
   /** The index of the next server to try. */
   #next = 0;
   /** A server that is known to serve clients. The next attempt goes there, without a pause. */
@@ -52,12 +60,57 @@ export class ServerAttempts {
   #search = new AbortController();
   /** Whether the current attempt has failed or led to a connection. */
   #isDecided = true;
+  #step: AttemptStep = 'plain response';
+  /** The login of the current attempt or connection. */
+  #login: ConnectionLogin | undefined;
+  #loginsLeft = Infinity;
   #connectedAtMs = 0;
   #stopped = false;
 
   constructor(options: ServerAttemptsOptions) {
     this.#options = options;
-    options.connections.findNextServer = (connectTo) => this.#schedule(connectTo);
+    this.#servers = shuffled(options.servers);
+    this.failures = new ServerFailures(options.servers, options.logger);
+    replaceConnect(options.connections, () => this.#schedule());
+  }
+
+  /** The server has accepted the session. Calls `proceed` after the login, or at once if there is none. */
+  logIn(sessionTimeoutMs: number, proceed: () => void): ConnectionLogin | undefined {
+    const { connections, security, attemptTimeoutMs } = this.#options;
+    const { socket } = connections;
+    if (!security.sasl || this.#loginsLeft === 0) proceed();
+    else if (socket && this.server) {
+      // The search is over, and the login has its own deadlines.
+      this.#endAttempt();
+      this.#loginsLeft -= 1;
+      this.#step = 'login';
+      this.#login = new ConnectionLogin({
+        sasl: security.sasl,
+        server: this.server,
+        responseTimeoutMs: attemptTimeoutMs,
+        // Ends before the server closes the idle connection, which would look like a rejected login.
+        tokenTimeoutMs: sessionTimeoutMs * 0.75,
+        send: (request) => socket.write(request),
+        succeeded: () => {
+          if (!socket.destroyed) proceed();
+        },
+        failed: (failure) => {
+          this.failed(failure);
+          socket.destroy();
+        },
+      });
+      this.#login.start();
+    }
+    return this.#login;
+  }
+
+  /**
+   * From now on, connections only serve to close the session. Each attempt renews the session on the server, so a login
+   * that keeps failing would keep its nodes forever. Without a login, a server either closes the session, or rejects
+   * the request and lets the session expire.
+   */
+  limitLogins(): void {
+    this.#loginsLeft = LOGINS_TO_CLOSE;
   }
 
   /** The current attempt has led to a connection. */
@@ -69,19 +122,17 @@ export class ServerAttempts {
   }
 
   /** Records why the current attempt failed. The first reason counts. */
-  failed(why: string): void {
+  failed(failure: ServerFailure): void {
     if (this.#isDecided || this.server === undefined) return;
     this.#isDecided = true;
-    const server = `${this.server.host}:${this.server.port}`;
-    // Move it to the end, to keep the order of the attempts.
-    this.failures.delete(server);
-    this.failures.set(server, why);
+    this.failures.add(this.server, failure);
   }
 
   /** There is no connection, or no longer one. The package then makes the next attempt. */
   disconnected(wasConnected: boolean): void {
     this.#endAttempt();
-    this.failed('it closed the connection without a response');
+    this.#endLogin();
+    this.failed(HANG_UPS[this.#step]);
     // A server that accepts a session only to close it at once must not be asked again without a pause.
     if (wasConnected && performance.now() - this.#connectedAtMs > this.#options.pauseMs) this.#count = 0;
   }
@@ -99,24 +150,25 @@ export class ServerAttempts {
   stop(): void {
     this.#stopped = true;
     this.#endAttempt();
+    this.#endLogin();
   }
 
-  #schedule(connectTo: (server: ServerAddress) => void): void {
+  #schedule(): void {
     if (this.#stopped) return;
-    const { connections, pauseMs } = this.#options;
-    const { length } = connections.servers;
+    const { pauseMs } = this.#options;
+    const { length } = this.#servers;
     const isPauseDue = this.#serving === undefined && this.#count >= length && this.#count % length === 0;
     this.#beginNext = () => {
       this.#endAttempt();
-      void this.#begin(connectTo);
+      void this.#begin();
     };
     this.#timer = setTimeout(this.#beginNext, isPauseDue ? pauseMs * (0.5 + Math.random()) : 0);
   }
 
-  async #begin(connectTo: (server: ServerAddress) => void): Promise<void> {
-    const { connections, attemptTimeoutMs, logger } = this.#options;
+  async #begin(): Promise<void> {
+    const { attemptTimeoutMs, logger } = this.#options;
     const isKnownToServe = this.#serving !== undefined;
-    const server = this.#serving ?? connections.servers[this.#next++ % connections.servers.length];
+    const server = this.#serving ?? this.#servers[this.#next++ % this.#servers.length];
     if (server === undefined) return;
     this.#serving = undefined;
     this.#count += 1;
@@ -129,18 +181,32 @@ export class ServerAttempts {
     }, attemptTimeoutMs);
     // If the server serves clients and still does not respond, it is slow, and another attempt would not be faster.
     if (!isKnownToServe) this.#searchTimer = setInterval(() => this.#askAll(), SEARCH_INTERVAL_MS);
-    const { host, port, address } = server;
+    const { host, address } = server;
     const shares = address === undefined ? await addressShares(host, attemptTimeoutMs) : {};
     if (this.#stopped || started !== this.started) return;
     this.#beginNext = undefined;
-    connectTo({ host: address ?? host, port, ...shares });
-    const { socket } = connections;
-    socket?.once('error', (error) => this.failed(errorText(error)));
-    socket?.once('connect', () => (this.server = { host, port, address: socket.remoteAddress }));
+    this.#connect(server, shares);
+  }
+
+  #connect(server: ServerAddress, shares: AddressShares): void {
+    const { connections, security } = this.#options;
+    const { tls } = security;
+    this.#step = tls ? 'TLS handshake' : 'plain response';
+    const socket = openServerSocket(server, { tls, ...shares }, () => {
+      if (tls) this.#step = 'encrypted response';
+      this.server = { ...server, address: socket.remoteAddress };
+      connections.onSocketConnected();
+    });
+    socket.on('error', (error) => {
+      this.failed(socketFailure(error, this.#step));
+      // A TLS error after the handshake does not close the socket.
+      socket.destroy();
+    });
+    attachSocket(connections, socket);
   }
 
   #giveUpAttempt(): void {
-    this.failed(`no response within ${Math.round(performance.now() - this.started.ms)} ms`);
+    this.failed({ why: `no response within ${Math.round(performance.now() - this.started.ms)} ms` });
     if (this.#beginNext) this.#beginNext();
     else this.#options.connections.socket?.destroy();
   }
@@ -149,8 +215,8 @@ export class ServerAttempts {
     this.#search.abort();
     const { signal } = (this.#search = new AbortController());
     setMaxListeners(Infinity, signal); // one per server, which is not a leak
-    for (const server of this.#options.connections.servers) {
-      void askIfServing(server, signal).then((serving) => {
+    for (const server of this.#servers) {
+      void askIfServing(server, this.#options.security.tls, signal).then((serving) => {
         if (serving && !signal.aborted) this.prefer(serving);
       });
     }
@@ -160,9 +226,16 @@ export class ServerAttempts {
     clearTimeout(this.#timer);
     clearInterval(this.#searchTimer);
     this.#search.abort();
-    // The package does not clear this timer when a socket closes without an error. It would destroy a later, healthy
-    // socket.
-    const { connectTimeoutHandler } = this.#options.connections;
-    if (connectTimeoutHandler) clearTimeout(connectTimeoutHandler);
   }
+
+  #endLogin(): void {
+    this.#login?.end();
+    this.#login = undefined;
+  }
+}
+
+function shuffled<T>(items: readonly T[]): T[] {
+  const result: T[] = [];
+  for (const item of items) result.splice(Math.floor(Math.random() * (result.length + 1)), 0, item);
+  return result;
 }

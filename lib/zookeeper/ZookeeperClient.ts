@@ -12,8 +12,11 @@ import {
 
 import type { Logger } from '../logger';
 import { errorText } from '../util/errorText';
+import { parseConnectString } from './connectString';
 import { PendingRequests, type Callback } from './PendingRequests';
 import { ServerAttempts } from './ServerAttempts';
+import type { ServerFailures } from './ServerFailures';
+import type { ServerAddress } from './serverSocket';
 import {
   clearUnsent,
   forgetSeen,
@@ -22,9 +25,9 @@ import {
   takeSurplusWatches,
   tolerateUnknownCodes,
   type ConnectionManager,
-  type ServerAddress,
 } from './sessionGuards';
 import {
+  codeOfAnswer,
   sessionIdText,
   ZookeeperFailure,
   type ClientEvents,
@@ -34,6 +37,7 @@ import {
   type ZnodeAccess,
   type ZnodeKind,
   type ZnodeStat,
+  type ZookeeperSecurity,
 } from './sessionTypes';
 
 /** The values of the connection manager's `state` event that matter here. */
@@ -56,7 +60,7 @@ const CLOSE_ANSWER_TIMEOUT_MS = 1_000;
 const OPEN = [new ACL(Permission.ALL, new Id('world', 'anyone'))];
 
 /**
- * The ACL that Kafka uses with `zookeeper.set.acl`: all rights for the credentials of this session, reading for
+ * The ACL that Kafka uses with `zookeeper.set.acl`: all rights for the identities of this session, reading for
  * everyone.
  */
 const CREATOR_ALL = [
@@ -72,6 +76,7 @@ export interface ZookeeperClientOptions {
   /** The time from the start of a connection attempt to the server's response. Then the next server is tried. */
   readonly attemptTimeoutMs: number;
   readonly credentials: Credentials | undefined;
+  readonly security: ZookeeperSecurity;
   readonly logger: Logger;
   readonly events: ClientEvents;
 }
@@ -94,7 +99,7 @@ export class ZookeeperClient {
   #droppedWatches: string[] = [];
   #connected = false;
   readonly #attempts: ServerAttempts;
-  readonly #forgetPartialResponse: () => void;
+  readonly #forgetConnection: () => void;
   /** Set while the session is being closed on the server. Must be called when the connection has ended. */
   #closed: (() => void) | undefined;
   #isCloseAnswered = false;
@@ -115,20 +120,27 @@ export class ZookeeperClient {
     if (credentials) this.#client.addAuthInfo(credentials.scheme, credentials.auth);
     this.#attempts = new ServerAttempts({
       connections: this.#connections,
+      servers: parseConnectString(options.servers).servers,
+      security: options.security,
       attemptTimeoutMs,
       logger,
       pauseMs: Math.min(LONGEST_PAUSE_MS, sessionTimeoutMs / 20),
     });
-    this.#forgetPartialResponse = guardSocketData(this.#connections, {
+    this.#forgetConnection = guardSocketData(this.#connections, {
       askedTimeoutMs: sessionTimeoutMs,
-      frameRead: () => this.#noteCloseAnswer(),
+      accepted: (timeoutMs, proceed) => this.#attempts.logIn(timeoutMs, proceed),
+      frameRead: (error) => {
+        this.#noteCloseAnswer();
+        // Checked here, because it may be the response to a request that the package has made by itself.
+        if (codeOfAnswer(error) === 'LOGIN_REQUIRED') options.events.loginRequired();
+      },
       isNotUnderstood: (error) => {
         logger.warn('invalid response from the ZooKeeper server', { error });
-        this.#attempts.failed(`its response does not follow ZooKeeper's protocol (${errorText(error)})`);
+        this.#attempts.failed({ why: `its response does not follow ZooKeeper's protocol (${errorText(error)})` });
         this.dropConnection();
       },
       isDoubted: (timeoutMs) => {
-        this.#attempts.failed(`it grants a session timeout of ${timeoutMs} ms`);
+        this.#attempts.failed({ why: `it grants a session timeout of ${timeoutMs} ms` });
         this.dropConnection();
       },
     });
@@ -149,8 +161,8 @@ export class ZookeeperClient {
     return sessionIdText(this.#client.getSessionId());
   }
 
-  /** The reasons why servers (`host:port`) did not open a session, since the last connection. */
-  get failures(): ReadonlyMap<string, string> {
+  /** The reasons why servers did not open a session, since the last connection. */
+  get failures(): ServerFailures {
     return this.#attempts.failures;
   }
 
@@ -260,6 +272,7 @@ export class ZookeeperClient {
    * can crash the package. Never rejects.
    */
   async closeSession(): Promise<void> {
+    this.#attempts.limitLogins();
     for (;;) {
       if (!this.#connected) forgetSeen(this.#connections);
       if (!(await this.untilConnected())) break;
@@ -279,7 +292,7 @@ export class ZookeeperClient {
     this.#attempts.stop();
     const { socket } = this.#connections;
     // The package reconnects in its 'close' listener. The 'error' listener must stay.
-    for (const event of ['connect', 'data', 'drain', 'close']) socket?.removeAllListeners(event);
+    for (const event of ['data', 'drain', 'close']) socket?.removeAllListeners(event);
     socket?.destroy();
     this.failRequests();
     this.#closed?.();
@@ -331,11 +344,12 @@ export class ZookeeperClient {
         const wasConnected = this.#connected;
         this.#connected = false;
         this.#attempts.disconnected(wasConnected);
-        this.#forgetPartialResponse();
+        this.#forgetConnection();
         clearUnsent(this.#connections);
         this.#droppedWatches = this.#droppedWatches.concat(
           takeSurplusWatches(this.#connections, this.#options.chroot),
         );
+        if (this.failures.isRefusedByAll) events.refused();
         if (!wasConnected) break;
         this.#pending.failAll(
           new ZookeeperFailure('CONNECTION_LOSS', 'the connection to ZooKeeper was lost before the response'),

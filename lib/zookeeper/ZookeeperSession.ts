@@ -1,6 +1,6 @@
 import { ConnectorError } from '../errors';
-import { chrootMissing, openError, sessionLost, whyUnproved } from './sessionErrors';
-import type { ServerAddress } from './sessionGuards';
+import type { ServerAddress } from './serverSocket';
+import { chrootMissing, loginRequired, openError, refusal, sessionLost, whyUnproved } from './sessionErrors';
 import { SessionLease } from './SessionLease';
 import { SessionRequests } from './sessionRequests';
 import type {
@@ -80,6 +80,7 @@ export class ZookeeperSession {
       chroot,
       sessionTimeoutMs,
       credentials,
+      security: options.security ?? {},
       logger,
       // Every server is tried before the time is over.
       attemptTimeoutMs:
@@ -90,7 +91,12 @@ export class ZookeeperSession {
         disconnected: () => this.#enter('suspended'),
         expired: () => this.#serverEnded(),
         authenticationFailed: () =>
-          this.#serverEnded(new ConnectorError('NO_AUTH', 'ZooKeeper refused the authentication')),
+          this.#serverEnded(new ConnectorError('NO_AUTH', 'ZooKeeper rejects the credentials in zookeeper.auth.')),
+        loginRequired: () => this.#serverEnded(loginRequired(options)),
+        // An open session keeps trying for as long as it may be alive.
+        refused: () => {
+          if (this.#id === '') this.#enter('closed', refusal(this.#client.failures));
+        },
         watchFired: (path) => this.#notify(() => this.#options.onWatch(path)),
       },
     });
@@ -108,7 +114,8 @@ export class ZookeeperSession {
   }
 
   /**
-   * Opens a session. If it rejects, it leaves nothing behind, neither here nor on the server.
+   * Opens a session. If it rejects, it leaves nothing behind, except that after a failed login the server keeps an
+   * empty session until its timeout.
    *
    * @param last - the session that this one replaces. When this resolves, a server has ended the old session, if
    *   possible. When this rejects, the old session continues as before.
@@ -301,7 +308,9 @@ export class ZookeeperSession {
   }
 
   #serverEnded(cause?: ConnectorError): void {
-    this.#enter('lost', sessionLost(this.#id, cause?.message ?? 'the server has ended it', cause));
+    const why = cause?.message.replace(/\.$/, '') ?? 'the server has ended it';
+    // `open` must reject with the cause itself, because a lost session would be worth another attempt.
+    this.#enter('lost', cause && !this.#isOpen ? cause : sessionLost(this.#id, why, cause));
     this.#client.giveUp();
   }
 

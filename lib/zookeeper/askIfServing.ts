@@ -1,8 +1,7 @@
-import { connect } from 'node:net';
-
+import type { TlsSettings } from '../kafka/brokerSecurity';
 import { ResponseFrames } from './ResponseFrames';
 import { checkConnectResponse } from './responseLayout';
-import type { ServerAddress } from './sessionGuards';
+import { openServerSocket, type ServerAddress } from './serverSocket';
 
 /**
  * A request to continue a session that no server has ever opened: its length, version 0, nothing seen, no timeout,
@@ -18,9 +17,9 @@ QUESTION.writeInt32BE(16, 28);
  * Returns the server with its address if it serves clients; null if it does not, or if the signal is aborted before it
  * has responded.
  */
-export function askIfServing(server: ServerAddress, signal: AbortSignal): Promise<ServerAddress | null> {
+export function askIfServing(server: ServerAddress, tls: TlsSettings | undefined, signal: AbortSignal): Promise<ServerAddress | null> {
   return new Promise((resolve) => {
-    const socket = connect({ host: server.host, port: Number(server.port) });
+    const socket = openServerSocket(server, { tls }, () => socket.write(QUESTION));
     const frames = new ResponseFrames();
     const settle = (serving: ServerAddress | null): void => {
       signal.removeEventListener('abort', onAbort);
@@ -29,7 +28,6 @@ export function askIfServing(server: ServerAddress, signal: AbortSignal): Promis
     };
     const onAbort = (): void => settle(null);
     signal.addEventListener('abort', onAbort);
-    socket.on('connect', () => socket.write(QUESTION));
     socket.on('data', (chunk) => {
       try {
         frames.push(chunk);

@@ -1,9 +1,12 @@
+import { isIPv6 } from 'node:net';
+
 import { excerpt } from '../util/excerpt';
 import { hostFault, portFault } from '../util/hosts';
 import { refuseText } from '../util/parseFault';
 import { illegalPathCharacter } from './paths';
 
 export interface ZooKeeperServer {
+  /** An IPv6 address has no brackets here. */
   readonly host: string;
   readonly port: number;
 }
@@ -19,7 +22,7 @@ export interface ConnectString {
 const DEFAULT_PORT = 2181;
 
 /**
- * Parses `host1:port1,host2:port2/chroot`. The ZooKeeper client has a parser, too, but it keeps spaces in host names,
+ * Parses `host1:port1,[::1]:port2/chroot`. The ZooKeeper client has a parser, too, but it keeps spaces in host names,
  * fails on a slash at the end and reads `h1/a,h2/a` as the chroot `/a,h2/a`. So it gets only what this parser has
  * accepted.
  */
@@ -27,6 +30,11 @@ export function parseConnectString(text: string): ConnectString {
   const trimmed = text.trim();
   if (trimmed.includes('@')) assertNoUser(trimmed);
   return parse(trimmed);
+}
+
+/** `host:port`, as in a connect string. */
+export function serverText({ host, port }: ZooKeeperServer): string {
+  return `${isIPv6(host) ? `[${host}]` : host}:${port}`;
 }
 
 /** Checked before anything else, because the other messages show parts of the text. "@" is allowed in a chroot. */
@@ -57,24 +65,33 @@ function parse(trimmed: string): ConnectString {
   return {
     servers,
     chroot: parseChroot(path),
-    hosts: servers.map(({ host, port }) => `${host}:${port}`).join(','),
+    hosts: servers.map(serverText).join(','),
   };
 }
 
 function parseServer(server: string): ZooKeeperServer {
   if (server === '') refuse('a server is missing before, between or after the commas');
-  if (/[[\]]|:.*:/.test(server)) {
-    refuse(
-      `the server ${excerpt(server)} looks like an IPv6 address, which the ZooKeeper client does not support; ` +
-        `use a host name instead`,
-    );
-  }
+  const [host, port] = /[[\]]|:.*:/.test(server) ? splitIPv6Server(server) : splitServer(server);
+  if (port === undefined) return { host, port: DEFAULT_PORT };
+  const fault = portFault(port, server);
+  if (fault !== undefined) refuse(fault);
+  return { host, port: Number(port) };
+}
+
+function splitServer(server: string): [host: string, port: string | undefined] {
   const [host = '', port] = server.split(':').map((part) => part.trim());
   if (host === '') refuse(`the server ${excerpt(server)} has no host name`);
-  const fault = hostFault(host) ?? (port === undefined ? undefined : portFault(port, server));
+  const fault = hostFault(host);
   if (fault !== undefined) refuse(fault);
-  if (port === undefined) return { host, port: DEFAULT_PORT };
-  return { host, port: Number(port) };
+  return [host, port];
+}
+
+/** Without brackets, the port could be the last part of the address. */
+function splitIPv6Server(server: string): [host: string, port: string | undefined] {
+  const [, host = '', port] = /^\[([^\]]*)\](?::(.*))?$/.exec(server) ?? [];
+  if (!isIPv6(host))
+    refuse(`the server ${excerpt(server)} is neither host:port nor an IPv6 address in brackets, such as "[::1]:2181"`);
+  return [host, port];
 }
 
 function parseChroot(path: string): string {

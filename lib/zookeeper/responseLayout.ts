@@ -40,16 +40,41 @@ export function checkConnectResponse(frame: Buffer): number {
  *
  * @param frame - including its length field
  * @param kind - the type of the request that this response belongs to; undefined if there is none
+ * @returns its error code
  */
-export function checkResponse(frame: Buffer, kind: number | undefined): void {
+export function checkResponse(frame: Buffer, kind: number | undefined): number {
   const walk = new Walk(frame);
-  const xid = walk.int();
-  walk.skip(8); // transaction id
-  const error = walk.int();
+  const { xid, error } = readHeader(walk);
   if (xid === NOTIFICATION_XID) {
     walk.skip(8); // event type, session state
     walk.bytes(); // path
   } else if (xid !== PING_XID && xid !== AUTHENTICATION_XID && error === 0) checkBody(walk, kind);
+  return error;
+}
+
+/**
+ * Reads the response to a SASL token. Throws if its layout is wrong.
+ *
+ * @param frame - including its length field
+ */
+export function readSaslResponse(frame: Buffer): Header & { readonly token: Buffer | null } {
+  const walk = new Walk(frame);
+  const header = readHeader(walk);
+  const length = header.error === 0 ? walk.length({ mayBeNull: true }) : null;
+  if (length === null) return { ...header, token: null };
+  const start = walk.skip(length);
+  return { ...header, token: frame.subarray(start, start + length) };
+}
+
+interface Header {
+  readonly xid: number;
+  readonly error: number;
+}
+
+function readHeader(walk: Walk): Header {
+  const xid = walk.int();
+  walk.skip(8); // transaction id
+  return { xid, error: walk.int() };
 }
 
 function checkBody(walk: Walk, kind: number | undefined): void {
@@ -109,10 +134,14 @@ class Walk {
 
   /** Bytes or a string, with their length before them. */
   bytes({ mayBeNull = false } = {}): void {
+    this.skip(this.length({ mayBeNull }) ?? 0);
+  }
+
+  length({ mayBeNull = false } = {}): number | null {
     const length = this.int();
-    if (length === -1 && mayBeNull) return;
+    if (length === -1 && mayBeNull) return null;
     if (length < 0) throw new Error(`a length of ${length} in a response`);
-    this.skip(length);
+    return length;
   }
 
   /** Returns the position before the skipped bytes. */

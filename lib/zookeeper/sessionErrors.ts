@@ -1,4 +1,5 @@
 import { ConnectorError } from '../errors';
+import type { ServerFailures } from './ServerFailures';
 import { failureCode, type SessionOptions } from './sessionTypes';
 
 /** The error for a failed request, in a session that continues. */
@@ -7,6 +8,8 @@ export function requestError(failure: unknown, path: string): ConnectorError {
   switch (failureCode(failure)) {
     case 'NO_AUTH':
       return new ConnectorError('NO_AUTH', noAuth(path), context);
+    case 'INVALID_ACL':
+      return new ConnectorError('NO_AUTH', noIdentity(path), context);
     case 'REFUSED':
       return new ConnectorError('CONFIG_INVALID', `${path} is not a valid ZooKeeper path.`, context);
     case 'DEADLINE':
@@ -25,9 +28,28 @@ function noAuth(path: string): string {
   const parent = path.slice(0, path.lastIndexOf('/')) || '/';
   return (
     `ZooKeeper refuses access to ${path} (NO_AUTH): its ACL, or that of its parent, requires other credentials. ` +
-    `Set zookeeper.auth to "digest:user:password" with the right ones, or correct the ACL ` +
-    `("getAcl ${path}" and "getAcl ${parent}" in zkCli.sh show them).`
+    `Set zookeeper.auth to "digest:user:password" with the right ones, use the SASL login or client certificate ` +
+    `that the ACL names, or correct the ACL ("getAcl ${path}" and "getAcl ${parent}" in zkCli.sh show them).`
   );
+}
+
+function noIdentity(path: string): string {
+  return (
+    `ZooKeeper cannot protect ${path} as zookeeper.set.acl requires, because it knows no identity of this client ` +
+    '(INVALID_ACL). A client certificate counts only if the server asks for it (ssl.clientAuth), and a SASL login ' +
+    'only if the server has SASLAuthenticationProvider as an authProvider.'
+  );
+}
+
+export function loginRequired({ servers, security }: SessionOptions): ConnectorError {
+  const advice = security?.sasl
+    ? `The ${security.sasl.mechanism} login was not enough: check enforce.auth.schemes on the servers.`
+    : 'For SASL, set java.security.auth.login.config to a JAAS file with a Client section.';
+  return new ConnectorError('NO_AUTH', `ZooKeeper at ${servers} requires clients to log in. ${advice}`);
+}
+
+export function refusal({ reasons }: ServerFailures): ConnectorError {
+  return new ConnectorError('NO_AUTH', `Authentication with ZooKeeper failed (${reasons.join('; ')}).`);
 }
 
 export function sessionLost(sessionId: string, why: string, cause?: ConnectorError): ConnectorError {
@@ -55,11 +77,12 @@ export function chrootMissing({ chroot }: SessionOptions): ConnectorError {
 export function openError(
   error: unknown,
   { servers, connectionTimeoutMs }: SessionOptions,
-  failures: ReadonlyMap<string, string>,
+  failures: ServerFailures,
 ): unknown {
   if (!ConnectorError.is(error)) return error;
   if (error.code !== 'ZOOKEEPER_UNREACHABLE' && error.code !== 'SESSION_LOST') return error;
-  const reasons = Array.from(failures, ([server, why]) => `${server}: ${why}`);
+  if (failures.isRefusedByAny) return refusal(failures);
+  const { reasons } = failures;
   const message =
     `No server of ${servers} opened a ZooKeeper session within ${connectionTimeoutMs} ms` +
     (reasons.length === 0 ? '. ' : ` (${reasons.join('; ')}). `) +

@@ -9,21 +9,11 @@ import { checkResponse, checkConnectResponse } from './responseLayout';
  * private.
  */
 
-export interface ServerAddress {
-  readonly host: string;
-  readonly port: number | string;
-  /** The address where it was last reached. A host may have several. */
-  readonly address?: string | undefined;
-}
-
 export interface ConnectionManager extends EventEmitter {
-  /** In random order. */
-  readonly servers: readonly ServerAddress[];
   readonly state: number;
   /** The transaction id of the last response. A server that has not reached it rejects the connection. */
   zxid: Buffer;
   socket: Socket | undefined;
-  connectTimeoutHandler: NodeJS.Timeout | null;
   /** Requests that were not sent yet. */
   readonly packetQueue: { readonly queue: unknown[] };
   /** Requests that were sent and not answered yet. */
@@ -34,7 +24,12 @@ export interface ConnectionManager extends EventEmitter {
     childWatchers: Record<string, unknown>;
     emit(event: { readonly type: number; readonly path: string }): void;
   };
-  findNextServer(connectTo: (server: ServerAddress) => void): void;
+  connect(): void;
+  setState(state: number): void;
+  /** Sends the connect request. */
+  onSocketConnected(): void;
+  onSocketDrain(): void;
+  onSocketClosed(): void;
   onSocketData(chunk: Buffer): void;
 }
 
@@ -50,11 +45,38 @@ const CONNECTING = 1;
  */
 const MAX_WATCH_BYTES = 512 * 1024;
 
+/** The package opens only plain sockets, and none to IPv6 addresses. `connect` is called whenever it wants a new one. */
+export function replaceConnect(connections: ConnectionManager, connect: () => void): void {
+  connections.connect = () => {
+    connections.setState(CONNECTING);
+    connect();
+  };
+}
+
+/** Makes the package use this socket. The caller must handle its errors, and call `onSocketConnected`. */
+export function attachSocket(connections: ConnectionManager, socket: Socket): void {
+  connections.socket = socket;
+  socket.on('data', (chunk) => connections.onSocketData(chunk));
+  socket.on('drain', () => connections.onSocketDrain());
+  socket.on('close', () => connections.onSocketClosed());
+}
+
+interface Receiver {
+  receive(frame: Buffer): void;
+}
+
 export interface SocketDataGuard {
   /** The requested session timeout. */
   readonly askedTimeoutMs: number;
-  /** Called after each response. */
-  frameRead(): void;
+  /**
+   * Called when the server has accepted the session. The package learns of it only through `proceed`, and sends nothing
+   * until then, so a login can come first.
+   *
+   * @returns what receives the responses until then
+   */
+  accepted(timeoutMs: number, proceed: () => void): Receiver | undefined;
+  /** Called after each response to a request, with its error code. */
+  frameRead(error: number): void;
   /** Called when a response is invalid, so that the connection is useless. */
   isNotUnderstood(error: unknown): void;
   /**
@@ -69,34 +91,50 @@ export interface SocketDataGuard {
  * the next connection, calls itself for each response in a chunk, trusts all lengths, and throws inside a socket
  * handler, which ends the process.
  *
- * @returns a function that discards a partial response; must be called between two connections
+ * @returns a function that discards a partial response and the login; must be called between two connections
  */
 export function guardSocketData(connections: ConnectionManager, guard: SocketDataGuard): () => void {
   const readFrame = connections.onSocketData.bind(connections);
   const frames = new ResponseFrames();
   const timeouts = new GrantedTimeouts(guard.askedTimeoutMs);
-  connections.onSocketData = (chunk) => {
-    frames.push(chunk);
+  let login: Receiver | undefined;
+  const guarded = (read: () => void): void => {
     try {
-      // This response may have been the last one of its connection.
-      while (connections.socket?.destroyed === false) {
-        const frame = frames.next();
-        if (frame === null) break;
-        if (connections.state === CONNECTING) {
-          const timeoutMs = checkConnectResponse(frame);
-          if (!timeouts.accepts(timeoutMs)) {
-            guard.isDoubted(timeoutMs);
-            break;
-          }
-        } else checkResponse(frame, connections.pendingQueue[0]?.request.header.type);
-        readFrame(frame);
-        guard.frameRead();
-      }
+      read();
     } catch (error) {
       guard.isNotUnderstood(error);
     }
   };
-  return () => frames.clear();
+  const readConnectResponse = (frame: Buffer): void => {
+    const timeoutMs = checkConnectResponse(frame);
+    const isExpired = timeoutMs <= 0;
+    if (!timeouts.accepts(timeoutMs)) guard.isDoubted(timeoutMs);
+    else if (isExpired) readFrame(frame);
+    else login = guard.accepted(timeoutMs, () => guarded(() => readFrame(frame)));
+  };
+  const readResponse = (frame: Buffer): void => {
+    const error = checkResponse(frame, connections.pendingQueue[0]?.request.header.type);
+    readFrame(frame);
+    guard.frameRead(error);
+  };
+  const readFrames = (): void => {
+    // This response may have been the last one of its connection.
+    while (connections.socket?.destroyed === false) {
+      const frame = frames.next();
+      if (frame === null) break;
+      if (connections.state !== CONNECTING) readResponse(frame);
+      else if (login) login.receive(frame);
+      else readConnectResponse(frame);
+    }
+  };
+  connections.onSocketData = (chunk) => {
+    frames.push(chunk);
+    guarded(readFrames);
+  };
+  return () => {
+    frames.clear();
+    login = undefined;
+  };
 }
 
 /** The package throws on unknown event types. For these we only know that something happened at the path. */

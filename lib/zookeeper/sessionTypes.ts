@@ -1,4 +1,6 @@
+import type { TlsSettings } from '../kafka/brokerSecurity';
 import type { Logger } from '../logger';
+import type { SaslLogin } from '../sasl/SaslExchange';
 
 /** A node without its data. */
 export interface ZnodeStat {
@@ -19,7 +21,7 @@ export interface Znode extends ZnodeStat {
 export type ZnodeKind = 'persistent' | 'ephemeral';
 
 /**
- * Who may use a node. `open`: everyone. `creator`: everyone may read it, and only our own credentials may change it.
+ * Who may use a node. `open`: everyone. `creator`: everyone may read it, and only our own identity may change it.
  */
 export type ZnodeAccess = 'open' | 'creator';
 
@@ -28,6 +30,12 @@ export interface Credentials {
   readonly scheme: 'digest';
   /** `user:password` */
   readonly auth: Buffer;
+}
+
+/** How each connection of a session is encrypted and logs in. */
+export interface ZookeeperSecurity {
+  readonly tls?: TlsSettings | undefined;
+  readonly sasl?: SaslLogin | undefined;
 }
 
 export interface WatchOption {
@@ -53,6 +61,7 @@ export interface SessionOptions {
   /** The limit for the whole `open` call. */
   readonly connectionTimeoutMs: number;
   readonly credentials?: Credentials | undefined;
+  readonly security?: ZookeeperSecurity;
   /** The access to a node that is created at this path; default: open. */
   readonly accessOf?: ((path: string) => ZnodeAccess) | undefined;
   readonly logger: Logger;
@@ -73,7 +82,12 @@ export interface ClientEvents {
   connected(sentAfter: Moment): void;
   disconnected(): void;
   expired(): void;
+  /** A server has rejected the digest credentials. */
   authenticationFailed(): void;
+  /** A server accepts requests only after a login. */
+  loginRequired(): void;
+  /** At every server, the last attempt has failed because of a certificate or the login. Attempts continue. */
+  refused(): void;
   watchFired(path: string): void;
 }
 
@@ -87,8 +101,10 @@ const ANSWER_CODES = new Map([
   [-103, 'BAD_VERSION'],
   [-110, 'NODE_EXISTS'],
   [-112, 'SESSION_EXPIRED'],
+  [-114, 'INVALID_ACL'],
   [-115, 'AUTH_FAILED'],
   [-118, 'SESSION_MOVED'],
+  [-124, 'LOGIN_REQUIRED'],
 ] as const);
 
 type AnswerCode = typeof ANSWER_CODES extends Map<number, infer Name> ? Name : never;

@@ -20,7 +20,7 @@ const MULTI = 14;
 const EVENT_XID = -1;
 const FIXED_XIDS = [-1, -2, -4, -8, 0, 1, 0x7fff_ffff, -0x8000_0000];
 /** Access or credentials were rejected. These errors make a member stop for good. */
-const REFUSALS = [-102, -115];
+const REFUSALS = [-102, -114, -115, -124];
 const CODES = Array.from({ length: 130 }, (_, n) => -1 - n).filter((code) => !REFUSALS.includes(code));
 
 /** Zero, negative, shorter than requested, and far longer than any server grants. */

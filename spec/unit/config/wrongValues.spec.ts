@@ -256,7 +256,7 @@ describe('A name', () => {
     ['consumer.id', 'c'.repeat(32_768), 'the limit is 32767'],
     ['consumer.id', 5, 'it is not a string'],
     ['zookeeper.connect', '', 'it is empty'],
-    ['zookeeper.connect', '[::1]:2181', 'IPv6'],
+    ['zookeeper.connect', '::1:2181', 'IPv6'],
     ['zookeeper.connect', 'h:x', 'port "x"'],
     ['zookeeper.connect', true, 'it is not a string'],
     ['ssl.truststore.location', '', 'it is empty'],

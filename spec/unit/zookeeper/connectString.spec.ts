@@ -9,6 +9,7 @@ describe('parseConnectString', () => {
     [' h1:1 , h2:2\t,h3 ', 'h1:1,h2:2,h3:2181', ''],
     ['h1:1,h2:2/kafka', 'h1:1,h2:2', '/kafka'],
     ['h1:1 , h2:2 /kafka/a-b ', 'h1:1,h2:2', '/kafka/a-b'],
+    ['[::1], h2,[fe80::1%eth0]:3/kafka', '[::1]:2181,h2:2181,[fe80::1%eth0]:3', '/kafka'],
     ['h1/', 'h1:2181', ''],
     ['h1/a@b', 'h1:2181', '/a@b'],
     ['h1/kafka/', 'h1:2181', '/kafka'],
@@ -19,16 +20,20 @@ describe('parseConnectString', () => {
   });
 
   it('returns the individual servers', () => {
-    expect(parseConnectString('h1:1,h2').servers).toEqual([
+    expect(parseConnectString('h1:1,h2,[::1]:3').servers).toEqual([
       { host: 'h1', port: 1 },
       { host: 'h2', port: 2181 },
+      { host: '::1', port: 3 },
     ]);
   });
 
   it.each([
     ['h1:2181/kafka,h2:2181/kafka', 'once, after the last server: "h1:2181,h2:2181/kafka"'],
     ['h1:1/a, h2:1', 'once, after the last server: "h1:1,h2:1/a"'],
-    ['[::1]:2181', 'IPv6'],
+    ['[h1]:2181', 'IPv6'],
+    ['[::1', 'IPv6'],
+    ['[::1]2181', 'IPv6'],
+    ['[::1]:0', 'port "0"'],
     ['::1', 'IPv6'],
     ['h1:1,fe80::1:2181', 'IPv6'],
     ['h1:', 'port ""'],

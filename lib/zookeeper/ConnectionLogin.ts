@@ -1,0 +1,131 @@
+import type { SaslExchange, SaslLogin } from '../sasl/SaslExchange';
+import { errorText } from '../util/errorText';
+import type { ZooKeeperServer } from './connectString';
+import { readSaslResponse } from './responseLayout';
+import { CHECK_LOGIN, type ServerFailure } from './ServerFailures';
+import { codeOfAnswer } from './sessionTypes';
+
+const SASL_REQUEST = 102;
+
+/** DIGEST-MD5 needs two tokens and Kerberos three. The limit ends a login that a server keeps going. */
+const MAX_TOKENS = 10;
+
+const NO_SASL = 'if it does not use SASL, set zookeeper.sasl.client=false';
+
+export interface ConnectionLoginOptions {
+  readonly sasl: SaslLogin;
+  readonly server: ZooKeeperServer;
+  /** The time for each response. */
+  readonly responseTimeoutMs: number;
+  /** The time for computing a token. This may involve a KDC, and another server would not make it faster. */
+  readonly tokenTimeoutMs: number;
+  send(request: Buffer): void;
+  succeeded(): void;
+  failed(failure: ServerFailure): void;
+}
+
+/**
+ * - `computing`: the mechanism computes a token. Next states: `waiting`, `over`.
+ * - `waiting`: a token was sent, and its response is due. Next states: `computing`, `over`.
+ * - `over`: final. The login has succeeded or failed, or its connection has ended.
+ */
+type State = 'computing' | 'waiting' | 'over';
+
+/** The SASL login of one connection. A server forgets a login with its connection, even if the session continues. */
+export class ConnectionLogin {
+  readonly #options: ConnectionLoginOptions;
+  readonly #connection = new AbortController();
+  #exchange: SaslExchange | undefined;
+  /** Changed only by `#enter`. */
+  #state: State = 'computing';
+  /** The deadline of the current state. */
+  #timer: NodeJS.Timeout | undefined;
+  /** Also serves as the id of the last request. */
+  #sentCount = 0;
+
+  constructor(options: ConnectionLoginOptions) {
+    this.#options = options;
+  }
+
+  start(): void {
+    void this.#answer(null);
+  }
+
+  /** Takes the server's next response. Throws if it does not follow the protocol. */
+  receive(frame: Buffer): void {
+    const { xid, error, token } = readSaslResponse(frame);
+    if (this.#state !== 'waiting' || xid !== this.#sentCount)
+      throw new Error('a response during the login belongs to no request');
+    if (error !== 0) this.#fail(this.#rejection(error));
+    else if (this.#exchange?.isComplete) this.#succeed();
+    // The server has no SASL, or would let us continue without the identity that was asked for.
+    else if (token === null) this.#fail(this.#rejection(error));
+    else if (this.#sentCount === MAX_TOKENS) throw new Error(`the login takes more than ${MAX_TOKENS} steps`);
+    else void this.#answer(token);
+  }
+
+  /** Must be called when the connection has ended. */
+  end(): void {
+    this.#enter('over');
+    this.#connection.abort();
+  }
+
+  async #answer(challenge: Buffer | null): Promise<void> {
+    const { sasl, server } = this.#options;
+    this.#enter('computing');
+    let token: Buffer | null;
+    try {
+      this.#exchange ??= sasl.exchange({ host: server.host, port: server.port, signal: this.#connection.signal });
+      token = await this.#exchange.next(challenge);
+    } catch (error) {
+      this.#fail({ why: `the ${sasl.mechanism} login failed: ${errorText(error)}`, refusal: 'certain' });
+      return;
+    }
+    if (this.#state === 'over') return;
+    if (token === null) this.#succeed();
+    else {
+      this.#enter('waiting');
+      this.#options.send(saslRequest(++this.#sentCount, token));
+    }
+  }
+
+  #rejection(error: number): ServerFailure {
+    const login = `the ${this.#options.sasl.mechanism} login`;
+    const code = codeOfAnswer(error);
+    const isUnsupported = code === 'UNIMPLEMENTED' || (error === 0 && this.#sentCount === 1);
+    if (isUnsupported) return { why: `it ignores ${login}; ${NO_SASL}`, refusal: 'certain' };
+    if (error === 0 || code === 'AUTH_FAILED' || code === 'LOGIN_REQUIRED')
+      return { why: `it rejects ${login}; ${CHECK_LOGIN}`, refusal: 'certain' };
+    return { why: `it responds to ${login} with error ${error}` };
+  }
+
+  #succeed(): void {
+    this.#enter('over');
+    this.#options.succeeded();
+  }
+
+  #fail(failure: ServerFailure): void {
+    if (this.#state === 'over') return;
+    this.#enter('over');
+    this.#options.failed(failure);
+  }
+
+  #enter(next: State): void {
+    const { sasl, responseTimeoutMs, tokenTimeoutMs } = this.#options;
+    this.#state = next;
+    clearTimeout(this.#timer);
+    if (next === 'over') return;
+    const [missing, limitMs] = next === 'waiting' ? ['response to', responseTimeoutMs] : ['token for', tokenTimeoutMs];
+    const why = `no ${missing} the ${sasl.mechanism} login within ${Math.round(limitMs)} ms`;
+    this.#timer = setTimeout(() => this.#fail({ why }), limitMs);
+  }
+}
+
+function saslRequest(xid: number, token: Buffer): Buffer {
+  const header = Buffer.alloc(16);
+  header.writeInt32BE(12 + token.length, 0);
+  header.writeInt32BE(xid, 4);
+  header.writeInt32BE(SASL_REQUEST, 8);
+  header.writeInt32BE(token.length, 12);
+  return Buffer.concat([header, token]);
+}
