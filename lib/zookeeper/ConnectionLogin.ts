@@ -64,7 +64,7 @@ export class ConnectionLogin {
     else void this.#answer(token);
   }
 
-  /** Must be called when the connection has ended. */
+  /** Stops the login and releases what its mechanism holds. Must be called even after a success. */
   end(): void {
     this.#enter('over');
     this.#connection.abort();

@@ -61,8 +61,10 @@ export class ServerAttempts {
   /** Whether the current attempt has failed or led to a connection. */
   #isDecided = true;
   #step: AttemptStep = 'plain response';
-  /** The login of the current attempt or connection. */
+  /** The login of the current attempt. */
   #login: ConnectionLogin | undefined;
+  /** Ends only when the next one has succeeded, so that Kerberos keeps its tickets and can reconnect without the KDC. */
+  #lastLogin: ConnectionLogin | undefined;
   #loginsLeft = Infinity;
   #connectedAtMs = 0;
   #stopped = false;
@@ -117,6 +119,9 @@ export class ServerAttempts {
   succeeded(): void {
     this.#endAttempt();
     this.#isDecided = true;
+    this.#lastLogin?.end();
+    this.#lastLogin = this.#login;
+    this.#login = undefined;
     this.failures.clear();
     this.#connectedAtMs = performance.now();
   }
@@ -151,6 +156,7 @@ export class ServerAttempts {
     this.#stopped = true;
     this.#endAttempt();
     this.#endLogin();
+    this.#lastLogin?.end();
   }
 
   #schedule(): void {

@@ -1,0 +1,117 @@
+import { mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import path from 'node:path';
+
+import type { ConnectorConfig } from '../../../lib';
+import { certificates, STORE_PASSWORD } from './certificates';
+import { HOST } from './clusterFiles';
+import { freePorts, startOnFreePorts } from './freePorts';
+import { RealCluster, type RealClusterOptions } from './RealCluster';
+
+const DIGEST_MODULE = 'org.apache.zookeeper.server.auth.DigestLoginModule';
+
+/** By user. DIGEST-MD5 encodes a password differently if it has characters beyond Latin-1. */
+export const PASSWORDS = { app: 'app-secret', latin: 'grüße, "quoted"', unicode: 'grüße-€' };
+
+/** The server's JAAS entry for these users. */
+export const DIGEST_USERS = `${DIGEST_MODULE} required ${Object.entries(PASSWORDS)
+  .map(([user, password]) => `user_${user}=${JSON.stringify(password)}`)
+  .join(' ')};`;
+
+/** The properties of a server (3.7 or later) that serves only clients that have logged in. */
+export const SASL_REQUIRED = { 'enforce.auth.enabled': 'true', 'enforce.auth.schemes': 'sasl' };
+
+/** A client's JAAS entry. */
+export function digestEntry(user: keyof typeof PASSWORDS, password = PASSWORDS[user]): string {
+  return `${DIGEST_MODULE} required username="${user}" password=${JSON.stringify(password)};`;
+}
+
+export interface SecuredZookeeperOptions extends RealClusterOptions {
+  /** The server's JAAS entry; without it, there is no SASL. */
+  readonly login?: string;
+  /** The certificate of an additional port with TLS. Needs a single server, 3.5 or later. */
+  readonly certificate?: 'server' | 'elsewhere';
+}
+
+/** A real cluster whose ZooKeeper has SASL or TLS. By default it has no brokers. */
+export class SecuredZookeeper implements AsyncDisposable {
+  readonly cluster: RealCluster;
+  readonly tlsPort: number;
+  readonly #folder: string;
+  #fileCount = 0;
+
+  private constructor(cluster: RealCluster, tlsPort: number, folder: string) {
+    this.cluster = cluster;
+    this.tlsPort = tlsPort;
+    this.#folder = folder;
+  }
+
+  static async start({ login, certificate, ...options }: SecuredZookeeperOptions): Promise<SecuredZookeeper> {
+    const folder = await mkdtemp(path.join(tmpdir(), 'zookeeper-jaas-'));
+    const jvmFlags = [...(options.jvmFlags ?? [])];
+    try {
+      if (login !== undefined) {
+        const file = path.join(folder, 'server.conf');
+        await writeFile(file, `Server { ${login} };`);
+        jvmFlags.push(
+          `-Djava.security.auth.login.config=${file}`,
+          '-Dzookeeper.authProvider.1=org.apache.zookeeper.server.auth.SASLAuthenticationProvider',
+        );
+      }
+      return await startOnFreePorts(async () => {
+        const [tlsPort = 0] = await freePorts(1);
+        const tls = certificate && (await tlsProperties(tlsPort, certificate));
+        const zookeeperProperties = { ...tls, ...options.zookeeperProperties };
+        const cluster = await RealCluster.start({ brokers: 0, chroot: '', ...options, jvmFlags, zookeeperProperties });
+        return new SecuredZookeeper(cluster, tlsPort, folder);
+      });
+    } catch (error) {
+      await rm(folder, { recursive: true });
+      throw error;
+    }
+  }
+
+  /** The settings for the ports without TLS, with the host name that Kerberos needs. */
+  get plain(): Partial<ConnectorConfig> {
+    return { 'zookeeper.connect': this.cluster.zookeeperConnect.replaceAll(HOST, 'localhost') };
+  }
+
+  /** The settings for the port with TLS, with a client certificate, as Kafka's tools take them. */
+  async tls(): Promise<Partial<ConnectorConfig>> {
+    const { trustStore, client } = await certificates();
+    return {
+      'zookeeper.connect': `localhost:${this.tlsPort}`,
+      'zookeeper.clientCnxnSocket': 'org.apache.zookeeper.ClientCnxnSocketNetty',
+      'zookeeper.ssl.client.enable': true,
+      'zookeeper.ssl.truststore.location': trustStore,
+      'zookeeper.ssl.truststore.password': STORE_PASSWORD,
+      'zookeeper.ssl.keystore.location': client,
+      'zookeeper.ssl.keystore.password': STORE_PASSWORD,
+    };
+  }
+
+  /** The setting for a client with this JAAS entry. */
+  async login(entry: string): Promise<Partial<ConnectorConfig>> {
+    const file = path.join(this.#folder, `client-${++this.#fileCount}.conf`);
+    await writeFile(file, `Client { ${entry} };`);
+    return { 'java.security.auth.login.config': file };
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.cluster.stop();
+    await rm(this.#folder, { recursive: true });
+  }
+}
+
+async function tlsProperties(port: number, certificate: 'server' | 'elsewhere'): Promise<Record<string, string>> {
+  const files = await certificates();
+  return {
+    serverCnxnFactory: 'org.apache.zookeeper.server.NettyServerCnxnFactory',
+    secureClientPort: String(port),
+    secureClientPortAddress: HOST,
+    'ssl.keyStore.location': files[certificate],
+    'ssl.keyStore.password': STORE_PASSWORD,
+    'ssl.trustStore.location': files.trustStore,
+    'ssl.trustStore.password': STORE_PASSWORD,
+  };
+}

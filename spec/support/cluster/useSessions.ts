@@ -1,0 +1,55 @@
+import { ConnectorError } from '../../../lib';
+import { setUpClient } from '../../../lib/setUpClient';
+import type { ZookeeperSession } from '../../../lib/zookeeper/ZookeeperSession';
+import { waitFor } from '../waitFor';
+import type { TestCluster } from './TestCluster';
+import { ZookeeperAcls, type AclText } from './ZookeeperAcls';
+
+const DEFAULTS = { 'group.id': 'g', 'zookeeper.session.timeout.ms': 40_000 };
+
+export interface Sessions {
+  /** The paths whose watches have fired in this test. */
+  readonly fired: readonly string[];
+  readonly open: (settings: object) => Promise<ZookeeperSession>;
+  /** The code and message of the error that opening must fail with. */
+  readonly failureOf: (settings: object) => Promise<string>;
+}
+
+/** Opens ZooKeeper sessions from settings, as a connector does, and closes them after each test. */
+export function useSessions(): Sessions {
+  const sessions: ZookeeperSession[] = [];
+  const fired: string[] = [];
+  afterEach(async () => {
+    await Promise.all(sessions.splice(0).map((session) => session.close()));
+    fired.length = 0;
+  });
+  const open: Sessions['open'] = async (settings) => {
+    const { openSession, logger } = setUpClient({ ...DEFAULTS, ...settings }, { logger: null });
+    const session = await openSession({ logger, onWatch: (path) => fired.push(path), onState: () => undefined }, null);
+    sessions.push(session);
+    return session;
+  };
+  const failureOf: Sessions['failureOf'] = (settings) =>
+    open(settings).then(
+      () => 'no error',
+      (error: unknown) => (ConnectorError.is(error) ? `${error.code}: ${error.message}` : String(error)),
+    );
+  return { fired, open, failureOf };
+}
+
+/** Checks that a session with `zookeeper.set.acl` keeps its node, and the right to change it, when it reconnects. */
+export async function expectToSurvive(session: ZookeeperSession, disconnect: () => unknown): Promise<void> {
+  const { id, connection } = session;
+  const path = `/${id}-${connection}`;
+  await session.create(path, null, 'ephemeral');
+  await disconnect();
+  await waitFor(() => session.connection > connection, { description: 'a new connection' });
+  expect(await session.write(path, Buffer.from('changed'))).toBe('written');
+  expect(await session.exists(path)).toMatchObject({ ephemeralOwner: id });
+  expect(session.id).toBe(id);
+}
+
+export async function aclOf({ zookeeperConnect }: TestCluster, path: string): Promise<AclText[]> {
+  await using acls = await ZookeeperAcls.connect(zookeeperConnect, 'any:one');
+  return await acls.get(path);
+}
