@@ -90,8 +90,8 @@ export interface ConnectorConfig {
   readonly 'exclude.internal.topics'?: boolean | 'true' | 'false';
 
   /**
-   * The ZooKeeper servers, separated by commas, as host names or IPv4 addresses. The default port is 2181. If
-   * Kafka uses a chroot, append it once, after the last server.
+   * The ZooKeeper servers, separated by commas, as host names, IPv4 addresses, or IPv6 addresses in brackets.
+   * The default port is 2181. If Kafka uses a chroot, append it once, after the last server.
    * - Allowed: host1:port1,host2:port2/chroot
    * - Default: none, this setting is required
    * - Only for ZooKeeper groups
@@ -129,8 +129,8 @@ export interface ConnectorConfig {
 
   /**
    * Credentials for ZooKeeper nodes that are protected by ACLs. The only supported scheme is `digest`. The
-   * password may contain colons. The credentials are sent unencrypted, like everything that is sent to
-   * ZooKeeper.
+   * password may contain colons. The credentials are sent unencrypted unless `zookeeper.ssl.client.enable` is
+   * true.
    * - Allowed: digest:user:password
    * - Default: none
    * - Only for ZooKeeper groups
@@ -138,14 +138,132 @@ export interface ConnectorConfig {
   readonly 'zookeeper.auth'?: string;
 
   /**
-   * Whether the ZooKeeper nodes that this member creates can be changed only with the credentials in
-   * `zookeeper.auth`. Everyone can still read them. Brokers with this property set the same ACL. All members
-   * of the group then need the same credentials.
+   * Whether the ZooKeeper nodes that this member creates can be changed only with one of its identities: its
+   * SASL login, its client certificate, or the credentials in `zookeeper.auth`. Everyone can still read them.
+   * Brokers with this property set the same ACL. All members of the group then need an identity in common.
    * - Allowed: true or false
    * - Default: false
    * - Only for ZooKeeper groups
    */
   readonly 'zookeeper.set.acl'?: boolean | 'true' | 'false';
+
+  /**
+   * Whether connections to ZooKeeper use TLS. `zookeeper.connect` must then name the `secureClientPort` of
+   * each server. The `ssl.*` settings for brokers do not apply to ZooKeeper.
+   * - Allowed: true or false
+   * - Default: false
+   * - Only for ZooKeeper groups
+   */
+  readonly 'zookeeper.ssl.client.enable'?: boolean | 'true' | 'false';
+
+  /**
+   * Has no effect. It is accepted because the JVM needs it for TLS.
+   * - Allowed: any text
+   * - Default: none
+   * - Only for ZooKeeper groups
+   */
+  readonly 'zookeeper.clientCnxnSocket'?: string;
+
+  /**
+   * Like `ssl.truststore.type`, for ZooKeeper.
+   * - Allowed: "PEM"
+   * - Default: PEM
+   * - Only for ZooKeeper groups
+   */
+  readonly 'zookeeper.ssl.truststore.type'?: 'PEM';
+
+  /**
+   * File with the certificates that are trusted for ZooKeeper, in one of the formats of
+   * `ssl.truststore.location`. Without it, the certificates that come with Node are trusted.
+   * - Allowed: the path of a PEM file
+   * - Default: none
+   * - Only for ZooKeeper groups
+   */
+  readonly 'zookeeper.ssl.truststore.location'?: string;
+
+  /**
+   * Password of the file in `zookeeper.ssl.truststore.location`.
+   * - Allowed: any text
+   * - Default: none
+   * - Only for ZooKeeper groups
+   */
+  readonly 'zookeeper.ssl.truststore.password'?: string;
+
+  /**
+   * Like `ssl.keystore.type`, for ZooKeeper.
+   * - Allowed: "PEM" or "PKCS12"
+   * - Default: PEM
+   * - Only for ZooKeeper groups
+   */
+  readonly 'zookeeper.ssl.keystore.type'?: 'PEM' | 'PKCS12';
+
+  /**
+   * File with this client's private key and certificate, in one of the formats of `ssl.keystore.location`. By
+   * default, ZooKeeper requires a client certificate.
+   * - Allowed: the path of a PEM or PKCS12 file
+   * - Default: none
+   * - Only for ZooKeeper groups
+   */
+  readonly 'zookeeper.ssl.keystore.location'?: string;
+
+  /**
+   * Password of the file in `zookeeper.ssl.keystore.location`, and of the key in it.
+   * - Allowed: any text
+   * - Default: none
+   * - Only for ZooKeeper groups
+   */
+  readonly 'zookeeper.ssl.keystore.password'?: string;
+
+  /**
+   * Like `ssl.enabled.protocols`, for ZooKeeper.
+   * - Allowed: TLS versions separated by commas, such as "TLSv1.2,TLSv1.3"
+   * - Default: TLSv1.2,TLSv1.3
+   * - Only for ZooKeeper groups
+   */
+  readonly 'zookeeper.ssl.enabled.protocols'?: string;
+
+  /**
+   * Like `ssl.cipher.suites`, for ZooKeeper.
+   * - Allowed: names of cipher suites, from Java or OpenSSL, separated by commas
+   * - Default: none
+   * - Only for ZooKeeper groups
+   */
+  readonly 'zookeeper.ssl.cipher.suites'?: string;
+
+  /**
+   * With `https`, the certificate of a server must match its host in `zookeeper.connect`. An empty value
+   * turns off this check, but not the check of the issuer.
+   * - Allowed: "https" or ""
+   * - Default: https
+   * - Only for ZooKeeper groups
+   */
+  readonly 'zookeeper.ssl.endpoint.identification.algorithm'?: 'https' | '';
+
+  /**
+   * Whether to log in to ZooKeeper if the JAAS file in `java.security.auth.login.config` has a section for
+   * it. `DigestLoginModule` logs in with DIGEST-MD5, and `Krb5LoginModule` with Kerberos.
+   * - Allowed: true or false
+   * - Default: true
+   * - Only for ZooKeeper groups
+   */
+  readonly 'zookeeper.sasl.client'?: boolean | 'true' | 'false';
+
+  /**
+   * The section of the JAAS file with the login for ZooKeeper.
+   * - Allowed: the name of a section
+   * - Default: Client
+   * - Only for ZooKeeper groups
+   */
+  readonly 'zookeeper.sasl.clientconfig'?: string;
+
+  /**
+   * The first part of the servers' Kerberos principals: `zookeeper` for
+   * `zookeeper/zk1.example.com@EXAMPLE.COM`.
+   * - Allowed: the name of a Kerberos service
+   * - Default: zookeeper
+   * - Only for ZooKeeper groups
+   */
+  readonly 'zookeeper.sasl.client.username'?: string;
 
   /**
    * Brokers from which the client learns the advertised addresses of the others. In a ZooKeeper group, set it

@@ -75,7 +75,11 @@ export class ConnectionLogin {
     this.#enter('computing');
     let token: Buffer | null;
     try {
-      this.#exchange ??= sasl.exchange({ host: server.host, port: server.port, signal: this.#connection.signal });
+      this.#exchange ??= sasl.exchange({
+        host: server.host,
+        port: server.port,
+        signal: this.#connection.signal,
+      });
       token = await this.#exchange.next(challenge);
     } catch (error) {
       this.#fail({ why: `the ${sasl.mechanism} login failed: ${errorText(error)}`, refusal: 'certain' });
@@ -115,7 +119,8 @@ export class ConnectionLogin {
     this.#state = next;
     clearTimeout(this.#timer);
     if (next === 'over') return;
-    const [missing, limitMs] = next === 'waiting' ? ['response to', responseTimeoutMs] : ['token for', tokenTimeoutMs];
+    const [missing, limitMs] =
+      next === 'waiting' ? ['response to', responseTimeoutMs] : ['token for', tokenTimeoutMs];
     const why = `no ${missing} the ${sasl.mechanism} login within ${Math.round(limitMs)} ms`;
     this.#timer = setTimeout(() => this.#fail({ why }), limitMs);
   }

@@ -23,7 +23,8 @@ export class ResponseFrames {
     if (this.#sizeBytes < LENGTH_BYTES) return null;
     const [first = this.#join()] = this.#chunks;
     const length = (first.length < LENGTH_BYTES ? this.#join() : first).readInt32BE(0);
-    if (length >> 16 === TLS_ALERT) throw new Error('this port requires TLS: set zookeeper.ssl.client.enable=true');
+    if (length >> 16 === TLS_ALERT)
+      throw new Error('this port requires TLS: set zookeeper.ssl.client.enable=true');
     if (length < 0 || length > MAX_FRAME_BYTES) {
       throw new Error(
         `a response of ${length} bytes cannot come from ZooKeeper (maximum ${MAX_FRAME_BYTES})`,

@@ -4,7 +4,13 @@ import type { Logger } from '../logger';
 import { addressShares, type AddressShares } from '../util/hosts';
 import { askIfServing } from './askIfServing';
 import { ConnectionLogin } from './ConnectionLogin';
-import { HANG_UPS, ServerFailures, socketFailure, type AttemptStep, type ServerFailure } from './ServerFailures';
+import {
+  HANG_UPS,
+  ServerFailures,
+  socketFailure,
+  type AttemptStep,
+  type ServerFailure,
+} from './ServerFailures';
 import { openServerSocket, type ServerAddress } from './serverSocket';
 import { attachSocket, replaceConnect, type ConnectionManager } from './sessionGuards';
 import { thisMoment, type Moment, type ZookeeperSecurity } from './sessionTypes';

@@ -84,6 +84,8 @@ export class ServerFailures {
 
   #refuses(server: string): boolean {
     const last = this.#last.get(server);
-    return last?.refusal === 'certain' || (last?.refusal === 'possible' && last.repeats >= REPEATS_OF_REFUSAL);
+    return (
+      last?.refusal === 'certain' || (last?.refusal === 'possible' && last.repeats >= REPEATS_OF_REFUSAL)
+    );
   }
 }

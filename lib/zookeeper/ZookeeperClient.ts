@@ -136,7 +136,9 @@ export class ZookeeperClient {
       },
       isNotUnderstood: (error) => {
         logger.warn('invalid response from the ZooKeeper server', { error });
-        this.#attempts.failed({ why: `its response does not follow ZooKeeper's protocol (${errorText(error)})` });
+        this.#attempts.failed({
+          why: `its response does not follow ZooKeeper's protocol (${errorText(error)})`,
+        });
         this.dropConnection();
       },
       isDoubted: (timeoutMs) => {

@@ -91,7 +91,9 @@ export class ZookeeperSession {
         disconnected: () => this.#enter('suspended'),
         expired: () => this.#serverEnded(),
         authenticationFailed: () =>
-          this.#serverEnded(new ConnectorError('NO_AUTH', 'ZooKeeper rejects the credentials in zookeeper.auth.')),
+          this.#serverEnded(
+            new ConnectorError('NO_AUTH', 'ZooKeeper rejects the credentials in zookeeper.auth.'),
+          ),
         loginRequired: () => this.#serverEnded(loginRequired(options)),
         // An open session keeps trying for as long as it may be alive.
         refused: () => {

@@ -17,7 +17,11 @@ QUESTION.writeInt32BE(16, 28);
  * Returns the server with its address if it serves clients; null if it does not, or if the signal is aborted before it
  * has responded.
  */
-export function askIfServing(server: ServerAddress, tls: TlsSettings | undefined, signal: AbortSignal): Promise<ServerAddress | null> {
+export function askIfServing(
+  server: ServerAddress,
+  tls: TlsSettings | undefined,
+  signal: AbortSignal,
+): Promise<ServerAddress | null> {
   return new Promise((resolve) => {
     const socket = openServerSocket(server, { tls }, () => socket.write(QUESTION));
     const frames = new ResponseFrames();

@@ -90,7 +90,9 @@ function splitServer(server: string): [host: string, port: string | undefined] {
 function splitIPv6Server(server: string): [host: string, port: string | undefined] {
   const [, host = '', port] = /^\[([^\]]*)\](?::(.*))?$/.exec(server) ?? [];
   if (!isIPv6(host))
-    refuse(`the server ${excerpt(server)} is neither host:port nor an IPv6 address in brackets, such as "[::1]:2181"`);
+    refuse(
+      `the server ${excerpt(server)} is neither host:port nor an IPv6 address in brackets, such as "[::1]:2181"`,
+    );
   return [host, port];
 }
 

@@ -45,7 +45,9 @@ class DigestMd5Exchange implements SaslExchange {
     if (!nonce) throw new SaslError("the server's challenge has no nonce");
     const protections = (directives.get('qop') ?? 'auth').split(',').map((name) => name.trim());
     if (!protections.includes('auth'))
-      throw new SaslError('the server requires SASL to sign or encrypt requests, which is not supported; use TLS');
+      throw new SaslError(
+        'the server requires SASL to sign or encrypt requests, which is not supported; use TLS',
+      );
     const realm = directives.get('realm') ?? '';
     const clientNonce = randomBytes(24).toString('base64');
     const secret = md5(hashable(this.#username), ':', hashable(realm), ':', hashable(this.#password));
@@ -57,7 +59,9 @@ class DigestMd5Exchange implements SaslExchange {
     this.#serverProof = proof('');
     const texts = { username: this.#username, realm, nonce, cnonce: clientNonce, 'digest-uri': DIGEST_URI };
     const quoted = Object.entries(texts).map(([name, text]) => `${name}="${text.replace(/["\\]/g, '\\$&')}"`);
-    return Buffer.from(`charset=utf-8,${quoted.join(',')},nc=${NONCE_COUNT},qop=auth,response=${proof('AUTHENTICATE')}`);
+    return Buffer.from(
+      `charset=utf-8,${quoted.join(',')},nc=${NONCE_COUNT},qop=auth,response=${proof('AUTHENTICATE')}`,
+    );
   }
 }
 

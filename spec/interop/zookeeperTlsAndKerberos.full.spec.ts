@@ -25,11 +25,18 @@ describe.each([
         ? [await kdc.loginModule('zookeeper/localhost'), await kdc.loginModule('app')]
         : [DIGEST_USERS, digestEntry('app')];
     await using server = await SecuredZookeeper.start({
-      kafka, login, jvmFlags: [kdc.jvmFlag], ...(hasTls && { certificate: 'server' }),
+      kafka,
+      login,
+      jvmFlags: [kdc.jvmFlag],
+      ...(hasTls && { certificate: 'server' }),
       // So that the login is the only identity. FIPS mode excludes DIGEST-MD5.
       zookeeperProperties: { 'ssl.clientAuth': 'none', 'fips-mode': 'false' },
     });
-    const session = await open({ ...(hasTls ? await server.tls() : server.plain), ...(await server.login(entry)), ...SET_ACL });
+    const session = await open({
+      ...(hasTls ? await server.tls() : server.plain),
+      ...(await server.login(entry)),
+      ...SET_ACL,
+    });
     await expectToSurvive(session, () => server.cluster.dropConnection(session.id));
     await session.close();
   });
@@ -37,8 +44,17 @@ describe.each([
 
 it('logs in at the next server of an ensemble', async () => {
   const login = await kdc.loginModule('zookeeper/localhost');
-  await using server = await SecuredZookeeper.start({ kafka: '3.9.1', zookeepers: 3, login, jvmFlags: [kdc.jvmFlag] });
-  const session = await open({ ...server.plain, ...(await server.login(await kdc.loginModule('app'))), ...SET_ACL });
+  await using server = await SecuredZookeeper.start({
+    kafka: '3.9.1',
+    zookeepers: 3,
+    login,
+    jvmFlags: [kdc.jvmFlag],
+  });
+  const session = await open({
+    ...server.plain,
+    ...(await server.login(await kdc.loginModule('app'))),
+    ...SET_ACL,
+  });
   await expectToSurvive(session, async () => {
     for (const number of [1, 2, 3]) {
       await server.cluster.stopZookeeper(number);
@@ -51,7 +67,11 @@ it('logs in at the next server of an ensemble', async () => {
 
 it('does not continue without its identity where a server allows failed logins', async () => {
   const zookeeperProperties = { allowSaslFailedClients: 'true' };
-  await using server = await SecuredZookeeper.start({ kafka: '3.9.1', login: DIGEST_USERS, zookeeperProperties });
+  await using server = await SecuredZookeeper.start({
+    kafka: '3.9.1',
+    login: DIGEST_USERS,
+    zookeeperProperties,
+  });
   expect(await failureOf({ ...server.plain, ...(await server.login(digestEntry('app', 'wrong'))) })).toMatch(
     /^NO_AUTH: .*it rejects the DIGEST-MD5 login/,
   );
@@ -68,9 +88,13 @@ it('explains that a server on ::1 uses neither SASL nor client certificates', as
   expect(await failureOf(checked)).toMatch(/^NO_AUTH: .*\[::1\]:\d+: .*another host/);
   const tls = { ...checked, 'zookeeper.ssl.endpoint.identification.algorithm': '' };
   for (const entry of [digestEntry('app'), await kdc.loginModule('app')]) {
-    expect(await failureOf({ ...server.plain, ...(await server.login(entry)) })).toMatch(/^NO_AUTH: .*zookeeper.sasl.client=false/);
+    expect(await failureOf({ ...server.plain, ...(await server.login(entry)) })).toMatch(
+      /^NO_AUTH: .*zookeeper.sasl.client=false/,
+    );
   }
   const session = await open({ ...tls, ...SET_ACL });
-  await expect(session.create('/mine', null, 'ephemeral')).rejects.toThrow('knows no identity of this client');
+  await expect(session.create('/mine', null, 'ephemeral')).rejects.toThrow(
+    'knows no identity of this client',
+  );
   await session.close();
 });

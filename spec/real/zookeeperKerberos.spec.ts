@@ -11,7 +11,12 @@ describe('ZooKeeper with Kerberos', () => {
   beforeAll(async () => {
     kdc = await Kdc.start();
     const login = await kdc.loginModule('zookeeper/localhost');
-    server = await SecuredZookeeper.start({ kafka: '3.9.1', login, certificate: 'server', jvmFlags: [kdc.jvmFlag] });
+    server = await SecuredZookeeper.start({
+      kafka: '3.9.1',
+      login,
+      certificate: 'server',
+      jvmFlags: [kdc.jvmFlag],
+    });
   });
 
   afterAll(async () => {
@@ -20,7 +25,11 @@ describe('ZooKeeper with Kerberos', () => {
   });
 
   async function settingsOf(user: string): Promise<object> {
-    return { ...server.plain, ...(await server.login(await kdc.loginModule(user))), 'zookeeper.set.acl': true };
+    return {
+      ...server.plain,
+      ...(await server.login(await kdc.loginModule(user))),
+      'zookeeper.set.acl': true,
+    };
   }
 
   it('gives nodes to the principal, also over TLS', async () => {
@@ -33,7 +42,10 @@ describe('ZooKeeper with Kerberos', () => {
 
   it('gets a new login after a cut in each of its steps, without new tickets from the KDC', async () => {
     await using proxy = await ZookeeperProxy.start(server.cluster);
-    const session = await open({ ...(await settingsOf('once')), 'zookeeper.connect': `localhost:${proxy.port}` });
+    const session = await open({
+      ...(await settingsOf('once')),
+      'zookeeper.connect': `localhost:${proxy.port}`,
+    });
     await kdc.administer('modprinc', '-allow_tix', 'once');
     for (const step of [1, 2, 3]) {
       await expectToSurvive(session, async () => {

@@ -1,7 +1,12 @@
 import type { ConnectorConfig } from '../../lib';
 import { certificates } from '../support/cluster/certificates';
 import { HOST } from '../support/cluster/clusterFiles';
-import { DIGEST_USERS, digestEntry, SASL_REQUIRED, SecuredZookeeper } from '../support/cluster/SecuredZookeeper';
+import {
+  DIGEST_USERS,
+  digestEntry,
+  SASL_REQUIRED,
+  SecuredZookeeper,
+} from '../support/cluster/SecuredZookeeper';
 import { aclOf, expectToSurvive, useSessions } from '../support/cluster/useSessions';
 import { GroupUnderLoad, sessionOf } from '../support/members/GroupUnderLoad';
 import { LocalMember } from '../support/members/LocalMember';
@@ -29,13 +34,16 @@ function useServer(options: Parameters<typeof SecuredZookeeper.start>[0]): void 
 }
 
 function itLogsIn(rejection: string): void {
-  it.each(['latin', 'unicode'] as const)('accepts the user with a %s password, who cannot change the nodes of others', async (user) => {
-    const owner = await open({ ...server.plain, ...login });
-    await owner.create(`/${user}`, null, 'ephemeral');
-    const other = await open({ ...server.plain, ...(await server.login(digestEntry(user))) });
-    expect(await other.read(`/${user}`)).not.toBeNull();
-    await expect(other.write(`/${user}`, Buffer.from('x'))).rejects.toMatchObject({ code: 'NO_AUTH' });
-  });
+  it.each(['latin', 'unicode'] as const)(
+    'accepts the user with a %s password, who cannot change the nodes of others',
+    async (user) => {
+      const owner = await open({ ...server.plain, ...login });
+      await owner.create(`/${user}`, null, 'ephemeral');
+      const other = await open({ ...server.plain, ...(await server.login(digestEntry(user))) });
+      expect(await other.read(`/${user}`)).not.toBeNull();
+      await expect(other.write(`/${user}`, Buffer.from('x'))).rejects.toMatchObject({ code: 'NO_AUTH' });
+    },
+  );
 
   it('rejects a wrong password, and the error says where to correct it', async () => {
     const wrong = await server.login(digestEntry('app', 'wrong-secret'));
@@ -44,21 +52,24 @@ function itLogsIn(rejection: string): void {
     expect(failure).not.toContain('secret');
   });
 
-  it.each([1, 2])('gets a new login after a cut connection, and after a cut in step %i of that login', async (step) => {
-    await using proxy = await ZookeeperProxy.start(server.cluster);
-    const session = await open({ 'zookeeper.connect': proxy.connectString, ...login });
-    await session.exists('/watched', { watch: true });
-    await expectToSurvive(session, async () => {
-      let steps = 0;
-      const hold = proxy.hold(({ op }) => op === SASL_OP && ++steps === step);
-      proxy.cut();
-      await hold.held;
-      proxy.cut();
-    });
-    await session.create('/watched', null, 'ephemeral');
-    await waitFor(() => fired.includes('/watched'), { description: 'the watch' });
-    await session.close();
-  });
+  it.each([1, 2])(
+    'gets a new login after a cut connection, and after a cut in step %i of that login',
+    async (step) => {
+      await using proxy = await ZookeeperProxy.start(server.cluster);
+      const session = await open({ 'zookeeper.connect': proxy.connectString, ...login });
+      await session.exists('/watched', { watch: true });
+      await expectToSurvive(session, async () => {
+        let steps = 0;
+        const hold = proxy.hold(({ op }) => op === SASL_OP && ++steps === step);
+        proxy.cut();
+        await hold.held;
+        proxy.cut();
+      });
+      await session.create('/watched', null, 'ephemeral');
+      await waitFor(() => fired.includes('/watched'), { description: 'the watch' });
+      await session.close();
+    },
+  );
 
   it('removes the nodes of a lost session whose logins keep failing', async () => {
     await using proxy = await ZookeeperProxy.start(server.cluster);
@@ -71,7 +82,10 @@ function itLogsIn(rejection: string): void {
       return false;
     });
     proxy.cut();
-    await waitFor(async () => (await observer.exists('/owner')) === null, { description: 'the removal', intervalMs: 200 });
+    await waitFor(async () => (await observer.exists('/owner')) === null, {
+      description: 'the removal',
+      intervalMs: 200,
+    });
     expect(session.state).toBe('lost');
   });
 }
@@ -97,7 +111,9 @@ describe('ZooKeeper 3.8 with TLS and optional SASL', () => {
     await group.end();
     await group.untilStored();
     expect(await aclOf(server.cluster, `/consumers/${group.name}/offsets/${group.name}/0`)).toEqual([
-      'sasl app: 31', 'world anyone: 1', 'x509 CN=client of the specs: 31',
+      'sasl app: 31',
+      'world anyone: 1',
+      'x509 CN=client of the specs: 31',
     ]);
   });
 
@@ -115,7 +131,11 @@ describe('ZooKeeper 3.8 with TLS and optional SASL', () => {
 
   it('is found by the search for a server, while an attempt hangs', async () => {
     await using proxy = await FirstConnectionHangs.start(server.tlsPort);
-    const session = await open({ ...tls, 'zookeeper.connect': `localhost:${proxy.port}`, 'zookeeper.session.timeout.ms': 3_600_000 });
+    const session = await open({
+      ...tls,
+      'zookeeper.connect': `localhost:${proxy.port}`,
+      'zookeeper.session.timeout.ms': 3_600_000,
+    });
     expect(session.state).toBe('connected');
     await session.close();
   });
@@ -139,12 +159,18 @@ describe('ZooKeeper 3.8 with TLS and optional SASL', () => {
     );
   });
 
-  it.each(['TLSv1.2', 'TLSv1.2,TLSv1.3'])('names the setting if the client certificate is missing, with %s', async (versions) => {
-    const without = { 'zookeeper.ssl.keystore.location': undefined, 'zookeeper.ssl.keystore.password': undefined };
-    expect(await failureOf({ ...tls, ...without, 'zookeeper.ssl.enabled.protocols': versions })).toMatch(
-      /^NO_AUTH: .*zookeeper.ssl.keystore.location/,
-    );
-  });
+  it.each(['TLSv1.2', 'TLSv1.2,TLSv1.3'])(
+    'names the setting if the client certificate is missing, with %s',
+    async (versions) => {
+      const without = {
+        'zookeeper.ssl.keystore.location': undefined,
+        'zookeeper.ssl.keystore.password': undefined,
+      };
+      expect(await failureOf({ ...tls, ...without, 'zookeeper.ssl.enabled.protocols': versions })).toMatch(
+        /^NO_AUTH: .*zookeeper.ssl.keystore.location/,
+      );
+    },
+  );
 });
 
 describe('ZooKeeper 3.8 that requires SASL, with a certificate for another host', () => {
@@ -177,7 +203,11 @@ describe('ZooKeeper 3.8 that requires SASL, with a certificate for another host'
     const settings = { ...(await server.tls()), ...login, ...ANY_NAME };
     const observer = await open(settings);
     // The session outlasts the wait below unless it is closed.
-    const old = await open({ ...settings, 'zookeeper.connect': proxy.address, 'zookeeper.session.timeout.ms': 60_000 });
+    const old = await open({
+      ...settings,
+      'zookeeper.connect': proxy.address,
+      'zookeeper.session.timeout.ms': 60_000,
+    });
     await old.create('/old', null, 'ephemeral');
     await proxy.refuse();
     await waitFor(() => old.state === 'suspended', { description: 'the end of the connection' });

@@ -13,14 +13,14 @@ interface UnmetRequest {
 
 const CONSEQUENCES = {
   zookeeper:
-    'TLS to ZooKeeper is not supported, so everything would be sent unencrypted, including the password in zookeeper.auth',
+    'it is not supported, so everything would be sent to ZooKeeper unencrypted, including the password in zookeeper.auth',
   'brokers without TLS': 'it is not supported, so connections to brokers would not be encrypted',
   'brokers with TLS': 'it is not supported, so connections to brokers would be less secure than intended',
 } as const;
 
 const ZOOKEEPER_TLS: UnmetRequest = {
   about: 'zookeeper',
-  expected: 'false; for TLS, connect through a local proxy such as stunnel',
+  expected: 'zookeeper.ssl.client.enable=true instead',
 };
 const BROKER_TLS: UnmetRequest = {
   about: 'brokers without TLS',
@@ -34,7 +34,6 @@ const TRUST: UnmetRequest = {
 
 /** Properties of the Java clients of Kafka and ZooKeeper, of kafka-node, and of librdkafka. */
 const FOREIGN: ReadonlyMap<string, UnmetRequest> = new Map([
-  ['zookeeper.ssl.client.enable', ZOOKEEPER_TLS],
   ['zookeeper.client.secure', ZOOKEEPER_TLS],
   ['ssl', BROKER_TLS],
   ['sslOptions', BROKER_TLS],

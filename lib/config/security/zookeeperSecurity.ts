@@ -1,17 +1,93 @@
-import type { TlsSettings } from '../../kafka/brokerSecurity';
+import { kerberosLogin } from '../../sasl/kerberosLogin';
+import type { SaslLogin } from '../../sasl/SaslExchange';
+import { digestMd5Login } from '../../zookeeper/digestMd5Login';
+import type { ZookeeperSecurity } from '../../zookeeper/sessionTypes';
 import { ZOOKEEPER_SETTINGS } from '../settings/zookeeperSettings';
 import { expectedText } from '../settingText';
-import { addFault, type SecurityInput } from './securityInput';
+import { JAAS_FILE, jaasSection } from './jaasFile';
+import type { JaasEntry } from './jaasSyntax';
+import { KERBEROS_LOGIN_MODULE, kerberosCredentials } from './kerberosCredentials';
+import { addFault, isRefused, warnOfNoEffect, type SecurityInput } from './securityInput';
+import { tlsSettings } from './tlsContext';
 
-export interface ZookeeperSecurity {
-  readonly tls?: TlsSettings;
-}
+export type { ZookeeperSecurity };
+
+const DIGEST_LOGIN_MODULE = 'org.apache.zookeeper.server.auth.DigestLoginModule';
+
+/** ZooKeeper's Java client also takes the password from Kafka's modules, and many JAAS files rely on that. */
+const PASSWORD_MODULE = /^org\.apache\.[\w.]+\.(Digest|Plain|Scram)LoginModule$/;
 
 /** How to connect to ZooKeeper. If it reports faults, its result must not be used. */
 export function zookeeperSecurity(input: SecurityInput): ZookeeperSecurity {
-  if (input.valueOf('zookeeper.set.acl') === true && !input.isGiven('zookeeper.auth')) {
-    const right = expectedText(ZOOKEEPER_SETTINGS['zookeeper.auth']);
-    addFault(input, 'zookeeper.set.acl', 'is true, but zookeeper.auth is missing', `${right} there`);
+  if (input.valueOf('group.membership') !== 'zookeeper') return {};
+  const tls = input.valueOf('zookeeper.ssl.client.enable') ? tlsSettings(input, 'zookeeper.') : undefined;
+  const entries = loginEntries(input);
+  if (entries?.length === 0) checkOtherIdentity(input);
+  return { tls, sasl: entries?.length ? loginOf(input, entries) : undefined };
+}
+
+/** Empty if there is no login; undefined if a fault was reported, here or before. */
+function loginEntries(input: SecurityInput): readonly JaasEntry[] | undefined {
+  if (!input.isGiven(JAAS_FILE)) {
+    const names = [
+      'zookeeper.sasl.client',
+      'zookeeper.sasl.clientconfig',
+      'zookeeper.sasl.client.username',
+    ] as const;
+    const unused = names.filter((name) => input.isGiven(name) && input.valueOf(name));
+    if (unused.length > 0) warnOfNoEffect(input, unused, `${JAAS_FILE} is missing`);
+    return [];
   }
-  return {};
+  if (input.valueOf('zookeeper.sasl.client') === false) return [];
+  const section = input.valueOf('zookeeper.sasl.clientconfig');
+  const entries = section === undefined ? undefined : jaasSection(input, section);
+  if (entries?.length !== 0) return entries;
+  if (input.isGiven('zookeeper.sasl.clientconfig')) {
+    addFault(
+      input,
+      'zookeeper.sasl.clientconfig',
+      'the JAAS file has no login in this section',
+      `a section of the file in ${JAAS_FILE}`,
+    );
+    return undefined;
+  }
+  if (input.valueOf('security.protocol')?.startsWith('SASL') === false)
+    warnOfNoEffect(
+      input,
+      [JAAS_FILE],
+      'the file has no section Client, and security.protocol does not use SASL',
+    );
+  return entries;
+}
+
+function loginOf(input: SecurityInput, entries: readonly JaasEntry[]): SaslLogin | undefined {
+  const kerberos = entries.find(({ module }) => module === KERBEROS_LOGIN_MODULE);
+  if (kerberos) {
+    const service = input.valueOf('zookeeper.sasl.client.username');
+    const credentials = kerberosCredentials(input, JAAS_FILE, kerberos.options);
+    return service === undefined ? undefined : kerberosLogin(service, credentials);
+  }
+  const options = entries.find(({ module }) => PASSWORD_MODULE.test(module))?.options;
+  const [username, password] = [options?.get('username'), options?.get('password')];
+  if (username && password) return digestMd5Login(username, password);
+  const lacking = username ? 'password' : 'username';
+  addFault(
+    input,
+    JAAS_FILE,
+    `the section for ZooKeeper has no ${options ? lacking : 'supported login module'}`,
+    `${DIGEST_LOGIN_MODULE} with username and password, or ${KERBEROS_LOGIN_MODULE}`,
+  );
+  return undefined;
+}
+
+/** Without a SASL login, `zookeeper.set.acl` needs another identity that can own the nodes. */
+function checkOtherIdentity(input: SecurityInput): void {
+  if (!input.valueOf('zookeeper.set.acl') || isRefused(input, 'zookeeper.ssl.client.enable')) return;
+  if (input.isGiven('zookeeper.auth') || input.isGiven('zookeeper.ssl.keystore.location')) return;
+  addFault(
+    input,
+    'zookeeper.set.acl',
+    'is true, but zookeeper.auth is missing',
+    `${expectedText(ZOOKEEPER_SETTINGS['zookeeper.auth'])} there, a login for ZooKeeper in ${JAAS_FILE}, or TLS with zookeeper.ssl.keystore.location`,
+  );
 }

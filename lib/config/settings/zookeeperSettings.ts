@@ -2,6 +2,7 @@ import { faultOf } from '../../util/parseFault';
 import { parseConnectString } from '../../zookeeper/connectString';
 import type { Settings } from '../settingTypes';
 import { parseZookeeperAuth } from '../zookeeperAuth';
+import { ZOOKEEPER_SECURITY_SETTINGS } from './zookeeperSecuritySettings';
 
 /** The connection to ZooKeeper, and access to its nodes. */
 export const ZOOKEEPER_SETTINGS = {
@@ -17,7 +18,7 @@ export const ZOOKEEPER_SETTINGS = {
     only: 'zookeeper',
     // It is not used there.
     inCoordinatorGroups: { default: { text: '' } },
-    doc: 'The ZooKeeper servers, separated by commas, as host names or IPv4 addresses. The default port is 2181. If Kafka uses a chroot, append it once, after the last server.',
+    doc: 'The ZooKeeper servers, separated by commas, as host names, IPv4 addresses, or IPv6 addresses in brackets. The default port is 2181. If Kafka uses a chroot, append it once, after the last server.',
     source: 'kafka.utils.ZKConfig',
   },
   'zookeeper.session.timeout.ms': {
@@ -54,14 +55,15 @@ export const ZOOKEEPER_SETTINGS = {
     expected: 'digest:user:password',
     fault: faultOf(parseZookeeperAuth),
     only: 'zookeeper',
-    doc: 'Credentials for ZooKeeper nodes that are protected by ACLs. The only supported scheme is `digest`. The password may contain colons. The credentials are sent unencrypted, like everything that is sent to ZooKeeper.',
+    doc: 'Credentials for ZooKeeper nodes that are protected by ACLs. The only supported scheme is `digest`. The password may contain colons. The credentials are sent unencrypted unless `zookeeper.ssl.client.enable` is true.',
     source: 'this package',
   },
   'zookeeper.set.acl': {
     type: 'boolean',
     default: false,
     only: 'zookeeper',
-    doc: 'Whether the ZooKeeper nodes that this member creates can be changed only with the credentials in `zookeeper.auth`. Everyone can still read them. Brokers with this property set the same ACL. All members of the group then need the same credentials.',
+    doc: 'Whether the ZooKeeper nodes that this member creates can be changed only with one of its identities: its SASL login, its client certificate, or the credentials in `zookeeper.auth`. Everyone can still read them. Brokers with this property set the same ACL. All members of the group then need an identity in common.',
     source: 'kafka.server.KafkaConfig',
   },
+  ...ZOOKEEPER_SECURITY_SETTINGS,
 } as const satisfies Settings;

@@ -62,7 +62,13 @@ export class SecuredZookeeper implements AsyncDisposable {
         const [tlsPort = 0] = await freePorts(1);
         const tls = certificate && (await tlsProperties(tlsPort, certificate));
         const zookeeperProperties = { ...tls, ...options.zookeeperProperties };
-        const cluster = await RealCluster.start({ brokers: 0, chroot: '', ...options, jvmFlags, zookeeperProperties });
+        const cluster = await RealCluster.start({
+          brokers: 0,
+          chroot: '',
+          ...options,
+          jvmFlags,
+          zookeeperProperties,
+        });
         return new SecuredZookeeper(cluster, tlsPort, folder);
       });
     } catch (error) {
@@ -103,7 +109,10 @@ export class SecuredZookeeper implements AsyncDisposable {
   }
 }
 
-async function tlsProperties(port: number, certificate: 'server' | 'elsewhere'): Promise<Record<string, string>> {
+async function tlsProperties(
+  port: number,
+  certificate: 'server' | 'elsewhere',
+): Promise<Record<string, string>> {
   const files = await certificates();
   return {
     serverCnxnFactory: 'org.apache.zookeeper.server.NettyServerCnxnFactory',

@@ -25,7 +25,10 @@ export function useSessions(): Sessions {
   });
   const open: Sessions['open'] = async (settings) => {
     const { openSession, logger } = setUpClient({ ...DEFAULTS, ...settings }, { logger: null });
-    const session = await openSession({ logger, onWatch: (path) => fired.push(path), onState: () => undefined }, null);
+    const session = await openSession(
+      { logger, onWatch: (path) => fired.push(path), onState: () => undefined },
+      null,
+    );
     sessions.push(session);
     return session;
   };

@@ -9,6 +9,8 @@ const TABLE = Object.entries<Setting>(CONFIG_TABLE);
 /** Settings for coordinator groups are not checked in others. */
 function requiredFor(name: string): object {
   const isForCoordinator = TABLE.some(([other, { only }]) => other === name && only === 'coordinator');
+  const needs = TABLE.find(([other]) => other === name)?.[1].needs;
+  if (needs !== undefined) return { ...REQUIRED, [needs]: true };
   return isForCoordinator
     ? { 'group.id': 'g', 'group.membership': 'coordinator', 'bootstrap.servers': 'h1:9092' }
     : REQUIRED;
@@ -16,8 +18,10 @@ function requiredFor(name: string): object {
 
 function onlyFaultOf(name: string, value: unknown): string {
   const error = connectorErrorOf(() => resolveConfig({ ...requiredFor(name), [name]: value }));
-  expect(error.context.faults).toHaveLength(1);
-  return error.context.faults?.[0] ?? '';
+  // A password without its store is a second fault, which is not about the value.
+  const faults = error.context.faults?.filter((fault) => !fault.includes('is given without'));
+  expect(faults).toHaveLength(1);
+  return faults?.[0] ?? '';
 }
 
 const circular: unknown[] = [];

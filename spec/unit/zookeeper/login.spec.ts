@@ -33,10 +33,12 @@ const token = (text: string): Buffer => framed(Buffer.from(text));
 /** The responses to the next tokens. Later ones get an empty token. */
 function respond(...responses: (Buffer | number | null)[]): void {
   const usual = server.answer;
-  server.answer = (request) => (request.type === SASL && responses.length > 0 ? (responses.shift() ?? null) : usual(request));
+  server.answer = (request) =>
+    request.type === SASL && responses.length > 0 ? (responses.shift() ?? null) : usual(request);
 }
 
-const oneToken: SaslExchange['next'] = (challenge) => Promise.resolve(challenge ? null : Buffer.from('hello'));
+const oneToken: SaslExchange['next'] = (challenge) =>
+  Promise.resolve(challenge ? null : Buffer.from('hello'));
 
 function loginWith(next = oneToken): SaslLogin {
   return {
@@ -48,7 +50,10 @@ function loginWith(next = oneToken): SaslLogin {
   };
 }
 
-async function open(sasl: SaslLogin | undefined, changes: Partial<SessionOptions> = {}): Promise<ZookeeperSession> {
+async function open(
+  sasl: SaslLogin | undefined,
+  changes: Partial<SessionOptions> = {},
+): Promise<ZookeeperSession> {
   const session = await ZookeeperSession.open({
     servers: server.address,
     chroot: '',
@@ -107,7 +112,9 @@ describe('a login to ZooKeeper', () => {
   it('ends with the connector, before any request', async () => {
     const closing = new AbortController();
     const hanging = loginWith(() => new Promise(() => closing.abort()));
-    await expect(open(hanging, { signal: closing.signal })).rejects.toMatchObject({ code: 'CONNECTOR_CLOSED' });
+    await expect(open(hanging, { signal: closing.signal })).rejects.toMatchObject({
+      code: 'CONNECTOR_CLOSED',
+    });
     expect([signals[0]?.aborted, server.requests]).toEqual([true, []]);
   });
 

@@ -13,17 +13,6 @@ function warningsOf(settings: object): readonly string[] {
 }
 
 describe('An unsupported property', () => {
-  it.each([true, 'true', ' TRUE ', 'yes', 1])(
-    'is refused if it turns on TLS to ZooKeeper (%j), and the error names an alternative',
-    (value) => {
-      const settings = { 'zookeeper.ssl.client.enable': value, 'zookeeper.auth': 'digest:u:SECRET' };
-      expect(faultsOf(settings)).toEqual([
-        'zookeeper.ssl.client.enable: TLS to ZooKeeper is not supported, so everything would be sent unencrypted, ' +
-          'including the password in zookeeper.auth; expected false; for TLS, connect through a local proxy such as stunnel',
-      ]);
-    },
-  );
-
   it.each([
     ['zookeeper.client.secure', 'true', {}],
     ['ssl', true, {}],
@@ -41,11 +30,6 @@ describe('An unsupported property', () => {
   });
 
   it.each([
-    ['zookeeper.ssl.client.enable', 'False', {}],
-    ['zookeeper.ssl.client.enable', '', {}],
-    ['zookeeper.ssl.truststore.location', '/zookeeper.jks', {}],
-    ['zookeeper.clientCnxnSocket', 'org.apache.zookeeper.ClientCnxnSocketNetty', {}],
-    ['zookeeper.sasl.client', 'true', {}],
     ['ssl', false, {}],
     ['ssl', true, TLS],
     ['security.protocl', 'PLAINTEXT', {}],
@@ -63,8 +47,8 @@ describe('An unsupported property', () => {
 
   it('cannot concern ZooKeeper in a coordinator group, which does not use it', () => {
     const coordinator = { 'group.membership': 'coordinator', 'bootstrap.servers': 'h:9092' };
-    expect(warningsOf({ ...coordinator, 'zookeeper.ssl.client.enable': 'true' })).toEqual([
-      expect.stringContaining('"zookeeper.ssl.client.enable"'),
+    expect(warningsOf({ ...coordinator, 'zookeeper.client.secure': 'true' })).toEqual([
+      expect.stringContaining('"zookeeper.client.secure"'),
     ]);
   });
 });
