@@ -1,10 +1,13 @@
 import type { Stats } from 'node:fs';
 import { readFile, stat } from 'node:fs/promises';
 import { resolve } from 'node:path';
+import { inspect } from 'node:util';
 import { ConnectorError } from '../errors';
 import { excerpt } from '../util/excerpt';
 import { shownValue } from '../util/shownValue';
+import { CONFIG_TABLE, type ConfigKey } from './configTable';
 import type { ConnectorConfig } from './ConnectorConfig';
+import { isSecretProperty } from './misplacedSecrets';
 import { decodePropertiesFile, parsePropertiesText, PropertiesTextFault } from './propertiesText';
 import { readProblem } from './readProblem';
 
@@ -16,7 +19,7 @@ const WARNING_PREFIX = 'while reading: ';
  * ISO-8859-1, with other characters written as `\uXXXX`, or UTF-8 if it starts with a byte order mark.
  *
  * All values remain strings, and unknown names are kept: the connector's constructor checks the values, and logs warnings
- * about unknown and repeated names.
+ * about unknown and repeated names. `console.log` shows the result without its passwords and keys.
  *
  * Rejects with CONFIG_INVALID, naming the file and the line, if the file cannot be read, is larger than 1 MiB or is not a
  * properties file: if it is UTF-16, or contains a zero byte, a `\u` without four hexadecimal digits, or a line with nothing
@@ -36,11 +39,21 @@ export async function loadConsumerProperties(file: string): Promise<ConnectorCon
     const { properties, warnings } = parsePropertiesText(content);
     const settings = Object.fromEntries(properties);
     for (const warning of warnings) addReadingWarning(settings, `${subjectOf(file)}: ${warning}.`);
+    Object.defineProperty(settings, inspect.custom, { value: () => withoutSecrets(settings) });
     return settings as unknown as ConnectorConfig;
   } catch (error) {
     if (error instanceof PropertiesTextFault) throw invalid(subjectOf(file), error.message, error);
     throw error;
   }
+}
+
+function withoutSecrets(settings: object): object {
+  return Object.fromEntries(
+    Object.entries(settings).map(([name, value]: [string, unknown]) => {
+      const isSecret = Object.hasOwn(CONFIG_TABLE, name) && 'secret' in CONFIG_TABLE[name as ConfigKey];
+      return [name, isSecret || isSecretProperty(name, value) ? '(hidden)' : value];
+    }),
+  );
 }
 
 /**

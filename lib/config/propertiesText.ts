@@ -1,6 +1,6 @@
 import { isUtf8 } from 'node:buffer';
 import { Properties } from 'properties-file/parser';
-import { excerpt } from '../util/excerpt';
+import { shownName } from './misplacedSecrets';
 import { writingAdvice } from './settingText';
 
 const UTF8_MARK = Buffer.from([0xef, 0xbb, 0xbf]);
@@ -52,11 +52,12 @@ export function parsePropertiesText(text: string): PropertiesText {
     const before = lineNumbers.get(key);
     if (before !== undefined) {
       warnings.push(
-        `${excerpt(key)} is in line ${before} and again in line ${startingLineNumber}; the last value is used`,
+        `${shownName(key, value)} is in line ${before} and again in line ${startingLineNumber}; the last value is used`,
       );
     }
     const advice = writingAdvice(value) ?? encodingAdvice(value);
-    if (advice !== undefined) warnings.push(`${excerpt(key)} in line ${startingLineNumber}: ${advice}`);
+    if (advice !== undefined)
+      warnings.push(`${shownName(key, value)} in line ${startingLineNumber}: ${advice}`);
     properties.set(key, value);
     lineNumbers.set(key, startingLineNumber);
   }

@@ -1,6 +1,6 @@
-import { excerpt } from '../util/excerpt';
 import { nearestName } from '../util/unknownNames';
 import { CONFIG_TABLE, type ConfigKey } from './configTable';
+import { shownName } from './misplacedSecrets';
 import { NEEDS_NOTHING, NOT_SUPPORTED } from './otherProperties';
 import { expectedText } from './settingText';
 import type { Setting } from './settingTypes';
@@ -57,9 +57,9 @@ export function isExternalName(name: string): boolean {
 const MAX_WARNINGS = 100;
 
 /** Warnings about properties that have no effect. */
-export function unknownNameWarnings(names: readonly string[]): string[] {
+export function unknownNameWarnings(names: readonly string[], given: ReadonlyMap<string, unknown>): string[] {
   const worthIt = names.filter((name) => !needsNothing(name));
-  const warnings = worthIt.slice(0, MAX_WARNINGS).map(unknownNameWarning);
+  const warnings = worthIt.slice(0, MAX_WARNINGS).map((name) => unknownNameWarning(name, given.get(name)));
   const more = worthIt.length - warnings.length;
   return more === 0 ? warnings : [...warnings, `${more} more unknown properties have no effect.`];
 }
@@ -79,13 +79,13 @@ function needsNothing(name: string): boolean {
 }
 
 /** Not an error, because properties files are shared with other clients. The JVM connector only warns, too. */
-function unknownNameWarning(name: string): string {
+function unknownNameWarning(name: string, value: unknown): string {
   const consequence = NOT_SUPPORTED.get(name);
   if (consequence !== undefined) {
     return `The property "${name}" is not supported and has no effect${consequence === '' ? '' : `: ${consequence}`}.`;
   }
   const advice = adviceAbout(name);
-  return `The property ${excerpt(name)} is unknown and has no effect.${advice === undefined ? '' : ` ${advice}`}`;
+  return `The property ${shownName(name, value)} is unknown and has no effect.${advice === undefined ? '' : ` ${advice}`}`;
 }
 
 function adviceAbout(name: string): string | undefined {

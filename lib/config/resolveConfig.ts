@@ -7,6 +7,7 @@ import { combinationFaults, combinationWarnings } from './combinations';
 import { CONFIG_TABLE, settingIn, type ConfigKey, type ResolvedConfig } from './configTable';
 import { givenSettings, membershipIn, type GivenSettings } from './givenSettings';
 import { readingWarnings } from './loadConsumerProperties';
+import { mayBeSecret } from './misplacedSecrets';
 import { isExternalName, similarName, unknownNameWarnings } from './propertyNames';
 import { brokerSecurity } from './security/brokerSecurity';
 import type { LoginOptions } from './security/loginOptions';
@@ -52,13 +53,13 @@ export function resolveConfig(input: unknown, logins: LoginOptions = {}): Config
   const faults: string[] = [];
   const warnings = [
     ...readingWarnings(input as object),
-    ...unknownNameWarnings(unknown),
+    ...unknownNameWarnings(unknown, given),
     ...givenParts.warnings,
   ];
   const values: Values = new Map();
   for (const [name, setting] of settings) {
     if (given.has(name)) {
-      const read = readSettingValue(setting, given.get(name));
+      const read = readSettingValue(setting, given.get(name), () => mayBeSecret(name, setting, given));
       if ('fault' in read) faults.push(`${givenParts.nameOf(name)}: ${read.fault}`);
       else values.set(name, read.value);
       if ('missed' in read) warnings.push(missedWarning(name, read.missed));
@@ -95,6 +96,7 @@ function securityInput(parts: {
   return {
     isGiven: (name) => given.has(name) && !unknown.includes(name),
     valueOf: <K extends ConfigKey>(name: K) => values.get(name) as ResolvedConfig[K] | undefined,
+    nameOf: (name) => name,
     hintFor: (name) => meantHint(name, unknown),
     faults,
     warnings,

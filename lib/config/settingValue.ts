@@ -30,10 +30,14 @@ const REFUSED: Checked = { why: undefined };
  * Checks one value, which can be typed or the text from a properties file. Spaces around a text are ignored, as in JVM
  * connectors from 0.9 on, but not around a secret.
  */
-export function readSettingValue(setting: Setting, raw: unknown): ReadValue {
+export function readSettingValue(
+  setting: Setting,
+  raw: unknown,
+  mayBeSecret = (): boolean => false,
+): ReadValue {
   const isText = typeof raw === 'string' && !(setting.type === 'string' && setting.secret === true);
   const checked = check(setting, isText ? javaTrim(raw) : raw);
-  return 'value' in checked ? checked : { fault: faultText(setting, raw, checked.why) };
+  return 'value' in checked ? checked : { fault: faultText(setting, raw, checked.why, mayBeSecret()) };
 }
 
 function check(setting: Setting, given: unknown): Checked {
@@ -124,9 +128,12 @@ function checkString(setting: StringSetting, given: unknown): Checked {
   return wrong === undefined ? { value: given } : { why: wrong };
 }
 
-function faultText(setting: Setting, raw: unknown, why: string | undefined): string {
-  const reason = why === undefined ? '' : `: ${why}`;
-  const got = isSecret(setting, raw) ? hiddenValue(raw) : shownValue(raw);
+function faultText(setting: Setting, raw: unknown, why: string | undefined, mayBeSecret: boolean): string {
+  // Only the checks of free text quote parts of it, and not if they know that it is secret.
+  const revealsValue =
+    mayBeSecret && setting.type === 'string' && !isSecret(setting, raw) && why?.includes('"');
+  const reason = why === undefined || revealsValue ? '' : `: ${why}`;
+  const got = mayBeSecret || isSecret(setting, raw) ? hiddenValue(raw) : shownValue(raw);
   const advice = typeof raw === 'string' ? writingAdvice(raw) : undefined;
   return `got ${got}${reason}; expected ${expectedText(setting)}${advice === undefined ? '' : `; ${advice}`}`;
 }

@@ -3,7 +3,7 @@ import { inspect } from 'node:util';
 
 import type { ConnectorConfig } from '../../lib';
 import { ALL_ACCESSES, clientCertificate, settingsFor } from '../support/clientSecurity';
-import { certificates } from '../support/cluster/certificates';
+import { certificates, STORE_PASSWORD } from '../support/cluster/certificates';
 import { RealCluster } from '../support/cluster/RealCluster';
 import { securedBrokers, USER } from '../support/cluster/securedBrokers';
 import type { ProducedAt } from '../support/produce/SteadyLoad';
@@ -84,6 +84,15 @@ const PICKY_BROKERS: readonly Refusal[] = [
     what: 'a broker certificate for another host',
     settings: () => settingsFor({ protocol: 'SASL_SSL', mechanism: 'PLAIN' }),
     message: /another host.*ssl\.endpoint\.identification\.algorithm/,
+  },
+  {
+    what: 'a broker certificate from another authority, even if host names are not verified,',
+    settings: async () => ({
+      ...(await settingsFor({ protocol: 'SASL_SSL', mechanism: 'PLAIN' })),
+      ...ANY_HOST,
+      'ssl.truststore.location': (await certificates()).stranger,
+    }),
+    message: /not trusted.*ssl\.truststore/,
   },
   {
     what: 'a missing client certificate',
@@ -214,8 +223,12 @@ describe.each(['0.10.2.2', '3.9.1'])('with brokers of Kafka %s', (kafka) => {
 
     afterAll(() => cluster.stop());
 
-    it('two members read everything with a certificate in a PKCS12 file', async () => {
-      const access = await settingsFor({ protocol: 'SSL' });
+    it('two members read everything with a trust store and a key store from keytool', async () => {
+      const access = {
+        'security.protocol': 'SSL',
+        'ssl.truststore.location': (await certificates()).trustStore,
+        'ssl.truststore.password': STORE_PASSWORD,
+      } as const;
       const settings = { ...access, ...ANY_HOST, ...(await clientCertificate()) };
       await expect(readByTwo(cluster, produced, settings)).resolves.toEqual(NO_FLAWS);
     });

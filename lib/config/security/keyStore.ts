@@ -1,7 +1,14 @@
+import { javaKeyPair } from './javaKeyPair';
 import { pemKeyPair } from './pemKeyPair';
-import { pkcs12KeyPair } from './pkcs12KeyPair';
-import { addFault, isRefused, warnOfNoEffect, type SecurityInput, type SecurityKey } from './securityInput';
-import type { KeyPair } from './storeFile';
+import {
+  addFault,
+  isForBrokers,
+  isRefused,
+  warnOfNoEffect,
+  type SecurityInput,
+  type SecurityKey,
+} from './securityInput';
+import { readStoreFile, type KeyPair } from './storeFile';
 
 /** The client's key and certificate; undefined if there are none, or if a fault was reported. */
 export function keyPair(input: SecurityInput): KeyPair | undefined {
@@ -11,11 +18,19 @@ export function keyPair(input: SecurityInput): KeyPair | undefined {
   const before = input.faults.length;
   checkCombination(input, type);
   if (input.faults.length > before) return undefined;
-  return type === 'PKCS12' ? pkcs12KeyPair(input) : pemKeyPair(input);
+  const file = readStoreFile(input, 'keystore');
+  if (!file && input.isGiven('ssl.keystore.location')) return undefined;
+  if (file && file.kind !== 'PEM') return javaKeyPair(input, file);
+  if (input.isGiven('ssl.keystore.password') && isForBrokers(input)) {
+    const wrong = 'is given for a PEM key store, which has no password';
+    addFault(input, 'ssl.keystore.password', wrong, 'the password of the key in ssl.key.password');
+    return undefined;
+  }
+  return pemKeyPair(input, file);
 }
 
 /** Refuses the same combinations as the Kafka clients. */
-function checkCombination(input: SecurityInput, type: string | undefined): void {
+function checkCombination(input: SecurityInput, type = 'PEM'): void {
   const has = (name: SecurityKey): boolean => input.isGiven(name);
   const location = has('ssl.keystore.location');
   const inline = (['ssl.keystore.key', 'ssl.keystore.certificate.chain'] as const).filter(has);
@@ -23,8 +38,8 @@ function checkCombination(input: SecurityInput, type: string | undefined): void 
   if (location && inline.length > 0) {
     const wrong = `is given together with ${inline.join(' and ')}`;
     addFault(input, 'ssl.keystore.location', wrong, 'either a file or PEM text');
-  } else if (type === 'PKCS12' && inline.length > 0) {
-    addFault(input, 'ssl.keystore.type', `is PKCS12, but ${inline.join(' and ')} must be PEM`, 'PEM');
+  } else if (type !== 'PEM' && inline.length > 0) {
+    addFault(input, 'ssl.keystore.type', `is ${type}, but ${inline.join(' and ')} must be PEM`, 'PEM');
   } else if (inline.length === 1) {
     const missing = inline[0] === 'ssl.keystore.key' ? 'ssl.keystore.certificate.chain' : 'ssl.keystore.key';
     addFault(
@@ -35,14 +50,13 @@ function checkCombination(input: SecurityInput, type: string | undefined): void 
     );
   }
   const password = 'ssl.keystore.password';
-  if (type === 'PKCS12' && location && !has(password)) {
-    const wrong = `is missing${input.hintFor(password)}`;
-    addFault(input, password, wrong, 'the password of the PKCS12 file in ssl.keystore.location');
-  } else if (has(password) && isEmpty) {
-    addFault(input, password, 'is given without ssl.keystore.location', 'both or none');
-  } else if (has(password) && type === 'PEM') {
-    const expected = 'the password of the key in ssl.key.password, or PKCS12 in ssl.keystore.type';
-    addFault(input, password, 'is given for a PEM key store, which has no password', expected);
+  if (has(password) && isEmpty) {
+    addFault(
+      input,
+      password,
+      `is given without ${input.nameOf('ssl.keystore.location')}${input.hintFor('ssl.keystore.location')}`,
+      'both or none',
+    );
   }
   if (has('ssl.key.password') && isEmpty) warnOfNoEffect(input, ['ssl.key.password'], 'there is no key');
 }

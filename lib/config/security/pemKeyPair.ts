@@ -2,9 +2,7 @@ import { createPrivateKey, type KeyObject } from 'node:crypto';
 import { hiddenValue } from '../../util/shownValue';
 import { certificatesOf, opensslReason, pemParts, whyNone } from './pem';
 import { addFault, isRefused, warnOfNoEffect, type SecurityInput, type SecurityKey } from './securityInput';
-import { CONVERT_KEY_STORE, KIND_TEXTS, readStoreFile, type KeyPair } from './storeFile';
-
-const EXPECTED_FILE = 'a PEM file with one private key and its certificate';
+import { STORE_ROLES, type KeyPair, type StoreFile } from './storeFile';
 
 /** A PEM text, and how messages refer to it. */
 interface Source {
@@ -16,8 +14,8 @@ interface Source {
 }
 
 /** Key and certificate from PEM, in one file or in two texts; undefined if there are none, or if a fault was reported. */
-export function pemKeyPair(input: SecurityInput): KeyPair | undefined {
-  const sources = input.isGiven('ssl.keystore.location') ? sourcesInFile(input) : sourcesInText(input);
+export function pemKeyPair(input: SecurityInput, file: StoreFile | undefined): KeyPair | undefined {
+  const sources = file ? sourcesInFile(file) : sourcesInText(input);
   if (!sources) return undefined;
   const key = privateKey(input, sources.key);
   const found = certificatesOf(sources.chain.text);
@@ -34,29 +32,18 @@ export function pemKeyPair(input: SecurityInput): KeyPair | undefined {
   }
   return {
     cert: found.texts.join(''),
-    // Decrypted, so that Node does not need the password.
     key: key.export({ type: 'pkcs8', format: 'pem' }),
   };
 }
 
-function sourcesInFile(input: SecurityInput): Record<'key' | 'chain', Source> | undefined {
-  const name = 'ssl.keystore.location';
-  const file = readStoreFile(input, name, EXPECTED_FILE);
-  if (!file) return undefined;
-  const { path, content, kind } = file;
-  if (kind === 'PEM') {
-    const text = content.toString('utf8');
-    const source = { name, text, subject: `${path} cannot be used`, expected: EXPECTED_FILE } as const;
-    return { key: source, chain: source };
-  }
-  const right = {
-    JKS: `${EXPECTED_FILE}, or a PKCS12 file: ${CONVERT_KEY_STORE}`,
-    PKCS12: `${EXPECTED_FILE}, or PKCS12 in ssl.keystore.type`,
-    DER: EXPECTED_FILE,
-    unknown: EXPECTED_FILE,
-  }[kind];
-  addFault(input, name, `${path} is ${KIND_TEXTS[kind]}`, right);
-  return undefined;
+function sourcesInFile({ path, content }: StoreFile): Record<'key' | 'chain', Source> {
+  const source: Source = {
+    name: 'ssl.keystore.location',
+    text: content.toString('utf8'),
+    subject: `${path} cannot be used`,
+    expected: STORE_ROLES.keystore.expected,
+  };
+  return { key: source, chain: source };
 }
 
 function sourcesInText(input: SecurityInput): Record<'key' | 'chain', Source> | undefined {
@@ -94,21 +81,22 @@ function privateKey(input: SecurityInput, source: Source): KeyObject | undefined
     return undefined;
   }
   if (isRefused(input, 'ssl.key.password')) return undefined;
+  const place = input.nameOf(source.name);
   const password = input.valueOf('ssl.key.password');
   if (block.isEncrypted && password === undefined) {
     const wrong = `is missing${input.hintFor('ssl.key.password')}`;
-    addFault(input, 'ssl.key.password', wrong, `the password of the encrypted key in ${source.name}`);
+    addFault(input, 'ssl.key.password', wrong, `the password of the encrypted key in ${place}`);
     return undefined;
   }
   if (!block.isEncrypted && password !== undefined) {
-    warnOfNoEffect(input, ['ssl.key.password'], `the key in ${source.name} is not encrypted`);
+    warnOfNoEffect(input, ['ssl.key.password'], `the key in ${place} is not encrypted`);
   }
   try {
     return createPrivateKey({ key: block.text, passphrase: password ?? '' });
   } catch (error) {
     const reason = opensslReason(error);
     if (block.isEncrypted && /decrypt/.test(reason)) {
-      const wrong = `does not open the key in ${source.name} (${reason})`;
+      const wrong = `does not open the key in ${place} (${reason})`;
       addFault(input, 'ssl.key.password', wrong, 'the password of that key');
     } else {
       addSourceFault(input, source, `the private key cannot be read (${reason})`);

@@ -11,21 +11,47 @@ export interface SecurityInput {
   valueOf<K extends SecurityKey>(name: K): ResolvedConfig[K] | undefined;
   /** ` (found "x" instead)` if an unknown property has a similar name, otherwise empty. */
   hintFor(name: SecurityKey): string;
+  /** The name for messages. */
+  nameOf(name: SecurityKey): string;
   readonly faults: string[];
   readonly warnings: string[];
 }
 
 /** Reports what is wrong with a setting. Neither text may contain any part of a secret. */
 export function addFault(input: SecurityInput, name: SecurityKey, wrong: string, expected: string): void {
-  input.faults.push(`${name}: ${wrong}; expected ${expected}`);
+  input.faults.push(`${input.nameOf(name)}: ${wrong}; expected ${expected}`);
 }
 
 /** Warns about settings that have no effect. */
 export function warnOfNoEffect(input: SecurityInput, names: readonly SecurityKey[], why: string): void {
-  input.warnings.push(noEffectText(names, why));
+  input.warnings.push(
+    noEffectText(
+      names.map((name) => input.nameOf(name)),
+      why,
+    ),
+  );
 }
 
 /** Whether a setting was given with a value that was refused, so that nothing more can be said about it. */
 export function isRefused(input: SecurityInput, name: SecurityKey): boolean {
   return input.isGiven(name) && input.valueOf(name) === undefined;
+}
+
+/** ZooKeeper's TLS settings under the names that they have for brokers. Those that ZooKeeper lacks are never given. */
+export function zookeeperTlsInput(input: SecurityInput): SecurityInput {
+  // ZooKeeper's client opens a key with the password of its store.
+  const actual = <K extends SecurityKey>(name: K): K =>
+    `zookeeper.${name === 'ssl.key.password' ? 'ssl.keystore.password' : name}` as K;
+  return {
+    ...input,
+    isGiven: (name) => input.isGiven(actual(name)),
+    valueOf: (name) => input.valueOf(actual(name)),
+    hintFor: (name) => input.hintFor(actual(name)),
+    nameOf: actual,
+  };
+}
+
+/** False for the result of {@link zookeeperTlsInput}. */
+export function isForBrokers(input: SecurityInput): boolean {
+  return input.nameOf('ssl.key.password') === 'ssl.key.password';
 }

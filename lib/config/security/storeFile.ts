@@ -1,86 +1,114 @@
-import { readFileSync } from 'node:fs';
+import { closeSync, openSync, readSync } from 'node:fs';
 import { resolve } from 'node:path';
-import type { SecureContextOptions } from 'node:tls';
 import { hiddenValue } from '../../util/shownValue';
+import { looksLikePath } from '../misplacedSecrets';
 import { readProblem } from '../readProblem';
 import { isPem } from './pem';
-import { addFault, type SecurityInput } from './securityInput';
+import { addFault, isForBrokers, type SecurityInput } from './securityInput';
 
-type LocationKey = 'ssl.truststore.location' | 'ssl.keystore.location';
+const MAX_FILE_BYTES = 4 << 20;
 
-/** The client's key and certificate, as Node takes them. */
-export type KeyPair = Pick<SecureContextOptions, 'cert' | 'key' | 'passphrase' | 'pfx'>;
+/** The client's key and certificate chain, as PEM. */
+export interface KeyPair {
+  /** Decrypted, so that Node does not need the password. */
+  readonly key: string | Buffer;
+  readonly cert: string;
+  /** All certificates in a JKS or PKCS12 file besides the client's own. */
+  readonly others?: readonly string[];
+}
 
-/** The format of a file, recognised by its first bytes. */
-export type StoreKind = 'PEM' | 'PKCS12' | 'JKS' | 'DER' | 'unknown';
+export const STORE_ROLES = {
+  truststore: {
+    expected: 'a JKS, PKCS12 or PEM file with certificates',
+    inline: 'ssl.truststore.certificates',
+  },
+  keystore: {
+    expected: 'a JKS, PKCS12 or PEM file with a private key and its certificate',
+    inline: 'ssl.keystore.key and ssl.keystore.certificate.chain',
+  },
+} as const;
 
 export interface StoreFile {
+  readonly role: keyof typeof STORE_ROLES;
   /** For messages. */
   readonly path: string;
   readonly content: Buffer;
-  readonly kind: StoreKind;
+  readonly kind: 'JKS' | 'PKCS12' | 'PEM';
 }
 
-export const CONVERT_TRUST_STORE =
-  'convert it with "keytool -list -rfc -keystore truststore.jks > truststore.pem", or a PKCS12 file also with ' +
-  '"openssl pkcs12 -in truststore.p12 -nokeys -out truststore.pem"';
-
-export const CONVERT_KEY_STORE =
-  'convert it with "keytool -importkeystore -srckeystore client.jks -destkeystore client.p12 -deststoretype PKCS12" ' +
-  'and set ssl.keystore.type to PKCS12';
-
-export const KIND_TEXTS: Readonly<Record<StoreKind, string>> = {
-  PEM: 'a PEM file',
-  PKCS12: 'a PKCS12 file',
-  JKS: 'a Java key store (JKS)',
-  DER: 'a certificate or key in binary form (DER)',
-  unknown: 'neither PEM nor PKCS12',
-};
-
-/** Reads the file at a location; undefined if a fault was reported. */
-export function readStoreFile(
-  input: SecurityInput,
-  name: LocationKey,
-  expected: string,
-): StoreFile | undefined {
+/** Reads the file of a store; undefined if there is none, or if a fault was reported. */
+export function readStoreFile(input: SecurityInput, role: StoreFile['role']): StoreFile | undefined {
+  const name = `ssl.${role}.location` as const;
+  const { expected, inline } = STORE_ROLES[role];
   const location = input.valueOf(name);
   if (location === undefined) return undefined;
   if (isPem(location)) {
     // Not shown, because it may be a key.
-    const right =
-      name === 'ssl.truststore.location'
-        ? 'ssl.truststore.certificates'
-        : 'ssl.keystore.key and ssl.keystore.certificate.chain';
-    addFault(input, name, `got PEM text (hidden), which belongs in ${right}`, expected);
+    addFault(
+      input,
+      name,
+      `got PEM text (hidden), which belongs in ${isForBrokers(input) ? inline : 'a file'}`,
+      expected,
+    );
     return undefined;
   }
   const path = JSON.stringify(resolve(location));
   try {
-    const content = readFileSync(location);
-    return { path, content, kind: kindOf(content) };
+    const content = firstBytes(location, MAX_FILE_BYTES + 1);
+    const kind = kindOf(content);
+    if (typeof kind === 'string') return { role, path, content, kind };
+    addFileFault(input, { role, path }, kind.wrong);
   } catch (error) {
-    // A key without its first line looks like this. The system's message contains the path, so it is not shown either.
-    const wrong = isBase64(location)
-      ? `got ${hiddenValue(location)}, which is not the path of a readable file`
-      : `cannot read ${path}: ${readProblem(error)}`;
+    // The system's message contains the path, so it is hidden with it.
+    const wrong = looksLikePath(location)
+      ? `cannot read ${path}: ${readProblem(error)}`
+      : `got ${hiddenValue(location)}, which is not the path of a readable file`;
     addFault(input, name, wrong, expected);
-    return undefined;
+  }
+  return undefined;
+}
+
+export function addFileFault(
+  input: SecurityInput,
+  { role, path }: Pick<StoreFile, 'role' | 'path'>,
+  wrong: string,
+): void {
+  addFault(input, `ssl.${role}.location`, `${path} cannot be used: ${wrong}`, STORE_ROLES[role].expected);
+}
+
+/** Does not go by the size of the file, because a pipe has none. */
+function firstBytes(path: string, limit: number): Buffer {
+  const file = openSync(path, 'r');
+  try {
+    const bytes = Buffer.alloc(limit);
+    let length = 0;
+    let count: number;
+    do {
+      count = readSync(file, bytes, length, limit - length, null);
+      length += count;
+    } while (count > 0 && length < limit);
+    return bytes.subarray(0, length);
+  } finally {
+    closeSync(file);
   }
 }
 
-/** Also true for a path of this length that consists of letters, digits and slashes only. */
-function isBase64(text: string): boolean {
-  return /^[A-Za-z0-9+/=\s]{80,}$/.test(text);
-}
-
-/** JKS and the similar JCEKS start with their magic numbers, PKCS12 with a DER sequence whose first element is the version, 3. */
-function kindOf(content: Buffer): StoreKind {
-  const magic = content.subarray(0, 4).toString('hex');
-  if (magic === 'feedfeed' || magic === 'cececece') return 'JKS';
-  if (content[0] === 0x30) {
-    const lengthBytes = (content[1] ?? 0) > 0x80 ? (content[1] ?? 0) - 0x80 : 0;
-    const begin = content.subarray(2 + lengthBytes, 5 + lengthBytes).toString('hex');
-    return begin === '020103' ? 'PKCS12' : 'DER';
+/** Only the content can tell: since Java 9, keytool writes PKCS12 even into a file called truststore.jks. */
+function kindOf(content: Buffer): StoreFile['kind'] | { readonly wrong: string } {
+  if (content.length === 0) return { wrong: 'it is empty' };
+  if (content.length > MAX_FILE_BYTES) return { wrong: `it exceeds the limit of ${MAX_FILE_BYTES} bytes` };
+  const start = content.toString('hex', 0, 12);
+  if (start.startsWith('feedfeed')) return 'JKS';
+  // A sequence, its length, and the version 3.
+  if (/^30([0-7].|80|81.{2}|82.{4}|83.{6}|84.{8})020103/.test(start)) return 'PKCS12';
+  if (isPem(content.toString('latin1'))) return 'PEM';
+  if (start.startsWith('cececece')) {
+    return { wrong: 'it is a JCEKS file (convert it with "keytool -importkeystore -deststoretype PKCS12")' };
   }
-  return isPem(content.toString('latin1')) ? 'PEM' : 'unknown';
+  if (start.startsWith('308')) {
+    return {
+      wrong: 'it is in binary form (convert a certificate with "openssl x509 -in ca.der -out ca.pem")',
+    };
+  }
+  return { wrong: 'its format is unknown' };
 }

@@ -4,37 +4,31 @@ import { expectedText } from '../settingText';
 import { TLS_SETTINGS } from '../settings/securitySettings';
 import { keyPair } from './keyStore';
 import { opensslReason } from './pem';
-import { addFault, type SecurityInput, type SecurityKey } from './securityInput';
+import { addFault, isForBrokers, zookeeperTlsInput, type SecurityInput } from './securityInput';
 import type { KeyPair } from './storeFile';
 import { isOfTls13, parseCipherSuites, parseTlsVersions } from './tlsProtocol';
 import { trustedCertificates } from './trustStore';
 
 /** The TLS settings for a protocol that uses TLS; undefined if a fault was reported, here or before. */
 export function tlsSettings(all: SecurityInput, prefix: '' | 'zookeeper.' = ''): TlsSettings | undefined {
-  const full = <K extends SecurityKey>(name: K): K => `${prefix}${name}` as K;
-  const input: SecurityInput = {
-    isGiven: (name) => all.isGiven(full(name)),
-    valueOf: (name) => all.valueOf(full(name)),
-    hintFor: (name) => all.hintFor(full(name)),
-    faults: [],
-    warnings: [],
-  };
-  const settings = readTlsSettings(input);
-  const withFullNames = (text: string): string => text.replace(/(?<=^| )ssl\./g, `${prefix}ssl.`);
-  all.faults.push(...input.faults.map(withFullNames));
-  all.warnings.push(...input.warnings.map(withFullNames));
-  return settings;
-}
-
-function readTlsSettings(input: SecurityInput): TlsSettings | undefined {
+  const input = prefix === '' ? all : zookeeperTlsInput(all);
   const before = input.faults.length;
   const trusted = trustedCertificates(input);
-  const own = keyPair(input) ?? {};
+  const { others = [], ...own }: Partial<KeyPair> = keyPair(input) ?? {};
   const protocol = versionsAndCiphers(input);
   const identification = input.valueOf('ssl.endpoint.identification.algorithm');
   if (input.faults.length > before || !protocol || identification === undefined) return undefined;
   const context = secureContext(input, own, { ...protocol, ...(trusted && trustOnly(trusted)) });
-  return context && { context, checkHostName: identification === 'https' };
+  if (!context) return undefined;
+  if (!trusted && isForBrokers(input) && input.valueOf('ssl.keystore.type') === 'PKCS12')
+    alsoTrust(context, others);
+  return { context, checkHostName: identification === 'https' };
+}
+
+/** What Node does with the issuers in a PKCS12 file. The option `ca` would replace its own certificates instead. */
+function alsoTrust(context: TlsSettings['context'], certificates: readonly string[]): void {
+  const native = context.context as { addCACert(pem: string): void };
+  for (const certificate of certificates) native.addCACert(certificate);
 }
 
 function trustOnly(trusted: readonly string[]): SecureContextOptions {
@@ -46,20 +40,25 @@ function trustOnly(trusted: readonly string[]): SecureContextOptions {
 /** Each file has been checked before. OpenSSL may still refuse them, for example because a key is too weak. */
 function secureContext(
   input: SecurityInput,
-  own: KeyPair,
+  own: SecureContextOptions,
   options: SecureContextOptions,
 ): TlsSettings['context'] | undefined {
-  let subject: 'ssl.keystore.type' | 'ssl.truststore.type' = 'ssl.keystore.type';
+  let isKeyAccepted = false;
   try {
     createSecureContext({ ...own, ca: [] });
-    subject = 'ssl.truststore.type';
+    isKeyAccepted = true;
     return createSecureContext({ ...own, ...options });
   } catch (error) {
-    const [store, expected] =
-      subject === 'ssl.keystore.type'
-        ? ['key store', 'a key and a certificate that OpenSSL accepts']
-        : ['trust store', 'certificates that OpenSSL accepts'];
-    addFault(input, subject, `OpenSSL refused the ${store} (${opensslReason(error)})`, expected);
+    const [file, inline, store, expected] = isKeyAccepted
+      ? (['ssl.truststore.location', 'ssl.truststore.certificates', 'trust store', 'certificates'] as const)
+      : (['ssl.keystore.location', 'ssl.keystore.key', 'key store', 'a key and a certificate'] as const);
+    const subject = input.isGiven(inline) ? inline : file;
+    addFault(
+      input,
+      subject,
+      `OpenSSL refused the ${store} (${opensslReason(error)})`,
+      `${expected} that OpenSSL accepts`,
+    );
     return undefined;
   }
 }
@@ -75,7 +74,7 @@ function versionsAndCiphers(input: SecurityInput): SecureContextOptions | undefi
   const versions = enabled.filter((version) => !suites || suites.some((suite) => fits(suite, version)));
   const [minVersion, maxVersion] = [versions[0], versions.at(-1)];
   if (minVersion === undefined || maxVersion === undefined) {
-    const wrong = `it contains no suite for the versions in ssl.enabled.protocols, ${enabled.join(', ')}`;
+    const wrong = `it contains no suite for the versions in ${input.nameOf('ssl.enabled.protocols')}, ${enabled.join(', ')}`;
     addFault(input, 'ssl.cipher.suites', wrong, expectedText(TLS_SETTINGS['ssl.cipher.suites']));
     return undefined;
   }

@@ -1,15 +1,11 @@
 import { hiddenValue } from '../../util/shownValue';
+import { openStore } from './openStore';
 import { certificatesOf } from './pem';
 import { addFault, isRefused, warnOfNoEffect, type SecurityInput } from './securityInput';
-import { CONVERT_TRUST_STORE, KIND_TEXTS, readStoreFile } from './storeFile';
-
-const EXPECTED = 'a PEM file with certificates';
+import { addFileFault, readStoreFile } from './storeFile';
 
 /** The trusted certificates, each a PEM text; undefined for those of Node, or if a fault was reported. */
 export function trustedCertificates(input: SecurityInput): readonly string[] | undefined {
-  if (input.isGiven('ssl.truststore.password')) {
-    warnOfNoEffect(input, ['ssl.truststore.password'], 'a PEM trust store has no password');
-  }
   const inline = input.valueOf('ssl.truststore.certificates');
   if (input.isGiven('ssl.truststore.certificates') && input.isGiven('ssl.truststore.location')) {
     const wrong = 'ssl.truststore.location is given, too';
@@ -18,7 +14,9 @@ export function trustedCertificates(input: SecurityInput): readonly string[] | u
   }
   // The store has another type, so it is already known to be unusable.
   if (isRefused(input, 'ssl.truststore.type')) return undefined;
-  return inline === undefined ? fromFile(input) : fromText(input, inline);
+  if (input.isGiven('ssl.truststore.location')) return fromFile(input);
+  warnOfPassword(input, inline === undefined ? 'there is no trust store' : undefined);
+  return inline === undefined ? undefined : fromText(input, inline);
 }
 
 function fromText(input: SecurityInput, text: string): readonly string[] | undefined {
@@ -30,22 +28,21 @@ function fromText(input: SecurityInput, text: string): readonly string[] | undef
 }
 
 function fromFile(input: SecurityInput): readonly string[] | undefined {
-  const name = 'ssl.truststore.location';
-  const file = readStoreFile(input, name, EXPECTED);
+  const file = readStoreFile(input, 'truststore');
   if (!file) return undefined;
-  const { path, content, kind } = file;
-  if (kind === 'JKS' || kind === 'PKCS12') {
-    const wrong = `${path} is ${KIND_TEXTS[kind]}, which Node cannot read as a trust store`;
-    addFault(input, name, wrong, `${EXPECTED}; ${CONVERT_TRUST_STORE}`);
+  if (file.kind === 'PEM') {
+    warnOfPassword(input);
+    const found = certificatesOf(file.content.toString('utf8'));
+    if ('texts' in found) return found.texts;
+    addFileFault(input, file, found.wrong);
     return undefined;
   }
-  if (kind === 'DER') {
-    const conversion = 'convert it with "openssl x509 -in ca.der -out ca.pem"';
-    addFault(input, name, `${path} is ${KIND_TEXTS.DER}`, `${EXPECTED}; ${conversion}`);
-    return undefined;
-  }
-  const found = certificatesOf(content.toString('utf8'));
-  if ('texts' in found) return found.texts;
-  addFault(input, name, `${path} cannot be used: ${found.wrong}`, EXPECTED);
+  const trusted = openStore(input, file)?.trusted;
+  if (trusted?.length !== 0) return trusted?.map(String);
+  addFileFault(input, file, 'it contains no trusted certificate');
   return undefined;
+}
+
+function warnOfPassword(input: SecurityInput, why = 'a PEM trust store has no password'): void {
+  if (input.isGiven('ssl.truststore.password')) warnOfNoEffect(input, ['ssl.truststore.password'], why);
 }

@@ -1,5 +1,4 @@
 import { faultOf } from '../../util/parseFault';
-import { CONVERT_KEY_STORE, CONVERT_TRUST_STORE } from '../security/storeFile';
 import { parseCipherSuites, parseTlsVersions } from '../security/tlsProtocol';
 import type { Settings } from '../settingTypes';
 
@@ -15,20 +14,16 @@ export const TLS_SETTINGS = {
   },
   'ssl.truststore.type': {
     type: 'choice',
-    choices: ['PEM'],
-    default: 'PEM',
+    choices: ['JKS', 'PKCS12', 'PEM'],
+    default: 'none',
     ignoreCase: true,
-    hints: {
-      jks: `Node cannot read a Java key store; ${CONVERT_TRUST_STORE}`,
-      pkcs12: `Node cannot read a PKCS12 file as a trust store; ${CONVERT_TRUST_STORE}`,
-    },
-    doc: 'Format of the trust store. Node cannot read JKS, the default of the JVM; convert such a file with `keytool -list -rfc -keystore truststore.jks > truststore.pem`.',
+    doc: 'Not needed: the format of the trust store is recognised by its content.',
     source: 'org.apache.kafka.common.config.SslConfigs',
   },
   'ssl.truststore.location': {
     type: 'string',
     default: 'none',
-    expected: 'the path of a PEM file',
+    expected: 'the path of a JKS, PKCS12 or PEM file',
     fault: pathFault,
     doc: 'File with the trusted certificates. It is read once, when the connector is created. As in Java, the certificate of an intermediate issuer is enough, except with Node before 20.18 or 22.9, which needs the root certificate. Without this file and without `ssl.truststore.certificates`, the certificates that come with Node are trusted.',
     source: 'org.apache.kafka.common.config.SslConfigs',
@@ -49,24 +44,23 @@ export const TLS_SETTINGS = {
     secret: true,
     expected: 'any text',
     fault: noFault,
-    doc: 'Accepted with a warning, but has no effect: a PEM trust store has no password.',
+    doc: 'Password of a JKS or PKCS12 trust store. Without it, the file is not checked for changes, and a PKCS12 file can be read only if it is not encrypted.',
     source: 'org.apache.kafka.common.config.SslConfigs',
   },
   'ssl.keystore.type': {
     type: 'choice',
-    choices: ['PEM', 'PKCS12'],
-    default: 'PEM',
+    choices: ['JKS', 'PKCS12', 'PEM'],
+    default: 'none',
     ignoreCase: true,
-    hints: { jks: `Node cannot read a Java key store; ${CONVERT_KEY_STORE}` },
-    doc: "Format of the key store. Node cannot read JKS, the default of the JVM; convert such a file with `keytool -importkeystore -srckeystore client.jks -destkeystore client.p12 -deststoretype PKCS12`. Node also trusts the issuers' certificates in a PKCS12 file, whatever the trust store contains. Use PEM to avoid that.",
+    doc: 'Not needed: the format of the key store is recognised by its content. With `PKCS12` and no trust store, the issuers in the key store are trusted in addition to the certificates that come with Node.',
     source: 'org.apache.kafka.common.config.SslConfigs',
   },
   'ssl.keystore.location': {
     type: 'string',
     default: 'none',
-    expected: 'the path of a PEM or PKCS12 file',
+    expected: 'the path of a JKS, PKCS12 or PEM file',
     fault: pathFault,
-    doc: "File with this client's private key and certificate, for brokers that require client certificates. The certificates of its issuers follow the client's own. The file is read once, when the connector is created.",
+    doc: "File with this client's private key and certificate, for brokers that require client certificates. In a PEM file, the certificates of its issuers follow the client's own. The file is read once, when the connector is created.",
     source: 'org.apache.kafka.common.config.SslConfigs',
   },
   'ssl.keystore.password': {
@@ -75,7 +69,7 @@ export const TLS_SETTINGS = {
     secret: true,
     expected: 'any text',
     fault: noFault,
-    doc: 'Password of the key store. Required for PKCS12, not allowed for PEM.',
+    doc: 'Password of a JKS or PKCS12 key store. Not allowed for PEM.',
     source: 'org.apache.kafka.common.config.SslConfigs',
   },
   'ssl.keystore.key': {
@@ -103,7 +97,7 @@ export const TLS_SETTINGS = {
     secret: true,
     expected: 'any text',
     fault: noFault,
-    doc: 'Password of the private key, if the key is an encrypted PEM key.',
+    doc: 'Password of the private key, if it differs from the password of the key store, or if the key is an encrypted PEM key.',
     source: 'org.apache.kafka.common.config.SslConfigs',
   },
   'ssl.enabled.protocols': {

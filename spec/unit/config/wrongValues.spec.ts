@@ -41,9 +41,9 @@ const ALWAYS_WRONG: [got: string, value: unknown][] = [
   ['a function', (): number => 5],
 ];
 
-const SECRETS = TABLE.filter(([, setting]) => setting.type === 'string' && setting.secret).map(
-  ([name]) => name,
-);
+const SECRETS = TABLE.filter(
+  ([name, setting]) => 'secret' in setting || /\b(security|ssl|sasl)\./.test(name),
+).map(([name]) => name);
 
 const values = TABLE.filter(([name]) => !SECRETS.includes(name)).flatMap(([name]) =>
   ALWAYS_WRONG.map(([got, value]) => ({ name, got, value })),
@@ -57,7 +57,7 @@ describe('A value of the wrong type', () => {
   });
 
   it.each(SECRETS)('is not shown for %s', (name) => {
-    const got = ALWAYS_WRONG.map(([, value]) => onlyFaultOf(name, value).split(': it is not')[0]);
+    const got = ALWAYS_WRONG.map(([, value]) => onlyFaultOf(name, value).split(/: it is not|; expected/)[0]);
     expect(got).toEqual(
       [
         'null',
@@ -177,10 +177,8 @@ describe('A choice', () => {
     ['offsets.storage', '', 'expected "zookeeper" or "kafka"'],
     ['offsets.storage', false, 'expected "zookeeper" or "kafka"'],
     ['security.protocol', 'TLS', 'expected "PLAINTEXT", "SSL", "SASL_PLAINTEXT" or "SASL_SSL"'],
-    ['ssl.truststore.type', 'JKS', '"keytool -list -rfc -keystore truststore.jks > truststore.pem"'],
-    ['ssl.truststore.type', 'PKCS12', '"openssl pkcs12 -in truststore.p12 -nokeys -out truststore.pem"'],
-    ['ssl.keystore.type', 'jks', '"keytool -importkeystore -srckeystore client.jks'],
-    ['ssl.keystore.type', 'BCFKS', 'expected "PEM" or "PKCS12"'],
+    ['ssl.truststore.type', 'JCEKS', 'expected "JKS", "PKCS12" or "PEM"'],
+    ['ssl.keystore.type', 'BCFKS', 'expected "JKS", "PKCS12" or "PEM"'],
     ['ssl.endpoint.identification.algorithm', 'LDAPS', 'expected "https" or ""'],
     ['sasl.mechanism', 'Kerberos', 'its mechanism is called GSSAPI'],
     ['sasl.mechanism', 'AWS_MSK_IAM', 'with OAUTHBEARER and the option sasl'],
@@ -270,7 +268,7 @@ describe('A name', () => {
     ['ssl.keystore.key', '', 'it is empty'],
     ['ssl.keystore.certificate.chain', '', 'it is empty'],
     ['ssl.enabled.protocols', '', 'a name is missing'],
-    ['ssl.cipher.suites', 'x', 'does not support the cipher suite "x"'],
+    ['ssl.cipher.suites', 'TLS_X', 'does not support the cipher suite "TLS_X"'],
     ['bootstrap.servers', 'h', 'has no port'],
     ['zookeeper.auth', 'x', '"digest:"'],
     ['sasl.jaas.config', '', 'it is empty'],

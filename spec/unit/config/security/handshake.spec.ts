@@ -1,53 +1,19 @@
-import { once } from 'node:events';
-import type { AddressInfo } from 'node:net';
-import { connect, createServer, type Server, type TLSSocket } from 'node:tls';
-import { resolveTls, type GivenSettings } from '../support/securitySettings';
+import { handshakeWith, type Handshake } from '../../../support/tlsPeer';
+import { certificateBag, keyBag, pkcs12File } from '../support/pkcs12Files';
+import type { GivenSettings } from '../support/securitySettings';
 import { fixture, StoreFiles } from '../support/tlsFixtures';
 
 const files = new StoreFiles();
-let server: Server;
+afterAll(() => files.remove());
 
-/** Requests a client certificate. Its own certificate comes with the intermediate one, but without the root. */
-beforeAll(async () => {
-  server = createServer({
-    key: fixture('server.key'),
-    cert: fixture('server.pem') + fixture('intermediate.pem'),
-    ca: fixture('ca.pem'),
-    requestCert: true,
-    rejectUnauthorized: false,
-  });
-  // Sends the name in the client's certificate, or "nobody".
-  server.on('secureConnection', (socket: TLSSocket) => {
-    const { subject } = socket.getPeerCertificate();
-    socket.on('error', () => undefined).end(socket.authorized ? String(subject.CN) : 'nobody');
-  });
-  server.on('tlsClientError', () => undefined);
-  await once(server.listen(0), 'listening');
-});
+/** Its certificate comes with the intermediate one. */
+const SERVER = {
+  key: fixture('server.key'),
+  cert: fixture('server.pem') + fixture('intermediate.pem'),
+  ca: fixture('ca.pem'),
+};
 
-afterAll(() => {
-  server.close();
-  files.remove();
-});
-
-interface Handshake {
-  readonly client: string;
-  readonly version: string | null;
-  readonly cipher: string;
-}
-
-async function handshake(settings: GivenSettings): Promise<Handshake> {
-  const context = resolveTls(settings).security.tls?.context;
-  if (!context) throw new Error('The settings have no TLS');
-  const { port } = server.address() as AddressInfo;
-  const socket = connect({ port, host: '127.0.0.1', servername: 'localhost', secureContext: context });
-  let client = '';
-  socket.setEncoding('utf8').on('data', (text: string) => (client += text));
-  await once(socket, 'secureConnect');
-  const [version, cipher] = [socket.getProtocol(), socket.getCipher().name];
-  await once(socket, 'close');
-  return { client, version, cipher };
-}
+const handshake = (settings: GivenSettings): Promise<Handshake> => handshakeWith(SERVER, settings);
 
 const CA = { 'ssl.truststore.certificates': fixture('ca.pem') };
 
@@ -57,6 +23,16 @@ describe('A TLS connection', () => {
     await expect(handshake({})).rejects.toMatchObject({ code: 'UNABLE_TO_GET_ISSUER_CERT_LOCALLY' });
     const other = { 'ssl.truststore.certificates': fixture('client.pem') };
     await expect(handshake(other)).rejects.toMatchObject({ code: expect.any(String) as string });
+  });
+
+  it('trusts the issuer in a key store only with the type PKCS12 and without a trust store', async () => {
+    const file = pkcs12File([keyBag('client.key'), certificateBag('client.pem'), certificateBag('ca.pem')]);
+    const store = { 'ssl.keystore.location': files.bytes(file) };
+    const typed = { ...store, 'ssl.keystore.type': 'PKCS12' };
+    await expect(handshake(typed)).resolves.toMatchObject({ client: 'test only client' });
+    for (const settings of [store, { ...typed, 'ssl.truststore.certificates': fixture('client.pem') }]) {
+      await expect(handshake(settings)).rejects.toMatchObject({ code: 'UNABLE_TO_GET_ISSUER_CERT_LOCALLY' });
+    }
   });
 
   it('accepts an intermediate certificate in the trust store, as Java does, from Node 20.18 on', async () => {

@@ -31,6 +31,12 @@ describe('A key store', () => {
     ['PEM text in a single line', inline(oneLine(KEY), oneLine(CERTIFICATE + CA))],
     ['PEM text with an encrypted key', { ...inline(oneLine(ENCRYPTED)), ...PASSWORD }],
     ['PEM text with a key in the older encrypted format', { ...inline(TRADITIONAL), ...PASSWORD }],
+    ['a PEM file with another type', pkcs12(files.text(KEY, CERTIFICATE))],
+    ['a PKCS12 file with RC2', pkcs12(files.binary('client-legacy.p12'), 'store-secret')],
+    [
+      'a PKCS12 file with a space after its password, as in Java',
+      pkcs12(files.binary('client.p12'), 'store-secret '),
+    ],
     ['a PKCS12 file', pkcs12(files.binary('client.p12'), 'store-secret')],
     [
       'a PKCS12 file whose password is given twice, as in Java',
@@ -52,21 +58,21 @@ describe('A key store', () => {
     ['a file without a key', location(files.text(CERTIFICATE)), 'it contains no private key'],
     ['a file without a certificate', location(files.text(KEY)), 'it contains no certificate'],
     ['a file with two keys', location(files.text(KEY, KEY, CERTIFICATE)), 'it contains 2 private keys'],
-    ['other text', location(files.text('hello')), 'is neither PEM nor PKCS12; expected a PEM file with one'],
-    ['a JKS file', location(files.binary('trust.jks')), 'is a Java key store (JKS); expected a PEM file'],
-    ['a PKCS12 file as PEM', location(files.binary('client.p12')), 'or PKCS12 in ssl.keystore.type'],
-    ['a PEM file as PKCS12', pkcs12(files.text(KEY), 'x'), 'is a PEM file; expected a PKCS12 file'],
-    ['a JKS file as PKCS12', pkcs12(files.binary('trust.jks'), 'x'), 'keytool -importkeystore -srckeystore'],
-    ['other text as PKCS12', pkcs12(files.text('hello'), 'x'), 'is neither PEM nor PKCS12'],
+    [
+      'other text',
+      location(files.text('hello')),
+      'its format is unknown; expected a JKS, PKCS12 or PEM file',
+    ],
+    ['JKS without a key', location(files.binary('trust.jks')), 'it contains no private key'],
     [
       'PKCS12 without a key',
       pkcs12(files.binary('trust.pkcs12'), 'store-secret'),
-      'Unable to load private key from PFX data',
+      'it contains no private key',
     ],
     [
-      'PKCS12 with old encryption',
-      pkcs12(files.binary('client-legacy.p12'), 'store-secret'),
-      'its certificate, encrypted with AES; convert it with "openssl pkcs12 -legacy',
+      'PKCS12 with RC2 and a wrong password',
+      pkcs12(files.binary('client-legacy.p12'), 'store-secret-2'),
+      'ssl.keystore.password: does not open "',
     ],
     [
       'PKCS12 with a wrong password',
@@ -132,7 +138,7 @@ describe('A key store', () => {
     [
       'a key that belongs to another certificate, in a file',
       location(files.text(fixture('other.key'), CERTIFICATE)),
-      'no certificate belongs to the private key; expected a PEM file',
+      'no certificate belongs to the private key; expected a JKS, PKCS12 or PEM file',
     ],
     [
       'a key alone',
@@ -161,9 +167,9 @@ describe('A key store', () => {
       'ssl.keystore.password: is given without ssl.keystore.location',
     ],
     [
-      'the type JKS, whatever the file contains',
-      { ...location(files.binary('trust.jks')), 'ssl.keystore.type': 'JKS' },
-      'ssl.keystore.type: got "JKS"',
+      'the type BCFKS, whatever the file contains',
+      { ...location(files.binary('trust.jks')), 'ssl.keystore.type': 'BCFKS' },
+      'ssl.keystore.type: got "BCFKS"',
     ],
   ])('cannot be %s', (_what, settings, why) => {
     expect(tlsFaultsOf(settings)).toEqual([expect.stringContaining(why)]);
@@ -173,7 +179,7 @@ describe('A key store', () => {
     const path = files.text(CERTIFICATE);
     expect(tlsFaultsOf(location(path))[0]).toBe(
       `ssl.keystore.location: ${JSON.stringify(path)} cannot be used: it contains no private key; ` +
-        'expected a PEM file with one private key and its certificate',
+        'expected a JKS, PKCS12 or PEM file with a private key and its certificate',
     );
   });
 
@@ -187,7 +193,7 @@ describe('A key store', () => {
     [
       'PKCS12',
       { ...pkcs12(files.binary('client.p12'), 'store-secret'), ...PASSWORD },
-      'a key in a PKCS12 file has the password of the store.',
+      'the key has the password of the store.',
     ],
   ])('causes a warning if a key password is given for %s', (_what, settings, why) => {
     expect(resolveTls(settings).warnings).toEqual([`ssl.key.password has no effect: ${why}`]);

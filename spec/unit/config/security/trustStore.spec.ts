@@ -20,6 +20,11 @@ describe('A trust store', () => {
       'a file with Windows line breaks',
       { 'ssl.truststore.location': files.text(CA.replaceAll('\n', '\r\n')) },
     ],
+    ['a JKS file without its password', { 'ssl.truststore.location': files.binary('trust.jks') }],
+    [
+      'a PKCS12 file',
+      { 'ssl.truststore.location': files.binary('trust.pkcs12'), 'ssl.truststore.password': 'store-secret' },
+    ],
     ['PEM text', { 'ssl.truststore.certificates': CA }],
     ['PEM text in a single line, as in a properties file', { 'ssl.truststore.certificates': oneLine(CA) }],
     ['PEM text without the last line break', { 'ssl.truststore.certificates': CA.trim() }],
@@ -33,7 +38,7 @@ describe('A trust store', () => {
     [
       'that does not exist',
       '/nonexistent/ca.pem',
-      'cannot read "/nonexistent/ca.pem": the file does not exist; expected a PEM file',
+      'cannot read "/nonexistent/ca.pem": the file does not exist; expected a JKS, PKCS12 or PEM file',
     ],
     ['below another file', `${fixturePath('ca.pem')}/x`, 'the file does not exist'],
     [
@@ -42,8 +47,8 @@ describe('A trust store', () => {
       `cannot read ${JSON.stringify(`${process.cwd()}/nonexistent.pem`)}`,
     ],
     ['that is a directory', tmpdir(), 'it is a directory'],
-    ['that is empty', files.text(''), 'it is not PEM: there is no line -----BEGIN CERTIFICATE-----'],
-    ['with other text', files.text('hello'), 'it is not PEM'],
+    ['that is empty', files.text(''), 'it is empty'],
+    ['with other text', files.text('hello'), 'its format is unknown'],
     ['with only a key', fixturePath('client.key'), 'it contains no certificate'],
     [
       'with half a certificate',
@@ -78,16 +83,6 @@ describe('A trust store', () => {
     ],
     ['with a broken certificate', files.text(CA, CA.replace('MII', 'AAA')), 'certificate 2 cannot be read'],
     [
-      'of the type JKS',
-      files.binary('trust.jks'),
-      'is a Java key store (JKS), which Node cannot read as a trust store',
-    ],
-    [
-      'of the type PKCS12',
-      files.binary('trust.pkcs12'),
-      'is a PKCS12 file, which Node cannot read as a trust store',
-    ],
-    [
       'in binary form (DER)',
       files.bytes(Buffer.from(CA.split('\n').slice(1, -2).join(''), 'base64')),
       '"openssl x509 -in ca.der',
@@ -95,17 +90,21 @@ describe('A trust store', () => {
   ])('cannot be a file %s', (_what, path, why) => {
     const faults = tlsFaultsOf({ 'ssl.truststore.location': path });
     expect(faults).toEqual([expect.stringContaining(why)]);
-    expect(faults[0]).toMatch(/^ssl\.truststore\.location: .*; expected a PEM file with certificates/);
+    expect(faults[0]).toMatch(
+      /^ssl\.truststore\.location: .*; expected a JKS, PKCS12 or PEM file with certificates/,
+    );
   });
 
-  it.each(['trust.jks', 'trust.pkcs12'])(
-    'in the format of %s causes an error that says how to convert it',
-    (name) => {
-      const [fault = ''] = tlsFaultsOf({ 'ssl.truststore.location': files.binary(name) });
-      expect(fault).toContain('keytool -list -rfc -keystore truststore.jks > truststore.pem');
-      expect(fault).toContain('openssl pkcs12 -in truststore.p12 -nokeys -out truststore.pem');
-    },
-  );
+  it.each([
+    ['trust.pkcs12', {}, 'is missing; expected the password of "'],
+    ['trust.pkcs12', { 'ssl.truststore.password': 'x' }, 'does not open "'],
+    ['trust.jks', { 'ssl.truststore.password': 'x' }, 'does not open "'],
+    ['trust.jks', { 'ssl.truststore.pasword': 'x' }, 'is missing (found "ssl.truststore.pasword" instead)'],
+  ])('in %s is not opened with %j', (name, settings, why) => {
+    expect(tlsFaultsOf({ 'ssl.truststore.location': files.binary(name), ...settings })).toEqual([
+      expect.stringContaining(`ssl.truststore.password: ${why}`),
+    ]);
+  });
 
   it.each([
     ['/etc/ca.pem', 'it is not PEM'],
@@ -127,7 +126,7 @@ describe('A trust store', () => {
     ]);
     expect(tlsFaultsOf({ 'ssl.truststore.location': CA })).toEqual([
       'ssl.truststore.location: got PEM text (hidden), which belongs in ssl.truststore.certificates; ' +
-        'expected a PEM file with certificates',
+        'expected a JKS, PKCS12 or PEM file with certificates',
     ]);
   });
 
@@ -135,11 +134,11 @@ describe('A trust store', () => {
     const text = fixture('client.key').split('\n').slice(1, -2).join('\n');
     expect(tlsFaultsOf({ 'ssl.truststore.location': text })).toEqual([
       `ssl.truststore.location: got a string of ${text.length} characters (hidden), which is not the path of a readable file; ` +
-        'expected a PEM file with certificates',
+        'expected a JKS, PKCS12 or PEM file with certificates',
     ]);
   });
 
-  it('has no password', () => {
+  it('in PEM has no password', () => {
     const settings = { 'ssl.truststore.certificates': CA, 'ssl.truststore.password': 'x' };
     expect(resolveTls(settings).warnings).toEqual([
       'ssl.truststore.password has no effect: a PEM trust store has no password.',
@@ -147,7 +146,7 @@ describe('A trust store', () => {
   });
 
   it('of a wrong type is a single fault, whatever the file contains', () => {
-    const settings = { 'ssl.truststore.type': 'JKS', 'ssl.truststore.location': files.binary('trust.jks') };
-    expect(tlsFaultsOf(settings)).toEqual([expect.stringMatching(/^ssl\.truststore\.type: got "JKS"/)]);
+    const settings = { 'ssl.truststore.type': 'BCFKS', 'ssl.truststore.location': files.binary('trust.jks') };
+    expect(tlsFaultsOf(settings)).toEqual([expect.stringMatching(/^ssl\.truststore\.type: got "BCFKS"/)]);
   });
 });

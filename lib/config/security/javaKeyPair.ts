@@ -1,0 +1,73 @@
+import type { X509Certificate } from 'node:crypto';
+import { excerpt } from '../../util/excerpt';
+import type { Identity, StoredKey } from '../stores/javaStore';
+import { openStore, spellingsOf, tryPasswords } from './openStore';
+import { addFault, isRefused, warnOfNoEffect, type SecurityInput } from './securityInput';
+import { addFileFault, type KeyPair, type StoreFile } from './storeFile';
+
+const CLIENT_AUTHENTICATION = '1.3.6.1.5.5.7.3.2';
+
+/** Key and certificate from a JKS or PKCS12 file; undefined if a fault was reported. */
+export function javaKeyPair(input: SecurityInput, file: StoreFile): KeyPair | undefined {
+  const store = openStore(input, file);
+  if (!store || isRefused(input, 'ssl.key.password')) return undefined;
+  // Java chooses during the handshake, by the issuers that the server accepts. Node needs the key before.
+  const stored =
+    store.keys.find(({ certificate }) => !certificate || suitsClient(certificate)) ?? store.keys[0];
+  if (!stored) {
+    addFileFault(input, file, 'it contains no private key');
+    return undefined;
+  }
+  const identity = openKey(input, file, stored);
+  if (!identity) return undefined;
+  const { key, chain } = identity;
+  if (store.keys.length > 1) {
+    // A certificate that has only alternative names has no subject.
+    const { subject = '' }: Partial<X509Certificate> = chain[0];
+    input.warnings.push(
+      `${input.nameOf('ssl.keystore.location')} contains ${store.keys.length} private keys; the one for ${excerpt(subject.replaceAll('\n', ', '))} is used.`,
+    );
+  }
+  return {
+    key: key.export({ type: 'pkcs8', format: 'pem' }),
+    cert: chain.map(String).join(''),
+    others: store.certificates.filter((certificate) => certificate !== chain[0]).map(String),
+  };
+}
+
+function suitsClient(certificate: X509Certificate): boolean {
+  // A certificate that lists no purposes is good for all.
+  const { keyUsage = [CLIENT_AUTHENTICATION] }: Partial<X509Certificate> = certificate;
+  return keyUsage.includes(CLIENT_AUTHENTICATION) && Date.parse(certificate.validTo) > Date.now();
+}
+
+function openKey(input: SecurityInput, file: StoreFile, stored: StoredKey): Identity | undefined {
+  const name = 'ssl.key.password';
+  const keyPassword = input.valueOf(name);
+  const own = spellingsOf(keyPassword);
+  // keytool ignores -keypass for PKCS12, so settings often contain a key password that was never applied.
+  const mayShare = keyPassword === undefined || file.kind === 'PKCS12';
+  const shared = mayShare ? spellingsOf(input.valueOf('ssl.keystore.password') ?? '') : [];
+  const opened = tryPasswords(input, file, new Set([...own, ...shared]), (password) => ({
+    ...stored.open(password),
+    password,
+  }));
+  if (opened !== 'locked') {
+    if (opened && keyPassword !== undefined && !own.includes(opened.password)) {
+      warnOfNoEffect(input, [name], 'the key has the password of the store');
+    }
+    return opened;
+  }
+  if (keyPassword === undefined) {
+    const missing = input.isGiven('ssl.keystore.password') ? name : 'ssl.keystore.password';
+    addFault(
+      input,
+      missing,
+      `is missing${input.hintFor(missing)}`,
+      `the password of the key in ${file.path}`,
+    );
+  } else {
+    addFault(input, name, `does not open the key in ${file.path}`, 'the password of that key');
+  }
+  return undefined;
+}

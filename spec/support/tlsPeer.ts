@@ -1,0 +1,35 @@
+import { once } from 'node:events';
+import type { AddressInfo } from 'node:net';
+import { connect, createServer, type TlsOptions } from 'node:tls';
+import { resolveConfig } from '../../lib/config/resolveConfig';
+
+export interface Handshake {
+  /** The name in the client's certificate, or "nobody" if the server could not verify one. */
+  readonly client: string;
+  readonly version: string | null;
+  readonly cipher: string;
+}
+
+/** Connects with the TLS settings of a connector to a server for localhost that requests a client certificate. */
+export async function handshakeWith(options: TlsOptions, settings: object): Promise<Handshake> {
+  const required = { 'group.id': 'g', 'zookeeper.connect': 'localhost', 'security.protocol': 'SSL' };
+  const secureContext = resolveConfig({ ...required, ...settings }).security.tls?.context;
+  if (!secureContext) throw new Error('The settings have no TLS');
+  const server = createServer({ ...options, requestCert: true, rejectUnauthorized: false }, (socket) => {
+    const name = socket.authorized ? String(socket.getPeerCertificate().subject.CN) : 'nobody';
+    socket.on('error', () => undefined).end(name);
+  });
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  try {
+    const { port } = server.address() as AddressInfo;
+    const socket = connect({ port, host: '127.0.0.1', servername: 'localhost', secureContext });
+    let client = '';
+    socket.setEncoding('utf8').on('data', (text: string) => (client += text));
+    await once(socket, 'secureConnect');
+    const [version, cipher] = [socket.getProtocol(), socket.getCipher().name];
+    await once(socket, 'close');
+    return { client, version, cipher };
+  } finally {
+    server.close();
+  }
+}
