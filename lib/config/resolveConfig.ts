@@ -73,12 +73,8 @@ export function resolveConfig(input: unknown, logins: LoginOptions = {}): Config
   const checked = securityInput({ given, unknown, values, faults, warnings });
   const security = brokerSecurity(checked, logins);
   const zookeeper = zookeeperSecurity(checked);
-  faults.push(
-    ...unmetRequestFaults(given, unknown, {
-      brokersHaveTls: security.protocol.endsWith('SSL'),
-      usesZookeeper: membership !== 'coordinator',
-    }),
-  );
+  const unknownValues = new Map(unknown.map((name) => [name, given.get(name)]));
+  faults.push(...unmetRequestFaults(checked, unknownValues, security, zookeeper));
   if (faults.length > 0) throw configError(faults);
   // The loops have set a checked value for each name in the table.
   const config = Object.freeze(Object.fromEntries(values)) as unknown as ResolvedConfig;

@@ -181,7 +181,19 @@ describe.each(['0.10.2.2', '3.9.1'])('with brokers of Kafka %s', (kafka) => {
 
     it('a member reports that its password has changed, and continues without loss when the old one is restored', async () => {
       const access = { protocol: 'SASL_SSL', mechanism: 'SCRAM-SHA-512' } as const;
-      await using member = await startMember(cluster, newGroup(), await settingsFor(access));
+      const said: unknown[] = [];
+      const write = (...line: unknown[]): void => void said.push(line);
+      const settings = {
+        ...(await settingsFor(access)),
+        ...(await clientCertificate()),
+        'zookeeper.auth': `digest:app:${USER.password}`,
+      };
+      await using member = await startMember(cluster, newGroup(), settings, {
+        debug: write,
+        info: write,
+        warn: write,
+        error: write,
+      });
       await expect(readAll(produced, [member])).resolves.toEqual(NO_FLAWS);
 
       await changePassword(cluster, 'another-password');
@@ -204,7 +216,16 @@ describe.each(['0.10.2.2', '3.9.1'])('with brokers of Kafka %s', (kafka) => {
       await changePassword(cluster, USER.password);
       produced.push(...(await produce(cluster, 'after the refusal')));
       await expect(readAll(produced, [member])).resolves.toEqual(NO_FLAWS);
-      expect(inspect(member.events, { depth: 10 })).not.toContain(USER.password);
+
+      // The member has started, lost its connections and been refused.
+      const everything = inspect([said, member.events, member.connector], {
+        depth: null,
+        showHidden: true,
+        maxArrayLength: null,
+      });
+      expect(said).not.toEqual([]);
+      for (const secret of [USER.password, STORE_PASSWORD, 'PRIVATE KEY'])
+        expect(everything).not.toContain(secret);
     });
   });
 

@@ -1,88 +1,167 @@
+import type { BrokerSecurity } from '../../kafka/brokerSecurity';
 import { excerpt } from '../../util/excerpt';
+import type { ConfigKey } from '../configTable';
 import { similarName } from '../propertyNames';
+import type { SecurityInput } from './securityInput';
+import type { ZookeeperSecurity } from './zookeeperSecurity';
+
+/** The situations in which ignoring a property can do harm, and what the harm is. */
+const CONSEQUENCES = {
+  'brokers without TLS': 'connections to brokers would not be encrypted',
+  'brokers with TLS': 'connections to brokers would be less secure than intended',
+  'brokers without SASL': 'this client would not log in to brokers',
+  'brokers with SASL': 'this client would not log in to brokers as intended',
+  zookeeper: 'everyone could change the nodes of this member',
+  'zookeeper without TLS':
+    'everything would be sent to ZooKeeper unencrypted, including the password in zookeeper.auth',
+  'zookeeper with TLS': 'connections to ZooKeeper would be less secure than intended',
+  'zookeeper without SASL': 'this client would not log in to ZooKeeper',
+} as const;
+
+type Situation = keyof typeof CONSEQUENCES;
 
 /** An unsupported property that asks for a more secure connection than there would be without it. */
 interface UnmetRequest {
-  readonly about: keyof typeof CONSEQUENCES;
+  readonly about: Situation;
   /** Values that ask for nothing, besides empty and false ones. */
-  readonly harmless?: RegExp;
+  readonly harmless?: RegExp | undefined;
   /** Settings that do what is asked for, if one of them is given. */
-  readonly metBy?: readonly string[];
+  readonly metBy?: readonly ConfigKey[];
   readonly expected: string;
 }
 
-const CONSEQUENCES = {
-  zookeeper:
-    'it is not supported, so everything would be sent to ZooKeeper unencrypted, including the password in zookeeper.auth',
-  'brokers without TLS': 'it is not supported, so connections to brokers would not be encrypted',
-  'brokers with TLS': 'it is not supported, so connections to brokers would be less secure than intended',
-} as const;
-
-const ZOOKEEPER_TLS: UnmetRequest = {
-  about: 'zookeeper',
-  expected: 'zookeeper.ssl.client.enable=true instead',
-};
-const BROKER_TLS: UnmetRequest = {
-  about: 'brokers without TLS',
-  expected: 'SSL or SASL_SSL in security.protocol',
-};
 const TRUST: UnmetRequest = {
   about: 'brokers with TLS',
   metBy: ['ssl.truststore.location', 'ssl.truststore.certificates'],
   expected: 'the trusted certificates in ssl.truststore.location',
 };
 
-/** Properties of the Java clients of Kafka and ZooKeeper, of kafka-node, and of librdkafka. */
-const FOREIGN: ReadonlyMap<string, UnmetRequest> = new Map([
-  ['zookeeper.client.secure', ZOOKEEPER_TLS],
-  ['ssl', BROKER_TLS],
-  ['sslOptions', BROKER_TLS],
-  ['ssl.engine.factory.class', { ...TRUST, harmless: /\.DefaultSslEngineFactory$/ }],
-  ['ssl.trustmanager.algorithm', { ...TRUST, harmless: /^(Ibm)?PKIX$|^(Sun|Ibm)X509$/i }],
-  ['ssl.ca.location', TRUST],
-  ['ssl.ca.pem', TRUST],
-  ['ssl.crl.location', { about: 'brokers with TLS', expected: 'no certificate revocation list' }],
-]);
+/** Properties of the Java clients of Kafka and ZooKeeper, of kafka-node, librdkafka and kafka-python, and likely guesses. */
+const FOREIGN: readonly (readonly [name: RegExp, request: UnmetRequest])[] = [
+  [
+    /^ssl(Options|\.enabled?)?$/,
+    { about: 'brokers without TLS', expected: 'SSL or SASL_SSL in security.protocol' },
+  ],
+  [
+    /^sasl(\.enabled?)?$/,
+    { about: 'brokers without SASL', expected: 'SASL_SSL or SASL_PLAINTEXT in security.protocol' },
+  ],
+  [/^ssl\.engine\.factory\.class$/, { ...TRUST, harmless: /\.DefaultSslEngineFactory$/ }],
+  [/^ssl\.trustmanager\.algorithm$/, { ...TRUST, harmless: /^(Ibm)?PKIX$|^(Sun|Ibm)X509$/i }],
+  [/^ssl[._](ca|truststore)[._]?(location|pem|file|path|certs?)?$/i, TRUST],
+  [
+    /^ssl[._](cert|certificate|key|keystore)[._]?(location|pem|file|path)?$/i,
+    {
+      about: 'brokers with TLS',
+      metBy: ['ssl.keystore.location', 'ssl.keystore.key'],
+      expected: "this client's key and certificate in ssl.keystore.location",
+    },
+  ],
+  [
+    /^ssl[._]crl(\.location|file)$/,
+    { about: 'brokers with TLS', expected: 'no certificate revocation list' },
+  ],
+  [
+    /^zookeeper\.(client\.secure|ssl(\.enabled?)?)$/,
+    { about: 'zookeeper without TLS', expected: 'zookeeper.ssl.client.enable=true instead' },
+  ],
+  [/^zookeeper\.ssl\.(crl|ocsp)(\.enable)?$/, { about: 'zookeeper with TLS', expected: 'false' }],
+  [
+    /^zookeeper\.ssl\.(context\.supplier\.class|truststore(\.file|\.path)?)$/i,
+    {
+      about: 'zookeeper with TLS',
+      metBy: ['zookeeper.ssl.truststore.location'],
+      expected: 'the trusted certificates in zookeeper.ssl.truststore.location',
+    },
+  ],
+  // Unlike ssl.protocol for brokers, it is also the default of the enabled versions.
+  [
+    /^zookeeper\.ssl\.protocol$/,
+    {
+      about: 'zookeeper with TLS',
+      harmless: /^TLS(v1(\.[12])?)?$/i,
+      metBy: ['zookeeper.ssl.enabled.protocols'],
+      expected: 'the version in zookeeper.ssl.enabled.protocols',
+    },
+  ],
+];
 
-/** Settings of this package that must not be ignored if they are misspelt, because connections would be less secure. */
-const OWN: ReadonlyMap<string, Pick<UnmetRequest, 'about' | 'harmless'>> = new Map([
-  ['security.protocol', { about: 'brokers without TLS', harmless: /^(SASL_)?PLAINTEXT$/i }],
-  ['ssl.truststore.location', { about: 'brokers with TLS' }],
-  ['ssl.truststore.certificates', { about: 'brokers with TLS' }],
-  ['ssl.enabled.protocols', { about: 'brokers with TLS' }],
-  ['ssl.cipher.suites', { about: 'brokers with TLS' }],
-]);
+/** Settings that must not be ignored if they are misspelt. Those that are required in their situation need no entry. */
+const OWN: readonly (readonly [name: ConfigKey, about: Situation, harmless?: RegExp])[] = [
+  ['security.protocol', 'brokers without TLS', /^(SASL_)?PLAINTEXT$/i],
+  ['security.protocol', 'brokers without SASL', /^PLAINTEXT$/i],
+  ['ssl.truststore.location', 'brokers with TLS'],
+  ['ssl.truststore.certificates', 'brokers with TLS'],
+  ['ssl.keystore.location', 'brokers with TLS'],
+  ['ssl.keystore.key', 'brokers with TLS'],
+  ['ssl.enabled.protocols', 'brokers with TLS'],
+  ['ssl.cipher.suites', 'brokers with TLS'],
+  ['sasl.mechanism', 'brokers with SASL'],
+  ['sasl.jaas.config', 'brokers with SASL'],
+  ['java.security.auth.login.config', 'brokers with SASL'],
+  ['java.security.auth.login.config', 'zookeeper without SASL'],
+  ['zookeeper.sasl.clientconfig', 'zookeeper without SASL'],
+  ['zookeeper.set.acl', 'zookeeper'],
+  ['zookeeper.ssl.client.enable', 'zookeeper without TLS'],
+  ['zookeeper.ssl.truststore.location', 'zookeeper with TLS'],
+  ['zookeeper.ssl.keystore.location', 'zookeeper with TLS'],
+  ['zookeeper.ssl.enabled.protocols', 'zookeeper with TLS'],
+  ['zookeeper.ssl.cipher.suites', 'zookeeper with TLS'],
+];
 
 /**
  * Faults of unknown properties that must not be ignored, because a connection would be less secure than intended. Other
  * unknown properties only cause a warning.
  */
 export function unmetRequestFaults(
-  given: ReadonlyMap<string, unknown>,
-  unknown: readonly string[],
-  { brokersHaveTls, usesZookeeper }: { readonly brokersHaveTls: boolean; readonly usesZookeeper: boolean },
+  input: SecurityInput,
+  unknown: ReadonlyMap<string, unknown>,
+  brokers: BrokerSecurity,
+  zookeeper: ZookeeperSecurity,
 ): string[] {
-  const applies = {
-    zookeeper: usesZookeeper,
-    'brokers with TLS': brokersHaveTls,
-    'brokers without TLS': !brokersHaveTls,
-  };
-  return unknown.flatMap((name) => {
-    const request = FOREIGN.get(name) ?? misspelt(name);
-    if (request === undefined || !applies[request.about] || !isMade(request, given.get(name))) return [];
-    if (request.metBy?.some((other) => given.has(other)) === true) return [];
-    const subject = FOREIGN.has(name) ? name : excerpt(name);
-    return [`${subject}: ${CONSEQUENCES[request.about]}; expected ${request.expected}`];
+  const situations = situationsOf(input, brokers, zookeeper);
+  return [...unknown].flatMap(([name, value]) => {
+    const foreign = FOREIGN.find(([pattern]) => pattern.test(name))?.[1];
+    const request = (foreign ? [foreign] : misspelt(name)).find(
+      ({ about, harmless, metBy = [] }) =>
+        situations.includes(about) && isMade(value, harmless) && !metBy.some((other) => input.isGiven(other)),
+    );
+    // The fault of a missing setting may already point to this name.
+    if (!request || input.faults.some((fault) => fault.includes(`(found ${excerpt(name)}`))) return [];
+    const subject = foreign ? `${name}: it is not supported` : `${excerpt(name)}: it is unknown`;
+    return [`${subject}, so ${CONSEQUENCES[request.about]}; expected ${request.expected}`];
   });
 }
 
-function misspelt(name: string): UnmetRequest | undefined {
-  const meant = similarName(name) ?? '';
-  const request = OWN.get(meant);
-  return request && { ...request, metBy: [meant], expected: `${meant}, if that is what you mean` };
+function situationsOf(
+  input: SecurityInput,
+  { protocol }: BrokerSecurity,
+  zookeeper: ZookeeperSecurity,
+): Situation[] {
+  const situations: Situation[] = [
+    protocol.endsWith('SSL') ? 'brokers with TLS' : 'brokers without TLS',
+    protocol.startsWith('SASL') ? 'brokers with SASL' : 'brokers without SASL',
+  ];
+  if (input.valueOf('group.membership') === 'coordinator') return situations;
+  situations.push(
+    'zookeeper',
+    input.valueOf('zookeeper.ssl.client.enable') ? 'zookeeper with TLS' : 'zookeeper without TLS',
+  );
+  if (!zookeeper.sasl) situations.push('zookeeper without SASL');
+  return situations;
 }
 
-function isMade({ harmless }: UnmetRequest, value: unknown): boolean {
+function misspelt(name: string): UnmetRequest[] {
+  const similar = similarName(name);
+  return OWN.filter(([meant]) => meant === similar).map(([meant, about, harmless]) => ({
+    about,
+    harmless,
+    metBy: [meant],
+    expected: `${meant}, if that is what you mean`,
+  }));
+}
+
+function isMade(value: unknown, harmless: RegExp | undefined): boolean {
   if (typeof value !== 'string') return Boolean(value);
   const text = value.trim();
   return text !== '' && text.toLowerCase() !== 'false' && harmless?.test(text) !== true;

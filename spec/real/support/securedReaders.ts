@@ -61,9 +61,16 @@ export async function startMember(
   cluster: RealCluster,
   group: string,
   properties: Partial<ConnectorConfig>,
+  logger?: Logger,
 ): Promise<LocalMember> {
   const { zookeeperConnect } = cluster;
-  return LocalMember.start({ zookeeperConnect, group, topics: { [TOPIC]: 1 }, properties });
+  return LocalMember.start({
+    zookeeperConnect,
+    group,
+    topics: { [TOPIC]: 1 },
+    properties,
+    ...(logger && { logger }),
+  });
 }
 
 /** Everything that was wrong with the messages that members have read. */
@@ -146,7 +153,11 @@ export async function refusalOf(
   expect(takenMs).toBeLessThan(BUSY_MS);
   expect(changes).toBe(changesBefore);
   expect(await zookeeper.children(ids)).not.toContain(member.consumerId);
-  const everything = inspect([failure, member.events, said], { depth: 10 });
+  const everything = inspect([failure, member.events, said, member.connector], {
+    depth: 10,
+    showHidden: true,
+    maxArrayLength: null,
+  });
   expect(everything).not.toContain(WRONG_PASSWORD);
   return failure.message;
 }

@@ -58,8 +58,8 @@ describe('A coordinator group', () => {
   });
 
   it('causes one fault if its name is wrong', () => {
-    expect(faultsOf({ 'group.id': 'g', 'group.membership': 'broker' })).toEqual([
-      'group.membership: got "broker" (string); expected "zookeeper" or "coordinator"',
+    expect(faultsOf({ 'group.id': 'g', 'group.membership': 'kafka' })).toEqual([
+      'group.membership: got "kafka" (string); expected "zookeeper" or "coordinator"',
     ]);
   });
 

@@ -21,12 +21,12 @@ const SECURED = {
   'sasl.jaas.config': PLAIN_LOGIN,
 };
 
-/** The warnings, or the whole error. */
+/** The warnings, or the error with its context. */
 function saidAbout(settings: object): string {
   try {
     return resolveConfig({ ...SECURED, ...settings }).warnings.join('\n');
   } catch (error) {
-    return inspect(error, { depth: null });
+    return `${String(error)} ${JSON.stringify(error)}`;
   }
 }
 

@@ -3,6 +3,8 @@ import { connectorErrorOf } from '../../connectorErrorOf';
 
 const REQUIRED = { 'group.id': 'g', 'zookeeper.connect': 'h' };
 const TLS = { 'security.protocol': 'SSL' };
+const KERBEROS = { 'security.protocol': 'SASL_PLAINTEXT', 'sasl.kerberos.service.name': 'kafka' };
+const ZOOKEEPER_TLS = { 'zookeeper.ssl.client.enable': true };
 
 function faultsOf(settings: object): readonly string[] {
   return connectorErrorOf(() => resolveConfig({ ...REQUIRED, ...settings })).context.faults ?? [];
@@ -25,6 +27,23 @@ describe('An unsupported property', () => {
     ['ssl.crl.location', '/crl.pem', TLS],
     ['ssl.trustore.location', '/ca.pem', TLS],
     ['ssl.enabled.protocol', 'TLSv1.3', TLS],
+    ['ssl.truststore.path', '/ca.pem', TLS],
+    ['ssl_cafile', '/ca.pem', TLS],
+    ['ssl.keystore.locaton', '/client.jks', TLS],
+    ['ssl.keystore.locaton', '/client.jks', { ...TLS, 'ssl.keystore.password': 'x' }],
+    ['ssl.certificate.location', '/client.pem', TLS],
+    ['security.protocl', 'SASL_PLAINTEXT', {}],
+    ['sasl', { mechanism: 'plain' }, TLS],
+    ['sasl.mechanisms', 'SCRAM-SHA-512', KERBEROS],
+    ['sasl.jaas.conf', 'x', KERBEROS],
+    ['java.security.auth.login.conf', '/jaas.conf', {}],
+    ['zookeeper.set.acls', 'true', {}],
+    ['zookeeper.ssl.client.enabled', 'true', {}],
+    ['zookeeper.ssl.trustStore.location', '/trust.jks', ZOOKEEPER_TLS],
+    ['zookeeper.ssl.keyStore.location', '/client.jks', ZOOKEEPER_TLS],
+    ['zookeeper.ssl.crl.enable', 'true', ZOOKEEPER_TLS],
+    ['zookeeper.ssl.ocsp.enable', 'true', ZOOKEEPER_TLS],
+    ['zookeeper.ssl.protocol', 'TLSv1.3', ZOOKEEPER_TLS],
   ])('is refused if a connection would be less secure than intended: %s', (name, value, others) => {
     expect(faultsOf({ ...others, [name]: value })).toEqual([expect.stringContaining(name)]);
   });
@@ -41,6 +60,14 @@ describe('An unsupported property', () => {
     ['ssl.secure.random.implementation', 'SHA1PRNG', TLS],
     ['ssl.trustore.location', '/ca.pem', {}],
     ['sasl.login.class', 'com.example.Login', TLS],
+    ['sasl.mechanisms', 'PLAIN', TLS],
+    ['ssl.protocol', 'TLSv1.3', TLS],
+    ['ssl.client.auth', 'required', TLS],
+    ['ssl.keystore.typ', 'JKS', TLS],
+    ['zookeeper.client.secure', 'true', ZOOKEEPER_TLS],
+    ['zookeeper.ssl.crl.enable', 'false', ZOOKEEPER_TLS],
+    ['zookeeper.ssl.crl.enable', 'true', {}],
+    ['zookeeper.ssl.protocol', 'TLSv1.2', ZOOKEEPER_TLS],
   ])('only causes a warning if no connection becomes less secure: %s=%s', (name, value, others) => {
     expect(warningsOf({ ...others, [name]: value })).toEqual([expect.stringContaining(`"${name}"`)]);
   });

@@ -1,0 +1,29 @@
+import { faultsOf, resolve, type GivenSettings } from '../support/securitySettings';
+import { fixture, StoreFiles } from '../support/tlsFixtures';
+
+const files = new StoreFiles();
+afterAll(() => files.remove());
+
+describe.each([
+  ['truststore', 'JKS', files.binary('trust.jks'), 'store-secret'],
+  ['keystore', 'PKCS12', files.binary('client.p12'), 'store-secret'],
+  ['keystore', 'PEM', files.text(fixture('client-encrypted.key'), fixture('client.pem')), 'key-secret'],
+])("ZooKeeper's %s in %s", (store, _format, path, password) => {
+  const withPassword = (text: string): GivenSettings => ({
+    'zookeeper.ssl.client.enable': 'true',
+    [`zookeeper.ssl.${store}.location`]: path,
+    [`zookeeper.ssl.${store}.password`]: text,
+  });
+
+  it('is opened with the password of the store', () => {
+    const { zookeeper, warnings } = resolve(withPassword(password));
+    expect(zookeeper.tls).toBeDefined();
+    expect(warnings).toEqual([]);
+  });
+
+  it('names no setting for brokers if the password is wrong', () => {
+    const faults = faultsOf(withPassword('key-secret-2'));
+    expect(faults).toEqual([expect.stringContaining(`zookeeper.ssl.${store}.password: does not open`)]);
+    expect(faults[0]).not.toContain(' ssl.');
+  });
+});
