@@ -166,16 +166,16 @@ export interface ConnectorConfig {
 
   /**
    * Like `ssl.truststore.type`, for ZooKeeper.
-   * - Allowed: "PEM"
-   * - Default: PEM
+   * - Allowed: "JKS", "PKCS12" or "PEM"
+   * - Default: none
    * - Only for ZooKeeper groups
    */
-  readonly 'zookeeper.ssl.truststore.type'?: 'PEM';
+  readonly 'zookeeper.ssl.truststore.type'?: 'JKS' | 'PKCS12' | 'PEM';
 
   /**
    * File with the certificates that are trusted for ZooKeeper, in one of the formats of
    * `ssl.truststore.location`. Without it, the certificates that come with Node are trusted.
-   * - Allowed: the path of a PEM file
+   * - Allowed: the path of a JKS, PKCS12 or PEM file
    * - Default: none
    * - Only for ZooKeeper groups
    */
@@ -191,16 +191,16 @@ export interface ConnectorConfig {
 
   /**
    * Like `ssl.keystore.type`, for ZooKeeper.
-   * - Allowed: "PEM" or "PKCS12"
-   * - Default: PEM
+   * - Allowed: "JKS", "PKCS12" or "PEM"
+   * - Default: none
    * - Only for ZooKeeper groups
    */
-  readonly 'zookeeper.ssl.keystore.type'?: 'PEM' | 'PKCS12';
+  readonly 'zookeeper.ssl.keystore.type'?: 'JKS' | 'PKCS12' | 'PEM';
 
   /**
    * File with this client's private key and certificate, in one of the formats of `ssl.keystore.location`. By
    * default, ZooKeeper requires a client certificate.
-   * - Allowed: the path of a PEM or PKCS12 file
+   * - Allowed: the path of a JKS, PKCS12 or PEM file
    * - Default: none
    * - Only for ZooKeeper groups
    */
@@ -569,19 +569,18 @@ export interface ConnectorConfig {
   readonly 'security.protocol'?: 'PLAINTEXT' | 'SSL' | 'SASL_PLAINTEXT' | 'SASL_SSL';
 
   /**
-   * Format of the trust store. Node cannot read JKS, the default of the JVM; convert such a file with
-   * `keytool -list -rfc -keystore truststore.jks > truststore.pem`.
-   * - Allowed: "PEM"
-   * - Default: PEM
+   * Not needed: the format of the trust store is recognised by its content.
+   * - Allowed: "JKS", "PKCS12" or "PEM"
+   * - Default: none
    */
-  readonly 'ssl.truststore.type'?: 'PEM';
+  readonly 'ssl.truststore.type'?: 'JKS' | 'PKCS12' | 'PEM';
 
   /**
    * File with the trusted certificates. It is read once, when the connector is created. As in Java, the
    * certificate of an intermediate issuer is enough, except with Node before 20.18 or 22.9, which needs the
    * root certificate. Without this file and without `ssl.truststore.certificates`, the certificates that come
    * with Node are trusted.
-   * - Allowed: the path of a PEM file
+   * - Allowed: the path of a JKS, PKCS12 or PEM file
    * - Default: none
    */
   readonly 'ssl.truststore.location'?: string;
@@ -594,33 +593,32 @@ export interface ConnectorConfig {
   readonly 'ssl.truststore.certificates'?: string;
 
   /**
-   * Accepted with a warning, but has no effect: a PEM trust store has no password.
+   * Password of a JKS or PKCS12 trust store. Without it, the file is not checked for changes, and a PKCS12
+   * file can be read only if it is not encrypted.
    * - Allowed: any text
    * - Default: none
    */
   readonly 'ssl.truststore.password'?: string;
 
   /**
-   * Format of the key store. Node cannot read JKS, the default of the JVM; convert such a file with
-   * `keytool -importkeystore -srckeystore client.jks -destkeystore client.p12 -deststoretype PKCS12`. Node
-   * also trusts the issuers' certificates in a PKCS12 file, whatever the trust store contains. Use PEM to
-   * avoid that.
-   * - Allowed: "PEM" or "PKCS12"
-   * - Default: PEM
+   * Not needed: the format of the key store is recognised by its content. With `PKCS12` and no trust store,
+   * the issuers in the key store are trusted in addition to the certificates that come with Node.
+   * - Allowed: "JKS", "PKCS12" or "PEM"
+   * - Default: none
    */
-  readonly 'ssl.keystore.type'?: 'PEM' | 'PKCS12';
+  readonly 'ssl.keystore.type'?: 'JKS' | 'PKCS12' | 'PEM';
 
   /**
-   * File with this client's private key and certificate, for brokers that require client certificates. The
-   * certificates of its issuers follow the client's own. The file is read once, when the connector is
-   * created.
-   * - Allowed: the path of a PEM or PKCS12 file
+   * File with this client's private key and certificate, for brokers that require client certificates. In a
+   * PEM file, the certificates of its issuers follow the client's own. The file is read once, when the
+   * connector is created.
+   * - Allowed: the path of a JKS, PKCS12 or PEM file
    * - Default: none
    */
   readonly 'ssl.keystore.location'?: string;
 
   /**
-   * Password of the key store. Required for PKCS12, not allowed for PEM.
+   * Password of a JKS or PKCS12 key store. Not allowed for PEM.
    * - Allowed: any text
    * - Default: none
    */
@@ -643,7 +641,8 @@ export interface ConnectorConfig {
   readonly 'ssl.keystore.certificate.chain'?: string;
 
   /**
-   * Password of the private key, if the key is an encrypted PEM key.
+   * Password of the private key, if it differs from the password of the key store, or if the key is an
+   * encrypted PEM key.
    * - Allowed: any text
    * - Default: none
    */
