@@ -7,6 +7,7 @@ import {
   type ConnectorEvents,
   type KafkaStream,
   type Logger,
+  type SaslLogin,
   type StreamOptions,
   type TopicPartition,
 } from '../../../lib';
@@ -36,6 +37,7 @@ export type LocalMemberOptions<K = Buffer, V = Buffer> = MemberSubscription & {
   readonly streams?: StreamOptions<K, V>;
   readonly logger?: Logger;
   readonly codecs?: Partial<Codecs>;
+  readonly sasl?: SaslLogin;
   /** Default true: a loop over each stream collects its messages. */
   readonly consume?: boolean;
   /** Awaited by the loop of a stream before it asks for the next message. */
@@ -99,6 +101,7 @@ export class LocalMember<K = Buffer, V = Buffer> implements AsyncDisposable {
       {
         logger: options.logger ?? null,
         ...(options.codecs === undefined ? {} : { codecs: options.codecs }),
+        ...(options.sasl && { sasl: options.sasl }),
       },
     );
     for (const event of EVENT_NAMES) {

@@ -64,6 +64,16 @@ describe("An application's mechanism", () => {
     expect(next).toHaveBeenCalledTimes(1);
   });
 
+  it('fails if an old broker closes the connection at a last token that gets no response', async () => {
+    const refusing = listener({ version: 0, mechanism: 'PLAIN' }, { mechanisms: { ECHO: () => () => null } });
+    const exchange = { next: () => Promise.resolve(Buffer.from('only')), isComplete: true };
+    const failure = await refusal(
+      refusing,
+      optionsWith(() => exchange),
+    );
+    expect(failure.message).toContain('rejects the login with ECHO: it closed the connection');
+  });
+
   it.each<[string, SaslLogin['exchange'], string]>([
     ['throws at the start', fail, 'no key'],
     ['rejects', () => ({ next: () => Promise.resolve().then(fail) }), 'no key'],
