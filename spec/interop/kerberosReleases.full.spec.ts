@@ -1,15 +1,20 @@
+import { kerberosBrokers } from '../real/support/saslBrokers';
 import {
   NO_FLAWS,
   newGroup,
   PARTITIONS,
   produce,
   readAll,
+  refusalOf,
   startMember,
 } from '../real/support/securedReaders';
 import { settingsFor } from '../support/clientSecurity';
 import { RealCluster } from '../support/cluster/RealCluster';
 import { securedBrokers } from '../support/cluster/securedBrokers';
 import { Kdc } from '../support/kerberos/Kdc';
+
+/** Old brokers read their default realm from an internal class of the JDK. */
+const READ_REALM = '--add-exports=java.security.jgss/sun.security.krb5=ALL-UNNAMED';
 
 let kdc: Kdc;
 
@@ -33,7 +38,7 @@ it.each(['0.9.0.1', '0.11.0.3', '1.1.1', '2.8.2'])(
         protocols: ['PLAINTEXT', 'SASL_SSL'],
         properties: { ...service, 'sasl.enabled.mechanisms': 'GSSAPI' },
       })),
-      jvmFlags: [kdc.jvmFlag, `-Djava.security.auth.login.config=${logins}`],
+      jvmFlags: [kdc.jvmFlag, READ_REALM, `-Djava.security.auth.login.config=${logins}`],
     });
     await cluster.createTopic('orders', { partitions: PARTITIONS });
     const produced = await produce(cluster, 'first');
@@ -43,5 +48,21 @@ it.each(['0.9.0.1', '0.11.0.3', '1.1.1', '2.8.2'])(
       'sasl.jaas.config': await kdc.loginModule('app'),
     });
     await expect(readAll(produced, [member])).resolves.toEqual(NO_FLAWS);
+  },
+);
+
+it.each(['1.1.1', '3.9.1'])(
+  'a member does not start if Kafka %s has no user name for its principal',
+  async (kafka) => {
+    const brokers = await kerberosBrokers(kafka, kdc, {
+      'sasl.kerberos.principal.to.local.rules': 'RULE:[1:$1]',
+    });
+    await using cluster = brokers.cluster;
+    const refusal = await refusalOf(cluster, {
+      'security.protocol': 'SASL_PLAINTEXT',
+      'sasl.kerberos.service.name': 'kafka',
+      'sasl.jaas.config': await kdc.loginModule('app/host'),
+    });
+    expect(refusal).toContain('sasl.kerberos.principal.to.local.rules');
   },
 );

@@ -2,6 +2,7 @@ import { performance } from 'node:perf_hooks';
 
 import { SaslError, type SaslExchange } from '../../sasl/SaslExchange';
 import { untilAnyAborted, withinTime } from '../../util/withinTime';
+import { apiVersionsRequest } from '../apiVersions';
 import type { DescribedLogin, SaslSettings } from '../brokerSecurity';
 import type { BrokerEndpoint, SaslVersions } from '../brokerVersions';
 import { NONE } from '../errorCodes';
@@ -79,6 +80,7 @@ class LoginAttempt {
     const { handshake, authenticate } = this.#plan.versions;
     if (handshake !== null) await this.#shakeHands(handshake);
     await (authenticate === null ? this.#sendRawTokens() : this.#sendRequests(authenticate));
+    if (authenticate !== null && this.#login.mechanism === 'GSSAPI') await this.#confirmPrincipal();
     return this.#validity;
   }
 
@@ -122,6 +124,18 @@ class LoginAttempt {
       const doubt =
         this.#plan.versions.handshake === null ? ', as it also does if security.protocol is wrong' : '';
       throw loginRefused(connection.address, this.#login, `it closed the connection${doubt}`, { cause });
+    }
+  }
+
+  /** A broker accepts a principal that it cannot turn into a user name, and then closes the connection at each request. */
+  async #confirmPrincipal(): Promise<void> {
+    try {
+      await this.#connection.request(apiVersionsRequest(), this.#options);
+    } catch (cause) {
+      if (!this.#connection.isHungUp) throw cause;
+      const why =
+        'it closed the connection after the login, as it does if none of its sasl.kerberos.principal.to.local.rules applies';
+      throw loginRefused(this.#connection.address, this.#login, why, { cause });
     }
   }
 
