@@ -20,6 +20,8 @@ const RETRY_MS = 100;
 interface Reader {
   readonly member: LocalMember;
   readonly read: ReadOn;
+  /** What `deliveredTo` has taken from `read` so far. */
+  readonly delivered: Map<string, string>;
   /** Partitions that have stopped until a seek. */
   readonly failed: Set<number>;
 }
@@ -37,7 +39,7 @@ async function start(group: number): Promise<void> {
     properties,
     consume: false,
   });
-  const reader: Reader = { member, read: readOn(member), failed: new Set() };
+  const reader: Reader = { member, read: readOn(member), delivered: new Map(), failed: new Set() };
   member.connector.on('partition:failed', ({ partition }) => reader.failed.add(partition));
   member.connector.on('connector:closed', ({ error }) => {
     if (error !== null) fault('a connector has closed itself', error);
@@ -46,11 +48,11 @@ async function start(group: number): Promise<void> {
   readers.push(reader);
 }
 
-/** The delivered messages, by partition and offset. */
-function deliveredTo({ read }: Reader): Map<string, string> {
-  return new Map(
-    read.messages.map(({ partition, offset, value }) => [`${partition}@${offset}`, String(value)]),
-  );
+/** The delivered messages, by partition and offset. Looks only at new ones, so that a long run does not slow itself down. */
+function deliveredTo({ read, delivered }: Reader): Map<string, string> {
+  for (const { partition, offset, value } of read.messages.splice(0))
+    delivered.set(`${partition}@${offset}`, String(value));
+  return delivered;
 }
 
 /** Seeks failed partitions to their first missing message. */
