@@ -73,6 +73,7 @@ export const RELEASES: readonly Release[] = [
       ListGroups: [0, 5],
       ApiVersions: [0, 4],
       InitProducerId: [0, 5],
+      DeleteGroups: [0, 2],
     },
   },
   {
@@ -96,6 +97,7 @@ export const RELEASES: readonly Release[] = [
       ListGroups: [0, 5],
       ApiVersions: [0, 4],
       InitProducerId: [0, 5],
+      DeleteGroups: [0, 2],
     },
   },
 ];

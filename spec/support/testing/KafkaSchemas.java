@@ -26,7 +26,7 @@ public class KafkaSchemas {
     ApiMessageType.OFFSET_COMMIT, ApiMessageType.OFFSET_FETCH, ApiMessageType.FIND_COORDINATOR,
     ApiMessageType.JOIN_GROUP, ApiMessageType.HEARTBEAT, ApiMessageType.LEAVE_GROUP, ApiMessageType.SYNC_GROUP,
     ApiMessageType.DESCRIBE_GROUPS, ApiMessageType.LIST_GROUPS, ApiMessageType.API_VERSIONS,
-    ApiMessageType.INIT_PRODUCER_ID,
+    ApiMessageType.INIT_PRODUCER_ID, ApiMessageType.DELETE_GROUPS,
   };
 
   /** Counts the values of a sample, so that all of them differ. */

@@ -1,5 +1,6 @@
 import type { Api } from '../../../lib/testing/kafka/protocol/Api';
 import { apiVersions } from '../../../lib/testing/kafka/requests/apiVersions';
+import { deleteGroups } from '../../../lib/testing/kafka/requests/deleteGroups';
 import { describeGroups } from '../../../lib/testing/kafka/requests/describeGroups';
 import { fetch } from '../../../lib/testing/kafka/requests/fetch';
 import { findCoordinator } from '../../../lib/testing/kafka/requests/findCoordinator';
@@ -39,4 +40,5 @@ export const ALL_APIS: readonly TwoWayApi[] = [
   listGroups,
   apiVersions,
   initProducerId,
+  deleteGroups,
 ];

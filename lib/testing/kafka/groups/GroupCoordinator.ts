@@ -2,7 +2,13 @@ import { javaHash } from '../../util/HashOrder';
 import type { RandomNumbers } from '../../util/RandomNumbers';
 import type { KafkaState, PartitionState } from '../cluster/KafkaState';
 import { OFFSETS_TOPIC } from '../cluster/Topic';
-import { INVALID_GROUP_ID, NOT_COORDINATOR } from '../protocol/errorCodes';
+import {
+  GROUP_ID_NOT_FOUND,
+  INVALID_GROUP_ID,
+  NON_EMPTY_GROUP,
+  NONE,
+  NOT_COORDINATOR,
+} from '../protocol/errorCodes';
 import { Group } from './Group';
 import { describe, type DescribedGroup, type StoredGroup, UNKNOWN_GROUP } from './groupSnapshots';
 import { GROUP_TRAITS, type GroupTraits } from './GroupTraits';
@@ -67,6 +73,17 @@ export class GroupCoordinator {
     this.#groups.set(groupId, group);
     this.#watch(coordinatorPartition(this.#cluster, groupId));
     return group;
+  }
+
+  /** Deletes a group without members, with its offsets. Returns the error code. */
+  delete(groupId: string): number {
+    const group = this.find(groupId);
+    if (group === undefined) return GROUP_ID_NOT_FOUND;
+    if (group.state !== 'Empty') return NON_EMPTY_GROUP;
+    group.end();
+    this.#groups.delete(groupId);
+    this.offsets.removeGroup(groupId);
+    return NONE;
   }
 
   /** An unknown group is described as "Dead". */

@@ -35,6 +35,10 @@ export class OffsetStore {
     return this.#groups.get(group) ?? new Map<string, Partitions>();
   }
 
+  removeGroup(group: string): void {
+    this.#groups.delete(group);
+  }
+
   removeTopic(topic: string): void {
     for (const topics of this.#groups.values()) topics.delete(topic);
   }

@@ -1,4 +1,5 @@
 import { apiVersionsHandler } from './apiVersions';
+import { deleteGroupsHandler } from './deleteGroups';
 import { describeGroupsHandler } from './describeGroups';
 import { fetchHandler } from './fetch';
 import { findCoordinatorHandler } from './findCoordinator';
@@ -32,6 +33,7 @@ export const HANDLERS = {
   ListGroups: listGroupsHandler,
   ApiVersions: apiVersionsHandler,
   InitProducerId: initProducerIdHandler,
+  DeleteGroups: deleteGroupsHandler,
 };
 
 /** The same by API key. */

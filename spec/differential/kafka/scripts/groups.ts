@@ -41,10 +41,24 @@ async function run(stage: Stage): Promise<void> {
     const b = await together(group, versions, a);
     await described(stage, group);
     await listed(stage, group);
+    await deleted(stage, group, join, ['with members']);
     await apart(group, versions, a, b);
+    await deleted(stage, group, join, ['without members', 'again']);
     if (join === 1 || join === stage.newest('JoinGroup'))
       await late(await GroupStage.open(stage, `group-late-${join}`), versions);
   }
+}
+
+async function deleted(
+  stage: Stage,
+  group: GroupStage,
+  join: number,
+  notes: readonly string[],
+): Promise<void> {
+  const { length } = stage.versions('DeleteGroups');
+  if (length === 0) return;
+  for (const note of notes)
+    await group.askOfAll('DeleteGroups', join % length, note, { groupsNames: [group.group] });
 }
 
 /** Joins without an id. Returns the id with which to join again, or '' if the version does not require it. */

@@ -154,7 +154,7 @@ describe('requests with a planned failure', () => {
       'api with Kafka 3.9 cannot be "Fetsch" (string). Did you mean "Fetch"?',
     ],
     ['an unknown request', { api: 'X' }, 'api with Kafka 3.9 must be "Produce", "Fetch", "ListOffsets", '],
-    ['no request', {}, 'or "InitProducerId", not undefined'],
+    ['no request', {}, 'or "DeleteGroups", not undefined'],
     ['no error', { errorCode: 0 }, 'or its code, -1 or 1 to 111, not 0 (number)'],
     ['NONE', { errorCode: 'NONE' }, 'or its code, -1 or 1 to 111, not "NONE" (string)'],
     ['an unknown code', { errorCode: 112 }, 'or its code, -1 or 1 to 111, not 112 (number)'],
