@@ -4,6 +4,7 @@ import { ConnectorError } from './errors';
 import type { Events } from './events';
 import { ClaimedPartitions } from './fetch/ClaimedPartitions';
 import { ConsumerFetcherManager } from './fetch/ConsumerFetcherManager';
+import type { Stall } from './fetch/StalledPartitions';
 import type { Codecs } from './kafka/compression/codecs';
 import type { Logger } from './logger';
 import { FirstPositions } from './offsets/FirstPositions';
@@ -12,30 +13,10 @@ import type { WriteOptions } from './offsets/OffsetStore';
 import { assertOffset } from './offsets/partitionArguments';
 import { isPending, readPendingPositions } from './offsets/pendingPositions';
 import type { BlockingQueue } from './stream/BlockingQueue';
-import type { MessageStream } from './stream/MessageStream';
+import type { ConnectorStream } from './stream/ConnectorStream';
 import { ALL, type PartitionTopicInfo } from './stream/PartitionTopicInfo';
 import type { NextOffset, OwnedPartition, TopicPartition } from './types';
 import { delay } from './util/delay';
-
-/** The connector's side of a stream, whatever its messages are decoded to. */
-type Stream = Pick<
-  MessageStream<unknown, unknown>,
-  | 'threadId'
-  | 'topic'
-  | 'queue'
-  | 'askCount'
-  | 'isWaiting'
-  | 'setLeftOut'
-  | 'unreadMs'
-  | 'stop'
-  | 'inProgress'
-  | 'drained'
-  | 'interrupt'
-  | 'assign'
-  | 'start'
-  | 'wake'
-  | 'close'
->;
 
 /** Key for a stream that is not limited to one topic. No topic has this name. */
 const ALL_TOPICS = '*';
@@ -56,7 +37,7 @@ export class Consumption {
   /** Decompresses messages. */
   readonly #codecs: Codecs;
   /** All streams, by topic (or {@link ALL_TOPICS}) and thread id. */
-  readonly #streams = new Map<string, Stream>();
+  readonly #streams = new Map<string, ConnectorStream>();
   readonly #partitions: ClaimedPartitions;
   /** The latest claim; null once all partitions are released. */
   #claim: Claim | null = null;
@@ -86,7 +67,7 @@ export class Consumption {
   }
 
   /** Adds the stream of one consumer thread, for one topic or for all topics. */
-  addStream(stream: Stream): void {
+  addStream(stream: ConnectorStream): void {
     this.#streams.set(`${stream.topic ?? ALL_TOPICS}/${stream.threadId}`, stream);
     stream.queue.onSpace = () => this.#fetchers?.wake();
   }
@@ -251,12 +232,18 @@ export class Consumption {
   }
 
   /** All streams, to see which of them the application reads. */
-  get streams(): Iterable<Pick<Stream, 'threadId' | 'topic' | 'askCount' | 'isWaiting' | 'setLeftOut'>> {
+  get streams(): Iterable<ConnectorStream> {
     return this.#streams.values();
   }
 
+  /** What metrics and health look at. */
+  get view(): { owned: PartitionTopicInfo[]; stalls: Stall[]; cluster: Claim['cluster'] | undefined } {
+    const stalls = this.isRunning ? (this.#fetchers?.stalls ?? []) : [];
+    return { owned: this.#partitions.owned, stalls, cluster: this.#claim?.cluster };
+  }
+
   /** The streams that own partitions, but have had no loop for this long. */
-  unreadStreams(ms: number): Pick<Stream, 'threadId' | 'topic'>[] {
+  unreadStreams(ms: number): Pick<ConnectorStream, 'threadId' | 'topic'>[] {
     const infos = this.#partitions.owned;
     return [...this.#streams.values()].filter(
       ({ queue, unreadMs }) => unreadMs >= ms && infos.some((info) => info.queue === queue && !info.paused),

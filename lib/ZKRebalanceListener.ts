@@ -8,6 +8,7 @@ import { Membership } from './group/Membership';
 import { RebalanceRuns } from './group/RebalanceRuns';
 import { commitBeforeRelease } from './offsets/commitBeforeRelease';
 import { isUnsupportedFilter } from './topicFilter/topicPattern';
+import type { TopicPartition } from './types';
 import type { SessionState } from './zookeeper/ZookeeperSession';
 
 /** The pause if the conflicting owner node is already gone. */
@@ -66,6 +67,10 @@ export class ZKRebalanceListener implements GroupMembership {
     return this.#membership.sessionState;
   }
 
+  get lastHeartbeatMs(): number | null {
+    return this.#membership.lastHeartbeatMs;
+  }
+
   get attempt(): Promise<void> {
     return this.#runs.attempt;
   }
@@ -76,6 +81,10 @@ export class ZKRebalanceListener implements GroupMembership {
       await this.#membership.renew();
     };
     return this.#runs.join(register, this.#options.config['zookeeper.connection.timeout.ms']);
+  }
+
+  async findUnowned(): Promise<TopicPartition[]> {
+    return (await this.#membership.current?.unowned()) ?? [];
   }
 
   trigger(trigger: RebalanceTrigger): void {

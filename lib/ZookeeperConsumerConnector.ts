@@ -15,6 +15,9 @@ import type { Subscription } from './group/registration';
 import { filterSubscriptionOf, subscriptionOf } from './group/subscription';
 import { codecsWith } from './kafka/compression/codecs';
 import { logEvents } from './logging/eventLog';
+import type { ConnectorMetrics } from './monitoring/metricTable';
+import { Monitor } from './monitoring/Monitor';
+import type { Health } from './monitoring/problems';
 import { ManualPositions } from './offsets/ManualPositions';
 import { partitionsGiven } from './offsets/partitionArguments';
 import { setUpClient, type ClientSetup } from './setUpClient';
@@ -47,6 +50,8 @@ import { ZKRebalanceListener } from './ZKRebalanceListener';
  * ```
  */
 export class ZookeeperConsumerConnector implements AsyncDisposable {
+  /** `group.id` */
+  readonly groupId: string;
   /** The name of this member in its group. It never changes during the life of the connector. */
   readonly consumerId: string;
   /**
@@ -60,6 +65,7 @@ export class ZookeeperConsumerConnector implements AsyncDisposable {
   /** Controls streams, positions and fetchers. */
   readonly #consumption: Consumption;
   readonly #positions: ManualPositions;
+  readonly #monitor: Monitor;
   /** Gives the event loop a turn between messages. Shared by all streams. */
   readonly #turn = new EventLoopTurn();
   /** Calls the application's rebalance listener. */
@@ -89,7 +95,8 @@ export class ZookeeperConsumerConnector implements AsyncDisposable {
     const { config: resolved, logger } = this.#client;
     const { signal } = options;
     this.#callbacks = this.#callbacksTo({});
-    this.consumerId = consumerIdString(resolved['group.id'], resolved['consumer.id']);
+    this.groupId = resolved['group.id'];
+    this.consumerId = consumerIdString(this.groupId, resolved['consumer.id']);
     this.#events = new Events(logger);
     logEvents(this.#events, logger, resolved['group.membership']);
     this.#consumption = new Consumption(resolved, this.#events, logger, codecsWith(options.codecs ?? {}));
@@ -100,6 +107,14 @@ export class ZookeeperConsumerConnector implements AsyncDisposable {
       isListener: () => this.#callbacks.isCaller,
       closing: this.#closing.signal,
     });
+    this.#monitor = new Monitor({
+      config: resolved,
+      events: this.#events,
+      consumption: this.#consumption,
+      membership: () => this.#listener,
+      state: () => this.state,
+    });
+    setMaxListeners(Infinity, this.#closing.signal); // one per periodic task and request, which is not a leak
 
     let resolveClosed = (): void => undefined;
     this.closed = new Promise((resolve) => (resolveClosed = resolve));
@@ -186,6 +201,16 @@ export class ZookeeperConsumerConnector implements AsyncDisposable {
   /** The partitions that this member currently owns, with the position after the last delivered message. */
   ownedPartitions(): readonly OwnedPartition[] {
     return this.#consumption.ownedPartitions();
+  }
+
+  /** Lag, rates, times and queue sizes, with the names of the Java consumer. See also `registerMetrics`. */
+  metrics(): ConnectorMetrics {
+    return this.#monitor.metrics();
+  }
+
+  /** What keeps messages from being read or committed, since when, and what to do. Waits for no server. */
+  health(): Health {
+    return this.#monitor.health();
   }
 
   /**
@@ -335,6 +360,7 @@ export class ZookeeperConsumerConnector implements AsyncDisposable {
     // A requested shutdown is not an error: the loops of these streams end at once.
     if (this.#shutdown !== null) return this.#shutdown;
     this.#phase = 'active';
+    this.#monitor.start(this.#closing.signal);
     startPeriodicTasks({
       config: this.#client.config,
       consumption: this.#consumption,

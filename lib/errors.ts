@@ -21,7 +21,9 @@ export type ConnectorErrorCode =
   | 'DECODE_FAILED'
   | 'COMMIT_FAILED'
   | 'BROKER_UNREACHABLE'
-  | 'BROKER_ERROR';
+  | 'BROKER_ERROR'
+  | 'GROUP_NOT_FOUND'
+  | 'GROUP_ACTIVE';
 
 /** Codes of errors that may be temporary, so that the same call can succeed later. */
 const RETRIABLE: ReadonlySet<ConnectorErrorCode> = new Set([

@@ -72,6 +72,14 @@ export interface ConnectorEvents {
   'connector:closed': { readonly error: ConnectorError | null };
 }
 
+/** Measurements for the metrics. Applications cannot listen to them. */
+interface Measurements {
+  fetch: { readonly durationMs: number; readonly bytes: number; readonly throttleMs: number };
+  commit: { readonly durationMs: number; readonly hasFailed: boolean };
+}
+
+type Meters = { [Name in keyof Measurements]?: (measurement: Measurements[Name]) => void };
+
 type Listener = (payload: never) => void;
 
 /** All event names. A missing one does not compile. */
@@ -96,6 +104,7 @@ export const EVENT_NAMES = Object.keys({
 export class Events {
   /** The listeners of each event, in the order in which they were added. */
   readonly #listeners = new Map<keyof ConnectorEvents, Set<Listener>>();
+  readonly #meters: Meters = {};
   /** Receives the errors of listeners. */
   readonly #logger: Logger;
 
@@ -113,6 +122,14 @@ export class Events {
     const listeners = this.#listeners.get(event) ?? new Set();
     this.#listeners.set(event, listeners.add(listener));
     return () => void listeners.delete(listener);
+  }
+
+  onMeasured<Name extends keyof Measurements>(name: Name, meter: Meters[Name]): void {
+    this.#meters[name] = meter;
+  }
+
+  measured<Name extends keyof Measurements>(name: Name, measurement: Measurements[Name]): void {
+    this.#meters[name]?.(measurement);
   }
 
   emit<E extends keyof ConnectorEvents>(event: E, payload: ConnectorEvents[E]): void {

@@ -10,6 +10,9 @@ export type { Logger } from './logger';
 export { oauthBearer } from './sasl/oauthBearer';
 export type { OAuthToken } from './sasl/OAuthToken';
 export type { SaslContext, SaslExchange, SaslLogin } from './sasl/SaslExchange';
+export type { ConnectorMetrics } from './monitoring/metricTable';
+export type { Health, HealthProblem, HealthProblemCode } from './monitoring/problems';
+export { registerMetrics, type MetricsRegistry } from './registerMetrics';
 export { decoders, type JsonDecoder } from './stream/decoders';
 export { Blacklist, TopicFilter, Whitelist } from './TopicFilter';
 export type {

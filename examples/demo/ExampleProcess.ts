@@ -15,9 +15,12 @@ export class ExampleProcess {
   readonly #child: ChildProcessByStdio<null, Readable, Readable>;
 
   /** `file` is the name of an example, such as "batches.ts". */
-  constructor(file: string, args: readonly string[]) {
+  constructor(file: string, args: readonly string[], env: NodeJS.ProcessEnv = {}) {
     const command = ['--require', require.resolve('tsx/cjs'), path.join(EXAMPLES, file), ...args];
-    this.#child = spawn(process.execPath, command, { stdio: ['ignore', 'pipe', 'pipe'] });
+    this.#child = spawn(process.execPath, command, {
+      stdio: ['ignore', 'pipe', 'pipe'],
+      env: { ...process.env, ...env },
+    });
     const kill = (): void => void this.#child.kill('SIGKILL');
     process.once('exit', kill);
     this.#child.once('close', () => process.off('exit', kill));

@@ -1,8 +1,7 @@
-import { parseBootstrapServers } from '../config/bootstrapServers';
-import type { ResolvedConfig } from '../config/configTable';
 import type { Claim } from '../Claim';
 import type { ConnectorError } from '../errors';
 import type { RebalanceTrigger } from '../events';
+import { bootstrapBrokers } from '../fetch/bootstrapBrokers';
 import { BrokerView } from '../fetch/BrokerView';
 import type { Tenure } from '../fetch/claimedPartition';
 import type { GroupMembership, GroupMembershipOptions } from '../group/GroupMembership';
@@ -70,7 +69,7 @@ export class CoordinatorMembership implements GroupMembership {
       pauseFor: (ms) => Promise.resolve(ms),
     });
     const { signal } = this.#runs;
-    this.#cluster = new BrokerView({ bootstrap: bootstrapOf(config), connect, signal });
+    this.#cluster = new BrokerView({ bootstrap: bootstrapBrokers(config), connect, signal });
     this.#session = new GroupSession({
       config,
       events,
@@ -120,6 +119,10 @@ export class CoordinatorMembership implements GroupMembership {
 
   get sessionState(): SessionState | null {
     return this.#session.state;
+  }
+
+  get lastHeartbeatMs(): number | null {
+    return this.#session.lease.provedAtMs;
   }
 
   get attempt(): Promise<void> {
@@ -275,17 +278,6 @@ export class CoordinatorMembership implements GroupMembership {
     this.#session.close();
     this.#store.close();
   }
-}
-
-/** Kafka 0.9 is the oldest that coordinates groups. It does not respond to ApiVersions. */
-const OLDEST_REGISTRATION_VERSION = 2;
-
-function bootstrapOf(config: ResolvedConfig): { host: string; port: number; registrationVersion: number }[] {
-  return parseBootstrapServers(config['bootstrap.servers'] ?? '').map(({ host, port }) => ({
-    host,
-    port,
-    registrationVersion: OLDEST_REGISTRATION_VERSION,
-  }));
 }
 
 function ownersOf(partitions: Claim['partitions']): Map<string, Map<number, string>> {

@@ -1,4 +1,4 @@
-import { describeGroupRequest } from '../kafka/describeGroup';
+import { describeGroupRequest } from '../kafka/describeGroups';
 import type { JoinGroupResponse } from '../kafka/groupMembership';
 import type { GroupSession } from './GroupSession';
 
@@ -30,7 +30,7 @@ export async function groupToLead(
 
   const { response } = await session.request('DescribeGroups', () => describeGroupRequest(group), limits);
   // The next rebalance has begun, which SyncGroup will report.
-  if (!response.isStable) return null;
+  if (response.state !== 'Stable') return null;
   // The id only looked like that of this member.
   if (leaderId !== memberId && response.members.some((member) => member.memberId === leaderId)) return null;
   return {

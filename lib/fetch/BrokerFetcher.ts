@@ -6,7 +6,7 @@ import type { Events } from '../events';
 import type { BrokerConnection } from '../kafka/BrokerConnection';
 import type { Codecs } from '../kafka/compression/codecs';
 import { NONE, OFFSET_OUT_OF_RANGE } from '../kafka/errorCodes';
-import { fetchRequest, type FetchAnswer, type FetchedPartition, type FetchVersion } from '../kafka/fetch';
+import { fetchRequest, type FetchAnswer, type FetchedPartition } from '../kafka/fetch';
 import { MessageCursor } from '../kafka/records/MessageCursor';
 import { scanMessageSet } from '../kafka/records/messageSet';
 import { keyOf, type PartitionTopicInfo } from '../stream/PartitionTopicInfo';
@@ -15,9 +15,9 @@ import { Wakeup } from '../util/Wakeup';
 import { WorkSlice } from '../util/WorkSlice';
 import { fetchFailure, isUnauthorized, partitionFailure, tooLarge } from './fetchErrors';
 import { FetchOrder, type RequestedPartition } from './FetchOrder';
-import { FetchPace } from './FetchPace';
+import { holdsBack, paceFor, type FetchPace } from './FetchPace';
 import { isAlive } from './isAlive';
-import { foundNothing } from './logEnds';
+import { foundNothing, readableEnd } from './logEnds';
 import { reviewTimeOf, type ReadSource } from './readSource';
 import { resetPositions } from './resetPositions';
 
@@ -69,6 +69,8 @@ export interface BrokerFetcherSettings {
  * ends at its first connection error and returns its partitions.
  */
 export class BrokerFetcher {
+  /** The fetch that has no response yet, and when the broker stops waiting for messages, by performance.now(). */
+  pending: { broker: string; asked: readonly RequestedPartition[]; dueMs: number } | null = null;
   readonly #settings: BrokerFetcherSettings;
   readonly #partitions = new FetchOrder();
   /** The chunks of the last response. Each of them keeps the whole response in memory. */
@@ -147,7 +149,7 @@ export class BrokerFetcher {
    * work.
    */
   async #round(connection: BrokerConnection, signal: AbortSignal): Promise<boolean> {
-    const { config, source } = this.#settings;
+    const { broker, config, events, source } = this.#settings;
     if (performance.now() >= this.#reviewAtMs) this.#review();
     const unknown = this.#partitions.all.filter((info) => info.fetchOffset === null && info.failure === null);
     if (unknown.length > 0) {
@@ -166,6 +168,7 @@ export class BrokerFetcher {
     const longestWaitMs = config['fetch.wait.max.ms'];
     const waitMs = { nothing: longestWaitMs, full: this.#shortWaitMs, 'too-much': SHORT_WAIT_MS }[leftOut];
     const startedMs = performance.now();
+    this.pending = { broker, asked, dueMs: startedMs + longestWaitMs };
     const response = await connection.request(
       fetchRequest(version, {
         maxWaitMs: Math.min(waitMs, longestWaitMs),
@@ -186,13 +189,14 @@ export class BrokerFetcher {
         ...(holdsBack(version) && { isHeldBack: () => this.#isHeldBack(startedMs, asked, signal) }),
       },
     );
-    if (response.errorCode !== NONE) throw fetchFailure(response.errorCode, this.#settings.broker);
-    const throttledMs = pace.adapt({
-      throttleMs: response.throttleMs,
-      tookMs: performance.now() - startedMs,
-      bytes: response.partitions.reduce((sum, { records }) => sum + records.length, 0),
-    });
-    if (response.throttleMs > 0) this.#settings.onThrottled(this.#settings.broker);
+    this.pending = null;
+    const { errorCode, throttleMs, partitions } = response;
+    if (errorCode !== NONE) throw fetchFailure(errorCode, broker);
+    const durationMs = performance.now() - startedMs;
+    const bytes = partitions.reduce((sum, { records }) => sum + records.length, 0);
+    events.measured('fetch', { durationMs, bytes, throttleMs });
+    const throttledMs = pace.adapt({ throttleMs, tookMs: durationMs, bytes });
+    if (throttleMs > 0) this.#settings.onThrottled(broker);
     const moved = await this.#accept(asked, response, signal);
     this.#shortWaitMs = moved ? SHORT_WAIT_MS : Math.min(longestWaitMs, this.#shortWaitMs * 2);
     const tookMs = performance.now() - startedMs;
@@ -254,6 +258,7 @@ export class BrokerFetcher {
       if (fetched.errorCode === NONE) {
         this.#settings.onRead(info);
         info.highWatermark = fetched.highWatermark;
+        info.readableEnd = readableEnd(fetched, this.#settings.config);
         if (fetched.preferredReplica >= 0) {
           moved = true;
           this.#partitions.remove(info);
@@ -374,15 +379,4 @@ export class BrokerFetcher {
       : new ConnectorError('BROKER_ERROR', text, { broker, cause });
     this.#giveBack(this.#partitions.all, error);
   }
-}
-
-/** Brokers from 0.9 to 2.0 enforce a quota by delaying the response itself. */
-function holdsBack(version: FetchVersion): boolean {
-  return version >= 1 && version <= 4;
-}
-
-/** Starts small if the broker may delay responses: a large one could be delayed for minutes. */
-function paceFor(version: FetchVersion, config: ResolvedConfig): FetchPace {
-  const mostBytes = config['fetch.max.bytes'];
-  return new FetchPace(holdsBack(version) ? config['fetch.message.max.bytes'] : mostBytes, mostBytes);
 }

@@ -1,7 +1,7 @@
 import { setMaxListeners } from 'node:events';
 
 import type { ResolvedConfig } from '../config/configTable';
-import type { ConnectorError } from '../errors';
+import { ConnectorError } from '../errors';
 import type { Events } from '../events';
 import { brokerAddress, type BrokerEndpoint } from '../kafka/brokerVersions';
 import type { Codecs } from '../kafka/compression/codecs';
@@ -18,7 +18,7 @@ import { LeaderFinder } from './LeaderFinder';
 import { findEnds } from './logEnds';
 import { lookUpOffsets } from './lookUpOffsets';
 import type { ReadSource } from './readSource';
-import { StalledPartitions } from './StalledPartitions';
+import { StalledPartitions, type Stall } from './StalledPartitions';
 
 /** How often we check whether a missing right has been granted. */
 const REFUSED_PAUSE_MS = 5_000;
@@ -48,7 +48,7 @@ export class ConsumerFetcherManager {
    * Topics that the client is not authorized to read, by topic and thread. Their streams have received the error, in
    * this epoch of this partition.
    */
-  readonly #unauthorized = new Map<string, { readonly info: PartitionTopicInfo; readonly epoch: number }>();
+  readonly #unauthorized = new Map<string, Stall & { readonly epoch: number }>();
   /** Partitions whose nearest replica has failed. Their leaders are not asked for it until the next review. */
   readonly #replicaFailed = new Set<PartitionTopicInfo>();
   /** All running loops. */
@@ -89,6 +89,24 @@ export class ConsumerFetcherManager {
   /** Aborted by `stop`, which also ends look-ups of offsets. */
   get stopped(): AbortSignal {
     return this.#stopping.signal;
+  }
+
+  /** The partitions that cannot be fetched at the moment. A silent broker counts long before its connection times out. */
+  get stalls(): Stall[] {
+    const overdue = [...this.#fetchers.values()].flatMap(({ pending }) => {
+      if (pending === null || pending.dueMs > performance.now()) return [];
+      const { broker, asked, dueMs } = pending;
+      const error = new ConnectorError(
+        'BROKER_UNREACHABLE',
+        `broker ${broker} has not responded to a fetch`,
+        { broker },
+      );
+      return asked.map(({ info }) => ({ info, error, sinceMs: dueMs }));
+    });
+    const all = [...overdue, ...this.#stalled.all, ...this.#unauthorized.values()];
+    return [...new Map(all.map((stall) => [stall.info, stall])).values()].filter(
+      ({ info }) => info.failure === null,
+    );
   }
 
   /** The first offset in the log of a partition, or the next offset after its end. */
@@ -207,7 +225,7 @@ export class ConsumerFetcherManager {
     // be read either, the stream receives that error instead.
     if (info.failure === null && (reported === undefined || reported.epoch !== reported.info.epoch)) {
       const { epoch } = info;
-      this.#unauthorized.set(key, { info, epoch });
+      this.#unauthorized.set(key, { info, epoch, error, sinceMs: performance.now() });
       info.queue.put({ kind: 'unauthorized', info, epoch, error });
     }
     void delay(REFUSED_PAUSE_MS, this.#stopping.signal).then(() => this.#leaderFinder.add([info]));

@@ -1,3 +1,6 @@
+import type { ResolvedConfig } from '../config/configTable';
+import type { FetchVersion } from '../kafka/fetch';
+
 /** We request only as much as a quota delays for about this long: the smaller the response, the sooner it arrives. */
 const WANTED_HOLD_MS = 1_000;
 /** After a throttled response without messages, the next fetch requests this many times less. */
@@ -35,4 +38,15 @@ export class FetchPace {
     this.#limitBytes = Math.max(1, Math.min(this.#mostBytes, Math.floor(next)));
     return Math.max(0, throttleMs - tookMs);
   }
+}
+
+/** Brokers from 0.9 to 2.0 enforce a quota by delaying the response itself. */
+export function holdsBack(version: FetchVersion): boolean {
+  return version >= 1 && version <= 4;
+}
+
+/** Starts small if the broker may delay responses: a large one could be delayed for minutes. */
+export function paceFor(version: FetchVersion, config: ResolvedConfig): FetchPace {
+  const mostBytes = config['fetch.max.bytes'];
+  return new FetchPace(holdsBack(version) ? config['fetch.message.max.bytes'] : mostBytes, mostBytes);
 }

@@ -8,11 +8,12 @@ import { Wakeup } from '../util/Wakeup';
 export const PATIENCE_MS = 5_000;
 const LOOK_MS = 500;
 
-interface Stall {
+/** Why a partition cannot be fetched. */
+export interface Stall {
+  readonly info: PartitionTopicInfo;
   /** By performance.now(). */
   sinceMs: number;
   error: ConnectorError;
-  isLogged: boolean;
 }
 
 /**
@@ -21,7 +22,7 @@ interface Stall {
  */
 export class StalledPartitions {
   readonly #logger: Logger;
-  readonly #partitions = new Map<PartitionTopicInfo, Stall>();
+  readonly #partitions = new Map<PartitionTopicInfo, Stall & { isLogged: boolean }>();
   /** Wakes the loop when a partition has been added. */
   readonly #wakeup = new Wakeup();
 
@@ -29,11 +30,15 @@ export class StalledPartitions {
     this.#logger = logger;
   }
 
+  get all(): Stall[] {
+    return [...this.#partitions.values()];
+  }
+
   /** Adds a partition, and returns how long it has been stalled. */
   add(info: PartitionTopicInfo, error: ConnectorError): number {
     const nowMs = performance.now();
     const known = this.#partitions.get(info);
-    if (known === undefined) this.#partitions.set(info, { sinceMs: nowMs, error, isLogged: false });
+    if (known === undefined) this.#partitions.set(info, { info, sinceMs: nowMs, error, isLogged: false });
     else known.error = error;
     this.#wakeup.wake();
     return nowMs - (known?.sinceMs ?? nowMs);

@@ -56,8 +56,12 @@ export function foundNothing(
     response.find((one) => one === fetched || one.records.length > 0) === fetched &&
     (fetched.records.length === 0 || info.fetchSizeBytes >= config['fetch.max.bytes']);
   // A replica, or a leader that was just elected, may not serve everything up to the end yet.
-  const served =
-    config['isolation.level'] === 'read_committed' ? fetched.lastStableOffset : fetched.highWatermark;
+  const served = readableEnd(fetched, config);
   if (hadSpace && served >= info.endOffset) info.endOffset = Math.min(info.endOffset, info.fetchOffset);
   info.queue.onChunk();
+}
+
+/** Up to where the broker serves messages to this client. */
+export function readableEnd(fetched: FetchedPartition, config: ResolvedConfig): number {
+  return config['isolation.level'] === 'read_committed' ? fetched.lastStableOffset : fetched.highWatermark;
 }

@@ -18,12 +18,14 @@ const ID_RETRY_MS = 200;
 const LEAST_DELAY_MS = 5_000;
 
 /** The `ephemeralOwner` of a persistent node. */
-const NO_SESSION = '0x0';
+export const NO_SESSION = '0x0';
 
 /** A registered member. */
 export interface RegisteredMember extends Registration {
   /** The id of the ZooKeeper transaction that registered it. */
   readonly registeredBy: bigint;
+  /** False for a persistent node, which belongs to no process. */
+  readonly isLive: boolean;
 }
 
 /** The members of the group: `/consumers/[group]/ids`. */
@@ -96,13 +98,14 @@ export class ConsumerRegistry {
       const path = this.#paths.id(id);
       const node = await this.#session.read(path);
       if (node === null) return null;
-      if (node.ephemeralOwner === NO_SESSION) {
+      const isLive = node.ephemeralOwner !== NO_SESSION;
+      if (!isLive) {
         this.#logger.warn(
           `${path} belongs to no session, for example after a copy of ZooKeeper: ` +
             'nobody reads the partitions assigned to this member. Delete the node',
         );
       }
-      return [id, { ...decodeRegistration(node.data, path), registeredBy: node.createdBy }] as const;
+      return [id, { ...decodeRegistration(node.data, path), registeredBy: node.createdBy, isLive }] as const;
     });
     return new Map(registrations.filter((entry) => entry !== null));
   }

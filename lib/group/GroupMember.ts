@@ -1,10 +1,10 @@
-import { parseBootstrapServers } from '../config/bootstrapServers';
 import type { ResolvedConfig } from '../config/configTable';
-import type { BrokerEndpoint } from '../kafka/brokerVersions';
+import { bootstrapBrokers } from '../fetch/bootstrapBrokers';
 import type { Connect } from '../kafka/metadataFromAnyOf';
 import type { Logger } from '../logger';
 import type { OffsetStore } from '../offsets/OffsetStore';
 import { offsetStoreOf } from '../offsets/offsetStoreOf';
+import type { TopicPartition } from '../types';
 import { inParallel } from '../util/inParallel';
 import { BROKER_TOPICS_PATH, GroupPaths } from '../zookeeper/paths';
 import type { SessionState, ZookeeperSession } from '../zookeeper/ZookeeperSession';
@@ -76,6 +76,7 @@ export class GroupMember {
   readonly #registry: ConsumerRegistry;
   /** Topics that no filter selects. */
   readonly #excluded: readonly string[];
+  #lastPlan: Pick<Plan, 'assignment' | 'members'> | null = null;
 
   private constructor(options: GroupMemberOptions, session: ZookeeperSession, paths: GroupPaths) {
     this.session = session;
@@ -86,7 +87,7 @@ export class GroupMember {
       logger,
       signal,
       protocol: config['security.protocol'],
-      bootstrap: bootstrapOf(config),
+      bootstrap: bootstrapBrokers(config),
     });
     this.ownership = new PartitionOwnership(session, paths, options.ownersMade);
     this.offsets = offsetStoreOf({ config, session, paths, cluster: this.cluster, logger });
@@ -149,6 +150,7 @@ export class GroupMember {
       warnOfEmptyFilter(logger, subscription);
     }
     const assignment = this.#assign(topics);
+    this.#lastPlan = { assignment, members };
     const mine: AssignedPartition[] = [];
     for (const [topic, owners] of assignment) {
       for (const [partition, thread] of owners) {
@@ -156,6 +158,25 @@ export class GroupMember {
       }
     }
     return { mine, assignment, topics, members, inputs: comparable(members, partitions), wasMissing };
+  }
+
+  /** The partitions that the last plan gives to others, but that no live member has claimed. One request per shared topic. */
+  async unowned(): Promise<TopicPartition[]> {
+    if (this.#lastPlan === null) return [];
+    const { assignment, members } = this.#lastPlan;
+    const lists = await inParallel(assignment, async ([topic, threads]) => {
+      const owners = Array.from(threads, ([partition, thread]) => ({
+        partition,
+        id: consumerOfThread(thread),
+      }));
+      const others = owners.filter(({ id }) => id !== this.#options.consumerId);
+      if (others.length === 0) return [];
+      const claimed = new Set(await this.session.children(this.#paths.ownersOf(topic)));
+      return others
+        .filter(({ partition, id }) => !claimed.has(String(partition)) || members.get(id)?.isLive === false)
+        .map(({ partition }) => ({ topic, partition }));
+    });
+    return lists.flat();
   }
 
   /**
@@ -202,19 +223,6 @@ export class GroupMember {
 function isSubscribed(topics: readonly TopicToAssign[], consumerId: string): boolean {
   const lists = new Set(topics.map(({ threads }) => threads));
   return [...lists].some((threads) => threads.some((thread) => consumerOfThread(thread) === consumerId));
-}
-
-/** Brokers in KRaft mode are newer than any that registers in ZooKeeper. */
-const KRAFT_REGISTRATION_VERSION = 5;
-
-function bootstrapOf(config: ResolvedConfig): BrokerEndpoint[] {
-  const servers = config['bootstrap.servers'];
-  if (servers === undefined) return [];
-  return parseBootstrapServers(servers).map(({ host, port }) => ({
-    host,
-    port,
-    registrationVersion: KRAFT_REGISTRATION_VERSION,
-  }));
 }
 
 function comparable(

@@ -3,6 +3,7 @@ import type { Consumption } from '../Consumption';
 import type { Events, RebalanceTrigger } from '../events';
 import type { Connect } from '../kafka/metadataFromAnyOf';
 import type { Logger } from '../logger';
+import type { TopicPartition } from '../types';
 import type { SessionState } from '../zookeeper/sessionTypes';
 import type { OpenSession } from './openSessionWith';
 import type { RebalanceCallbacks } from './RebalanceCallbacks';
@@ -25,10 +26,14 @@ export interface GroupMembershipOptions {
 export interface GroupMembership {
   /** Null while there is no session. */
   readonly sessionState: SessionState | null;
+  /** When the last confirmed heartbeat was sent, by performance.now(). */
+  readonly lastHeartbeatMs: number | null;
   /** Resolves when no rebalance attempt runs; immediately for the application's rebalance listener. */
   readonly attempt: Promise<void>;
   /** Joins the group. Resolves after the first successful rebalance, or after `rebalance.max.retries` attempts while more follow. */
   join(): Promise<void>;
+  /** The partitions that other members have failed to claim. A coordinator removes such members itself. */
+  findUnowned?(): Promise<TopicPartition[]>;
   /** Requests a rebalance. */
   trigger(trigger: RebalanceTrigger): void;
   /** Stops, commits, releases, and leaves the group, in bounded time. Never rejects. */

@@ -30,6 +30,10 @@ export class Membership {
     return this.#member?.session.state ?? null;
   }
 
+  get lastHeartbeatMs(): number | null {
+    return this.#session?.lease.provedAtMs ?? null;
+  }
+
   /** The member, if its session may be alive. */
   get current(): GroupMember | null {
     const state = this.sessionState;

@@ -45,6 +45,10 @@ const ELECTION_CODES: readonly unknown[] = [
   NOT_COORDINATOR,
 ];
 
+export function isElection({ context }: ConnectorError): boolean {
+  return ELECTION_CODES.includes(context.brokerCode);
+}
+
 export function kindOfFailure({ code }: ConnectorError): FailureKind {
   return KINDS[code] ?? 'contention';
 }
@@ -70,9 +74,7 @@ export function pauseAfter(
 export function logFailure(logger: Logger, error: ConnectorError, failingMs: number): void {
   // The loss of the session has already been logged. A coordinator needs a moment after it has been elected.
   const isRoutine =
-    kindOfFailure(error) === 'contention' ||
-    error.code === 'SESSION_LOST' ||
-    ELECTION_CODES.includes(error.context.brokerCode);
+    kindOfFailure(error) === 'contention' || error.code === 'SESSION_LOST' || isElection(error);
   if (isRoutine && failingMs < PATIENCE_MS)
     logger.info('a rebalance attempt failed; trying again', { error });
   else logger.warn('the rebalance keeps failing; trying again until it succeeds', { error });

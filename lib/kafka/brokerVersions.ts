@@ -1,4 +1,6 @@
 import { ConnectorError } from '../errors';
+import { CONSUMER_GROUP_DESCRIBE_API_KEY } from './consumerGroupDescribe';
+import { DELETE_GROUPS_API_KEY } from './deleteGroups';
 import { errorName } from './errorNames';
 import { FETCH_API_KEY, type FetchVersion } from './fetch';
 import {
@@ -17,9 +19,6 @@ import type { ApiVersionsAnswer } from './apiVersions';
 import { OFFSET_COMMIT_API_KEY, type OffsetCommitVersion } from './offsetCommit';
 import { OFFSET_FETCH_API_KEY, type OffsetFetchVersion } from './offsetFetch';
 import { SASL_AUTHENTICATE_API_KEY, SASL_HANDSHAKE_API_KEY } from './sasl/saslRequests';
-
-export const DELETE_GROUPS_API_KEY = 42;
-export const CONSUMER_GROUP_DESCRIBE_API_KEY = 69;
 
 /** A broker's address, and what is known about the broker. */
 export interface BrokerEndpoint {

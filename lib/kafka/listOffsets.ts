@@ -7,8 +7,8 @@ export type ListOffsetsVersion = 0 | 1 | 2;
 export interface OffsetQuery {
   readonly topic: string;
   readonly partition: number;
-  /** The first offset in the log, or the offset after the last message that can be read. */
-  readonly time: 'smallest' | 'largest';
+  /** The first offset in the log, the offset after the last message that can be read, or (since version 1) a timestamp. */
+  readonly time: 'smallest' | 'largest' | number;
 }
 
 export interface ListedOffset extends PartitionAnswer {
@@ -43,7 +43,7 @@ export function listOffsetsRequest(
       if (version === 2) writer.int8(ISOLATION_LEVELS[isolationLevel]);
       writeByTopic(writer, queries, (query) => {
         writer.int32(query.partition);
-        writer.int64(TIMES[query.time]);
+        writer.int64(typeof query.time === 'number' ? query.time : TIMES[query.time]);
         if (version === 0) writer.int32(1);
       });
     },

@@ -51,6 +51,25 @@ export function offsetFetchRequest(
   };
 }
 
+/** Reads all committed offsets of a group, which needs version 2. */
+export function allOffsetsRequest(
+  group: string,
+): KafkaRequest<{ readonly partitions: readonly StoredPartition[]; readonly errorCode: number }> {
+  return {
+    apiKey: OFFSET_FETCH_API_KEY,
+    apiVersion: 2,
+    name: 'OffsetFetch v2',
+    write(writer) {
+      writer.string(group);
+      writer.int32(-1); // all topics
+    },
+    read: (reader) => ({
+      partitions: readByTopic(reader, LEAST_PARTITION_BYTES, (topic) => readPartition(reader, topic)),
+      errorCode: reader.int16(),
+    }),
+  };
+}
+
 function readPartition(reader: ByteReader, topic: string): StoredPartition {
   const partition = reader.int32();
   const offset = (BigInt(reader.int32()) << 32n) | BigInt(reader.int32() >>> 0);

@@ -3,6 +3,7 @@ import { inspect } from 'node:util';
 import { ConnectorError } from '../errors';
 import { silentLogger, type Logger } from '../logger';
 import { errorText } from '../util/errorText';
+import { printable } from '../util/printable';
 
 /**
  * The default logger. Writes warnings and errors to the console, one line each, that can be understood without this
@@ -10,7 +11,7 @@ import { errorText } from '../util/errorText';
  */
 export function consoleLogger(group: string): Logger {
   const lineOf = (message: string, fields?: object): string =>
-    `[zookeeper-consumer-connector] group ${group}: ${messageLine(message, fields)}`;
+    printable(`[zookeeper-consumer-connector] group ${group}: ${messageLine(message, fields)}`);
   return {
     ...silentLogger,
     warn: (message, fields) => console.warn(lineOf(message, fields)),
@@ -19,7 +20,7 @@ export function consoleLogger(group: string): Logger {
 }
 
 /** Appends the text of the error, and each other field with its name. */
-function messageLine(message: string, fields: object = {}): string {
+export function messageLine(message: string, fields: object = {}): string {
   const { error, ...others } = fields as { readonly error?: unknown };
   const details = Object.entries(others).map(([name, value]) => `${name} ${inspect(value, INLINE)}`);
   const more = details.length === 0 ? '' : ` (${details.join(', ')})`;

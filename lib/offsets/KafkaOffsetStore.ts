@@ -298,7 +298,7 @@ export class KafkaOffsetStore implements OffsetStore {
 }
 
 /** A negative offset means that none is stored. */
-function positionIn({ topic, partition, offset }: StoredPartition): number | null | ConnectorError {
+export function positionIn({ topic, partition, offset }: StoredPartition): number | null | ConnectorError {
   if (offset < 0n) return null;
   if (offset <= BigInt(Number.MAX_SAFE_INTEGER)) return Number(offset);
   const text = `the offset stored in Kafka for ${topic}/${partition} is ${offset}, more than 2^53-1`;

@@ -53,13 +53,20 @@ export class OffsetCommits {
       if (this.#isOwned(info)) due.push(one);
       else if (isNew) failures.push(noLongerOwned(info));
     }
+    const startedMs = performance.now();
     const errors = await errorsOf(store, due, options);
+    if (due.length > 0)
+      this.#events.measured('commit', {
+        durationMs: performance.now() - startedMs,
+        hasFailed: errors.size > 0,
+      });
     const stored: NextOffset[] = [];
     for (const { info, nextOffset, jumps } of due) {
       const key = keyOf(info);
       if (errors.has(key)) {
         info.notStored(nextOffset);
         failures.push(errors.get(key));
+        info.commitFailure = errors.get(key);
       } else {
         info.stored(nextOffset, jumps);
         stored.push({ topic: info.topic, partition: info.partition, nextOffset });

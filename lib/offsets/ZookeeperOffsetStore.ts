@@ -63,7 +63,7 @@ export class ZookeeperOffsetStore implements OffsetStore {
 }
 
 /** A negative number means that no offset is stored, as for the Scala connector. */
-function positionIn(data: Buffer, path: string): number | null | ConnectorError {
+export function positionIn(data: Buffer, path: string): number | null | ConnectorError {
   try {
     const offset = decodeOffset(data, path);
     return offset < 0 ? null : offset;

@@ -28,7 +28,7 @@ export function partitionGiven<T extends TopicPartition>(entry: T, wanted: strin
 
 /** @throws ConnectorError OFFSET_INVALID for an invalid position */
 export function assertOffset(
-  call: 'commitOffsets' | 'seek',
+  call: 'commitOffsets' | 'seek' | 'importOffsets',
   { topic, partition }: TopicPartition,
   nextOffset: number,
 ): void {

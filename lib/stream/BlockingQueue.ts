@@ -55,6 +55,9 @@ export type Chunk = MessageChunk | ResetChunk | FailureChunk | UnauthorizedChunk
  * its limit by one chunk per partition (and by one more per partition that was paused during delivery).
  */
 export class BlockingQueue {
+  /** The messages that were read from its chunks, and the bytes of their keys and values. */
+  recordsRead = 0;
+  bytesRead = 0;
   /** Oldest first. */
   #chunks: Chunk[] = [];
   /** `queued.max.message.chunks` */
@@ -116,6 +119,11 @@ export class BlockingQueue {
     this.onSpace();
   }
 
+  count({ key, value }: MessageFields): void {
+    this.recordsRead += 1;
+    this.bytesRead += (key === null ? 0 : key.length) + (value === null ? 0 : value.length);
+  }
+
   #has(info: PartitionTopicInfo): boolean {
     return this.#chunks.some((chunk) => chunk.info === info);
   }
@@ -148,7 +156,10 @@ export function advanceBeforeEnd({
 }: MessageChunk): 'message' | 'end of chunk' | 'end of loop' {
   if (failure !== undefined) throw failure;
   if (!cursor.advance()) return 'end of chunk';
-  if (cursor.offset < info.endOffset) return 'message';
+  if (cursor.offset < info.endOffset) {
+    info.queue.count(cursor);
+    return 'message';
+  }
   cursor.stepBack();
   return 'end of loop';
 }

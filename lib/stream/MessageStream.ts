@@ -292,6 +292,17 @@ export class MessageStream<K, V> implements KafkaStream<K, V>, LoopSource {
     return this.#forEach?.isWaiting ?? this.#waiter !== null;
   }
 
+  /** What the application is doing with the stream, for the health check. */
+  get activity(): Record<'hasLoop' | 'isPaused' | 'isLeftOut', boolean> &
+    Pick<RunningForEach, 'oldestTasks'> {
+    return {
+      hasLoop: this.#loop !== null,
+      isPaused: this.#delivery.paused,
+      isLeftOut: this.#ends.isLeftOut,
+      oldestTasks: this.#forEach?.oldestTasks ?? [],
+    };
+  }
+
   /** The message that the running loop is processing (of a batch, the last one); null if there is none. */
   inProgress(which: Selection): (TopicPartition & { readonly offset: number }) | null {
     return this.#loop === null ? null : this.#delivery.inProgress(which);

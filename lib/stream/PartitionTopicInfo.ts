@@ -37,10 +37,14 @@ export class PartitionTopicInfo implements TopicPartition {
    * was lost.
    */
   readonly #unconfirmed = new Set<number>();
+  /** Why the last commit has failed; null if it has not. */
+  commitFailure: unknown = null;
   /** How often the position has jumped (by a seek or reset). */
   jumps = 0;
   /** The offset after the last message of the partition, as of the last fetch. */
   highWatermark = -1;
+  /** The end for the lag: with `read_committed` the last stable offset. Also updated while nothing is fetched. */
+  readableEnd = -1;
   /** Increased when the position jumps. Chunks and messages of an earlier epoch no longer count. */
   epoch = 0;
   /** Whether the application has paused the partition. Survives rebalances. */
@@ -188,6 +192,7 @@ export class PartitionTopicInfo implements TopicPartition {
   foundStored(offset: number | null): void {
     this.storedOffset = offset;
     this.#unconfirmed.clear();
+    this.commitFailure = null;
   }
 
   /** Whether the store can contain this position without another member having written it. */

@@ -4,7 +4,7 @@ import PQueue from 'p-queue';
  * Requests in flight at once: enough to hide the round trips, and few enough for the recursion of
  * node-zookeeper-client, which is one level per response.
  */
-const MOST_IN_FLIGHT = 200;
+export const MOST_IN_FLIGHT = 200;
 
 /**
  * Sends one request per item, pipelined. Returns the results in the order of the items. Waits until all requests have

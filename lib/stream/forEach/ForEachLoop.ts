@@ -1,5 +1,6 @@
 import { ConnectorError } from '../../errors';
 import type { Logger } from '../../logger';
+import type { Message } from '../../types';
 import type { BlockingQueue } from '../BlockingQueue';
 import type { Lease } from '../Delivery';
 import type { EventLoopTurn } from '../EventLoopTurn';
@@ -7,7 +8,7 @@ import { ALL, keyOf, shortList, type PartitionTopicInfo, type Selection } from '
 import { PartitionWork } from './PartitionWork';
 import type { Plan } from './plans';
 import { runTask, type Outcome, type TaskOwner } from './runTask';
-import { SLOW_CHECK_MS, SlowTasks } from './SlowTasks';
+import { SLOW_CHECK_MS, slowestOf, SlowTasks } from './SlowTasks';
 import type { Task } from './Task';
 
 const STATE_AFTER = {
@@ -42,7 +43,7 @@ export interface ForEachSource {
 /** What the stream needs from the loop, whatever its items are. */
 export type RunningForEach = Pick<
   ForEachLoop<unknown, unknown>,
-  'isWaiting' | 'wake' | 'abort' | 'stop' | 'drained' | 'interrupt' | 'close'
+  'isWaiting' | 'oldestTasks' | 'wake' | 'abort' | 'stop' | 'drained' | 'interrupt' | 'close'
 >;
 
 /**
@@ -101,6 +102,15 @@ export class ForEachLoop<Item, Raw> implements TaskOwner {
   get isWaiting(): boolean {
     if (this.#state === 'running' && this.#runningCount < this.#plan.concurrency) return true;
     return this.#select(ALL).some(({ running }) => running.some((task) => task.waitsForRetry));
+  }
+
+  /** The oldest running task of each partition. */
+  get oldestTasks(): Pick<Message, 'topic' | 'partition' | 'offset'>[] {
+    return this.#select(ALL).flatMap((work) => {
+      const { topic, partition } = work.info;
+      const task = slowestOf(work);
+      return task === undefined ? [] : { topic, partition, offset: task.offset };
+    });
   }
 
   get isProved(): boolean {

@@ -28,7 +28,7 @@ export class SlowTasks {
 
   /** Called every {@link SLOW_CHECK_MS} for each partition. */
   check(partition: PartitionWork): void {
-    const task = partition.oldest?.state === 'running' ? partition.oldest : partition.running[0];
+    const task = slowestOf(partition);
     const seen = this.#sightings.get(partition);
     if (seen === undefined || seen.task !== task) {
       if (seen?.task.state === 'done' && seen.task.lastError === undefined) {
@@ -49,6 +49,11 @@ export class SlowTasks {
     if (error === undefined) this.#logger.warn(text);
     else this.#logger.warn(`${text}. Its last attempt failed`, { error });
   }
+}
+
+/** The running task that holds up the partition. */
+export function slowestOf({ oldest, running }: PartitionWork): Task | undefined {
+  return oldest?.state === 'running' ? oldest : running[0];
 }
 
 function consequenceOf({ isVoid }: Task, { isFull }: PartitionWork): string {

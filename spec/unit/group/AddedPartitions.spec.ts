@@ -16,7 +16,7 @@ function planOf(partitions: readonly number[], members: Readonly<Record<string, 
     members: new Map(
       Object.entries(members).map(([id, registeredBy]) => [
         id,
-        { path: '', pattern: 'static', subscription: new Map([['t', 1]]), registeredBy },
+        { path: '', pattern: 'static', subscription: new Map([['t', 1]]), registeredBy, isLive: true },
       ]),
     ),
     inputs: '',

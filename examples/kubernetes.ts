@@ -1,0 +1,55 @@
+/**
+ * A consumer that serves probes for Kubernetes and metrics for Prometheus, on PORT (default 8080). It needs prom-client, and
+ * takes the same arguments as ConsumerGroupExample.ts. docs/monitoring.md has the lines for the pod.
+ */
+import { once } from 'node:events';
+import { createServer, type ServerResponse } from 'node:http';
+import type { AddressInfo } from 'node:net';
+
+import { register } from 'prom-client';
+import { registerMetrics, ZookeeperConsumerConnector } from 'zookeeper-consumer-connector';
+import { runExample, type Arguments } from './runExample';
+
+async function main({ config, topic, threads }: Arguments): Promise<void> {
+  const connector = new ZookeeperConsumerConnector(config);
+  for (const signal of ['SIGINT', 'SIGTERM']) process.on(signal, () => void connector.shutdown());
+  registerMetrics(connector, register);
+
+  const server = createServer(({ url }, response) => void respond(connector, url, response));
+  await once(server.listen(Number(process.env['PORT'] ?? 8080)), 'listening');
+  console.error(`serving /live, /ready and /metrics on port ${(server.address() as AddressInfo).port}`);
+  try {
+    const streams = await connector.createMessageStreams({ [topic]: threads });
+    const loops = streams
+      .get(topic)
+      ?.map((stream) =>
+        stream.forEach(({ partition, offset }) => console.log(`${topic}/${partition}  ${offset}`)),
+      );
+    await Promise.all(loops ?? []);
+  } finally {
+    await connector.shutdown();
+    server.close();
+  }
+}
+
+async function respond(
+  connector: ZookeeperConsumerConnector,
+  url: string | undefined,
+  response: ServerResponse,
+): Promise<void> {
+  if (url === '/metrics') {
+    response.writeHead(200, { 'content-type': register.contentType }).end(await register.metrics());
+  } else if (url === '/ready' || url === '/live') {
+    const health = connector.health();
+    // A restart helps only if this process is stuck. In an outage of the servers, the connector recovers by itself.
+    const isFine =
+      url === '/ready' ? health.ok : !health.problems.some(({ code }) => code === 'STREAM_STALLED');
+    response
+      .writeHead(isFine ? 200 : 503, { 'content-type': 'application/json' })
+      .end(JSON.stringify(health));
+  } else {
+    response.writeHead(404).end();
+  }
+}
+
+void runExample('Consumes a topic, and serves health and metrics over HTTP.', main);

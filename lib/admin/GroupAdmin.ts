@@ -1,0 +1,166 @@
+import { ConnectorError } from '../errors';
+import { LogDeduplicator } from '../logging/LogDeduplicator';
+import { assertOffset, partitionsGiven } from '../offsets/partitionArguments';
+import type { NextOffset } from '../types';
+import { delay } from '../util/delay';
+import { setUpAdmin } from './setUpAdmin';
+import { assertGroup, assertOptions } from './arguments';
+import { withCluster, type AdminSetup, type ClusterAccess } from './cluster/ClusterAccess';
+import { deleteGroup } from './deleteGroup';
+import { describeGroup, listGroups } from './describe';
+import { LagHistory } from './LagHistory';
+import { exportOffsets, importOffsets, resetOffsets } from './offsets';
+import type {
+  AdminOptions,
+  AdminSettings,
+  DeletedGroup,
+  GroupDescription,
+  GroupList,
+  OffsetReset,
+  ResetOptions,
+  Verification,
+} from './types';
+import { verifyGroup } from './verify';
+
+const DEFAULT_INTERVAL_MS = 2_000;
+
+/**
+ * Inspects and repairs consumer groups, in ZooKeeper and at the brokers' coordinators. Each call opens and closes its own
+ * connections, so there is nothing to shut down.
+ *
+ * ```ts
+ * const admin = new GroupAdmin({ 'zookeeper.connect': 'localhost:2181' });
+ * const { lag, lagSeconds } = await admin.describeGroup('my-group');
+ * ```
+ */
+export class GroupAdmin {
+  readonly #setup: AdminSetup;
+
+  /** @throws ConnectorError CONFIG_INVALID */
+  constructor(settings: AdminSettings, options: AdminOptions = {}) {
+    this.#setup = setUpAdmin(settings, options);
+  }
+
+  /** All groups, the largest lag first. With `topic`, only those that read it, with their lag in it. */
+  async listGroups(options: { readonly topic?: string | undefined } = {}): Promise<GroupList> {
+    assertOptions('listGroups', options, ['topic']);
+    return withCluster(this.#setup, (access) => listGroups(access, options.topic));
+  }
+
+  /**
+   * The offset, lag and owner of each partition.
+   *
+   * @throws ConnectorError GROUP_NOT_FOUND
+   */
+  describeGroup(group: string): Promise<GroupDescription> {
+    return this.#call(group, describeGroup);
+  }
+
+  /** Repeats `listGroups`, and adds the trend. After the first round, failures are logged and the watch continues. */
+  async *watchGroups(
+    options: { readonly topic?: string | undefined; readonly intervalMs?: number | undefined } = {},
+  ): AsyncIterableIterator<GroupList> {
+    assertOptions('watchGroups', options, ['topic', 'intervalMs']);
+    const history = new LagHistory();
+    yield* this.#watch(
+      async (access) => history.ofList(await listGroups(access, options.topic), performance.now()),
+      options.intervalMs,
+    );
+  }
+
+  /** The same for `describeGroup`. It also marks the partitions that stand still. */
+  async *watchGroup(
+    group: string,
+    options: { readonly intervalMs?: number | undefined } = {},
+  ): AsyncIterableIterator<GroupDescription> {
+    assertGroup(group);
+    assertOptions('watchGroup', options, ['intervalMs']);
+    const history = new LagHistory();
+    yield* this.#watch(
+      async (access) => history.ofGroup(await describeGroup(access, group), performance.now()),
+      options.intervalMs,
+    );
+  }
+
+  /**
+   * Checks that each partition has exactly one live owner, the one that the assignor chose, and finds stale nodes.
+   *
+   * @throws ConnectorError GROUP_NOT_FOUND
+   */
+  verifyGroup(group: string): Promise<Verification> {
+    return this.#call(group, verifyGroup);
+  }
+
+  /**
+   * Plans new offsets for a stopped group. With `execute`, writes them to every store that holds offsets of the group, and
+   * reads them back.
+   *
+   * @throws ConnectorError GROUP_ACTIVE, COMMIT_FAILED
+   */
+  async resetOffsets(group: string, options: ResetOptions): Promise<OffsetReset> {
+    assertOptions('resetOffsets', options, ['topics', 'to', 'execute']);
+    if (options.topics !== 'all') {
+      partitionsGiven(
+        options.topics.filter((one) => typeof one !== 'string'),
+        'topics takes names and { topic, partition }',
+      );
+    }
+    return this.#call(group, (access) => resetOffsets(access, group, options));
+  }
+
+  /**
+   * The committed offsets of a group.
+   *
+   * @throws ConnectorError GROUP_NOT_FOUND; CONFIG_INVALID if the stores differ and `offsets.storage` is not set
+   */
+  exportOffsets(group: string): Promise<NextOffset[]> {
+    return this.#call(group, exportOffsets);
+  }
+
+  /** Like `resetOffsets`, with an offset for each partition. It writes them unless `execute` is false. */
+  async importOffsets(
+    group: string,
+    offsets: Iterable<NextOffset>,
+    options: { readonly execute?: boolean } = {},
+  ): Promise<OffsetReset> {
+    assertOptions('importOffsets', options, ['execute']);
+    const given = partitionsGiven(offsets, 'importOffsets takes a list of { topic, partition, nextOffset }');
+    for (const at of given) assertOffset('importOffsets', at, at.nextOffset);
+    return this.#call(group, (access) => importOffsets(access, group, given, options.execute ?? true));
+  }
+
+  /**
+   * Deletes a stopped group with its offsets: from both stores, or only from that of `offsets.storage`.
+   *
+   * @throws ConnectorError GROUP_NOT_FOUND, GROUP_ACTIVE
+   */
+  deleteGroup(group: string): Promise<DeletedGroup> {
+    return this.#call(group, deleteGroup);
+  }
+
+  async #call<T>(group: string, work: (access: ClusterAccess, group: string) => Promise<T>): Promise<T> {
+    assertGroup(group);
+    return withCluster(this.#setup, (access) => work(access, group));
+  }
+
+  async *#watch<T>(
+    work: (access: ClusterAccess) => Promise<T>,
+    intervalMs = DEFAULT_INTERVAL_MS,
+  ): AsyncGenerator<T> {
+    const { signal } = this.#setup;
+    const repeated = new LogDeduplicator(this.#setup.logger);
+    const { logger } = repeated;
+    for (let isFirst = true; ; isFirst = false) {
+      repeated.beginRound();
+      try {
+        yield await withCluster({ ...this.#setup, logger }, work);
+        repeated.endRound();
+      } catch (error) {
+        if (signal.aborted) return;
+        if (isFirst || !ConnectorError.is(error)) throw error;
+        logger.warn('the figures cannot be updated; trying again', { error });
+      }
+      await delay(intervalMs, signal);
+    }
+  }
+}

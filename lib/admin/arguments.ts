@@ -1,0 +1,63 @@
+import { types } from 'node:util';
+
+import { MAX_INT } from '../config/settingTypes';
+import { shownValue } from '../util/shownValue';
+import { faultsOfNames, wrongArguments } from '../util/wrongArguments';
+
+/* JavaScript callers can pass anything. */
+
+const MAX_GROUP_BYTES = 0x7fff;
+
+function check(isRight: boolean, name: string, value: unknown, expected: string): void {
+  if (!isRight) throw wrongArguments([`${name}: got ${shownValue(value)}; expected ${expected}`]);
+}
+
+export function assertGroup(group: unknown): void {
+  const isName = typeof group === 'string' && group !== '' && Buffer.byteLength(group) <= MAX_GROUP_BYTES;
+  check(isName, 'group', group, 'the name of a group');
+}
+
+export function assertMilliseconds(name: string, ms: unknown): void {
+  check(typeof ms === 'number' && ms >= 1 && ms <= MAX_INT, name, ms, `milliseconds from 1 to ${MAX_INT}`);
+}
+
+const OPTIONS = {
+  topic: (value: unknown) =>
+    check(value === undefined || typeof value === 'string', 'topic', value, 'the name of a topic'),
+  intervalMs: (value: unknown) => assertMilliseconds('intervalMs', value ?? 1),
+  execute: (value: unknown) =>
+    check(value === undefined || typeof value === 'boolean', 'execute', value, 'true or false'),
+  topics: (value: unknown) =>
+    check(
+      value === 'all' || (Array.isArray(value) && value.length > 0),
+      'topics',
+      value,
+      "'all', or a list of topics and { topic, partition }",
+    ),
+  to: (value: unknown) =>
+    check(
+      isTarget(value),
+      'to',
+      value,
+      "'earliest', 'latest', a Date, { offset } or { shiftBy } with a whole number",
+    ),
+};
+
+/** Checks the options of a method that takes those of these names. */
+export function assertOptions(
+  method: string,
+  options: object,
+  names: readonly (keyof typeof OPTIONS)[],
+): void {
+  const faults = faultsOfNames(options, names, `the options of ${method}`);
+  if (faults.length > 0) throw wrongArguments(faults);
+  for (const name of names) OPTIONS[name](Reflect.get(options, name));
+}
+
+function isTarget(to: unknown): boolean {
+  if (typeof to !== 'object' || to === null) return to === 'earliest' || to === 'latest';
+  if (types.isDate(to)) return !Number.isNaN(to.getTime());
+  if (Object.keys(to).length !== 1) return false;
+  if ('offset' in to) return Number.isSafeInteger(to.offset) && Number(to.offset) >= 0;
+  return 'shiftBy' in to && Number.isSafeInteger(to.shiftBy);
+}

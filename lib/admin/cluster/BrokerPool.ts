@@ -1,0 +1,65 @@
+import { ConnectorError } from '../../errors';
+import type { BrokerConnection } from '../../kafka/BrokerConnection';
+import { brokerAddress, type BrokerEndpoint, type BrokerVersions } from '../../kafka/brokerVersions';
+import type { Connect } from '../../kafka/metadataFromAnyOf';
+import type { KafkaRequest } from '../../kafka/wire';
+import { withinTime } from '../../util/withinTime';
+
+/**
+ * The connections of one call: one per broker, with pipelined requests. A broker that has failed is not tried again, so
+ * it costs its time only once.
+ */
+export class BrokerPool {
+  readonly #connect: Connect;
+  readonly #patienceMs: number;
+  readonly #signal: AbortSignal;
+  /** By address. */
+  readonly #connections = new Map<string, Promise<BrokerConnection>>();
+  /** The first failure of each broker, by address. */
+  readonly #failures = new Map<string, unknown>();
+
+  /** @param signal - closes all connections; requests then reject with its reason */
+  constructor(connect: Connect, patienceMs: number, signal: AbortSignal) {
+    this.#connect = connect;
+    this.#patienceMs = patienceMs;
+    this.#signal = signal;
+  }
+
+  async versionsOf(broker: BrokerEndpoint): Promise<BrokerVersions> {
+    return (await this.#connectionTo(broker)).versions;
+  }
+
+  async ask<T>(broker: BrokerEndpoint, request: (versions: BrokerVersions) => KafkaRequest<T>): Promise<T> {
+    const connection = await this.#connectionTo(broker);
+    const asked = request(connection.versions);
+    try {
+      return await connection.request(asked, { timeoutMs: this.#patienceMs });
+    } catch (error) {
+      const address = brokerAddress(broker);
+      if (!this.#failures.has(address)) this.#failures.set(address, this.#signal.reason ?? error);
+      throw this.#failures.get(address);
+    }
+  }
+
+  #connectionTo(broker: BrokerEndpoint): Promise<BrokerConnection> {
+    const address = brokerAddress(broker);
+    const connection = this.#connections.get(address) ?? this.#open(broker);
+    this.#connections.set(address, connection);
+    return connection;
+  }
+
+  #open(endpoint: BrokerEndpoint): Promise<BrokerConnection> {
+    const broker = brokerAddress(endpoint);
+    const limitMs = this.#patienceMs;
+    const late = (): Error =>
+      new ConnectorError('BROKER_UNREACHABLE', `broker ${broker} did not respond within ${limitMs} ms`, {
+        broker,
+      });
+    return withinTime({ limitMs, late, signal: this.#signal }, async (signal) => {
+      const connection = await this.#connect(endpoint, signal);
+      if (signal.aborted) connection.close();
+      else this.#signal.addEventListener('abort', () => connection.close());
+      return connection;
+    });
+  }
+}

@@ -1,0 +1,30 @@
+import PQueue from 'p-queue';
+
+import { MOST_IN_FLIGHT } from '../../util/inParallel';
+import type { Znode, ZookeeperSession } from '../../zookeeper/ZookeeperSession';
+
+/** Reads nodes for many groups at once, with one limit for the requests in flight. */
+export class ZookeeperReader {
+  readonly session: ZookeeperSession;
+  readonly #signal: AbortSignal;
+  readonly #queue = new PQueue({ concurrency: MOST_IN_FLIGHT });
+
+  /** @param signal - its reason explains why the session was closed */
+  constructor(session: ZookeeperSession, signal: AbortSignal) {
+    this.session = session;
+    this.#signal = signal;
+  }
+
+  children(path: string): Promise<string[] | null> {
+    return this.#queue.add(() => this.session.children(path)).catch(this.#explain);
+  }
+
+  read(path: string): Promise<Znode | null> {
+    return this.#queue.add(() => this.session.read(path)).catch(this.#explain);
+  }
+
+  readonly #explain = (error: unknown): never => {
+    this.#signal.throwIfAborted();
+    throw error;
+  };
+}

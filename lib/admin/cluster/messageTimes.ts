@@ -1,0 +1,131 @@
+import PQueue from 'p-queue';
+
+import { ConnectorError } from '../../errors';
+import type { BrokerEndpoint } from '../../kafka/brokerVersions';
+import type { Codecs } from '../../kafka/compression/codecs';
+import { NONE } from '../../kafka/errorCodes';
+import { errorName } from '../../kafka/errorNames';
+import { fetchRequest, type FetchedPartition } from '../../kafka/fetch';
+import { MessageCursor } from '../../kafka/records/MessageCursor';
+import { scanMessageSet } from '../../kafka/records/messageSet';
+import { keyOf } from '../../stream/PartitionTopicInfo';
+import type { NextOffset } from '../../types';
+import { groupBy, slicesOf } from '../../util/groupBy';
+import { progressOf, type ClusterAccess } from './ClusterAccess';
+import { orError, orThrow } from './orError';
+
+/**
+ * How much to request of a partition in each round. Brokers send only whole batches, and as many as fit, so a large size
+ * would mostly bring messages that are not needed. 16 KiB is the default batch of the Java producer.
+ */
+const FETCH_SIZES = [1 << 10, 1 << 14, 1 << 17, 1 << 20, 1 << 24];
+/** These two limit the memory. */
+const RESPONSE_BYTES = 1 << 20;
+const REQUESTS_PER_BROKER = 2;
+
+/** `no message`: only transaction markers follow. Null: the message has no timestamp. */
+export type MessageTime = number | 'no message' | null | ConnectorError;
+
+interface Search {
+  readonly at: NextOffset;
+  /** Moves past entries without messages. */
+  offset: number;
+  time?: MessageTime;
+}
+
+/** Finds the timestamp of the first message at or after each position. Returns the function that looks it up. */
+export async function messageTimes(
+  access: ClusterAccess,
+  positions: readonly NextOffset[],
+): Promise<(at: NextOffset) => MessageTime> {
+  const placeOf = (at: NextOffset): string => `${keyOf(at)}@${at.nextOffset}`;
+  const searches = new Map<string, Search>(
+    positions.map((at) => [placeOf(at), { at, offset: at.nextOffset }]),
+  );
+  const report = progressOf(access, 'reading timestamps', searches.size);
+  const byLeader = groupBy(searches.values(), ({ at }) => orThrow(orThrow(access.topology).leaderOf(at)));
+  await Promise.all(Array.from(byLeader, ([leader, led]) => searchAt(access, leader, led, report)));
+  return (at) => searches.get(placeOf(at))?.time ?? null;
+}
+
+async function searchAt(
+  access: ClusterAccess,
+  leader: BrokerEndpoint,
+  searches: readonly Search[],
+  report: (finished: number) => void,
+): Promise<void> {
+  // Timestamps came with version 2.
+  if ((await access.pool.versionsOf(leader)).fetch < 2) return;
+  const queue = new PQueue({ concurrency: REQUESTS_PER_BROKER });
+  for (const maxBytes of FETCH_SIZES) {
+    const requests = withDistinctPartitions(searches.filter(({ time }) => time === undefined)).flatMap(
+      (some) => slicesOf(some, Math.max(1, RESPONSE_BYTES / maxBytes)),
+    );
+    await queue.addAll(
+      requests.map((some) => async () => {
+        await fetchFor(access, leader, some, maxBytes);
+        report(some.filter(({ time }) => time !== undefined).length);
+      }),
+    );
+  }
+}
+
+/** Several groups may read a partition, but a request can name it only once. */
+function withDistinctPartitions(searches: readonly Search[]): Search[][] {
+  const lists: Search[][] = [];
+  for (const alike of groupBy(searches, ({ at }) => keyOf(at)).values()) {
+    alike.forEach((search, n) => (lists[n] ??= []).push(search));
+  }
+  return lists;
+}
+
+async function fetchFor(
+  { pool, codecs }: ClusterAccess,
+  leader: BrokerEndpoint,
+  searches: readonly Search[],
+  maxBytes: number,
+): Promise<void> {
+  const partitions = searches.map(({ at: { topic, partition }, offset }) => ({
+    topic,
+    partition,
+    offset,
+    maxBytes,
+  }));
+  const limits = { maxWaitMs: 0, minBytes: 0, maxBytes: RESPONSE_BYTES };
+  const response = await orError(
+    pool.ask(leader, ({ fetch }) =>
+      fetchRequest(fetch, { ...limits, isolationLevel: 'read_uncommitted', partitions }),
+    ),
+  );
+  if (ConnectorError.is(response)) {
+    for (const search of searches) search.time = response;
+    return;
+  }
+  const byKey = new Map(searches.map((search) => [keyOf(search.at), search]));
+  for (const fetched of response.partitions) {
+    const search = byKey.get(keyOf(fetched));
+    if (search !== undefined) continueSearch(search, fetched, codecs);
+  }
+}
+
+function continueSearch(search: Search, fetched: FetchedPartition, codecs: Codecs): void {
+  const { topic, partition, errorCode, records, highWatermark } = fetched;
+  if (errorCode !== NONE) {
+    search.time = new ConnectorError(
+      'BROKER_ERROR',
+      `fetching from topic "${topic}" failed with ${errorName(errorCode)}`,
+      { topic },
+    );
+    return;
+  }
+  if (records.length === 0) return;
+  const cursor = new MessageCursor(records, search.offset, topic, partition, { codecs });
+  try {
+    if (cursor.advance()) search.time = cursor.timestamp;
+    else search.offset = Math.max(search.offset, scanMessageSet(records, highWatermark).nextOffset);
+    if (search.offset >= highWatermark) search.time = 'no message';
+  } catch (error) {
+    if (!ConnectorError.is(error)) throw error;
+    search.time = error;
+  }
+}

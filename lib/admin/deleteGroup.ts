@@ -1,0 +1,78 @@
+import { ConnectorError } from '../errors';
+import { deleteGroupRequest } from '../kafka/deleteGroups';
+import { GROUP_ID_NOT_FOUND, NONE } from '../kafka/errorCodes';
+import { excerpt } from '../util/excerpt';
+import { inParallel } from '../util/inParallel';
+import { GroupPaths } from '../zookeeper/paths';
+import type { ZookeeperSession } from '../zookeeper/ZookeeperSession';
+import { progressOf, type ClusterAccess } from './cluster/ClusterAccess';
+import { orThrow } from './cluster/orError';
+import { groupError } from './groups/Coordinators';
+import type { KafkaGroup } from './groups/kafkaGroups';
+import { STORES } from './groups/positions';
+import { assertExists, readStoppedGroup } from './groups/readGroups';
+import type { DeletedGroup } from './types';
+
+/** Kafka comes first, because it may refuse. With `offsets.storage`, only that store is touched. */
+export async function deleteGroup(access: ClusterAccess, group: string): Promise<DeletedGroup> {
+  const record = await readStoppedGroup(access, group);
+  assertExists(access, record);
+  const { zookeeper, kafka } = record;
+  const stores = STORES.filter((store) => record[store] !== null && (access.storage ?? store) === store);
+  if (stores.length === 0)
+    throw new ConnectorError(
+      'GROUP_NOT_FOUND',
+      `group ${excerpt(group)} has nothing in the store that offsets.storage names`,
+    );
+  const kept = STORES.find((store) => record[store] !== null && !stores.includes(store));
+  if (kept !== undefined)
+    access.logger.warn(
+      `what the group has in ${kept} is kept, because offsets.storage names the other store`,
+    );
+  progressOf(access, 'deleting the group', 0);
+  if (kafka !== null && stores.includes('kafka')) await deleteInKafka(access, group, kafka);
+  const session = orThrow(access.zookeeper)?.session;
+  if (zookeeper !== null && session !== undefined && stores.includes('zookeeper')) {
+    const paths = new GroupPaths(group);
+    await inParallel(zookeeper.registrations, ({ path }) => session.remove(path)); // all of them are stale
+    // This fails if a member has registered in the meantime, before any offset is gone.
+    await session.remove(paths.ids);
+    await removeTrees(session, [paths.root], paths.ids);
+  }
+  return { group, stores };
+}
+
+async function deleteInKafka(
+  { pool }: ClusterAccess,
+  group: string,
+  { coordinator }: KafkaGroup,
+): Promise<void> {
+  if ((await pool.versionsOf(coordinator)).deleteGroups === null) {
+    const text =
+      `group ${excerpt(group)} was not deleted: brokers before Kafka 1.1 cannot do that, but forget its offsets after ` +
+      'offsets.retention.minutes. To delete only its nodes in ZooKeeper, set offsets.storage (--offsets-storage) to zookeeper';
+    throw new ConnectorError('BROKER_ERROR', text);
+  }
+  const errorCode = await pool.ask(coordinator, () => deleteGroupRequest(group));
+  if (errorCode !== NONE && errorCode !== GROUP_ID_NOT_FOUND)
+    throw groupError(errorCode, 'DeleteGroups', coordinator, group);
+}
+
+/** Level by level, the deepest first. */
+async function removeTrees(
+  session: ZookeeperSession,
+  paths: readonly string[],
+  except: string,
+): Promise<void> {
+  if (paths.length === 0) return;
+  const children = await inParallel(
+    paths,
+    async (path) => (await session.children(path))?.map((name) => `${path}/${name}`) ?? [],
+  );
+  await removeTrees(
+    session,
+    children.flat().filter((path) => path !== except),
+    except,
+  );
+  await inParallel(paths, (path) => session.remove(path));
+}

@@ -1,0 +1,226 @@
+import { ConnectorError } from '../errors';
+import { keyOf, shortList } from '../stream/PartitionTopicInfo';
+import type { NextOffset, TopicPartition } from '../types';
+import { progressOf, type ClusterAccess } from './cluster/ClusterAccess';
+import { logOffsets, type LogOffsets } from './cluster/logOffsets';
+import { messageTimes, type MessageTime } from './cluster/messageTimes';
+import { messagesOf, orNull } from './cluster/orError';
+import { topicsOfMembers } from './groups/coordinatedMembers';
+import { byPartition, kindOf, positionsOf, type Position } from './groups/positions';
+import { assertExists, membersOf, readAllGroups, readGroup, type GroupRecord } from './groups/readGroups';
+import type { GroupDescription, GroupList, GroupSummary, PartitionDescription, PartitionMark } from './types';
+
+/** A partition of a group, with none, one or two positions. The first one counts. */
+interface Entry extends TopicPartition {
+  readonly positions: readonly Position[];
+  /** The brokers do not know it. */
+  readonly isGone: boolean;
+}
+
+/** What the leaders say about the logs. */
+interface Logs {
+  readonly starts: LogOffsets;
+  readonly ends: LogOffsets;
+  readonly timeAt: (at: NextOffset) => MessageTime;
+  readonly nowMs: number;
+}
+
+type Lag = Pick<PartitionDescription, 'currentOffset' | 'logEndOffset' | 'lag' | 'lagSeconds'>;
+
+/** @param topic - only the groups that read this topic, with their lag in it */
+export async function listGroups(access: ClusterAccess, topic: string | undefined): Promise<GroupList> {
+  const { records, errors } = await readAllGroups(access, topic);
+  const all = records.map((record) => ({
+    record,
+    entries: entriesOf(access, record).filter((at) => (topic ?? at.topic) === at.topic),
+  }));
+  const shown = all.filter(({ entries }) => topic === undefined || entries.length > 0);
+  const logs = await readLogs(
+    access,
+    shown.flatMap(({ entries }) => entries),
+  );
+  return {
+    groups: shown.map(({ record, entries }) => summaryOf(record, entries, logs)).sort(worstFirst),
+    errors: messagesOf([...errors, ...all.flatMap(({ record, entries }) => errorsOf(record, entries, logs))]),
+  };
+}
+
+export async function describeGroup(access: ClusterAccess, group: string): Promise<GroupDescription> {
+  const record = await readGroup(access, group);
+  assertExists(access, record);
+  const entries = entriesOf(access, record).sort(byPartition);
+  const logs = await readLogs(access, entries);
+  return {
+    ...summaryOf(record, entries, logs),
+    consumers: membersOf(record),
+    partitions: rowsOf(record, entries, logs),
+    errors: messagesOf(errorsOf(record, entries, logs)),
+  };
+}
+
+/** All partitions of the topics that the group reads or has offsets in, and offsets of partitions that are gone. */
+function entriesOf({ topology, storage }: ClusterAccess, record: GroupRecord): Entry[] {
+  const { zookeeper, kafka } = record;
+  const positions = positionsOf(record, storage);
+  const mentioned = [...Array.from(positions.values(), ([at]) => at), ...(zookeeper?.owned ?? [])];
+  const topics = new Set([
+    ...mentioned.map(({ topic }) => topic),
+    ...(orNull(zookeeper?.subscribed)?.topics ?? []),
+    ...(kafka === null ? [] : topicsOfMembers(kafka)),
+  ]);
+  const existing = [...topics].flatMap((topic) => orNull(topology)?.partitionsOf(topic) ?? []);
+  const partitions = new Map([...mentioned, ...existing].map((at) => [keyOf(at), at]));
+  return Array.from(partitions, ([key, { topic, partition }]) => ({
+    topic,
+    partition,
+    positions: positions.get(key) ?? [],
+    isGone: orNull(topology)?.has({ topic, partition }) === false,
+  }));
+}
+
+/** Runs after the offsets were read, so that a busy group is never ahead of the end. */
+async function readLogs(access: ClusterAccess, entries: readonly Entry[]): Promise<Logs> {
+  progressOf(access, 'reading the ends of the logs', 0);
+  const [starts, ends] = await Promise.all([
+    logOffsets(access, entries, 'smallest'),
+    logOffsets(access, entries, 'largest'),
+  ]);
+  const nowMs = Date.now();
+  const unread = entries.flatMap(({ positions }) =>
+    positions.flatMap((at) => firstUnread(at, { starts, ends }) ?? []),
+  );
+  const timeAt = await messageTimes(access, unread);
+  // Not an error, because the lag in messages needs no permission to read them.
+  const failures = messagesOf(unread.map(timeAt));
+  if (failures.length > 0) access.logger.warn(`the lag in seconds is incomplete: ${shortList(failures)}`);
+  return { starts, ends, timeAt, nowMs };
+}
+
+/** Null if no message is waiting, or that is unknown. Retention may have deleted the message at the committed offset. */
+function firstUnread(at: Position, { starts, ends }: Pick<Logs, 'starts' | 'ends'>): NextOffset | null {
+  const { topic, partition, offset } = at;
+  if (ConnectorError.is(offset)) return null;
+  const key = keyOf(at);
+  const nextOffset = Math.max(offset, orNull(starts.get(key)) ?? 0);
+  return nextOffset < (orNull(ends.get(key)) ?? 0) ? { topic, partition, nextOffset } : null;
+}
+
+function lagOf(at: TopicPartition, position: Position | undefined, logs: Logs): Lag {
+  const currentOffset = orNull(position?.offset);
+  const logEndOffset = orNull(logs.ends.get(keyOf(at)));
+  // An offset beyond the end belongs to an earlier topic of this name, or to a log that was truncated.
+  if (
+    position === undefined ||
+    currentOffset === null ||
+    logEndOffset === null ||
+    currentOffset > logEndOffset
+  ) {
+    return { currentOffset, logEndOffset, lag: null, lagSeconds: null };
+  }
+  const unread = firstUnread(position, logs);
+  const time = unread === null ? 'no message' : logs.timeAt(unread);
+  return {
+    currentOffset,
+    logEndOffset,
+    lag: logEndOffset - currentOffset,
+    lagSeconds: ageOf(time, logs.nowMs),
+  };
+}
+
+function ageOf(time: MessageTime, nowMs: number): number | null {
+  if (time === 'no message') return 0;
+  return typeof time === 'number' ? Math.max(0, Math.round((nowMs - time) / 1000)) : null;
+}
+
+function summaryOf(record: GroupRecord, entries: readonly Entry[], logs: Logs): GroupSummary {
+  const known = entries.map((at) => lagOf(at, at.positions[0], logs)).filter(({ lag }) => lag !== null);
+  const oldest = known.reduce((most, { lagSeconds }) => Math.max(most, lagSeconds ?? 0), 0);
+  // Partitions without lag must not make a group look up to date whose waiting messages have no timestamps.
+  const hasAge = oldest > 0 || (known.length > 0 && known.every(({ lagSeconds }) => lagSeconds !== null));
+  return {
+    group: record.group,
+    kind: kindOf(record),
+    state: stateOf(record, entries),
+    members: membersOf(record).length,
+    lag: known.length === 0 ? null : known.reduce((sum, { lag }) => sum + (lag ?? 0), 0),
+    lagSeconds: hasAge ? oldest : null,
+    trend: null,
+    isLagComplete: known.length === entries.length && record.errors.length === 0,
+    storesDiffer: entries.some(({ positions }) => positions.length > 1),
+  };
+}
+
+function stateOf(record: GroupRecord, entries: readonly Entry[]): GroupSummary['state'] {
+  const { zookeeper, kafka, errors } = record;
+  if (kafka !== null && kafka.members.length > 0) return kafka.state === 'Stable' ? 'Stable' : 'Rebalancing';
+  if (zookeeper === null || membersOf(record).length === 0) return errors.length === 0 ? 'Empty' : 'Unknown';
+  if (ConnectorError.is(zookeeper.subscribed)) return 'Unknown';
+  const owned = new Set(zookeeper.owned.map(keyOf));
+  const topics = new Set(zookeeper.subscribed.topics);
+  return entries.every((at) => at.isGone || !topics.has(at.topic) || owned.has(keyOf(at)))
+    ? 'Stable'
+    : 'Rebalancing';
+}
+
+function rowsOf(
+  { group, zookeeper, kafka }: GroupRecord,
+  entries: readonly Entry[],
+  logs: Logs,
+): PartitionDescription[] {
+  const nodes = new Map(zookeeper?.owners.map((node) => [keyOf(node), node]));
+  const members = new Map(
+    kafka?.members.flatMap(({ memberId, partitions }) =>
+      partitions.map((at) => [keyOf(at), memberId] as const),
+    ),
+  );
+  return entries.flatMap((at) => {
+    const { topic, partition, positions, isGone } = at;
+    const key = keyOf(at);
+    const node = nodes.get(key);
+    const owner = members.get(key) ?? node?.threadId ?? null;
+    return (positions.length === 0 ? [undefined] : positions).map((position) => {
+      const lag = lagOf(at, position, logs);
+      const { currentOffset: offset, logEndOffset } = lag;
+      const marks: PartitionMark[] = [];
+      if (owner === null && !isGone) marks.push('unowned');
+      if (node !== undefined && node.staleness !== null) marks.push('stale-owner');
+      if (isGone && position !== undefined) marks.push('stale-offset');
+      const start = orNull(logs.starts.get(key)) ?? 0;
+      if (offset !== null && (offset < start || offset > (logEndOffset ?? Infinity)))
+        marks.push('out-of-range');
+      if (positions.length > 1) marks.push('stores-differ');
+      const [error = null] = messagesOf([position?.offset, logs.ends.get(key)]);
+      return {
+        group,
+        topic,
+        partition,
+        ...lag,
+        owner,
+        store: position?.store ?? null,
+        trend: null,
+        stillSeconds: null,
+        marks,
+        error,
+      };
+    });
+  });
+}
+
+function errorsOf(
+  { errors, zookeeper }: GroupRecord,
+  entries: readonly Entry[],
+  { ends }: Logs,
+): ConnectorError[] {
+  const ofPartitions = entries.flatMap((at) => [
+    ends.get(keyOf(at)),
+    ...at.positions.map(({ offset }) => offset),
+  ]);
+  return [...errors, zookeeper?.subscribed, ...ofPartitions].filter((one) => ConnectorError.is(one));
+}
+
+/** By the lag in messages, which all groups have. One that could not be read may be the worst of all. */
+function worstFirst(a: GroupSummary, b: GroupSummary): number {
+  const rankOf = ({ lag, state }: GroupSummary): number =>
+    lag ?? (state === 'Unknown' ? Number.MAX_VALUE : -1);
+  return rankOf(b) - rankOf(a) || (b.lagSeconds ?? 0) - (a.lagSeconds ?? 0) || (a.group < b.group ? -1 : 1);
+}

@@ -1,0 +1,97 @@
+import { ConnectorError } from '../../errors';
+import { brokerAddress, type BrokerEndpoint } from '../../kafka/brokerVersions';
+import { CLUSTER_AUTHORIZATION_FAILED, GROUP_AUTHORIZATION_FAILED, NONE } from '../../kafka/errorCodes';
+import { errorName } from '../../kafka/errorNames';
+import { findCoordinatorRequest } from '../../kafka/findCoordinator';
+import { listGroupsRequest } from '../../kafka/listGroups';
+import { excerpt } from '../../util/excerpt';
+import type { BrokerPool } from '../cluster/BrokerPool';
+import { orError } from '../cluster/orError';
+import type { Topology } from '../cluster/Topology';
+
+const OFFSETS_TOPIC = '__consumer_offsets';
+
+interface Listing {
+  readonly groups: ReadonlyMap<string, { readonly broker: BrokerEndpoint; readonly protocolType: string }>;
+  /** Why groups may be missing. */
+  readonly errors: readonly ConnectorError[];
+}
+
+/** Finds out which groups the brokers know, and which broker coordinates each. */
+export class Coordinators {
+  readonly #pool: BrokerPool;
+  readonly #topology: Topology;
+  #listing: Promise<Listing> | undefined;
+
+  constructor(pool: BrokerPool, topology: Topology) {
+    this.#pool = pool;
+    this.#topology = topology;
+  }
+
+  /** Asks all brokers, once. */
+  list(): Promise<Listing> {
+    return (this.#listing ??= this.#list());
+  }
+
+  /**
+   * Null if the brokers know nothing of the group.
+   *
+   * FindCoordinator makes brokers create the offsets topic, and a look at a cluster must not change it. That topic may
+   * also be hidden by ACLs, so without it the list of groups decides.
+   */
+  async of(group: string): Promise<BrokerEndpoint | null> {
+    const hasOffsetsTopic = this.#topology.has({ topic: OFFSETS_TOPIC, partition: 0 });
+    if (hasOffsetsTopic && this.#listing === undefined) return this.find(group);
+    const { groups, errors } = await this.list();
+    const listed = groups.get(group);
+    if (listed !== undefined) return listed.broker;
+    // Old brokers list only groups that have members.
+    const listsAll = !hasOffsetsTopic || this.#topology.versions.offsetFetch === 2;
+    return listsAll && errors.length === 0 ? null : this.find(group);
+  }
+
+  async find(group: string): Promise<BrokerEndpoint> {
+    const { contact } = this.#topology;
+    const { errorCode, coordinator } = await this.#pool.ask(contact, () => findCoordinatorRequest(group));
+    if (errorCode !== NONE) throw groupError(errorCode, 'FindCoordinator', contact, group);
+    return this.#topology.broker(coordinator);
+  }
+
+  async #list(): Promise<Listing> {
+    const topology = this.#topology;
+    const results = await Promise.all(topology.brokers.map((broker) => orError(this.#listAt(broker))));
+    const errors = results.filter((result) => ConnectorError.is(result));
+    if (topology.partitionsOf(OFFSETS_TOPIC).some((at) => ConnectorError.is(topology.leaderOf(at)))) {
+      const text = `partitions of ${OFFSETS_TOPIC} have no leader, so their groups cannot be listed`;
+      errors.push(new ConnectorError('BROKER_UNREACHABLE', text));
+    }
+    return {
+      groups: new Map(results.flatMap((result) => (ConnectorError.is(result) ? [] : [...result]))),
+      errors,
+    };
+  }
+
+  async #listAt(broker: BrokerEndpoint): Promise<Listing['groups']> {
+    if (this.#topology.versions.joinGroup === null) return new Map();
+    const { errorCode, groups } = await this.#pool.ask(broker, listGroupsRequest);
+    if (errorCode !== NONE) throw groupError(errorCode, 'ListGroups', broker);
+    return new Map(groups.map(({ group, protocolType }) => [group, { broker, protocolType }]));
+  }
+}
+
+export function groupError(
+  brokerCode: number,
+  request: string,
+  endpoint: BrokerEndpoint,
+  group?: string,
+): ConnectorError {
+  const broker = brokerAddress(endpoint);
+  let text = `broker ${broker} responded with ${errorName(brokerCode)} to ${request}`;
+  if (group !== undefined) text += ` for group ${excerpt(group)}`;
+  if (brokerCode === CLUSTER_AUTHORIZATION_FAILED)
+    text += ': the client needs Describe permission for the cluster';
+  if (brokerCode === GROUP_AUTHORIZATION_FAILED) {
+    text += `: the client needs ${request === 'DeleteGroups' ? 'Delete' : 'Describe'} permission for the group`;
+  }
+  return new ConnectorError('BROKER_ERROR', text, { broker, brokerCode });
+}

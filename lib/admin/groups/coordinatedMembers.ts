@@ -1,0 +1,90 @@
+import { decodeAssignment, decodeSubscription } from '../../coordinator/consumerProtocol';
+import { ConnectorError } from '../../errors';
+import type { BrokerEndpoint } from '../../kafka/brokerVersions';
+import { consumerGroupDescribeRequest, type DescribedConsumerGroup } from '../../kafka/consumerGroupDescribe';
+import { describeGroupsRequest, type DescribedGroup } from '../../kafka/describeGroups';
+import { GROUP_ID_NOT_FOUND, NONE, UNSUPPORTED_VERSION } from '../../kafka/errorCodes';
+import { excerpt } from '../../util/excerpt';
+import type { BrokerPool } from '../cluster/BrokerPool';
+import { groupError } from './Coordinators';
+
+/** The members of a group at its coordinator, whichever protocol they use. */
+export type CoordinatedMembers = Pick<DescribedConsumerGroup, 'state' | 'assignor' | 'members'> & {
+  /** Whether it has, or once had, members that the coordinator manages. */
+  readonly isManaged: boolean;
+};
+
+/** Kafka Connect, Schema Registry and share groups have other types. */
+export function isConsumerProtocol(protocolType: string): boolean {
+  return protocolType === 'consumer' || protocolType === '';
+}
+
+/** Describes groups of one coordinator. Those that it does not know are missing in the result. */
+export async function coordinatedMembers(
+  pool: BrokerPool,
+  broker: BrokerEndpoint,
+  groups: readonly string[],
+): Promise<ReadonlyMap<string, CoordinatedMembers | ConnectorError>> {
+  const results = new Map<string, CoordinatedMembers | ConnectorError>();
+  const versions = await pool.versionsOf(broker);
+  if (versions.joinGroup === null) return results;
+  for (const described of await pool.ask(broker, () => describeGroupsRequest(groups))) {
+    const { errorCode, group, state } = described;
+    if (errorCode !== NONE) results.set(group, groupError(errorCode, 'DescribeGroups', broker, group));
+    else if (state !== 'Dead') results.set(group, classicMembers(described));
+  }
+  // DescribeGroups calls a live group dead if it has a member of KIP-848.
+  const dead = groups.filter((group) => !results.has(group));
+  if (dead.length === 0 || versions.consumerGroupDescribe === null) return results;
+  for (const { errorCode, group, ...members } of await pool.ask(broker, () =>
+    consumerGroupDescribeRequest(dead),
+  )) {
+    // Kafka 3 knows the request, but refuses it unless the new protocol is enabled.
+    if (errorCode === GROUP_ID_NOT_FOUND || errorCode === UNSUPPORTED_VERSION) continue;
+    results.set(
+      group,
+      errorCode === NONE
+        ? { ...members, isManaged: true }
+        : groupError(errorCode, 'ConsumerGroupDescribe', broker, group),
+    );
+  }
+  return results;
+}
+
+function classicMembers({
+  group,
+  state,
+  assignor,
+  protocolType,
+  members,
+}: DescribedGroup): CoordinatedMembers | ConnectorError {
+  if (!isConsumerProtocol(protocolType)) {
+    return new ConnectorError(
+      'BROKER_ERROR',
+      `${excerpt(group)} is not a consumer group: its protocol is ${excerpt(protocolType)}`,
+    );
+  }
+  try {
+    const decoded = members.map(({ metadata, assignment, ...member }) => ({
+      ...member,
+      topics: metadata.length === 0 ? [] : decodeSubscription(metadata).topics,
+      partitions: decodeAssignment(assignment).partitions,
+    }));
+    return { state, assignor, members: decoded, isManaged: protocolType !== '' };
+  } catch (cause) {
+    return new ConnectorError(
+      'BROKER_ERROR',
+      `a member of group ${excerpt(group)} has a malformed subscription or assignment`,
+      { cause },
+    );
+  }
+}
+
+/** The topics that the members subscribe to, or have partitions of. */
+export function topicsOfMembers({ members }: CoordinatedMembers): string[] {
+  return [
+    ...new Set(
+      members.flatMap(({ topics, partitions }) => [...topics, ...partitions.map(({ topic }) => topic)]),
+    ),
+  ];
+}

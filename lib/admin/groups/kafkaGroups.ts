@@ -1,0 +1,132 @@
+import { ConnectorError } from '../../errors';
+import { isElection } from '../../group/attemptFailures';
+import type { BrokerEndpoint } from '../../kafka/brokerVersions';
+import { NONE, UNKNOWN_TOPIC_OR_PARTITION } from '../../kafka/errorCodes';
+import { allOffsetsRequest, offsetFetchRequest, type StoredPartition } from '../../kafka/offsetFetch';
+import { positionIn } from '../../offsets/KafkaOffsetStore';
+import { delay } from '../../util/delay';
+import { groupBy, slicesOf } from '../../util/groupBy';
+import { inParallel } from '../../util/inParallel';
+import { progressOf, type ClusterAccess } from '../cluster/ClusterAccess';
+import { orError, orThrow } from '../cluster/orError';
+import { coordinatedMembers, topicsOfMembers, type CoordinatedMembers } from './coordinatedMembers';
+import { groupError, type Coordinators } from './Coordinators';
+import type { Scope, StoredOffset } from './zookeeperGroup';
+
+const GROUPS_PER_REQUEST = 200;
+/** A coordinator that has just been elected needs a moment. */
+const RETRY_PAUSES_MS = [100, 300, 900];
+const NO_MEMBERS: CoordinatedMembers = { state: 'Empty', assignor: '', members: [], isManaged: false };
+
+/** What the brokers hold of a group. */
+export interface KafkaGroup extends CoordinatedMembers {
+  readonly coordinator: BrokerEndpoint;
+  readonly offsets: readonly StoredOffset[];
+}
+
+export interface KafkaScope extends Scope {
+  /** The topics that ZooKeeper mentions for a group. */
+  readonly topicsInZookeeper: (group: string) => readonly string[];
+}
+
+/** Reads members and offsets from all coordinators at the same time. Null for a group that the brokers do not know. */
+export async function readKafkaGroups(
+  access: ClusterAccess,
+  coordinators: Coordinators,
+  groups: readonly string[],
+  scope: KafkaScope,
+): Promise<ReadonlyMap<string, KafkaGroup | ConnectorError | null>> {
+  const results = new Map<string, KafkaGroup | ConnectorError | null>();
+  const read = async (
+    wanted: readonly string[],
+    locate: (group: string) => Promise<BrokerEndpoint | null>,
+  ): Promise<void> => {
+    const report = progressOf(access, 'reading groups from the brokers', wanted.length);
+    const located = await inParallel(wanted, async (group) => ({
+      group,
+      broker: await orError(locate(group)),
+    }));
+    const reads = Array.from(
+      groupBy(located, ({ broker }) => broker),
+      async ([broker, its]) => {
+        for (const some of slicesOf(
+          its.map(({ group }) => group),
+          GROUPS_PER_REQUEST,
+        )) {
+          const found =
+            broker === null || ConnectorError.is(broker)
+              ? broker
+              : await orError(readAt(access, broker, some, scope));
+          some.forEach((group, n) => results.set(group, Array.isArray(found) ? (found[n] ?? null) : found));
+          report(some.length);
+        }
+      },
+    );
+    await Promise.all(reads);
+  };
+  await read(groups, (group) => coordinators.of(group));
+  for (const pauseMs of RETRY_PAUSES_MS) {
+    const moving = [...results].filter(([, result]) => ConnectorError.is(result) && isElection(result));
+    if (moving.length === 0 || pauseMs > access.patienceMs / 2) break;
+    await delay(pauseMs, access.signal);
+    await read(
+      moving.map(([group]) => group),
+      (group) => coordinators.find(group),
+    );
+  }
+  return results;
+}
+
+async function readAt(
+  access: ClusterAccess,
+  coordinator: BrokerEndpoint,
+  groups: readonly string[],
+  scope: KafkaScope,
+): Promise<(KafkaGroup | ConnectorError | null)[]> {
+  const described = await coordinatedMembers(access.pool, coordinator, groups);
+  const readOne = async (group: string): Promise<KafkaGroup | null> => {
+    const members = orThrow(described.get(group) ?? NO_MEMBERS);
+    const topics = [...topicsOfMembers(members), ...scope.topicsInZookeeper(group)];
+    const readsOthers =
+      scope.topic !== undefined && members.state === 'Stable' && !topics.includes(scope.topic);
+    if (readsOthers) return null;
+    const offsets = await readOffsets(access, coordinator, group, likelyTopics(scope, topics));
+    return described.has(group) || offsets.length > 0 ? { ...members, coordinator, offsets } : null;
+  };
+  return Promise.all(groups.map((group) => orError(readOne(group))));
+}
+
+/** Brokers before 0.10.2 return only the offsets that a request names. For all groups, all topics would be too many. */
+function likelyTopics({ isOverview, topic }: Scope, known: readonly string[]): readonly string[] | 'all' {
+  if (topic !== undefined) return [topic];
+  return isOverview ? [...new Set(known)] : 'all';
+}
+
+async function readOffsets(
+  access: ClusterAccess,
+  broker: BrokerEndpoint,
+  group: string,
+  topics: readonly string[] | 'all',
+): Promise<StoredOffset[]> {
+  const { pool } = access;
+  let stored: readonly StoredPartition[] = [];
+  if ((await pool.versionsOf(broker)).offsetFetch === 2) {
+    const { errorCode, partitions } = await pool.ask(broker, () => allOffsetsRequest(group));
+    if (errorCode !== NONE) throw groupError(errorCode, 'OffsetFetch', broker, group);
+    stored = partitions;
+  } else {
+    const topology = orThrow(access.topology);
+    const partitions = (topics === 'all' ? topology.topics : topics).flatMap((topic) =>
+      topology.partitionsOf(topic),
+    );
+    if (partitions.length > 0)
+      stored = await pool.ask(broker, () => offsetFetchRequest(1, group, partitions));
+  }
+  return stored.flatMap((at) => {
+    // Kafka 0.8.2 responds with this error if nothing is stored.
+    if (at.errorCode === UNKNOWN_TOPIC_OR_PARTITION) return [];
+    if (at.errorCode !== NONE) throw groupError(at.errorCode, 'OffsetFetch', broker, group);
+    const offset = positionIn(at);
+    return offset === null ? [] : { topic: at.topic, partition: at.partition, offset };
+  });
+}

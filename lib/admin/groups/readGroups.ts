@@ -1,0 +1,156 @@
+import PQueue from 'p-queue';
+
+import { ConnectorError } from '../../errors';
+import { shortList } from '../../stream/PartitionTopicInfo';
+import { excerpt } from '../../util/excerpt';
+import { CONSUMERS_PATH } from '../../zookeeper/paths';
+import { progressOf, type ClusterAccess } from '../cluster/ClusterAccess';
+import { orError, orNull } from '../cluster/orError';
+import type { MemberDescription } from '../types';
+import { isConsumerProtocol } from './coordinatedMembers';
+import { Coordinators } from './Coordinators';
+import { readKafkaGroups, type KafkaGroup } from './kafkaGroups';
+import { readZookeeperGroup, type Scope, type ZookeeperGroup } from './zookeeperGroup';
+
+/** Enough to keep the connection to ZooKeeper busy. More would only wait in memory. */
+const GROUPS_AT_ONCE = 32;
+
+/** All that the servers hold under the name of a group. A part is null if there is none, or it could not be read. */
+export interface GroupRecord {
+  readonly group: string;
+  readonly zookeeper: ZookeeperGroup | null;
+  readonly kafka: KafkaGroup | null;
+  /** Whether it is in ZooKeeper, even if its nodes could not be read. */
+  readonly hasNodes: boolean;
+  readonly errors: readonly ConnectorError[];
+}
+
+/** All groups, and why some may be missing. */
+export async function readAllGroups(
+  access: ClusterAccess,
+  topic: string | undefined,
+): Promise<{ readonly records: readonly GroupRecord[]; readonly errors: readonly ConnectorError[] }> {
+  const zookeeper = orNull(access.zookeeper);
+  const coordinators = coordinatorsOf(access);
+  const [inZookeeper, listing] = await Promise.all([
+    zookeeper && orError(zookeeper.children(CONSUMERS_PATH)),
+    coordinators?.list(),
+  ]);
+  const atBrokers = [...(listing?.groups ?? [])].filter(([, { protocolType }]) =>
+    isConsumerProtocol(protocolType),
+  );
+  const withNodes = orNull(inZookeeper) ?? [];
+  const groups = [...new Set([...withNodes, ...atBrokers.map(([group]) => group)])];
+  const recordOf = await read(access, coordinators, { groups, withNodes }, { isOverview: true, topic });
+  const failures = [access.zookeeper, access.topology, inZookeeper].filter((one) => ConnectorError.is(one));
+  return {
+    records: groups.map(recordOf).filter((record) => exists(record) || record.errors.length > 0),
+    errors: [...failures, ...(listing?.errors ?? [])],
+  };
+}
+
+/** One group, which need not exist. */
+export async function readGroup(access: ClusterAccess, group: string): Promise<GroupRecord> {
+  return (
+    await read(access, coordinatorsOf(access), { groups: [group], withNodes: [group] }, { isOverview: false })
+  )(group);
+}
+
+/** @throws ConnectorError GROUP_NOT_FOUND, or why nothing of the group could be read */
+export function assertExists({ usesZookeeper }: ClusterAccess, record: GroupRecord): void {
+  if (exists(record)) return;
+  assertComplete(record);
+  const where = usesZookeeper
+    ? 'neither in ZooKeeper nor known to the brokers'
+    : 'not known to the brokers; for a group in ZooKeeper, set zookeeper.connect (--zookeeper)';
+  throw new ConnectorError('GROUP_NOT_FOUND', `group ${excerpt(record.group)} is ${where}`);
+}
+
+export function assertComplete({ errors: [error] }: GroupRecord): void {
+  if (error !== undefined) throw error;
+}
+
+/** A group that may be changed: all of it could be read, and it has no members. */
+export async function readStoppedGroup(access: ClusterAccess, group: string): Promise<GroupRecord> {
+  const record = await readGroup(access, group);
+  const members = membersOf(record).map(({ consumerId }) => excerpt(consumerId));
+  if (members.length > 0) {
+    const text =
+      `group ${excerpt(group)} is active, and its members would overwrite any change: ${shortList(members)}. ` +
+      'Stop them first. A member that has crashed counts until its session has expired';
+    throw new ConnectorError('GROUP_ACTIVE', text);
+  }
+  assertComplete(record);
+  if (!access.usesZookeeper && record.kafka?.isManaged === false) {
+    access.logger.warn(
+      `group ${excerpt(group)} only stores its offsets in Kafka. If it is a ZooKeeper group, set zookeeper.connect ` +
+        '(--zookeeper): without it, its members and its offsets in ZooKeeper are not seen',
+    );
+  }
+  return record;
+}
+
+/** The live members of both kinds. */
+export function membersOf({
+  zookeeper,
+  kafka,
+}: Pick<GroupRecord, 'zookeeper' | 'kafka'>): MemberDescription[] {
+  const registered = zookeeper?.registrations.filter(({ isLive }) => isLive) ?? [];
+  return [
+    ...registered.map(({ consumerId }) => ({ consumerId, clientId: null, host: null })),
+    ...(kafka?.members.map(({ memberId, clientId, host }) => ({ consumerId: memberId, clientId, host })) ??
+      []),
+  ];
+}
+
+function topicsInZookeeper(group: ZookeeperGroup | null): string[] {
+  if (group === null) return [];
+  return [...new Set([...group.topicsWithNodes, ...(orNull(group.subscribed)?.topics ?? [])])];
+}
+
+function exists({ zookeeper, kafka }: GroupRecord): boolean {
+  return zookeeper !== null || kafka !== null;
+}
+
+function coordinatorsOf({ pool, topology }: ClusterAccess): Coordinators | null {
+  return ConnectorError.is(topology) ? null : new Coordinators(pool, topology);
+}
+
+async function read(
+  access: ClusterAccess,
+  coordinators: Coordinators | null,
+  { groups, withNodes }: { readonly groups: readonly string[]; readonly withNodes: readonly string[] },
+  scope: Scope,
+): Promise<(group: string) => GroupRecord> {
+  const inZookeeper = await readNodes(access, withNodes, scope);
+  const kafkaScope = {
+    ...scope,
+    topicsInZookeeper: (group: string) => topicsInZookeeper(orNull(inZookeeper.get(group))),
+  };
+  const inKafka = coordinators && (await readKafkaGroups(access, coordinators, groups, kafkaScope));
+  return (group) => {
+    const [zookeeper, kafka] = [inZookeeper.get(group), inKafka?.get(group)];
+    const errors = [access.zookeeper, zookeeper, access.topology, kafka].filter((one) =>
+      ConnectorError.is(one),
+    );
+    return { group, zookeeper: orNull(zookeeper), kafka: orNull(kafka), hasNodes: zookeeper != null, errors };
+  };
+}
+
+async function readNodes(
+  access: ClusterAccess,
+  groups: readonly string[],
+  scope: Scope,
+): Promise<ReadonlyMap<string, ZookeeperGroup | ConnectorError | null>> {
+  const results = new Map<string, ZookeeperGroup | ConnectorError | null>();
+  const zookeeper = orNull(access.zookeeper);
+  if (zookeeper === null) return results;
+  const report = progressOf(access, 'reading groups from ZooKeeper', groups.length);
+  await new PQueue({ concurrency: GROUPS_AT_ONCE }).addAll(
+    groups.map((group) => async () => {
+      results.set(group, await orError(readZookeeperGroup(access, zookeeper, group, scope)));
+      report(1);
+    }),
+  );
+  return results;
+}

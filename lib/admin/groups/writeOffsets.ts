@@ -1,0 +1,86 @@
+import { ConnectorError } from '../../errors';
+import { KafkaOffsetStore } from '../../offsets/KafkaOffsetStore';
+import type { OffsetStore } from '../../offsets/OffsetStore';
+import { ZookeeperOffsetStore } from '../../offsets/ZookeeperOffsetStore';
+import { keyOf, namesOf } from '../../stream/PartitionTopicInfo';
+import type { NextOffset } from '../../types';
+import { errorText } from '../../util/errorText';
+import { slicesOf } from '../../util/groupBy';
+import { GroupPaths } from '../../zookeeper/paths';
+import { progressOf, type ClusterAccess } from '../cluster/ClusterAccess';
+import { orThrow } from '../cluster/orError';
+import type { OffsetsStorage } from '../types';
+import { membersOf, readGroup } from './readGroups';
+
+/** A commit becomes one batch in the offsets topic, which brokers limit to 1 MB. */
+const OFFSETS_PER_COMMIT = 1_000;
+const BACKOFF_MS = 200;
+
+/**
+ * Writes the offsets of a stopped group, and reads them back. Kafka comes first: its coordinator refuses the commit if a
+ * member has joined, and then nothing has changed. ZooKeeper has no such lock, so the members are checked again afterwards.
+ */
+export async function writeOffsets(
+  access: ClusterAccess,
+  group: string,
+  stores: readonly OffsetsStorage[],
+  offsets: readonly NextOffset[],
+): Promise<void> {
+  const session = orThrow(access.zookeeper)?.session;
+  if (stores.includes('kafka')) await writeTo(access, 'Kafka', kafkaStore(access, group), offsets);
+  if (stores.includes('zookeeper') && session !== undefined) {
+    await writeTo(access, 'ZooKeeper', new ZookeeperOffsetStore(session, new GroupPaths(group)), offsets);
+  }
+  if (membersOf(await readGroup(access, group)).length > 0) {
+    const text =
+      'a member joined while the offsets were written, and may have read the old ones. Stop it, and set the offsets again';
+    throw new ConnectorError('GROUP_ACTIVE', text);
+  }
+}
+
+async function writeTo(
+  access: ClusterAccess,
+  name: string,
+  store: OffsetStore,
+  offsets: readonly NextOffset[],
+): Promise<void> {
+  const { signal } = access;
+  const report = progressOf(access, `writing offsets to ${name}`, offsets.length);
+  signal.addEventListener('abort', () => store.close());
+  try {
+    for (const some of slicesOf(offsets, OFFSETS_PER_COMMIT)) {
+      signal.throwIfAborted();
+      const [error] = (await store.write(some, { retryOnFailure: true })).values();
+      if (error !== undefined) throw error;
+      const stored = await store.read(some, signal);
+      const wrong = some.filter((at) => orThrow(stored.get(keyOf(at))) !== at.nextOffset);
+      if (wrong.length > 0) throw new Error(`other offsets were read back for ${namesOf(wrong)}`);
+      report(some.length);
+    }
+  } catch (cause) {
+    const text = `the offsets could not be written to ${name}: ${errorText(signal.reason ?? cause)}. Some may have changed; describe the group before you start it`;
+    throw new ConnectorError('COMMIT_FAILED', text, { cause });
+  }
+}
+
+function kafkaStore(
+  { topology, connect, logger, timeoutMs, patienceMs }: ClusterAccess,
+  group: string,
+): OffsetStore {
+  // The first commit in a cluster waits for the offsets topic to be created. Time remains to report why it has failed.
+  const limitMs = timeoutMs - patienceMs;
+  return new KafkaOffsetStore({
+    group,
+    connect,
+    logger,
+    clusterBrokers: () => Promise.resolve([orThrow(topology).contact]),
+    existingTopics: (topics) =>
+      Promise.resolve(Array.from(topics, (name) => ({ name, isToBeDeleted: false }))),
+    isProved: () => true,
+    config: {
+      'offsets.channel.backoff.ms': BACKOFF_MS,
+      'offsets.channel.socket.timeout.ms': limitMs,
+      'offsets.commit.max.retries': Math.ceil(limitMs / BACKOFF_MS),
+    },
+  });
+}

@@ -1,0 +1,118 @@
+import { keyOf } from '../stream/PartitionTopicInfo';
+import type { NextOffset } from '../types';
+import { excerpt } from '../util/excerpt';
+import { wrongArguments } from '../util/wrongArguments';
+import type { ClusterAccess } from './cluster/ClusterAccess';
+import { orNull, orThrow } from './cluster/orError';
+import { assertStoresAgree, byPartition, kindOf, positionsOf, STORES } from './groups/positions';
+import {
+  assertComplete,
+  assertExists,
+  readGroup,
+  readStoppedGroup,
+  type GroupRecord,
+} from './groups/readGroups';
+import { writeOffsets } from './groups/writeOffsets';
+import { isNodeName } from './groups/zookeeperGroup';
+import { logRanges, selectedPartitions, targetOffsets, type LogRange } from './resetTargets';
+import type { OffsetReset, OffsetsStorage, ResetOptions } from './types';
+
+export async function exportOffsets(access: ClusterAccess, group: string): Promise<NextOffset[]> {
+  const { storage, topology, logger } = access;
+  const record = await readGroup(access, group);
+  assertExists(access, record);
+  if (storage === null || record[storage] === null) assertComplete(record);
+  const all = [...positionsOf(record, storage).values()];
+  // They could not be imported again.
+  const positions = all.filter(([at]) => orNull(topology)?.has(at) !== false);
+  if (positions.length < all.length)
+    logger.warn(
+      `${all.length - positions.length} offsets are left out, because their partitions do not exist`,
+    );
+  if (all.length === 0)
+    logger.warn(`group ${excerpt(group)} has no offsets${storage === null ? '' : ` in ${storage}`}`);
+  assertStoresAgree(positions);
+  return positions
+    .map(([{ topic, partition, offset }]) => ({ topic, partition, nextOffset: orThrow(offset) }))
+    .sort(byPartition);
+}
+
+export async function importOffsets(
+  access: ClusterAccess,
+  group: string,
+  offsets: readonly NextOffset[],
+  execute: boolean,
+): Promise<OffsetReset> {
+  const record = await readStoppedGroup(access, group);
+  const wanted = new Map(offsets.map((at) => [keyOf(at), at.nextOffset]));
+  return change(
+    access,
+    record,
+    await logRanges(access, offsets),
+    (log) => wanted.get(keyOf(log)) ?? log.start,
+    execute,
+  );
+}
+
+export async function resetOffsets(
+  access: ClusterAccess,
+  group: string,
+  { topics, to, execute = false }: ResetOptions,
+): Promise<OffsetReset> {
+  const record = await readStoppedGroup(access, group);
+  const logs = await logRanges(access, selectedPartitions(access, record, topics));
+  return change(access, record, logs, await targetOffsets(access, record, logs, to), execute);
+}
+
+async function change(
+  access: ClusterAccess,
+  record: GroupRecord,
+  logs: readonly LogRange[],
+  requestedFor: (log: LogRange) => number,
+  execute: boolean,
+): Promise<OffsetReset> {
+  const { group } = record;
+  const stores = storesToWrite(access, record);
+  const positions = positionsOf(record, access.storage);
+  const partitions = logs.map((log) => {
+    const { topic, partition, start, end } = log;
+    const requestedOffset = requestedFor(log);
+    // Outside the log, auto.offset.reset would decide, and may skip everything.
+    const newOffset = Math.min(Math.max(requestedOffset, start), end);
+    const currentOffset = orNull(positions.get(keyOf(log))?.[0].offset);
+    return { group, topic, partition, currentOffset, newOffset, requestedOffset, newLag: end - newOffset };
+  });
+  if (execute) {
+    await writeOffsets(
+      access,
+      group,
+      stores,
+      partitions.map(({ topic, partition, newOffset }) => ({ topic, partition, nextOffset: newOffset })),
+    );
+  }
+  return { group, executed: execute, stores, partitions };
+}
+
+/** Every store that holds offsets, because with dual commit the larger offset wins, and the one that members will read. */
+function storesToWrite(
+  { storage, usesZookeeper, logger }: ClusterAccess,
+  record: GroupRecord,
+): OffsetsStorage[] {
+  const { group, kafka } = record;
+  const isRead = (store: OffsetsStorage): boolean =>
+    store === storage || (store === 'kafka' && kafka !== null && kindOf(record) === 'coordinator');
+  const stores = STORES.filter((store) => isRead(store) || (record[store]?.offsets.length ?? 0) > 0);
+  if (stores.length === 0) {
+    stores.push(usesZookeeper ? 'zookeeper' : 'kafka');
+    const choice = usesZookeeper
+      ? ', and set offsets.storage (--offsets-storage) if its members commit to Kafka'
+      : '';
+    logger.warn(`group ${excerpt(group)} has no offsets yet; check its name${choice}`);
+  }
+  if (stores.includes('zookeeper') && !isNodeName(group)) {
+    throw wrongArguments([
+      `group: got ${excerpt(group)}; expected a name that ZooKeeper allows for a node, or offsets.storage=kafka`,
+    ]);
+  }
+  return stores;
+}

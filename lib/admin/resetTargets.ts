@@ -1,0 +1,108 @@
+import { types } from 'node:util';
+
+import { ConnectorError } from '../errors';
+import { keyOf, namesOf } from '../stream/PartitionTopicInfo';
+import type { TopicPartition } from '../types';
+import { excerpt } from '../util/excerpt';
+import { wrongArguments } from '../util/wrongArguments';
+import type { ClusterAccess } from './cluster/ClusterAccess';
+import { logOffsets } from './cluster/logOffsets';
+import { orThrow } from './cluster/orError';
+import { unknownTopic } from './cluster/Topology';
+import { assertStoresAgree, byPartition, positionsOf, STORES } from './groups/positions';
+import { assertExists, type GroupRecord } from './groups/readGroups';
+import type { ResetOptions, ResetTarget } from './types';
+
+/** The offsets of a partition's log. */
+export interface LogRange extends TopicPartition {
+  readonly start: number;
+  readonly end: number;
+}
+
+/** The partitions that a reset names. */
+export function selectedPartitions(
+  access: ClusterAccess,
+  record: GroupRecord,
+  topics: ResetOptions['topics'],
+): TopicPartition[] {
+  const topology = orThrow(access.topology);
+  if (topics !== 'all') {
+    return topics.flatMap((one) => {
+      if (typeof one !== 'string') return one;
+      const partitions = topology.partitionsOf(one);
+      if (partitions.length === 0) throw unknownTopic(one);
+      return partitions;
+    });
+  }
+  assertExists(access, record);
+  const committed = [
+    ...new Set(STORES.flatMap((store) => record[store]?.offsets.map(({ topic }) => topic) ?? [])),
+  ];
+  for (const topic of committed) {
+    if (!topology.has({ topic, partition: 0 }))
+      access.logger.warn(`${unknownTopic(topic).message}; its offsets stay as they are`);
+  }
+  const partitions = committed.flatMap((topic) => topology.partitionsOf(topic));
+  if (partitions.length > 0) return partitions;
+  throw wrongArguments([
+    `group ${excerpt(record.group)} has no offsets in any existing topic; name the topics to reset`,
+  ]);
+}
+
+/** In order, each partition once. Rejects unless all are known, so that a reset is never done by half. */
+export async function logRanges(
+  access: ClusterAccess,
+  partitions: readonly TopicPartition[],
+): Promise<LogRange[]> {
+  const [starts, ends] = await Promise.all([
+    logOffsets(access, partitions, 'smallest'),
+    logOffsets(access, partitions, 'largest'),
+  ]);
+  return Array.from(new Map(partitions.map((at) => [keyOf(at), at])), ([key, { topic, partition }]) => {
+    const [start, end] = [orThrow(starts.get(key)), orThrow(ends.get(key))];
+    if (typeof start === 'number' && typeof end === 'number') return { topic, partition, start, end };
+    throw new ConnectorError('BROKER_ERROR', `the leader of ${key} returned no offset`, { topic, partition });
+  }).sort(byPartition);
+}
+
+/** Returns the function that gives the requested offset of each of these partitions. It may be outside the log. */
+export async function targetOffsets(
+  access: ClusterAccess,
+  record: GroupRecord,
+  logs: readonly LogRange[],
+  to: ResetTarget,
+): Promise<(log: LogRange) => number> {
+  if (to === 'earliest') return ({ start }) => start;
+  if (to === 'latest') return ({ end }) => end;
+  if (types.isDate(to)) return offsetsAt(access, logs, Math.max(0, to.getTime()));
+  if ('offset' in to) return () => to.offset;
+  const positions = positionsOf(record, access.storage);
+  return (log) => {
+    const stored = positions.get(keyOf(log));
+    if (stored === undefined) {
+      const missing = namesOf(logs.filter((at) => !positions.has(keyOf(at))));
+      throw wrongArguments([`there is no offset to shift in ${missing}; name only partitions that have one`]);
+    }
+    assertStoresAgree([stored]);
+    return orThrow(stored[0].offset) + to.shiftBy;
+  };
+}
+
+async function offsetsAt(
+  access: ClusterAccess,
+  logs: readonly LogRange[],
+  timeMs: number,
+): Promise<(log: LogRange) => number> {
+  const found = await logOffsets(access, logs, timeMs);
+  // Brokers find nothing if all messages are older, but also if they have no timestamps. Those must not be skipped.
+  const doubtful = logs.filter((log) => orThrow(found.get(keyOf(log))) === null && log.end > log.start);
+  const oldest = await logOffsets(access, doubtful, 0);
+  const timeless = doubtful.filter((log) => orThrow(oldest.get(keyOf(log))) === null);
+  if (timeless.length > 0) {
+    throw new ConnectorError(
+      'BROKER_ERROR',
+      `the messages of ${namesOf(timeless)} have no timestamps; reset to an offset instead`,
+    );
+  }
+  return (log) => orThrow(found.get(keyOf(log))) ?? log.end;
+}

@@ -1,0 +1,67 @@
+import { GROUP_SETTINGS } from '../config/settings/groupSettings';
+import { OFFSET_SETTINGS } from '../config/settings/offsetSettings';
+import { REBALANCE_SETTINGS } from '../config/settings/rebalanceSettings';
+import type { Setting } from '../config/settingTypes';
+import { readSettingValue } from '../config/settingValue';
+import { codecsWith } from '../kafka/compression/codecs';
+import { setUpClient } from '../setUpClient';
+import { wrongArguments } from '../util/wrongArguments';
+import { assertMilliseconds } from './arguments';
+import type { AdminSetup } from './cluster/ClusterAccess';
+import type { AdminOptions, AdminSettings, OffsetsStorage } from './types';
+
+const DEFAULT_TIMEOUT_MS = 15_000;
+/** One silent server may use this share of the time, so that the others can still be asked. */
+const SHARES = 3;
+
+/** The file of any consumer will do, even if a connector would refuse its assignor, for example. */
+const ONLY_FOR_MEMBERS = Object.entries<Setting>({
+  ...GROUP_SETTINGS,
+  ...OFFSET_SETTINGS,
+  ...REBALANCE_SETTINGS,
+})
+  .flatMap(([name, { javaName }]) => (javaName === undefined ? [name] : [name, javaName]))
+  .filter((name) => name !== 'client.id');
+
+/** Checks the arguments of a `GroupAdmin`. */
+export function setUpAdmin(settings: AdminSettings, options: AdminOptions): AdminSetup {
+  const { timeoutMs = DEFAULT_TIMEOUT_MS, onProgress = () => undefined, ...clientOptions } = options;
+  assertMilliseconds('timeoutMs', timeoutMs);
+  const given = { ...settings };
+  const usesZookeeper = given['zookeeper.connect'] !== undefined;
+  if (!usesZookeeper && given['bootstrap.servers'] === undefined) {
+    throw wrongArguments([
+      'The settings name no cluster; expected an object with zookeeper.connect, bootstrap.servers or both',
+    ]);
+  }
+  const patienceMs = Math.ceil(timeoutMs / SHARES);
+  const client = setUpClient(
+    {
+      ...given,
+      ...Object.fromEntries(ONLY_FOR_MEMBERS.map((name) => [name, undefined])),
+      'group.id': 'zkconsumer',
+      'group.membership': usesZookeeper ? 'zookeeper' : 'coordinator',
+      ...(usesZookeeper && { 'zookeeper.connection.timeout.ms': patienceMs }),
+    },
+    clientOptions,
+  );
+  return {
+    ...client,
+    usesZookeeper,
+    storage: storageIn(given['offsets.storage'], usesZookeeper),
+    codecs: codecsWith(options.codecs ?? {}),
+    signal: options.signal ?? new AbortController().signal,
+    timeoutMs,
+    patienceMs,
+    onProgress,
+  };
+}
+
+function storageIn(given: unknown, usesZookeeper: boolean): OffsetsStorage | null {
+  if (given === undefined) return null;
+  const read = readSettingValue(OFFSET_SETTINGS['offsets.storage'], given);
+  if ('fault' in read) throw wrongArguments([`offsets.storage: ${read.fault}`]);
+  if (read.value === 'kafka') return 'kafka';
+  if (usesZookeeper) return 'zookeeper';
+  throw wrongArguments(['offsets.storage: is zookeeper, but zookeeper.connect (--zookeeper) is missing']);
+}

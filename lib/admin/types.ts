@@ -1,0 +1,153 @@
+import type { ConnectorSettings } from '../config/ConnectorConfig';
+import type { ConnectorOptions } from '../ConnectorOptions';
+import type { TopicPartition } from '../types';
+
+/** The settings of a connector, with `zookeeper.connect`, `bootstrap.servers` or both. `group.id` is not needed. */
+export type AdminSettings = Partial<ConnectorSettings>;
+
+/** Options of a `GroupAdmin`. Aborting `signal` makes running calls reject with its reason, and ends watches. */
+export interface AdminOptions extends ConnectorOptions {
+  /** The time limit of one call. A server that is silent for a third of it counts as down. Default: 15,000. */
+  readonly timeoutMs?: number;
+  readonly onProgress?: (progress: Progress) => void;
+}
+
+/** How far a call has come in its current step. */
+export interface Progress {
+  readonly step: string;
+  readonly done: number;
+  readonly total: number;
+}
+
+/** Where offsets are stored. */
+export type OffsetsStorage = 'zookeeper' | 'kafka';
+
+/** A group with its total lag. */
+export interface GroupSummary {
+  readonly group: string;
+  /** `both`: it has members in ZooKeeper and at the coordinator, which read the same messages. */
+  readonly kind: 'zookeeper' | 'coordinator' | 'both';
+  readonly state: 'Stable' | 'Rebalancing' | 'Empty' | 'Unknown';
+  /** The number of live members. */
+  readonly members: number;
+  /** Unread messages in all partitions whose lag is known; null if none is. */
+  readonly lag: number | null;
+  /** The age of the oldest of the partitions' first unread messages; null without timestamps. */
+  readonly lagSeconds: number | null;
+  /** In a watch: by how many messages per second the lag has grown. Otherwise null. */
+  readonly trend: number | null;
+  /** Whether `lag` includes all partitions. */
+  readonly isLagComplete: boolean;
+  /** Whether ZooKeeper and Kafka hold different offsets, and `offsets.storage` does not say which ones count. */
+  readonly storesDiffer: boolean;
+}
+
+/** All groups, the worst first. */
+export interface GroupList {
+  readonly groups: readonly GroupSummary[];
+  /** Why something is missing. */
+  readonly errors: readonly string[];
+}
+
+/** A live member of a group. */
+export interface MemberDescription {
+  readonly consumerId: string;
+  /** This and the host are null in ZooKeeper groups. */
+  readonly clientId: string | null;
+  readonly host: string | null;
+}
+
+/** What is unusual about a partition. docs/zkconsumer.md explains each mark. */
+export type PartitionMark =
+  'unowned' | 'stale-owner' | 'stale-offset' | 'out-of-range' | 'stores-differ' | 'standing-still';
+
+/** The position of a group in one partition. What is unknown is null. */
+export interface PartitionDescription extends TopicPartition {
+  readonly group: string;
+  readonly currentOffset: number | null;
+  readonly logEndOffset: number | null;
+  readonly lag: number | null;
+  /** The age of the first unread message. */
+  readonly lagSeconds: number | null;
+  /** A consumer thread in ZooKeeper groups, a member id in coordinator groups. */
+  readonly owner: string | null;
+  /** Where `currentOffset` is stored. If the stores differ, the partition is listed once for each. */
+  readonly store: OffsetsStorage | 'both' | null;
+  /** In a watch: by how many messages per second the lag has grown. */
+  readonly trend: number | null;
+  /** In a watch: for how long messages have been waiting without a new commit. */
+  readonly stillSeconds: number | null;
+  readonly marks: readonly PartitionMark[];
+  /** Why a figure is missing. */
+  readonly error: string | null;
+}
+
+/** A group with its members and partitions. */
+export interface GroupDescription extends GroupSummary {
+  readonly consumers: readonly MemberDescription[];
+  readonly partitions: readonly PartitionDescription[];
+  /** Why something is missing. */
+  readonly errors: readonly string[];
+}
+
+/** Something that is wrong with the members or owners of a group. */
+export interface Finding {
+  readonly code:
+    'no-members' | 'two-kinds' | 'rebalancing' | 'unowned' | 'several-owners' | 'wrong-owner' | 'stale-node';
+  readonly message: string;
+  /** The shell command that removes a stale node. */
+  readonly command: string | null;
+}
+
+/** Whether each partition of a group has the right owner. */
+export interface Verification {
+  readonly group: string;
+  /** True if there are neither findings nor errors. */
+  readonly ok: boolean;
+  readonly assignor: string | null;
+  /** How many partitions the members subscribe to. */
+  readonly partitions: number;
+  readonly findings: readonly Finding[];
+  /** Why something could not be checked. */
+  readonly errors: readonly string[];
+}
+
+/** A new position. A date means the first message at or after that time. */
+export type ResetTarget =
+  'earliest' | 'latest' | Date | { readonly offset: number } | { readonly shiftBy: number };
+
+/** Which offsets to reset, and to what. */
+export interface ResetOptions {
+  /** Topics and single partitions, or `all` for the topics in which the group has offsets. */
+  readonly topics: 'all' | readonly (string | TopicPartition)[];
+  readonly to: ResetTarget;
+  /** Without it, the call only returns the plan. */
+  readonly execute?: boolean;
+}
+
+/** The change of one offset. */
+export interface OffsetChange extends TopicPartition {
+  readonly group: string;
+  /** If the stores differ, the one that members would start at. */
+  readonly currentOffset: number | null;
+  /** Always within the log. */
+  readonly newOffset: number;
+  /** Differs from `newOffset` if it is outside the log. */
+  readonly requestedOffset: number;
+  readonly newLag: number;
+}
+
+/** A plan to change offsets. */
+export interface OffsetReset {
+  readonly group: string;
+  /** Whether the offsets were written and read back. */
+  readonly executed: boolean;
+  readonly stores: readonly OffsetsStorage[];
+  readonly partitions: readonly OffsetChange[];
+}
+
+/** Where a group was deleted. */
+export interface DeletedGroup {
+  readonly group: string;
+  readonly stores: readonly OffsetsStorage[];
+}

@@ -1,0 +1,151 @@
+import { ConnectorError } from '../errors';
+import type { Assignment, TopicToAssign } from '../group/assignment';
+import { consumerOfThread } from '../group/consumerId';
+import { rangeAssign } from '../group/rangeAssignor';
+import { roundRobinAssign } from '../group/roundRobinAssignor';
+import { keyOf } from '../stream/PartitionTopicInfo';
+import { groupBy } from '../util/groupBy';
+import type { ClusterAccess } from './cluster/ClusterAccess';
+import { messagesOf, orNull } from './cluster/orError';
+import type { Topology } from './cluster/Topology';
+import { topicsOfMembers } from './groups/coordinatedMembers';
+import type { KafkaGroup } from './groups/kafkaGroups';
+import { byPartition, kindOf } from './groups/positions';
+import { assertExists, membersOf, readGroup, type GroupRecord } from './groups/readGroups';
+import type { OwnerNode, ZookeeperGroup } from './groups/zookeeperGroup';
+import type { Finding, Verification } from './types';
+
+type Owners = Pick<Verification, 'assignor' | 'partitions' | 'findings'>;
+
+const UNCHECKED: Owners = { assignor: null, partitions: 0, findings: [] };
+
+/** ZooKeeper does not record which of these the members use. */
+const ASSIGNORS: readonly (readonly [string, (topics: readonly TopicToAssign[]) => Assignment])[] = [
+  ['range', rangeAssign],
+  ['roundrobin', (topics) => roundRobinAssign(topics, '0.8')],
+  ['roundrobin', (topics) => roundRobinAssign(topics, '1.0')],
+];
+
+export async function verifyGroup(access: ClusterAccess, group: string): Promise<Verification> {
+  const record = await readGroup(access, group);
+  assertExists(access, record);
+  const { zookeeper } = record;
+  const owners = await checkOwners(record, orNull(access.topology));
+  const findings = [
+    ...(zookeeper === null ? [] : staleNodes(zookeeper, access.config['zookeeper.connect'])),
+    ...owners.findings,
+  ];
+  const errors = messagesOf([...record.errors, zookeeper?.subscribed]);
+  return { group, ok: findings.length === 0 && errors.length === 0, ...owners, findings, errors };
+}
+
+async function checkOwners(record: GroupRecord, topology: Topology | null): Promise<Owners> {
+  const { zookeeper, kafka, errors } = record;
+  const kind = kindOf(record);
+  if (membersOf(record).length === 0) {
+    return errors.length > 0
+      ? UNCHECKED
+      : only('no-members', 'the group has no members, so nobody reads its partitions');
+  }
+  if (kind === 'both') {
+    return only(
+      'two-kinds',
+      'the group has members in ZooKeeper and at the coordinator, which do not see each other: stop one kind',
+    );
+  }
+  if (topology === null) return UNCHECKED;
+  if (kind === 'coordinator' && kafka !== null) return checkAssignments(kafka, topology);
+  return zookeeper === null ? UNCHECKED : checkOwnerNodes(zookeeper, topology);
+}
+
+/** The coordinator holds the assignor's own result. It may be outdated, or wrong in itself. */
+function checkAssignments(group: KafkaGroup, topology: Topology): Owners {
+  const { state, assignor, members } = group;
+  if (state !== 'Stable')
+    return only('rebalancing', `the group is rebalancing (${state}); try again in a moment`);
+  const owners = groupBy(
+    members.flatMap(({ memberId, partitions }) => partitions.map((at) => ({ ...at, memberId }))),
+    keyOf,
+  );
+  const partitions = topicsOfMembers(group)
+    .sort()
+    .flatMap((topic) => topology.partitionsOf(topic).map(keyOf));
+  const findings = partitions.flatMap((key) => {
+    const ids = owners.get(key)?.map(({ memberId }) => memberId) ?? [];
+    if (ids.length === 1) return [];
+    return ids.length === 0
+      ? finding(
+          'unowned',
+          `${key} has no owner; if it is new, the group's leader finds it within metadata.max.age.ms`,
+        )
+      : finding('several-owners', `${key} is assigned to ${ids.join(' and ')}`);
+  });
+  return { assignor, partitions: partitions.length, findings };
+}
+
+/** Compares the nodes with the result of each assignor, and reports for the one that fits best. */
+async function checkOwnerNodes({ subscribed, owners }: ZookeeperGroup, topology: Topology): Promise<Owners> {
+  if (ConnectorError.is(subscribed)) return UNCHECKED;
+  const topics = await subscribed.subscriptions.assignmentInput(
+    new Map(
+      subscribed.topics.map((topic) => [
+        topic,
+        topology.partitionsOf(topic).map(({ partition }) => partition),
+      ]),
+    ),
+  );
+  const live = owners.filter(({ staleness }) => staleness === null);
+  return ASSIGNORS.map(([assignor, assign]) => compare(live, assignor, assign(topics))).reduce(
+    (best, next) => (next.findings.length < best.findings.length ? next : best),
+  );
+}
+
+function compare(nodes: readonly OwnerNode[], assignor: string, assignment: Assignment): Owners {
+  const expected = [...assignment].flatMap(([topic, threads]) =>
+    Array.from(threads, ([partition, threadId]) => ({ topic, partition, threadId })),
+  );
+  const actual = new Map(nodes.map((node) => [keyOf(node), node.threadId]));
+  const findings: Finding[] = [];
+  for (const at of expected.sort(byPartition)) {
+    const key = keyOf(at);
+    const owner = actual.get(key);
+    actual.delete(key);
+    const choice = `${assignor} assigns it to ${at.threadId}`;
+    if (owner === undefined) findings.push(finding('unowned', `${key} has no live owner; ${choice}`));
+    else if (owner !== at.threadId && owner !== consumerOfThread(at.threadId)) {
+      findings.push(finding('wrong-owner', `${key} is owned by ${owner}, but ${choice}`));
+    }
+  }
+  for (const [key, owner] of actual)
+    findings.push(finding('wrong-owner', `${key} is owned by ${owner}, but is assigned to nobody`));
+  return { assignor, partitions: expected.length, findings };
+}
+
+function staleNodes({ registrations, owners }: ZookeeperGroup, connect: string): Finding[] {
+  const stale = (path: string, why: string): Finding => ({
+    code: 'stale-node',
+    message: `${path} is stale: ${why}`,
+    command: `zookeeper-shell.sh ${shellWord(connect)} delete ${shellWord(path)}`,
+  });
+  return [
+    ...registrations
+      .filter(({ isLive }) => !isLive)
+      .map(({ path }) => stale(path, 'it belongs to no session')),
+    ...[...owners]
+      .sort(byPartition)
+      .flatMap(({ path, staleness }) => (staleness === null ? [] : stale(path, staleness))),
+  ];
+}
+
+/** Anyone who can write to ZooKeeper chooses these names, and the operator pastes them into a shell. */
+function shellWord(text: string): string {
+  return /^[\w.,:/-]+$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`;
+}
+
+function finding(code: Finding['code'], message: string): Finding {
+  return { code, message, command: null };
+}
+
+function only(code: Finding['code'], message: string): Owners {
+  return { ...UNCHECKED, findings: [finding(code, message)] };
+}

@@ -1,0 +1,33 @@
+import type { GroupAdmin } from '../admin/GroupAdmin';
+import type { OptionName, Values } from './options';
+import type { Terminal } from './Terminal';
+
+export const EXIT = {
+  ok: 0,
+  /** The command has failed or was refused, or `verify` has found something. */
+  failed: 1,
+  usage: 2,
+  /** The output is correct, but something could not be read. */
+  incomplete: 3,
+  interrupted: 130,
+} as const;
+
+export interface Invocation {
+  readonly values: Values;
+  /** Those of `--command-config`, and those that options stand for. Not checked yet. */
+  readonly settings: Readonly<Record<string, unknown>>;
+  readonly admin: () => GroupAdmin;
+  readonly terminal: Terminal;
+  /** Aborted by Ctrl-C. */
+  readonly signal: AbortSignal;
+}
+
+export interface Command {
+  readonly summary: string;
+  /** Besides those that all commands have. */
+  readonly options: readonly OptionName[];
+  /** The arguments after the command's name. */
+  readonly examples: readonly [string, ...string[]];
+  /** Resolves with the exit code. */
+  run(invocation: Invocation): Promise<number>;
+}

@@ -1,0 +1,103 @@
+import type { Writable } from 'node:stream';
+
+import type { Progress } from '../admin/types';
+import { silentLogger, type Logger } from '../logger';
+import { messageLine } from '../logging/consoleLogger';
+import { printable } from '../util/printable';
+
+type Output = Writable & { readonly isTTY?: boolean; readonly columns?: number };
+
+export interface Outputs {
+  readonly stdout: Output;
+  readonly stderr: Output;
+}
+
+const CLEAR_LINE = '\r\u001b[K';
+const CLEAR_SCREEN = '\u001b[H\u001b[J';
+/** How often progress is shown: in place on a terminal, and as lines in a log. Quick commands show none. */
+const PROGRESS_MS = { terminal: 250, log: 3_000 };
+const MOST_NOTES = 20;
+
+/** Data goes to standard output, and everything else to standard error. Text is escaped here. */
+export class Terminal {
+  readonly logger: Logger = {
+    ...silentLogger,
+    warn: (message, fields) => this.note(`Warning: ${messageLine(message, fields)}`),
+    error: (message, fields) => this.note(`Error: ${messageLine(message, fields)}`),
+  };
+  readonly #stdout: Output;
+  readonly #stderr: Output;
+  #progress = '';
+  #timer: NodeJS.Timeout | undefined;
+  /** Whether the cursor is at the end of the progress line. */
+  #isDrawn = false;
+
+  constructor({ stdout, stderr }: Outputs) {
+    this.#stdout = stdout;
+    this.#stderr = stderr;
+    // `write` rejects with the same error.
+    for (const output of [stdout, stderr]) output.on('error', () => undefined);
+  }
+
+  get isInteractive(): boolean {
+    return this.#stdout.isTTY === true;
+  }
+
+  /** Writes data as it is. Resolves when the system has taken it. */
+  write(data: Buffer | string): Promise<void> {
+    this.endProgress();
+    return new Promise((resolve, reject) =>
+      this.#stdout.write(data, (error) => (error ? reject(error) : resolve())),
+    );
+  }
+
+  print(lines: readonly string[]): Promise<void> {
+    return this.write(lines.map((line) => `${printable(line)}\n`).join(''));
+  }
+
+  /** On one line, so that the rounds of a watch can be read line by line. */
+  printJson(value: object): Promise<void> {
+    return this.print([JSON.stringify(value)]);
+  }
+
+  /** Starts the next round of a watch. */
+  newPage(): Promise<void> {
+    return this.write(`${this.isInteractive ? CLEAR_SCREEN : '\n'}${new Date().toISOString()}\n`);
+  }
+
+  note(line: string): void {
+    this.#clearLine();
+    this.#stderr.write(`${printable(line)}\n`);
+  }
+
+  noteErrors(errors: readonly string[]): void {
+    for (const error of errors.slice(0, MOST_NOTES)) this.note(`Error: ${error}`);
+    if (errors.length > MOST_NOTES)
+      this.note(`... and ${errors.length - MOST_NOTES} more; --json lists all.`);
+  }
+
+  /** Shows the progress until there is output. */
+  readonly progress = ({ step, done, total }: Progress): void => {
+    this.#progress = total > 1 ? `${step}: ${done} of ${total}` : step;
+    if (this.#timer !== undefined) return;
+    const { isTTY = false, columns = 0 } = this.#stderr;
+    const startedMs = performance.now();
+    const draw = (): void => {
+      const line = `${this.#progress} (${Math.floor((performance.now() - startedMs) / 1000)} s)`;
+      this.#stderr.write(isTTY ? CLEAR_LINE + line.slice(0, (columns || Infinity) - 1) : `${line}\n`);
+      this.#isDrawn = isTTY;
+    };
+    this.#timer = setInterval(draw, isTTY ? PROGRESS_MS.terminal : PROGRESS_MS.log);
+  };
+
+  endProgress(): void {
+    clearInterval(this.#timer);
+    this.#timer = undefined;
+    this.#clearLine();
+  }
+
+  #clearLine(): void {
+    if (this.#isDrawn) this.#stderr.write(CLEAR_LINE);
+    this.#isDrawn = false;
+  }
+}

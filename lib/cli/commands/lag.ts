@@ -1,0 +1,152 @@
+import type { GroupDescription, GroupList, GroupSummary, PartitionDescription } from '../../admin/types';
+import { EXIT, type Command, type Invocation } from '../Command';
+import { required, usageError, type Values } from '../options';
+import { intervalMs } from '../optionValues';
+import { counted, tableLines, type Column } from '../table';
+
+const CHOOSE_STORE =
+  'Say where the members commit, with --offsets-storage zookeeper or --offsets-storage kafka.';
+
+/** What one round prints without `--json`, and what it notes in any case. */
+interface Page {
+  readonly lines: readonly string[];
+  readonly notes: readonly string[];
+}
+
+export const groups: Command = {
+  summary: 'list all groups with their members, state and lag, the worst first',
+  options: ['topic', 'watch', 'interval', 'offsets-storage', 'timeout'],
+  examples: ['--zookeeper zk1:2181/kafka', '--bootstrap-server kafka1:9092 --topic orders --watch'],
+  async run(invocation) {
+    const { values, admin } = invocation;
+    const [topic, second] = values.topic ?? [];
+    if (second !== undefined) throw usageError('--topic can be given only once');
+    const watch = watchOf(values);
+    const rounds = watch ? admin().watchGroups({ topic, ...watch }) : [await admin().listGroups({ topic })];
+    return show(rounds, invocation, (list) => listPage(list, invocation));
+  },
+};
+
+export const describe: Command = {
+  summary: 'show the offset, lag and owner of each partition',
+  options: ['group', 'watch', 'interval', 'offsets-storage', 'timeout'],
+  examples: [
+    '--zookeeper zk1:2181/kafka --group billing --watch',
+    '--bootstrap-server kafka1:9093 --command-config client.properties --group billing --json',
+  ],
+  async run(invocation) {
+    const { values, admin } = invocation;
+    const group = required('group', values.group);
+    const watch = watchOf(values);
+    const rounds = watch ? admin().watchGroup(group, watch) : [await admin().describeGroup(group)];
+    return show(rounds, invocation, (description) => groupPage(description, values));
+  },
+};
+
+function watchOf({ watch, interval }: Values): { readonly intervalMs?: number } | null {
+  if (interval === undefined) return watch ? {} : null;
+  if (!watch) throw usageError('--interval needs --watch');
+  return { intervalMs: intervalMs(interval) };
+}
+
+async function show<Round extends { readonly errors: readonly string[] }>(
+  rounds: AsyncIterable<Round> | Iterable<Round>,
+  { values: { json, watch }, terminal }: Invocation,
+  pageOf: (round: Round) => Page,
+): Promise<number> {
+  for await (const round of rounds) {
+    const { lines, notes } = pageOf(round);
+    if (watch && !json) await terminal.newPage();
+    await (json ? terminal.printJson(round) : terminal.print(lines));
+    for (const note of notes) terminal.note(note);
+    terminal.noteErrors(round.errors);
+    if (!watch && round.errors.length > 0) return EXIT.incomplete;
+  }
+  return EXIT.ok;
+}
+
+function listPage({ groups: summaries }: GroupList, { values, settings }: Invocation): Page {
+  const columns: Column<GroupSummary>[] = [
+    { title: 'GROUP', cell: ({ group }) => group },
+    { title: 'KIND', cell: ({ kind }) => kind },
+    { title: 'STATE', cell: ({ state }) => state },
+    { title: 'MEMBERS', isNumber: true, cell: ({ members }) => members },
+    { title: 'LAG', isNumber: true, cell: ({ lag }) => lag },
+    ...timeColumns(values),
+    {
+      title: 'MARKS',
+      cell: (one) =>
+        [
+          ...(one.isLagComplete ? [] : ['lag-incomplete']),
+          ...(one.storesDiffer ? ['stores-differ'] : []),
+        ].join(),
+    },
+  ];
+  const notes: string[] = [];
+  if (summaries.length === 0) {
+    notes.push(
+      `No groups were found.${settings['zookeeper.connect'] === undefined ? ' Groups in ZooKeeper need --zookeeper.' : ''}`,
+    );
+  }
+  if (summaries.some(({ storesDiffer }) => storesDiffer))
+    notes.push(`ZooKeeper and Kafka hold different offsets for some groups. ${CHOOSE_STORE}`);
+  return { lines: tableLines(columns, summaries), notes };
+}
+
+function groupPage(description: GroupDescription, values: Values): Page {
+  const columns: Column<PartitionDescription>[] = [
+    { title: 'GROUP', cell: ({ group }) => group },
+    { title: 'TOPIC', cell: ({ topic }) => topic },
+    { title: 'PARTITION', isNumber: true, cell: ({ partition }) => partition },
+    { title: 'CURRENT-OFFSET', isNumber: true, cell: ({ currentOffset }) => currentOffset },
+    { title: 'LOG-END-OFFSET', isNumber: true, cell: ({ logEndOffset }) => logEndOffset },
+    { title: 'LAG', isNumber: true, cell: ({ lag }) => lag },
+    { title: 'OWNER', cell: ({ owner }) => owner },
+    { title: 'STORE', cell: ({ store }) => store },
+    ...timeColumns(values),
+    { title: 'MARKS', cell: marksOf },
+  ];
+  const notes = values.json ? [] : ['', totalOf(description)];
+  if (description.storesDiffer)
+    notes.push(`ZooKeeper and Kafka hold different offsets, so both are shown. ${CHOOSE_STORE}`);
+  return { lines: tableLines(columns, description.partitions), notes };
+}
+
+function timeColumns({ watch }: Values): Column<Pick<GroupSummary, 'lagSeconds' | 'trend'>>[] {
+  const age = {
+    title: 'LAG-SECONDS',
+    isNumber: true,
+    cell: ({ lagSeconds }: Pick<GroupSummary, 'lagSeconds'>) => lagSeconds,
+  } as const;
+  return watch
+    ? [
+        age,
+        { title: 'TREND', isNumber: true, cell: ({ trend }) => (trend === null ? null : trendText(trend)) },
+      ]
+    : [age];
+}
+
+function trendText(trend: number): string {
+  return `${trend > 0 ? '+' : ''}${trend}/s`;
+}
+
+function marksOf({ marks, stillSeconds, error }: PartitionDescription): string {
+  const texts = marks.map((mark) => (mark === 'standing-still' ? `${mark}(${stillSeconds ?? 0}s)` : mark));
+  return `${texts.join()} ${error === null ? '' : `(${error})`}`.trim();
+}
+
+function totalOf({ kind, state, members, lag, lagSeconds, trend, isLagComplete }: GroupDescription): string {
+  const name = {
+    zookeeper: 'ZooKeeper group',
+    coordinator: 'Coordinator group',
+    both: 'Group of both kinds',
+  }[kind];
+  const figures = [lag === null ? 'unknown' : counted(lag, 'message')];
+  if (lagSeconds !== null) figures.push(`${lagSeconds} s`);
+  if (trend !== null) figures.push(trendText(trend));
+  const gap =
+    isLagComplete || lag === null
+      ? ''
+      : ' The total is incomplete: it leaves out partitions whose lag is unknown.';
+  return `${name}, ${state}, ${counted(members, 'member')}. Lag: ${figures.join(', ')}.${gap}`;
+}

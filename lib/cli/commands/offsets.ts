@@ -1,0 +1,148 @@
+import { formatOffsets, loadOffsets } from '../../admin/offsetsFile';
+import type { OffsetChange, OffsetReset, OffsetsStorage, ResetOptions, ResetTarget } from '../../admin/types';
+import type { NextOffset } from '../../types';
+import { EXIT, type Command, type Invocation } from '../Command';
+import { required, usageError, type Values } from '../options';
+import { dateTime, durationMs, topicSelection, wholeNumber } from '../optionValues';
+import { counted, tableLines, type Column } from '../table';
+
+const TARGETS = [
+  'to-earliest',
+  'to-latest',
+  'to-offset',
+  'shift-by',
+  'to-datetime',
+  'by-duration',
+  'from-file',
+] as const;
+const OF_A_GROUP = '--zookeeper zk1:2181/kafka --group billing';
+
+const PLAN: readonly Column<OffsetChange>[] = [
+  { title: 'GROUP', cell: ({ group }) => group },
+  { title: 'TOPIC', cell: ({ topic }) => topic },
+  { title: 'PARTITION', isNumber: true, cell: ({ partition }) => partition },
+  { title: 'CURRENT-OFFSET', isNumber: true, cell: ({ currentOffset }) => currentOffset },
+  { title: 'NEW-OFFSET', isNumber: true, cell: ({ newOffset }) => newOffset },
+  { title: 'NEW-LAG', isNumber: true, cell: ({ newLag }) => newLag },
+];
+
+export const resetOffsets: Command = {
+  summary: 'plan new offsets for a stopped group, and write them with --execute',
+  options: ['group', 'topic', 'all-topics', ...TARGETS, 'execute', 'dry-run', 'offsets-storage', 'timeout'],
+  examples: [
+    `${OF_A_GROUP} --topic orders --to-earliest`,
+    `${OF_A_GROUP} --topic orders:0,1 --topic payments --shift-by -100 --execute`,
+    '--bootstrap-server kafka1:9092 --group billing --all-topics --by-duration 2h --execute',
+  ],
+  async run(invocation) {
+    const { values, admin } = invocation;
+    const group = required('group', values.group);
+    if (TARGETS.filter((name) => name in values).length !== 1)
+      throw usageError(`Give exactly one of --${TARGETS.join(', --')}`);
+    const execute = executeOf(values) ?? false;
+    const topics = topicsOf(values);
+    const file = values['from-file'];
+    if (file !== undefined) {
+      const offsets = among(await loadOffsets(file, group), topics ?? 'all');
+      return printPlan(await admin().importOffsets(group, offsets, { execute }), invocation);
+    }
+    if (topics === undefined) throw usageError('Give --topic or --all-topics');
+    return printPlan(
+      await admin().resetOffsets(group, { topics, to: targetOf(values), execute }),
+      invocation,
+    );
+  },
+};
+
+export const exportOffsets: Command = {
+  summary: 'print the committed offsets as lines of topic,partition,offset',
+  options: ['group', 'offsets-storage', 'timeout'],
+  examples: [`${OF_A_GROUP} > billing.csv`],
+  async run({ values, admin, terminal }) {
+    const offsets = await admin().exportOffsets(required('group', values.group));
+    await (values.json
+      ? terminal.printJson(offsets)
+      : terminal.print(formatOffsets(offsets).split('\n').slice(0, -1)));
+    return EXIT.ok;
+  },
+};
+
+export const importOffsets: Command = {
+  summary: 'write exported offsets to a stopped group, unless --dry-run is given',
+  options: ['group', 'from-file', 'execute', 'dry-run', 'offsets-storage', 'timeout'],
+  examples: [
+    `${OF_A_GROUP} --from-file billing.csv`,
+    `${OF_A_GROUP} --from-file billing.csv --offsets-storage kafka`,
+  ],
+  async run(invocation) {
+    const { values, admin } = invocation;
+    const group = required('group', values.group);
+    const offsets = await loadOffsets(required('from-file', values['from-file']), group);
+    return printPlan(
+      await admin().importOffsets(group, offsets, { execute: executeOf(values) ?? true }),
+      invocation,
+    );
+  },
+};
+
+export const deleteGroup: Command = {
+  summary: 'delete a stopped group with its offsets, at once',
+  options: ['group', 'offsets-storage', 'timeout'],
+  examples: [OF_A_GROUP, `${OF_A_GROUP} --offsets-storage zookeeper    # keeps the offsets in Kafka`],
+  async run({ values, admin, terminal }) {
+    const deleted = await admin().deleteGroup(required('group', values.group));
+    await (values.json
+      ? terminal.printJson(deleted)
+      : terminal.print([`Deleted ${deleted.group} from ${namesOf(deleted.stores)}.`]));
+    return EXIT.ok;
+  },
+};
+
+function executeOf({ execute, 'dry-run': dryRun }: Values): boolean | undefined {
+  if (execute && dryRun) throw usageError('Give --execute or --dry-run, not both');
+  return dryRun ? false : execute;
+}
+
+function topicsOf({ topic, 'all-topics': all }: Values): ResetOptions['topics'] | undefined {
+  if (all && topic) throw usageError('Give --topic or --all-topics, not both');
+  return all ? 'all' : topic?.flatMap(topicSelection);
+}
+
+function targetOf(values: Values): ResetTarget {
+  const { 'to-offset': offset, 'shift-by': shift, 'to-datetime': time, 'by-duration': duration } = values;
+  if (offset !== undefined) return { offset: wholeNumber('to-offset', offset, 0) };
+  if (shift !== undefined) return { shiftBy: wholeNumber('shift-by', shift) };
+  if (time !== undefined) return dateTime(time);
+  if (duration !== undefined) return new Date(Math.max(0, Date.now() - durationMs(duration)));
+  return values['to-earliest'] ? 'earliest' : 'latest';
+}
+
+function among(offsets: readonly NextOffset[], topics: ResetOptions['topics']): readonly NextOffset[] {
+  if (topics === 'all') return offsets;
+  return topics.flatMap((one) => {
+    const { topic, partition } = typeof one === 'string' ? { topic: one, partition: undefined } : one;
+    const found = offsets.filter((at) => at.topic === topic && at.partition === (partition ?? at.partition));
+    if (found.length === 0)
+      throw usageError(
+        `The file has no offset for --topic ${topic}${partition === undefined ? '' : `:${partition}`}`,
+      );
+    return found;
+  });
+}
+
+async function printPlan(reset: OffsetReset, { values, terminal }: Invocation): Promise<number> {
+  const { executed, stores, partitions } = reset;
+  await (values.json ? terminal.printJson(reset) : terminal.print(tableLines(PLAN, partitions)));
+  const outside = partitions.filter(({ newOffset, requestedOffset }) => newOffset !== requestedOffset).length;
+  if (outside > 0)
+    terminal.note(
+      `Warning: in ${counted(outside, 'partition')} the requested offset is outside the log, so its start or end is used.`,
+    );
+  const what = `${counted(partitions.length, 'offset')} to ${namesOf(stores)}`;
+  terminal.note(executed ? `Wrote ${what}.` : `Nothing has changed. --execute writes ${what}.`);
+  return EXIT.ok;
+}
+
+function namesOf(stores: readonly OffsetsStorage[]): string {
+  return stores.map((store) => (store === 'kafka' ? 'Kafka' : 'ZooKeeper')).join(' and ');
+}

@@ -1,0 +1,128 @@
+import { parseArgs } from 'node:util';
+
+import { excerpt } from '../util/excerpt';
+import { didYouMean } from '../util/unknownNames';
+import { wrongArguments } from '../util/wrongArguments';
+
+export interface Option {
+  /** What its value is called in the help; a flag has none. */
+  readonly value?: string;
+  readonly short?: string;
+  readonly multiple?: true;
+  readonly help: string;
+}
+
+export const OPTIONS = {
+  zookeeper: {
+    value: 'CONNECT',
+    help: 'ZooKeeper with its chroot, such as zk1:2181/kafka; finds groups of both kinds',
+  },
+  'bootstrap-server': {
+    value: 'SERVERS',
+    short: 'b',
+    help: 'brokers, such as kafka1:9092; alone, it finds only what they know',
+  },
+  'command-config': { value: 'FILE', help: "a consumer's properties file, for TLS, SASL and other settings" },
+  json: { short: 'J', help: 'print JSON' },
+  help: { short: 'h', help: 'print this text' },
+  group: { value: 'GROUP', short: 'G', help: 'the consumer group' },
+  topic: { value: 'TOPIC', short: 't', multiple: true, help: 'the topic' },
+  'offsets-storage': { value: 'STORE', help: 'where the members commit: zookeeper or kafka' },
+  timeout: { value: 'MS', help: 'the time limit (default: 15000)' },
+  watch: { help: 'repeat until Ctrl-C, and show the trend of the lag' },
+  interval: { value: 'SECONDS', help: 'the pause between two rounds of --watch (default: 2)' },
+  'all-topics': { help: 'all topics in which the group has offsets' },
+  'to-earliest': { help: 'to the oldest message' },
+  'to-latest': { help: 'to the end, which skips all unread messages' },
+  'to-offset': { value: 'OFFSET', help: 'to this offset' },
+  'shift-by': { value: 'N', help: 'N messages forward, or back if N is negative' },
+  'to-datetime': {
+    value: 'TIME',
+    help: 'to the first message from this time, such as 2026-03-01T08:00; UTC unless it has a zone',
+  },
+  'by-duration': { value: 'DURATION', help: 'to the first message of the last PT1H30M, or 1h30m' },
+  'from-file': { value: 'FILE', help: 'take the offsets from lines of topic,partition,offset' },
+  execute: { help: 'write the offsets' },
+  'dry-run': { help: 'only print the plan' },
+  'from-beginning': { help: 'start at the oldest message where the group has no offset' },
+  format: {
+    value: 'FORMAT',
+    short: 'f',
+    help: '%s value, %k key, %S %K their lengths, %t topic, %p partition, %o offset, %T time, %h headers',
+  },
+  delimiter: { value: 'TEXT', short: 'D', help: 'what follows each message (default: \\n)' },
+  'key-delimiter': { value: 'TEXT', short: 'K', help: 'print the key, followed by this' },
+  'print-offset': { short: 'O', help: 'print the offset, followed by the key delimiter' },
+  'print-null': { short: 'Z', help: 'print a missing key or value as NULL' },
+  'max-messages': { value: 'N', short: 'c', help: 'exit after N messages' },
+  'exit-at-end': { short: 'e', help: 'exit at the end of the partitions' },
+} as const satisfies Record<string, Option>;
+
+export type OptionName = keyof typeof OPTIONS;
+
+export const COMMON_OPTIONS: readonly OptionName[] = [
+  'zookeeper',
+  'bootstrap-server',
+  'command-config',
+  'json',
+  'help',
+];
+
+type ValueOf<O> = O extends { multiple: true } ? string[] : O extends { value: string } ? string : true;
+
+export type Values = { readonly [Name in OptionName]?: ValueOf<(typeof OPTIONS)[Name]> };
+
+const BY_NAME = new Map<string, Option>(Object.entries(OPTIONS));
+
+export function usageError(text: string): Error {
+  return wrongArguments([text]);
+}
+
+export function required<T>(name: OptionName, value: T | undefined): T {
+  if (value === undefined) throw usageError(`--${name} is missing`);
+  return value;
+}
+
+/** Not in the strict mode of parseArgs, which refuses `--shift-by -5` and lets a second `--group` replace the first. */
+export function parseCommandLine(args: readonly string[]): {
+  readonly words: readonly string[];
+  readonly values: Values;
+} {
+  const options = Object.fromEntries(
+    Array.from(BY_NAME, ([name, { value, short, multiple = false }]) => [
+      name,
+      {
+        type: value === undefined ? 'boolean' : 'string',
+        multiple,
+        ...(short !== undefined && { short }),
+      } as const,
+    ]),
+  );
+  const { values, positionals, tokens } = parseArgs({
+    args: [...args],
+    options,
+    strict: false,
+    tokens: true,
+  });
+  const seen = new Set<string>();
+  for (const token of tokens) {
+    if (token.kind !== 'option') continue;
+    const { name, rawName, value, inlineValue } = token;
+    const option = BY_NAME.get(name);
+    if (option === undefined) {
+      const hint = didYouMean(
+        rawName,
+        Array.from(BY_NAME.keys(), (known) => `--${known}`),
+      );
+      throw usageError(`Unknown option ${excerpt(rawName)}. ${hint ?? ''}`.trim());
+    }
+    if (option.value === undefined) {
+      if (value !== undefined) throw usageError(`${rawName} takes no value`);
+    } else if (value === undefined || (!inlineValue && /^--[a-z]/.test(value))) {
+      throw usageError(`${rawName} needs a value: ${rawName} ${option.value}`);
+    } else if (seen.has(name) && option.multiple !== true)
+      throw usageError(`${rawName} can be given only once`);
+    seen.add(name);
+  }
+  return { words: positionals, values };
+}

@@ -1,0 +1,117 @@
+import { GroupAdmin } from '../admin/GroupAdmin';
+import { loadConsumerProperties } from '../config/loadConsumerProperties';
+import { ConnectorError } from '../errors';
+import { errorCode, errorText } from '../util/errorText';
+import { excerpt } from '../util/excerpt';
+import { rightNames } from '../util/wrongArguments';
+import { EXIT, type Command, type Invocation } from './Command';
+import { consume } from './commands/consume';
+import { describe, groups } from './commands/lag';
+import { deleteGroup, exportOffsets, importOffsets, resetOffsets } from './commands/offsets';
+import { verify } from './commands/verify';
+import { commandHelp, generalHelp } from './help';
+import { COMMON_OPTIONS, parseCommandLine, usageError, type Values } from './options';
+import { wholeNumber } from './optionValues';
+import { Terminal, type Outputs } from './Terminal';
+
+const COMMANDS: ReadonlyMap<string, Command> = new Map([
+  ['groups', groups],
+  ['describe', describe],
+  ['verify', verify],
+  ['reset-offsets', resetOffsets],
+  ['export-offsets', exportOffsets],
+  ['import-offsets', importOffsets],
+  ['delete-group', deleteGroup],
+  ['consume', consume],
+]);
+
+/** In kafka-consumer-groups.sh, the commands are options. */
+const JVM_COMMANDS = new Map([
+  ['--list', 'groups'],
+  ['--describe', 'describe'],
+  ['--reset-offsets', 'reset-offsets'],
+  ['--delete', 'delete-group'],
+]);
+
+/** The settings that options stand for. They take precedence over the file. */
+const SETTINGS = [
+  ['zookeeper', 'zookeeper.connect'],
+  ['bootstrap-server', 'bootstrap.servers'],
+  ['offsets-storage', 'offsets.storage'],
+] as const;
+
+/** Runs `zkconsumer`, and resolves with its exit code. */
+export async function runCommandLine(
+  args: readonly string[],
+  outputs: Outputs,
+  signal: AbortSignal,
+): Promise<number> {
+  const terminal = new Terminal(outputs);
+  try {
+    return await run(args, terminal, signal);
+  } catch (error) {
+    // The reader has seen enough, as `head` does.
+    if (errorCode(error) === 'EPIPE') return EXIT.ok;
+    if (signal.aborted && error === signal.reason) return EXIT.interrupted;
+    if (ConnectorError.is(error) && error.code === 'CONFIG_INVALID') {
+      for (const line of `Error: ${error.message}`.split('\n')) terminal.note(line);
+      terminal.note('--help explains the options.');
+      return EXIT.usage;
+    }
+    terminal.note(`Error: ${errorText(error)}${ConnectorError.is(error) ? ` [${error.code}]` : ''}`);
+    return EXIT.failed;
+  } finally {
+    terminal.endProgress();
+  }
+}
+
+async function run(args: readonly string[], terminal: Terminal, signal: AbortSignal): Promise<number> {
+  for (const [option, name] of JVM_COMMANDS) {
+    if (args.includes(option))
+      throw usageError(`${option} is a command here: zkconsumer ${name} [option]...`);
+  }
+  const {
+    words: [name, surplus],
+    values,
+  } = parseCommandLine(args);
+  if (name === undefined || name === 'help') {
+    if (name === undefined && args.length > 0 && !values.help)
+      throw usageError(`The command is missing${rightNames('', [...COMMANDS.keys()])}`);
+    await terminal.print(generalHelp(COMMANDS));
+    return args.length === 0 ? EXIT.usage : EXIT.ok;
+  }
+  const command = COMMANDS.get(name);
+  if (command === undefined)
+    throw usageError(`Unknown command ${excerpt(name)}${rightNames(name, [...COMMANDS.keys()])}`);
+  if (values.help) {
+    await terminal.print(commandHelp(name, command));
+    return EXIT.ok;
+  }
+  if (surplus !== undefined)
+    throw usageError(
+      `${excerpt(surplus)} belongs to no option. Example: zkconsumer ${name} ${command.examples[0]}`,
+    );
+  const known: readonly string[] = [...COMMON_OPTIONS, ...command.options];
+  const foreign = Object.keys(values).find((option) => !known.includes(option));
+  if (foreign !== undefined) throw usageError(`${name} has no option --${foreign}`);
+
+  const settings = await settingsOf(values);
+  const limit = values.timeout !== undefined && { timeoutMs: wholeNumber('timeout', values.timeout, 100) };
+  const admin = (): GroupAdmin =>
+    new GroupAdmin(settings, { logger: terminal.logger, onProgress: terminal.progress, signal, ...limit });
+  return command.run({ values, settings, admin, terminal, signal });
+}
+
+async function settingsOf(values: Values): Promise<Invocation['settings']> {
+  const file = values['command-config'];
+  const settings: Record<string, unknown> = {
+    ...(file !== undefined && (await loadConsumerProperties(file))),
+  };
+  for (const [option, setting] of SETTINGS) settings[setting] = values[option] ?? settings[setting];
+  if (settings['zookeeper.connect'] === undefined && settings['bootstrap.servers'] === undefined) {
+    throw usageError(
+      'The cluster is missing: give --zookeeper zk1:2181/kafka, --bootstrap-server kafka1:9092, or both',
+    );
+  }
+  return settings;
+}

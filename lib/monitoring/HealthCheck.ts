@@ -1,0 +1,152 @@
+import type { ConnectorError } from '../errors';
+import { namesOf } from '../stream/PartitionTopicInfo';
+import type { TopicPartition } from '../types';
+import type { Monitored } from './Monitored';
+import { failureSymptoms, fetchSymptoms, streamSymptoms } from './partitionSymptoms';
+import { PROBLEMS, type Health, type Symptom } from './problems';
+
+interface Sighting {
+  readonly symptom: Symptom;
+  /** By performance.now(). */
+  readonly sinceMs: number;
+  readonly since: Date;
+}
+
+/** Looks at the state of a connector, and reports the symptoms that have lasted too long. */
+export class HealthCheck {
+  readonly #source: Monitored;
+  /** What the last sample found, by code and subject. */
+  #sightings = new Map<string, Sighting>();
+  /** Why the session or the connector has ended, and why the last rebalance attempt has failed. */
+  #sessionError: ConnectorError | null = null;
+  #closeError: ConnectorError | null = null;
+  #rebalanceError: ConnectorError | null = null;
+  /** Those of the last rebalance, and how many there were. */
+  #assigned: readonly TopicPartition[] = [];
+  #rebalances = 0;
+  /** The partitions that other members should own, but do not. */
+  #unowned: readonly TopicPartition[] = [];
+
+  constructor(source: Monitored) {
+    this.#source = source;
+    const { events } = source;
+    events.on('session:connected', () => (this.#sessionError = null));
+    events.on('session:lost', ({ error }) => (this.#sessionError = error));
+    events.on('rebalance:failed', ({ error }) => (this.#rebalanceError = error));
+    events.on('rebalance:finished', ({ owned, changed }) => {
+      this.#rebalanceError = null;
+      if (!changed) return;
+      this.#assigned = owned;
+      this.#rebalances += 1;
+      this.#unowned = [];
+    });
+    events.on('connector:closed', ({ error }) => {
+      this.#closeError = error;
+      this.sample();
+    });
+  }
+
+  /** Notes which symptoms are new, and forgets those that are over. */
+  sample(): void {
+    const nowMs = performance.now();
+    const sightings = new Map<string, Sighting>();
+    for (const symptom of this.#symptoms()) {
+      const { code, subject = '', sinceMs = nowMs } = symptom;
+      const key = `${code} ${subject}`;
+      const seen = this.#sightings.get(key);
+      const goesOn = seen !== undefined && (symptom.sinceMs ?? seen.sinceMs) === seen.sinceMs;
+      sightings.set(
+        key,
+        goesOn ? { ...seen, symptom } : { symptom, sinceMs, since: new Date(Date.now() - (nowMs - sinceMs)) },
+      );
+    }
+    this.#sightings = sightings;
+  }
+
+  /** Never rejects: if ZooKeeper cannot be asked, the session is the problem. */
+  async refreshOwners(): Promise<void> {
+    this.#unowned =
+      (await this.#source
+        .membership()
+        ?.findUnowned?.()
+        .catch(() => [])) ?? [];
+    this.sample();
+  }
+
+  read(): Health {
+    this.sample();
+    const nowMs = performance.now();
+    const problems = [...this.#sightings.values()]
+      .filter(({ symptom, sinceMs }) => nowMs - sinceMs >= PROBLEMS[symptom.code].patienceMs)
+      .sort((a, b) => a.sinceMs - b.sinceMs)
+      .map(({ symptom: { code, message, partitions = [] }, since }) => ({
+        code,
+        message,
+        since,
+        advice: PROBLEMS[code].advice,
+        partitions: partitions.map(({ topic, partition }) => ({ topic, partition })),
+      }));
+    return { ok: problems.length === 0, problems };
+  }
+
+  *#symptoms(): Generator<Symptom> {
+    const { config, consumption } = this.#source;
+    const state = this.#source.state();
+    switch (state) {
+      case 'idle':
+      case 'connecting':
+        yield {
+          code: 'NOT_RUNNING',
+          message: withCause('the connector has not joined its group yet', this.#rebalanceError),
+        };
+        return;
+      case 'closing':
+      case 'closed':
+        yield {
+          code: 'NOT_RUNNING',
+          subject: 'ended',
+          message: withCause('the connector was shut down', this.#closeError),
+        };
+        return;
+      case 'suspended': {
+        const server = config['group.membership'] === 'zookeeper' ? 'ZooKeeper' : 'the group coordinator';
+        yield {
+          code: 'NO_SESSION',
+          message: withCause(
+            `this member has no confirmed session with ${server}`,
+            this.#rebalanceError ?? this.#sessionError,
+          ),
+        };
+        break;
+      }
+      case 'rebalancing':
+        yield {
+          code: 'NO_OWNER',
+          subject: `own ${this.#rebalances}`,
+          partitions: this.#assigned,
+          message: 'the rebalance has not finished, so nobody reads the partitions of this member',
+        };
+        break;
+      case 'running':
+        if (this.#unowned.length === 0) break;
+        yield {
+          code: 'NO_OWNER',
+          partitions: this.#unowned,
+          message: `no live member has claimed ${namesOf(this.#unowned)}`,
+        };
+    }
+    if (this.#rebalanceError !== null)
+      yield {
+        code: 'REBALANCE_FAILED',
+        message: withCause('the rebalance keeps failing', this.#rebalanceError),
+      };
+    const { owned, stalls } = consumption.view;
+    yield* fetchSymptoms(stalls);
+    yield* failureSymptoms(owned);
+    yield* streamSymptoms(consumption.streams, owned);
+  }
+}
+
+function withCause(text: string, error: ConnectorError | null): string {
+  return error === null ? text : `${text}: ${error.message}`;
+}

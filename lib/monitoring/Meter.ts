@@ -1,0 +1,72 @@
+/** The Java clients' `metrics.sample.window.ms`. */
+const WINDOW_SECONDS = 30;
+
+interface Second {
+  readonly second: number;
+  count: number;
+  sum: number;
+  max: number;
+}
+
+export interface Reading {
+  readonly countRate: number;
+  readonly sumRate: number;
+  readonly avg: number;
+  readonly max: number;
+}
+
+/** Statistics of measurements: their totals, and figures for the last 30 seconds. */
+export class Meter {
+  count = 0;
+  sum = 0;
+  readonly #startedMs = performance.now();
+  /** The seconds with measurements, oldest first, in the 30 s up to the last one. */
+  #seconds: Second[] = [];
+
+  record(value: number): void {
+    const second = Math.floor(this.#ageSeconds());
+    let current = this.#seconds.at(-1);
+    if (current?.second !== second) {
+      current = { second, count: 0, sum: 0, max: 0 };
+      this.#seconds = [...this.#since(second - WINDOW_SECONDS), current];
+    }
+    current.count += 1;
+    current.sum += value;
+    current.max = Math.max(current.max, value);
+    this.count += 1;
+    this.sum += value;
+  }
+
+  /** Without a new measurement, `avg` and `max` keep their values: commits and rebalances may be minutes apart. */
+  read(): Reading {
+    const age = this.#ageSeconds();
+    const first = Math.max(0, Math.floor(age) - WINDOW_SECONDS);
+    const [recent, last] = [totalOf(this.#since(first)), totalOf(this.#seconds)];
+    const seconds = Math.max(1, age - first);
+    return {
+      countRate: recent.count / seconds,
+      sumRate: recent.sum / seconds,
+      avg: last.sum / Math.max(1, last.count),
+      max: last.max,
+    };
+  }
+
+  #since(first: number): Second[] {
+    return this.#seconds.filter(({ second }) => second >= first);
+  }
+
+  #ageSeconds(): number {
+    return (performance.now() - this.#startedMs) / 1000;
+  }
+}
+
+function totalOf(seconds: readonly Second[]): Omit<Second, 'second'> {
+  return seconds.reduce(
+    (total, { count, sum, max }) => ({
+      count: total.count + count,
+      sum: total.sum + sum,
+      max: Math.max(total.max, max),
+    }),
+    { count: 0, sum: 0, max: 0 },
+  );
+}

@@ -1,0 +1,131 @@
+import { lookUpOffsets } from '../fetch/lookUpOffsets';
+import type { PartitionTopicInfo } from '../stream/PartitionTopicInfo';
+import { Meter } from './Meter';
+import type { ConnectorMetrics } from './metricTable';
+import type { Monitored } from './Monitored';
+
+/** Collects the metrics of a connector. A message costs two additions; everything else is measured per request or on demand. */
+export class Metrics {
+  readonly #source: Monitored;
+  readonly #records = new Meter();
+  readonly #bytes = new Meter();
+  readonly #fetchMs = new Meter();
+  readonly #fetchBytes = new Meter();
+  readonly #throttleMs = new Meter();
+  readonly #commitMs = new Meter();
+  readonly #rebalanceMs = new Meter();
+  #failedCommits = 0;
+  #failedRebalances = 0;
+  /** Both by performance.now(). */
+  #rebalanceStartedMs = 0;
+  #rebalancedMs: number | null = null;
+
+  constructor(source: Monitored) {
+    this.#source = source;
+    const { events } = source;
+    events.onMeasured('fetch', ({ durationMs, bytes, throttleMs }) => {
+      this.#fetchMs.record(durationMs);
+      this.#fetchBytes.record(bytes);
+      this.#throttleMs.record(throttleMs);
+    });
+    events.onMeasured('commit', ({ durationMs, hasFailed }) => {
+      this.#commitMs.record(durationMs);
+      if (hasFailed) this.#failedCommits += 1;
+    });
+    events.on('rebalance:started', ({ attempt }) => {
+      if (attempt === 1) this.#rebalanceStartedMs = performance.now();
+    });
+    events.on('rebalance:failed', () => (this.#failedRebalances += 1));
+    events.on('rebalance:finished', ({ changed }) => {
+      if (!changed) return;
+      this.#rebalancedMs = performance.now();
+      this.#rebalanceMs.record(this.#rebalancedMs - this.#rebalanceStartedMs);
+    });
+  }
+
+  /** Notes what the streams have read since the last call. */
+  sample(): void {
+    const queues = Array.from(this.#source.consumption.streams, ({ queue }) => queue);
+    this.#records.record(sumOf(queues.map(({ recordsRead }) => recordsRead)) - this.#records.sum);
+    this.#bytes.record(sumOf(queues.map(({ bytesRead }) => bytesRead)) - this.#bytes.sum);
+  }
+
+  /** Fetches bring the end of the log. Without them, the lag would freeze just when a stream has stopped. Never rejects. */
+  async refreshEnds(signal: AbortSignal): Promise<void> {
+    const { config, consumption } = this.#source;
+    const { owned, cluster } = consumption.view;
+    const resting = owned.filter((info) => info.isHeld || info.failure !== null || !info.queue.accepts(info));
+    if (cluster === undefined || resting.length === 0) return;
+    await lookUpOffsets(resting, {
+      cluster,
+      signal,
+      time: 'largest',
+      isolationLevel: config['isolation.level'],
+      onOffset: (info, offset) => (info.readableEnd = offset),
+      onError: () => undefined, // the last known end stays
+    });
+  }
+
+  read(): ConnectorMetrics {
+    this.sample();
+    const { consumption, membership } = this.#source;
+    const { owned } = consumption.view;
+    const lags = owned.map(({ readableEnd, deliveredOffset }) => distance(deliveredOffset, readableEnd));
+    const chunks = Array.from(consumption.streams, ({ queue }) => queue.size);
+    const [fetch, size, throttle] = [this.#fetchMs.read(), this.#fetchBytes.read(), this.#throttleMs.read()];
+    const [commit, rebalance] = [this.#commitMs.read(), this.#rebalanceMs.read()];
+    return {
+      'records-lag-max': maxOf(lags),
+      'records-lag-sum': sumOf(lags),
+      'records-consumed-total': this.#records.sum,
+      'records-consumed-rate': this.#records.read().sumRate,
+      'bytes-consumed-total': this.#bytes.sum,
+      'bytes-consumed-rate': this.#bytes.read().sumRate,
+      'fetch-total': this.#fetchMs.count,
+      'fetch-rate': fetch.countRate,
+      'fetch-latency-avg': fetch.avg,
+      'fetch-latency-max': fetch.max,
+      'fetch-size-avg': size.avg,
+      'fetch-size-max': size.max,
+      'fetch-throttle-time-avg': throttle.avg,
+      'fetch-throttle-time-max': throttle.max,
+      'commit-total': this.#commitMs.count,
+      'commit-rate': commit.countRate,
+      'commit-latency-avg': commit.avg,
+      'commit-latency-max': commit.max,
+      'failed-commit-total': this.#failedCommits,
+      'rebalance-total': this.#rebalanceMs.count,
+      'rebalance-latency-avg': rebalance.avg,
+      'rebalance-latency-max': rebalance.max,
+      'rebalance-latency-total': this.#rebalanceMs.sum,
+      'failed-rebalance-total': this.#failedRebalances,
+      'last-rebalance-seconds-ago': secondsSince(this.#rebalancedMs),
+      'last-heartbeat-seconds-ago': secondsSince(membership()?.lastHeartbeatMs ?? null),
+      'assigned-partitions': owned.length,
+      'fetch-queue-size': sumOf(chunks),
+      'fetch-queue-size-max': maxOf(chunks),
+      'records-queued': sumOf(owned.map(queuedIn)),
+    };
+  }
+}
+
+/** How many messages of a partition were fetched and are not processed yet. */
+export function queuedIn({ processedOffset, fetchOffset }: PartitionTopicInfo): number {
+  return distance(processedOffset, fetchOffset);
+}
+
+function distance(from: number | null, to: number | null): number {
+  return from === null || to === null ? 0 : Math.max(0, to - from);
+}
+
+function sumOf(values: readonly number[]): number {
+  return values.reduce((sum, value) => sum + value, 0);
+}
+
+function maxOf(values: readonly number[]): number {
+  return values.reduce((max, value) => Math.max(max, value), 0);
+}
+
+function secondsSince(ms: number | null): number {
+  return ms === null ? -1 : Math.floor((performance.now() - ms) / 1000);
+}

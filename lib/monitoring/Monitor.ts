@@ -1,0 +1,47 @@
+import { delay } from '../util/delay';
+import { HealthCheck } from './HealthCheck';
+import { Metrics } from './Metrics';
+import type { ConnectorMetrics } from './metricTable';
+import type { Monitored } from './Monitored';
+import type { Health } from './problems';
+
+const SAMPLE_MS = 1_000;
+const REFRESH_MS = 5_000;
+
+/** Keeps metrics and health up to date. What needs requests to servers starts only when the application first asks. */
+export class Monitor {
+  readonly #metrics: Metrics;
+  readonly #health: HealthCheck;
+  readonly #wanted = new Set<'metrics' | 'health'>();
+
+  constructor(source: Monitored) {
+    this.#metrics = new Metrics(source);
+    this.#health = new HealthCheck(source);
+  }
+
+  /** Runs until the signal is aborted. */
+  start(signal: AbortSignal): void {
+    const every = async (intervalMs: number, task: () => unknown): Promise<void> => {
+      while (!signal.aborted) {
+        await task();
+        await delay(intervalMs, signal);
+      }
+    };
+    void every(SAMPLE_MS, () => {
+      this.#metrics.sample();
+      this.#health.sample();
+    });
+    void every(REFRESH_MS, () => this.#wanted.has('metrics') && this.#metrics.refreshEnds(signal));
+    void every(REFRESH_MS, () => this.#wanted.has('health') && this.#health.refreshOwners());
+  }
+
+  metrics(): ConnectorMetrics {
+    this.#wanted.add('metrics');
+    return this.#metrics.read();
+  }
+
+  health(): Health {
+    this.#wanted.add('health');
+    return this.#health.read();
+  }
+}

@@ -1,0 +1,75 @@
+import type { Stall } from '../fetch/StalledPartitions';
+import { isUnauthorized } from '../fetch/fetchErrors';
+import type { ConnectorStream } from '../stream/ConnectorStream';
+import { keyOf, namesOf, type PartitionTopicInfo } from '../stream/PartitionTopicInfo';
+import { errorText } from '../util/errorText';
+import { groupBy } from '../util/groupBy';
+import { queuedIn } from './Metrics';
+import type { HealthProblemCode, Symptom } from './problems';
+
+/** One symptom per cause, because one broker stalls many partitions. */
+export function* fetchSymptoms(stalls: readonly Stall[]): Generator<Symptom> {
+  for (const [subject, alike] of groupBy(
+    stalls,
+    (stall) => `${codeOf(stall)} ${stall.error.context.broker ?? ''}`,
+  )) {
+    const partitions = alike.map(({ info }) => info);
+    const sinceMs = alike.reduce((first, stall) => Math.min(first, stall.sinceMs), Infinity);
+    yield {
+      code: codeOf(alike[0]),
+      subject,
+      sinceMs,
+      partitions,
+      message: `${namesOf(partitions)} cannot be read: ${alike[0].error.message}`,
+    };
+  }
+}
+
+function codeOf({ error }: Stall): HealthProblemCode {
+  if (isUnauthorized(error)) return 'PARTITION_FAILED';
+  return error.context.partition === undefined ? 'BROKER_UNREACHABLE' : 'NO_LEADER';
+}
+
+export function* failureSymptoms(owned: readonly PartitionTopicInfo[]): Generator<Symptom> {
+  const failed = owned.filter(({ failure }) => failure !== null);
+  for (const [subject = '', partitions] of groupBy(failed, ({ failure }) => failure?.code)) {
+    yield {
+      code: 'PARTITION_FAILED',
+      subject,
+      partitions,
+      message: `${namesOf(partitions)} stopped: ${errorText(partitions[0].failure)}`,
+    };
+  }
+  const partitions = owned.filter(({ commitFailure }) => commitFailure !== null);
+  if (partitions.length === 0) return;
+  yield {
+    code: 'COMMIT_FAILED',
+    partitions,
+    message: `the last commit of ${namesOf(partitions)} failed: ${errorText(partitions[0]?.commitFailure)}`,
+  };
+}
+
+/** The subjects change whenever the application makes progress. A pause is deliberate, and an empty topic is no fault. */
+export function* streamSymptoms(
+  streams: Iterable<ConnectorStream>,
+  owned: readonly PartitionTopicInfo[],
+): Generator<Symptom> {
+  const code = 'STREAM_STALLED';
+  const waiting = groupBy(
+    owned.filter((info) => !info.paused && info.failure === null && queuedIn(info) > 0),
+    ({ queue }) => queue,
+  );
+  for (const { threadId, topic, queue, askCount, isWaiting, activity } of streams) {
+    const { hasLoop, isPaused, isLeftOut, oldestTasks } = activity;
+    const name = topic === null ? `stream ${threadId}` : `stream ${threadId} of topic "${topic}"`;
+    for (const at of oldestTasks) {
+      const subject = `${keyOf(at)} at offset ${at.offset}`;
+      yield { code, subject, partitions: [at], message: `${name} has not finished processing ${subject}` };
+    }
+    const partitions = waiting.get(queue) ?? [];
+    if (oldestTasks.length > 0 || isPaused || isWaiting || (partitions.length === 0 && !isLeftOut)) continue;
+    const what = hasLoop ? 'has not finished its current message' : 'has no loop that reads its messages';
+    const consequence = isLeftOut ? ', and has lost its partitions after max.poll.interval.ms' : '';
+    yield { code, subject: `${name} ${askCount}`, partitions, message: `${name} ${what}${consequence}` };
+  }
+}

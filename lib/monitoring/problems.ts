@@ -1,0 +1,87 @@
+import type { TopicPartition } from '../types';
+
+/** The kinds of problems. docs/monitoring.md says when each is reported. */
+export type HealthProblemCode =
+  | 'NOT_RUNNING'
+  | 'NO_SESSION'
+  | 'REBALANCE_FAILED'
+  | 'NO_OWNER'
+  | 'NO_LEADER'
+  | 'BROKER_UNREACHABLE'
+  | 'PARTITION_FAILED'
+  | 'STREAM_STALLED'
+  | 'COMMIT_FAILED';
+
+/** Something that keeps messages from being read or committed. */
+export interface HealthProblem {
+  readonly code: HealthProblemCode;
+  /** What is wrong. */
+  readonly message: string;
+  readonly since: Date;
+  /** What to do about it. */
+  readonly advice: string;
+  /** Empty if it concerns the member as a whole. */
+  readonly partitions: readonly TopicPartition[];
+}
+
+/** The result of `connector.health()`. */
+export interface Health {
+  /** Whether there are no problems. */
+  readonly ok: boolean;
+  /** The oldest first. */
+  readonly problems: readonly HealthProblem[];
+}
+
+/** Something that is true at the moment, and is a problem if it lasts. */
+export interface Symptom extends Pick<HealthProblem, 'code' | 'message'> {
+  /** Tells symptoms with the same code apart. The time starts again when it changes. */
+  readonly subject?: string;
+  /** By performance.now(). Default: when it was first seen. */
+  readonly sinceMs?: number;
+  readonly partitions?: readonly TopicPartition[];
+}
+
+/** How long each symptom is normal, as in an election or a rebalance, and what to do after that. */
+export const PROBLEMS: Readonly<
+  Record<HealthProblemCode, { readonly patienceMs: number; readonly advice: string }>
+> = {
+  NOT_RUNNING: {
+    patienceMs: 0,
+    advice: 'Wait for createMessageStreams, or create a new connector if this one has ended.',
+  },
+  NO_SESSION: {
+    patienceMs: 0,
+    advice:
+      'Check that the servers are running and reachable, and that nothing blocks the event loop. The connector reconnects by itself.',
+  },
+  REBALANCE_FAILED: {
+    patienceMs: 5_000,
+    advice: 'Run "zkconsumer verify" to find the member or node that blocks it. The connector keeps trying.',
+  },
+  NO_OWNER: {
+    patienceMs: 10_000,
+    advice: 'Run "zkconsumer verify", and look for a member that is slow, stuck or stale.',
+  },
+  NO_LEADER: {
+    patienceMs: 5_000,
+    advice: 'Start the brokers that have the replicas, and check that the topic still exists.',
+  },
+  BROKER_UNREACHABLE: {
+    patienceMs: 5_000,
+    advice:
+      'Check that the broker is running, that its advertised address is reachable, and that it accepts this client without throttling it.',
+  },
+  PARTITION_FAILED: {
+    patienceMs: 0,
+    advice: 'Remove the cause or skip the message with seek(), and start a new loop.',
+  },
+  STREAM_STALLED: {
+    patienceMs: 30_000,
+    advice: 'Check that a loop reads the stream, and what its processing is waiting for.',
+  },
+  COMMIT_FAILED: {
+    patienceMs: 0,
+    advice:
+      'Check the offset store and the permission to write to it. A crash now would repeat all messages since the last successful commit.',
+  },
+};

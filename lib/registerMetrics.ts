@@ -1,0 +1,93 @@
+import { METRICS } from './monitoring/metricTable';
+import { wrongArguments } from './util/wrongArguments';
+import type { ZookeeperConsumerConnector } from './ZookeeperConsumerConnector';
+
+/** What `registerMetrics` uses of a prom-client `Registry`. */
+export interface MetricsRegistry {
+  registerMetric(metric: object): void;
+  getSingleMetric(name: string): unknown;
+}
+
+type Figures = Readonly<Record<string, number>>;
+
+interface Source {
+  readonly labels: Readonly<Record<string, string>>;
+  readonly read: () => Figures;
+}
+
+const HELP = { ...METRICS, 'health-problems': 'The number of problems that health() reports.' };
+/** A scrape asks for one metric after the other. They share one reading. */
+const readings = new Map<Source, Figures>();
+
+/** One metric of all connectors in a registry, in the form that prom-client expects. */
+class ConnectorMetric {
+  /** A registry for OpenMetrics removes `_total` from it. */
+  name: string;
+  readonly help: string;
+  readonly type: 'counter' | 'gauge';
+  /** Each connector has its own labels, so there is nothing to add up between the workers of a cluster. */
+  readonly aggregator = 'first';
+  /** By consumer id. */
+  readonly sources = new Map<string, Source>();
+  readonly #key: string;
+
+  constructor(key: string, help: string) {
+    this.#key = key;
+    this.name = `kafka_consumer_${key.replaceAll('-', '_')}`;
+    this.help = help;
+    this.type = key.endsWith('-total') ? 'counter' : 'gauge';
+  }
+
+  get(): object {
+    const { name, help, type, aggregator } = this;
+    const values = Array.from(this.sources.values(), (source) => ({
+      labels: { ...source.labels },
+      value: readingOf(source)[this.#key],
+    }));
+    return { name, help, type, aggregator, values };
+  }
+
+  reset(): void {
+    // The figures belong to the connectors.
+  }
+}
+
+function readingOf(source: Source): Figures {
+  if (readings.size === 0) queueMicrotask(() => readings.clear());
+  const figures = readings.get(source) ?? source.read();
+  readings.set(source, figures);
+  return figures;
+}
+
+/**
+ * Adds the metrics of a connector to a registry of the application's prom-client, until the connector is shut down. They are
+ * named `kafka_consumer_records_lag_max` and so on, with the labels `group` and `consumer_id`. Several connectors can share a
+ * registry.
+ *
+ * @throws ConnectorError CONFIG_INVALID (wrong arguments)
+ */
+export function registerMetrics(connector: ZookeeperConsumerConnector, registry: MetricsRegistry): void {
+  if (!hasMethod(connector, 'metrics') || !hasMethod(registry, 'registerMetric')) {
+    throw wrongArguments([
+      'registerMetrics takes a connector and a registry: registerMetrics(connector, promClient.register)',
+    ]);
+  }
+  const { groupId, consumerId } = connector;
+  const source: Source = {
+    labels: { group: groupId, consumer_id: consumerId },
+    read: () => ({ ...connector.metrics(), 'health-problems': connector.health().problems.length }),
+  };
+  for (const [key, help] of Object.entries(HELP)) {
+    const created = new ConnectorMetric(key, help);
+    const registered = registry.getSingleMetric(created.name);
+    const { sources } = registered instanceof ConnectorMetric ? registered : created;
+    if (sources === created.sources) registry.registerMetric(created);
+    sources.set(consumerId, source);
+    void connector.closed.then(() => sources.get(consumerId) === source && sources.delete(consumerId));
+  }
+  source.read(); // starts the background checks before the first scrape
+}
+
+function hasMethod(value: unknown, name: string): boolean {
+  return typeof value === 'object' && value !== null && typeof Reflect.get(value, name) === 'function';
+}

@@ -1,0 +1,22 @@
+import type { MessageStream } from './MessageStream';
+
+/** The connector's side of a stream, whatever its messages are decoded to. */
+export type ConnectorStream = Pick<
+  MessageStream<unknown, unknown>,
+  | 'threadId'
+  | 'topic'
+  | 'queue'
+  | 'askCount'
+  | 'isWaiting'
+  | 'activity'
+  | 'setLeftOut'
+  | 'unreadMs'
+  | 'stop'
+  | 'inProgress'
+  | 'drained'
+  | 'interrupt'
+  | 'assign'
+  | 'start'
+  | 'wake'
+  | 'close'
+>;
