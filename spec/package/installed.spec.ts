@@ -2,6 +2,7 @@ import { copyFile, mkdir, mkdtemp, readdir, rm, writeFile } from 'node:fs/promis
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 
+import { EmbeddedCluster } from '../../lib/testing';
 import { gitAddress } from './support/gitAddress';
 import { LIMIT_MS, npmInstall, ROOT, run } from './support/commands';
 import { pack, type Tarball } from './support/tarball';
@@ -71,6 +72,37 @@ describe('the package, installed in an empty folder', () => {
         expect(printed).toEqual(LOADED);
       },
     );
+
+    it('has the command zkconsumer, and its functions in /admin', async () => {
+      await using cluster = await EmbeddedCluster.start({ topics: { orders: 1 } });
+      cluster.produce('orders', ['a', 'b', 'c']);
+      const args = [
+        'consume',
+        '--zookeeper',
+        cluster.zookeeperConnect,
+        '-G',
+        'g',
+        '-t',
+        'orders',
+        '--from-beginning',
+        '-c',
+        '1',
+      ];
+      await expect(run(nodeBinary(version), ['node_modules/.bin/zkconsumer', ...args], folder)).resolves.toBe(
+        'a\n',
+      );
+      const program = `import { GroupAdmin } from 'zookeeper-consumer-connector/admin';
+        const admin = new GroupAdmin({ 'zookeeper.connect': '${cluster.zookeeperConnect}' }, { timeoutMs: 60000 });
+        console.log(String((await admin.describeGroup('g')).lag));`;
+      await expect(run(nodeBinary(version), ['--input-type=module', '-e', program], folder)).resolves.toBe(
+        '2\n',
+      );
+    });
+  });
+
+  it('installs zkconsumer as an executable', async () => {
+    const help = await run(path.join(folder, 'node_modules', '.bin', 'zkconsumer'), ['--help'], folder);
+    expect(help).toContain('Usage: zkconsumer');
   });
 
   describe.each(COMPILERS)('for TypeScript with $name', ({ name, type, options }) => {

@@ -12,6 +12,7 @@ const FOR_CONTRIBUTORS = ['architecture.md', 'contributing.md'];
 const EXAMPLES = [
   'ConsumerGroupExample',
   'batches',
+  'kubernetes',
   'poisonMessages',
   'recipes',
   'runExample',
@@ -37,7 +38,9 @@ describe('the tarball', () => {
     const top = ['CHANGELOG.md', 'LICENSE', 'README.md', 'package.json'];
     const pages = (await readdir(path.join(ROOT, 'docs'))).filter((name) => !FOR_CONTRIBUTORS.includes(name));
     const docs = pages.map((name) => `docs/${name}`);
-    expect([...tarball.contents].sort()).toEqual([...top, ...docs, ...EXAMPLES, ...built].sort());
+    expect([...tarball.contents].sort()).toEqual(
+      [...top, ...docs, ...EXAMPLES, 'examples/grafana-dashboard.json', ...built].sort(),
+    );
   });
 
   it('contains what its pages link to, or they say that it is "in the repository"', async () => {
@@ -72,7 +75,7 @@ describe('the tarball', () => {
         else imported.add(name);
       }
     };
-    for (const entry of ['index.d.ts', 'testing/index.d.ts']) {
+    for (const entry of ['index.d.ts', 'admin/index.d.ts', 'testing/index.d.ts']) {
       await visit(path.join(folder, 'package', 'dist', entry));
     }
     expect(reached.size).toBeGreaterThan(5);

@@ -1,4 +1,5 @@
 import { runJavaMain } from '../../support/clients/javaMain';
+import { rowsOf } from '../../support/zkconsumer';
 
 /** A row of ConsumerOffsetChecker's table. */
 export interface CheckedOffset {
@@ -29,6 +30,19 @@ export async function checkOffsets(zookeeperConnect: string, group: string): Pro
       lag: Number(lag),
       owner,
     }));
+}
+
+/** The table of `kafka-consumer-groups.sh --describe` of a release, by the titles of its columns. */
+export async function describeWithJvm(
+  release: string,
+  args: readonly string[],
+): Promise<Record<string, string>[]> {
+  const tool =
+    release < '3'
+      ? 'kafka.admin.ConsumerGroupCommand'
+      : 'org.apache.kafka.tools.consumer.group.ConsumerGroupCommand';
+  const { stdout } = await runJavaMain(release, tool, [...args, '--describe', '--timeout', '60000']);
+  return rowsOf(stdout.slice(stdout.search(/^(GROUP|TOPIC) /m)));
 }
 
 /** The verdict of the tool of 0.10.2.2. Earlier releases report a failure for every group. */

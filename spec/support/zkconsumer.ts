@@ -1,0 +1,70 @@
+import { PassThrough, type Writable } from 'node:stream';
+
+import { runCommandLine } from '../../lib/cli/runCommandLine';
+
+/** Specs that are not about the time limit must hold on a busy machine. */
+export const PATIENT = { timeoutMs: 120_000, logger: null } as const;
+
+export interface Printed {
+  readonly stdout: string;
+  readonly stderr: string;
+}
+
+export interface RunningCommand extends Printed {
+  readonly exited: Promise<number>;
+  /** Like Ctrl-C. */
+  stop(): Promise<number>;
+}
+
+/** Starts `zkconsumer` in this process. A string is split at its spaces. */
+export function startZkconsumer(
+  line: string | readonly string[],
+  options: { isTTY?: boolean; stdout?: Writable } = {},
+): RunningCommand {
+  const args = typeof line === 'string' ? line.split(' ') : line;
+  const limit =
+    args[0] === 'consume' || args.includes('--timeout') ? [] : ['--timeout', String(PATIENT.timeoutMs)];
+  const printed = { stdout: '', stderr: '' };
+  const output = (name: keyof Printed): Writable =>
+    Object.assign(new PassThrough({ encoding: 'utf8' }), { isTTY: options.isTTY }).on(
+      'data',
+      (text: string) => (printed[name] += text),
+    );
+  const stopping = new AbortController();
+  const outputs = { stdout: options.stdout ?? output('stdout'), stderr: output('stderr') };
+  const exited = runCommandLine([...args, ...limit], outputs, stopping.signal).finally(
+    () => new Promise(setImmediate),
+  );
+  const stop = (): Promise<number> => {
+    stopping.abort();
+    return exited;
+  };
+  return Object.assign(printed, { exited, stop });
+}
+
+/** Runs it to its end. */
+export async function zkconsumer(
+  ...args: Parameters<typeof startZkconsumer>
+): Promise<Printed & { readonly code: number }> {
+  const running = startZkconsumer(...args);
+  return { code: await running.exited, stdout: running.stdout, stderr: running.stderr };
+}
+
+/** The rows of a table, by the titles of its columns. */
+export function rowsOf(table: string): Record<string, string>[] {
+  const [titles = [], ...rows] = table
+    .trim()
+    .split('\n')
+    .map((line) => line.trim().split(/\s+/));
+  return rows.map((cells) => Object.fromEntries(titles.map((title, n) => [title, cells[n] ?? ''])));
+}
+
+/** These columns of each row, separated by spaces. */
+export function columnsOf({ stdout }: Printed, ...titles: readonly string[]): string[] {
+  return rowsOf(stdout).map((row) => titles.map((title) => row[title]).join(' '));
+}
+
+/** A matcher for a field of an expected object. */
+export function containing(text: string): string {
+  return expect.stringContaining(text) as string;
+}

@@ -1,0 +1,26 @@
+import { GroupAdmin } from '../../../lib/admin';
+
+const SETTINGS = { 'bootstrap.servers': 'unused:9092' };
+const admin = new GroupAdmin(SETTINGS);
+
+it.each<[string, () => unknown]>([
+  ['name no cluster', () => new GroupAdmin({})],
+  ['timeoutMs: got 0', () => new GroupAdmin(SETTINGS, { timeoutMs: 0 })],
+  [
+    'zookeeper.connect (--zookeeper) is missing',
+    () => new GroupAdmin({ ...SETTINGS, 'offsets.storage': 'zookeeper' }),
+  ],
+  ['group: got ""', () => admin.deleteGroup('')],
+  ['Did you mean "topic"?', () => admin.listGroups({ topics: 'a' } as never)],
+  ['intervalMs: got -1', () => admin.watchGroup('g', { intervalMs: -1 }).next()],
+  ['topics: got "orders"', () => admin.resetOffsets('g', { topics: 'orders' as never, to: 'latest' })],
+  ['to: got', () => admin.resetOffsets('g', { topics: 'all', to: new Date(Number.NaN) })],
+  ['to: got', () => admin.resetOffsets('g', { topics: 'all', to: { offset: 1, shiftBy: 1 } })],
+  [
+    'execute: got "false"',
+    () => admin.resetOffsets('g', { topics: 'all', to: 'latest', execute: 'false' as never }),
+  ],
+  ['nextOffset of t/0', () => admin.importOffsets('g', [{ topic: 't', partition: 0, offset: 1 } as never])],
+])('refuses wrong arguments before it connects: %s', async (text, call) => {
+  await expect(Promise.resolve().then(call)).rejects.toThrow(text);
+});

@@ -1,0 +1,68 @@
+import { dateTime, durationMs } from '../../../lib/cli/optionValues';
+import { containing, zkconsumer } from '../../support/zkconsumer';
+
+const GROUP = '-b unused:9092 --group g';
+const RESET = `reset-offsets ${GROUP} --all-topics`;
+
+it.each([
+  'groups',
+  'describe',
+  'verify',
+  'reset-offsets',
+  'export-offsets',
+  'import-offsets',
+  'delete-group',
+  'consume',
+])('explains %s with examples that use its own options', async (name) => {
+  expect(await zkconsumer('--help')).toMatchObject({ code: 0, stdout: containing(`zkconsumer ${name} --`) });
+  const [options = '', examples = ''] = (await zkconsumer(`${name} --help`)).stdout.split('Examples:');
+  expect(examples.match(/--[a-z-]+/g)?.filter((option) => !options.includes(`${option} `))).toEqual([]);
+});
+
+it.each([
+  ['descirbe', 'Did you mean "describe"?'],
+  [GROUP, 'The command is missing'],
+  [`--describe ${GROUP}`, 'zkconsumer describe'],
+  ['groups', 'The cluster is missing'],
+  ['groups --bootstrap-servers a:1', 'Did you mean "--bootstrap-server"?'],
+  ['groups -b kafka1', 'bootstrap.servers: '],
+  ['groups --command-config missing.properties', 'the file does not exist'],
+  ['describe -b unused:9092', '--group is missing'],
+  ['describe billing', '"billing" belongs to no option'],
+  ['describe --group --json', '--group needs a value'],
+  [`describe ${GROUP} --interval 1`, '--interval needs --watch'],
+  [`describe ${GROUP} --offsets-storage zk`, 'offsets.storage: '],
+  [`delete-group ${GROUP} --group h`, '--group can be given only once'],
+  [`delete-group ${GROUP} --dry-run`, 'delete-group has no option --dry-run'],
+  [`delete-group ${GROUP} --topic t`, 'delete-group has no option --topic'],
+  [RESET, 'Give exactly one of --to-earliest'],
+  [`${RESET} --to-latest --to-earliest`, 'Give exactly one of'],
+  [`${RESET} --to-latest --execute=false`, '--execute takes no value'],
+  [`${RESET} --to-latest --execute --dry-run`, 'not both'],
+  [`${RESET} --to-latest --topic t`, 'not both'],
+  [`reset-offsets ${GROUP} --to-latest`, 'Give --topic or --all-topics'],
+  [`reset-offsets ${GROUP} --to-latest --topic t:`, 'such as orders:0,1'],
+  [`${RESET} --to-offset -1`, 'a whole number from 0'],
+  [`${RESET} --to-offset=`, 'a whole number from 0'],
+  [`${RESET} --to-datetime 2026-02-30`, '--to-datetime: got'],
+  [`${RESET} --to-datetime 03/01/2026`, '--to-datetime: got'],
+  [`${RESET} --by-duration 30`, '--by-duration: got'],
+  [`${RESET} --by-duration P1M`, '--by-duration: got'],
+  [`consume ${GROUP} -t t -f %x`, '--format: got "%x"'],
+])('refuses %s', async (line, reason) => {
+  expect(await zkconsumer(line)).toEqual({ code: 2, stdout: '', stderr: containing(reason) });
+});
+
+it.each([
+  '2026-03-01',
+  '2026-03-01T00:00:00.000',
+  '2026-03-01 00:00 UTC',
+  '2026-03-01T05:30+0530',
+  '2026-02-28T19:00:00-05',
+])('reads the time %s', (text) => {
+  expect(dateTime(text).toISOString()).toBe('2026-03-01T00:00:00.000Z');
+});
+
+it.each(['P1DT1H30M', 'pt1530m', '1d1h30m', '25h 30min', '91800s'])('reads the duration %s', (text) => {
+  expect(durationMs(text)).toBe(91_800_000);
+});
