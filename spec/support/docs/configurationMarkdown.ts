@@ -73,15 +73,14 @@ These combinations are errors:
   (in coordinator groups, \`fetch.message.max.bytes\` is then lowered, as in Java).
 - In a coordinator group, \`heartbeat.interval.ms\` is not less than \`session.timeout.ms\`, or
   \`rebalance.drain.timeout.ms\` is not less than \`max.poll.interval.ms\`.
-- \`zookeeper.set.acl\` is true, but \`zookeeper.auth\` is missing.
+- \`zookeeper.set.acl\` is true, but there is no \`zookeeper.auth\`, SASL login or client certificate for ZooKeeper.
 - \`bootstrap.servers\` contains an address such as \`SASL_SSL://kafka1:9093\`, but \`security.protocol\` does not include SSL.
-- \`security.protocol\` includes SASL, but \`sasl.mechanism\` or \`sasl.jaas.config\` is missing, or the login module does not
+- \`security.protocol\` includes SASL, but the login is incomplete, or the login module does not
   belong to the mechanism.
 - The trusted certificates, or the client's key, are given both as a file and as PEM text.
 - Only one of \`ssl.keystore.key\` and \`ssl.keystore.certificate.chain\` is given, or the first certificate does not belong
   to the key.
-- \`ssl.keystore.password\` is missing for a PKCS12 file or given for PEM, or \`ssl.key.password\` is missing for an encrypted
-  PEM key.
+- The password of an encrypted store or key is missing or wrong, or \`ssl.keystore.password\` is given for PEM.
 - \`ssl.cipher.suites\` contains no suite for any version in \`ssl.enabled.protocols\`.
 
 These are logged as warnings, because a setting has no effect:
@@ -92,7 +91,7 @@ These are logged as warnings, because a setting has no effect:
 - \`offsets.storage=zookeeper\` or \`dual.commit.enabled=true\` is given, but \`group.membership\` is \`coordinator\`.
 - \`ssl.*\` settings are given, but \`security.protocol\` does not include SSL, or \`sasl.*\` settings, but it does not include
   SASL. Their files are not read.
-- \`ssl.key.password\` is given, but there is no encrypted PEM key.
+- \`ssl.key.password\` is given, but the key is not encrypted or has the password of its PKCS12 store.
 
 ## Other properties
 
@@ -108,16 +107,13 @@ These properties of the JVM connector and the Java consumer are not supported, a
 
 ${[...NOT_SUPPORTED].map(([name, effect]) => `- \`${name}\`${effect === '' ? '' : `: ${effect}`}`).join('\n')}
 
-An unsupported property is an error if ignoring it would make a connection less secure than intended:
-
-- TLS to ZooKeeper (\`zookeeper.ssl.client.enable\`).
-- Other ways to configure TLS to brokers, such as \`ssl.engine.factory.class\`, \`ssl.ca.location\` or kafka-node's \`ssl\`.
-- A misspelt \`security.protocol\`, \`ssl.truststore.location\` or other setting of this kind.
+An unsupported property is an error if ignoring it would make a connection less secure than intended: see
+[security.md](security.md#settings-that-are-never-ignored).
 
 ## Options of kafka-node
 
 Options of kafka-node's consumers have no effect. A warning names the replacement; \`ssl\` and \`sslOptions\` are errors unless
-\`security.protocol\` includes SSL.
+\`security.protocol\` includes SSL, and \`sasl\` is one unless it includes SASL.
 
 ${kafkaNodeTable()}
 `;
