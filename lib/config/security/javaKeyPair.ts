@@ -23,7 +23,7 @@ export function javaKeyPair(input: SecurityInput, file: StoreFile): KeyPair | un
   const { key, chain } = identity;
   if (store.keys.length > 1) {
     // A certificate that has only alternative names has no subject.
-    const { subject = '' }: Partial<X509Certificate> = chain[0];
+    const subject = (chain[0].subject as string | undefined) ?? '';
     input.warnings.push(
       `${input.nameOf('ssl.keystore.location')} contains ${store.keys.length} private keys; the one for ${excerpt(subject.replaceAll('\n', ', '))} is used.`,
     );
@@ -37,8 +37,8 @@ export function javaKeyPair(input: SecurityInput, file: StoreFile): KeyPair | un
 
 function suitsClient(certificate: X509Certificate): boolean {
   // A certificate that lists no purposes is good for all.
-  const { keyUsage = [CLIENT_AUTHENTICATION] }: Partial<X509Certificate> = certificate;
-  return keyUsage.includes(CLIENT_AUTHENTICATION) && Date.parse(certificate.validTo) > Date.now();
+  const purposes = (certificate.keyUsage as string[] | undefined) ?? [CLIENT_AUTHENTICATION];
+  return purposes.includes(CLIENT_AUTHENTICATION) && Date.parse(certificate.validTo) > Date.now();
 }
 
 function openKey(input: SecurityInput, file: StoreFile, stored: StoredKey): Identity | undefined {
