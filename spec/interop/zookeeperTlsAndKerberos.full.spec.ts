@@ -98,3 +98,18 @@ it('explains that a server on ::1 uses neither SASL nor client certificates', as
   );
   await session.close();
 });
+
+it('does not mistake a server with too many TLS connections for one that rejects the certificate', async () => {
+  const zookeeperProperties = { maxClientCnxns: '1' };
+  await using server = await SecuredZookeeper.start({
+    kafka: '3.9.1',
+    certificate: 'server',
+    zookeeperProperties,
+  });
+  const tls = await server.tls();
+  const session = await open(tls);
+  expect(await failureOf({ ...tls, 'zookeeper.connection.timeout.ms': 6000 })).toMatch(
+    /^ZOOKEEPER_UNREACHABLE: /,
+  );
+  await session.close();
+});
