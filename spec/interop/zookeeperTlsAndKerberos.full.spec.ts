@@ -1,5 +1,5 @@
 import { DIGEST_USERS, digestEntry, SecuredZookeeper } from '../support/cluster/SecuredZookeeper';
-import { expectToSurvive, useSessions } from '../support/cluster/useSessions';
+import { useSessions, writeAfterReconnect } from '../support/cluster/useSessions';
 import { Kdc } from '../support/kerberos/Kdc';
 
 const SET_ACL = { 'zookeeper.set.acl': true };
@@ -37,7 +37,8 @@ describe.each([
       ...(await server.login(entry)),
       ...SET_ACL,
     });
-    await expectToSurvive(session, () => server.cluster.dropConnection(session.id));
+    const result = await writeAfterReconnect(session, () => server.cluster.dropConnection(session.id));
+    expect(result).toBe('written');
     await session.close();
   });
 });
@@ -55,13 +56,14 @@ it('logs in at the next server of an ensemble', async () => {
     ...(await server.login(await kdc.loginModule('app'))),
     ...SET_ACL,
   });
-  await expectToSurvive(session, async () => {
+  const result = await writeAfterReconnect(session, async () => {
     for (const number of [1, 2, 3]) {
       await server.cluster.stopZookeeper(number);
       await session.exists('/');
       await server.cluster.startZookeeper(number);
     }
   });
+  expect(result).toBe('written');
   await session.close();
 });
 

@@ -1,5 +1,5 @@
 import { digestEntry, SecuredZookeeper } from '../support/cluster/SecuredZookeeper';
-import { aclOf, expectToSurvive, useSessions } from '../support/cluster/useSessions';
+import { aclOf, useSessions, writeAfterReconnect } from '../support/cluster/useSessions';
 import { Kdc } from '../support/kerberos/Kdc';
 import { ZookeeperProxy } from '../support/proxies/ZookeeperProxy';
 
@@ -48,13 +48,14 @@ describe('ZooKeeper with Kerberos', () => {
     });
     await kdc.administer('modprinc', '-allow_tix', 'once');
     for (const step of [1, 2, 3]) {
-      await expectToSurvive(session, async () => {
+      const result = await writeAfterReconnect(session, async () => {
         let steps = 0;
         const hold = proxy.hold(({ op }) => op === 'op 102' && ++steps === step);
         proxy.cut();
         await hold.held;
         proxy.cut();
       });
+      expect(result).toBe('written');
     }
     await session.close();
   });

@@ -7,7 +7,7 @@ import {
   SASL_REQUIRED,
   SecuredZookeeper,
 } from '../support/cluster/SecuredZookeeper';
-import { aclOf, expectToSurvive, useSessions } from '../support/cluster/useSessions';
+import { aclOf, useSessions, writeAfterReconnect } from '../support/cluster/useSessions';
 import { GroupUnderLoad, sessionOf } from '../support/members/GroupUnderLoad';
 import { LocalMember } from '../support/members/LocalMember';
 import { TcpProxy, type Link } from '../support/proxies/TcpProxy';
@@ -58,13 +58,14 @@ function itLogsIn(rejection: string): void {
       await using proxy = await ZookeeperProxy.start(server.cluster);
       const session = await open({ 'zookeeper.connect': proxy.connectString, ...login });
       await session.exists('/watched', { watch: true });
-      await expectToSurvive(session, async () => {
+      const result = await writeAfterReconnect(session, async () => {
         let steps = 0;
         const hold = proxy.hold(({ op }) => op === SASL_OP && ++steps === step);
         proxy.cut();
         await hold.held;
         proxy.cut();
       });
+      expect(result).toBe('written');
       await session.create('/watched', null, 'ephemeral');
       await waitFor(() => fired.includes('/watched'), { description: 'the watch' });
       await session.close();
@@ -126,7 +127,8 @@ describe('ZooKeeper 3.8 with TLS and optional SASL', () => {
 
   it('protects nodes with a client certificate alone', async () => {
     const session = await open({ ...tls, ...SET_ACL });
-    await expectToSurvive(session, () => server.cluster.dropConnection(session.id));
+    const result = await writeAfterReconnect(session, () => server.cluster.dropConnection(session.id));
+    expect(result).toBe('written');
   });
 
   it('is found by the search for a server, while an attempt hangs', async () => {
@@ -144,7 +146,8 @@ describe('ZooKeeper 3.8 with TLS and optional SASL', () => {
     // Unlike ::1, this address exists in containers without an IPv6 network.
     const connect = server.cluster.zookeeperConnect.replace(HOST, `[::ffff:${HOST}]`);
     const session = await open({ 'zookeeper.connect': connect, ...login });
-    await expectToSurvive(session, () => server.cluster.dropConnection(session.id));
+    const result = await writeAfterReconnect(session, () => server.cluster.dropConnection(session.id));
+    expect(result).toBe('written');
   });
 
   it('names the setting if the port has no TLS', async () => {
@@ -212,6 +215,7 @@ describe('ZooKeeper 3.8 that requires SASL, with a certificate for another host'
     await proxy.refuse();
     await waitFor(() => old.state === 'suspended', { description: 'the end of the connection' });
     old.end();
+    expect(await observer.exists('/old')).not.toBeNull();
     await proxy.accept();
     await waitFor(async () => (await observer.exists('/old')) === null, { description: 'the removal' });
   });

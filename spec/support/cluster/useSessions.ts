@@ -40,16 +40,21 @@ export function useSessions(): Sessions {
   return { fired, open, failureOf };
 }
 
-/** Checks that a session with `zookeeper.set.acl` keeps its node, and the right to change it, when it reconnects. */
-export async function expectToSurvive(session: ZookeeperSession, disconnect: () => unknown): Promise<void> {
+/**
+ * Creates an ephemeral node, and writes it on the next connection. That needs the same session, and with
+ * `zookeeper.set.acl` the same identity.
+ */
+export async function writeAfterReconnect(
+  session: ZookeeperSession,
+  disconnect: () => unknown,
+): Promise<'written' | 'absent'> {
   const { id, connection } = session;
   const path = `/${id}-${connection}`;
   await session.create(path, null, 'ephemeral');
   await disconnect();
   await waitFor(() => session.connection > connection, { description: 'a new connection' });
-  expect(await session.write(path, Buffer.from('changed'))).toBe('written');
-  expect(await session.exists(path)).toMatchObject({ ephemeralOwner: id });
   expect(session.id).toBe(id);
+  return session.write(path, Buffer.from('changed'));
 }
 
 export async function aclOf({ zookeeperConnect }: TestCluster, path: string): Promise<AclText[]> {

@@ -181,6 +181,7 @@ describe('many responses', () => {
     let told = 0;
     guardSocketData(connections, {
       askedTimeoutMs: 1_000,
+      accepted: () => undefined,
       frameRead: () => (told += 1),
       isNotUnderstood: (error) => {
         throw error;
