@@ -56,7 +56,7 @@ export interface LoginValidity {
 export function logIn(
   connection: LoginConnection,
   plan: LoginPlan,
-  signal = new AbortController().signal,
+  signal: AbortSignal = new AbortController().signal,
 ): Promise<LoginValidity> {
   return new LoginAttempt(connection, plan, signal).run();
 }
