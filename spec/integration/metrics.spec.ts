@@ -121,7 +121,7 @@ describe('registerMetrics', () => {
   });
 
   it('explains wrong arguments', () => {
-    expect(() => registerMetrics(idle('g'), {} as Registry)).toThrow(
+    expect(() => registerMetrics(idle('g'), {} as never)).toThrow(
       'registerMetrics(connector, promClient.register)',
     );
   });

@@ -26,7 +26,7 @@ export const OFFSET_SETTINGS = {
     hints: {
       none: 'this client always needs a place to start; to learn when it is used, listen to the event offset:reset',
       by_duration:
-        'starting at a time is not supported; before the start, set the offsets with kafka-consumer-groups.sh --reset-offsets --by-duration',
+        'starting at a time is not supported; before the start, set the offsets with zkconsumer reset-offsets --by-duration',
     },
     doc: 'Where to start in a partition that has no committed offset, or whose offset is out of range: at the first available message (`smallest` or `earliest`) or at the end (`largest` or `latest`). A partition that was created while the group was running, or after the group had committed offsets of the topic, always starts at its first message.',
     source: 'kafka.consumer.ConsumerConfig',

@@ -158,7 +158,7 @@ describe('A boolean', () => {
 describe('A choice', () => {
   it.each([
     ['auto.offset.reset', 'none', 'listen to the event offset:reset'],
-    ['auto.offset.reset', 'by_duration:P1D', 'kafka-consumer-groups.sh --reset-offsets --by-duration'],
+    ['auto.offset.reset', 'by_duration:P1D', 'zkconsumer reset-offsets --by-duration'],
     ['auto.offset.reset', 'Earliest', 'write "earliest", because'],
     ['auto.offset.reset', 'Largest', 'write "largest", because'],
     ['auto.offset.reset', 'Largest', 'expected "smallest" or "largest"'],
