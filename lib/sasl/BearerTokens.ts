@@ -3,7 +3,10 @@ import { checkedToken, type OAuthToken } from './OAuthToken';
 /** Less than the part after which connections renew their logins, so that they get a new token then. */
 const USED_PART = 0.8;
 
-/** Keeps an application's token for all connections. It needs no timer, because only a login needs a valid token. */
+/** How long a login waits for a new token while the old one is valid. */
+const PATIENCE_MS = 1000;
+
+/** Keeps an application's token for all connections. Only a login needs a valid token, so only a login renews it. */
 export class BearerTokens {
   readonly #getToken: () => unknown;
   #kept: { readonly token: OAuthToken; readonly renewAt: number; readonly expiresAt: number } | null = null;
@@ -23,7 +26,7 @@ export class BearerTokens {
     };
     signal.addEventListener('abort', stopSharing);
     try {
-      return await renewal;
+      return await this.#newOrKept(renewal);
     } finally {
       signal.removeEventListener('abort', stopSharing);
       stopSharing();
@@ -35,6 +38,29 @@ export class BearerTokens {
     if (this.#kept?.token === token) this.#kept = null;
   }
 
+  /** A token that arrives too late for this login is kept for the next. */
+  #newOrKept(renewal: Promise<OAuthToken>): Promise<OAuthToken> {
+    const timeLeft = (this.#kept?.expiresAt ?? 0) - Date.now();
+    if (timeLeft <= 0) return renewal;
+    let timer: NodeJS.Timeout | undefined;
+    const kept = new Promise<OAuthToken>((resolve) => {
+      timer = setTimeout(
+        () => {
+          const token = this.#validToken();
+          if (token) resolve(token);
+        },
+        Math.min(PATIENCE_MS, timeLeft / 2),
+      ).unref();
+    });
+    return Promise.race([renewal, kept]).finally(() => {
+      clearTimeout(timer);
+    });
+  }
+
+  #validToken(): OAuthToken | undefined {
+    return this.#kept !== null && Date.now() < this.#kept.expiresAt ? this.#kept.token : undefined;
+  }
+
   async #renew(): Promise<OAuthToken> {
     try {
       const token = checkedToken(await this.#getToken());
@@ -43,7 +69,8 @@ export class BearerTokens {
       this.#kept = { token, expiresAt, renewAt: now + (expiresAt - now) * USED_PART };
       return token;
     } catch (error) {
-      if (this.#kept !== null && Date.now() < this.#kept.expiresAt) return this.#kept.token;
+      const token = this.#validToken();
+      if (token) return token;
       throw error;
     }
   }

@@ -11,7 +11,7 @@ import { SaslError, type SaslExchange, type SaslLogin } from './SaslExchange';
  * new ZookeeperConsumerConnector(config, { sasl: oauthBearer(() => readFile('/run/secrets/kafka-token', 'utf8')) });
  * ```
  *
- * @param getToken - if it throws while the last token is still valid, that one is used
+ * @param getToken - if it throws or takes more than a second while the last token is still valid, that one is used
  */
 export function oauthBearer(getToken: () => Promise<string | OAuthToken> | string | OAuthToken): SaslLogin {
   if (typeof getToken !== 'function')

@@ -61,6 +61,25 @@ describe('oauthBearer', () => {
     expect(await sentBy(login)).toContain('second');
   });
 
+  it.each([
+    [80_000, 1000],
+    [99_800, 100],
+  ])('uses a valid token of age %i ms if the call hangs for %i ms', async (age, wait) => {
+    const login = oauthBearer(
+      jest
+        .fn()
+        .mockReturnValueOnce(lasting('first'))
+        .mockReturnValueOnce(new Promise(() => undefined))
+        .mockReturnValue('second'),
+    );
+    await sentBy(login);
+    jest.advanceTimersByTime(age);
+    const sent = sentBy(login);
+    jest.advanceTimersByTime(wait);
+    expect(await sent).toContain('first');
+    expect(await sentBy(login)).toContain('second');
+  });
+
   it('asks again after a call that hangs', async () => {
     const login = oauthBearer(
       jest
