@@ -43,6 +43,7 @@ export function givenSettings(
         warnings.push(`${other} has no effect: ${own} has another value, and is used instead.`);
       }
     }
+    if (setting.needs !== undefined && given.get(name) === null) given.delete(name);
     if (setting.emptyIsUnset && isBlank(given.get(name))) given.delete(name);
     if (only !== undefined && only !== membership && given.has(name)) {
       ignored.set(name, given.get(name));
@@ -54,7 +55,7 @@ export function givenSettings(
 }
 
 function isBlank(value: unknown): boolean {
-  return typeof value === 'string' && value.trim() === '';
+  return value === null || (typeof value === 'string' && value.trim() === '');
 }
 
 /** Removes the settings that need a switch which is off, and returns a warning for each such switch. */

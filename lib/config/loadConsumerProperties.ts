@@ -13,6 +13,7 @@ import { readProblem } from './readProblem';
 
 const MAX_FILE_BYTES = 1 << 20;
 const WARNING_PREFIX = 'while reading: ';
+const STRAY_PREFIX = 'stray line: ';
 
 /**
  * Reads the settings of a connector from a properties file of a JVM consumer, as java.util.Properties does. The file is
@@ -36,10 +37,11 @@ export async function loadConsumerProperties(file: string): Promise<ConnectorCon
   }
   const content = await contentOf(file);
   try {
-    const { properties, warnings } = parsePropertiesText(content);
+    const { properties, strays, warnings } = parsePropertiesText(content);
     const settings = Object.fromEntries(properties);
-    for (const warning of warnings) addReadingWarning(settings, `${subjectOf(file)}: ${warning}.`);
-    Object.defineProperty(settings, inspect.custom, { value: () => withoutSecrets(settings) });
+    for (const warning of warnings) addNote(settings, WARNING_PREFIX, `${subjectOf(file)}: ${warning}.`);
+    for (const name of strays) addNote(settings, STRAY_PREFIX, name);
+    Object.defineProperty(settings, inspect.custom, { value: () => withoutSecrets(settings, strays) });
     return settings as unknown as ConnectorConfig;
   } catch (error) {
     if (error instanceof PropertiesTextFault) throw invalid(subjectOf(file), error.message, error);
@@ -47,9 +49,10 @@ export async function loadConsumerProperties(file: string): Promise<ConnectorCon
   }
 }
 
-function withoutSecrets(settings: object): object {
+function withoutSecrets(settings: object, strays: ReadonlySet<string>): object {
   return Object.fromEntries(
-    Object.entries(settings).map(([name, value]: [string, unknown]) => {
+    Object.entries(settings).map(([name, value]: [string, unknown], index) => {
+      if (strays.has(name)) return [`(hidden name ${index + 1})`, '(hidden)'];
       const isSecret = Object.hasOwn(CONFIG_TABLE, name) && 'secret' in CONFIG_TABLE[name as ConfigKey];
       return [name, isSecret || isSecretProperty(name, value) ? '(hidden)' : value];
     }),
@@ -57,19 +60,28 @@ function withoutSecrets(settings: object): object {
 }
 
 /**
- * Attaches a warning to settings, for the logger of the connector that will be created with them. The warning is the name
+ * Attaches a note to settings, for the connector that will be created with them. The note is the name
  * of a symbol, so it cannot collide with a setting, and is also in a copy by `{ ...settings }`.
  */
-function addReadingWarning(settings: object, warning: string): void {
-  Object.assign(settings, { [Symbol(WARNING_PREFIX + warning)]: undefined });
+function addNote(settings: object, prefix: string, text: string): void {
+  Object.assign(settings, { [Symbol(prefix + text)]: undefined });
 }
 
 /** The warnings that {@link loadConsumerProperties} has attached to settings. */
 export function readingWarnings(settings: object): string[] {
+  return notesOf(settings, WARNING_PREFIX);
+}
+
+/** The names that may be secrets, judging by the file that the settings were read from. */
+export function strayNames(settings: object): ReadonlySet<string> {
+  return new Set(notesOf(settings, STRAY_PREFIX));
+}
+
+function notesOf(settings: object, prefix: string): string[] {
   return Object.getOwnPropertySymbols(settings)
     .map(({ description = '' }) => description)
-    .filter((description) => description.startsWith(WARNING_PREFIX))
-    .map((description) => description.slice(WARNING_PREFIX.length));
+    .filter((description) => description.startsWith(prefix))
+    .map((description) => description.slice(prefix.length));
 }
 
 async function contentOf(file: string): Promise<string> {

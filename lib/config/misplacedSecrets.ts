@@ -73,8 +73,13 @@ export function looksLikePath(text: string): boolean {
   return /^(\.{0,2}|~)\/[a-z\d._/-]+$/.test(text) || (/\w/.test(folder) && existsSync(folder));
 }
 
-/** The name of a property for a message. A password or a part of a key on a line of its own is a name without a value. */
-export function shownName(name: string, value: unknown): string {
-  const isStray = (value === '' || value === '=') && (!DOTTED_NAME.test(name) || /password./.test(name));
-  return isStray || SECRET_SYNTAX.test(name) ? `"…" (${name.length} characters, hidden)` : excerpt(name);
+/** A password or a part of a key on a line of its own is a name without a value. With a mistyped "=", it ends a name. */
+export function looksStray(name: string, value: unknown): boolean {
+  if (SECRET_SYNTAX.test(name) || /\.password.|\.auth.?digest/.test(name)) return true;
+  return (value === '' || value === '=') && (!DOTTED_NAME.test(name) || /password./.test(name));
+}
+
+/** The name of a property for a message. */
+export function shownName(name: string, isStray: boolean): string {
+  return isStray ? `"…" (${name.length} characters, hidden)` : excerpt(name);
 }

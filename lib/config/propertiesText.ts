@@ -1,6 +1,7 @@
 import { isUtf8 } from 'node:buffer';
 import { Properties } from 'properties-file/parser';
-import { shownName } from './misplacedSecrets';
+import { isSecretProperty, looksStray, shownName } from './misplacedSecrets';
+import { isKnownName } from './propertyNames';
 import { writingAdvice } from './settingText';
 
 const UTF8_MARK = Buffer.from([0xef, 0xbb, 0xbf]);
@@ -17,6 +18,8 @@ export class PropertiesTextFault extends Error {
 
 export interface PropertiesText {
   readonly properties: ReadonlyMap<string, string>;
+  /** Names that may be secrets, or parts of them. */
+  readonly strays: ReadonlySet<string>;
   /** About probable mistakes; without values, which may be passwords. */
   readonly warnings: readonly string[];
 }
@@ -44,24 +47,28 @@ export function parsePropertiesText(text: string): PropertiesText {
   const properties = new Map<string, string>();
   const lineNumbers = new Map<string, number>();
   const warnings: string[] = [];
+  const strays = new Set<string>();
+  let isSecretDue = false;
   for (const { key, value, rawLines, startingLineNumber } of propertiesOrFault(text)) {
     // The parser differs from Java here: in Java, a "#" at the start of the next line begins a comment.
     if (/^[ \t\f]*\\$/.test(rawLines[0] ?? '')) {
       throw new PropertiesTextFault(startingLineNumber, 'there is nothing before the "\\" at its end');
     }
+    if ((isSecretDue || looksStray(key, value)) && !isKnownName(key)) strays.add(key);
+    isSecretDue = value === '' && isSecretProperty(key, value);
+    const shown = shownName(key, strays.has(key));
     const before = lineNumbers.get(key);
     if (before !== undefined) {
       warnings.push(
-        `${shownName(key, value)} is in line ${before} and again in line ${startingLineNumber}; the last value is used`,
+        `${shown} is in line ${before} and again in line ${startingLineNumber}; the last value is used`,
       );
     }
     const advice = writingAdvice(value) ?? encodingAdvice(value);
-    if (advice !== undefined)
-      warnings.push(`${shownName(key, value)} in line ${startingLineNumber}: ${advice}`);
+    if (advice !== undefined) warnings.push(`${shown} in line ${startingLineNumber}: ${advice}`);
     properties.set(key, value);
     lineNumbers.set(key, startingLineNumber);
   }
-  return { properties, warnings };
+  return { properties, strays, warnings };
 }
 
 /** Java reads the UTF-8 bytes of "é" as "Ã©" without any warning. */

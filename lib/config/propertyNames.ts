@@ -1,6 +1,6 @@
 import { nearestName } from '../util/unknownNames';
 import { CONFIG_TABLE, type ConfigKey } from './configTable';
-import { shownName } from './misplacedSecrets';
+import { looksStray, shownName } from './misplacedSecrets';
 import { NEEDS_NOTHING, NOT_SUPPORTED } from './otherProperties';
 import { expectedText } from './settingText';
 import type { Setting } from './settingTypes';
@@ -53,13 +53,24 @@ export function isExternalName(name: string): boolean {
   return name.startsWith('external');
 }
 
+/** Whether a name is that of a setting, or of a property of the Java clients or of the application. */
+export function isKnownName(name: string): boolean {
+  return SETTING_CALLED.has(name) || NOT_SUPPORTED.has(name) || needsNothing(name) || isExternalName(name);
+}
+
 /** More warnings about names would only hide the other warnings. */
 const MAX_WARNINGS = 100;
 
 /** Warnings about properties that have no effect. */
-export function unknownNameWarnings(names: readonly string[], given: ReadonlyMap<string, unknown>): string[] {
+export function unknownNameWarnings(
+  names: readonly string[],
+  given: ReadonlyMap<string, unknown>,
+  strays: ReadonlySet<string>,
+): string[] {
   const worthIt = names.filter((name) => !needsNothing(name));
-  const warnings = worthIt.slice(0, MAX_WARNINGS).map((name) => unknownNameWarning(name, given.get(name)));
+  const warnings = worthIt
+    .slice(0, MAX_WARNINGS)
+    .map((name) => unknownNameWarning(name, strays.has(name) || looksStray(name, given.get(name))));
   const more = worthIt.length - warnings.length;
   return more === 0 ? warnings : [...warnings, `${more} more unknown properties have no effect.`];
 }
@@ -79,13 +90,13 @@ function needsNothing(name: string): boolean {
 }
 
 /** Not an error, because properties files are shared with other clients. The JVM connector only warns, too. */
-function unknownNameWarning(name: string, value: unknown): string {
+function unknownNameWarning(name: string, isStray: boolean): string {
   const consequence = NOT_SUPPORTED.get(name);
   if (consequence !== undefined) {
     return `The property "${name}" is not supported and has no effect${consequence === '' ? '' : `: ${consequence}`}.`;
   }
   const advice = adviceAbout(name);
-  return `The property ${shownName(name, value)} is unknown and has no effect.${advice === undefined ? '' : ` ${advice}`}`;
+  return `The property ${shownName(name, isStray)} is unknown and has no effect.${advice === undefined ? '' : ` ${advice}`}`;
 }
 
 function adviceAbout(name: string): string | undefined {

@@ -6,7 +6,7 @@ import { hiddenValue } from '../util/shownValue';
 import { combinationFaults, combinationWarnings } from './combinations';
 import { CONFIG_TABLE, settingIn, type ConfigKey, type ResolvedConfig } from './configTable';
 import { givenSettings, membershipIn, type GivenSettings } from './givenSettings';
-import { readingWarnings } from './loadConsumerProperties';
+import { readingWarnings, strayNames } from './loadConsumerProperties';
 import { mayBeSecret } from './misplacedSecrets';
 import { isExternalName, similarName, unknownNameWarnings } from './propertyNames';
 import { brokerSecurity } from './security/brokerSecurity';
@@ -53,7 +53,7 @@ export function resolveConfig(input: unknown, logins: LoginOptions = {}): Config
   const faults: string[] = [];
   const warnings = [
     ...readingWarnings(input as object),
-    ...unknownNameWarnings(unknown, given),
+    ...unknownNameWarnings(unknown, given, strayNames(input as object)),
     ...givenParts.warnings,
   ];
   const values: Values = new Map();

@@ -22,9 +22,9 @@ interface SettingBase {
   readonly javaName?: string;
   /** The setting has an effect only in groups of this kind. In others, its value is not even checked. */
   readonly only?: Membership;
-  /** A boolean setting. Unless it is true, this one has no effect and is not checked. */
+  /** A boolean setting. Unless it is true, this one has no effect and is not checked. Null counts as not given. */
   readonly needs?: string;
-  /** A blank text counts as not given. */
+  /** A blank text or null counts as not given. */
   readonly emptyIsUnset?: true;
 }
 

@@ -39,8 +39,15 @@ export function brokerEntry(input: SecurityInput, mechanism: keyof typeof MODULE
   if (entry !== undefined) return { ...entry, setting };
   const [other] = entries;
   const wrong = other ? wrongModule(input, other.module) : 'the file has no login in a section KafkaClient';
-  addFault(input, setting, wrong, right);
+  addFault(input, setting, wrong, expectedInstead(input, other) ?? right);
   return undefined;
+}
+
+/** Without sasl.mechanism, the module is more likely to be right than the default. */
+function expectedInstead(input: SecurityInput, entry: JaasEntry | undefined): string | undefined {
+  const fitting = Object.entries(MODULES).filter(([, module]) => module === entry?.module);
+  if (input.isGiven('sasl.mechanism') || fitting.length === 0) return undefined;
+  return fitting.map(([mechanism]) => `sasl.mechanism=${mechanism}`).join(' or ');
 }
 
 function entriesIn(input: SecurityInput, setting: JaasKey): readonly JaasEntry[] | undefined {

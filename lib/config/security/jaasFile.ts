@@ -25,11 +25,17 @@ const SYSTEM_PROPERTIES: ReadonlyMap<string, () => string> = new Map([
 ]);
 
 /** The entries of a section of the JAAS file, or none. Undefined if no file is given, or if a fault was reported. */
-export function jaasSection(input: SecurityInput, section: string): readonly JaasEntry[] | undefined {
+export function jaasSection(
+  input: SecurityInput,
+  section: string,
+  otherWay = '',
+): readonly JaasEntry[] | undefined {
   const location = input.valueOf(JAAS_FILE);
   if (location === undefined) return undefined;
+  // In Java, a second "=" means that no other JAAS files are read.
+  const path = location.replace(/^=/, '');
   try {
-    return (parseJaasFile(textAt(location)).get(section) ?? []).map(expanded);
+    return (parseJaasFile(textAt(path)).get(section) ?? []).map(expanded);
   } catch (error) {
     // Neither the path nor the system's message is shown: the value may be a login that belongs in sasl.jaas.config.
     const wrong = ConnectorError.is(error)
@@ -37,7 +43,7 @@ export function jaasSection(input: SecurityInput, section: string): readonly Jaa
       : `cannot read the file (${String(errorCode(error))})`;
     const fault = `${JAAS_FILE}: ${String(wrong)}; expected the path of a JAAS file with sections such as KafkaClient { … };`;
     // Brokers and ZooKeeper use the same file.
-    if (!input.faults.includes(fault)) input.faults.push(fault);
+    if (!input.faults.includes(fault)) input.faults.push(fault + otherWay);
     return undefined;
   }
 }

@@ -27,36 +27,39 @@ export function parseJaasFile(text: string): ReadonlyMap<string, readonly JaasEn
   while (!tokens.isAtEnd()) {
     const section = `section ${sections.size + 1}`;
     const name = tokens.takeText();
-    if (name === undefined || !tokens.take('{')) refuse(`${section} does not start with a name and "{"`);
-    if (sections.has(name)) refuse(`${section} has the name of an earlier one`);
+    if (name === undefined || !tokens.take('{'))
+      refuse(`line ${tokens.line()}: ${section} does not start with a name and "{"`);
+    if (sections.has(name)) refuse(`line ${tokens.line()}: ${section} has the name of an earlier one`);
     const entries: JaasEntry[] = [];
     while (!tokens.isAtEnd() && !tokens.take('}'))
-      entries.push(readEntry(tokens, `entry ${entries.length + 1} of ${section}: `));
-    if (!tokens.take(';')) refuse(`${section} does not end with "};"`);
+      entries.push(
+        readEntry(tokens, () => `line ${tokens.line()}: entry ${entries.length + 1} of ${section}: `),
+      );
+    if (!tokens.take(';')) refuse(`line ${tokens.line()}: ${section} does not end with "};"`);
     sections.set(name, entries);
   }
   return sections;
 }
 
-function readEntry(tokens: JaasTokens, where = ''): JaasEntry {
+function readEntry(tokens: JaasTokens, where = (): string => ''): JaasEntry {
   const module = tokens.takeText();
-  if (module === undefined) refuse(`${where}it does not start with the name of a login module`);
+  if (module === undefined) refuse(`${where()}it does not start with the name of a login module`);
   if (!CONTROL_FLAGS.includes(tokens.takeText()?.toUpperCase() ?? '')) {
-    refuse(`${where}the login module is not followed by "required"`);
+    refuse(`${where()}the login module is not followed by "required"`);
   }
   const options = new Map<string, string>();
   const repeated = new Set<string>();
   while (!tokens.take(';')) {
     if (tokens.isAtEnd() || tokens.take('}')) {
       refuse(
-        `${where}it does not end with a semicolon, or the semicolon is in a comment, which starts with "/"`,
+        `${where()}it does not end with a semicolon, or the semicolon is in a comment, which starts with "/"`,
       );
     }
     const name = tokens.takeText();
     const value = tokens.take('=') ? tokens.takeText() : undefined;
     if (name === undefined || value === undefined) {
       refuse(
-        `${where}the part after "required" is not a list of name="value" (${options.size} can be read); put values with characters ` +
+        `${where()}the part after "required" is not a list of name="value" (${options.size} can be read); put values with characters ` +
           'other than letters and digits in quotes, and write \\" for " and \\\\ for \\ inside them',
       );
     }
@@ -77,6 +80,11 @@ class JaasTokens {
 
   constructor(tokens: readonly JaasToken[]) {
     this.#tokens = tokens;
+  }
+
+  /** The line of the last token that was taken, after which something else was expected. */
+  line(): number {
+    return this.#tokens[Math.max(this.#at - 1, 0)]?.line ?? 1;
   }
 
   isAtEnd(): boolean {
@@ -101,9 +109,10 @@ class JaasTokens {
 }
 
 /** A word or a quoted text, or a character that is a token by itself. */
-type JaasToken =
+type JaasToken = { readonly line: number } & (
   | { readonly kind: 'text'; readonly text: string }
-  | { readonly kind: 'character'; readonly character: string };
+  | { readonly kind: 'character'; readonly character: string }
+);
 
 /** Escapes besides the octal ones. After a backslash, any other character means itself. */
 const ESCAPES: Readonly<Record<string, string>> = {
@@ -137,19 +146,21 @@ const QUOTED = /(["'])((?:\\[^]|(?!\1)[^\\\n\r])*)\\?(?:\1|(?=[\n\r])|$)/y;
 function jaasTokens(text: string, wordPattern: RegExp): JaasToken[] {
   const tokens: JaasToken[] = [];
   let at = 0;
+  let line = 1;
   const next = (pattern: RegExp): RegExpExecArray | undefined => {
     pattern.lastIndex = at;
     const match = pattern.exec(text) ?? undefined;
     if (match) at = pattern.lastIndex;
+    line += match?.[0].match(/\n/g)?.length ?? 0;
     return match;
   };
   while (at < text.length) {
     if (next(BLANKS) ?? next(COMMENT)) continue;
     const word = next(wordPattern);
     const quoted = word ? undefined : next(QUOTED);
-    if (word) tokens.push({ kind: 'text', text: word[0] });
-    else if (quoted) tokens.push({ kind: 'text', text: unescaped(quoted[2] ?? '') });
-    else tokens.push({ kind: 'character', character: text.charAt(at++) });
+    if (word) tokens.push({ line, kind: 'text', text: word[0] });
+    else if (quoted) tokens.push({ line, kind: 'text', text: unescaped(quoted[2] ?? '') });
+    else tokens.push({ line, kind: 'character', character: text.charAt(at++) });
   }
   return tokens;
 }

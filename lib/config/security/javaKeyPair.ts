@@ -1,8 +1,8 @@
 import type { X509Certificate } from 'node:crypto';
 import { excerpt } from '../../util/excerpt';
-import type { Identity, StoredKey } from '../stores/javaStore';
+import type { Identity, JavaStore, StoredKey } from '../stores/javaStore';
 import { openStore, spellingsOf, tryPasswords } from './openStore';
-import { addFault, isRefused, warnOfNoEffect, type SecurityInput } from './securityInput';
+import { addFault, isForBrokers, isRefused, warnOfNoEffect, type SecurityInput } from './securityInput';
 import { addFileFault, type KeyPair, type StoreFile } from './storeFile';
 
 const CLIENT_AUTHENTICATION = '1.3.6.1.5.5.7.3.2';
@@ -18,7 +18,7 @@ export function javaKeyPair(input: SecurityInput, file: StoreFile): KeyPair | un
     addFileFault(input, file, 'it contains no private key');
     return undefined;
   }
-  const identity = openKey(input, file, stored);
+  const identity = openKey(input, file, store, stored);
   if (!identity) return undefined;
   const { key, chain } = identity;
   if (store.keys.length > 1) {
@@ -41,7 +41,12 @@ function suitsClient(certificate: X509Certificate): boolean {
   return purposes.includes(CLIENT_AUTHENTICATION) && Date.parse(certificate.validTo) > Date.now();
 }
 
-function openKey(input: SecurityInput, file: StoreFile, stored: StoredKey): Identity | undefined {
+function openKey(
+  input: SecurityInput,
+  file: StoreFile,
+  store: JavaStore,
+  stored: StoredKey,
+): Identity | undefined {
   const name = 'ssl.key.password';
   const keyPassword = input.valueOf(name);
   const own = spellingsOf(keyPassword);
@@ -60,14 +65,18 @@ function openKey(input: SecurityInput, file: StoreFile, stored: StoredKey): Iden
   }
   if (keyPassword === undefined) {
     const missing = input.isGiven('ssl.keystore.password') ? name : 'ssl.keystore.password';
+    const orWrong = missing === name && store.lacksMac ? ', or ssl.keystore.password is wrong' : '';
     addFault(
       input,
       missing,
-      `is missing${input.hintFor(missing)}`,
+      `is missing${input.hintFor(missing)}${orWrong}`,
       `the password of the key in ${file.path}`,
     );
   } else {
-    addFault(input, name, `does not open the key in ${file.path}`, 'the password of that key');
+    const expected = isForBrokers(input)
+      ? 'the password of that key'
+      : 'one password for both the key and the store (change that of the key with "keytool -keypasswd")';
+    addFault(input, name, `does not open the key in ${file.path}`, expected);
   }
   return undefined;
 }

@@ -9,9 +9,8 @@ export const KERBEROS_LOGIN_MODULE = 'com.sun.security.auth.module.Krb5LoginModu
 
 const EXPECTED = 'useKeyTab=true with keyTab="…" and principal="…", or useTicketCache=true';
 
-const NO_RENEWAL =
-  'The Kerberos login has no keytab, so this client cannot renew its ticket, and new connections will fail once it has ' +
-  'expired. Set useKeyTab=true and keyTab in Krb5LoginModule, or keep the ticket fresh with kinit or k5start.';
+const KEYTAB_VARIABLE = 'KRB5_CLIENT_KTNAME';
+const FILE_PREFIX = /^(wr)?file:/i;
 
 /** Reads the options of a Krb5LoginModule. If it reports faults, its result must not be used. */
 export function kerberosCredentials(
@@ -21,29 +20,40 @@ export function kerberosCredentials(
 ): KerberosCredentials {
   const isOn = (name: string): boolean => options.get(name)?.toLowerCase() === 'true';
   const principal = options.get('principal');
-  const keytab = (options.get('keyTab') ?? process.env['KRB5_CLIENT_KTNAME'])?.replace(/^file:/i, '');
+  const keytab = (options.get('keyTab') ?? process.env[KEYTAB_VARIABLE])?.replace(FILE_PREFIX, '');
   const problem = isOn('useKeyTab')
-    ? keytabProblem(keytab)
+    ? keytabProblem(keytab, options.has('keyTab') ? 'keyTab' : KEYTAB_VARIABLE)
     : 'it has no source of tickets, and cannot ask for a password';
   if (keytab !== undefined && problem === undefined) return { principal, keytab: resolve(keytab) };
-  if (isOn('useTicketCache')) warnOfNoRenewal(input);
+  if (isOn('useTicketCache')) warnOfNoRenewal(input, isOn('useKeyTab') ? problem : undefined);
   else addFault(input, setting, `Krb5LoginModule: ${String(problem)}`, EXPECTED);
   return { principal, ticketCache: options.get('ticketCache') };
 }
 
 /** For a login from a ticket cache, which the Kerberos library renews only if the environment names a keytab. */
-export function warnOfNoRenewal({ warnings }: SecurityInput): void {
-  if (!process.env['KRB5_CLIENT_KTNAME'] && !warnings.includes(NO_RENEWAL)) warnings.push(NO_RENEWAL);
+export function warnOfNoRenewal({ warnings }: SecurityInput, problemInEntry?: string): void {
+  const fallback = process.env[KEYTAB_VARIABLE]?.replace(FILE_PREFIX, '');
+  const fallbackProblem = fallback ? keytabProblem(fallback, KEYTAB_VARIABLE) : undefined;
+  if (fallback && fallbackProblem === undefined) return;
+  const problem = problemInEntry ?? fallbackProblem;
+  const [cause, remedy] =
+    problem === undefined
+      ? ['has no keytab', 'Set useKeyTab=true and keyTab in Krb5LoginModule']
+      : [`has no usable keytab: ${problem}`, 'Correct that'];
+  const warning =
+    `The Kerberos login ${cause}, so this client cannot renew its ticket, and new connections will fail once it has ` +
+    `expired. ${remedy}, or keep the ticket fresh with kinit or k5start.`;
+  if (!warnings.includes(warning)) warnings.push(warning);
 }
 
-function keytabProblem(path: string | undefined): string | undefined {
+function keytabProblem(path: string | undefined, source: string): string | undefined {
   if (path === undefined) return 'keyTab is missing';
   // It would log in as the user of the process instead.
   if (process.platform === 'win32') return 'Windows cannot use a keytab';
   try {
     accessSync(path, constants.R_OK);
-    return statSync(path).isFile() ? undefined : 'keyTab is not a file';
+    return statSync(path).isFile() ? undefined : `${source} is not a file`;
   } catch (error) {
-    return `cannot read the file in keyTab (${String(errorCode(error))})`;
+    return `cannot read the file in ${source} (${String(errorCode(error))})`;
   }
 }

@@ -25,6 +25,8 @@ interface UnmetRequest {
   readonly about: Situation;
   /** Values that ask for nothing, besides empty and false ones. */
   readonly harmless?: RegExp | undefined;
+  /** If the value is an object with options of Node's TLS: those that make the request. */
+  readonly options?: readonly string[];
   /** Settings that do what is asked for, if one of them is given. */
   readonly metBy?: readonly ConfigKey[];
   readonly expected: string;
@@ -36,27 +38,65 @@ const TRUST: UnmetRequest = {
   expected: 'the trusted certificates in ssl.truststore.location',
 };
 
+const IDENTITY: UnmetRequest = {
+  about: 'brokers with TLS',
+  metBy: ['ssl.keystore.location', 'ssl.keystore.key'],
+  expected: "this client's key and certificate in ssl.keystore.location",
+};
+
+const SUITES: UnmetRequest = {
+  about: 'brokers with TLS',
+  metBy: ['ssl.cipher.suites'],
+  expected: 'the cipher suites in ssl.cipher.suites',
+};
+
+const TLS_OPTIONS = /^(ssl|tls)(Options)?$/;
+
+/** What Kafka Connect, Spark and Spring put before the settings of a consumer. */
+const PREFIX = /^(spring[._])?(kafka[._])?(consumer[._])?(override[._]|properties[._])?/i;
+
 /** Properties of the Java clients of Kafka and ZooKeeper, of kafka-node, librdkafka and kafka-python, and likely guesses. */
 const FOREIGN: readonly (readonly [name: RegExp, request: UnmetRequest])[] = [
   [
-    /^ssl(Options|\.enabled?)?$/,
+    /^(ssl|tls)(Options|\.enabled?)?$/,
     { about: 'brokers without TLS', expected: 'SSL or SASL_SSL in security.protocol' },
   ],
   [
     /^sasl(\.enabled?)?$/,
     { about: 'brokers without SASL', expected: 'SASL_SSL or SASL_PLAINTEXT in security.protocol' },
   ],
-  [/^ssl\.engine\.factory\.class$/, { ...TRUST, harmless: /\.DefaultSslEngineFactory$/ }],
-  [/^ssl\.trustmanager\.algorithm$/, { ...TRUST, harmless: /^(Ibm)?PKIX$|^(Sun|Ibm)X509$/i }],
-  [/^ssl[._](ca|truststore)[._]?(location|pem|file|path|certs?)?$/i, TRUST],
+  // These two match only after a prefix.
   [
-    /^ssl[._](cert|certificate|key|keystore)[._]?(location|pem|file|path)?$/i,
+    /^security\.protocol$/,
     {
-      about: 'brokers with TLS',
-      metBy: ['ssl.keystore.location', 'ssl.keystore.key'],
-      expected: "this client's key and certificate in ssl.keystore.location",
+      about: 'brokers without TLS',
+      harmless: /^(SASL_)?PLAINTEXT$/i,
+      expected: 'its value in security.protocol',
     },
   ],
+  [
+    /^security\.protocol$/,
+    {
+      about: 'brokers without SASL',
+      harmless: /^(PLAINTEXT|SSL)$/i,
+      expected: 'its value in security.protocol',
+    },
+  ],
+  [TLS_OPTIONS, { ...TRUST, options: ['ca'] }],
+  [TLS_OPTIONS, { ...IDENTITY, options: ['key', 'cert', 'pfx'] }],
+  [TLS_OPTIONS, { ...SUITES, options: ['ciphers'] }],
+  [/^ssl[._]ciphers?$/i, SUITES],
+  [
+    /^zookeeper\.sasl\.(jaas\.config|username|password)$/,
+    {
+      about: 'zookeeper without SASL',
+      expected: 'a file with a section Client in java.security.auth.login.config',
+    },
+  ],
+  [/^ssl\.engine\.factory\.class$/, { ...TRUST, harmless: /\.DefaultSslEngineFactory$/ }],
+  [/^ssl\.trustmanager\.algorithm$/, { ...TRUST, harmless: /^(Ibm)?PKIX$|^(Sun|Ibm)X509$/i }],
+  [/^(javax\.net\.)?ssl[._](ca|trust[._]?store)[._]?(location|pem|file|path|certs?)?$/i, TRUST],
+  [/^(javax\.net\.)?ssl[._](cert|certificate|key|key[._]?store)[._]?(location|pem|file|path)?$/i, IDENTITY],
   [
     /^ssl[._]crl(\.location|file)$/,
     { about: 'brokers with TLS', expected: 'no certificate revocation list' },
@@ -67,7 +107,7 @@ const FOREIGN: readonly (readonly [name: RegExp, request: UnmetRequest])[] = [
   ],
   [/^zookeeper\.ssl\.(crl|ocsp)(\.enable)?$/, { about: 'zookeeper with TLS', expected: 'false' }],
   [
-    /^zookeeper\.ssl\.(context\.supplier\.class|truststore(\.file|\.path)?)$/i,
+    /^zookeeper\.ssl\.(context\.supplier\.class|trust\.?store(\.file|\.path)?)$/i,
     {
       about: 'zookeeper with TLS',
       metBy: ['zookeeper.ssl.truststore.location'],
@@ -101,6 +141,8 @@ const OWN: readonly (readonly [name: ConfigKey, about: Situation, harmless?: Reg
   ['java.security.auth.login.config', 'brokers with SASL'],
   ['java.security.auth.login.config', 'zookeeper without SASL'],
   ['zookeeper.sasl.clientconfig', 'zookeeper without SASL'],
+  // Names such as zookeeper.path are similar, too.
+  ['zookeeper.auth', 'zookeeper without SASL', /^(?!digest:)/i],
   ['zookeeper.set.acl', 'zookeeper'],
   ['zookeeper.ssl.client.enable', 'zookeeper without TLS'],
   ['zookeeper.ssl.truststore.location', 'zookeeper with TLS'],
@@ -121,14 +163,17 @@ export function unmetRequestFaults(
 ): string[] {
   const situations = situationsOf(input, brokers, zookeeper);
   return [...unknown].flatMap(([name, value]) => {
-    const foreign = FOREIGN.find(([pattern]) => pattern.test(name))?.[1];
-    const request = (foreign ? [foreign] : misspelt(name)).find(
-      ({ about, harmless, metBy = [] }) =>
-        situations.includes(about) && isMade(value, harmless) && !metBy.some((other) => input.isGiven(other)),
+    const bare = name.replace(PREFIX, '');
+    const foreign = FOREIGN.filter(([pattern]) => pattern.test(bare)).map(([, request]) => request);
+    const request = (foreign.length > 0 ? foreign : misspelt(bare)).find(
+      ({ about, harmless, options, metBy = [] }) =>
+        situations.includes(about) &&
+        (options ? hasOption(value, options) : isMade(value, harmless)) &&
+        !metBy.some((other) => input.isGiven(other)),
     );
     // The fault of a missing setting may already point to this name.
     if (!request || input.faults.some((fault) => fault.includes(`(found ${excerpt(name)}`))) return [];
-    const subject = foreign ? `${name}: it is not supported` : `${excerpt(name)}: it is unknown`;
+    const subject = foreign.length > 0 ? `${name}: it is not supported` : `${excerpt(name)}: it is unknown`;
     return [`${subject}, so ${CONSEQUENCES[request.about]}; expected ${request.expected}`];
   });
 }
@@ -165,4 +210,10 @@ function isMade(value: unknown, harmless: RegExp | undefined): boolean {
   if (typeof value !== 'string') return Boolean(value);
   const text = value.trim();
   return text !== '' && text.toLowerCase() !== 'false' && harmless?.test(text) !== true;
+}
+
+function hasOption(value: unknown, options: readonly string[]): boolean {
+  return (
+    typeof value === 'object' && value !== null && options.some((name) => Boolean(Reflect.get(value, name)))
+  );
 }

@@ -40,7 +40,9 @@ function loginEntries(input: SecurityInput): readonly JaasEntry[] | undefined {
   }
   if (input.valueOf('zookeeper.sasl.client') === false) return [];
   const section = input.valueOf('zookeeper.sasl.clientconfig');
-  const entries = section === undefined ? undefined : jaasSection(input, section);
+  const hasBrokerLogin = input.valueOf('security.protocol')?.startsWith('SASL');
+  const otherWay = ', or zookeeper.sasl.client=false if ZooKeeper needs no login';
+  const entries = section === undefined ? undefined : jaasSection(input, section, otherWay);
   if (entries?.length !== 0) return entries;
   if (input.isGiven('zookeeper.sasl.clientconfig')) {
     addFault(
@@ -51,7 +53,16 @@ function loginEntries(input: SecurityInput): readonly JaasEntry[] | undefined {
     );
     return undefined;
   }
-  if (input.valueOf('security.protocol')?.startsWith('SASL') === false)
+  if (input.isGiven('zookeeper.sasl.client') && input.valueOf('zookeeper.sasl.client')) {
+    addFault(
+      input,
+      'zookeeper.sasl.client',
+      'is true, but the JAAS file has no login in a section Client',
+      `that section in ${JAAS_FILE}, or the name of another in zookeeper.sasl.clientconfig`,
+    );
+    return undefined;
+  }
+  if (hasBrokerLogin === false)
     warnOfNoEffect(
       input,
       [JAAS_FILE],

@@ -25,6 +25,7 @@ export const ZOOKEEPER_SECURITY_SETTINGS = {
     default: 'none',
     expected: 'any text',
     fault: () => undefined,
+    emptyIsUnset: true,
     doc: 'Has no effect. It is accepted because the JVM needs it for TLS.',
   },
   'zookeeper.ssl.truststore.type': {

@@ -8,6 +8,8 @@ export interface JavaStore {
   /** The certificates that are trusted if the file is used as a trust store. */
   readonly trusted: readonly X509Certificate[];
   readonly keys: readonly StoredKey[];
+  /** A PKCS12 file without a MAC may open with a wrong password. */
+  readonly lacksMac?: boolean;
 }
 
 /** A key stays encrypted until it is needed, because it may have a password of its own. */

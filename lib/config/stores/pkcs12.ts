@@ -38,7 +38,8 @@ interface CertificateBag extends Bag {
 /** Reads a PKCS12 file (RFC 7292). Secret keys and revocation lists in it are skipped. */
 export function readPkcs12(content: Buffer, password: string | undefined): JavaStore {
   const protection = new Pkcs12Protection();
-  const bags = bagsOfFile(Asn1.read(content), protection, password);
+  const file = Asn1.read(content);
+  const bags = bagsOfFile(file, protection, password);
   const certificateBags = bags
     .filter(({ kind }) => kind === CERTIFICATE_BAG)
     .map((bag) => ({ ...bag, certificate: readCertificate(bag.value.item(1).item(0).octets()) }));
@@ -50,7 +51,7 @@ export function readPkcs12(content: Buffer, password: string | undefined): JavaS
   // OpenSSL does not mark certificates as trusted, but a file with nothing else in it can only be meant that way.
   const trusted =
     entries.length === 0 ? certificates : entries.flatMap(({ certificate }) => certificate ?? []);
-  return { certificates, trusted, keys };
+  return { certificates, trusted, keys, lacksMac: file.items[2] === undefined };
 }
 
 function bagsOfFile(file: Asn1, protection: Pkcs12Protection, password: string | undefined): Bag[] {

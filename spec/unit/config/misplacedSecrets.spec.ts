@@ -74,14 +74,21 @@ describe('A secret in the wrong setting', () => {
 });
 
 describe('A properties file', () => {
-  it.each([`ssl.key.password=\n${WORD}\n${WORD}`, `ssl.key.password${WORD}`, `MIG/${WORD}+A==`])(
-    'with a secret in place of a name causes a warning without it: %j',
-    async (text) => {
-      const said = saidAbout(await loadConsumerProperties(files.text(text)));
-      expect(said).toContain('hidden) is unknown');
-      expect(said).not.toContain(WORD);
-    },
-  );
+  it.each([
+    `ssl.key.password=\n${WORD}\n${WORD}`,
+    `ssl.key.password${WORD}`,
+    `MIG/${WORD}+A==`,
+    `ssl.key.password=\n${WORD}:9\n${WORD}:"9"`,
+    `ssl.key.password=\n${WORD} ${WORD}`,
+    `ssl.key.password-${WORD}=9`,
+    `ssl.keystore.key=-----BEGIN PRIVATE KEY-----\nMIG${WORD}\n-----END PRIVATE KEY-----`,
+  ])('with a secret in place of a name causes a warning without it: %j', async (text) => {
+    const settings = await loadConsumerProperties(files.text(text));
+    expect(inspect(settings)).not.toContain(WORD);
+    const said = saidAbout({ ...settings, 'ssl.keystore.key': undefined });
+    expect(said).toContain('hidden) is unknown');
+    expect(said).not.toContain(WORD);
+  });
 
   it('can be logged without its secrets', async () => {
     const secrets = TABLE.filter(([, setting]) => 'secret' in setting).map(([name]) => name);

@@ -29,7 +29,6 @@ circular.push(circular);
 
 /** Wrong for every setting, with the text that the message must show. */
 const ALWAYS_WRONG: [got: string, value: unknown][] = [
-  ['null', null],
   ['Symbol(x) (symbol)', Symbol('x')],
   ['NaN (number)', Number.NaN],
   ['1.5 (number)', 1.5],
@@ -60,7 +59,6 @@ describe('A value of the wrong type', () => {
     const got = ALWAYS_WRONG.map(([, value]) => onlyFaultOf(name, value).split(/: it is not|; expected/)[0]);
     expect(got).toEqual(
       [
-        'null',
         'a symbol (hidden)',
         'a number (hidden)',
         'a number (hidden)',
@@ -72,6 +70,21 @@ describe('A value of the wrong type', () => {
         'a function (hidden)',
       ].map((kind) => `${name}: got ${kind}`),
     );
+  });
+});
+
+describe('null', () => {
+  const names = TABLE.map(([name]) => name);
+  const optional = names.filter((name) => /^(zookeeper\.(ssl|sasl|client)|java\.|sasl\.kerberos)/.test(name));
+
+  it.each(optional)('counts as not given for %s', (name) => {
+    const configWith = (value: unknown): object =>
+      resolveConfig({ ...requiredFor(name), [name]: value }).config;
+    expect(configWith(null)).toEqual(configWith(undefined));
+  });
+
+  it.each(names.filter((name) => !optional.includes(name)))('is refused for %s', (name) => {
+    expect(onlyFaultOf(name, null)).toContain(`${name}: got null`);
   });
 });
 

@@ -21,8 +21,19 @@ describe('Kerberos', () => {
     'sasl.jaas.config': `com.sun.security.auth.module.Krb5LoginModule required ${options};`,
   });
 
-  beforeAll(() => {
+  beforeEach(() => {
     delete process.env['KRB5_CLIENT_KTNAME'];
+  });
+
+  it('says why it cannot use a keytab', () => {
+    expect(resolve(withOptions('useTicketCache=true useKeyTab=true keyTab=missing')).warnings).toEqual([
+      expect.stringMatching(/keyTab .ENOENT.*Correct that/),
+    ]);
+    const settings = { ...SASL, [SERVICE]: 'kafka' };
+    process.env['KRB5_CLIENT_KTNAME'] = 'missing';
+    expect(resolve(settings).warnings).toEqual([expect.stringContaining('KRB5_CLIENT_KTNAME (ENOENT)')]);
+    process.env['KRB5_CLIENT_KTNAME'] = `FILE:${__filename}`;
+    expect(resolve(settings).warnings).toEqual([]);
   });
 
   it('is the default mechanism, and may have its service name in the login module', () => {
@@ -47,6 +58,7 @@ describe('Kerberos', () => {
     ['a host or a realm', { ...SASL, [SERVICE]: 'kafka/broker1@EXAMPLE.COM' }],
     ['Kerberos requires it, and is used because sasl.mechanism is missing', SASL],
     ['sasl.mechanism is missing, which means GSSAPI', { ...SASL, 'sasl.jaas.config': PLAIN_LOGIN }],
+    ['expected sasl.mechanism=SCRAM-SHA-256 or', { ...SASL, 'sasl.jaas.config': SCRAM_LOGIN }],
   ])('reports: %s', (why, settings) => {
     expect(faultsOf(settings)).toEqual([expect.stringContaining(why)]);
   });
@@ -64,6 +76,7 @@ describe('A JAAS file', () => {
 
   it.each([
     ['path', file],
+    ['path after "="', `=${file}`],
     ['URL', pathToFileURL(file).href],
   ])('at a %s provides the entry of KafkaClient that fits the mechanism', (_name, location) => {
     const text = `\ufeff/* { */ KafkaServer { ${PLAIN_LOGIN.replace('alice', '${broker}')} };\r\n// };
@@ -93,6 +106,7 @@ describe('A JAAS file', () => {
     ['section 2 does not end with "};"', `A {}; KafkaClient { ${PLAIN_LOGIN}`, file],
     ['section 2 has the name of an earlier one', 'A {}; A {};', file],
     ['entry 1 of section 1: it does not end with a semicolon', `A { ${PLAIN_LOGIN.slice(0, -1)} };`, file],
+    ['line 4: entry 1', '/*\n*/ A {\r\nM required\npassword pass-word;\n};', file],
     ['a system property other than', 'KafkaClient { M required password="${pass-word}"; };', file],
     ['at most 1 MiB', ' '.repeat(2 ** 20 + 1), file],
     ['it is not a file', '', folder],

@@ -44,6 +44,18 @@ describe('An unsupported property', () => {
     ['zookeeper.ssl.crl.enable', 'true', ZOOKEEPER_TLS],
     ['zookeeper.ssl.ocsp.enable', 'true', ZOOKEEPER_TLS],
     ['zookeeper.ssl.protocol', 'TLSv1.3', ZOOKEEPER_TLS],
+    ['sslOptions', { ca: 'x' }, TLS],
+    ['ssl', { ca: 'x' }, TLS],
+    ['ssl', { pfx: 'x' }, TLS],
+    ['ssl.trust.store', 'x', TLS],
+    ['javax.net.ssl.trustStore', 'x', TLS],
+    ['ssl.ciphers', 'x', TLS],
+    ['consumer.security.protocol', 'SSL', {}],
+    ['kafka.security.protocol', 'SASL_SSL', TLS],
+    ['kafka.ssl.truststore.location', 'x', TLS],
+    ['tls', true, {}],
+    ['zookeeper.auht', 'digest:a:b', {}],
+    ['zookeeper.sasl.jaas.config', 'x', {}],
   ])('is refused if a connection would be less secure than intended: %s', (name, value, others) => {
     expect(faultsOf({ ...others, [name]: value })).toEqual([expect.stringContaining(name)]);
   });
@@ -68,6 +80,13 @@ describe('An unsupported property', () => {
     ['zookeeper.ssl.crl.enable', 'false', ZOOKEEPER_TLS],
     ['zookeeper.ssl.crl.enable', 'true', {}],
     ['zookeeper.ssl.protocol', 'TLSv1.2', ZOOKEEPER_TLS],
+    ['sslOptions', { rejectUnauthorized: true }, TLS],
+    ['tls', true, TLS],
+    ['consumer.security.protocol', 'SSL', TLS],
+    ['producer.security.protocol', 'SSL', {}],
+    ['javax.net.ssl.trustStore', 'x', {}],
+    ['ssl.ciphers', 'x', { ...TLS, 'ssl.cipher.suites': 'TLS_AES_128_GCM_SHA256' }],
+    ['zookeeper.path', '/kafka', {}],
   ])('only causes a warning if no connection becomes less secure: %s=%s', (name, value, others) => {
     expect(warningsOf({ ...others, [name]: value })).toEqual([expect.stringContaining(`"${name}"`)]);
   });

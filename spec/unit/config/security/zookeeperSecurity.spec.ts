@@ -78,6 +78,18 @@ describe('the login for ZooKeeper', () => {
     ]);
   });
 
+  it('needs its section if it is turned on explicitly', () => {
+    expect(faultsOf({ ...jaas(DIGEST, 'Other'), 'zookeeper.sasl.client': true })).toEqual([
+      expect.stringMatching(/^zookeeper.sasl.client: is true/),
+    ]);
+  });
+
+  it('names its switch if the file is missing', () => {
+    expect(faultsOf({ 'java.security.auth.login.config': path.join(folder, 'missing') })).toEqual([
+      expect.stringContaining('zookeeper.sasl.client=false'),
+    ]);
+  });
+
   it('can be turned off', () => {
     expect(resolve({ ...jaas(DIGEST), 'zookeeper.sasl.client': false }).zookeeper.sasl).toBeUndefined();
   });

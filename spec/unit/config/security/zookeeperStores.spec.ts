@@ -1,3 +1,4 @@
+import { certificateBag, keyBag, pkcs12File } from '../support/pkcs12Files';
 import { faultsOf, resolve, type GivenSettings } from '../support/securitySettings';
 import { fixture, StoreFiles } from '../support/tlsFixtures';
 
@@ -25,5 +26,22 @@ describe.each([
     const faults = faultsOf(withPassword('key-secret-2'));
     expect(faults).toEqual([expect.stringContaining(`zookeeper.ssl.${store}.password: does not open`)]);
     expect(faults[0]).not.toContain(' ssl.');
+  });
+});
+
+describe('A key that the password of a store without a MAC does not open', () => {
+  const path = files.bytes(pkcs12File([keyBag('client.key', 'key-secret'), certificateBag('client.pem')]));
+
+  it.each([
+    ['zookeeper.', 'keytool -keypasswd'],
+    ['', 'ssl.key.password: is missing, or ssl.keystore.password is wrong'],
+  ])('in %sssl.keystore.location causes the advice: %s', (prefix, advice) => {
+    const faults = faultsOf({
+      'security.protocol': 'SSL',
+      'zookeeper.ssl.client.enable': 'true',
+      [`${prefix}ssl.keystore.location`]: path,
+      [`${prefix}ssl.keystore.password`]: 'other',
+    });
+    expect(faults).toEqual([expect.stringContaining(advice)]);
   });
 });
