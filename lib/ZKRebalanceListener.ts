@@ -71,6 +71,10 @@ export class ZKRebalanceListener implements GroupMembership {
     return this.#membership.lastHeartbeatMs;
   }
 
+  get absentTopics(): readonly string[] {
+    return this.#membership.current?.absentTopics ?? [];
+  }
+
   get attempt(): Promise<void> {
     return this.#runs.attempt;
   }

@@ -3,6 +3,7 @@ import { LogDeduplicator } from '../logging/LogDeduplicator';
 import { assertOffset, partitionsGiven } from '../offsets/partitionArguments';
 import type { NextOffset } from '../types';
 import { delay } from '../util/delay';
+import { wrongArguments } from '../util/wrongArguments';
 import { setUpAdmin } from './setUpAdmin';
 import { assertGroup, assertOptions } from './arguments';
 import { withCluster, type AdminSetup, type ClusterAccess } from './cluster/ClusterAccess';
@@ -134,7 +135,9 @@ export class GroupAdmin {
    *
    * @throws ConnectorError GROUP_NOT_FOUND, GROUP_ACTIVE
    */
-  deleteGroup(group: string): Promise<DeletedGroup> {
+  async deleteGroup(group: string, ...surplus: never[]): Promise<DeletedGroup> {
+    // `{ execute: false }`, as the other methods have it, must not be ignored.
+    if (surplus.length > 0) throw wrongArguments(['deleteGroup takes no options: it always deletes']);
     return this.#call(group, deleteGroup);
   }
 

@@ -19,13 +19,13 @@ export class LagHistory {
 
   ofList(list: GroupList, nowMs: number): GroupList {
     this.#nextRound();
-    return { ...list, groups: list.groups.map((group) => this.#ofSummary(group, list.errors, nowMs)) };
+    return { ...list, groups: list.groups.map((group) => this.#ofSummary(group, nowMs)) };
   }
 
   ofGroup(group: GroupDescription, nowMs: number): GroupDescription {
     this.#nextRound();
     return {
-      ...this.#ofSummary(group, group.errors, nowMs),
+      ...this.#ofSummary(group, nowMs),
       partitions: group.partitions.map((row) => this.#ofPartition(row, nowMs)),
     };
   }
@@ -35,11 +35,13 @@ export class LagHistory {
     this.#series = new Map();
   }
 
-  /** A total that has lost partitions is smaller, but has not fallen. So it starts a new series. */
-  #ofSummary<G extends GroupSummary>(group: G, errors: readonly string[], nowMs: number): G {
+  /** A total of more or fewer partitions cannot be compared with the earlier ones, so it starts a new series. */
+  #ofSummary<G extends GroupSummary>(group: G, nowMs: number): G {
     if (group.lag === null) return group;
-    const coverage = group.isLagComplete ? 'complete' : errors.length;
-    return { ...group, trend: trendOf(this.#add(`group ${coverage} ${group.group}`, group.lag, nowMs)) };
+    return {
+      ...group,
+      trend: trendOf(this.#add(`group ${group.countedPartitions} ${group.group}`, group.lag, nowMs)),
+    };
   }
 
   #ofPartition(row: PartitionDescription, nowMs: number): PartitionDescription {

@@ -5,9 +5,15 @@ import { progressOf, type ClusterAccess } from './cluster/ClusterAccess';
 import { logOffsets, type LogOffsets } from './cluster/logOffsets';
 import { messageTimes, type MessageTime } from './cluster/messageTimes';
 import { messagesOf, orNull } from './cluster/orError';
-import { topicsOfMembers } from './groups/coordinatedMembers';
 import { byPartition, kindOf, positionsOf, type Position } from './groups/positions';
-import { assertExists, membersOf, readAllGroups, readGroup, type GroupRecord } from './groups/readGroups';
+import {
+  assertExists,
+  membersOf,
+  readAllGroups,
+  readGroup,
+  subscribedTopics,
+  type GroupRecord,
+} from './groups/readGroups';
 import type { GroupDescription, GroupList, GroupSummary, PartitionDescription, PartitionMark } from './types';
 
 /** A partition of a group, with none, one or two positions. The first one counts. */
@@ -15,6 +21,8 @@ interface Entry extends TopicPartition {
   readonly positions: readonly Position[];
   /** The brokers do not know it. */
   readonly isGone: boolean;
+  /** Its only offset is in ZooKeeper, where the group's members do not look. */
+  readonly isLeftover: boolean;
 }
 
 /** What the leaders say about the logs. */
@@ -49,6 +57,8 @@ export async function describeGroup(access: ClusterAccess, group: string): Promi
   const record = await readGroup(access, group);
   assertExists(access, record);
   const entries = entriesOf(access, record).sort(byPartition);
+  if (entries.length === 0 && access.storage !== null)
+    access.logger.warn(`the group has no offsets in ${access.storage}, the only store that is shown`);
   const logs = await readLogs(access, entries);
   return {
     ...summaryOf(record, entries, logs),
@@ -62,18 +72,17 @@ export async function describeGroup(access: ClusterAccess, group: string): Promi
 function entriesOf({ topology, storage }: ClusterAccess, record: GroupRecord): Entry[] {
   const { zookeeper, kafka } = record;
   const positions = positionsOf(record, storage);
+  const readsOnlyKafka =
+    storage === null && kindOf(record) === 'coordinator' && (kafka?.members.length ?? 0) > 0;
   const mentioned = [...Array.from(positions.values(), ([at]) => at), ...(zookeeper?.owned ?? [])];
-  const topics = new Set([
-    ...mentioned.map(({ topic }) => topic),
-    ...(orNull(zookeeper?.subscribed)?.topics ?? []),
-    ...(kafka === null ? [] : topicsOfMembers(kafka)),
-  ]);
+  const topics = new Set([...mentioned.map(({ topic }) => topic), ...subscribedTopics(record)]);
   const existing = [...topics].flatMap((topic) => orNull(topology)?.partitionsOf(topic) ?? []);
   const partitions = new Map([...mentioned, ...existing].map((at) => [keyOf(at), at]));
   return Array.from(partitions, ([key, { topic, partition }]) => ({
     topic,
     partition,
     positions: positions.get(key) ?? [],
+    isLeftover: readsOnlyKafka && positions.get(key)?.[0].store === 'zookeeper',
     isGone: orNull(topology)?.has({ topic, partition }) === false,
   }));
 }
@@ -133,7 +142,10 @@ function ageOf(time: MessageTime, nowMs: number): number | null {
 }
 
 function summaryOf(record: GroupRecord, entries: readonly Entry[], logs: Logs): GroupSummary {
-  const known = entries.map((at) => lagOf(at, at.positions[0], logs)).filter(({ lag }) => lag !== null);
+  const known = entries
+    .filter(({ isLeftover }) => !isLeftover)
+    .map((at) => lagOf(at, at.positions[0], logs))
+    .filter(({ lag }) => lag !== null);
   const oldest = known.reduce((most, { lagSeconds }) => Math.max(most, lagSeconds ?? 0), 0);
   // Partitions without lag must not make a group look up to date whose waiting messages have no timestamps.
   const hasAge = oldest > 0 || (known.length > 0 && known.every(({ lagSeconds }) => lagSeconds !== null));
@@ -145,6 +157,7 @@ function summaryOf(record: GroupRecord, entries: readonly Entry[], logs: Logs): 
     lag: known.length === 0 ? null : known.reduce((sum, { lag }) => sum + (lag ?? 0), 0),
     lagSeconds: hasAge ? oldest : null,
     trend: null,
+    countedPartitions: known.length,
     isLagComplete: known.length === entries.length && record.errors.length === 0,
     storesDiffer: entries.some(({ positions }) => positions.length > 1),
   };
@@ -184,7 +197,7 @@ function rowsOf(
       const marks: PartitionMark[] = [];
       if (owner === null && !isGone) marks.push('unowned');
       if (node !== undefined && node.staleness !== null) marks.push('stale-owner');
-      if (isGone && position !== undefined) marks.push('stale-offset');
+      if ((isGone || at.isLeftover) && position !== undefined) marks.push('stale-offset');
       const start = orNull(logs.starts.get(key)) ?? 0;
       if (offset !== null && (offset < start || offset > (logEndOffset ?? Infinity)))
         marks.push('out-of-range');

@@ -104,10 +104,10 @@ function storesToWrite(
   const stores = STORES.filter((store) => isRead(store) || (record[store]?.offsets.length ?? 0) > 0);
   if (stores.length === 0) {
     stores.push(usesZookeeper ? 'zookeeper' : 'kafka');
-    const choice = usesZookeeper
-      ? ', and set offsets.storage (--offsets-storage) if its members commit to Kafka'
-      : '';
-    logger.warn(`group ${excerpt(group)} has no offsets yet; check its name${choice}`);
+    const where = usesZookeeper
+      ? 'ZooKeeper, where a coordinator group would not find them; for that, set offsets.storage (--offsets-storage) to kafka'
+      : 'Kafka; for a ZooKeeper group, set zookeeper.connect (--zookeeper)';
+    logger.warn(`group ${excerpt(group)} has no offsets yet, so they go to ${where}`);
   }
   if (stores.includes('zookeeper') && !isNodeName(group)) {
     throw wrongArguments([

@@ -13,7 +13,6 @@ import { isLegalTopicName } from '../zookeeper/paths';
 const MAX_FILE_BYTES = 64 << 20;
 /** A line of Kafka's ExportZkOffsets. */
 const NODE_LINE = /^\/consumers\/([^/]+)\/offsets\/([^/]+)\/([^/:]+):(.*)$/;
-const HEADER = /^(group,)?topic,partition,[a-z_ -]*offset$/i;
 /** Blank lines, comments, empty rows of spreadsheets, and Excel's line about its separator. */
 const NOTHING = /^([\s,;"]*|#.*|"?sep=.?"?)$/;
 
@@ -40,7 +39,7 @@ export function formatOffsets(offsets: Iterable<NextOffset>): string {
 export async function loadOffsets(file: string, group?: string): Promise<NextOffset[]> {
   try {
     const text = await textOf(file);
-    return offsetsIn(rowsOfGroup(/^\s*[[{]/.test(text) ? jsonRows(text) : textRows(text), group));
+    return offsetsIn(rowsOfGroup(/^\s*[[{]/.test(text) ? jsonRows(text) : byHeader(textRows(text)), group));
   } catch (error) {
     throw wrongArguments([`Offsets file ${excerpt(file)}: ${errorText(error)}`]);
   }
@@ -69,7 +68,25 @@ function textRows(text: string): Row[] {
     const parts = NODE_LINE.exec(line)?.slice(1) ?? line.split(/[,;\t]/.exec(line)?.[0] ?? /\s+/);
     const fields = parts.map((field) => field.trim().replace(/^"(.*)"$/, '$1'));
     while (fields.at(-1) === '') fields.pop();
-    return HEADER.test(fields.join()) ? [] : { where: `line ${index + 1}`, fields };
+    return { where: `line ${index + 1}`, fields };
+  });
+}
+
+/** A header decides which columns count, and their order. */
+function byHeader(rows: readonly Row[]): readonly Row[] {
+  const [header, ...body] = rows;
+  const titles = header?.fields.map((title) => title.toLowerCase()) ?? [];
+  if (header === undefined || !titles.includes('topic') || !titles.includes('partition')) return rows;
+  const offsets = titles.filter((title) => title.endsWith('offset'));
+  if (offsets.length !== 1)
+    throw new Error(`${header.where} names ${offsets.length} columns of offsets; expected one`);
+  const columns = ['group', 'topic', 'partition', ...offsets]
+    .map((title) => titles.indexOf(title))
+    .filter((n) => n >= 0);
+  return body.map(({ where, fields }) => {
+    if (fields.length > titles.length)
+      throw new Error(`${where} has ${fields.length} fields; expected ${titles.length}, as in the header`);
+    return { where, fields: columns.map((n) => fields[n] ?? '') };
   });
 }
 

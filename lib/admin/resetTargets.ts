@@ -93,6 +93,8 @@ async function offsetsAt(
   logs: readonly LogRange[],
   timeMs: number,
 ): Promise<(log: LogRange) => number> {
+  if (timeMs > Date.now())
+    access.logger.warn(`${new Date(timeMs).toISOString()} is in the future, which skips all messages`);
   const found = await logOffsets(access, logs, timeMs);
   // Brokers find nothing if all messages are older, but also if they have no timestamps. Those must not be skipped.
   const doubtful = logs.filter((log) => orThrow(found.get(keyOf(log))) === null && log.end > log.start);

@@ -36,7 +36,8 @@ export interface GroupSummary {
   readonly lagSeconds: number | null;
   /** In a watch: by how many messages per second the lag has grown. Otherwise null. */
   readonly trend: number | null;
-  /** Whether `lag` includes all partitions. */
+  /** How many partitions `lag` includes, and whether these are all. */
+  readonly countedPartitions: number;
   readonly isLagComplete: boolean;
   /** Whether ZooKeeper and Kafka hold different offsets, and `offsets.storage` does not say which ones count. */
   readonly storesDiffer: boolean;
@@ -93,7 +94,14 @@ export interface GroupDescription extends GroupSummary {
 /** Something that is wrong with the members or owners of a group. */
 export interface Finding {
   readonly code:
-    'no-members' | 'two-kinds' | 'rebalancing' | 'unowned' | 'several-owners' | 'wrong-owner' | 'stale-node';
+    | 'no-members'
+    | 'no-topic'
+    | 'two-kinds'
+    | 'rebalancing'
+    | 'unowned'
+    | 'several-owners'
+    | 'wrong-owner'
+    | 'stale-node';
   readonly message: string;
   /** The shell command that removes a stale node. */
   readonly command: string | null;

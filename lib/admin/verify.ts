@@ -7,11 +7,11 @@ import { keyOf } from '../stream/PartitionTopicInfo';
 import { groupBy } from '../util/groupBy';
 import type { ClusterAccess } from './cluster/ClusterAccess';
 import { messagesOf, orNull } from './cluster/orError';
-import type { Topology } from './cluster/Topology';
+import { unknownTopic, type Topology } from './cluster/Topology';
 import { topicsOfMembers } from './groups/coordinatedMembers';
 import type { KafkaGroup } from './groups/kafkaGroups';
 import { byPartition, kindOf } from './groups/positions';
-import { assertExists, membersOf, readGroup, type GroupRecord } from './groups/readGroups';
+import { assertExists, membersOf, readGroup, subscribedTopics, type GroupRecord } from './groups/readGroups';
 import type { OwnerNode, ZookeeperGroup } from './groups/zookeeperGroup';
 import type { Finding, Verification } from './types';
 
@@ -33,10 +33,17 @@ export async function verifyGroup(access: ClusterAccess, group: string): Promise
   const owners = await checkOwners(record, orNull(access.topology));
   const findings = [
     ...(zookeeper === null ? [] : staleNodes(zookeeper, access.config['zookeeper.connect'])),
+    ...absentTopics(record, orNull(access.topology)),
     ...owners.findings,
   ];
   const errors = messagesOf([...record.errors, zookeeper?.subscribed]);
   return { group, ok: findings.length === 0 && errors.length === 0, ...owners, findings, errors };
+}
+
+function absentTopics(record: GroupRecord, topology: Topology | null): Finding[] {
+  return subscribedTopics(record)
+    .filter((topic) => topology?.has({ topic, partition: 0 }) === false)
+    .map((topic) => finding('no-topic', unknownTopic(topic).message));
 }
 
 async function checkOwners(record: GroupRecord, topology: Topology | null): Promise<Owners> {

@@ -125,6 +125,10 @@ export class CoordinatorMembership implements GroupMembership {
     return this.#session.lease.provedAtMs;
   }
 
+  get absentTopics(): readonly string[] {
+    return this.#subscription.absentTopics;
+  }
+
   get attempt(): Promise<void> {
     return this.#runs.attempt;
   }

@@ -29,6 +29,8 @@ export interface MemberSubscriptionOptions {
 
 /** The topics that this member subscribes to, by name or with a filter. */
 export class MemberSubscription {
+  /** As of the last call of `wanted`. */
+  absentTopics: readonly string[] = [];
   readonly #options: MemberSubscriptionOptions;
   /** Remembers which topics the filter selects. */
   #evaluated: GroupSubscriptions | null = null;
@@ -67,13 +69,11 @@ export class MemberSubscription {
   async #warnOfAbsent(topics: readonly string[]): Promise<void> {
     const { cluster, logger } = this.#options;
     const partitions = await cluster.partitionsOf(topics).catch(() => null);
-    warnOfAbsentTopics(
-      logger,
-      topics.filter((topic) => {
-        const ids = partitions?.get(topic);
-        return ids !== undefined && !ConnectorError.is(ids) && ids.length === 0;
-      }),
-    );
+    this.absentTopics = topics.filter((topic) => {
+      const ids = partitions?.get(topic);
+      return ids !== undefined && !ConnectorError.is(ids) && ids.length === 0;
+    });
+    warnOfAbsentTopics(logger, this.absentTopics);
   }
 
   #warnOfSilence(topic: string): void {

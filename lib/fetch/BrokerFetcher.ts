@@ -88,6 +88,7 @@ export class BrokerFetcher {
   #pace: FetchPace | null = null;
   /** When to call `onReview`, by performance.now(). */
   #reviewAtMs: number;
+  #hasConnected = false;
   /** Ends the loop. */
   readonly #stopping = new AbortController();
 
@@ -98,6 +99,10 @@ export class BrokerFetcher {
 
   get isEmpty(): boolean {
     return this.#partitions.isEmpty;
+  }
+
+  serves(info: PartitionTopicInfo): boolean {
+    return this.#hasConnected && this.#partitions.all.includes(info);
   }
 
   add(info: PartitionTopicInfo): void {
@@ -120,6 +125,7 @@ export class BrokerFetcher {
     let connection: BrokerConnection | undefined;
     try {
       connection = await this.#connect(signal);
+      this.#hasConnected = true;
       while (!signal.aborted) {
         const hasAsked = await this.#round(connection, signal);
         // Brokers close connections that are idle for long, for example during a pause.

@@ -62,7 +62,9 @@ export class ConsumerFetcherManager {
     this.#settings = settings;
     const { cluster, config, events, logger } = settings;
     setMaxListeners(Infinity, this.#stopping.signal); // looking up many positions at once is not a leak
-    this.#stalled = new StalledPartitions(logger);
+    this.#stalled = new StalledPartitions(logger, (info) =>
+      [...this.#fetchers.values()].some((fetcher) => fetcher.serves(info)),
+    );
     this.#leaderFinder = new LeaderFinder({
       cluster,
       config,
@@ -174,7 +176,7 @@ export class ConsumerFetcherManager {
         },
         giveBack: (infos, error) => {
           if (source === 'replica') for (const one of infos) this.#replicaFailed.add(one);
-          this.#addStalled(infos, error);
+          this.#addStalled(infos, error, fetcher?.pending?.dueMs);
           this.#lookUpLeaders(infos);
         },
       });
@@ -204,8 +206,8 @@ export class ConsumerFetcherManager {
     this.#endIdle();
   }
 
-  #addStalled(infos: readonly PartitionTopicInfo[], error: ConnectorError): void {
-    for (const info of infos) this.#stalled.add(info, error);
+  #addStalled(infos: readonly PartitionTopicInfo[], error: ConnectorError, dueMs?: number): void {
+    for (const info of infos) this.#stalled.add(info, error, dueMs);
   }
 
   #read(info: PartitionTopicInfo): void {

@@ -1,6 +1,6 @@
 import type { ConnectorError } from '../errors';
 import type { Logger } from '../logger';
-import { namesOf, type PartitionTopicInfo } from '../stream/PartitionTopicInfo';
+import { namesOf, type PartitionTopicInfo, type Selection } from '../stream/PartitionTopicInfo';
 import { delay } from '../util/delay';
 import { Wakeup } from '../util/Wakeup';
 
@@ -12,8 +12,14 @@ const LOOK_MS = 500;
 export interface Stall {
   readonly info: PartitionTopicInfo;
   /** By performance.now(). */
-  sinceMs: number;
+  readonly sinceMs: number;
   error: ConnectorError;
+}
+
+interface Entry extends Stall {
+  /** Since when its stream has had space for its messages. */
+  wantedSinceMs: number;
+  isLogged: boolean;
 }
 
 /**
@@ -22,11 +28,14 @@ export interface Stall {
  */
 export class StalledPartitions {
   readonly #logger: Logger;
-  readonly #partitions = new Map<PartitionTopicInfo, Stall & { isLogged: boolean }>();
+  /** Whether a fetcher is connected to the partition's broker. */
+  readonly #isServed: Selection;
+  readonly #partitions = new Map<PartitionTopicInfo, Entry>();
   /** Wakes the loop when a partition has been added. */
   readonly #wakeup = new Wakeup();
 
-  constructor(logger: Logger) {
+  constructor(logger: Logger, isServed: Selection) {
+    this.#isServed = isServed;
     this.#logger = logger;
   }
 
@@ -34,14 +43,16 @@ export class StalledPartitions {
     return [...this.#partitions.values()];
   }
 
-  /** Adds a partition, and returns how long it has been stalled. */
-  add(info: PartitionTopicInfo, error: ConnectorError): number {
+  /** Adds a partition, and returns how long its stream has been waiting for it. `dueMs`: of a fetch without a response. */
+  add(info: PartitionTopicInfo, error: ConnectorError, dueMs = Infinity): number {
     const nowMs = performance.now();
     const known = this.#partitions.get(info);
-    if (known === undefined) this.#partitions.set(info, { info, sinceMs: nowMs, error, isLogged: false });
+    const sinceMs = Math.min(nowMs, dueMs);
+    if (known === undefined)
+      this.#partitions.set(info, { info, sinceMs, wantedSinceMs: nowMs, error, isLogged: false });
     else known.error = error;
     this.#wakeup.wake();
-    return nowMs - (known?.sinceMs ?? nowMs);
+    return nowMs - (known?.wantedSinceMs ?? nowMs);
   }
 
   /** The partition is read again, or no longer wanted. */
@@ -64,9 +75,13 @@ export class StalledPartitions {
     const due = new Map<string, { infos: PartitionTopicInfo[]; error: ConnectorError }>();
     for (const [info, stall] of this.#partitions) {
       // It would not be fetched now anyway, so nobody is waiting for it.
-      if (info.paused || !info.queue.accepts(info)) stall.sinceMs = nowMs;
-      const { sinceMs, error, isLogged } = stall;
-      if (isLogged || nowMs - sinceMs < PATIENCE_MS) continue;
+      if (info.paused || !info.queue.accepts(info)) {
+        stall.wantedSinceMs = nowMs;
+        // No fetch will show that it has recovered.
+        if (this.#isServed(info)) this.remove(info);
+      }
+      const { wantedSinceMs, error, isLogged } = stall;
+      if (isLogged || nowMs - wantedSinceMs < PATIENCE_MS) continue;
       stall.isLogged = true;
       const cause = `${error.code} ${error.context.broker} ${error.context.brokerCode}`;
       const alike = due.get(cause) ?? { infos: [], error };

@@ -71,6 +71,8 @@ export class GroupMember {
   readonly cluster: ClusterView;
   readonly ownership: PartitionOwnership;
   readonly offsets: OffsetStore;
+  /** As of the last plan. */
+  absentTopics: readonly string[] = [];
   readonly #options: GroupMemberOptions;
   readonly #paths: GroupPaths;
   readonly #registry: ConsumerRegistry;
@@ -140,10 +142,8 @@ export class GroupMember {
     const partitions = await this.cluster.partitionsOf(await this.#topicsToAssign(group));
     if (subscription.pattern === 'static') {
       const named = [...subscription.subscription.keys()];
-      warnOfAbsentTopics(
-        logger,
-        named.filter((topic) => partitions.get(topic)?.length === 0),
-      );
+      this.absentTopics = named.filter((topic) => partitions.get(topic)?.length === 0);
+      warnOfAbsentTopics(logger, this.absentTopics);
     }
     const topics = await group.assignmentInput(partitions);
     if (subscription.pattern !== 'static' && !isSubscribed(topics, consumerId)) {

@@ -28,6 +28,8 @@ export interface GroupMembership {
   readonly sessionState: SessionState | null;
   /** When the last confirmed heartbeat was sent, by performance.now(). */
   readonly lastHeartbeatMs: number | null;
+  /** The topics that this member subscribes to by name, but that did not exist at the last check. */
+  readonly absentTopics: readonly string[];
   /** Resolves when no rebalance attempt runs; immediately for the application's rebalance listener. */
   readonly attempt: Promise<void>;
   /** Joins the group. Resolves after the first successful rebalance, or after `rebalance.max.retries` attempts while more follow. */

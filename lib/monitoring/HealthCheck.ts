@@ -140,6 +140,9 @@ export class HealthCheck {
         code: 'REBALANCE_FAILED',
         message: withCause('the rebalance keeps failing', this.#rebalanceError),
       };
+    for (const topic of this.#source.membership()?.absentTopics ?? []) {
+      yield { code: 'NO_TOPIC', subject: topic, message: `topic "${topic}" does not exist` };
+    }
     const { owned, stalls } = consumption.view;
     yield* fetchSymptoms(stalls);
     yield* failureSymptoms(owned);

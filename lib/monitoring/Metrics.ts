@@ -53,8 +53,11 @@ export class Metrics {
   /** Fetches bring the end of the log. Without them, the lag would freeze just when a stream has stopped. Never rejects. */
   async refreshEnds(signal: AbortSignal): Promise<void> {
     const { config, consumption } = this.#source;
-    const { owned, cluster } = consumption.view;
-    const resting = owned.filter((info) => info.isHeld || info.failure !== null || !info.queue.accepts(info));
+    const { owned, stalls, cluster } = consumption.view;
+    const stalled = new Set(stalls.map(({ info }) => info));
+    const resting = owned.filter(
+      (info) => info.isHeld || stalled.has(info) || info.failure !== null || !info.queue.accepts(info),
+    );
     if (cluster === undefined || resting.length === 0) return;
     await lookUpOffsets(resting, {
       cluster,

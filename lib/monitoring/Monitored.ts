@@ -9,6 +9,6 @@ export interface Monitored {
   readonly config: ResolvedConfig;
   readonly events: Events;
   readonly consumption: Pick<Consumption, 'view' | 'streams'>;
-  readonly membership: () => Pick<GroupMembership, 'lastHeartbeatMs' | 'findUnowned'> | null;
+  readonly membership: () => Pick<GroupMembership, 'lastHeartbeatMs' | 'absentTopics' | 'findUnowned'> | null;
   readonly state: () => ConnectorState;
 }

@@ -60,14 +60,16 @@ export function* streamSymptoms(
     ({ queue }) => queue,
   );
   for (const { threadId, topic, queue, askCount, isWaiting, activity } of streams) {
-    const { hasLoop, isPaused, isLeftOut, oldestTasks } = activity;
+    const { hasLoop, hasMessage, isPaused, isLeftOut, oldestTasks } = activity;
     const name = topic === null ? `stream ${threadId}` : `stream ${threadId} of topic "${topic}"`;
     for (const at of oldestTasks) {
       const subject = `${keyOf(at)} at offset ${at.offset}`;
       yield { code, subject, partitions: [at], message: `${name} has not finished processing ${subject}` };
     }
     const partitions = waiting.get(queue) ?? [];
-    if (oldestTasks.length > 0 || isPaused || isWaiting || (partitions.length === 0 && !isLeftOut)) continue;
+    // A rebalance empties the queue, but does not end the work on a message.
+    const hasWork = hasMessage || partitions.length > 0 || isLeftOut;
+    if (oldestTasks.length > 0 || isPaused || isWaiting || !hasWork) continue;
     const what = hasLoop ? 'has not finished its current message' : 'has no loop that reads its messages';
     const consequence = isLeftOut ? ', and has lost its partitions after max.poll.interval.ms' : '';
     yield { code, subject: `${name} ${askCount}`, partitions, message: `${name} ${what}${consequence}` };

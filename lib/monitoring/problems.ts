@@ -5,6 +5,7 @@ export type HealthProblemCode =
   | 'NOT_RUNNING'
   | 'NO_SESSION'
   | 'REBALANCE_FAILED'
+  | 'NO_TOPIC'
   | 'NO_OWNER'
   | 'NO_LEADER'
   | 'BROKER_UNREACHABLE'
@@ -56,8 +57,10 @@ export const PROBLEMS: Readonly<
   },
   REBALANCE_FAILED: {
     patienceMs: 5_000,
-    advice: 'Run "zkconsumer verify" to find the member or node that blocks it. The connector keeps trying.',
+    advice:
+      'Check the cause in the message. If the servers are up, "zkconsumer verify" finds the member or node that blocks it. The connector keeps trying.',
   },
+  NO_TOPIC: { patienceMs: 5_000, advice: 'Check its name, or create it.' },
   NO_OWNER: {
     patienceMs: 10_000,
     advice: 'Run "zkconsumer verify", and look for a member that is slow, stuck or stale.',

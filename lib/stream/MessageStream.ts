@@ -44,6 +44,13 @@ export interface MessageStreamSettings<K, V> extends StreamOptions<K, V> {
   readonly onFailure: (info: PartitionTopicInfo, error: ConnectorError) => void;
 }
 
+interface StreamActivity extends Pick<RunningForEach, 'oldestTasks'> {
+  readonly hasLoop: boolean;
+  readonly hasMessage: boolean;
+  readonly isPaused: boolean;
+  readonly isLeftOut: boolean;
+}
+
 /** A call of next() that is waiting for a message. */
 interface Waiter {
   readonly take: (nowMs: number) => unknown;
@@ -293,10 +300,10 @@ export class MessageStream<K, V> implements KafkaStream<K, V>, LoopSource {
   }
 
   /** What the application is doing with the stream, for the health check. */
-  get activity(): Record<'hasLoop' | 'isPaused' | 'isLeftOut', boolean> &
-    Pick<RunningForEach, 'oldestTasks'> {
+  get activity(): StreamActivity {
     return {
       hasLoop: this.#loop !== null,
+      hasMessage: this.inProgress(ALL) !== null,
       isPaused: this.#delivery.paused,
       isLeftOut: this.#ends.isLeftOut,
       oldestTasks: this.#forEach?.oldestTasks ?? [],

@@ -86,6 +86,25 @@ it.each(['0.8', '0.9', '0.10.2', '1.1', '3.9'] as const)(
   },
 );
 
+it('warns that Kafka 0.9 does not list stopped groups', async () => {
+  await start({ kafka: '0.9' });
+  await rewind('stopped', 'orders', 'kafka');
+  expect((await zkconsumer(`groups ${address}`)).stderr).toContain('may not list stopped coordinator groups');
+});
+
+it('does not count offsets in ZooKeeper for members that read only Kafka', async () => {
+  await start();
+  await joinBare('moved', [{ group: 'billing', topic: 'orders' }]);
+  const { lag, partitions } = await admin().describeGroup('billing');
+  expect([lag, partitions[0]?.marks]).toEqual([null, ['stale-offset']]);
+});
+
+it('does not verify a group whose topic does not exist', async () => {
+  await start();
+  await joinBare('typo', [{ group: 'typo', topic: 'ordres' }]);
+  expect(await admin().verifyGroup('typo')).toMatchObject({ ok: false, findings: [{ code: 'no-topic' }] });
+});
+
 it('says what old brokers cannot do, and changes nothing', async () => {
   await start({ kafka: '0.8' });
   await rewind('billing', 'orders', 'kafka');
@@ -287,7 +306,7 @@ it('prints JSON with the same fields for any group, and warnings apart from it',
     expect(stderr).toContain('socket.timout.ms');
     const description = JSON.parse(stdout) as GroupDescription;
     expect(Object.keys(description).join()).toBe(
-      'group,kind,state,members,lag,lagSeconds,trend,isLagComplete,storesDiffer,consumers,partitions,errors',
+      'group,kind,state,members,lag,lagSeconds,trend,countedPartitions,isLagComplete,storesDiffer,consumers,partitions,errors',
     );
     expect(description.partitions.map((row) => Object.keys(row).join())).toEqual(
       Array(3).fill(

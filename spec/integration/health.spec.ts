@@ -59,7 +59,16 @@ it.concurrent.each([
   });
   expect(Date.now() - problem.since.getTime()).toBeGreaterThan(29_000);
   expect(problem.since.getTime()).toBeGreaterThanOrEqual(producedMs);
-  if (how === 'has no loop') void scene.member.stream().forEach(() => undefined);
+  if (how !== 'has no loop') {
+    const rebalanced = new Promise((resolve) =>
+      scene.connector.on('partitions:released', () => resolve(scene.connector.health().problems)),
+    );
+    scene.cluster.addPartitions('orders', 3);
+    // eslint-disable-next-line jest/no-conditional-expect -- without a loop, no work outlasts the rebalance
+    expect(await rebalanced).toContainEqual(
+      expect.objectContaining({ code: 'STREAM_STALLED', since: problem.since }),
+    );
+  } else void scene.member.stream().forEach(() => undefined);
   gate.abort();
   await recovered(scene);
 });
@@ -187,6 +196,40 @@ it.concurrent('reports a topic that it may not read, until it may', async () => 
     message: containing('TOPIC_AUTHORIZATION_FAILED'),
   });
   scene.cluster.clearFailures();
+  await recovered(scene);
+});
+
+it.concurrent('keeps reporting a silent broker when its connection times out', async () => {
+  await using scene = await monitoredMember('zookeeper', { properties: { 'socket.timeout.ms': 8000 } });
+  scene.cluster.produce('orders', [{ value: 'connected', partition: 1 }]);
+  await scene.member.untilReceived(1);
+  scene.cluster.network.blackHole({ server: 'broker', number: 2 });
+  const { since } = await reported(scene, 'BROKER_UNREACHABLE');
+  await waitFor(() => scene.member.eventsOf('fetch:failed').length > 0, { description: 'the timeout' });
+  expect(scene.connector.health().problems).toMatchObject([{ code: 'BROKER_UNREACHABLE', since }]);
+});
+
+it.concurrent('follows the leader of a partition while the queue is full', async () => {
+  await using scene = await monitoredMember('zookeeper', { properties: { 'queued.max.message.chunks': 1 } });
+  scene.cluster.produce('orders', [{ value: 'connected', partition: 1 }]);
+  await scene.member.untilReceived(1);
+  scene.member.stream().pause();
+  await scene.cluster.stopBroker(2);
+  await waitFor(() => scene.member.eventsOf('fetch:failed').length > 0, { description: 'the failure' });
+  scene.cluster.produce('orders', [{ value: 'fills the queue', partition: 0 }]);
+  expect(await reported(scene, 'NO_LEADER')).toMatchObject({ partitions: [SECOND] });
+  await scene.cluster.startBroker(2);
+  await recovered(scene);
+});
+
+it.concurrent.each(KINDS)('reports a topic that does not exist in a %s group', async (kind) => {
+  await using scene = await monitoredMember(kind, {
+    consume: false,
+    properties: { 'metadata.max.age.ms': 500 },
+  });
+  scene.cluster.deleteTopic('orders');
+  expect(await reported(scene, 'NO_TOPIC')).toMatchObject({ message: containing('"orders"') });
+  scene.cluster.createTopic('orders');
   await recovered(scene);
 });
 

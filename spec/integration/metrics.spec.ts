@@ -85,6 +85,17 @@ it('does not count a check that changes nothing as a rebalance', async () => {
   expect(scene.connector.metrics()['rebalance-total']).toBe(1);
 });
 
+it('has a lag that keeps growing while fetches fail', async () => {
+  await using scene = await monitoredMember('zookeeper');
+  scene.cluster.failNextRequest({ api: 'Fetch', errorCode: 'KAFKA_STORAGE_ERROR', times: 10_000 });
+  await waitFor(() => new Set(scene.member.eventsOf('fetch:failed').map(({ broker }) => broker)).size === 2, {
+    description: 'failures',
+  });
+  scene.cluster.produce('orders', messages(50, 0));
+  await waitFor(() => scene.connector.metrics()['records-lag-max'] === 50, { description: 'the lag' });
+  expect(scene.member.messages).toEqual([]);
+});
+
 it('has a finite number for each metric before the start, and documents each', () => {
   const metrics = Object.entries(idle('g').metrics());
   expect(metrics.filter(([name, value]) => value !== (name.endsWith('-ago') ? -1 : 0))).toEqual([]);

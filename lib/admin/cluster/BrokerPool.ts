@@ -1,9 +1,17 @@
 import { ConnectorError } from '../../errors';
 import type { BrokerConnection } from '../../kafka/BrokerConnection';
-import { brokerAddress, type BrokerEndpoint, type BrokerVersions } from '../../kafka/brokerVersions';
+import {
+  brokerAddress,
+  mustAnswer,
+  type BrokerEndpoint,
+  type BrokerVersions,
+} from '../../kafka/brokerVersions';
 import type { Connect } from '../../kafka/metadataFromAnyOf';
 import type { KafkaRequest } from '../../kafka/wire';
 import { withinTime } from '../../util/withinTime';
+
+/** Kafka 0.9 is recognised only by 2 s of silence. */
+const LEAST_OLD_BROKER_MS = 3_000;
 
 /**
  * The connections of one call: one per broker, with pipelined requests. A broker that has failed is not tried again, so
@@ -13,7 +21,7 @@ export class BrokerPool {
   readonly #connect: Connect;
   readonly #patienceMs: number;
   readonly #signal: AbortSignal;
-  /** By address. */
+  /** By address and time limit: the metadata may show that a silent bootstrap server is not of 0.9. */
   readonly #connections = new Map<string, Promise<BrokerConnection>>();
   /** The first failure of each broker, by address. */
   readonly #failures = new Map<string, unknown>();
@@ -42,15 +50,15 @@ export class BrokerPool {
   }
 
   #connectionTo(broker: BrokerEndpoint): Promise<BrokerConnection> {
-    const address = brokerAddress(broker);
-    const connection = this.#connections.get(address) ?? this.#open(broker);
-    this.#connections.set(address, connection);
+    const limitMs = Math.max(this.#patienceMs, mustAnswer(broker) ? 0 : LEAST_OLD_BROKER_MS);
+    const key = `${brokerAddress(broker)} ${limitMs}`;
+    const connection = this.#connections.get(key) ?? this.#open(broker, limitMs);
+    this.#connections.set(key, connection);
     return connection;
   }
 
-  #open(endpoint: BrokerEndpoint): Promise<BrokerConnection> {
+  #open(endpoint: BrokerEndpoint, limitMs: number): Promise<BrokerConnection> {
     const broker = brokerAddress(endpoint);
-    const limitMs = this.#patienceMs;
     const late = (): Error =>
       new ConnectorError('BROKER_UNREACHABLE', `broker ${broker} did not respond within ${limitMs} ms`, {
         broker,

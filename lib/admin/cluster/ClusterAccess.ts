@@ -83,10 +83,11 @@ export function progressOf(
 
 async function openZookeeper({ openSession, logger, signal }: AdminSetup): Promise<ZookeeperReader> {
   const ignore = (): void => undefined;
-  return new ZookeeperReader(
-    await openSession({ logger, signal, onWatch: ignore, onState: ignore }, null),
-    signal,
-  );
+  const session = await orError(openSession({ logger, signal, onWatch: ignore, onState: ignore }, null));
+  if (!ConnectorError.is(session)) return new ZookeeperReader(session, signal);
+  // Here that setting follows from the time limit.
+  const text = session.message.replace('zookeeper.connection.timeout.ms', 'timeoutMs (--timeout)');
+  throw new ConnectorError(session.code, text, { ...session.context, cause: session.cause });
 }
 
 async function knownBrokers(

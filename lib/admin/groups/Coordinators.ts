@@ -21,11 +21,19 @@ interface Listing {
 export class Coordinators {
   readonly #pool: BrokerPool;
   readonly #topology: Topology;
+  readonly #hasOffsetsTopic: boolean;
   #listing: Promise<Listing> | undefined;
 
   constructor(pool: BrokerPool, topology: Topology) {
     this.#pool = pool;
     this.#topology = topology;
+    this.#hasOffsetsTopic = topology.has({ topic: OFFSETS_TOPIC, partition: 0 });
+  }
+
+  /** Whether there may be coordinator groups that the brokers do not list. */
+  get mayHideGroups(): boolean {
+    const { joinGroup, offsetFetch } = this.#topology.versions;
+    return this.#hasOffsetsTopic && joinGroup !== null && offsetFetch === 1;
   }
 
   /** Asks all brokers, once. */
@@ -40,13 +48,12 @@ export class Coordinators {
    * also be hidden by ACLs, so without it the list of groups decides.
    */
   async of(group: string): Promise<BrokerEndpoint | null> {
-    const hasOffsetsTopic = this.#topology.has({ topic: OFFSETS_TOPIC, partition: 0 });
-    if (hasOffsetsTopic && this.#listing === undefined) return this.find(group);
+    if (this.#hasOffsetsTopic && this.#listing === undefined) return this.find(group);
     const { groups, errors } = await this.list();
     const listed = groups.get(group);
     if (listed !== undefined) return listed.broker;
     // Old brokers list only groups that have members.
-    const listsAll = !hasOffsetsTopic || this.#topology.versions.offsetFetch === 2;
+    const listsAll = !this.#hasOffsetsTopic || this.#topology.versions.offsetFetch === 2;
     return listsAll && errors.length === 0 ? null : this.find(group);
   }
 

@@ -7,7 +7,7 @@ import { CONSUMERS_PATH } from '../../zookeeper/paths';
 import { progressOf, type ClusterAccess } from '../cluster/ClusterAccess';
 import { orError, orNull } from '../cluster/orError';
 import type { MemberDescription } from '../types';
-import { isConsumerProtocol } from './coordinatedMembers';
+import { isConsumerProtocol, topicsOfMembers } from './coordinatedMembers';
 import { Coordinators } from './Coordinators';
 import { readKafkaGroups, type KafkaGroup } from './kafkaGroups';
 import { readZookeeperGroup, type Scope, type ZookeeperGroup } from './zookeeperGroup';
@@ -39,6 +39,11 @@ export async function readAllGroups(
   const atBrokers = [...(listing?.groups ?? [])].filter(([, { protocolType }]) =>
     isConsumerProtocol(protocolType),
   );
+  if (coordinators?.mayHideGroups === true) {
+    access.logger.warn(
+      'these brokers are older than Kafka 0.10.2, and may not list stopped coordinator groups; describe finds them',
+    );
+  }
   const withNodes = orNull(inZookeeper) ?? [];
   const groups = [...new Set([...withNodes, ...atBrokers.map(([group]) => group)])];
   const recordOf = await read(access, coordinators, { groups, withNodes }, { isOverview: true, topic });
@@ -84,7 +89,7 @@ export async function readStoppedGroup(access: ClusterAccess, group: string): Pr
   if (!access.usesZookeeper && record.kafka?.isManaged === false) {
     access.logger.warn(
       `group ${excerpt(group)} only stores its offsets in Kafka. If it is a ZooKeeper group, set zookeeper.connect ` +
-        '(--zookeeper): without it, its members and its offsets in ZooKeeper are not seen',
+        '(--zookeeper): without it, its offsets in ZooKeeper stay, and members that still run are not seen and undo the change',
     );
   }
   return record;
@@ -100,6 +105,13 @@ export function membersOf({
     ...registered.map(({ consumerId }) => ({ consumerId, clientId: null, host: null })),
     ...(kafka?.members.map(({ memberId, clientId, host }) => ({ consumerId: memberId, clientId, host })) ??
       []),
+  ];
+}
+
+export function subscribedTopics({ zookeeper, kafka }: GroupRecord): string[] {
+  return [
+    ...(orNull(zookeeper?.subscribed)?.topics ?? []),
+    ...(kafka === null ? [] : topicsOfMembers(kafka)),
   ];
 }
 

@@ -31,7 +31,16 @@ export async function writeOffsets(
   if (stores.includes('zookeeper') && session !== undefined) {
     await writeTo(access, 'ZooKeeper', new ZookeeperOffsetStore(session, new GroupPaths(group)), offsets);
   }
-  if (membersOf(await readGroup(access, group)).length > 0) {
+  const after = await readGroup(access, group);
+  const [cause] = after.errors;
+  if (cause !== undefined) {
+    throw new ConnectorError(
+      cause.code,
+      `the offsets were written, but it is unknown whether a member has joined meanwhile: ${cause.message}`,
+      { cause },
+    );
+  }
+  if (membersOf(after).length > 0) {
     const text =
       'a member joined while the offsets were written, and may have read the old ones. Stop it, and set the offsets again';
     throw new ConnectorError('GROUP_ACTIVE', text);

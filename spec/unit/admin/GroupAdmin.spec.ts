@@ -12,6 +12,7 @@ it.each<[string, () => unknown]>([
   ],
   ['group: got ""', () => admin.deleteGroup('')],
   ['Did you mean "topic"?', () => admin.listGroups({ topics: 'a' } as never)],
+  ['takes no options', () => admin.deleteGroup('g', { execute: false } as never)],
   ['intervalMs: got -1', () => admin.watchGroup('g', { intervalMs: -1 }).next()],
   ['topics: got "orders"', () => admin.resetOffsets('g', { topics: 'orders' as never, to: 'latest' })],
   ['to: got', () => admin.resetOffsets('g', { topics: 'all', to: new Date(Number.NaN) })],

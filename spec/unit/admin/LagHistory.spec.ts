@@ -20,6 +20,7 @@ function round(currentOffset: number, logEndOffset: number, errors: string[] = [
     kind: 'coordinator',
     state: 'Stable',
     members: 1,
+    countedPartitions: 2 - errors.length,
     isLagComplete: errors.length === 0,
     storesDiffer: false,
     consumers: [],

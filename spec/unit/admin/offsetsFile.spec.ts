@@ -25,6 +25,7 @@ it.each<[string, string | Buffer]>([
   ['UTF-16', Buffer.from(`\ufeff${CLEAN}`, 'utf16le')],
   ['a spreadsheet', 'sep=;\nTopic;Partition;Offset;\n"orders";"0";"12";\n;;;\n"orders";"1";"0";'],
   ['tabs, spaces and comments', '# before the release\n\norders\t0\t12\n  orders , 1 , 0  \norders 1 0'],
+  ['columns in another order', 'Offset,Topic,Partition,Note\n12,orders,0,checked\n0,orders,1,'],
   ['several groups', 'other,orders,0,99\nbilling,orders,0,12\nbilling,orders,1,0\n'],
   [
     'ExportZkOffsets of another group',
@@ -44,6 +45,8 @@ it.each([
   ['../x,0,5', 'the topic is "../x"'],
   ['orders,0,1\norders,0,2', 'line 2: orders/0 already has the offset 1'],
   ['a,orders,0,1\nb,orders,0,2', 'several groups; choose one of "a", "b"'],
+  ['topic,partition,offset\norders,0,1,200', 'line 2 has 4 fields; expected 3'],
+  ['TOPIC PARTITION CURRENT-OFFSET NEW-OFFSET', 'names 2 columns of offsets'],
   ['[null]', 'entry 1: expected { topic, partition, nextOffset }'],
 ])('refuses %j', async (content, reason) => {
   await expect(load(content)).rejects.toThrow(reason);
