@@ -61,10 +61,15 @@ async function searchAt(
     const requests = withDistinctPartitions(searches.filter(({ time }) => time === undefined)).flatMap(
       (some) => slicesOf(some, Math.max(1, RESPONSE_BYTES / maxBytes)),
     );
+    let isTooSmall = false;
     await queue.addAll(
       requests.map((some) => async () => {
+        if (isTooSmall) return;
         await fetchFor(access, leader, some, maxBytes);
-        report(some.filter(({ time }) => time !== undefined).length);
+        const found = some.filter(({ time }) => time !== undefined).length;
+        // The smallest size saves little, so it is not worth a round in which most partitions bring nothing.
+        isTooSmall = maxBytes === FETCH_SIZES[0] && found < some.length / 2;
+        report(found);
       }),
     );
   }
