@@ -1,60 +1,44 @@
-/** What metrics cost per message. Copies of the package with and without them take turns in this process. Needs a JDK and Maven. */
-import { createRequire } from 'node:module';
+/** What metrics cost per message. Needs a JDK and Maven. */
+import { execFile } from 'node:child_process';
 import { loadavg } from 'node:os';
 import path from 'node:path';
+import { promisify } from 'node:util';
 
 import { RealCluster } from '../spec/support/cluster/RealCluster';
 import { Producer } from '../spec/support/produce/Producer';
 import { buildClients, CLIENTS_FOLDER } from './build';
-import type * as Reader from './clients/meteredReader';
+import type { OverheadJob, OverheadRound } from './clients/metricsOverhead';
 import { writeResultPage } from './resultPage';
 
 const KAFKA = '3.9.1';
 const TOPIC = 'metered';
 const BATCH = 1_000;
-const MESSAGES = 100_000;
-/** The compiler treats equal copies differently, so there are several pairs. */
-const PAIRS = 8;
-const WARM_UPS = 5;
-const ROUNDS = 40;
+const MESSAGES = 50_000;
+const ROUNDS = 500;
+const SCRAPE_MS = 5_000;
 const LIMIT_PERCENT = 2;
 
-const load = createRequire(__filename);
 const meanOf = (values: readonly number[]): number =>
   values.reduce((sum, value) => sum + value, 0) / values.length;
 
-let copies = 0;
-
-function newCopy({ zookeeperConnect }: RealCluster, hasMetrics: boolean): Promise<Reader.MeteredReader> {
-  const built = path.join(__dirname, 'build', path.sep);
-  for (const file of Object.keys(load.cache))
-    if (file.startsWith(built)) Reflect.deleteProperty(load.cache, file);
-  const { meteredReader } = load(path.join(CLIENTS_FOLDER, 'meteredReader.js')) as typeof Reader;
-  return meteredReader(
-    { 'zookeeper.connect': zookeeperConnect, 'group.id': `copy-${++copies}` },
-    TOPIC,
-    MESSAGES,
-    hasMetrics,
-  );
-}
-
-async function measure(cluster: RealCluster, loop: 'for await' | 'batches'): Promise<string> {
-  const pairs: { on: number; off: number }[] = [];
-  for (let pair = 0; pair < PAIRS; pair += 1) {
-    await using on = await newCopy(cluster, true);
-    await using off = await newCopy(cluster, false);
-    const ns = { on: 0, off: 0 };
-    for (let round = -WARM_UPS; round < ROUNDS; round += 1) {
-      for (const side of round % 2 === 0 ? (['on', 'off'] as const) : (['off', 'on'] as const)) {
-        const took = await { on, off }[side].read(loop);
-        if (round >= 0) ns[side] += took / ROUNDS;
-      }
-    }
-    pairs.push(ns);
-  }
-  const percents = pairs.map(({ on, off }) => (on / off - 1) * 100);
+async function measure({ zookeeperConnect }: RealCluster, loop: OverheadJob['loop']): Promise<string> {
+  const job: OverheadJob = {
+    zookeeperConnect,
+    topic: TOPIC,
+    messages: MESSAGES,
+    rounds: ROUNDS,
+    scrapeMs: SCRAPE_MS,
+    loop,
+  };
+  const { stdout } = await promisify(execFile)(process.execPath, [
+    path.join(CLIENTS_FOLDER, 'metricsOverhead.js'),
+    JSON.stringify(job),
+  ]);
+  const pairs = JSON.parse(stdout) as OverheadRound[];
+  const baseNs = meanOf(pairs.map(({ off }) => off));
+  const percents = pairs.map(({ on, off }) => ((on - off) / baseNs) * 100);
   const mean = meanOf(percents);
-  const error = Math.sqrt(meanOf(percents.map((percent) => (percent - mean) ** 2)) / (PAIRS - 1));
+  const error = Math.sqrt(meanOf(percents.map((percent) => (percent - mean) ** 2)) / (ROUNDS - 1));
   if (mean >= LIMIT_PERCENT) process.exitCode = 1;
   const times = (['off', 'on'] as const).map((side) => meanOf(pairs.map((ns) => ns[side])).toFixed(0));
   return `| \`${loop}\` | ${times.join(' | ')} | ${mean.toFixed(1)} ± ${error.toFixed(1)} | under ${LIMIT_PERCENT} %: ${mean < LIMIT_PERCENT ? 'met' : 'missed'} |`;
@@ -70,9 +54,9 @@ async function main(): Promise<void> {
   for (let sent = 0; sent < MESSAGES; sent += BATCH) await producer.send(TOPIC, 0, batch);
   producer.close();
   await writeResultPage('metrics', 'The cost of metrics', loadBefore, [
-    `Two copies of the package take turns in one process, ${ROUNDS} times. Each reads ${MESSAGES} messages of 100 bytes from Kafka ${KAFKA}, and only counts them.`,
-    'In one copy the code for metrics is removed; the other is scraped through prom-client once per second.',
-    `The figures are CPU time per message: the mean of ${PAIRS} such pairs, and its standard error.`,
+    `One connector reads ${MESSAGES} messages of 100 bytes from Kafka ${KAFKA} again and again, and only counts them. In each of ${ROUNDS} rounds,`,
+    `the code for metrics and health is switched on once and off once, in random order. While it is on, prom-client scrapes every ${SCRAPE_MS / 1000} s.`,
+    'The figures are the mean CPU time per message, and the overhead with its standard error.',
     '',
     '| Loop | Without, ns | With, ns | Overhead, % | Target |',
     '| - | - | - | - | - |',

@@ -1,0 +1,99 @@
+/**
+ * Reads a topic again and again, with the code for metrics switched on and off in turns, and prints the CPU times. One
+ * connector serves both sides: V8 compiles two equal copies so differently that this would hide the effect.
+ */
+import { Registry } from 'prom-client';
+
+import { registerMetrics, ZookeeperConsumerConnector, type KafkaStream } from '../../lib';
+import { Events } from '../../lib/events';
+import { HealthCheck } from '../../lib/monitoring/HealthCheck';
+import { Metrics } from '../../lib/monitoring/Metrics';
+import { BlockingQueue } from '../../lib/stream/BlockingQueue';
+
+export interface OverheadJob {
+  readonly zookeeperConnect: string;
+  readonly topic: string;
+  readonly messages: number;
+  readonly rounds: number;
+  readonly scrapeMs: number;
+  readonly loop: keyof typeof LOOPS;
+}
+
+/** CPU time per message in one round, in nanoseconds. */
+export type OverheadRound = Record<'on' | 'off', number>;
+
+const WARM_UPS = 30;
+
+const LOOPS = {
+  async 'for await'(stream: KafkaStream): Promise<number> {
+    let read = 0;
+    for await (const { value } of stream.messages({ until: 'end' })) if (value !== null) read += 1;
+    return read;
+  },
+  async batches(stream: KafkaStream): Promise<number> {
+    let read = 0;
+    for await (const batch of stream.batches({ until: 'end' })) read += batch.messages.length;
+    return read;
+  },
+};
+
+let isOn = true;
+
+function addSwitches(): void {
+  // The hot path has its own function, so that V8 inlines it as usual.
+  const count = Reflect.get(BlockingQueue.prototype, 'count');
+  BlockingQueue.prototype.count = function (fields) {
+    if (isOn) count.call(this, fields);
+  };
+  const others: [object, string][] = [
+    [Events.prototype, 'measured'],
+    [Metrics.prototype, 'sample'],
+    [HealthCheck.prototype, 'sample'],
+  ];
+  for (const [prototype, name] of others) {
+    const original = Reflect.get(prototype, name) as (...args: unknown[]) => void;
+    Reflect.set(prototype, name, function (this: object, ...args: unknown[]) {
+      if (isOn) original.apply(this, args);
+    });
+  }
+}
+
+async function main({
+  zookeeperConnect,
+  topic,
+  messages,
+  rounds,
+  scrapeMs,
+  loop,
+}: OverheadJob): Promise<void> {
+  addSwitches();
+  const settings = { 'zookeeper.connect': zookeeperConnect, 'group.id': 'overhead', 'fetch.wait.max.ms': 5 };
+  await using connector = new ZookeeperConsumerConnector(settings);
+  const registry = new Registry();
+  registerMetrics(connector, registry);
+  const stream = (await connector.createMessageStreams({ [topic]: 1 })).get(topic)?.[0];
+  if (stream === undefined) throw new Error('there is no stream');
+  const results: OverheadRound[] = [];
+  let unscrapedMs = 0;
+  for (let round = -WARM_UPS; round < rounds; round += 1) {
+    const ns = { on: 0, off: 0 };
+    // A fixed order could fall in step with the garbage collector.
+    for (const side of Math.random() < 0.5 ? (['on', 'off'] as const) : (['off', 'on'] as const)) {
+      isOn = side === 'on';
+      const [before, startedMs] = [process.cpuUsage(), performance.now()];
+      await connector.seek({ topic, partition: 0, nextOffset: 0 });
+      if ((await LOOPS[loop](stream)) !== messages) throw new Error('messages are missing');
+      if (isOn) unscrapedMs += performance.now() - startedMs;
+      for (; unscrapedMs >= scrapeMs; unscrapedMs -= scrapeMs) await registry.metrics();
+      const { user, system } = process.cpuUsage(before);
+      ns[side] = ((user + system) * 1000) / messages;
+    }
+    if (round >= 0) results.push(ns);
+  }
+  isOn = true;
+  if (connector.metrics()['records-consumed-total'] !== (WARM_UPS + rounds) * messages)
+    throw new Error('the switch has no effect');
+  console.log(JSON.stringify(results));
+}
+
+void main(JSON.parse(process.argv[2] ?? '') as OverheadJob);
