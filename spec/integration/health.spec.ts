@@ -59,16 +59,12 @@ it.concurrent.each([
   });
   expect(Date.now() - problem.since.getTime()).toBeGreaterThan(29_000);
   expect(problem.since.getTime()).toBeGreaterThanOrEqual(producedMs);
-  if (how !== 'has no loop') {
-    const rebalanced = new Promise((resolve) =>
-      scene.connector.on('partitions:released', () => resolve(scene.connector.health().problems)),
-    );
-    scene.cluster.addPartitions('orders', 3);
-    // eslint-disable-next-line jest/no-conditional-expect -- without a loop, no work outlasts the rebalance
-    expect(await rebalanced).toContainEqual(
-      expect.objectContaining({ code: 'STREAM_STALLED', since: problem.since }),
-    );
-  } else void scene.member.stream().forEach(() => undefined);
+  // A rebalance empties the queue, which ends the problem only if no work is stuck.
+  const atRelease = new Promise<readonly HealthProblem[]>((resolve) =>
+    scene.connector.on('partitions:released', () => resolve(scene.connector.health().problems)),
+  );
+  scene.cluster.addPartitions('orders', 3);
+  expect((await atRelease).some(({ since }) => since === problem.since)).toBe(how !== 'has no loop');
   gate.abort();
   await recovered(scene);
 });
