@@ -14,7 +14,7 @@ const KAFKA = '3.9.1';
 const TOPIC = 'metered';
 const BATCH = 1_000;
 const MESSAGES = 50_000;
-const ROUNDS = 500;
+const ROUNDS = 2_000;
 const SCRAPE_MS = 5_000;
 const LIMIT_PERCENT = 2;
 
