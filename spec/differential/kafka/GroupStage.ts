@@ -1,4 +1,5 @@
 import { ByteWriter } from '../../support/produce/bytes';
+import { waitFor } from '../../support/waitFor';
 import type { Fields, Value } from './definitions/messageDefinition';
 import type { RawConnection } from '../RawConnection';
 import { coordinatorOf } from './scripts/coordinator';
@@ -47,6 +48,15 @@ export class GroupStage {
   /** Sends a request without recording the response. */
   look(api: string, version: number, fields: Fields): Promise<Fields> {
     return this.#stage.look(this.#coordinator, api, version, { groupId: this.group, ...fields });
+  }
+
+  /** Kafka 4 responds to a join before it has written the new group, and describes only what it has written. */
+  async untilDescribed(memberId: string): Promise<void> {
+    const describe = (): Promise<Fields> =>
+      this.#stage.look(this.#coordinator, 'DescribeGroups', 0, { groups: [this.group] });
+    await waitFor(async () => JSON.stringify(await describe()).includes(memberId), {
+      description: `${memberId} in its group`,
+    });
   }
 
   /** Sends the coordinator a request that may concern other groups, too. */

@@ -71,6 +71,7 @@ async function staticMember(group: GroupStage, version: number): Promise<void> {
     await group.ask('a', 'SyncGroup', sync, which, { ...member, assignments: [] });
     if (memberId === first) await join(which, memberId);
   }
+  await group.untilDescribed(second);
   await group.askOfAll('DescribeGroups', 5, 'with a static member', { groups: [group.group] });
   const leave = (note: string, members: readonly Fields[]): Promise<Fields> =>
     group.ask('a', 'LeaveGroup', 5, note, { members });
