@@ -1,3 +1,4 @@
+import { mayBeSecret } from '../config/misplacedSecrets';
 import { GROUP_SETTINGS } from '../config/settings/groupSettings';
 import { OFFSET_SETTINGS } from '../config/settings/offsetSettings';
 import { REBALANCE_SETTINGS } from '../config/settings/rebalanceSettings';
@@ -48,7 +49,7 @@ export function setUpAdmin(settings: AdminSettings, options: AdminOptions): Admi
   return {
     ...client,
     usesZookeeper,
-    storage: storageIn(given['offsets.storage'], usesZookeeper),
+    storage: storageIn(new Map(Object.entries(given)), usesZookeeper),
     codecs: codecsWith(options.codecs ?? {}),
     signal: options.signal ?? new AbortController().signal,
     timeoutMs,
@@ -57,9 +58,11 @@ export function setUpAdmin(settings: AdminSettings, options: AdminOptions): Admi
   };
 }
 
-function storageIn(given: unknown, usesZookeeper: boolean): OffsetsStorage | null {
-  if (given === undefined) return null;
-  const read = readSettingValue(OFFSET_SETTINGS['offsets.storage'], given);
+function storageIn(given: ReadonlyMap<string, unknown>, usesZookeeper: boolean): OffsetsStorage | null {
+  const value = given.get('offsets.storage');
+  if (value === undefined) return null;
+  const setting = OFFSET_SETTINGS['offsets.storage'];
+  const read = readSettingValue(setting, value, () => mayBeSecret('offsets.storage', setting, given));
   if ('fault' in read) throw wrongArguments([`offsets.storage: ${read.fault}`]);
   if (read.value === 'kafka') return 'kafka';
   if (usesZookeeper) return 'zookeeper';

@@ -25,3 +25,11 @@ it.each<[string, () => unknown]>([
 ])('refuses wrong arguments before it connects: %s', async (text, call) => {
   await expect(Promise.resolve().then(call)).rejects.toThrow(text);
 });
+
+it('hides a password that was entered as offsets.storage, and shows a typo', () => {
+  const create = (storage: string) => () =>
+    new GroupAdmin({ ...SETTINGS, 'offsets.storage': storage as never });
+  expect(create('correct-horse-7')).toThrow(/offsets\.storage: .*hidden/);
+  expect(create('correct-horse-7')).not.toThrow('correct-horse-7');
+  expect(create('zookeper')).toThrow('"zookeper"');
+});
