@@ -1,10 +1,11 @@
 import { PLAINTEXT, type BrokerSecurity } from '../../kafka/brokerSecurity';
+import type { ConfigKey } from '../configTable';
 import { SASL_SETTINGS } from '../settings/saslSettings';
 import { TLS_SETTINGS } from '../settings/securitySettings';
 import { brokerLogin } from './brokerLogin';
 import { JAAS_FILE } from './jaasFile';
 import type { LoginOptions } from './loginOptions';
-import { addFault, warnOfNoEffect, type SecurityInput, type SecurityKey } from './securityInput';
+import { addFault, warnOfNoEffect, type SecurityInput } from './securityInput';
 import { tlsSettings } from './tlsContext';
 
 const TLS_KEYS = keysOf(TLS_SETTINGS).filter((name) => name !== 'security.protocol');
@@ -33,7 +34,7 @@ export function brokerSecurity(input: SecurityInput, logins: LoginOptions): Brok
   return { protocol, ...(tls && { tls }), ...(sasl && { sasl }) };
 }
 
-function warnOfUnused(input: SecurityInput, names: readonly SecurityKey[], why: string): void {
+function warnOfUnused(input: SecurityInput, names: readonly ConfigKey[], why: string): void {
   const given = names.filter((name) => input.isGiven(name));
   if (given.length > 0) warnOfNoEffect(input, given, why);
 }

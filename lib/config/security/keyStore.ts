@@ -1,13 +1,7 @@
+import type { ConfigKey } from '../configTable';
 import { javaKeyPair } from './javaKeyPair';
 import { pemKeyPair } from './pemKeyPair';
-import {
-  addFault,
-  isForBrokers,
-  isRefused,
-  warnOfNoEffect,
-  type SecurityInput,
-  type SecurityKey,
-} from './securityInput';
+import { addFault, isForBrokers, isRefused, warnOfNoEffect, type SecurityInput } from './securityInput';
 import { readStoreFile, type KeyPair } from './storeFile';
 
 /** The client's key and certificate; undefined if there are none, or if a fault was reported. */
@@ -31,7 +25,7 @@ export function keyPair(input: SecurityInput): KeyPair | undefined {
 
 /** Refuses the same combinations as the Kafka clients. */
 function checkCombination(input: SecurityInput, type = 'PEM'): void {
-  const has = (name: SecurityKey): boolean => input.isGiven(name);
+  const has = (name: ConfigKey): boolean => input.isGiven(name);
   const location = has('ssl.keystore.location');
   const inline = (['ssl.keystore.key', 'ssl.keystore.certificate.chain'] as const).filter(has);
   const isEmpty = !location && inline.length === 0;

@@ -1,12 +1,13 @@
 import { createPrivateKey, type KeyObject } from 'node:crypto';
 import { hiddenValue } from '../../util/shownValue';
+import type { ConfigKey } from '../configTable';
 import { certificatesOf, opensslReason, pemParts, whyNone } from './pem';
-import { addFault, isRefused, warnOfNoEffect, type SecurityInput, type SecurityKey } from './securityInput';
+import { addFault, isRefused, warnOfNoEffect, type SecurityInput } from './securityInput';
 import { STORE_ROLES, type KeyPair, type StoreFile } from './storeFile';
 
 /** A PEM text, and how messages refer to it. */
 interface Source {
-  readonly name: SecurityKey;
+  readonly name: ConfigKey;
   readonly text: string;
   /** How a message about the text starts. */
   readonly subject: string;

@@ -1,29 +1,27 @@
 import type { ConfigKey, ResolvedConfig } from '../configTable';
 import { noEffectText } from '../settingText';
 
-export type SecurityKey = ConfigKey;
-
 /** The settings, each of them checked, and what is found to be wrong with the security settings together. */
 export interface SecurityInput {
   /** Also true if the value was refused, which has been reported then. */
-  isGiven(name: SecurityKey): boolean;
+  isGiven(name: ConfigKey): boolean;
   /** The value or the default; undefined if there is neither, or if the given value was refused. */
-  valueOf<K extends SecurityKey>(name: K): ResolvedConfig[K] | undefined;
+  valueOf<K extends ConfigKey>(name: K): ResolvedConfig[K] | undefined;
   /** ` (found "x" instead)` if an unknown property has a similar name, otherwise empty. */
-  hintFor(name: SecurityKey): string;
+  hintFor(name: ConfigKey): string;
   /** The name for messages. */
-  nameOf(name: SecurityKey): string;
+  nameOf(name: ConfigKey): string;
   readonly faults: string[];
   readonly warnings: string[];
 }
 
 /** Reports what is wrong with a setting. Neither text may contain any part of a secret. */
-export function addFault(input: SecurityInput, name: SecurityKey, wrong: string, expected: string): void {
+export function addFault(input: SecurityInput, name: ConfigKey, wrong: string, expected: string): void {
   input.faults.push(`${input.nameOf(name)}: ${wrong}; expected ${expected}`);
 }
 
 /** Warns about settings that have no effect. */
-export function warnOfNoEffect(input: SecurityInput, names: readonly SecurityKey[], why: string): void {
+export function warnOfNoEffect(input: SecurityInput, names: readonly ConfigKey[], why: string): void {
   input.warnings.push(
     noEffectText(
       names.map((name) => input.nameOf(name)),
@@ -33,14 +31,14 @@ export function warnOfNoEffect(input: SecurityInput, names: readonly SecurityKey
 }
 
 /** Whether a setting was given with a value that was refused, so that nothing more can be said about it. */
-export function isRefused(input: SecurityInput, name: SecurityKey): boolean {
+export function isRefused(input: SecurityInput, name: ConfigKey): boolean {
   return input.isGiven(name) && input.valueOf(name) === undefined;
 }
 
 /** ZooKeeper's TLS settings under the names that they have for brokers. Those that ZooKeeper lacks are never given. */
 export function zookeeperTlsInput(input: SecurityInput): SecurityInput {
   // ZooKeeper's client opens a key with the password of its store.
-  const actual = <K extends SecurityKey>(name: K): K =>
+  const actual = <K extends ConfigKey>(name: K): K =>
     `zookeeper.${name === 'ssl.key.password' ? 'ssl.keystore.password' : name}` as K;
   return {
     ...input,

@@ -4,14 +4,13 @@ import { expectedText } from '../settingText';
 import { TLS_SETTINGS } from '../settings/securitySettings';
 import { keyPair } from './keyStore';
 import { opensslReason } from './pem';
-import { addFault, isForBrokers, zookeeperTlsInput, type SecurityInput } from './securityInput';
+import { addFault, isForBrokers, type SecurityInput } from './securityInput';
 import type { KeyPair } from './storeFile';
 import { isOfTls13, parseCipherSuites, parseTlsVersions } from './tlsProtocol';
 import { trustedCertificates } from './trustStore';
 
 /** The TLS settings for a protocol that uses TLS; undefined if a fault was reported, here or before. */
-export function tlsSettings(all: SecurityInput, prefix: '' | 'zookeeper.' = ''): TlsSettings | undefined {
-  const input = prefix === '' ? all : zookeeperTlsInput(all);
+export function tlsSettings(input: SecurityInput): TlsSettings | undefined {
   const before = input.faults.length;
   const trusted = trustedCertificates(input);
   const { others = [], ...own }: Partial<KeyPair> = keyPair(input) ?? {};

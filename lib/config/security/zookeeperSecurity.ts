@@ -7,7 +7,7 @@ import { expectedText } from '../settingText';
 import { JAAS_FILE, jaasSection } from './jaasFile';
 import type { JaasEntry } from './jaasSyntax';
 import { KERBEROS_LOGIN_MODULE, kerberosCredentials } from './kerberosCredentials';
-import { addFault, isRefused, warnOfNoEffect, type SecurityInput } from './securityInput';
+import { addFault, isRefused, warnOfNoEffect, zookeeperTlsInput, type SecurityInput } from './securityInput';
 import { tlsSettings } from './tlsContext';
 
 export type { ZookeeperSecurity };
@@ -20,7 +20,9 @@ const PASSWORD_MODULE = /^org\.apache\.[\w.]+\.(Digest|Plain|Scram)LoginModule$/
 /** How to connect to ZooKeeper. If it reports faults, its result must not be used. */
 export function zookeeperSecurity(input: SecurityInput): ZookeeperSecurity {
   if (input.valueOf('group.membership') !== 'zookeeper') return {};
-  const tls = input.valueOf('zookeeper.ssl.client.enable') ? tlsSettings(input, 'zookeeper.') : undefined;
+  const tls = input.valueOf('zookeeper.ssl.client.enable')
+    ? tlsSettings(zookeeperTlsInput(input))
+    : undefined;
   const entries = loginEntries(input);
   if (entries?.length === 0) checkOtherIdentity(input);
   return { tls, sasl: entries?.length ? loginOf(input, entries) : undefined };
