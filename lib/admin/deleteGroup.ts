@@ -27,7 +27,7 @@ export async function deleteGroup(access: ClusterAccess, group: string): Promise
   const kept = STORES.find((store) => record[store] !== null && !stores.includes(store));
   if (kept !== undefined)
     access.logger.warn(
-      `what the group has in ${kept} is kept, because offsets.storage names the other store`,
+      `the group's data in ${kept} is not deleted, because offsets.storage names the other store`,
     );
   progressOf(access, 'deleting the group', 0);
   if (kafka !== null && stores.includes('kafka')) await deleteInKafka(access, group, kafka);

@@ -43,7 +43,10 @@ export class StalledPartitions {
     return [...this.#partitions.values()];
   }
 
-  /** Adds a partition, and returns how long its stream has been waiting for it. `dueMs`: of a fetch without a response. */
+  /**
+   * Adds a partition, and returns how long its stream has been waiting for it.
+   * @param dueMs - when the response was due, if a fetch has received none
+   */
   add(info: PartitionTopicInfo, error: ConnectorError, dueMs = Infinity): number {
     const nowMs = performance.now();
     const known = this.#partitions.get(info);

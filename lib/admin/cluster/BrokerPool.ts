@@ -15,7 +15,7 @@ const LEAST_OLD_BROKER_MS = 3_000;
 
 /**
  * The connections of one call: one per broker, with pipelined requests. A broker that has failed is not tried again, so
- * it costs its time only once.
+ * the call waits for it only once.
  */
 export class BrokerPool {
   readonly #connect: Connect;
