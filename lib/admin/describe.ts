@@ -2,7 +2,7 @@ import { ConnectorError } from '../errors';
 import { keyOf, shortList } from '../stream/PartitionTopicInfo';
 import type { NextOffset, TopicPartition } from '../types';
 import { progressOf, type ClusterAccess } from './cluster/ClusterAccess';
-import { logOffsets, type LogOffsets } from './cluster/logOffsets';
+import { logBounds, type LogBounds } from './cluster/logOffsets';
 import { messageTimes, type MessageTime } from './cluster/messageTimes';
 import { messagesOf, orNull } from './cluster/orError';
 import { byPartition, kindOf, positionsOf, type Position } from './groups/positions';
@@ -26,9 +26,7 @@ interface Entry extends TopicPartition {
 }
 
 /** What the leaders say about the logs. */
-interface Logs {
-  readonly starts: LogOffsets;
-  readonly ends: LogOffsets;
+interface Logs extends LogBounds {
   readonly timeAt: (at: NextOffset) => MessageTime;
   readonly nowMs: number;
 }
@@ -90,23 +88,18 @@ function entriesOf({ topology, storage }: ClusterAccess, record: GroupRecord): E
 /** Runs after the offsets were read, so that a busy group is never ahead of the end. */
 async function readLogs(access: ClusterAccess, entries: readonly Entry[]): Promise<Logs> {
   progressOf(access, 'reading the ends of the logs', 0);
-  const [starts, ends] = await Promise.all([
-    logOffsets(access, entries, 'smallest'),
-    logOffsets(access, entries, 'largest'),
-  ]);
+  const bounds = await logBounds(access, entries);
   const nowMs = Date.now();
-  const unread = entries.flatMap(({ positions }) =>
-    positions.flatMap((at) => firstUnread(at, { starts, ends }) ?? []),
-  );
+  const unread = entries.flatMap(({ positions }) => positions.flatMap((at) => firstUnread(at, bounds) ?? []));
   const timeAt = await messageTimes(access, unread);
   // Not an error, because the lag in messages needs no permission to read them.
   const failures = messagesOf(unread.map(timeAt));
   if (failures.length > 0) access.logger.warn(`the lag in seconds is incomplete: ${shortList(failures)}`);
-  return { starts, ends, timeAt, nowMs };
+  return { ...bounds, timeAt, nowMs };
 }
 
 /** Null if no message is waiting, or that is unknown. Retention may have deleted the message at the committed offset. */
-function firstUnread(at: Position, { starts, ends }: Pick<Logs, 'starts' | 'ends'>): NextOffset | null {
+function firstUnread(at: Position, { starts, ends }: LogBounds): NextOffset | null {
   const { topic, partition, offset } = at;
   if (ConnectorError.is(offset)) return null;
   const key = keyOf(at);
@@ -147,7 +140,7 @@ function summaryOf(record: GroupRecord, entries: readonly Entry[], logs: Logs): 
     .map((at) => lagOf(at, at.positions[0], logs))
     .filter(({ lag }) => lag !== null);
   const oldest = known.reduce((most, { lagSeconds }) => Math.max(most, lagSeconds ?? 0), 0);
-  // Partitions without lag must not make a group look up to date whose waiting messages have no timestamps.
+  // If the waiting messages have no timestamps, the age is unknown, even if other partitions are up to date.
   const hasAge = oldest > 0 || (known.length > 0 && known.every(({ lagSeconds }) => lagSeconds !== null));
   return {
     group: record.group,

@@ -6,7 +6,7 @@ import type { TopicPartition } from '../types';
 import { excerpt } from '../util/excerpt';
 import { wrongArguments } from '../util/wrongArguments';
 import type { ClusterAccess } from './cluster/ClusterAccess';
-import { logOffsets } from './cluster/logOffsets';
+import { logBounds, logOffsets } from './cluster/logOffsets';
 import { orThrow } from './cluster/orError';
 import { unknownTopic } from './cluster/Topology';
 import { assertStoresAgree, byPartition, positionsOf, STORES } from './groups/positions';
@@ -39,7 +39,7 @@ export function selectedPartitions(
     ...new Set(STORES.flatMap((store) => record[store]?.offsets.map(({ topic }) => topic) ?? [])),
   ];
   for (const topic of committed) {
-    if (!topology.has({ topic, partition: 0 }))
+    if (!topology.hasTopic(topic))
       access.logger.warn(`${unknownTopic(topic).message}; its offsets stay as they are`);
   }
   const partitions = committed.flatMap((topic) => topology.partitionsOf(topic));
@@ -49,15 +49,12 @@ export function selectedPartitions(
   ]);
 }
 
-/** In order, each partition once. Rejects unless all are known, so that a reset is never done by half. */
+/** In order, each partition once. Rejects unless all are known, so that a reset never skips a partition. */
 export async function logRanges(
   access: ClusterAccess,
   partitions: readonly TopicPartition[],
 ): Promise<LogRange[]> {
-  const [starts, ends] = await Promise.all([
-    logOffsets(access, partitions, 'smallest'),
-    logOffsets(access, partitions, 'largest'),
-  ]);
+  const { starts, ends } = await logBounds(access, partitions);
   return Array.from(new Map(partitions.map((at) => [keyOf(at), at])), ([key, { topic, partition }]) => {
     const [start, end] = [orThrow(starts.get(key)), orThrow(ends.get(key))];
     if (typeof start === 'number' && typeof end === 'number') return { topic, partition, start, end };

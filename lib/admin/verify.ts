@@ -42,7 +42,7 @@ export async function verifyGroup(access: ClusterAccess, group: string): Promise
 
 function absentTopics(record: GroupRecord, topology: Topology | null): Finding[] {
   return subscribedTopics(record)
-    .filter((topic) => topology?.has({ topic, partition: 0 }) === false)
+    .filter((topic) => topology?.hasTopic(topic) === false)
     .map((topic) => finding('no-topic', unknownTopic(topic).message));
 }
 

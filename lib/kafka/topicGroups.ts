@@ -1,4 +1,5 @@
 import type { TopicPartition } from '../types';
+import { groupBy } from '../util/groupBy';
 import type { ByteReader, ByteWriter } from './wire';
 
 /** A partition's part of a response. */
@@ -17,12 +18,7 @@ export function writeByTopic<P extends { readonly topic: string }>(
   partitions: readonly P[],
   writePartition: (partition: P) => void,
 ): void {
-  const topics = new Map<string, P[]>();
-  for (const partition of partitions) {
-    const group = topics.get(partition.topic);
-    if (group === undefined) topics.set(partition.topic, [partition]);
-    else group.push(partition);
-  }
+  const topics = groupBy(partitions, ({ topic }) => topic);
   writer.int32(topics.size);
   for (const [topic, group] of topics) {
     writer.string(topic);

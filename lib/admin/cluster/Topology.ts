@@ -31,7 +31,7 @@ export class Topology {
   ) {
     this.contact = contact;
     this.versions = versions;
-    // Beside a broker of 0.11 or later, a slow or silent one must not be taken for one of 0.9.
+    // If this broker runs 0.11 or later, do not mistake a slow or silent one in its cluster for Kafka 0.9.
     const age = versions.metadata === 4 && { registrationVersion: NEGOTIATING_REGISTRATION };
     this.#brokers = new Map(metadata.brokers.map((one) => [one.id, { ...knownBroker(one, known), ...age }]));
     this.#leaders = new Map(
@@ -76,6 +76,10 @@ export class Topology {
 
   has({ topic, partition }: TopicPartition): boolean {
     return this.#leaders.get(topic)?.has(partition) === true;
+  }
+
+  hasTopic(topic: string): boolean {
+    return this.has({ topic, partition: 0 });
   }
 
   leaderOf(at: TopicPartition): BrokerEndpoint | ConnectorError {

@@ -9,7 +9,23 @@ import type { ClusterAccess } from './ClusterAccess';
 import { orError, orThrow } from './orError';
 
 /** By {@link keyOf}. Null if no message is as new as the requested time. */
-export type LogOffsets = ReadonlyMap<string, number | null | ConnectorError>;
+type LogOffsets = ReadonlyMap<string, number | null | ConnectorError>;
+
+export interface LogBounds {
+  readonly starts: LogOffsets;
+  readonly ends: LogOffsets;
+}
+
+export async function logBounds(
+  access: ClusterAccess,
+  partitions: readonly TopicPartition[],
+): Promise<LogBounds> {
+  const [starts, ends] = await Promise.all([
+    logOffsets(access, partitions, 'smallest'),
+    logOffsets(access, partitions, 'largest'),
+  ]);
+  return { starts, ends };
+}
 
 /** Asks all leaders at the same time, each of them once. A partition may be listed several times. */
 export async function logOffsets(

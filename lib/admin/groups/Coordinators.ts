@@ -27,7 +27,7 @@ export class Coordinators {
   constructor(pool: BrokerPool, topology: Topology) {
     this.#pool = pool;
     this.#topology = topology;
-    this.#hasOffsetsTopic = topology.has({ topic: OFFSETS_TOPIC, partition: 0 });
+    this.#hasOffsetsTopic = topology.hasTopic(OFFSETS_TOPIC);
   }
 
   /** Whether there may be coordinator groups that the brokers do not list. */

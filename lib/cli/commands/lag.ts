@@ -1,5 +1,6 @@
 import type { GroupDescription, GroupList, GroupSummary, PartitionDescription } from '../../admin/types';
 import { EXIT, type Command, type Invocation } from '../Command';
+import { OFFSET_COLUMNS } from '../offsetColumns';
 import { required, usageError, type Values } from '../options';
 import { intervalMs } from '../optionValues';
 import { counted, tableLines, type Column } from '../table';
@@ -95,10 +96,7 @@ function listPage({ groups: summaries }: GroupList, { values, settings }: Invoca
 
 function groupPage(description: GroupDescription, values: Values): Page {
   const columns: Column<PartitionDescription>[] = [
-    { title: 'GROUP', cell: ({ group }) => group },
-    { title: 'TOPIC', cell: ({ topic }) => topic },
-    { title: 'PARTITION', isNumber: true, cell: ({ partition }) => partition },
-    { title: 'CURRENT-OFFSET', isNumber: true, cell: ({ currentOffset }) => currentOffset },
+    ...OFFSET_COLUMNS,
     { title: 'LOG-END-OFFSET', isNumber: true, cell: ({ logEndOffset }) => logEndOffset },
     { title: 'LAG', isNumber: true, cell: ({ lag }) => lag },
     { title: 'OWNER', cell: ({ owner }) => owner },

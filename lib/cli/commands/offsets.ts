@@ -2,6 +2,7 @@ import { formatOffsets, loadOffsets } from '../../admin/offsetsFile';
 import type { OffsetChange, OffsetReset, OffsetsStorage, ResetOptions, ResetTarget } from '../../admin/types';
 import type { NextOffset } from '../../types';
 import { EXIT, type Command, type Invocation } from '../Command';
+import { OFFSET_COLUMNS } from '../offsetColumns';
 import { required, usageError, type Values } from '../options';
 import { dateTime, durationMs, topicSelection, wholeNumber } from '../optionValues';
 import { counted, tableLines, type Column } from '../table';
@@ -18,10 +19,7 @@ const TARGETS = [
 const OF_A_GROUP = '--zookeeper zk1:2181/kafka --group billing';
 
 const PLAN: readonly Column<OffsetChange>[] = [
-  { title: 'GROUP', cell: ({ group }) => group },
-  { title: 'TOPIC', cell: ({ topic }) => topic },
-  { title: 'PARTITION', isNumber: true, cell: ({ partition }) => partition },
-  { title: 'CURRENT-OFFSET', isNumber: true, cell: ({ currentOffset }) => currentOffset },
+  ...OFFSET_COLUMNS,
   { title: 'NEW-OFFSET', isNumber: true, cell: ({ newOffset }) => newOffset },
   { title: 'NEW-LAG', isNumber: true, cell: ({ newLag }) => newLag },
 ];
