@@ -14,6 +14,7 @@ import { assertOffset } from './offsets/partitionArguments';
 import { isPending, readPendingPositions } from './offsets/pendingPositions';
 import type { BlockingQueue } from './stream/BlockingQueue';
 import type { ConnectorStream } from './stream/ConnectorStream';
+import { MemoryBudget } from './stream/memory/MemoryBudget';
 import { ALL, type PartitionTopicInfo } from './stream/PartitionTopicInfo';
 import type { NextOffset, OwnedPartition, TopicPartition } from './types';
 import { delay } from './util/delay';
@@ -31,6 +32,7 @@ const POSITIONS_LIMIT_MS = 5_000;
  * owned, its messages are delivered from `start` to `stop`. Partitions that a call does not name keep their state.
  */
 export class Consumption {
+  readonly budget: MemoryBudget;
   readonly #config: ResolvedConfig;
   readonly #events: Events;
   readonly #logger: Logger;
@@ -55,6 +57,7 @@ export class Consumption {
     this.#events = events;
     this.#logger = logger;
     this.#codecs = codecs;
+    this.budget = new MemoryBudget(config['queued.max.bytes'], logger);
     this.#partitions = new ClaimedPartitions(config['fetch.message.max.bytes']);
     this.#commits = new OffsetCommits(events, this.#partitions.isOwned);
     this.#firstPositions = new FirstPositions({
@@ -69,6 +72,7 @@ export class Consumption {
   /** Adds the stream of one consumer thread, for one topic or for all topics. */
   addStream(stream: ConnectorStream): void {
     this.#streams.set(`${stream.topic ?? ALL_TOPICS}/${stream.threadId}`, stream);
+    stream.queue.budget = this.budget;
     stream.queue.onSpace = () => this.#fetchers?.wake();
   }
 
@@ -315,6 +319,7 @@ export class Consumption {
     }
     const running = [...(this.#running ?? []), ...infos];
     this.#running = new Set(running);
+    this.budget.divideAmong(running);
     fetchers.start(infos);
     for (const stream of this.#streams.values()) {
       stream.assign({

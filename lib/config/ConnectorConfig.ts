@@ -372,11 +372,21 @@ export interface ConnectorConfig {
 
   /**
    * How many chunks to keep ready for each stream. A chunk is the data that one fetch returned for one
-   * partition. Larger values need more memory.
+   * partition. Larger values need more memory, up to `queued.max.bytes`.
    * - Allowed: a whole number from 1 to 2147483647
    * - Default: 2
    */
   readonly 'queued.max.message.chunks'?: number | string;
+
+  /**
+   * How much memory all streams of the connector together use for fetched and decompressed messages. Near the
+   * limit, fetches and batches get smaller, and large compressed sets are decompressed several times. No
+   * stream waits for another, and a message or set above the limit is still delivered. The process needs more
+   * memory than this: see docs/memory.md.
+   * - Allowed: a whole number from 1 to 2147483647 (bytes)
+   * - Default: 268435456
+   */
+  readonly 'queued.max.bytes'?: number | string;
 
   /**
    * How long to wait before repeating something that has failed. It is the default of

@@ -135,6 +135,7 @@ export class BrokerFetcher {
       if (!signal.aborted) this.#lostBroker(error);
     } finally {
       connection?.close();
+      this.#partitions.settle();
       await this.#unpinFetched();
     }
   }
@@ -182,11 +183,11 @@ export class BrokerFetcher {
         maxBytes: pace.limitBytes,
         isolationLevel: config['isolation.level'],
         rack: config['client.rack'] ?? '',
-        partitions: asked.map(({ info, offset }) => ({
+        partitions: asked.map(({ info, offset, maxBytes }) => ({
           topic: info.topic,
           partition: info.partition,
           offset,
-          maxBytes: info.fetchSizeBytes,
+          maxBytes,
         })),
       }),
       {
@@ -204,6 +205,7 @@ export class BrokerFetcher {
     const throttledMs = pace.adapt({ throttleMs, tookMs: durationMs, bytes });
     if (throttleMs > 0) this.#settings.onThrottled(broker);
     const moved = await this.#accept(asked, response, signal);
+    this.#partitions.settle();
     this.#shortWaitMs = moved ? SHORT_WAIT_MS : Math.min(longestWaitMs, this.#shortWaitMs * 2);
     const tookMs = performance.now() - startedMs;
     if (throttledMs > 0) await delay(throttledMs, signal);
@@ -269,7 +271,7 @@ export class BrokerFetcher {
           moved = true;
           this.#partitions.remove(info);
           this.#settings.onPreferredReplica(info, fetched.preferredReplica);
-        } else if (this.#enqueue(info, one.offset, fetched, isCut && fetched === partitions.at(-1))) {
+        } else if (this.#enqueue(one, fetched, isCut && fetched === partitions.at(-1))) {
           moved = true;
           this.#partitions.moveToEnd(info);
         } else foundNothing(info, fetched, partitions, this.#settings.config);
@@ -302,13 +304,17 @@ export class BrokerFetcher {
   }
 
   /** Queues the fetched messages. Returns true if there were any. */
-  #enqueue(info: PartitionTopicInfo, offset: number, fetched: FetchedPartition, isCut: boolean): boolean {
+  #enqueue(asked: RequestedPartition, fetched: FetchedPartition, isCut: boolean): boolean {
     const { config, codecs } = this.#settings;
+    const { info, offset, maxBytes } = asked;
     const { records, abortedTransactions } = fetched;
     if (records.length === 0) return false;
     const scan = scanMessageSet(records, fetched.highWatermark);
     const nextOffset = Math.max(offset, scan.nextOffset);
     if (nextOffset === offset && !scan.damaged) {
+      info.memory.neededBytes = scan.needsBytes > maxBytes ? scan.needsBytes : maxBytes * 2;
+      // A fetch that was made smaller to save memory says nothing about the configured sizes.
+      if (maxBytes < info.fetchSizeBytes && !isCut) return true;
       // Not even one complete message: request more, up to the limit. A message that was too long for the connection is
       // above the limit already.
       const limitBytes = config['fetch.max.bytes'];
@@ -328,10 +334,11 @@ export class BrokerFetcher {
     info.endsInDamage = scan.damaged;
     info.fetchSizeBytes = config['fetch.message.max.bytes'];
     info.resetsInARow = 0;
-    const options = { codecs, abortedTransactions };
+    const memory = info.memory.hold(records.length);
+    const options = { codecs, abortedTransactions, memory };
     const cursor = new MessageCursor(records, offset, info.topic, info.partition, options);
     this.#fetched.push(cursor);
-    info.queue.put({ kind: 'messages', info, epoch: info.epoch, cursor, nextOffset });
+    info.queue.put({ kind: 'messages', info, epoch: info.epoch, cursor, memory, nextOffset });
     return true;
   }
 

@@ -1,10 +1,11 @@
+import type { FetchAllowance } from '../stream/memory/PartitionMemory';
 import { keyOf, type PartitionTopicInfo } from '../stream/PartitionTopicInfo';
 
 /** Which partitions a fetch leaves out: those of full streams, or also those that did not fit into the size limit. */
 export type LeftOut = 'nothing' | 'full' | 'too-much';
 
 /** A partition as it was requested. */
-export interface RequestedPartition {
+export interface RequestedPartition extends FetchAllowance {
   readonly info: PartitionTopicInfo;
   readonly epoch: number;
   readonly offset: number;
@@ -13,6 +14,8 @@ export interface RequestedPartition {
 /** The partitions of one fetcher. Those that were fetched last are at the end, so that each gets its turn. */
 export class FetchOrder {
   readonly #partitions = new Map<string, PartitionTopicInfo>();
+  /** The partitions of the current fetch. */
+  #asked: readonly RequestedPartition[] = [];
 
   get all(): PartitionTopicInfo[] {
     return [...this.#partitions.values()];
@@ -31,7 +34,7 @@ export class FetchOrder {
   }
 
   /**
-   * The partitions to request.
+   * The partitions to request. Their memory is reserved until `settle`.
    *
    * Before version 3, a fetch has no limit for all partitions together. So the client limits the sum of their sizes,
    * and every requested partition moves to the end of the queue. From version 3 on, all partitions are requested and
@@ -46,19 +49,32 @@ export class FetchOrder {
     let sizeBytes = 0;
     for (const info of this.#partitions.values()) {
       if (info.paused || info.failure !== null || info.fetchOffset === null || info.endsInDamage) continue;
-      if (!info.queue.accepts(info)) {
+      const isBehind = info.readableEnd > info.fetchOffset;
+      const allowance = info.queue.accepts(info)
+        ? info.memory.allowFetch(info.fetchSizeBytes, isBehind)
+        : null;
+      if (allowance === null) {
         leftOut = 'full';
         continue;
       }
-      sizeBytes += info.fetchSizeBytes;
+      const { maxBytes, loanBytes } = allowance;
+      sizeBytes += maxBytes;
       if (!brokerLimits && asked.length > 0 && sizeBytes > limitBytes) {
         leftOut = 'too-much';
         break;
       }
-      asked.push({ info, epoch: info.epoch, offset: info.fetchOffset });
+      asked.push({ info, epoch: info.epoch, offset: info.fetchOffset, maxBytes, loanBytes });
+      info.queue.budget.borrowedBytes += loanBytes;
     }
     if (!brokerLimits) for (const { info } of asked) this.moveToEnd(info);
+    this.#asked = asked;
     return { asked, leftOut };
+  }
+
+  /** The fetch has failed, or its chunks are counted by now. */
+  settle(): void {
+    for (const { info, loanBytes } of this.#asked) info.queue.budget.borrowedBytes -= loanBytes;
+    this.#asked = [];
   }
 
   moveToEnd(info: PartitionTopicInfo): void {

@@ -56,7 +56,12 @@ export class Metrics {
     const { owned, stalls, cluster } = consumption.view;
     const stalled = new Set(stalls.map(({ info }) => info));
     const resting = owned.filter(
-      (info) => info.isHeld || stalled.has(info) || info.failure !== null || !info.queue.accepts(info),
+      (info) =>
+        info.isHeld ||
+        stalled.has(info) ||
+        info.failure !== null ||
+        info.memory.isFull ||
+        !info.queue.accepts(info),
     );
     if (cluster === undefined || resting.length === 0) return;
     await lookUpOffsets(resting, {
@@ -107,6 +112,7 @@ export class Metrics {
       'assigned-partitions': owned.length,
       'fetch-queue-size': sumOf(chunks),
       'fetch-queue-size-max': maxOf(chunks),
+      'bytes-queued': consumption.budget.fetchedBytes + consumption.budget.inflatedBytes,
       'records-queued': sumOf(owned.map(queuedIn)),
     };
   }

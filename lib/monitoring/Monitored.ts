@@ -8,7 +8,7 @@ import type { ConnectorState } from '../types';
 export interface Monitored {
   readonly config: ResolvedConfig;
   readonly events: Events;
-  readonly consumption: Pick<Consumption, 'view' | 'streams'>;
+  readonly consumption: Pick<Consumption, 'view' | 'streams' | 'budget'>;
   readonly membership: () => Pick<GroupMembership, 'lastHeartbeatMs' | 'absentTopics' | 'findUnowned'> | null;
   readonly state: () => ConnectorState;
 }

@@ -31,6 +31,7 @@ export const METRICS = {
   'fetch-queue-size': 'Fetched chunks that wait in the queues of all streams.',
   'fetch-queue-size-max': 'Fetched chunks that wait in the fullest queue.',
   'records-queued': 'Messages that were fetched and are not processed yet.',
+  'bytes-queued': 'Fetched and decompressed bytes that all streams hold.',
 };
 
 /** The figures of a connector, with the names of the Java consumer. docs/monitoring.md explains them. */

@@ -1,7 +1,13 @@
 import type { ConnectorError } from '../errors';
 import type { MessageCursor } from '../kafka/records/MessageCursor';
 import type { MessageFields } from '../kafka/records/MessageFields';
+import { silentLogger } from '../logger';
+import { MemoryBudget } from './memory/MemoryBudget';
+import type { ChunkMemory } from './memory/PartitionMemory';
 import { ALL, type PartitionTopicInfo, type Selection } from './PartitionTopicInfo';
+
+/** For a queue without a connector. Not Infinity, which would make V8 store all sizes as floats. */
+const UNSHARED_LIMIT_BYTES = 2 ** 30;
 
 /** Reads the messages of a chunk. */
 export type Cursor = MessageFields & Pick<MessageCursor, 'advance' | 'stepBack'>;
@@ -18,6 +24,8 @@ interface ChunkBase {
 export interface MessageChunk extends ChunkBase {
   readonly kind: 'messages';
   readonly cursor: Cursor;
+  /** Missing for messages that a loop has returned. */
+  readonly memory?: ChunkMemory;
   /** The position after the chunk. */
   readonly nextOffset: number;
   /** Why the next message cannot be delivered. Set when the messages before it were delivered as a batch. */
@@ -58,6 +66,8 @@ export class BlockingQueue {
   /** The messages that were read from its chunks, and the bytes of their keys and values. */
   recordsRead = 0;
   bytesRead = 0;
+  /** Replaced by the one that all streams share, when the stream is added to a connector. */
+  budget = new MemoryBudget(UNSHARED_LIMIT_BYTES, silentLogger);
   /** Oldest first. */
   #chunks: Chunk[] = [];
   /** `queued.max.message.chunks` */
@@ -149,13 +159,13 @@ function isHeld({ kind, info }: Chunk): boolean {
  *
  * @throws ConnectorError if the message cannot be read
  */
-export function advanceBeforeEnd({
-  info,
-  cursor,
-  failure,
-}: MessageChunk): 'message' | 'end of chunk' | 'end of loop' {
+export function advanceBeforeEnd(chunk: MessageChunk): 'message' | 'end of chunk' | 'end of loop' {
+  const { info, cursor, failure } = chunk;
   if (failure !== undefined) throw failure;
-  if (!cursor.advance()) return 'end of chunk';
+  if (!cursor.advance()) {
+    chunk.memory?.release();
+    return 'end of chunk';
+  }
   if (cursor.offset < info.endOffset) {
     info.queue.count(cursor);
     return 'message';

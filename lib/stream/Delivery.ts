@@ -130,8 +130,10 @@ export class Delivery<K, V> {
     return message;
   }
 
-  /** Up to `maxMessages` messages of the next partition. */
+  /** Up to `maxMessages` messages of the next partition, or fewer if they are large. */
   takeBatch(nowMs: number, maxMessages: number): MessageBatch<K, V> | undefined {
+    const queue = this.#queue;
+    const fullAtBytes = queue.bytesRead + queue.budget.batchBytes;
     const chunk = this.#current(nowMs);
     if (chunk === undefined) return undefined;
     const { info, cursor } = chunk;
@@ -144,6 +146,7 @@ export class Delivery<K, V> {
         // A decoder may have called seek. Then the messages after this one are no longer wanted.
       } while (
         messages.length < maxMessages &&
+        queue.bytesRead < fullAtBytes &&
         chunk.epoch === info.epoch &&
         advanceBeforeEnd(chunk) === 'message'
       );

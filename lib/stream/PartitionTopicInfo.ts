@@ -1,6 +1,7 @@
 import type { ConnectorError } from '../errors';
 import type { TopicPartition } from '../types';
 import type { BlockingQueue } from './BlockingQueue';
+import { PartitionMemory } from './memory/PartitionMemory';
 
 /** Values of `endOffset`: no loop reads to the end, or the end is being looked up. */
 export const NO_END = Number.POSITIVE_INFINITY;
@@ -19,6 +20,8 @@ export class PartitionTopicInfo implements TopicPartition {
   readonly threadId: string;
   /** The queue of that thread's stream. */
   readonly queue: BlockingQueue;
+  /** Its part of `queued.max.bytes`. */
+  readonly memory: PartitionMemory;
   /** The next offset to fetch; null until `auto.offset.reset` has been looked up. */
   fetchOffset: number | null;
   /**
@@ -80,6 +83,7 @@ export class PartitionTopicInfo implements TopicPartition {
     this.partition = at.partition;
     this.threadId = threadId;
     this.queue = queue;
+    this.memory = new PartitionMemory(keyOf(at), queue.budget, () => queue.onSpace());
     this.fetchSizeBytes = fetchSizeBytes;
     this.storedOffset = this.#committedOffset = storedOffset;
     this.fetchOffset = this.deliveredOffset = this.processedOffset = storedOffset;
@@ -119,6 +123,7 @@ export class PartitionTopicInfo implements TopicPartition {
     this.epoch += 1;
     this.#stoppedEpoch = this.epoch;
     this.failure = error;
+    this.memory.releaseAll();
     this.endsInDamage = false;
   }
 
@@ -136,6 +141,7 @@ export class PartitionTopicInfo implements TopicPartition {
   restartAt(nextOffset: number): void {
     this.epoch += 1;
     this.moveTo(nextOffset);
+    this.memory.releaseAll();
   }
 
   /** Sets the application's position to `nextOffset`, whatever it was before. */
@@ -207,6 +213,7 @@ export class PartitionTopicInfo implements TopicPartition {
 
   /** Continues fetching after the last delivered message, once everything queued has been discarded. */
   discardFetched(): void {
+    this.memory.releaseAll();
     this.fetchOffset = this.deliveredOffset;
     this.endsInDamage = false;
     this.outOfRangeOffset = null;

@@ -97,8 +97,16 @@ export const FETCH_SETTINGS = {
     type: 'int',
     default: 2,
     min: 1,
-    doc: 'How many chunks to keep ready for each stream. A chunk is the data that one fetch returned for one partition. Larger values need more memory.',
+    doc: 'How many chunks to keep ready for each stream. A chunk is the data that one fetch returned for one partition. Larger values need more memory, up to `queued.max.bytes`.',
     source: 'kafka.consumer.ConsumerConfig',
+  },
+  'queued.max.bytes': {
+    type: 'int',
+    unit: 'bytes',
+    default: 268_435_456,
+    min: 1,
+    doc: 'How much memory all streams of the connector together use for fetched and decompressed messages. Near the limit, fetches and batches get smaller, and large compressed sets are decompressed several times. No stream waits for another, and a message or set above the limit is still delivered. The process needs more memory than this: see docs/memory.md.',
+    source: 'this package',
   },
   'retry.backoff.ms': {
     type: 'int',

@@ -1,6 +1,7 @@
 import { gunzipSync } from 'node:zlib';
 
 const LEAST_CHUNK_BYTES = 1024;
+/** Node keeps the last chunk of each call for a while, so chunks as large as their sets would defeat `queued.max.bytes`. */
 const MOST_CHUNK_BYTES = 1024 * 1024;
 /** The maximum compression ratio of deflate. */
 const MOST_BYTES_PER_BYTE = 1032;

@@ -1,5 +1,6 @@
 import { errorText } from '../../util/errorText';
-import { inflateSet, type Inflating } from './inflateSet';
+import { InflatedSet } from './InflatedSet';
+import type { Inflating } from './inflateSet';
 import { innerOffsetBase } from './innerSet';
 import { MessageFault } from './MessageFault';
 import type { MessageFields, MessageRun, TimestampType } from './MessageFields';
@@ -23,14 +24,14 @@ export interface Wrapper {
 export class CompressedSet implements MessageRun {
   readonly #inflating: Inflating;
   /** The decompressed set. Its entries were checked: complete, with increasing offsets. */
-  readonly #bytes: Buffer;
-  readonly #view: DataView;
+  readonly set: InflatedSet;
+  #view: DataView;
   /** Position of the next entry. */
   #at = 0;
   /** Added to the inner offsets. */
   readonly #base: number;
-  /** The message that contains this set. */
-  readonly #wrapper: Wrapper;
+  /** Of the message that contains this set. Its value would keep the response in memory. */
+  readonly #wrapper: Pick<Wrapper, 'timestamp' | 'timestampType'>;
   /** Nesting depth, starting at 1. */
   readonly #depth: number;
   /** The nested set being read, if any. */
@@ -38,16 +39,16 @@ export class CompressedSet implements MessageRun {
 
   /** Decompresses the set. Throws MessageFault if that fails or if its contents are malformed. */
   constructor(wrapper: Wrapper, inflating: Inflating, depth = 1) {
-    const { codec, magic, offset, value } = wrapper;
+    const { codec, magic, offset, value, timestamp, timestampType } = wrapper;
     const damaged = (why: string, cause?: unknown): MessageFault =>
       new MessageFault('MESSAGE_CORRUPT', why, null, offset, cause);
     if (value === null) throw damaged('a compressed set without a value');
     if (depth > MAX_DEPTH) throw damaged(`compressed sets are nested more than ${MAX_DEPTH} deep`);
-    this.#wrapper = wrapper;
+    this.#wrapper = { timestamp, timestampType };
     this.#inflating = inflating;
     this.#depth = depth;
-    this.#bytes = inflateSet(inflating, codec, magic, value, null, offset);
-    this.#view = viewOf(this.#bytes);
+    this.set = new InflatedSet(inflating, { codec, magic, firstOffset: null, lastOffset: offset }, value);
+    this.#view = viewOf(this.set.bytes);
     try {
       this.#base = innerOffsetBase(this.#view, magic, offset);
     } catch (error) {
@@ -61,13 +62,16 @@ export class CompressedSet implements MessageRun {
         if (this.#inner.next(into, from)) return true;
         this.#inner = null;
       }
-      const at = this.#at;
-      if (at === this.#bytes.length) return false;
-      const end = at + ENTRY_HEADER_BYTES + this.#view.getInt32(at + SIZE_AT);
-      const offset = this.#base + readInt64(this.#view, at);
-      this.#at = end;
+      const { set } = this;
+      if (set.lacks(this.#at + ENTRY_HEADER_BYTES)) this.#follow(set.restore());
+      if (this.#at === set.bytes.length) return false;
+      const entryBytes = ENTRY_HEADER_BYTES + this.#view.getInt32(this.#at + SIZE_AT);
+      const offset = this.#base + readInt64(this.#view, this.#at);
+      this.#at += entryBytes;
       if (offset < from) continue;
-      const codec = readMessage(this.#bytes, this.#view, at, end, offset, into);
+      if (set.lacks(this.#at)) this.#follow(set.restore());
+      if (set.needsTrim) this.#follow(set.trim(this.#at - entryBytes, this.#at));
+      const codec = readMessage(set.bytes, this.#view, this.#at - entryBytes, this.#at, offset, into);
       this.#setTime(into);
       if (codec === 0) return true;
       const { value, timestamp, timestampType } = into;
@@ -75,6 +79,13 @@ export class CompressedSet implements MessageRun {
       const wrapper = { codec, magic, offset, value, timestamp, timestampType } as const;
       this.#inner = new CompressedSet(wrapper, this.#inflating, this.#depth + 1);
     }
+  }
+
+  /** Continues in the new bytes of the set. */
+  #follow(shift: number): void {
+    const { bytes } = this.set;
+    if (bytes.length !== this.#view.byteLength) this.#view = viewOf(bytes);
+    this.#at += shift;
   }
 
   /** In format 1, the wrapper has the timestamp type and, if the broker set it, the timestamp of all messages. */

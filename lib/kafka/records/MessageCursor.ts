@@ -3,7 +3,7 @@ import { builtInCodecs, type Codecs } from '../compression/codecs';
 import { AbortedTransactions, type AbortedTransaction } from './AbortedTransactions';
 import { checkedLastOffset } from './checkRecordBatch';
 import { CompressedSet } from './CompressedSet';
-import type { Inflating } from './inflateSet';
+import type { Inflating, SetMemory } from './inflateSet';
 import { MessageFault } from './MessageFault';
 import {
   NO_HEADERS,
@@ -34,6 +34,8 @@ export interface MessageCursorOptions {
   readonly codecs?: Codecs;
   /** Transactions whose records are skipped (`isolation.level` read_committed). Default: none. */
   readonly abortedTransactions?: readonly AbortedTransaction[];
+  /** Limits how much of a decompressed set is kept. Default: all of it. */
+  readonly memory?: SetMemory;
 }
 
 const DEFAULT_MAX_INFLATED_BYTES = 128 * 1024 * 1024;
@@ -100,24 +102,28 @@ export class MessageCursor implements MessageFields {
     this.#nextOffset = fromOffset;
     this.#topic = topic;
     this.#partition = partition;
-    this.#inflating = { codecs, maxBytes: maxInflatedBytes };
+    this.#inflating = { codecs, maxBytes: maxInflatedBytes, memory: options.memory };
     this.#aborted = abortedTransactions.length === 0 ? null : new AbortedTransactions(abortedTransactions);
   }
 
   /**
-   * Copies the unread bytes, so that a small remainder does not keep the whole response in memory. An entry that is being read is
-   * opened again; the messages already delivered are below the next offset. Clears the fields.
+   * Copies the unread bytes, so that a small remainder does not keep the whole response in memory. An uncompressed entry that is
+   * being read is opened again; the messages already delivered are below the next offset. May clear the fields.
    */
   unpin(): void {
     if (this.#bytes.length * 2 >= this.#bytes.buffer.byteLength) return;
     const at = this.#run === null ? this.#at : this.#entryAt;
     this.#bytes = Buffer.from(this.#bytes.subarray(at));
     this.#view = viewOf(this.#bytes);
+    if (this.#run?.set) {
+      this.#at -= at;
+      this.#entryAt = 0;
+      this.#run.set.moveTo(this.#bytes.subarray(0, this.#at));
+      return;
+    }
     this.#at = 0;
     if (this.#run !== null) this.#lastOffset = this.#lastOffsetBefore;
-    this.#run = null;
-    this.key = this.value = null;
-    this.headers = NO_HEADERS;
+    this.#closeRun();
   }
 
   /** Moves to the next message and fills in the fields. Returns false at the end or at a truncated last entry. */
@@ -142,7 +148,7 @@ export class MessageCursor implements MessageFields {
     for (;;) {
       if (this.#run !== null) {
         if (this.#run.next(this, this.#nextOffset)) break;
-        this.#run = null;
+        this.#closeRun();
       }
       const view = this.#view;
       const at = this.#at;
@@ -166,6 +172,13 @@ export class MessageCursor implements MessageFields {
     }
     this.#nextOffset = this.offset + 1;
     return true;
+  }
+
+  /** Clears the fields, too, because their views would keep the entry in memory. */
+  #closeRun(): void {
+    this.#run = null;
+    this.key = this.value = null;
+    this.headers = NO_HEADERS;
   }
 
   /** Whether an entry in format 0 or 1 is below the next offset. */

@@ -1,3 +1,5 @@
+import type { InflatedSet } from './InflatedSet';
+
 /** The fields of one message. Readers reuse this object, so only the views are created for each message. */
 export interface MessageFields {
   offset: number;
@@ -24,6 +26,8 @@ export const NO_HEADERS: readonly MessageHeader[] = Object.freeze([]);
 
 /** The messages in one entry of a fetched set: a compressed set or a record batch. */
 export interface MessageRun {
+  /** Null if the entry is not compressed. */
+  readonly set: InflatedSet | null;
   /**
    * Fills in the next message at or after offset `from`. Returns false after the last one.
    * Messages below `from` are skipped without a check. Throws {@link MessageFault}.

@@ -1,3 +1,4 @@
+import type { InflatedSet } from './InflatedSet';
 import { MessageFault } from './MessageFault';
 import { NO_HEADERS, type MessageFields, type MessageHeader, type MessageRun } from './MessageFields';
 
@@ -15,6 +16,7 @@ const LEAST_HEADER_BYTES = 2;
 const SEVEN_BITS = 0x7f;
 const MORE_BIT = 0x80;
 /** A 32-bit varint has at most 5 bytes, a 64-bit one 10. The last byte holds only the remaining bits. */
+const MOST_BYTES_32 = 5;
 const LAST_SHIFT_32 = 28;
 const LAST_BITS_32 = 0x0f;
 const LAST_POWER_64 = 63;
@@ -25,11 +27,13 @@ const LAST_BITS_64 = 1;
  * delta, offset delta, key length, key, value length, value, number of headers, and headers. All other numbers are varints.
  */
 export class RecordReader implements MessageRun {
-  readonly #bytes: Buffer;
+  #bytes: Buffer;
+  /** Where the bytes come from, if the batch is compressed. They may then end before the records do. */
+  readonly set: InflatedSet | null;
   readonly #base: RecordBase;
   /** Position of the next byte, and the end of the records. */
   #at: number;
-  readonly #end: number;
+  #end: number;
   /** Number of records left. */
   #left: number;
   /** Offset of the last record read, including skipped ones. */
@@ -37,7 +41,15 @@ export class RecordReader implements MessageRun {
   /** True inside a record whose offset and end are known, so that later records can be read even if this one is malformed. */
   #isInside = false;
 
-  constructor(bytes: Buffer, start: number, end: number, count: number, base: RecordBase) {
+  constructor(
+    bytes: Buffer,
+    start: number,
+    end: number,
+    count: number,
+    base: RecordBase,
+    set: InflatedSet | null = null,
+  ) {
+    this.set = set;
     this.#bytes = bytes;
     this.#base = base;
     this.#at = start;
@@ -51,8 +63,11 @@ export class RecordReader implements MessageRun {
 
   /** Fills in the next record at or after offset `from`. Returns false after the last one. */
   next(into: MessageFields, from: number): boolean {
+    const { set } = this;
     while (this.#left > 0) {
+      if (set?.lacks(this.#at + MOST_BYTES_32)) this.#follow(set, set.restore());
       const lengthBytes = this.#varint(this.#end);
+      if (set?.lacks(this.#at + lengthBytes)) this.#follow(set, set.restore());
       const end = this.#at + lengthBytes;
       // The last record must end exactly where the records end.
       if (lengthBytes < 0 || end > this.#end || (this.#left === 1 && end !== this.#end)) {
@@ -72,12 +87,21 @@ export class RecordReader implements MessageRun {
       this.#left -= 1;
       this.#offset = offset;
       if (offset >= from) {
-        this.#read(into, end, offset, timestampDelta);
+        const shift = set?.needsTrim ? this.#follow(set, set.trim(this.#at, end)) : 0;
+        this.#read(into, end + shift, offset, timestampDelta);
         return true;
       }
       this.#at = end;
     }
     return false;
+  }
+
+  /** Continues in the new bytes of the set. Returns the shift. */
+  #follow({ bytes }: InflatedSet, shift: number): number {
+    this.#bytes = bytes;
+    this.#at += shift;
+    this.#end += shift;
+    return shift;
   }
 
   #read(into: MessageFields, end: number, offset: number, timestampDelta: number): void {

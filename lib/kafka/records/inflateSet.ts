@@ -3,21 +3,35 @@ import { OwnCodecError } from '../compression/ownCodec';
 import { errorText } from '../../util/errorText';
 import { MessageFault } from './MessageFault';
 
+/** The memory for the set that one cursor is reading. */
+export interface SetMemory {
+  /** How many bytes the cursor may keep, in place of those that it has now. */
+  allowedBytes(): number;
+  keep(bytes: number, setBytes: number): void;
+}
+
+/** What the entry of a compressed set says about it. */
+export interface SetHeader {
+  readonly codec: number;
+  readonly magic: 0 | 1 | 2;
+  readonly firstOffset: number | null;
+  readonly lastOffset: number;
+}
+
 /** How to decompress sets. */
 export interface Inflating {
   readonly codecs: Codecs;
   /** Maximum decompressed size of one set. */
   readonly maxBytes: number;
+  /** Without it, sets are kept whole. */
+  readonly memory?: SetMemory | undefined;
 }
 
 /** Decompresses a set. If that fails, the messages from `firstOffset` to `lastOffset` are lost. */
 export function inflateSet(
   { codecs, maxBytes }: Inflating,
-  codec: number,
-  magic: 0 | 1 | 2,
+  { codec, magic, firstOffset, lastOffset }: SetHeader,
   compressed: Buffer,
-  firstOffset: number | null,
-  lastOffset: number,
 ): Buffer {
   const inflate = inflaterOf(codecs, codec, magic);
   const fault = (code: MessageFault['code'], why: string, cause?: unknown): MessageFault =>

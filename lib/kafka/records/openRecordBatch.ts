@@ -1,5 +1,6 @@
 import type { AbortedTransactions } from './AbortedTransactions';
-import { inflateSet, type Inflating } from './inflateSet';
+import { InflatedSet } from './InflatedSet';
+import type { Inflating } from './inflateSet';
 import { emptyFields } from './MessageFields';
 import { APPEND_TIME_BIT, CODEC_BITS, readInt64 } from './messageFormat';
 import {
@@ -50,8 +51,9 @@ export function openRecordBatch(
   const codec = attributes & CODEC_BITS;
   const open = (): RecordReader => {
     if (codec === 0) return new RecordReader(bytes, recordsAt, end, count, base);
-    const inflated = inflateSet(inflating, codec, 2, bytes.subarray(recordsAt, end), firstOffset, lastOffset);
-    return new RecordReader(inflated, 0, inflated.length, count, base);
+    const header = { codec, magic: 2, firstOffset, lastOffset } as const;
+    const set = new InflatedSet(inflating, header, bytes.subarray(recordsAt, end));
+    return new RecordReader(set.bytes, 0, set.bytes.length, count, base, set);
   };
   if ((attributes & CONTROL_BIT) !== 0) {
     // This also applies below `from`; otherwise later batches would count as part of its transaction.

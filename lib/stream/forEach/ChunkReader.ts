@@ -4,6 +4,7 @@ import { advanceBeforeEnd, type Chunk, type MessageChunk } from '../BlockingQueu
 import { MessageDecoder } from '../decoders';
 import type { PartitionTopicInfo } from '../PartitionTopicInfo';
 import { ReplayCursor } from '../ReplayCursor';
+import type { Schedule } from './plans';
 
 /** One is read while the next one is fetched. */
 const MOST_CHUNKS = 2;
@@ -39,7 +40,7 @@ export class ChunkReader {
    *   after them, and would skip unfinished messages.
    * @throws ConnectorError if the partition cannot be read
    */
-  read(maxMessages: number, isIdle: boolean): Message[] | undefined {
+  read(schedule: Schedule, isIdle: boolean): Message[] | undefined {
     const { info } = this;
     for (;;) {
       const chunk = this.#chunks[0];
@@ -51,7 +52,7 @@ export class ChunkReader {
       if (info.isHeld) return undefined;
       if (chunk.kind === 'messages') {
         if (this.nextOffset !== null && this.nextOffset >= info.endOffset) return undefined;
-        const messages = this.#readFrom(chunk, maxMessages);
+        const messages = this.#readFrom(chunk, schedule);
         if (messages !== undefined) return messages;
       } else if (!isIdle) return undefined;
       else if (chunk.kind === 'reset') {
@@ -73,7 +74,9 @@ export class ChunkReader {
     info.queue.putBack({ kind: 'messages', info, epoch, cursor: new ReplayCursor(unfinished), nextOffset });
   }
 
-  #readFrom(chunk: MessageChunk, maxMessages: number): Message[] | undefined {
+  #readFrom(chunk: MessageChunk, { maxMessages, concurrency }: Schedule): Message[] | undefined {
+    const { queue } = this.info;
+    const bytesBefore = queue.bytesRead;
     let messages: Message[] | undefined;
     try {
       for (;;) {
@@ -90,6 +93,7 @@ export class ChunkReader {
         if (messages === undefined) messages = [message];
         else messages.push(message);
         if (messages.length === maxMessages) return messages;
+        if ((queue.bytesRead - bytesBefore) * concurrency >= queue.budget.batchBytes) return messages;
       }
     } catch (error) {
       this.#chunks[0] = {

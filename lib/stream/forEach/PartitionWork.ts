@@ -164,7 +164,7 @@ export class PartitionWork {
 
   #read(): Task | undefined {
     while (!this.isFull) {
-      const messages = this.#reader.read(this.#schedule.maxMessages, this.#oldest === null);
+      const messages = this.#reader.read(this.#schedule, this.#oldest === null);
       if (messages === undefined) break;
       const key = this.#keys === null ? '' : (messages[0]?.key?.toString('latin1') ?? '');
       const task = new Task(messages, this.#nextIndex++, key);

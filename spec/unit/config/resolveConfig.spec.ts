@@ -48,6 +48,7 @@ describe('resolveConfig', () => {
         'isolation.level': 'read_uncommitted',
         'client.rack': undefined,
         'queued.max.message.chunks': 2,
+        'queued.max.bytes': 268_435_456,
         'retry.backoff.ms': 100,
         'refresh.leader.backoff.ms': 200,
         'consumer.timeout.ms': -1,

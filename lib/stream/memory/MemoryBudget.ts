@@ -1,0 +1,74 @@
+import type { Logger } from '../../logger';
+
+/* The limit has three parts. */
+/** For fetched bytes, in equal shares per partition. No partition can use up the share of another. */
+const SHARES = 1 / 4;
+/** For the batches that the application is working on, in equal shares per stream. */
+const BATCHES = 1 / 8;
+/** For decompressed sets, and for fetched bytes beyond the shares. */
+const POOL = 1 - SHARES - BATCHES;
+
+/** Fetches borrow no more of the limit than this, so that most of the pool is left for decompressed sets. */
+const LOANS = 1 / 4;
+/** One set gets only a part of the free pool, as if this many were about to be opened. */
+const EXPECTED_SETS = 8;
+
+/**
+ * Divides `queued.max.bytes` among the partitions of a connector. When memory is short, fetches, batches and the kept
+ * parts of decompressed sets get smaller. Nothing ever waits for memory that another partition holds.
+ */
+export class MemoryBudget {
+  /** In the chunks of all partitions. */
+  fetchedBytes = 0;
+  /** Fetched or requested beyond the shares. */
+  borrowedBytes = 0;
+  inflatedBytes = 0;
+  /** For the keys and values in the batches that one stream is working on. */
+  batchBytes: number;
+  readonly #limitBytes: number;
+  readonly #logger: Logger;
+  #partitionCount = 1;
+  #hasWarned = false;
+
+  constructor(limitBytes: number, logger: Logger) {
+    this.#limitBytes = limitBytes;
+    this.#logger = logger;
+    this.batchBytes = Math.ceil(limitBytes * BATCHES);
+  }
+
+  /** Sets the partitions that are being read. */
+  divideAmong(partitions: readonly { readonly queue: object }[]): void {
+    this.#partitionCount = Math.max(1, partitions.length);
+    const streamCount = Math.max(1, new Set(partitions.map(({ queue }) => queue)).size);
+    this.batchBytes = Math.ceil((this.#limitBytes * BATCHES) / streamCount);
+  }
+
+  /** The fetched bytes that each partition may always hold. */
+  get shareBytes(): number {
+    return Math.floor((this.#limitBytes * SHARES) / this.#partitionCount);
+  }
+
+  /** What a fetch may borrow now. */
+  get loanBytes(): number {
+    return Math.floor(Math.max(0, Math.min(this.#freeBytes, this.#limitBytes * LOANS - this.borrowedBytes)));
+  }
+
+  /** How much of a decompressed set may be kept by a cursor that gives up these bytes for it. */
+  setBytesFor(freedBytes: number): number {
+    return Math.max(0, this.#freeBytes + freedBytes) / Math.min(EXPECTED_SETS, this.#partitionCount);
+  }
+
+  warnOfParts(partitionName: string, setBytes: number): void {
+    if (this.#hasWarned) return;
+    this.#hasWarned = true;
+    this.#logger.warn(
+      `a compressed set of ${partitionName} has ${setBytes} bytes when decompressed, more than its part of ` +
+        `queued.max.bytes (${this.#limitBytes}). Such sets are decompressed several times, which takes longer. ` +
+        'Raise that setting, or let the producers write smaller batches',
+    );
+  }
+
+  get #freeBytes(): number {
+    return this.#limitBytes * POOL - this.borrowedBytes - this.inflatedBytes;
+  }
+}

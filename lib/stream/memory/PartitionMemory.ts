@@ -1,0 +1,102 @@
+import type { SetMemory } from '../../kafka/records/inflateSet';
+import type { MemoryBudget } from './MemoryBudget';
+
+/** Smaller fetches would consist mostly of their headers. */
+const LEAST_FETCH_BYTES = 1024;
+
+/** What one chunk holds. */
+export interface ChunkMemory extends SetMemory {
+  /** The chunk has been read to its end. */
+  release(): void;
+}
+
+/** What a fetch may request for one partition. */
+export interface FetchAllowance {
+  readonly maxBytes: number;
+  /** The part of it that exceeds the partition's share. */
+  readonly loanBytes: number;
+}
+
+interface Holding {
+  readonly fetchedBytes: number;
+  inflatedBytes: number;
+}
+
+/** Counts the bytes in the chunks of one partition, and decides how much more may be fetched. */
+export class PartitionMemory {
+  /** A smaller fetch would not contain the next message; 0 unless one was too small. */
+  neededBytes = 0;
+  /** Whether nothing is fetched until one of its chunks has been read. */
+  isFull = false;
+  readonly #name: string;
+  readonly #budget: MemoryBudget;
+  readonly #onSpace: () => void;
+  readonly #holdings = new Set<Holding>();
+  #fetchedBytes = 0;
+  #borrowedBytes = 0;
+
+  constructor(name: string, budget: MemoryBudget, onSpace: () => void) {
+    this.#name = name;
+    this.#budget = budget;
+    this.#onSpace = onSpace;
+  }
+
+  /**
+   * Null if the partition must be read first, which is never the case for one without chunks.
+   *
+   * @param isBehind - whether the broker has messages. Otherwise a loan would lie unused while the fetch waits.
+   */
+  allowFetch(wantedBytes: number, isBehind: boolean): FetchAllowance | null {
+    const { shareBytes, loanBytes } = this.#budget;
+    const ownBytes = Math.max(0, shareBytes - this.#fetchedBytes);
+    const freeBytes = ownBytes + (isBehind ? loanBytes : 0);
+    const leastBytes = Math.min(wantedBytes, Math.max(this.neededBytes, shareBytes >> 1, LEAST_FETCH_BYTES));
+    this.isFull = freeBytes < leastBytes && this.#holdings.size > 0;
+    if (this.isFull) return null;
+    const maxBytes = Math.max(leastBytes, Math.min(wantedBytes, freeBytes));
+    return { maxBytes, loanBytes: Math.max(0, maxBytes - ownBytes) };
+  }
+
+  /** Counts a new chunk. */
+  hold(fetchedBytes: number): ChunkMemory {
+    const budget = this.#budget;
+    const holding: Holding = { fetchedBytes, inflatedBytes: 0 };
+    this.neededBytes = 0;
+    this.#holdings.add(holding);
+    this.#addFetched(fetchedBytes);
+    return {
+      allowedBytes: () => budget.setBytesFor(holding.inflatedBytes),
+      keep: (bytes, setBytes) => {
+        if (!this.#holdings.has(holding)) return;
+        budget.inflatedBytes += bytes - holding.inflatedBytes;
+        holding.inflatedBytes = bytes;
+        if (bytes < setBytes) budget.warnOfParts(this.#name, setBytes);
+      },
+      release: () => this.#release(holding),
+    };
+  }
+
+  /** None of its chunks will be read any more. */
+  releaseAll(): void {
+    this.neededBytes = 0;
+    for (const holding of this.#holdings) this.#release(holding);
+  }
+
+  #release(holding: Holding): void {
+    if (!this.#holdings.delete(holding)) return;
+    this.#budget.inflatedBytes -= holding.inflatedBytes;
+    this.#addFetched(-holding.fetchedBytes);
+    if (!this.isFull) return;
+    this.isFull = false;
+    this.#onSpace();
+  }
+
+  #addFetched(bytes: number): void {
+    const budget = this.#budget;
+    this.#fetchedBytes += bytes;
+    budget.fetchedBytes += bytes;
+    const borrowedBytes = Math.max(0, this.#fetchedBytes - budget.shareBytes);
+    budget.borrowedBytes += borrowedBytes - this.#borrowedBytes;
+    this.#borrowedBytes = borrowedBytes;
+  }
+}
