@@ -34,6 +34,10 @@ export class InflatedSet {
     this.#compressed = entry.subarray(entry.length - this.#compressed.length);
   }
 
+  get isPart(): boolean {
+    return this.#hasMore || this.#start > 0;
+  }
+
   /** Whether reading up to this position needs `restore`. */
   lacks(end: number): boolean {
     return this.#hasMore && end > this.bytes.length;

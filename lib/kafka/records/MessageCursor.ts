@@ -6,6 +6,7 @@ import { CompressedSet } from './CompressedSet';
 import type { Inflating, SetMemory } from './inflateSet';
 import { MessageFault } from './MessageFault';
 import {
+  detach,
   NO_HEADERS,
   type MessageFields,
   type MessageHeader,
@@ -147,7 +148,11 @@ export class MessageCursor implements MessageFields {
   #advance(): boolean {
     for (;;) {
       if (this.#run !== null) {
-        if (this.#run.next(this, this.#nextOffset)) break;
+        if (this.#run.next(this, this.#nextOffset)) {
+          // V8 may keep an old message of a loop alive. A view would then keep a part that is no longer counted.
+          if (this.#run.set?.isPart) detach(this);
+          break;
+        }
         this.#closeRun();
       }
       const view = this.#view;

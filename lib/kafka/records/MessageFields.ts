@@ -35,6 +35,19 @@ export interface MessageRun {
   next(into: MessageFields, from: number): boolean;
 }
 
+/** Replaces the views by copies, which keep nothing else in memory. */
+export function detach<Fields extends MessageFields>(fields: Fields): Fields {
+  fields.key = copyOf(fields.key);
+  fields.value = copyOf(fields.value);
+  if (fields.headers.length > 0)
+    fields.headers = fields.headers.map(({ key, value }) => ({ key, value: copyOf(value) }));
+  return fields;
+}
+
+function copyOf(bytes: Buffer | null): Buffer | null {
+  return bytes === null ? null : Buffer.from(bytes);
+}
+
 export function emptyFields(): MessageFields {
   return { offset: -1, key: null, value: null, timestamp: null, timestampType: null, headers: NO_HEADERS };
 }

@@ -1,4 +1,4 @@
-import type { Message } from '../../types';
+import { detach } from '../../kafka/records/MessageFields';
 import { takeBelow, type Task } from './Task';
 
 /** A partition is not read further while this many bytes wait for their keys. */
@@ -23,7 +23,7 @@ export class KeyOrder {
       this.#waiting.set(task.key, []);
       return true;
     }
-    task.messages = task.messages.map(copyOf); // a view would keep its whole response in memory
+    task.messages = task.messages.map((message) => detach({ ...message })); // a view would keep its whole response in memory
     this.#waitingBytes += bytesOf(task);
     waiting.push(task);
     return false;
@@ -49,12 +49,6 @@ export class KeyOrder {
     this.#waitingBytes = 0;
     for (const { key } of running) this.#waiting.set(key, []);
   }
-}
-
-function copyOf(message: Message): Message {
-  const copy = (bytes: Buffer | null): Buffer | null => (bytes === null ? null : Buffer.from(bytes));
-  const headers = message.headers.map(({ key, value }) => ({ key, value: copy(value) }));
-  return { ...message, key: copy(message.key), value: copy(message.value), headers };
 }
 
 function bytesOf({ messages }: Task): number {

@@ -70,12 +70,12 @@ describe.each([0, 1, 2] as const)('a compressed set of format %d', (magic) => {
     expect(gzip).toHaveBeenCalledTimes(1);
   });
 
-  it('is decompressed at most 16 times without any memory, and no message refers to all of it', () => {
+  it('is decompressed at most 16 times without any memory, and no message keeps a part in memory', () => {
     const { cursor, gzip } = open(large, 0, 0);
     const sizes: number[] = [];
     while (cursor.advance()) sizes.push(cursor.value?.buffer.byteLength ?? Infinity);
     expect(sizes).toHaveLength(200);
-    expect(Math.max(...sizes)).toBeLessThan(100_000);
+    expect(Math.max(...sizes)).toBeLessThanOrEqual(Buffer.poolSize);
     expect(gzip.mock.calls.length).toBeLessThanOrEqual(16);
   });
 
