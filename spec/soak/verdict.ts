@@ -1,0 +1,43 @@
+import { inMib, MIB, type Figures } from './figures';
+
+/** In this first part of a run, code is still being compiled and heaps find their size. */
+const WARM_UP = 1 / 6;
+
+/** How much a figure may rise. Queues fill and empty, and requests come and go, so no two samples are equal. */
+const TOLERANCES: Readonly<Record<keyof Figures, { readonly mib: number } | { readonly count: number }>> = {
+  resident: { mib: 32 },
+  heap: { mib: 1.5 },
+  buffers: { mib: 16 },
+  queued: { mib: 16 },
+  sockets: { count: 2 },
+  listeners: { count: 10 },
+  timers: { count: 4 },
+};
+
+export interface Trend {
+  readonly figure: keyof Figures;
+  readonly hasGrown: boolean;
+  readonly text: string;
+}
+
+/** Compares the medians of the first and the last third of the samples after the warm-up. */
+export function trendsOf(samples: readonly Figures[]): Trend[] {
+  const settled = samples.slice(Math.ceil(samples.length * WARM_UP));
+  const third = Math.floor(settled.length / 3);
+  if (third === 0) throw new Error(`${samples.length} samples are too few for a verdict`);
+  return (Object.keys(TOLERANCES) as (keyof Figures)[]).map((figure) => {
+    const values = settled.map((sample) => sample[figure]);
+    const [early, late] = [medianOf(values.slice(0, third)), medianOf(values.slice(-third))];
+    const tolerance = TOLERANCES[figure];
+    const isMemory = 'mib' in tolerance;
+    return {
+      figure,
+      hasGrown: late - early > (isMemory ? tolerance.mib * MIB : tolerance.count),
+      text: `${figure} ${isMemory ? `${inMib(early)} -> ${inMib(late)} MiB` : `${early} -> ${late}`}`,
+    };
+  });
+}
+
+function medianOf(values: number[]): number {
+  return values.sort((a, b) => a - b)[values.length >> 1] as number;
+}
