@@ -49,11 +49,12 @@ export class MeasuredMember implements AsyncDisposable {
   }
 
   until(description: string, isReached: (progress: Progress) => boolean): Promise<Progress> {
-    return waitFor(() => this.progress().then((progress) => isReached(progress) && progress), {
+    let last: Progress | undefined;
+    return waitFor(() => this.progress().then((progress) => isReached((last = progress)) && progress), {
       description: `${description} (${this.plan.name})`,
       timeoutMs: LIMIT_MS,
       intervalMs: 200,
-      details: () => this.#process.logTail(),
+      details: () => `${JSON.stringify(last)}\n${this.#process.logTail()}`,
     });
   }
 

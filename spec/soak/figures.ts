@@ -1,3 +1,5 @@
+import type { Health } from '../../lib';
+
 export const MIB = 1024 * 1024;
 
 /** What must not grow in a process. Memory is in bytes, after a garbage collection. */
@@ -15,6 +17,8 @@ export interface Figures {
 /** What a member reports at any time, without a garbage collection. Counts are since its start. */
 export interface Progress {
   readonly isRunning: boolean;
+  /** Says why a member has stopped. */
+  readonly health: Health;
   readonly sessionId: string;
   readonly lostSessions: number;
   readonly openedSockets: number;

@@ -10,6 +10,7 @@ import {
   type ConnectorSettings,
   type KafkaStream,
   type Message,
+  type TopicPartition,
 } from '../../lib';
 import type { Figures, Progress } from './figures';
 import { ResourceCounts } from './ResourceCounts';
@@ -25,6 +26,7 @@ export interface MemberJob {
 
 /** A timer for each message would cost more than reading it. */
 const LEAST_PAUSE_MS = 50;
+const REWIND_MS = 1000;
 
 const job = JSON.parse(process.argv[2] ?? '') as MemberJob;
 const resources = new ResourceCounts();
@@ -50,15 +52,13 @@ async function read(stream: KafkaStream): Promise<void> {
       await delay(owedMs);
       owedMs = 0;
     }
-    const last = messages.at(-1);
-    if (last !== undefined && last.offset + 1 === last.highWatermark) void rewind(last);
   };
   if (job.loop === 'forEach') await stream.forEach((message) => work([message]));
   else if (job.loop === 'batches') for await (const { messages } of stream.batches()) await work(messages);
   else for await (const message of stream) await work([message]);
 }
 
-async function rewind({ topic, partition }: Message): Promise<void> {
+async function rewind({ topic, partition }: TopicPartition): Promise<void> {
   try {
     await connector.seek({ topic, partition, nextOffset: 0 });
   } catch (error) {
@@ -71,6 +71,7 @@ function progress(): Progress {
   const { user, system } = process.cpuUsage(startCpu);
   return {
     isRunning: connector.state === 'running',
+    health: connector.health(),
     sessionId,
     lostSessions,
     openedSockets: resources.openedSockets,
@@ -103,6 +104,11 @@ async function respond(command: string): Promise<void> {
 
 connector.on('session:connected', (session) => (sessionId = session.sessionId));
 connector.on('session:lost', () => (lostSessions += 1));
+// Not at the last message, because a rebalance may just then move the partition to another member.
+setInterval(() => {
+  for (const at of connector.ownedPartitions()) if (at.nextOffset > 0 && at.nextOffset === at.highWatermark) void rewind(at);
+}, REWIND_MS);
+connector.on('rebalance:failed', ({ error }) => console.error(`A rebalance has failed: ${error.message}`));
 commands.on('line', (command) => void respond(command));
 void ended.then(() => process.exit());
 void connector

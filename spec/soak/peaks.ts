@@ -4,23 +4,25 @@ import { inMib, MIB } from './figures';
 import { MeasuredMember } from './MeasuredMember';
 import { COMPRESSED, createCompressedTopic } from './topics';
 
-const LIMITS_MIB = [64, 256, 2047];
 const LOOPS = ['for await', 'batches', 'forEach'] as const;
 const { name: topic, partitions: streams, setBytes } = COMPRESSED;
-const SPEEDS = [
-  { speed: 'stuck', bytes: 0 },
-  { speed: 1_000_000, bytes: (streams * setBytes) / 8 },
-  { speed: 'full', bytes: streams * setBytes },
+/** Each speed, with the bytes after which its cases end. */
+const STUCK = { speed: 'stuck', bytes: 0 } as const;
+const SLOW = { speed: 1_000_000, bytes: (streams * setBytes) / 8 } as const;
+const FULL = { speed: 'full', bytes: streams * setBytes } as const;
+/** Limits are in MiB. */
+const CASES = [
+...[STUCK, SLOW].flatMap((speed) => LOOPS.map((loop) => ({ ...speed, loop, limit: 256 }))),
+{ ...SLOW, loop: 'batches', limit: 64 },
+{ ...FULL, loop: 'batches', limit: 2047 },
+{ ...FULL, loop: 'batches', limit: 256 },
 ] as const;
 
 async function main(): Promise<void> {
   await using cluster = await EmbeddedCluster.start();
   createCompressedTopic(cluster, setBytes);
   console.log('Memory in MiB.\nlimit\tspeed\tstart\tpeak\tbuffers\tCPU s\tloop');
-  const cases = LIMITS_MIB.flatMap((limit) =>
-    SPEEDS.flatMap((one) => LOOPS.map((loop) => ({ ...one, limit, loop }))),
-  );
-  for (const [index, { limit, speed, bytes, loop }] of cases.entries()) {
+  for (const [index, { limit, speed, bytes, loop }] of CASES.entries()) {
     const name = `case-${index}`;
     await using member = new MeasuredMember(cluster, {
       name,
