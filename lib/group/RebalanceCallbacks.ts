@@ -62,7 +62,9 @@ export class RebalanceCallbacks {
     );
   }
 
-  async #call(name: string, call: () => unknown): Promise<void> {
+  async #call(name: keyof ConsumerRebalanceListener, call: () => unknown): Promise<void> {
+    // An AsyncLocalStorage installs hooks for all promises of the process.
+    if (this.#listener[name] === undefined) return;
     const finished = new AbortController();
     const work = (async (): Promise<void> => {
       await this.#context.run(true, call);
