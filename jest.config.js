@@ -1,8 +1,17 @@
 /**
- * Unit and package need nothing but Node. Integration runs on the embedded cluster, or with CLUSTERS=real on real ones. The
- * others start real clusters, members or clients of the JVM (Java and Maven).
+ * Unit and package need nothing but Node. Integration runs on the embedded cluster, or with CLUSTERS=real on real ones. Schedules
+ * has a file for each kind. The others start real clusters, members or clients of the JVM (Java and Maven).
  */
-const PROJECTS = ['unit', 'package', 'integration', 'real', 'interop', 'differential', 'clients'];
+const PROJECTS = [
+  'unit',
+  'package',
+  'integration',
+  'real',
+  'interop',
+  'differential',
+  'clients',
+  'schedules',
+];
 
 /**
  * Only ends what hangs: a machine that is busy with others takes many times as long as a quiet one, and the first run on a

@@ -20,6 +20,8 @@ const NEEDS_OF_FILES: Readonly<Record<string, Requirement>> = {
   'clients/coordinatorKcat.spec.ts': 'kcat',
   'clients/kafkajs.spec.ts': 'node',
   'clients/kcat.spec.ts': 'kcat',
+  'schedules/defects.spec.ts': 'node',
+  'schedules/embedded.spec.ts': 'node',
 };
 /** The end of the names of slow spec files, which run only with `--full`. */
 const ONLY_IN_FULL = '.full.spec.ts';

@@ -2,7 +2,16 @@ import { readdir } from 'node:fs/promises';
 import path from 'node:path';
 
 /** In the order in which they run: the fastest and most informative come first. */
-const PROJECTS = ['unit', 'package', 'integration', 'real', 'interop', 'differential', 'clients'];
+const PROJECTS = [
+  'unit',
+  'package',
+  'schedules',
+  'integration',
+  'real',
+  'interop',
+  'differential',
+  'clients',
+];
 
 const SPEC = path.resolve(__dirname, '..');
 

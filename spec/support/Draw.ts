@@ -13,7 +13,17 @@ export class Draw {
     return Math.floor(this.#random() * below);
   }
 
-  one<T>(items: readonly T[]): T {
+  /** From `least` to `most`. */
+  between(least: number, most: number): number {
+    return least + this.number(most - least + 1);
+  }
+
+  /** True with this probability. */
+  chance(share: number): boolean {
+    return this.#random() < share;
+  }
+
+  one<const T>(items: readonly T[]): T {
     const item = items[this.number(items.length)];
     if (item === undefined) throw new RangeError('The list is empty');
     return item;

@@ -85,6 +85,11 @@ export class ByteReader {
     return this.#buffer.toString('utf8', start, this.#position);
   }
 
+  bytes(): Buffer {
+    const start = this.#advance(Math.max(this.int32(), 0));
+    return this.#buffer.subarray(start, this.#position);
+  }
+
   array<T>(read: () => T): T[] {
     return Array.from({ length: Math.max(this.int32(), 0) }, read);
   }

@@ -1,0 +1,132 @@
+import type { Fault, GroupPlan, MemberPlan } from '../plan/Schedule';
+
+/** What a member's application sees. Partitions are named "topic/number". */
+export type MemberFact =
+  | { readonly type: 'started'; readonly order: MemberPlan['order'] }
+  | { readonly type: 'session'; readonly id: string }
+  | { readonly type: 'assigned'; readonly partitions: readonly string[] }
+  | {
+      readonly type: 'delivered';
+      readonly partition: string;
+      readonly offset: number;
+      readonly key: string;
+      readonly value: string;
+    }
+  | {
+      readonly type: 'processed';
+      readonly partition: string;
+      readonly offset: number;
+      readonly deliveredMs: number;
+    }
+  /** A rebalance has stopped the streams and waited for their work. */
+  | { readonly type: 'drained'; readonly sinceMs: number }
+  | { readonly type: 'released' }
+  | { readonly type: 'lost' }
+  /** The member has logged that the commit before a release has failed. */
+  | { readonly type: 'not committed' }
+  /** An attempt to rebalance has failed because partitions still had another owner. */
+  | { readonly type: 'claim refused'; readonly sinceMs: number }
+  | { readonly type: 'leaving' }
+  | { readonly type: 'left' }
+  | { readonly type: 'leftover'; readonly what: string }
+  /** An unhandled rejection or exception, a warning of Node, or a loop that has ended by itself. */
+  | { readonly type: 'crash'; readonly text: string }
+  /** Only for the reader of a trace. */
+  | { readonly type: 'log'; readonly text: string };
+
+/** What is seen on the network between a member and the servers. Recorded when the server responds or hangs up. */
+export type WireFact =
+  | {
+      readonly type: 'commit';
+      readonly store: 'zookeeper' | 'kafka';
+      readonly partition: string;
+      readonly offset: number;
+      /** When the request left the member, and when it reached the server. */
+      readonly sentMs: number;
+      readonly arrivedMs: number;
+      /** The member's connection was gone before the server responded. */
+      readonly isAbandoned: boolean;
+      readonly outcome: 'stored' | 'refused' | 'unknown';
+    }
+  | { readonly type: 'owner node'; readonly partition: string; readonly change: 'created' | 'deleted' };
+
+/** The group as its servers describe it, some time after a message was written to each partition. */
+export interface Survey {
+  readonly type: 'survey';
+  /** The members that run, and those that the servers know. */
+  readonly live: readonly string[];
+  readonly registered: readonly string[];
+  /** Each partition that a live member subscribes to, with the offset of that message. */
+  readonly partitions: readonly {
+    readonly partition: string;
+    readonly probe: number;
+    readonly owners: readonly string[];
+  }[];
+}
+
+export type Fact =
+  | ((MemberFact | WireFact | { readonly type: 'killed' }) & { readonly member: string })
+  | { readonly type: 'produced'; readonly partition: string; readonly offset: number; readonly value: string }
+  | { readonly type: 'fault'; readonly id: number; readonly fault: Fault }
+  | { readonly type: 'fault over'; readonly id: number }
+  | { readonly type: 'healed' }
+  | Survey;
+
+/** `atMs` is from a monotonic clock that all processes share. */
+export type Entry = Fact & { readonly atMs: number };
+export type EntryOf<Type extends Entry['type']> = Extract<Entry, { type: Type }>;
+
+export interface Rules extends GroupPlan {
+  /** How much a real machine may add to a time limit. 0 with a simulated clock. */
+  readonly slackMs: number;
+}
+
+export interface Period {
+  readonly fromMs: number;
+  readonly toMs: number;
+}
+
+export function nowMs(): number {
+  return Number(process.hrtime.bigint() / 1000n) / 1000;
+}
+
+/** All that has happened in a run, in the order of time. */
+export class History {
+  readonly entries: readonly Entry[];
+  readonly rules: Rules;
+  readonly #byType = new Map<Entry['type'], Entry[]>();
+
+  constructor(entries: readonly Entry[], rules: Rules) {
+    this.entries = entries.toSorted((a, b) => a.atMs - b.atMs);
+    this.rules = rules;
+  }
+
+  all<Type extends Entry['type']>(type: Type): readonly EntryOf<Type>[] {
+    const found = this.#byType.get(type) ?? this.entries.filter((entry) => entry.type === type);
+    this.#byType.set(type, found);
+    return found as EntryOf<Type>[];
+  }
+
+  /** The faults of this member or of the servers that overlap the period. */
+  faultsOf(member: string, { fromMs, toMs }: Period): (Period & Pick<Fault, 'kind'>)[] {
+    return this.all('fault').flatMap(({ id, fault, atMs }) => {
+      const overMs = this.all('fault over').find((over) => over.id === id)?.atMs ?? Infinity;
+      const isHit = (!('member' in fault) || fault.member === member) && atMs <= toMs && overMs >= fromMs;
+      return isHit ? [{ kind: fault.kind, fromMs: atMs, toMs: overMs }] : [];
+    });
+  }
+
+  /** Whether a fault can explain that requests of this member have failed in the period. */
+  wasCutOff(member: string, period: Period): boolean {
+    return this.faultsOf(member, period).some(({ kind }) => !HARMLESS_TO_REQUESTS.includes(kind));
+  }
+}
+
+const HARMLESS_TO_REQUESTS: readonly Fault['kind'][] = [
+  'join',
+  'leave',
+  'slow work',
+  'move leaders',
+  'add partitions',
+  'add topic',
+];

@@ -1,0 +1,19 @@
+export type Rule =
+  | 'settles'
+  | 'one reader at a time'
+  | 'claims are rolled back'
+  | 'nothing is lost'
+  | 'nothing is repeated'
+  | 'in order'
+  | 'only owners commit'
+  | 'offsets never go back'
+  | 'only processed messages are committed'
+  | 'no crash'
+  | 'shutdown in time'
+  | 'nothing is left';
+
+export interface Violation {
+  readonly rule: Rule;
+  readonly atMs: number;
+  readonly text: string;
+}

@@ -1,0 +1,51 @@
+/** The cases in which a rule does not apply. docs/delivery.md describes each of them for users. */
+import type { EntryOf, History } from './History';
+import type { Delivery, PartitionHistory, Tenure } from './partitionHistories';
+
+/**
+ * Whether the session was ended on the server before its timeout, shortly before this moment. The member cannot know
+ * that until it hears from the server, or its own timeout passes.
+ */
+export function wasEvicted(history: History, member: string, atMs: number): boolean {
+  const period = { fromMs: atMs - history.rules.sessionMs, toMs: atMs };
+  return history.faultsOf(member, period).some(({ kind }) => kind === 'expire');
+}
+
+/** A real process can be stopped between the check of its session and the call of the application. */
+export function wasInProgress(
+  history: History,
+  { deliveries }: PartitionHistory,
+  delivery: Delivery,
+): boolean {
+  if (history.rules.slackMs === 0) return false;
+  const { member, atMs } = delivery;
+  // The messages of a batch have the same time.
+  const fromMs = deliveries.findLast((one) => one.member === member && one.atMs < atMs)?.atMs ?? 0;
+  return history
+    .faultsOf(member, { fromMs, toMs: atMs })
+    .some((fault) => fault.kind === 'stall' && fault.fromMs > fromMs - 100);
+}
+
+/** A commit to Kafka that the broker handled when its sender had given up on it, or on the partition. */
+export function isLate(history: History, { tenures }: PartitionHistory, commit: EntryOf<'commit'>): boolean {
+  const { store, member, isAbandoned, sentMs, atMs } = commit;
+  if (store !== 'kafka') return false;
+  if (isAbandoned) return true;
+  // A coordinator refuses the commits of members that have lost their partitions.
+  if (history.rules.membership === 'coordinator') return false;
+  const tenure = tenures.findLast((one) => one.member === member && one.fromMs <= sentMs);
+  const isStalled = history
+    .faultsOf(member, { fromMs: sentMs, toMs: atMs })
+    .some(({ kind }) => kind === 'stall');
+  return (tenure !== undefined && tenure.toMs < atMs) || isStalled || wasEvicted(history, member, atMs);
+}
+
+/** Whether the owner had no chance of a last commit. */
+export function isLostOwner(
+  history: History,
+  { member, end, stopMs, toMs, hasFailedCommit }: Tenure,
+): boolean {
+  if (end !== 'released' || wasEvicted(history, member, toMs)) return true;
+  // A session can still end for a fault that is over.
+  return hasFailedCommit && history.wasCutOff(member, { fromMs: stopMs - history.rules.sessionMs, toMs });
+}

@@ -1,0 +1,56 @@
+import type { History, Rules } from './History';
+import type { Violation } from './Violation';
+
+/** `offsets.channel.socket.timeout.ms` */
+const COMMIT_LIMIT_MS = 10_000;
+/** To close the session or leave the group. */
+const LEAVE_LIMIT_MS = 3_000;
+
+/** The limit that docs/consuming.md states. */
+export function shutdownLimitMs({ membership, store, drainMs, sessionMs, slackMs }: Rules): number {
+  const inZookeeperMs = membership === 'zookeeper' ? sessionMs : 0;
+  const inKafkaMs = store === 'zookeeper' ? 0 : COMMIT_LIMIT_MS;
+  return drainMs + inZookeeperMs + inKafkaMs + LEAVE_LIMIT_MS + slackMs;
+}
+
+export function* shutdownInTime(history: History): Iterable<Violation> {
+  const limitMs = shutdownLimitMs(history.rules);
+  for (const { member, atMs } of history.all('leaving')) {
+    const toMs = history.all('left').find((left) => left.member === member)?.atMs ?? Infinity;
+    const stalls = history.faultsOf(member, { fromMs: atMs, toMs }).filter(({ kind }) => kind === 'stall');
+    const tookMs = Math.round(toMs - Math.max(atMs, ...stalls.map((stall) => stall.toMs)));
+    if (tookMs <= limitMs) continue;
+    const what = toMs === Infinity ? 'did not end' : `took ${tookMs} ms`;
+    yield {
+      rule: 'shutdown in time',
+      atMs,
+      text: `the shutdown of ${member} ${what}; the limit is ${limitMs} ms`,
+    };
+  }
+}
+
+export function* claimsAreRolledBack(history: History): Iterable<Violation> {
+  for (const { member, sinceMs, atMs } of history.all('claim refused')) {
+    if (history.wasCutOff(member, { fromMs: sinceMs - history.rules.sessionMs, toMs: atMs })) continue;
+    const held = new Set<string>();
+    for (const node of history.all('owner node')) {
+      if (node.member !== member || node.atMs < sinceMs || node.atMs > atMs) continue;
+      if (node.change === 'created') held.add(node.partition);
+      else held.delete(node.partition);
+    }
+    if (held.size === 0) continue;
+    yield {
+      rule: 'claims are rolled back',
+      atMs,
+      text: `${member} kept ${[...held].join(', ')} after its claim had failed`,
+    };
+  }
+}
+
+export function* cleanProcesses(history: History): Iterable<Violation> {
+  for (const { member, text, atMs } of history.all('crash'))
+    yield { rule: 'no crash', atMs, text: `${member}: ${text}` };
+  for (const { member, what, atMs } of history.all('leftover')) {
+    yield { rule: 'nothing is left', atMs, text: `${member} has left ${what}` };
+  }
+}

@@ -1,0 +1,38 @@
+import type { EntryOf, History } from './History';
+import type { PartitionHistory } from './partitionHistories';
+import type { Violation } from './Violation';
+
+/** Two session timeouts after the last fault, all members are in the group, and each partition has one owner who reads it. */
+export function* settles(history: History, partitions: readonly PartitionHistory[]): Iterable<Violation> {
+  const { sessionMs, slackMs } = history.rules;
+  const atMs = (history.all('healed')[0]?.atMs ?? 0) + 2 * sessionMs + slackMs;
+  const survey = history.all('survey').findLast((one) => one.atMs <= atMs);
+  const texts = survey === undefined ? ['the group was not surveyed in time'] : flawsOf(survey, partitions);
+  for (const text of texts) yield { rule: 'settles', atMs: survey?.atMs ?? atMs, text };
+}
+
+export function flawsOf(survey: EntryOf<'survey'>, histories: readonly PartitionHistory[]): string[] {
+  const { live, registered, atMs } = survey;
+  const flaws: string[] = [];
+  if (listed(live) !== listed(registered))
+    flaws.push(`running: ${listed(live)}; in the group: ${listed(registered)}`);
+  for (const { partition, probe, owners } of survey.partitions) {
+    const { tenures = [], deliveries = [] } = histories.find(({ name }) => name === partition) ?? {};
+    const claimants = tenures
+      .filter(({ fromMs, toMs }) => fromMs <= atMs && atMs < toMs)
+      .map(({ member }) => member);
+    const readers = deliveries
+      .filter((one) => one.offset === probe && one.atMs <= atMs)
+      .map(({ member }) => member);
+    const lists = [owners, claimants, readers.slice(-1)];
+    if (lists.every((list) => list.length === 1 && list[0] === owners[0])) continue;
+    flaws.push(
+      `${partition} is owned by ${listed(owners)}, claimed by ${listed(claimants)} and read by ${listed(readers)}`,
+    );
+  }
+  return flaws;
+}
+
+function listed(members: readonly string[]): string {
+  return members.toSorted().join(', ') || 'nobody';
+}

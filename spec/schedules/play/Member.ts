@@ -1,0 +1,58 @@
+import type { Fact } from '../check/History';
+import type { Command } from '../member/Application';
+import { Gateway } from '../network/Gateway';
+import type { MemberPlan } from '../plan/Schedule';
+import type { MemberProcess, World } from './World';
+
+/** A member as the schedule sees it: its process and its network. */
+export class Member {
+  readonly plan: MemberPlan;
+  readonly gateway: Gateway;
+  readonly process: Promise<MemberProcess>;
+  /** Its ZooKeeper session or member id; null before the first one. */
+  sessionId: string | null = null;
+  /** False once it was told to leave, or killed. */
+  isLive = true;
+  readonly #record: (fact: Fact) => void;
+  #stalls = 0;
+
+  constructor(plan: MemberPlan, world: World, record: (fact: Fact, atMs?: number) => void) {
+    const { name: member } = plan;
+    const { zookeeperServers, brokers } = world.servers.cluster;
+    this.plan = plan;
+    this.#record = record;
+    this.gateway = new Gateway(plan, (fact) => record({ member, ...fact }));
+    this.process = this.gateway.open([...zookeeperServers, ...brokers]).then((routes) =>
+      world.startMember(plan, routes, (fact, atMs) => {
+        if (fact.type === 'session') this.sessionId = fact.id;
+        record({ member, ...fact }, atMs);
+      }),
+    );
+  }
+
+  async tell(command: Command): Promise<void> {
+    if (command === 'leave') this.isLive = false;
+    (await this.process).tell(command);
+  }
+
+  async kill(): Promise<void> {
+    this.isLive = false;
+    await (await this.process).kill();
+    this.#record({ type: 'killed', member: this.plan.name });
+  }
+
+  /** Stalls may overlap. */
+  async stallUntil(end: Promise<void>): Promise<void> {
+    const process = await this.process;
+    this.#stalls += 1;
+    process.stall();
+    await end;
+    this.#stalls -= 1;
+    if (this.#stalls === 0) process.resume();
+  }
+
+  async close(): Promise<void> {
+    await (await this.process).kill();
+    this.gateway.close();
+  }
+}

@@ -1,0 +1,16 @@
+/** Plays seeds on real servers, with a process for each member. The argument is the bundle of memberProgram.ts. */
+import { Player } from '../play/Player';
+import { serveSeeds } from '../play/serveSeeds';
+import type { World } from '../play/World';
+import { RealMember } from './RealMember';
+import { realServers } from './realServers';
+
+const [, , program = ''] = process.argv;
+const startMember: World['startMember'] = (plan, routes, record) =>
+  new RealMember(program, plan, routes, record);
+
+for (const signal of ['SIGINT', 'SIGTERM']) process.on(signal, () => process.exit(1));
+
+serveSeeds('real', async (schedule, journal) => {
+  await new Player(schedule, { servers: await realServers(schedule), startMember }, journal).play();
+});

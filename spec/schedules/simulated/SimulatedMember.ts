@@ -1,0 +1,51 @@
+import { setTimeout as sleep } from 'node:timers/promises';
+
+import { Application, type Command } from '../member/Application';
+import type { Recorder } from '../member/recordEvents';
+import type { Routes } from '../network/redirect';
+import type { MemberPlan } from '../plan/Schedule';
+import type { MemberProcess } from '../play/World';
+import { SimulatedProcess, type Simulation } from './Simulation';
+
+/** A member whose events the simulation can hold back or drop, as an operating system does with those of a process. */
+export class SimulatedMember implements MemberProcess {
+  /** After an orderly end: the objects that must not stay in memory. */
+  remains: WeakRef<object>[] = [];
+  readonly #simulation: Simulation;
+  readonly #process = new SimulatedProcess();
+  readonly #application: Application;
+
+  constructor(simulation: Simulation, plan: MemberPlan, routes: Routes, record: Recorder) {
+    this.#simulation = simulation;
+    this.#process.routes = routes;
+    this.#application = new Application(plan, record);
+    simulation.post(this.#process, 0, () => void this.#run(record));
+  }
+
+  get hasEnded(): boolean {
+    return this.#process.state === 'dead';
+  }
+
+  tell(command: Command): void {
+    this.#simulation.post(this.#process, 0, () => this.#application.obey(command));
+  }
+
+  stall(): void {
+    if (!this.hasEnded) this.#process.state = 'stalled';
+  }
+
+  resume(): void {
+    this.#simulation.resume(this.#process);
+  }
+
+  kill(): void {
+    this.#simulation.kill(this.#process);
+  }
+
+  async #run(record: Recorder): Promise<void> {
+    this.remains = await this.#application.run();
+    await sleep(1); // for callbacks that are already due
+    for (const { description } of this.#process.handles) record({ type: 'leftover', what: description });
+    this.kill();
+  }
+}
