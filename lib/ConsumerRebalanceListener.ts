@@ -21,8 +21,9 @@ export interface ConsumerRebalanceListener {
    * Called before the partitions of this member are released. Fetching has stopped and, with `auto.commit.enable`, the
    * positions are committed. No other member owns the partitions yet, so `commitOffsets` can still store positions.
    *
-   * Called in each rebalance that changes something. The map is empty the first time and after a lost session. Not
-   * called by `shutdown()`.
+   * Called in each rebalance that changes something; in a ZooKeeper group, changes to other topics count only if they
+   * move partitions of this member. The map is empty the first time and after a lost session. Not called by
+   * `shutdown()`.
    *
    * @param owned - the partitions of each topic
    */

@@ -5,10 +5,11 @@ import type { Logger } from '../logger';
 import type { OffsetStore } from '../offsets/OffsetStore';
 import { offsetStoreOf } from '../offsets/offsetStoreOf';
 import type { TopicPartition } from '../types';
+import { groupBy } from '../util/groupBy';
 import { inParallel } from '../util/inParallel';
 import { BROKER_TOPICS_PATH, GroupPaths } from '../zookeeper/paths';
 import type { SessionState, ZookeeperSession } from '../zookeeper/ZookeeperSession';
-import type { Assignment, TopicToAssign } from './assignment';
+import { byTopic, oncePerList, type Assignment, type TopicToAssign } from './assignment';
 import { ClusterView } from './ClusterView';
 import { consumerOfThread } from './consumerId';
 import { ConsumerRegistry, type RegisteredMember } from './ConsumerRegistry';
@@ -16,7 +17,7 @@ import { excludedTopics, GroupSubscriptions } from './GroupSubscriptions';
 import type { OpenSession } from './openSessionWith';
 import { PartitionOwnership, type AssignedPartition } from './PartitionOwnership';
 import { rangeAssign } from './rangeAssignor';
-import type { Registration, Subscription } from './registration';
+import type { Subscription } from './registration';
 import { refusedByOldMembers, roundRobinAssign } from './roundRobinAssignor';
 import { warnOfAbsentTopics, warnOfEmptyFilter } from './topicWarnings';
 
@@ -53,7 +54,10 @@ export interface Plan {
   /** The input of the assignment. */
   readonly topics: readonly TopicToAssign[];
   readonly members: ReadonlyMap<string, RegisteredMember>;
-  /** The whole input as a string, to detect changes. */
+  /**
+   * The partitions and threads of this member's topics as a string, to detect changes. The rest of the group matters
+   * only if it changes `mine`: a member that restarts in a loop must not stop the readers of other topics.
+   */
   readonly inputs: string;
   /**
    * This member's registration was missing, so it has registered again. The others have assigned its partitions without
@@ -146,9 +150,8 @@ export class GroupMember {
       warnOfAbsentTopics(logger, this.absentTopics);
     }
     const topics = await group.assignmentInput(partitions);
-    if (subscription.pattern !== 'static' && !isSubscribed(topics, consumerId)) {
-      warnOfEmptyFilter(logger, subscription);
-    }
+    const own = topicsOf(consumerId, topics);
+    if (subscription.pattern !== 'static' && own.length === 0) warnOfEmptyFilter(logger, subscription);
     const assignment = this.#assign(topics);
     this.#lastPlan = { assignment, members };
     const mine: AssignedPartition[] = [];
@@ -157,7 +160,7 @@ export class GroupMember {
         if (consumerOfThread(thread) === consumerId) mine.push({ topic, partition, threadId: thread });
       }
     }
-    return { mine, assignment, topics, members, inputs: comparable(members, partitions), wasMissing };
+    return { mine, assignment, topics, members, inputs: comparable(own), wasMissing };
   }
 
   /** The partitions that the last plan gives to others, but that no live member has claimed. One request per shared topic. */
@@ -219,20 +222,17 @@ export class GroupMember {
   }
 }
 
-/** Whether the member subscribes to any of the topics. Topics with the same subscribers share one list of threads. */
-function isSubscribed(topics: readonly TopicToAssign[], consumerId: string): boolean {
-  const lists = new Set(topics.map(({ threads }) => threads));
-  return [...lists].some((threads) => threads.some((thread) => consumerOfThread(thread) === consumerId));
+function topicsOf(consumerId: string, topics: readonly TopicToAssign[]): TopicToAssign[] {
+  const isAmong = oncePerList((threads) => threads.some((thread) => consumerOfThread(thread) === consumerId));
+  return topics.filter(({ threads }) => isAmong(threads));
 }
 
-function comparable(
-  members: ReadonlyMap<string, Registration>,
-  partitions: ReadonlyMap<string, readonly number[]>,
-): string {
-  const entries = Array.from(members, ([id, { pattern, subscription }]) => [
-    id,
-    pattern,
-    [...subscription].sort(),
+/** Topics with the same subscribers share one list of threads. It may be long, so it is written only once. */
+function comparable(topics: readonly TopicToAssign[]): string {
+  const byThreads = groupBy(topics.toSorted(byTopic), ({ threads }) => threads);
+  const entries = Array.from(byThreads, ([threads, sharing]) => [
+    threads,
+    sharing.map(({ topic, partitions }) => [topic, partitions]),
   ]);
-  return JSON.stringify([entries.sort(), [...partitions].sort()]);
+  return JSON.stringify(entries);
 }

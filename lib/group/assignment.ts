@@ -5,6 +5,10 @@ export interface TopicToAssign {
   readonly threads: readonly string[];
 }
 
+export function byTopic(a: TopicToAssign, b: TopicToAssign): number {
+  return a.topic < b.topic ? -1 : 1;
+}
+
 /** For each topic, the thread that each partition is assigned to. */
 export type Assignment = Map<string, Map<number, string>>;
 

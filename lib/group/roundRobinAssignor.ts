@@ -1,7 +1,7 @@
 import type { TopicPartition } from '../types';
 import { excerpt } from '../util/excerpt';
 import { javaHashCode } from '../util/javaString';
-import { type Assignment, type TopicToAssign, oncePerList } from './assignment';
+import { type Assignment, type TopicToAssign, byTopic, oncePerList } from './assignment';
 import { compareThreadIds } from './consumerId';
 
 /** Which JVM members use this order: those from 0.8.2 to 0.11, or those from 1.0 on. */
@@ -50,7 +50,8 @@ export function roundRobinAssign(
  * which all topics have the same threads. Members of 0.8.2 also require at least one topic.
  */
 export function refusedByOldMembers(topics: readonly TopicToAssign[]): string | null {
-  const [first, ...others] = topics.filter(({ threads }) => threads.length > 0);
+  // Sorted, so that the text stays the same while members come and go, and is logged only once.
+  const [first, ...others] = topics.filter(({ threads }) => threads.length > 0).sort(byTopic);
   if (first === undefined) return 'no member subscribes to any topic';
   const textOf = oncePerList(threadsText);
   const other = others.find(({ threads }) => textOf(threads) !== textOf(first.threads));

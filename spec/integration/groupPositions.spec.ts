@@ -66,7 +66,7 @@ describe.each([
   it('continues at the position in memory after a rebalance with auto.commit.enable=false', async () => {
     await cluster.createTopic('manual', { partitions: 2 });
     const properties = { 'auto.commit.enable': false };
-    await using first = await LocalMember.start(local('manual', { manual: 1 }, { properties }));
+    await using first = await LocalMember.start(local('manual', { manual: 1, absent: 1 }, { properties }));
     const produced: ProducedAt[] = [];
     for (let n = 0; n < 10; n += 1) produced.push(...(await produceTo('manual', [0, 1], `first ${n}`)));
     await complete(produced, [first]);
@@ -74,8 +74,8 @@ describe.each([
       first.eventsOf('rebalance:finished').filter(({ changed }) => changed).length;
     const changesBefore = changes();
 
-    // A member that does not subscribe to this topic changes the inputs of the assignment, but not its result.
-    await using other = await LocalMember.start(local('manual', {}));
+    // A member that shares only a topic without partitions changes the inputs of the assignment, but not its result.
+    await using other = await LocalMember.start(local('manual', { absent: 1 }));
     await waitFor(() => changes() > changesBefore, { timeoutMs: LIMIT_MS, description: 'a rebalance' });
     expect(first.owned).toEqual(['manual/0', 'manual/1']);
     produced.push(...(await produceTo('manual', [0, 1], 'second')));
@@ -169,9 +169,11 @@ describe.each([
       await producer.send('held', partition, [{ value: '0' }, { value: '1' }, { value: '2' }]);
     }
     const properties = { 'auto.commit.enable': false, 'rebalance.drain.timeout.ms': 30_000 };
-    await using first = await LocalMember.start(local('held', { held: 1 }, { properties, consume: false }));
+    await using first = await LocalMember.start(
+      local('held', { held: 1, absent: 1 }, { properties, consume: false }),
+    );
     const { connector } = first;
-    const other = new LocalMember(local('held', {})); // subscribes to nothing, so the partitions stay
+    const other = new LocalMember(local('held', { absent: 1 })); // causes a rebalance, but the partitions stay
     const inBody = { tookMs: Infinity, stored: -1, released: -1 };
     const got: string[] = [];
     try {
@@ -180,7 +182,7 @@ describe.each([
         got.push(`${partition}@${offset}`);
         if (joining === null && got.at(-1) === '0@1') {
           const before = first.eventsOf('rebalance:started').length;
-          joining = other.connector.createMessageStreams({});
+          joining = other.start();
           await waitFor(() => first.eventsOf('rebalance:started').length > before, {
             timeoutMs: LIMIT_MS,
             description: 'a rebalance',

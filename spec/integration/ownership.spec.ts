@@ -5,9 +5,10 @@ import { sessionOf } from '../support/members/GroupUnderLoad';
 import { TracedGroup, type TracedMember } from '../support/members/TracedGroup';
 import { nextInOrder } from '../support/order';
 import { SteadyLoad } from '../support/produce/SteadyLoad';
-import { NODE_EXISTS } from '../support/proxies/zookeeperFrames';
+import { NO_NODE, NODE_EXISTS } from '../support/proxies/zookeeperFrames';
 import type { ZookeeperRecord } from '../support/proxies/ZookeeperProxy';
 import { BUSY_MS, withDeadline } from '../support/waitFor';
+import { untilRebalanced } from './support/rebalances';
 
 /** Longer than any wait of these specs, so nothing that they observe happens because this pause has ended. */
 const LONG_BACKOFF = { 'rebalance.backoff.ms': 3_600_000, 'rebalance.max.retries': 1 } as const;
@@ -270,6 +271,23 @@ describe('the registrations of other members', () => {
     await group.untilOwned(a, [0]);
     expect(await ownersOf(group)).toEqual({ 0: `${a.consumerId}-0`, 1: `${c.consumerId}-0` });
     expect(await ownersOf(group, other)).toEqual({ 0: `${b.consumerId}-0`, 1: `${c.consumerId}-0` });
+  });
+
+  it('are left out if they vanish between the listing and the reading, without a failed attempt or a release', async () => {
+    await using group = await TracedGroup.create(cluster, { partitions: 2 });
+    const a = await (await group.member('a')).start();
+    const other = group.paths.id(`${group.name}_z`);
+    const listing = a.zookeeper.hold(({ op, path }) => op === 'getChildren' && path === group.paths.ids);
+    const subscription = new Map([[group.topic, 1]]);
+    await zookeeper.create(other, encodeRegistration({ subscription, pattern: 'static', timestampMs: 0 }));
+    await listing.held;
+    await zookeeper.remove(other);
+    const since = nextInOrder();
+    listing.release();
+    const { payload } = await untilRebalanced(group, a, since);
+    expect(a.zookeeper.of('getData', other)).toMatchObject([{ error: NO_NODE }]);
+    expect(payload).toMatchObject({ changed: false, owned: { length: 2 } });
+    expect(failures(a)).toEqual([]);
   });
 
   it('do not stop consumption when malformed: the error is reported, and a rebalance follows when they are removed', async () => {

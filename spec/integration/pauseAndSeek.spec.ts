@@ -31,7 +31,7 @@ describe.each([{ kafka: '0.8.2.2' }, { kafka: '3.9.1' }])('on Kafka $kafka', ({ 
 
     it('a partition lasts through a rebalance, while the other partition of the stream continues', async () => {
       const topic = await topicWith([numbered(3), numbered(3)]);
-      await using member = await memberOf(topic, {}, { consume: true });
+      await using member = await memberOf(topic, {}, { consume: true, topics: { [topic]: 1, absent: 1 } });
       await waitFor(() => member.messages.length === 6, { timeoutMs: LIMIT_MS, description: 'all messages' });
       member.connector.pause([{ topic, partition: 0 }]);
       await producer.send(topic, 0, numbered(40, 3));
@@ -46,7 +46,8 @@ describe.each([{ kafka: '0.8.2.2' }, { kafka: '3.9.1' }])('on Kafka $kafka', ({ 
       const changes = (): number =>
         member.eventsOf('rebalance:finished').filter(({ changed }) => changed).length;
       const before = changes();
-      await using other = await memberOf(topic, {}, { topics: {} });
+      // It shares only a topic without partitions, so nothing moves.
+      await using other = await memberOf(topic, {}, { topics: { absent: 1 } });
       await waitFor(() => changes() > before, { timeoutMs: LIMIT_MS, description: 'a rebalance' });
       await producer.send(topic, 1, numbered(40, 43));
       await waitFor(() => of(1).length === 83, {
@@ -126,7 +127,6 @@ describe.each([{ kafka: '0.8.2.2' }, { kafka: '3.9.1' }])('on Kafka $kafka', ({ 
 
     it('finishes after a rebalance that starts in the meantime', async () => {
       const topic = await topicWith([numbered(5)]);
-      const otherTopic = await topicWith([numbered(1)]);
       await using member = await memberOf(topic);
       await take(member.stream(), 3);
       const { connector } = member;
@@ -136,8 +136,8 @@ describe.each([{ kafka: '0.8.2.2' }, { kafka: '3.9.1' }])('on Kafka $kafka', ({ 
           resolve(connector.seek({ topic, partition: 0, nextOffset: 'smallest' }));
         });
       });
-      // It joins the group, but takes no partition of the topic.
-      await using other = await memberOf(otherTopic, {}, { group: `group-${topic}` });
+      // Its id sorts last, so it does not get the only partition.
+      await using other = await memberOf(topic, { 'consumer.id': 'z' });
       await sought;
       expect(offsetsOf(await take(member.stream(), 5))).toEqual(range(5));
       await other.stop();

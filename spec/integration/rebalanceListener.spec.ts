@@ -59,7 +59,7 @@ it('the listener is called between commit and release, and between claim and fir
   });
   connector.on('rebalance:step', ({ step }) => trace.push(step));
   const streams = await connector.createMessageStreams({ [topic]: 1 });
-  await zookeeper.create('/consumers/order/ids/order_b', registrationOf({ other: 1 }), { ephemeral: true });
+  await zookeeper.create('/consumers/order/ids/order_b', registrationOf({ [topic]: 1 }), { ephemeral: true });
   await waitFor(() => trace.filter((entry) => entry === 'start-fetchers').length === 2, {
     timeoutMs: LIMIT_MS,
     description: 'the second rebalance',
@@ -100,7 +100,7 @@ it('the listener can store positions before the release, and change them before 
   const [stream] = streams.get(topic) ?? [];
   const loop = stream?.messages();
   expect((await loop?.next())?.value).toMatchObject({ offset: 4 });
-  await zookeeper.create('/consumers/positions/ids/positions_b', registrationOf({ x: 1 }), {
+  await zookeeper.create('/consumers/positions/ids/positions_b', registrationOf({ [topic]: 1 }), {
     ephemeral: true,
   });
   await waitFor(() => stored.length === 2, { timeoutMs: LIMIT_MS, description: 'the second rebalance' });

@@ -110,25 +110,16 @@ it('roundrobin also counts topics that only other members want: their new partit
   const group = 'unequal';
   await cluster.createTopic('rr-a', { partitions: 2 });
   await cluster.createTopic('rr-b', { partitions: 2 });
-  const [forBoth, forOne] = [
-    { subscription: { 'rr-a': 1, 'rr-b': 1 }, pattern: 'static' },
-    { subscription: { 'rr-a': 1 }, pattern: 'static' },
-  ];
-  await using a = await start(group, 'a', forBoth, {});
-  await using b = await start(group, 'b', forOne, {});
-  const complete = (count: number): Promise<unknown> =>
-    waitFor(
-      () => new Set([...a.owned, ...b.owned]).size === count && a.owned.length + b.owned.length === count,
-      { timeoutMs: LIMIT_MS, description: `${count} partitions with one owner each` },
-    );
-  await complete(4);
-  const runsBefore = b.eventsOf('rebalance:finished').filter(({ changed }) => changed).length;
-  await cluster.addPartitions('rr-b', 5);
-  await complete(7);
-  await waitFor(() => b.eventsOf('rebalance:finished').filter(({ changed }) => changed).length > runsBefore, {
-    timeoutMs: LIMIT_MS,
-    description: 'a rebalance of the member that does not want the topic',
-  });
+  const pattern = 'static';
+  await using a = await start(group, 'a', { subscription: { 'rr-a': 1, 'rr-b': 1 }, pattern }, {});
+  await using b = await start(group, 'b', { subscription: { 'rr-b': 1 }, pattern }, {});
+  await using c = await start(group, 'c', { subscription: { 'rr-a': 1 }, pattern }, {});
+  const shares = (): string => [a, b, c].map(({ owned }) => owned.join(' ')).join(', ');
+  const untilShares = (wanted: string): Promise<unknown> =>
+    waitFor(() => shares() === wanted, { timeoutMs: LIMIT_MS, description: wanted, details: shares });
+  await untilShares('rr-a/0 rr-b/0, rr-b/1, rr-a/1');
+  await cluster.addPartitions('rr-a', 3);
+  await untilShares('rr-a/0 rr-a/2 rr-b/1, rr-b/0, rr-a/1');
   // JVM members up to 0.10.1 reject such a group.
   for (const { warnings } of [a, b]) {
     expect(warnings.filter((text) => text.includes('before 0.10.2'))).toHaveLength(1);

@@ -50,9 +50,12 @@ describe.each([{ kafka: '0.8.2.2' }, { kafka: '3.9.1' }])(
     }
 
     /** Starts the only member of a group. Each spec reads its stream itself. */
-    function memberOf(topic: string, properties: Partial<ConnectorConfig>): Promise<LocalMember> {
+    function memberOf(
+      topic: string,
+      properties: Partial<ConnectorConfig>,
+      topics = { [topic]: 1 },
+    ): Promise<LocalMember> {
       const { zookeeperConnect } = cluster;
-      const topics = { [topic]: 1 };
       return LocalMember.start({
         zookeeperConnect,
         group: `group-${topic}`,
@@ -258,7 +261,11 @@ describe.each([{ kafka: '0.8.2.2' }, { kafka: '3.9.1' }])(
       await produce(topic, 1, 5);
       await zookeeper.mkdirp(pathOf(topic, 1));
       await zookeeper.set(pathOf(topic, 1), '1e3');
-      await using member = await memberOf(topic, { 'auto.offset.reset': 'smallest' });
+      await using member = await memberOf(
+        topic,
+        { 'auto.offset.reset': 'smallest' },
+        { [topic]: 1, absent: 1 },
+      );
       const read = readOn(member);
       await waitFor(() => read.errors.length === 1 && offsetsIn(read.messages, 0).length === 5, {
         timeoutMs: LIMIT_MS,
@@ -267,12 +274,8 @@ describe.each([{ kafka: '0.8.2.2' }, { kafka: '3.9.1' }])(
       expect(member.owned).toEqual([`${topic}/0`, `${topic}/1`]);
       expect(member.connector.ownedPartitions().map(({ nextOffset }) => nextOffset)).toEqual([5, -1]);
 
-      // A member without topics joins: everything is released and claimed again.
-      await using other = await LocalMember.start({
-        zookeeperConnect: cluster.zookeeperConnect,
-        group: `group-${topic}`,
-        topics: {},
-      });
+      // A member that shares only a topic without partitions joins: everything is released and claimed again.
+      await using other = await memberOf(topic, {}, { absent: 1 });
       await waitFor(() => read.errors.length === 2, { timeoutMs: LIMIT_MS, description: 'the second error' });
       expect(read.errors.every((error) => ConnectorError.is(error) && error.code === 'OFFSET_INVALID')).toBe(
         true,

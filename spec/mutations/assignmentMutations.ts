@@ -17,6 +17,14 @@ export const ASSIGNMENT_MUTATIONS: readonly Mutation[] = [
     spec: SPECS.strictOrder,
   },
   {
+    fault: 'a reader of another topic interrupts this member',
+    edits: [{ file: 'lib/group/GroupMember.ts', find: 'comparable(own)', replace: 'comparable(topics)' }],
+    spec: {
+      file: 'integration/restartingMember.spec.ts',
+      test: 'a member that joins and leaves every 100 ms does not interrupt the readers of other topics (roundrobin, by name)',
+    },
+  },
+  {
     fault: 'changes of a topic are not watched',
     edits: [
       {
