@@ -140,8 +140,9 @@ export class MemberRequests {
   }
 
   /**
-   * Kafka 0.9 loses the requests that it reads together with ApiVersions of any client. It holds a response back only for the longest
-   * session in the group, so waiting for `max.poll.interval.ms` would be in vain.
+   * A request that the coordinator holds back may never get a response: older coordinators forget the join of a member
+   * that they remove, 0.9 loses requests that it reads together with ApiVersions, and connections die in silence. So it
+   * is repeated on a new connection, instead of waiting for `max.poll.interval.ms`.
    */
   async #ask<R>(
     name: MemberRequest,
@@ -151,28 +152,43 @@ export class MemberRequests {
     const untilMs = performance.now() + limitMs;
     if (!HELD_BACK.has(name)) return this.#coordinator.ask(request, { signal, untilMs });
 
-    const { config } = this.#options;
-    const lostAfterMs = Math.max(config['session.timeout.ms'], LONGEST_SESSION_OF_09_MS) + MARGIN_MS;
-    const lost = new AbortController();
-    const giveUp = (): void => {
-      const text = `the group coordinator has not responded to ${name} within ${lostAfterMs} ms`;
-      lost.abort(new ConnectorError('BROKER_UNREACHABLE', text));
-      this.#coordinator.drop();
-    };
-    let timer: NodeJS.Timeout | undefined;
-    const timed = (versions: BrokerVersions): KafkaRequest<R> => {
-      clearTimeout(timer);
-      const isKafka09 = versions.fetch === 1;
-      if (isKafka09 && lostAfterMs < limitMs) timer = setTimeout(giveUp, lostAfterMs);
-      return request(versions);
-    };
-    try {
-      return await untilAnyAborted([signal, lost.signal], (ending) =>
-        this.#coordinator.ask(timed, { signal: ending, untilMs, checkAfterMs: config['socket.timeout.ms'] }),
-      );
-    } finally {
-      clearTimeout(timer);
+    const { config, logger } = this.#options;
+    for (;;) {
+      const lost = new AbortController();
+      let timer: NodeJS.Timeout | undefined;
+      const timed = (versions: BrokerVersions): KafkaRequest<R> => {
+        clearTimeout(timer);
+        const waitMs = this.#repeatAfterMs(versions);
+        if (performance.now() + waitMs < untilMs) timer = setTimeout(() => lost.abort(), waitMs);
+        return request(versions);
+      };
+      try {
+        return await untilAnyAborted([signal, lost.signal], (ending) =>
+          this.#coordinator.ask(timed, {
+            signal: ending,
+            untilMs,
+            checkAfterMs: config['socket.timeout.ms'],
+          }),
+        );
+      } catch (error) {
+        if (signal.aborted || !lost.signal.aborted) throw error;
+        logger.info(`the group coordinator has not responded to ${name} yet: the request is repeated`);
+        this.#coordinator.drop();
+      } finally {
+        clearTimeout(timer);
+      }
     }
+  }
+
+  /**
+   * With a member id, a request replaces the earlier one. Without one, it would add a second member, so it is repeated
+   * only if it is certainly lost: 0.9 holds a response back only for the longest session in the group.
+   */
+  #repeatAfterMs(versions: BrokerVersions): number {
+    const sessionMs = this.#options.config['session.timeout.ms'];
+    if (this.#options.hasMemberId()) return sessionMs;
+    const isKafka09 = versions.fetch === 1;
+    return isKafka09 ? Math.max(sessionMs, LONGEST_SESSION_OF_09_MS) + MARGIN_MS : Infinity;
   }
 }
 
