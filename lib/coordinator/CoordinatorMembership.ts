@@ -6,6 +6,7 @@ import { BrokerView } from '../fetch/BrokerView';
 import type { Tenure } from '../fetch/claimedPartition';
 import type { GroupMembership, GroupMembershipOptions } from '../group/GroupMembership';
 import { RebalanceRuns } from '../group/RebalanceRuns';
+import type { Connect } from '../kafka/metadataFromAnyOf';
 import { commitBeforeRelease } from '../offsets/commitBeforeRelease';
 import { KafkaOffsetStore } from '../offsets/KafkaOffsetStore';
 import { keyOf } from '../stream/PartitionTopicInfo';
@@ -59,7 +60,8 @@ export class CoordinatorMembership implements GroupMembership {
 
   constructor(options: CoordinatorMembershipOptions) {
     this.#options = options;
-    const { config, events, callbacks, logger, connect, consumption } = options;
+    const { config, events, callbacks, logger, consumption } = options;
+    const connect: Connect = (broker, ending) => options.connect({ ...broker, isSince09: true }, ending);
     this.#runs = new RebalanceRuns({
       config,
       callbacks,

@@ -17,6 +17,7 @@ import {
 import type { BrokerVersionsMemory } from './BrokerVersionsMemory';
 import { ExpiringLogin } from './sasl/ExpiringLogin';
 import { logIn } from './sasl/logIn';
+import { versionsSince09 } from './versionsSince09';
 import type { KafkaRequest } from './wire';
 
 export type { BrokerEndpoint, BrokerVersions } from './brokerVersions';
@@ -69,6 +70,8 @@ export class BrokerConnection {
     // Brokers that do not respond to ApiVersions have no other mechanism.
     const strict = mustAnswer(broker) || (security.sasl !== undefined && !isKerberos);
     if (strict || !memory?.isMute(broker)) {
+      if (broker.isSince09 === true && security.sasl === undefined)
+        return BrokerConnection.#connectSince09(broker, options);
       const requests = await open(broker, options);
       let isAnswered = false;
       try {
@@ -104,6 +107,25 @@ export class BrokerConnection {
     }
     memory?.rememberMute(broker);
     return connection;
+  }
+
+  /** Without a registration, a network fault must not make a new broker look like 0.9. */
+  static async #connectSince09(
+    broker: BrokerEndpoint,
+    options: BrokerConnectionOptions,
+  ): Promise<BrokerConnection> {
+    let requests = await open(broker, options);
+    try {
+      const answer = await versionsSince09(requests, options.timeoutMs, options.signal);
+      const versions = answer === null ? versionsWithoutAnswer(broker) : chooseVersions(broker, answer);
+      if (requests.isClosed) requests = await open(broker, options);
+      if (answer === null) options.memory?.rememberMute(broker);
+      requests.open(options.maxFrameBytes);
+      return new BrokerConnection(broker, versions, requests);
+    } catch (error) {
+      requests.close();
+      throw error;
+    }
   }
 
   /** Logs in if the protocol has SASL, and opens the connection for all requests. */

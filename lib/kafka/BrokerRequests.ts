@@ -142,6 +142,12 @@ export class BrokerRequests implements LoginConnection {
     });
   }
 
+  /** Sends a request with the correlation id of the last one, which gets the first response. A second one is an error. */
+  sendAlternative(request: KafkaRequest<unknown>): void {
+    if (this.#closedBy === null)
+      this.#socket.write(encode(request, this.#correlationId, this.#options.clientId));
+  }
+
   /** Sends a raw SASL token, prefixed with its length, and resolves with the token in the response. */
   exchangeToken(token: Buffer, options: RequestOptions = {}): Promise<Buffer> {
     return this.#send('a SASL token', options, () => {
