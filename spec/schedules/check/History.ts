@@ -4,7 +4,8 @@ import type { Fault, GroupPlan, MemberPlan } from '../plan/Schedule';
 export type MemberFact =
   | { readonly type: 'started'; readonly order: MemberPlan['order'] }
   | { readonly type: 'session'; readonly id: string }
-  | { readonly type: 'assigned'; readonly partitions: readonly string[] }
+  /** The first offset of each partition; -1 if none is stored. */
+  | { readonly type: 'assigned'; readonly positions: Readonly<Record<string, number>> }
   | {
       readonly type: 'delivered';
       readonly partition: string;

@@ -114,5 +114,8 @@ function firstRepeatable(
   const drainedMs = before.stopMs + drainMs - TIMER_MS;
   if (before.toMs < drainedMs) return overwritten;
   const own = partition.deliveries.filter(({ tenure }) => tenure === before);
-  return Math.min(overwritten, firstUnprocessed(own, drainedMs, own[0]?.offset));
+  return Math.min(
+    overwritten,
+    firstUnprocessed(own, drainedMs, Math.max(0, before.positions[partition.name] ?? 0)),
+  );
 }

@@ -3,6 +3,7 @@ import type { EntryOf, History } from './History';
 /** The time from an assignment of a member to its end. */
 export interface Tenure {
   readonly member: string;
+  readonly positions: Readonly<Record<string, number>>;
   readonly fromMs: number;
   /** When a rebalance or shutdown began to stop the streams. */
   stopMs: number;
@@ -50,6 +51,7 @@ export function partitionHistories(history: History): PartitionHistory[] {
       case 'assigned': {
         const next = {
           member,
+          positions: entry.positions,
           fromMs: atMs,
           stopMs: Infinity,
           toMs: Infinity,
@@ -57,7 +59,7 @@ export function partitionHistories(history: History): PartitionHistory[] {
           hasFailedCommit: false,
         };
         open.set(member, next);
-        for (const name of entry.partitions) of(name).tenures.push(next);
+        for (const name of Object.keys(entry.positions)) of(name).tenures.push(next);
         break;
       }
       case 'drained':

@@ -7,6 +7,8 @@ export interface Defect {
   readonly name: string;
   /** The rule that it must break. */
   readonly rule: Rule;
+  /** The seed that found it last. Starting there only saves time. */
+  readonly searchFrom?: number;
   readonly edits: readonly Edit[];
 }
 
@@ -26,11 +28,13 @@ export const DEFECTS: readonly Defect[] = [
   },
   {
     name: 'offsets read before the claim',
+    searchFrom: 9,
     rule: 'nothing is repeated',
     edits: editsOf('a rebalance reads the offsets before it claims'),
   },
   {
     name: 'delivery after a lost session',
+    searchFrom: 17,
     rule: 'one reader at a time',
     edits: [
       {
@@ -65,6 +69,7 @@ export const DEFECTS: readonly Defect[] = [
   },
   {
     name: 'lost trigger',
+    searchFrom: 5,
     rule: 'settles',
     edits: [
       {
@@ -87,14 +92,13 @@ export const DEFECTS: readonly Defect[] = [
   },
   {
     name: 'unchecked generation',
+    searchFrom: 14,
     rule: 'one reader at a time',
-    edits: [
-      {
-        file: 'lib/coordinator/reactions.ts',
-        find: 'Heartbeat: ALWAYS,',
-        replace: "Heartbeat: { ...ALWAYS, [ILLEGAL_GENERATION]: 'accept', [UNKNOWN_MEMBER_ID]: 'accept' },",
-      },
-    ],
+    edits: ['Heartbeat', 'OffsetCommit'].map((request) => ({
+      file: 'lib/coordinator/reactions.ts',
+      find: `${request}: ALWAYS,`,
+      replace: `${request}: { ...ALWAYS, [ILLEGAL_GENERATION]: 'accept', [UNKNOWN_MEMBER_ID]: 'accept' },`,
+    })),
   },
   {
     name: 'commit past an unfinished message',

@@ -130,9 +130,11 @@ export class Application {
   async #process(messages: readonly Message<string, string>[]): Promise<void> {
     const deliveredMs = nowMs();
     for (const message of messages) {
-      const { offset, key, value } = message;
+      const { offset, key, timestampType } = message;
+      const isStripped = this.#plan.expectsTimestamps && timestampType === null;
+      const value = `${message.value ?? ''}${isStripped ? ' without a timestamp' : ''}`;
       this.#record(
-        { type: 'delivered', partition: keyOf(message), offset, key: key ?? '', value: value ?? '' },
+        { type: 'delivered', partition: keyOf(message), offset, key: key ?? '', value },
         deliveredMs,
       );
     }

@@ -15,7 +15,10 @@ export function recordEvents(connector: ZookeeperConsumerConnector, record: Reco
   connector.on('rebalance:step', ({ step, durationMs }) => {
     if (step === 'stop-fetchers') record({ type: 'drained', sinceMs: nowMs() - durationMs });
     if (step === 'start-fetchers')
-      record({ type: 'assigned', partitions: connector.ownedPartitions().map(keyOf) });
+      record({
+        type: 'assigned',
+        positions: Object.fromEntries(connector.ownedPartitions().map((at) => [keyOf(at), at.nextOffset])),
+      });
   });
   connector.on('rebalance:failed', ({ error }) => {
     if (error.message.includes('still have another owner'))

@@ -5,7 +5,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { HOST, type BrokerAddress, type ServerAddress } from '../../support/cluster/clusterFiles';
 import { Draw } from '../../support/Draw';
 import type { WireFact } from '../check/History';
-import type { MemberPlan, NetworkFault, Target } from '../plan/Schedule';
+import type { Latency, MemberPlan, NetworkFault, Target } from '../plan/Schedule';
 import { kafkaProtocol } from './kafkaProtocol';
 import { Link, RESEND_MS } from './Link';
 import type { Routes } from './redirect';
@@ -13,15 +13,15 @@ import { zookeeperProtocol } from './zookeeperProtocol';
 
 /** The network of one member: a proxy for each server, so that a fault can hit this member alone. */
 export class Gateway {
-  readonly #latencyMs: number;
+  #latency: Latency;
   readonly #draw: Draw;
   readonly #record: (fact: WireFact) => void;
   readonly #proxies: Server[] = [];
   #links: Link[] = [];
   #faults: NetworkFault[] = [];
 
-  constructor({ seed, latencyMs }: MemberPlan, record: (fact: WireFact) => void) {
-    this.#latencyMs = latencyMs;
+  constructor({ seed, latency }: MemberPlan, record: (fact: WireFact) => void) {
+    this.#latency = latency;
     this.#draw = new Draw(seed);
     this.#record = record;
   }
@@ -43,6 +43,10 @@ export class Gateway {
     if (fault.kind === 'slow') await sleep(fault.delayMs);
   }
 
+  hurry(): void {
+    this.#latency = { frameMs: 0, writeMs: 0 };
+  }
+
   close(): void {
     for (const proxy of this.#proxies) proxy.close();
     for (const link of this.#links) link.reset();
@@ -52,7 +56,7 @@ export class Gateway {
     const names: Target[] = 'id' in server ? ['all', 'brokers', server.id] : ['all', 'zookeeper'];
     const options = {
       protocol: 'id' in server ? kafkaProtocol : zookeeperProtocol,
-      latencyMs: this.#latencyMs,
+      latency: () => this.#latency,
       draw: this.#draw,
       record: this.#record,
     };

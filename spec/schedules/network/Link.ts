@@ -4,7 +4,7 @@ import { resetSocket } from '../../../lib/testing/network/resetSocket';
 import type { Draw } from '../../support/Draw';
 import { FrameSplitter, withLength } from '../../support/proxies/frames';
 import { nowMs, type WireFact } from '../check/History';
-import type { Direction, NetworkFault } from '../plan/Schedule';
+import type { Direction, Latency, NetworkFault } from '../plan/Schedule';
 import { Lane } from './Lane';
 import type { Protocol } from './Protocol';
 
@@ -13,7 +13,7 @@ export const RESEND_MS = 500;
 
 export interface LinkOptions {
   readonly protocol: Protocol;
-  readonly latencyMs: number;
+  readonly latency: () => Latency;
   /** The faults that affect this connection at the moment. */
   readonly faults: () => readonly NetworkFault[];
   readonly draw: Draw;
@@ -46,7 +46,7 @@ export class Link {
     this.#isHandshake = options.protocol.hasHandshake;
     onFrames(member, (request) => {
       const sentMs = nowMs();
-      this.#send('requests', () => this.#requestArrives(request, sentMs));
+      this.#send('requests', () => this.#requestArrives(request, sentMs), options.protocol.isWrite(request));
     });
     onFrames(server, (response) => this.#serverResponds(response));
     // What a member has sent is still on its way when it closes the connection, or dies.
@@ -123,8 +123,9 @@ export class Link {
       .forEach(record);
   }
 
-  #send(direction: Direction, arrive: () => void): void {
-    const { faults, latencyMs, draw } = this.#options;
+  #send(direction: Direction, arrive: () => void, isWrite = false): void {
+    const { faults, latency, draw } = this.#options;
+    const latencyMs = latency().frameMs + (isWrite ? latency().writeMs : 0);
     const longestMs = faults().reduce(
       (ms, fault) => (fault.kind === 'slow' ? Math.max(ms, fault.delayMs) : ms),
       latencyMs,

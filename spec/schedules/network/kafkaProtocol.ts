@@ -38,6 +38,8 @@ export const kafkaProtocol: Protocol = {
 
   idOf: (request) => request.readInt32BE(4),
 
+  isWrite: (request) => request.readInt16BE(0) === HANDLERS.OffsetCommit.api.key,
+
   refusalOf(request, draw) {
     const handler = HANDLERS_BY_KEY.get(request.readInt16BE(0));
     const errors = handler && ERRORS[handler.api.name];
@@ -52,7 +54,7 @@ export const kafkaProtocol: Protocol = {
 
   factsOf(request, response, journey) {
     const { api } = HANDLERS.OffsetCommit;
-    if (request.readInt16BE(0) !== api.key) return [];
+    if (!this.isWrite(request)) return [];
     const { header, body } = readHeader(request, () => api.flexibleSince);
     const codes = new Map(response === null ? [] : codesIn(response));
     return readRequest(api, header.version, body).topics.flatMap(({ name, partitions }) =>

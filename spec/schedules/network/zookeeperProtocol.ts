@@ -12,6 +12,8 @@ export const zookeeperProtocol: Protocol = {
 
   idOf: (request) => (request.readInt32BE(0) < 0 ? null : request.readInt32BE(0)),
 
+  isWrite: (request) => [CREATE, DELETE, SET_DATA].includes(request.readInt32BE(4)),
+
   refusalOf(request, draw) {
     const response = Buffer.alloc(ERROR_AT + 4);
     request.copy(response, 0, 0, 4);
@@ -21,7 +23,7 @@ export const zookeeperProtocol: Protocol = {
 
   factsOf(request, response, journey) {
     const operation = request.readInt32BE(4);
-    if (operation !== CREATE && operation !== DELETE && operation !== SET_DATA) return [];
+    if (!this.isWrite(request)) return [];
     const pathEnd = PATH_AT + request.readInt32BE(PATH_AT - 4);
     const [, folder, partition] =
       /\/(owners|offsets)\/(\w+\/\d+)$/.exec(request.toString('utf8', PATH_AT, pathEnd)) ?? [];

@@ -11,6 +11,13 @@ export interface GroupPlan {
   readonly drainMs: number;
 }
 
+/** The longest delays of a member without a fault. They widen the gaps between its steps, until all is healed. */
+export interface Latency {
+  readonly frameMs: number;
+  /** Added for requests that write. */
+  readonly writeMs: number;
+}
+
 export interface MemberPlan {
   /** Also its `consumer.id` and `client.id`. */
   readonly name: string;
@@ -27,8 +34,9 @@ export interface MemberPlan {
   readonly workMs: number;
   /** Whether its loops sometimes call `commitOffsets`, in addition to the automatic commits. */
   readonly commits: boolean;
-  /** The longest delay of a frame on its healthy network. */
-  readonly latencyMs: number;
+  readonly latency: Latency;
+  /** Whether its brokers store timestamps. They remove them for clients that use old requests. */
+  readonly expectsTimestamps: boolean;
   readonly settings: Readonly<Record<string, string | number | boolean>>;
 }
 

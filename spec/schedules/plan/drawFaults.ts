@@ -18,7 +18,7 @@ const WEIGHTS: Readonly<Record<Action['kind'], number>> = {
   kill: 1,
   stall: 2,
   'slow work': 2,
-  expire: 1,
+  expire: 2,
   silence: 3,
   slow: 2,
   break: 2,

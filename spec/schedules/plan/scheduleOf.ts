@@ -31,7 +31,10 @@ export function scheduleOf(seed: number, cluster: ClusterKind): Schedule {
   const topics = Object.fromEntries(names.map((name) => [name, draw.between(1, 5)]));
   const settings = settingsOf(draw, group, kafka);
   let count = 0;
-  const nextMember = (): MemberPlan => drawMember(draw, `m${(count += 1)}`, names, settings);
+  const nextMember = (): MemberPlan => ({
+    ...drawMember(draw, `m${(count += 1)}`, names, settings),
+    expectsTimestamps: kafka !== '0.8' && kafka !== '0.9',
+  });
   const members = Array.from({ length: draw.between(3, 8) }, nextMember);
   const faults = drawFaults(draw, { group, zookeepers, topics, members }, nextMember);
   const healMs = (faults.at(-1)?.startMs ?? 0) + draw.one([100, 2000, group.sessionMs]);
@@ -60,7 +63,7 @@ function drawMember(
   name: string,
   existing: readonly string[],
   settings: MemberPlan['settings'],
-): MemberPlan {
+): Omit<MemberPlan, 'expectsTimestamps'> {
   const favourite = draw.one(existing);
   const loop = draw.one(['for await', 'for await', 'batches', 'forEach', 'forEach', 'forEachBatch'] as const);
   return {
@@ -74,7 +77,7 @@ function drawMember(
     order: loop.startsWith('forEach') ? draw.one(['partition', 'key', 'none']) : 'partition',
     workMs: draw.one([0, 30, 400, 1000]),
     commits: draw.chance(0.3),
-    latencyMs: draw.one([0, 0, 0, 5, 80]),
+    latency: { frameMs: draw.one([0, 0, 0, 5, 50]), writeMs: draw.one([0, 0, 400]) },
     settings: {
       ...settings,
       'consumer.id': name,

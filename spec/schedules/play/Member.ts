@@ -32,6 +32,7 @@ export class Member {
 
   async tell(command: Command): Promise<void> {
     if (command === 'leave') this.isLive = false;
+    if (command === 'hurry') this.gateway.hurry();
     (await this.process).tell(command);
   }
 

@@ -21,7 +21,7 @@ const assigned = (atMs: number, member: string): Entry => ({
   atMs,
   member,
   type: 'assigned',
-  partitions: [partition],
+  positions: { [partition]: member === 'A' ? 0 : 2 },
 });
 const node = (atMs: number, member: string, change: 'created' | 'deleted'): Entry => ({
   atMs,
