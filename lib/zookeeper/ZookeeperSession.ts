@@ -3,14 +3,15 @@ import type { ServerAddress } from './serverSocket';
 import { chrootMissing, loginRequired, openError, refusal, sessionLost, whyUnproved } from './sessionErrors';
 import { SessionLease } from './SessionLease';
 import { SessionRequests } from './sessionRequests';
-import type {
-  Moment,
-  SessionOptions,
-  SessionState,
-  WatchOption,
-  Znode,
-  ZnodeKind,
-  ZnodeStat,
+import {
+  failureCode,
+  type Moment,
+  type SessionOptions,
+  type SessionState,
+  type WatchOption,
+  type Znode,
+  type ZnodeKind,
+  type ZnodeStat,
 } from './sessionTypes';
 import { ZookeeperClient } from './ZookeeperClient';
 import { ZookeeperHeartbeat } from './ZookeeperHeartbeat';
@@ -243,6 +244,8 @@ export class ZookeeperSession {
       this.#client.connect();
       if ((await this.#requests.exists('/', false, deadlineMs)) === null) throw chrootMissing(this.#options);
     } catch (error) {
+      // Newer servers refuse `exists` without the right to read. The chroot is there, and nodes below it may be open.
+      if (ConnectorError.is(error) && failureCode(error.cause) === 'NO_AUTH') return;
       throw openError(error, this.#options, this.#client.failures);
     } finally {
       signal?.removeEventListener('abort', abort);

@@ -1,9 +1,10 @@
 import type { ConnectorConfig } from '../../lib';
-import { cluster, useCluster, zookeeper } from '../support/cluster/useCluster';
+import { cluster, producer, useCluster, zookeeper } from '../support/cluster/useCluster';
 import { digestOf, ZookeeperAcls } from '../support/cluster/ZookeeperAcls';
 import { GroupUnderLoad, rebalancesOf, sessionOf, unexplained } from '../support/members/GroupUnderLoad';
 import { LocalMember } from '../support/members/LocalMember';
 import { TracedGroup } from '../support/members/TracedGroup';
+import { storedOffset } from '../support/ownership';
 import { SteadyLoad } from '../support/produce/SteadyLoad';
 import { BUSY_MS, waitFor } from '../support/waitFor';
 
@@ -109,6 +110,35 @@ describe.each(['0.8.2.2', '3.9.1'])('with the ZooKeeper of Kafka %s, digest cred
     expect([...(await aclsBelow(root))].filter(([, acl]) => String(acl) !== String(SECURED_ACL))).toEqual([]);
     expect(unexplained(await group.end(), first)).toEqual([]);
     await group.untilStored();
+  });
+
+  it('that the root and /consumers require are needed to create a group, but not to join an open one', async () => {
+    const topic = 'below';
+    await cluster.createTopic(topic, { partitions: 1 });
+    await producer.send(topic, 0, [{ value: 'first' }]);
+    await zookeeper.mkdirp('/consumers/prepared');
+    const parents = ['/', '/consumers'];
+    for (const path of parents) await acls.close(path, CREDENTIALS);
+    try {
+      expect(await rejected('unprepared', topic, {})).toMatchObject({
+        code: 'NO_AUTH',
+        context: { path: '/consumers/unprepared' },
+      });
+      for (const [group, properties] of Object.entries({ prepared: {}, unprepared: AUTH })) {
+        const { zookeeperConnect } = cluster;
+        await using member = await LocalMember.start({
+          zookeeperConnect,
+          group,
+          topics: { [topic]: 1 },
+          properties,
+        });
+        await member.untilReceived(1);
+        await member.connector.commitOffsets();
+        expect(await storedOffset(zookeeper, group, topic)).toBe('1');
+      }
+    } finally {
+      for (const path of parents) await acls.open(path);
+    }
   });
 
   it('are sent on each connection before any other request', async () => {

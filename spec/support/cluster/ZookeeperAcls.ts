@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import { once } from 'node:events';
 
-import zookeeper, { type Client } from 'node-zookeeper-client';
+import zookeeper, { type Client, type Id } from 'node-zookeeper-client';
 
 import { withDeadline } from '../waitFor';
 
@@ -47,10 +47,18 @@ export class ZookeeperAcls implements AsyncDisposable {
   }
 
   /** Gives these credentials all permissions, and nobody else any. */
-  async close(path: string, credentials: string): Promise<void> {
-    const [acl, id] = [zookeeper.ACL, new zookeeper.Id('digest', digestOf(credentials))];
+  close(path: string, credentials: string): Promise<void> {
+    return this.#giveTo(path, new zookeeper.Id('digest', digestOf(credentials)));
+  }
+
+  /** Gives everyone all permissions. */
+  open(path: string): Promise<void> {
+    return this.#giveTo(path, new zookeeper.Id('world', 'anyone'));
+  }
+
+  async #giveTo(path: string, id: Id): Promise<void> {
     const answer = new Promise<void>((resolve, reject) => {
-      this.#client.setACL(path, [new acl(zookeeper.Permission.ALL, id)], (error: unknown) => {
+      this.#client.setACL(path, [new zookeeper.ACL(zookeeper.Permission.ALL, id)], (error: unknown) => {
         if (error instanceof Error) reject(error);
         else resolve();
       });
