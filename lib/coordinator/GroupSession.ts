@@ -275,7 +275,7 @@ export class GroupSession implements CommittingMember {
     const { config } = this.#options;
     const sessionMs = config['session.timeout.ms'];
     // While the event loop is blocked, no heartbeat can be sent.
-    const isBlocked = this.lease.busyMs > sessionMs / 2;
+    const isBlocked = this.lease.blockedMs(sessionMs / 2) > 0;
     this.#lose(
       isBlocked
         ? `the event loop of this process was blocked, so no heartbeat was sent within session.timeout.ms (${sessionMs}): divide long synchronous work, or increase that setting`

@@ -1,8 +1,12 @@
 import type { Lease } from '../stream/Delivery';
+import { EventLoopBlocks } from './EventLoopBlocks';
 import type { Moment } from './sessionTypes';
 
 /** The two clocks may differ by less than this at the end of a proof without a clock change. */
 const LEAST_JUMP_MS = 50;
+
+/** How often per timeout the timer fires, to see whether the event loop is blocked. */
+const CHECKS_PER_TIMEOUT = 16;
 
 export interface SessionLeaseEvents {
   /** The last proof has expired. Called a little late, because timers are late when the event loop is busy. */
@@ -27,9 +31,9 @@ export class SessionLease implements Lease {
   /** When the last request that proved the session was sent, by performance.now(); null before the first. */
   provedAtMs: number | null = null;
   readonly #events: SessionLeaseEvents;
-  /** The state of the event loop at the last proof. */
-  #loadBefore = performance.eventLoopUtilization();
-  /** Fires at `provedUntilMs`. */
+  /** Since the last proof. */
+  #blocks = new EventLoopBlocks();
+  /** Fires in steps up to `provedUntilMs`. */
   #timer: NodeJS.Timeout | undefined;
   #isDoubted = false;
   /** Called at the next proof. */
@@ -48,10 +52,11 @@ export class SessionLease implements Lease {
   }
 
   /**
-   * How long the event loop has been busy since the last proof. While it is blocked, no response can prove anything.
+   * How long the event loop has been blocked since the last proof, in blocks of at least `leastMs`. While it is blocked,
+   * no response can prove anything.
    */
-  get busyMs(): number {
-    return performance.eventLoopUtilization(this.#loadBefore).active;
+  blockedMs(leastMs: number): number {
+    return this.#blocks.totalMs(leastMs);
   }
 
   whenProved(callback: () => void): void {
@@ -65,8 +70,8 @@ export class SessionLease implements Lease {
     this.provedUntilMs = from.ms + timeoutMs;
     this.endsAtMs = from.wallMs + timeoutMs;
     this.#isDoubted = false;
-    this.#loadBefore = performance.eventLoopUtilization();
-    this.#watch();
+    this.#blocks = new EventLoopBlocks();
+    this.#watch(timeoutMs / CHECKS_PER_TIMEOUT);
     this.check();
     if (!this.isProved) return;
     const waiting = [...this.#waiting];
@@ -89,18 +94,19 @@ export class SessionLease implements Lease {
     this.#waiting.clear();
   }
 
-  #watch(): void {
+  #watch(stepMs: number): void {
     clearTimeout(this.#timer);
-    this.#timer = setTimeout(
-      () =>
-        // Wait one more turn: a response that is already in the socket may contain a newer proof.
-        setImmediate(() => {
-          if (this.provedUntilMs === 0) return;
-          // Timers may fire a fraction of a millisecond early.
-          if (this.isOver) this.#events.over();
-          else this.#watch();
-        }),
-      this.provedUntilMs - performance.now(),
-    );
+    const waitMs = Math.min(stepMs, this.provedUntilMs - performance.now());
+    this.#timer = setTimeout(() => {
+      this.#blocks.note();
+      if (!this.isOver) {
+        this.#watch(stepMs);
+        return;
+      }
+      // Wait one more turn: a response that is already in the socket may contain a newer proof.
+      setImmediate(() => {
+        if (this.provedUntilMs !== 0 && this.isOver) this.#events.over();
+      });
+    }, waitMs);
   }
 }

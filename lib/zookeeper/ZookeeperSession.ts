@@ -307,7 +307,7 @@ export class ZookeeperSession {
 
   #loseIfLeaseOver(): boolean {
     if (isFinal(this.#state) || !this.#isLeaseOver()) return false;
-    this.#enter('lost', sessionLost(this.#id, whyUnproved(this.timeoutMs, this.lease.busyMs)));
+    this.#enter('lost', sessionLost(this.#id, whyUnproved(this.timeoutMs, this.lease)));
     this.#ending ??= this.#client.closeSession();
     return true;
   }

@@ -1,5 +1,6 @@
 import { ConnectorError } from '../errors';
 import type { ServerFailures } from './ServerFailures';
+import type { SessionLease } from './SessionLease';
 import { failureCode, type SessionOptions } from './sessionTypes';
 
 /** The error for a failed request, in a session that continues. */
@@ -56,8 +57,9 @@ export function sessionLost(sessionId: string, why: string, cause?: ConnectorErr
   return new ConnectorError('SESSION_LOST', `The ZooKeeper session ${sessionId} is lost: ${why}.`, { cause });
 }
 
-/** @param busyMs - how long the event loop was busy in that time */
-export function whyUnproved(timeoutMs: number, busyMs: number): string {
+export function whyUnproved(timeoutMs: number, lease: SessionLease): string {
+  // The heartbeat copes with shorter blocks, however many there are.
+  const busyMs = lease.blockedMs(timeoutMs / 6);
   const why = `it could not be proved alive within its timeout of ${timeoutMs} ms`;
   if (busyMs < timeoutMs / 2) return why;
   return (

@@ -23,9 +23,8 @@ export const SESSION_MUTATIONS: readonly Mutation[] = [
     edits: [
       {
         file: 'lib/zookeeper/ZookeeperSession.ts',
-        find: "this.#enter('lost', sessionLost(this.#id, whyUnproved(this.timeoutMs, this.lease.busyMs)));\n    this.#ending ??= this.#client.closeSession();",
-        replace:
-          "this.#enter('lost', sessionLost(this.#id, whyUnproved(this.timeoutMs, this.lease.busyMs)));",
+        find: "this.#enter('lost', sessionLost(this.#id, whyUnproved(this.timeoutMs, this.lease)));\n    this.#ending ??= this.#client.closeSession();",
+        replace: "this.#enter('lost', sessionLost(this.#id, whyUnproved(this.timeoutMs, this.lease)));",
       },
     ],
     spec: {

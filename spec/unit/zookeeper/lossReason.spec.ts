@@ -1,0 +1,51 @@
+import { setImmediate as nextTurn } from 'node:timers/promises';
+
+import { EmbeddedCluster } from '../../../lib/testing';
+import { LocalMember } from '../../support/members/LocalMember';
+
+const TIMEOUT_MS = 3000;
+
+/** Silences the network, and works in turns of this length until the session is lost. Returns the reason. */
+async function reasonWith(membership: 'zookeeper' | 'coordinator', turnMs: number): Promise<string> {
+  await using cluster = await EmbeddedCluster.start({
+    kafka: '3.9',
+    topics: { t: 1 },
+    brokerProperties: { 'group.min.session.timeout.ms': String(TIMEOUT_MS) },
+  });
+  await using member = await LocalMember.start({
+    zookeeperConnect: cluster.zookeeperConnect,
+    group: 'g',
+    topics: { t: 1 },
+    properties: {
+      'group.membership': membership,
+      'bootstrap.servers': cluster.bootstrapServers,
+      'zookeeper.session.timeout.ms': TIMEOUT_MS,
+      'session.timeout.ms': TIMEOUT_MS,
+      'heartbeat.interval.ms': 100,
+    },
+  });
+  cluster.network.blackHole();
+  while (member.eventsOf('session:lost').length === 0) {
+    Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, turnMs);
+    await nextTurn();
+  }
+  cluster.network.heal();
+  cluster.network.drop();
+  return member.eventsOf('session:lost')[0]?.error?.message ?? '';
+}
+
+describe('the reason for a lost session', () => {
+  it.each([
+    ['zookeeper', /could not be proved alive within its timeout of 3000 ms\.$/],
+    ['coordinator', /^the coordinator has not confirmed this member/],
+  ] as const)(
+    'does not blame a process that is always busy, but in short turns (%s)',
+    async (kind, reason) => {
+      expect(await reasonWith(kind, 5)).toMatch(reason);
+    },
+  );
+
+  it('blames a series of turns that are each too long for the heartbeats of ZooKeeper', async () => {
+    expect(await reasonWith('zookeeper', TIMEOUT_MS / 3)).toContain('this process was busy for');
+  });
+});
