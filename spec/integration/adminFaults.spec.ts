@@ -40,11 +40,7 @@ async function start(options: EmbeddedClusterOptions = {}, partitions = 3): Prom
 const join = (group: string, properties = {}): Promise<LocalMember> =>
   LocalMember.start({ zookeeperConnect: cluster.zookeeperConnect, group, topics: { orders: 1 }, properties });
 
-/** Gives each group a member that owns partition 0. Unlike a connector, it costs little and accepts any name. */
-async function joinBare(
-  clientId: string,
-  groups: readonly { group: string; topic: string }[],
-): Promise<void> {
+async function connectToCoordinator(clientId: string): Promise<BrokerConnection> {
   const connection = await BrokerConnection.connect(cluster.brokers[0] ?? { host: '', port: 0 }, {
     clientId,
     timeoutMs: 60_000,
@@ -53,18 +49,35 @@ async function joinBare(
   await waitFor(async () => (await connection.request(findCoordinatorRequest('any'))).errorCode === 0, {
     description: 'a coordinator',
   });
-  await inParallel(groups, async ({ group, topic }) => {
-    const userData = Buffer.alloc(0);
-    const member = { group, memberId: '', instanceId: null };
-    const protocols = [{ name: 'range', metadata: encodeSubscription({ topics: [topic], userData }) }];
-    const { memberId, generationId } = await connection.request(
-      joinGroupRequest(1, { ...member, protocols, sessionTimeoutMs: 300_000, rebalanceTimeoutMs: 300_000 }),
-    );
-    const assignment = encodeAssignment({ partitions: [{ topic, partition: 0 }], userData });
-    await connection.request(
-      syncGroupRequest(0, { ...member, memberId, generationId }, new Map([[memberId, assignment]])),
-    );
-  });
+  return connection;
+}
+
+/** Joins a group. As its leader, it assigns partition 0 to every member. Returns the member id. */
+async function joinOver(
+  connection: BrokerConnection,
+  group: string,
+  topic: string,
+  knownId = '',
+): Promise<string> {
+  const userData = Buffer.alloc(0);
+  const member = { group, memberId: knownId, instanceId: null };
+  const protocols = [{ name: 'range', metadata: encodeSubscription({ topics: [topic], userData }) }];
+  const { memberId, generationId, members } = await connection.request(
+    joinGroupRequest(1, { ...member, protocols, sessionTimeoutMs: 300_000, rebalanceTimeoutMs: 300_000 }),
+  );
+  const assignment = encodeAssignment({ partitions: [{ topic, partition: 0 }], userData });
+  const assignments = new Map(members.map((one) => [one.memberId, assignment]));
+  await connection.request(syncGroupRequest(0, { ...member, memberId, generationId }, assignments));
+  return memberId;
+}
+
+/** Gives each group a member that owns partition 0. Unlike a connector, it costs little and accepts any name. */
+async function joinBare(
+  clientId: string,
+  groups: readonly { group: string; topic: string }[],
+): Promise<void> {
+  const connection = await connectToCoordinator(clientId);
+  await inParallel(groups, ({ group, topic }) => joinOver(connection, group, topic));
   connection.close();
 }
 
@@ -103,6 +116,24 @@ it('does not verify a group whose topic does not exist', async () => {
   await start();
   await joinBare('typo', [{ group: 'typo', topic: 'ordres' }]);
   expect(await admin().verifyGroup('typo')).toMatchObject({ ok: false, findings: [{ code: 'no-topic' }] });
+});
+
+it('finds a partition that the leader of a group has assigned to several members', async () => {
+  await start({}, 1);
+  const leader = await connectToCoordinator('leader');
+  const leaderId = await joinOver(leader, 'twice', 'orders');
+  expect(await admin().verifyGroup('twice')).toMatchObject({ ok: true });
+  const joining = joinBare('second', [{ group: 'twice', topic: 'orders' }]);
+  const ids = (): string[] => cluster.describeGroup('twice').members.map(({ memberId }) => memberId);
+  await waitFor(() => ids().length === 2, { description: 'the second member' });
+  await Promise.all([joining, joinOver(leader, 'twice', 'orders', leaderId)]);
+  leader.close();
+
+  const { findings } = await admin().verifyGroup('twice');
+  expect(findings).toMatchObject([{ code: 'several-owners' }]);
+  const { code, stdout } = await zkconsumer(`verify ${address} -G twice`);
+  expect(code).toBe(1);
+  expect(/orders\/0 is assigned to (\S+) and (\S+)/.exec(stdout)?.slice(1).sort()).toEqual(ids().sort());
 });
 
 it('says what old brokers cannot do, and changes nothing', async () => {

@@ -8,6 +8,7 @@ import { RealCluster } from '../support/cluster/RealCluster';
 import { securedBrokers, USER } from '../support/cluster/securedBrokers';
 import type { ProducedAt } from '../support/produce/SteadyLoad';
 import { waitFor } from '../support/waitFor';
+import { columnsOf, containing, zkconsumerWith } from '../support/zkconsumer';
 import {
   changePassword,
   LIMIT_MS,
@@ -122,6 +123,35 @@ describe.each(['0.10.2.2', '3.9.1'])('with brokers of Kafka %s', (kafka) => {
       '$what fails with an error that names the setting to fix',
       async ({ settings, message }) => {
         expect(await refusalOf(cluster, await settings())).toMatch(message);
+      },
+    );
+
+    it.each(['zookeeper', 'bootstrap-server'])(
+      'zkconsumer --%s resets, reads and describes a group over SASL_SSL with --command-config',
+      async (option) => {
+        await using zookeeper = await cluster.zookeeper();
+        const registration = String((await zookeeper.get('/brokers/ids/1'))?.data);
+        const [, listener = ''] = /"SASL_SSL:\/\/([^"]+)"/.exec(registration) ?? [];
+        const where = `--${option} ${option === 'zookeeper' ? cluster.zookeeperConnect : listener} --group ${newGroup()}`;
+        const access = { protocol: 'SASL_SSL', mechanism: 'SCRAM-SHA-512' } as const;
+        const settings = await settingsFor(access);
+
+        const reset = await zkconsumerWith(
+          settings,
+          `reset-offsets ${where} --topic orders --to-offset 10 --execute`,
+        );
+        expect(reset).toMatchObject({ code: 0 });
+        const read = await zkconsumerWith(settings, `consume ${where} --topic orders --exit-at-end`);
+        const wanted = produced.filter(({ offset }) => offset >= 10).map(({ value }) => value);
+        expect(read.stdout.trim().split('\n').sort()).toEqual(wanted.sort());
+        const described = await zkconsumerWith(settings, `describe ${where}`);
+        expect(columnsOf(described, 'PARTITION', 'LAG')).toEqual(['0 0', '1 0', '2 0', '3 0']);
+
+        // The brokers also have a plaintext listener. This shows that the command does not use it.
+        const refused = await zkconsumerWith(await settingsFor(access, WRONG_LOGIN), `describe ${where}`);
+        const code = option === 'zookeeper' ? 3 : 1; // what ZooKeeper knows is still shown
+        expect(refused).toMatchObject({ code, stderr: containing('sasl.jaas.config') });
+        expect(refused.stdout + refused.stderr).not.toContain(WRONG_PASSWORD);
       },
     );
 

@@ -1,3 +1,6 @@
+import { mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import path from 'node:path';
 import { PassThrough, type Writable } from 'node:stream';
 
 import { runCommandLine } from '../../lib/cli/runCommandLine';
@@ -48,6 +51,21 @@ export async function zkconsumer(
 ): Promise<Printed & { readonly code: number }> {
   const running = startZkconsumer(...args);
   return { code: await running.exited, stdout: running.stdout, stderr: running.stderr };
+}
+
+/** Runs it with these settings in the file of `--command-config`. */
+export async function zkconsumerWith(settings: object, line: string): ReturnType<typeof zkconsumer> {
+  const folder = await mkdtemp(path.join(tmpdir(), 'command-config-'));
+  try {
+    const file = path.join(folder, 'client.properties');
+    await writeFile(
+      file,
+      Object.entries(settings).map(([name, value]) => `${name}=${String(value)}\n`),
+    );
+    return await zkconsumer([...line.split(' '), '--command-config', file]);
+  } finally {
+    await rm(folder, { recursive: true });
+  }
 }
 
 /** The rows of a table, by the titles of its columns. */
