@@ -50,7 +50,10 @@ describe('brokers', () => {
         produced.push({ topic: 'bounced', partition, offset, value });
       }
     };
-    await using member = await LocalMember.start(local(group, {}, { topics: { bounced: 2 } }));
+    // Nothing is committed, so the member can continue only from its positions in memory.
+    await using member = await LocalMember.start(
+      local(group, { 'auto.commit.enable': false }, { topics: { bounced: 2 } }),
+    );
     await produce('before');
     await received(member, produced);
     const rebalances = member.eventsOf('rebalance:finished').length;

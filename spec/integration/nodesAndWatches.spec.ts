@@ -134,7 +134,8 @@ describe('watches', () => {
 
   it('that do not fit into one packet fire after a reconnect', async () => {
     const session = await open({ sessionTimeoutMs: 6_000 });
-    const paths = Array.from({ length: 6_000 }, (_, index) => `/test-${'x'.repeat(100)}-${index}`);
+    // Together more than the 1 MB that a server accepts.
+    const paths = Array.from({ length: 12_000 }, (_, index) => `/test-${'x'.repeat(100)}-${index}`);
     for (let at = 0; at < paths.length; at += 500) {
       await Promise.all(paths.slice(at, at + 500).map((path) => session.exists(path, { watch: true })));
     }

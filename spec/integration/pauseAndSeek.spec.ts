@@ -67,6 +67,26 @@ describe.each([{ kafka: '0.8.2.2' }, { kafka: '3.9.1' }])('on Kafka $kafka', ({ 
       );
     });
 
+    it('a stream lasts through a rebalance', async () => {
+      const topic = await topicWith([[], [], []]);
+      await using member = await memberOf(topic, {}, { topics: { [topic]: 2 }, consume: true });
+      member.stream(topic, 0).pause();
+      await using other = await memberOf(topic, { 'consumer.id': 'z' });
+      await waitFor(() => member.owned.length === 2 && other.owned.length === 1, {
+        timeoutMs: LIMIT_MS,
+        description: 'one partition for each stream',
+      });
+      await producer.send(topic, 0, numbered(1));
+      // The other stream shows that there was time to deliver.
+      for (const count of range(3, 1)) {
+        await producer.send(topic, 1, numbered(1));
+        await member.untilReceived(count);
+      }
+      member.stream(topic, 0).resume();
+      await member.untilReceived(4);
+      expect(member.messages.map(({ partition }) => partition)).toEqual([1, 1, 1, 0]);
+    });
+
     it('also holds back messages that were already fetched, and stops fetching', async () => {
       const topic = await topicWith([numbered(20), numbered(20)]);
       await using member = await memberOf(topic, { 'queued.max.message.chunks': 1 });

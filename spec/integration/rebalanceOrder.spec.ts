@@ -199,6 +199,32 @@ describe('on Kafka 0.8.2.2', () => {
       }
     });
 
+    it('delivers nothing below the stored offset of a gained partition while the application keeps pausing and resuming', async () => {
+      await using group = await TracedGroup.create(cluster, { partitions: 1, startAt: 500 });
+      await produce(group, 500);
+      const a = await (await group.member('a')).start();
+      const b = await (await group.member('b')).start();
+      const toggle = (): void => {
+        const owned = b.connector.ownedPartitions();
+        b.stream().pause();
+        b.connector.pause(owned);
+        b.connector.resume(owned);
+        b.stream().resume();
+      };
+      // Leaves time for a fetch between the claim and the offset.
+      b.zookeeper.delay(({ op, path }) => op === 'getData' && path === group.offset(0), 200);
+      b.connector.on('rebalance:step', toggle);
+      const toggling = setInterval(toggle, 5);
+      try {
+        await a.stop();
+        await produce(group, 3);
+        await b.untilReceived(3);
+      } finally {
+        clearInterval(toggling);
+      }
+      expect(offsetsIn(b.messages, 0)).toEqual([500, 501, 502]);
+    });
+
     it('also commits initial positions, so that the next owner delivers no older messages', async () => {
       await using group = await TracedGroup.create(cluster, { partitions: 4 });
       await produce(group, 5);

@@ -4,7 +4,7 @@ import {
   UNSUPPORTED_COMPRESSION_TYPE,
 } from '../../../lib/kafka/errorCodes';
 import { waitFor } from '../../support/waitFor';
-import { damaged, entry, messageSet, wrapper } from '../kafka/support/encodeMessageSet';
+import { APPEND_TIME, damaged, entry, messageSet, wrapper } from '../kafka/support/encodeMessageSet';
 import { isPending } from '../stream/support/parts';
 import { FetcherUnderTest, takeAll, values } from './support/parts';
 import { ScriptedBroker } from './support/ScriptedBroker';
@@ -44,6 +44,10 @@ describe('BrokerFetcher, messages that do not fit', () => {
   it.each([
     ['a message', (): Buffer => entry({ offset: 0, value: Buffer.alloc(9000) })],
     [
+      'a message with the append time',
+      (): Buffer => entry({ offset: 0, attributes: APPEND_TIME, value: Buffer.alloc(9000) }),
+    ],
+    [
       'a compressed set, which is named by its last offset',
       (): Buffer => {
         const inner = Array.from({ length: 300 }, (_, offset) => ({
@@ -71,6 +75,7 @@ describe('BrokerFetcher, messages that do not fit', () => {
       offset: 0,
       nextOffset: last + 1,
     });
+    expect(info.failure?.message).toContain(`orders/0 offset 0 needs ${bytes.length} bytes`);
     expect(
       broker.fetches.filter(({ partitions }) => partitions.some((at) => at.partition === 0)).length,
     ).toBeLessThan(10);

@@ -58,6 +58,13 @@ describe('encodeRegistration', () => {
     expect(decodeRegistration(data, PATH).subscription).toEqual(subscription);
   });
 
+  it('writes a filter that is not ASCII as UTF-8, and reads it back', () => {
+    const subscription = new Map([['größe|€.*', 1]]);
+    const data = encodeRegistration({ subscription, pattern: 'white_list', timestampMs: 1 });
+    expect(data.toString('utf8')).toContain('"subscription":{"größe|€.*":1}');
+    expect(decodeRegistration(data, PATH).subscription).toEqual(subscription);
+  });
+
   it('keeps the order of topics whose names consist of digits', () => {
     const subscription = new Map([
       ['b', 1],

@@ -1,5 +1,7 @@
 import { gzipSync } from 'node:zlib';
 import { MessageCursor } from '../../../../lib/kafka/records/MessageCursor';
+import { SNAPPY } from '../../../support/records/compress';
+import { snappyBlock, snappyXerial } from '../../../support/records/writeSnappy';
 import {
   APPEND_TIME,
   damaged,
@@ -30,6 +32,15 @@ describe('MessageCursor in compressed sets', () => {
 
   it('keeps gaps from compaction (zendesk/ruby-kafka#495)', () => {
     expect(offsetsOf(readAll(wrapper({ offset: 107 }, inner([0, 3, 7]))))).toEqual([100, 103, 107]);
+  });
+
+  it.each([
+    ['a raw block', snappyBlock(inner([0, 3, 7]))],
+    ['the framing of snappy-java', snappyXerial(inner([0, 3, 7]), 70)],
+  ])('keeps gaps from compaction in snappy, as %s', (_name, compressed) => {
+    const set = entry({ offset: 107, attributes: SNAPPY, value: compressed });
+
+    expect(offsetsOf(readAll(set))).toEqual([100, 103, 107]);
   });
 
   it('keeps a gap before the first message', () => {
