@@ -2,6 +2,7 @@ import { MAX_INT } from '../config/settingTypes';
 import { ConnectorError } from '../errors';
 import { joinGroupRequest, syncGroupRequest, type JoinGroupResponse } from '../kafka/groupMembership';
 import { delay } from '../util/delay';
+import { outlasting } from '../util/withinTime';
 import type { AssignorName } from './assignors';
 import type { GroupSession } from './GroupSession';
 import { groupToLead, type LedGroup } from './groupToLead';
@@ -101,24 +102,4 @@ export async function joinGroup(session: GroupSession, options: JoinOptions): Pr
     await delay(SHORTEST_PAUSE_MS * (joins - 1), signal);
   }
   throw new ConnectorError('REBALANCE_FAILED', `the group has not settled after ${MOST_JOINS} joins`);
-}
-
-/** Runs work whose signal is aborted only `graceMs` after the other one. */
-async function outlasting<T>(
-  signal: AbortSignal,
-  graceMs: number,
-  work: (signal: AbortSignal) => Promise<T>,
-): Promise<T> {
-  const ending = new AbortController();
-  let timer: NodeJS.Timeout | undefined;
-  const start = (): void => {
-    timer = setTimeout(() => ending.abort(signal.reason), graceMs);
-  };
-  signal.addEventListener('abort', start, { once: true });
-  try {
-    return await work(ending.signal);
-  } finally {
-    signal.removeEventListener('abort', start);
-    clearTimeout(timer);
-  }
 }

@@ -1,3 +1,5 @@
+import { setMaxListeners } from 'node:events';
+
 import { ConnectorError } from '../errors';
 import type { BrokerConnection } from '../kafka/BrokerConnection';
 import {
@@ -10,7 +12,7 @@ import { NONE } from '../kafka/errorCodes';
 import { findCoordinatorRequest } from '../kafka/findCoordinator';
 import { inOrderToAsk, type Connect } from '../kafka/metadataFromAnyOf';
 import type { KafkaRequest } from '../kafka/wire';
-import { withinTime } from '../util/withinTime';
+import { outlasting, untilAnyAborted, withinTime } from '../util/withinTime';
 import { coordinatorFailure, isFinal } from './coordinatorErrors';
 
 export interface GroupCoordinatorOptions {
@@ -44,6 +46,8 @@ const LEAST_MS = 10;
 const SHARES = 3;
 /** For the check whether a silent broker is still the coordinator. */
 const CHECK_LIMIT_MS = 5_000;
+/** With the whole `socket.timeout.ms`, connections to silent brokers would pile up. */
+const ABANDONED_MS = 3_000;
 
 /**
  * The broker that stores the offsets of a group, and the single connection to it. It is looked up when needed, and
@@ -58,6 +62,7 @@ export class GroupCoordinator {
 
   constructor(options: GroupCoordinatorOptions) {
     this.#options = options;
+    setMaxListeners(Infinity, this.#closing.signal); // one per connection attempt, which is not a leak
   }
 
   /**
@@ -202,11 +207,13 @@ export class GroupCoordinator {
   }
 
   /**
-   * The attempt continues when nobody waits for it any more, up to its own deadlines. Brokers of 0.9 are recognised
-   * only by 2 s of silence, and the next look-up should not have to wait for that again.
+   * The attempt continues for a moment when nobody waits for it any more. Brokers of 0.9 are recognised only after up
+   * to 2 s of silence, and the next look-up should not have to wait for that again.
    */
   async #connect(broker: BrokerEndpoint, signal: AbortSignal): Promise<BrokerConnection> {
-    const connection = await this.#options.connect(broker, this.#closing.signal);
+    const connection = await outlasting(signal, ABANDONED_MS, (abandoned) =>
+      untilAnyAborted([abandoned, this.#closing.signal], (ending) => this.#options.connect(broker, ending)),
+    );
     if (signal.aborted) connection.close();
     return connection;
   }

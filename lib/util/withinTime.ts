@@ -48,3 +48,24 @@ export async function untilAnyAborted<T>(
     for (const stop of stops) stop();
   }
 }
+
+/** Runs work whose signal is aborted only `graceMs` after the other one. */
+export async function outlasting<T>(
+  signal: AbortSignal,
+  graceMs: number,
+  work: (signal: AbortSignal) => Promise<T>,
+): Promise<T> {
+  const ending = new AbortController();
+  let timer: NodeJS.Timeout | undefined;
+  const start = (): void => {
+    timer = setTimeout(() => ending.abort(signal.reason), graceMs);
+  };
+  if (signal.aborted) start();
+  else signal.addEventListener('abort', start, { once: true });
+  try {
+    return await work(ending.signal);
+  } finally {
+    signal.removeEventListener('abort', start);
+    clearTimeout(timer);
+  }
+}

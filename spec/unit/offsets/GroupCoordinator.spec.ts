@@ -149,6 +149,15 @@ describe('the group coordinator', () => {
     },
   );
 
+  it('does not keep connection attempts to a silent broker that nobody waits for', async () => {
+    const attempts: AbortSignal[] = [];
+    const connect: Connect = (_, signal) => new Promise(() => attempts.push(signal));
+    using store = kafkaStoreOf([await nowhere(1)], { 'offsets.channel.socket.timeout.ms': 100 }, { connect });
+    await store.write(AT, ONCE);
+    expect(attempts).toHaveLength(1);
+    await waitFor(() => attempts[0]?.aborted, { description: 'the end of the attempt' });
+  });
+
   it('is looked up again at once, within the same try, if the broker is no longer the coordinator', async () => {
     await using one = await ScriptedCoordinator.start({ id: 1 });
     await using two = await ScriptedCoordinator.start({ id: 2 });
