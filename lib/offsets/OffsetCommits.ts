@@ -4,6 +4,7 @@ import { ConnectorError } from '../errors';
 import type { Events } from '../events';
 import { keyOf, type PartitionTopicInfo } from '../stream/PartitionTopicInfo';
 import type { NextOffset } from '../types';
+import { errorText } from '../util/errorText';
 import type { OffsetStore, WriteOptions } from './OffsetStore';
 
 /** A position to store. */
@@ -13,6 +14,17 @@ export interface WantedCommit {
   /** `info.jumps` at the time of the request. A position from before a seek does not limit the positions after it. */
   readonly jumps: number;
 }
+
+/** The commits that wait for the running one. They are stored together. */
+interface Batch {
+  readonly store: OffsetStore;
+  readonly wanted: Map<PartitionTopicInfo, WantedCommit>;
+  retryOnFailure: boolean;
+  outcomes?: Promise<Outcomes>;
+}
+
+/** The error of each position that needed a write; null if it was stored. */
+type Outcomes = ReadonlyMap<PartitionTopicInfo, unknown>;
 
 /**
  * Stores positions, one commit after the other. Unchanged positions are written only to a store that deletes old ones.
@@ -24,6 +36,8 @@ export class OffsetCommits {
   readonly #isOwned: (info: PartitionTopicInfo) => boolean;
   /** One at a time, so that a later commit is never overwritten by an earlier one. */
   readonly #queue = new PQueue({ concurrency: 1 });
+  /** One by one, commits could pile up until the last one before a release runs out of time. */
+  #waiting: Batch | null = null;
 
   constructor(events: Events, isOwned: (info: PartitionTopicInfo) => boolean) {
     this.#events = events;
@@ -34,8 +48,26 @@ export class OffsetCommits {
    * Stores positions, at most one per partition. Rejects with COMMIT_FAILED if any of them could not be stored, or its
    * partition is no longer owned when the commit starts. The others are stored.
    */
-  commit(store: OffsetStore, wanted: readonly WantedCommit[], options: WriteOptions): Promise<void> {
-    return this.#queue.add(() => this.#commit(store, wanted, options));
+  async commit(store: OffsetStore, wanted: readonly WantedCommit[], options: WriteOptions): Promise<void> {
+    if (this.#waiting?.store !== store) this.#waiting = { store, wanted: new Map(), retryOnFailure: false };
+    const batch = this.#waiting;
+    batch.retryOnFailure ||= options.retryOnFailure;
+    for (const one of wanted) {
+      const other = batch.wanted.get(one.info);
+      if (other?.jumps !== one.jumps || other.nextOffset < one.nextOffset) batch.wanted.set(one.info, one);
+    }
+    const outcomes = await (batch.outcomes ??= this.#queue.add(() => this.#write(batch)));
+
+    const written = wanted.filter(({ info }) => outcomes.has(info));
+    const failures = written.map(({ info }) => outcomes.get(info)).filter((error) => error !== null);
+    if (failures.length === 0) return;
+    const [cause] = failures;
+    const context = ConnectorError.is(cause) ? cause.context : {};
+    throw new ConnectorError(
+      'COMMIT_FAILED',
+      `${failures.length} of ${written.length} offsets could not be stored: ${errorText(cause)}`,
+      { ...context, cause },
+    );
   }
 
   /** Resolves when no commit is running or waiting. */
@@ -43,18 +75,20 @@ export class OffsetCommits {
     return this.#queue.onIdle();
   }
 
-  async #commit(store: OffsetStore, wanted: readonly WantedCommit[], options: WriteOptions): Promise<void> {
+  async #write(batch: Batch): Promise<Outcomes> {
+    if (this.#waiting === batch) this.#waiting = null;
+    const { store, wanted, retryOnFailure } = batch;
     const due: WantedCommit[] = [];
-    const failures: unknown[] = [];
-    for (const one of wanted) {
+    const outcomes = new Map<PartitionTopicInfo, unknown>();
+    for (const one of wanted.values()) {
       const { info, nextOffset } = one;
       const isNew = info.needsCommit(nextOffset);
       if (!isNew && !(store.forgets && nextOffset === info.storedOffset)) continue;
       if (this.#isOwned(info)) due.push(one);
-      else if (isNew) failures.push(noLongerOwned(info));
+      else if (isNew) outcomes.set(info, noLongerOwned(info));
     }
     const startedMs = performance.now();
-    const errors = await errorsOf(store, due, options);
+    const errors = await errorsOf(store, due, { retryOnFailure });
     if (due.length > 0)
       this.#events.measured('commit', {
         durationMs: performance.now() - startedMs,
@@ -65,23 +99,16 @@ export class OffsetCommits {
       const key = keyOf(info);
       if (errors.has(key)) {
         info.notStored(nextOffset);
-        failures.push(errors.get(key));
+        outcomes.set(info, errors.get(key));
         info.commitFailure = errors.get(key);
       } else {
         info.stored(nextOffset, jumps);
+        outcomes.set(info, null);
         stored.push({ topic: info.topic, partition: info.partition, nextOffset });
       }
     }
     if (stored.length > 0) this.#events.emit('offsets:committed', { offsets: stored });
-    if (failures.length === 0) return;
-    const [cause] = failures;
-    const context = ConnectorError.is(cause) ? cause.context : {};
-    throw new ConnectorError(
-      'COMMIT_FAILED',
-      `${failures.length} of ${failures.length + stored.length} offsets could not be stored: ` +
-        (cause instanceof Error ? cause.message : String(cause)),
-      { ...context, cause },
-    );
+    return outcomes;
   }
 }
 

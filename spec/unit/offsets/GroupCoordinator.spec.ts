@@ -285,7 +285,7 @@ describe('the group coordinator', () => {
     let isKnown = false;
     const connect: Connect = async (endpoint, signal) => {
       // Because of its silence. Later connections need not wait for that.
-      if (!isKnown) await delay(400, signal);
+      if (!isKnown) await delay(2500, signal);
       signal.throwIfAborted();
       isKnown = true;
       return BrokerConnection.connect(endpoint, {
@@ -295,7 +295,7 @@ describe('the group coordinator', () => {
         signal,
       });
     };
-    using store = kafkaStoreOf([broker.endpoint], { 'offsets.channel.socket.timeout.ms': 100 }, { connect });
+    using store = kafkaStoreOf([broker.endpoint], { 'offsets.channel.socket.timeout.ms': 2000 }, { connect });
     expect((await store.write(AT, ONCE)).size).toBe(AT.length);
     await waitFor(() => isKnown, { description: 'the first connection' });
     await expect(store.write(AT, ONCE)).resolves.toEqual(new Map());

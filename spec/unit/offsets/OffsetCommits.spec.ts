@@ -62,6 +62,36 @@ describe('OffsetCommits', () => {
     expect(store.writes).toEqual(['orders/0=20', 'orders/0=25']);
   });
 
+  it('stores all commits that wait in one write, so that they cannot pile up', async () => {
+    const { commits, store, infos } = parts();
+    const open = store.block();
+    const all = [20, 21, 23, 22].map((offset) => commits.commit(store, wanted(infos, offset), ONCE));
+    open();
+    await Promise.all(all);
+    expect(store.writes).toEqual(['orders/0=20', 'orders/0=23']);
+  });
+
+  it('stores the position after a seek, not a larger one that waits from before it', async () => {
+    const { commits, store, infos } = parts();
+    const open = store.block();
+    const before = [20, 30].map((offset) => commits.commit(store, wanted(infos, offset), ONCE));
+    infos[0]?.jump(5);
+    const after = commits.commit(store, wanted(infos, 5), ONCE);
+    open();
+    await Promise.all([...before, after]);
+    expect(store.writes).toEqual(['orders/0=20', 'orders/0=5']);
+  });
+
+  it('rejects a waiting commit only for its own partitions', async () => {
+    const { commits, store, owned, infos } = parts();
+    const open = store.block();
+    const all = infos.map((info) => commits.commit(store, wanted([info], 20), ONCE));
+    for (const info of infos.slice(2)) owned.delete(info);
+    open();
+    const results = await Promise.allSettled(all);
+    expect(results.map(({ status }) => status)).toEqual(['fulfilled', 'fulfilled', 'rejected']);
+  });
+
   it('rejects without storing anything for partitions that were released before the commit started', async () => {
     const { commits, store, recorded, owned, infos } = parts();
     const open = store.block();
