@@ -300,10 +300,11 @@ export class ForEachLoop<Item, Raw> implements TaskOwner {
   }
 
   #isDrained(which: Selection): boolean {
-    // A task that has to run before the release may be waiting for its turn.
+    // A task that has to run before the release may be waiting for its turn, or for interrupted work with its key.
     const mayStart = this.#waitsForTurn || this.#runningCount === this.#plan.concurrency;
     return this.#select(which).every(
-      ({ running, hasOvertaken }) => running.every((task) => task.isAborted) && !(mayStart && hasOvertaken),
+      ({ running, hasOvertaken }) =>
+        running.every((task) => task.isAborted) && !(hasOvertaken && (mayStart || running.length > 0)),
     );
   }
 

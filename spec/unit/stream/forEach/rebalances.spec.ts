@@ -32,6 +32,25 @@ describe('forEach in a rebalance', () => {
     expect(await calls.finish('0@3', '0@4')).toEqual([]);
   });
 
+  it('finishes an overtaken message that waits for interrupted work with its key', async () => {
+    await using broker = await brokerWith(0);
+    broker.log('orders', 0).append(...Array.from('xy', (key) => ({ key: Buffer.from(key) })));
+    await using member = new MemberUnderTest(clusterOf([broker]), PATIENT);
+    void member.stream.forEach(calls.work, { concurrency: 4, order: 'key' });
+    await claimAndRun(member, 2);
+    await calls.finish('0@1');
+    member.consumption.letGo();
+    await member.release();
+    await claimAndRun(member, 2);
+    await calls.finish('0@1');
+    const released = member.release();
+    expect(await isPending(released)).toBe(true);
+    expect(await calls.finish('0@0')).toEqual(['0@0']);
+    await calls.finish('0@0');
+    await released;
+    expect(member.store.stored.get('orders/0')).toBe(2);
+  });
+
   it('aborts and names work that takes too long, and never commits its result', async () => {
     await using broker = await brokerWith(3);
     await using member = new MemberUnderTest(clusterOf([broker]));
