@@ -524,10 +524,9 @@ export interface ConnectorConfig {
   /**
    * How often to look for new topics and partitions. The default is less than that of the Java consumer (5
    * minutes), so that messages in new partitions do not wait for long. ZooKeeper groups are notified of new
-   * partitions.
+   * partitions at once, unless their brokers run without ZooKeeper (KRaft).
    * - Allowed: a whole number from 0 to 2147483647 (ms)
    * - Default: 30000
-   * - Only for coordinator groups
    */
   readonly 'metadata.max.age.ms'?: number | string;
 

@@ -88,7 +88,7 @@ While \`/brokers/ids\` is empty, the connector
 
 - asks the brokers in \`bootstrap.servers\` for the topics and their partitions, because their data in ZooKeeper is out
   of date,
-- finds new partitions within 30 seconds,
+- finds new partitions within \`metadata.max.age.ms\` (30 s), and may pause their topic until all members have,
 - keeps registrations, owner nodes and offsets in ZooKeeper. With \`offsets.storage=kafka\`, offsets are in Kafka as
   usual.
 
