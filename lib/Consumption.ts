@@ -14,10 +14,10 @@ import { assertOffset } from './offsets/partitionArguments';
 import { isPending, readPendingPositions } from './offsets/pendingPositions';
 import type { BlockingQueue } from './stream/BlockingQueue';
 import type { ConnectorStream } from './stream/ConnectorStream';
+import { drainStreams } from './stream/drainStreams';
 import { MemoryBudget } from './stream/memory/MemoryBudget';
 import { ALL, type PartitionTopicInfo } from './stream/PartitionTopicInfo';
 import type { NextOffset, OwnedPartition, TopicPartition } from './types';
-import { delay } from './util/delay';
 
 /** Key for a stream that is not limited to one topic. No topic has this name. */
 const ALL_TOPICS = '*';
@@ -51,6 +51,8 @@ export class Consumption {
   readonly #firstPositions: FirstPositions;
   /** Aborted when the claim ends. */
   #claimEnds = new AbortController();
+  /** When the shutdown began, by performance.now(). */
+  #shutdownMs: number | null = null;
 
   constructor(config: ResolvedConfig, events: Events, logger: Logger, codecs: Codecs) {
     this.#config = config;
@@ -80,6 +82,13 @@ export class Consumption {
   removeStreams(): void {
     this.close();
     this.#streams.clear();
+    this.#shutdownMs = null;
+  }
+
+  /** Stops delivery at once, since `stop` may have to wait for a rebalance. Its drain timeout counts from now. */
+  beginShutdown(): void {
+    this.#shutdownMs ??= performance.now();
+    this.#streams.forEach((stream) => stream.stop());
   }
 
   /** All claimed partitions. Released and lost ones count until the next claim: they may still have to be stopped. */
@@ -126,18 +135,9 @@ export class Consumption {
       this.#fetchers = this.#newFetchers(this.#claim);
       this.#run([...others]);
     }
-    const drained = new AbortController();
-    await Promise.race([
-      Promise.all(streams.map((stream) => stream.drained(isStopped))),
-      delay(this.#config['rebalance.drain.timeout.ms'], drained.signal),
-    ]);
-    drained.abort();
-    const limit = `rebalance.drain.timeout.ms (${this.#config['rebalance.drain.timeout.ms']})`;
-    for (const stream of streams) {
-      stream.interrupt(isStopped, `the work has not finished within ${limit}`);
-      const message = stream.inProgress(isStopped);
-      if (message !== null) this.#warnOfSlowProcessing(message);
-    }
+    const limitMs = this.#config['rebalance.drain.timeout.ms'];
+    const spentMs = this.#shutdownMs === null ? 0 : performance.now() - this.#shutdownMs;
+    await drainStreams(streams, isStopped, { limitMs, spentMs, logger: this.#logger });
     for (const info of stopping) info.discardFetched();
   }
 
@@ -290,15 +290,6 @@ export class Consumption {
     info.jump(nextOffset);
     this.#wake();
     return true;
-  }
-
-  #warnOfSlowProcessing({ topic, partition, offset }: TopicPartition & { readonly offset: number }): void {
-    this.#logger.warn(
-      `processing ${topic}/${partition} at offset ${offset} takes longer than rebalance.drain.timeout.ms ` +
-        `(${this.#config['rebalance.drain.timeout.ms']}), so its partition is released. ` +
-        'The next owner of the partition will process the message again. ' +
-        'Raise that setting if your processing needs more time',
-    );
   }
 
   #newFetchers({ cluster }: Claim): ConsumerFetcherManager {

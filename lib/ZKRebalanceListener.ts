@@ -47,7 +47,8 @@ export class ZKRebalanceListener implements GroupMembership {
       config,
       consumerId,
       subscription,
-      connect,
+      connect: (broker, signal) =>
+        connect(broker.registrationVersion === 2 ? { ...broker, kafka09: 'likely' } : broker, signal),
       openSession,
       logger: this.#runs.logger,
       events,
@@ -98,7 +99,15 @@ export class ZKRebalanceListener implements GroupMembership {
   /** Stops, commits, releases, and ends the session. Takes a limited time and never rejects. */
   async close(): Promise<void> {
     this.#ending.abort();
-    await this.#runs.close(() => this.#leave());
+    const { consumption, config } = this.#options;
+    consumption.beginShutdown();
+    await this.#runs.close(() => this.#leave(), {
+      limitMs:
+        config['rebalance.drain.timeout.ms'] +
+        config['offsets.channel.socket.timeout.ms'] +
+        config['zookeeper.session.timeout.ms'],
+      giveUp: () => void this.#membership.close(),
+    });
   }
 
   /**

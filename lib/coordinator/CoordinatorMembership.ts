@@ -61,7 +61,7 @@ export class CoordinatorMembership implements GroupMembership {
   constructor(options: CoordinatorMembershipOptions) {
     this.#options = options;
     const { config, events, callbacks, logger, consumption } = options;
-    const connect: Connect = (broker, ending) => options.connect({ ...broker, isSince09: true }, ending);
+    const connect: Connect = (broker, ending) => options.connect({ ...broker, kafka09: 'possible' }, ending);
     this.#runs = new RebalanceRuns({
       config,
       callbacks,
@@ -145,7 +145,12 @@ export class CoordinatorMembership implements GroupMembership {
   }
 
   close(): Promise<void> {
-    return this.#runs.close(() => this.#leave());
+    const { consumption, config } = this.#options;
+    consumption.beginShutdown();
+    return this.#runs.close(() => this.#leave(), {
+      limitMs: config['rebalance.drain.timeout.ms'] + config['offsets.channel.socket.timeout.ms'],
+      giveUp: () => this.#store.close(),
+    });
   }
 
   #rejoin(trigger: RebalanceTrigger): void {

@@ -1,6 +1,7 @@
 import PQueue from 'p-queue';
 
 import type { ResolvedConfig } from '../config/configTable';
+import { MAX_INT } from '../config/settingTypes';
 import { ConnectorError } from '../errors';
 import type { Events, RebalanceStep, RebalanceTrigger } from '../events';
 import type { Logger } from '../logger';
@@ -94,11 +95,22 @@ export class RebalanceRuns {
     this.#retryNow.wake();
   }
 
-  /** Ends the current run, then runs `leave`. */
-  async close(leave: () => Promise<void>): Promise<void> {
+  /**
+   * Ends the current run, then runs `leave`. Each request has a time limit, but with slow servers these add up. So after
+   * `limitMs`, `giveUp` must make the remaining requests fail at once.
+   */
+  async close(
+    leave: () => Promise<void>,
+    { limitMs, giveUp }: { readonly limitMs: number; readonly giveUp: () => void },
+  ): Promise<void> {
     this.#closing.abort();
     this.#joining?.reject(closedWhileStarting());
-    await this.#runs.add(leave);
+    const late = (): void => {
+      this.logger.warn(`the shutdown has taken ${limitMs} ms, and no longer waits for the servers`);
+      giveUp();
+    };
+    const timer = setTimeout(late, Math.min(limitMs, MAX_INT));
+    await this.#runs.add(leave).finally(() => clearTimeout(timer));
   }
 
   /** Runs a step of an attempt and reports how long it took. */

@@ -70,7 +70,7 @@ export class BrokerConnection {
     // Brokers that do not respond to ApiVersions have no other mechanism.
     const strict = mustAnswer(broker) || (security.sasl !== undefined && !isKerberos);
     if (strict || !memory?.isMute(broker)) {
-      if (broker.isSince09 === true && security.sasl === undefined)
+      if (broker.kafka09 !== undefined && security.sasl === undefined)
         return BrokerConnection.#connectSince09(broker, options);
       const requests = await open(broker, options);
       let isAnswered = false;
@@ -109,14 +109,17 @@ export class BrokerConnection {
     return connection;
   }
 
-  /** Without a registration, a network fault must not make a new broker look like 0.9. */
+  /** Recognises 0.9 by proof, so that a network fault cannot make a newer broker look like it. */
   static async #connectSince09(
     broker: BrokerEndpoint,
     options: BrokerConnectionOptions,
   ): Promise<BrokerConnection> {
     let requests = await open(broker, options);
     try {
-      const answer = await versionsSince09(requests, options.timeoutMs, options.signal);
+      const answer = await versionsSince09(requests, {
+        ...options,
+        is09Likely: broker.kafka09 === 'likely' || options.memory?.hasSeenMute === true,
+      });
       const versions = answer === null ? versionsWithoutAnswer(broker) : chooseVersions(broker, answer);
       if (requests.isClosed) requests = await open(broker, options);
       if (answer === null) options.memory?.rememberMute(broker);

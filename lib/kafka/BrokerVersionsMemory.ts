@@ -5,6 +5,8 @@ import { brokerAddress, type BrokerEndpoint } from './brokerVersions';
  * connection to that address fails, because the broker may have been upgraded.
  */
 export class BrokerVersionsMemory {
+  /** Whether any broker has ever been mute, so that others probably are, too. */
+  hasSeenMute = false;
   /** Addresses that did not respond. */
   readonly #mute = new Set<string>();
 
@@ -13,6 +15,7 @@ export class BrokerVersionsMemory {
   }
 
   rememberMute(broker: BrokerEndpoint): void {
+    this.hasSeenMute = true;
     this.#mute.add(brokerAddress(broker));
   }
 

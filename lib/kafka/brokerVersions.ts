@@ -29,8 +29,8 @@ export interface BrokerEndpoint {
   readonly others?: readonly { readonly host: string; readonly port: number }[];
   /** JSON version of its registration in ZooKeeper. The inter-broker protocol is 0.8 for 1, 0.9 for 2, and 0.10 or later above. */
   readonly registrationVersion?: number;
-  /** It coordinates groups, so it may be of any release from 0.9 on. */
-  readonly isSince09?: boolean;
+  /** Set if it is known not to run Kafka 0.8: whether it runs 0.9. */
+  readonly kafka09?: 'possible' | 'likely';
 }
 
 /** The version of each request to use with a broker. */

@@ -6,6 +6,7 @@ import type { KafkaRequest } from './wire';
 
 /** The probe is repeated, because 0.9 loses requests that it reads together with ApiVersions of any client. */
 const PROBE_INTERVAL_MS = 1_000;
+const EARLY_PROBE_MS = 50;
 /** All brokers since 0.9 refuse this request with nothing but an error code. */
 const PROBE = heartbeatRequest(0, { group: '', generationId: -1, memberId: '', instanceId: null });
 const PROBE_RESPONSE_BYTES = 2;
@@ -19,8 +20,11 @@ const PROBE_RESPONSE_BYTES = 2;
  */
 export async function versionsSince09(
   requests: BrokerRequests,
-  timeoutMs: number,
-  signal: AbortSignal | undefined,
+  {
+    timeoutMs,
+    signal,
+    is09Likely,
+  }: { readonly timeoutMs: number; readonly signal?: AbortSignal; readonly is09Likely: boolean },
 ): Promise<ApiVersionsAnswer | null> {
   const versions = apiVersionsRequest();
   const either: KafkaRequest<ApiVersionsAnswer | null> = {
@@ -35,16 +39,18 @@ export async function versionsSince09(
   const probe = (): void => {
     probes += 1;
     requests.sendAlternative(PROBE);
+    timer = setTimeout(probe, PROBE_INTERVAL_MS);
   };
-  const timer = setInterval(probe, Math.min(PROBE_INTERVAL_MS, timeoutMs / 3));
+  let timer = setTimeout(probe, Math.min(is09Likely ? EARLY_PROBE_MS : PROBE_INTERVAL_MS, timeoutMs / 3));
   try {
     return await requests.request(either, { timeoutMs, ...(signal && { signal }) });
   } catch (error) {
-    if (!requests.isHungUp || !ConnectorError.is(error) || error.code !== 'BROKER_UNREACHABLE') throw error;
+    if (is09Likely || !requests.isHungUp || !ConnectorError.is(error) || error.code !== 'BROKER_UNREACHABLE')
+      throw error;
     const text = `${error.message}. Kafka 0.8 also does this: group.membership=coordinator requires 0.9 or later`;
     throw new ConnectorError(error.code, text, { ...error.context, cause: error });
   } finally {
-    clearInterval(timer);
+    clearTimeout(timer);
     if (probes > 0) requests.close();
   }
 }

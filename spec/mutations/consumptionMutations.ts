@@ -2,6 +2,7 @@ import type { Mutation } from './mutation';
 import { SPECS } from './specNames';
 
 const FILE = 'lib/Consumption.ts';
+const DRAIN = 'lib/stream/drainStreams.ts';
 const STORE = 'lib/offsets/ZookeeperOffsetStore.ts';
 
 /** Faults in streams, positions and commits during a rebalance. */
@@ -10,7 +11,7 @@ export const CONSUMPTION_MUTATIONS: readonly Mutation[] = [
     fault: 'a rebalance does not wait for the message being processed',
     edits: [
       {
-        file: FILE,
+        file: DRAIN,
         find: 'Promise.all(streams.map((stream) => stream.drained(isStopped))),',
         replace: 'Promise.resolve(),',
       },
@@ -21,8 +22,8 @@ export const CONSUMPTION_MUTATIONS: readonly Mutation[] = [
     fault: 'a rebalance waits without a limit for the message being processed',
     edits: [
       {
-        file: FILE,
-        find: "delay(this.#config['rebalance.drain.timeout.ms'], drained.signal),",
+        file: DRAIN,
+        find: 'delay(Math.max(0, Math.ceil(limitMs - spentMs)), drained.signal),',
         replace: 'new Promise<void>(() => undefined),',
       },
     ],
