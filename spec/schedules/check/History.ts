@@ -49,6 +49,8 @@ export type WireFact =
       readonly isAbandoned: boolean;
       readonly outcome: 'stored' | 'refused' | 'unknown';
     }
+  /** A JoinGroup whose sender was gone before the response. */
+  | { readonly type: 'abandoned join' }
   | { readonly type: 'owner node'; readonly partition: string; readonly change: 'created' | 'deleted' };
 
 /** The group as its servers describe it, some time after a message was written to each partition. */

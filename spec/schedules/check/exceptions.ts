@@ -1,4 +1,4 @@
-/** The cases in which a rule does not apply. docs/delivery.md describes each of them for users. */
+/** The cases in which a rule does not apply. docs/schedules.md lists them. */
 import type { EntryOf, History } from './History';
 import type { Delivery, PartitionHistory, Tenure } from './partitionHistories';
 
@@ -48,4 +48,17 @@ export function isLostOwner(
   if (end !== 'released' || wasEvicted(history, member, toMs)) return true;
   // A session can still end for a fault that is over.
   return hasFailedCommit && history.wasCutOff(member, { fromMs: stopMs - history.rules.sessionMs, toMs });
+}
+
+/** `heartbeat.interval.ms`, and the time until the next survey has ended. */
+const NEXT_HEARTBEAT_MS = 5_000;
+
+/**
+ * A rebalance may wait one session timeout for a dead member. If another one has died after sending its join, it gets
+ * partitions, and keeps them for a second timeout. Only their next heartbeat tells the others.
+ */
+export function extraSettlingMs(history: History, healedMs: number): number {
+  const isRecent = ({ atMs }: { atMs: number }): boolean =>
+    atMs > healedMs - history.rules.sessionMs && atMs <= healedMs;
+  return history.all('abandoned join').some(isRecent) ? NEXT_HEARTBEAT_MS : 0;
 }

@@ -3,14 +3,15 @@ import type { Violation } from './Violation';
 
 /** `offsets.channel.socket.timeout.ms` */
 const COMMIT_LIMIT_MS = 10_000;
-/** To close the session or leave the group. */
-const LEAVE_LIMIT_MS = 3_000;
+const CLOSE_SESSION_MS = 2_000;
+const LEAVE_GROUP_MS = 6_000;
+/** For the steps between the waits. */
+const MARGIN_MS = 10;
 
-/** The limit that docs/consuming.md states. */
-export function shutdownLimitMs({ membership, store, drainMs, sessionMs, slackMs }: Rules): number {
-  const inZookeeperMs = membership === 'zookeeper' ? sessionMs : 0;
-  const inKafkaMs = store === 'zookeeper' ? 0 : COMMIT_LIMIT_MS;
-  return drainMs + inZookeeperMs + inKafkaMs + LEAVE_LIMIT_MS + slackMs;
+/** The limit that docs/delivery.md states. */
+export function shutdownLimitMs({ membership, drainMs, sessionMs, slackMs }: Rules): number {
+  const leaveMs = membership === 'zookeeper' ? sessionMs + CLOSE_SESSION_MS : LEAVE_GROUP_MS;
+  return drainMs + COMMIT_LIMIT_MS + leaveMs + MARGIN_MS + slackMs;
 }
 
 export function* shutdownInTime(history: History): Iterable<Violation> {

@@ -1,3 +1,4 @@
+import { extraSettlingMs } from './exceptions';
 import type { EntryOf, History } from './History';
 import type { PartitionHistory } from './partitionHistories';
 import type { Violation } from './Violation';
@@ -5,7 +6,8 @@ import type { Violation } from './Violation';
 /** Two session timeouts after the last fault, all members are in the group, and each partition has one owner who reads it. */
 export function* settles(history: History, partitions: readonly PartitionHistory[]): Iterable<Violation> {
   const { sessionMs, slackMs } = history.rules;
-  const atMs = (history.all('healed')[0]?.atMs ?? 0) + 2 * sessionMs + slackMs;
+  const healedMs = history.all('healed')[0]?.atMs ?? 0;
+  const atMs = healedMs + 2 * sessionMs + extraSettlingMs(history, healedMs) + slackMs;
   const survey = history.all('survey').findLast((one) => one.atMs <= atMs);
   const texts = survey === undefined ? ['the group was not surveyed in time'] : flawsOf(survey, partitions);
   for (const text of texts) yield { rule: 'settles', atMs: survey?.atMs ?? atMs, text };

@@ -46,13 +46,15 @@ export async function runSeeds({
   const cleanUp = (): void => rmSync(folder, { recursive: true, force: true });
   const program = path.join(folder, 'main.js');
   const source = (file: string): string => path.join(__dirname, '..', file);
+  // Faults cause many errors, whose stacks take time. A seed that is repeated alone has them.
+  const stacks = `--stack-trace-limit=${count === 1 ? 10 : 0}`;
   const startWorker = (): ChildProcess =>
     cluster === 'real'
       ? fork(source('real/worker.ts'), [program], {
           execArgv: ['--import', 'tsx', '--no-deprecation'],
           cwd: ROOT,
         })
-      : fork(program, { execArgv: ['--expose-gc', '--no-deprecation', '--max-semi-space-size=64'] });
+      : fork(program, { execArgv: ['--expose-gc', '--no-deprecation', '--max-semi-space-size=64', stacks] });
 
   const results: Result[] = [];
   let next = from;

@@ -53,6 +53,8 @@ export const kafkaProtocol: Protocol = {
   },
 
   factsOf(request, response, journey) {
+    if (journey.isAbandoned && request.readInt16BE(0) === HANDLERS.JoinGroup.api.key)
+      return [{ type: 'abandoned join' }];
     const { api } = HANDLERS.OffsetCommit;
     if (!this.isWrite(request)) return [];
     const { header, body } = readHeader(request, () => api.flexibleSince);

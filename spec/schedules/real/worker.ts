@@ -9,7 +9,7 @@ const [, , program = ''] = process.argv;
 const startMember: World['startMember'] = (plan, routes, record) =>
   new RealMember(program, plan, routes, record);
 
-for (const signal of ['SIGINT', 'SIGTERM']) process.on(signal, () => process.exit(1));
+for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(signal, () => process.exit(1));
 
 serveSeeds('real', async (schedule, journal) => {
   await new Player(schedule, { servers: await realServers(schedule), startMember }, journal).play();

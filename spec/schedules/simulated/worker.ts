@@ -17,8 +17,8 @@ import { Simulation } from './Simulation';
 
 /** All members share this process, so some findings cannot name one. */
 const SOMEBODY = 'a member';
-/** A forced garbage collection also discards compiled code. After each seed, it would double the time of a run. */
-const SEEDS_PER_COLLECTION = 25;
+/** A forced garbage collection also discards compiled code. After each seed, it would triple the time of a run. */
+const SEEDS_PER_COLLECTION = 500;
 
 let simulation = new Simulation();
 let network = new SimulatedNetwork(simulation);
@@ -46,7 +46,10 @@ serveSeeds('embedded', (schedule, next) => {
   return simulation.run(async () => {
     await new Player(schedule, { servers: await embeddedServers(schedule), startMember }, next).play();
     await nextTurn();
-    if (schedule.seed % SEEDS_PER_COLLECTION === 0 && isRetained(members.flatMap(({ remains }) => remains))) {
+    if (
+      [1, 2].includes(schedule.seed % SEEDS_PER_COLLECTION) &&
+      isRetained(members.flatMap(({ remains }) => remains))
+    ) {
       next.record({ type: 'leftover', member: SOMEBODY, what: 'its connector or a stream in memory' });
     }
   });

@@ -14,7 +14,7 @@ const RULES: Rules = {
 const IN_KAFKA = { store: 'kafka' } as const;
 
 type Lines = Record<string, Entry | Entry[]>;
-type Plain = 'released' | 'lost' | 'killed' | 'leaving' | 'left' | 'not committed';
+type Plain = 'released' | 'lost' | 'killed' | 'leaving' | 'left' | 'not committed' | 'abandoned join';
 
 const event = (atMs: number, member: string, type: Plain): Entry => ({ atMs, member, type });
 const assigned = (atMs: number, member: string): Entry => ({
@@ -185,7 +185,7 @@ const WRONG: Record<Rule, Cases> = {
     'an unhandled rejection': [{ crash: { atMs: 5, member: 'A', type: 'crash', text: 'Error' } }],
   },
   'shutdown in time': {
-    'a slow shutdown': [{ left: event(40_000, 'B', 'left') }],
+    'a slow shutdown': [{ left: event(39_000, 'B', 'left') }],
     'a shutdown that never ends': [{ left: [] }],
   },
   'nothing is left': {
@@ -195,6 +195,9 @@ const WRONG: Record<Rule, Cases> = {
 
 const ALLOWED: Cases = {
   'an orderly handover': [{}],
+  'one more heartbeat to settle after an abandoned join': [
+    { join: event(1900, 'C', 'abandoned join'), survey: [survey(14_000, []), survey(17_000)] },
+  ],
   'a repeat of what a lost owner had not committed': [{ ...REPEATED, endOfA: event(930, 'A', 'lost') }],
   'a repeat of what a killed owner had not committed': [{ ...REPEATED, endOfA: event(930, 'A', 'killed') }],
   'a repeat after a fault has prevented the last commit': [
