@@ -22,7 +22,7 @@ export class RealMember implements MemberProcess {
     // The system sends SIGHUP to a process group with a stalled process when its shell ends.
     const child = spawn(
       process.execPath,
-      ['--expose-gc', '--no-deprecation', program, JSON.stringify({ plan, routes })],
+      ['--expose-gc', '--no-opt', '--no-deprecation', program, JSON.stringify({ plan, routes })],
       { detached: true },
     );
     this.#child = child;

@@ -2,6 +2,7 @@
 import { createInterface } from 'node:readline';
 import { writeSync } from 'node:fs';
 
+import { errorCode } from '../../../lib/util/errorText';
 import { nowMs } from '../check/History';
 import { Application, type Command } from '../member/Application';
 import { isRetained, recordCrashes } from '../member/processChecks';
@@ -10,11 +11,22 @@ import { redirect, type Routes } from '../network/redirect';
 import type { MemberPlan } from '../plan/Schedule';
 
 const STDOUT = 1;
+const PAUSE_MS = 5;
+
+/** Synchronous, so that a kill loses nothing. Blocks while the pipe is full. */
+function writeNow(text: string): void {
+  for (let rest = Buffer.from(text); rest.length > 0;) {
+    try {
+      rest = rest.subarray(writeSync(STDOUT, rest));
+    } catch (error) {
+      if (errorCode(error) !== 'EAGAIN') throw error;
+      Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, PAUSE_MS);
+    }
+  }
+}
 
 const { plan, routes } = JSON.parse(process.argv[2] ?? '') as { plan: MemberPlan; routes: Routes };
-// Synchronous, so that a kill loses nothing.
-const record: Recorder = (fact, atMs = nowMs()) =>
-  void writeSync(STDOUT, `${JSON.stringify([fact, atMs])}\n`);
+const record: Recorder = (fact, atMs = nowMs()) => writeNow(`${JSON.stringify([fact, atMs])}\n`);
 recordCrashes(record);
 redirect(() => routes);
 
