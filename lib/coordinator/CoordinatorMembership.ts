@@ -6,6 +6,7 @@ import { BrokerView } from '../fetch/BrokerView';
 import type { Tenure } from '../fetch/claimedPartition';
 import type { GroupMembership, GroupMembershipOptions } from '../group/GroupMembership';
 import { RebalanceRuns } from '../group/RebalanceRuns';
+import type { Connect } from '../kafka/metadataFromAnyOf';
 import { commitBeforeRelease } from '../offsets/commitBeforeRelease';
 import { KafkaOffsetStore } from '../offsets/KafkaOffsetStore';
 import { keyOf } from '../stream/PartitionTopicInfo';
@@ -59,7 +60,8 @@ export class CoordinatorMembership implements GroupMembership {
 
   constructor(options: CoordinatorMembershipOptions) {
     this.#options = options;
-    const { config, events, callbacks, logger, connect, consumption } = options;
+    const { config, events, callbacks, logger, consumption } = options;
+    const connect: Connect = (broker, ending) => options.connect({ ...broker, kafka09: 'possible' }, ending);
     this.#runs = new RebalanceRuns({
       config,
       callbacks,
@@ -143,7 +145,12 @@ export class CoordinatorMembership implements GroupMembership {
   }
 
   close(): Promise<void> {
-    return this.#runs.close(() => this.#leave());
+    const { consumption, config } = this.#options;
+    consumption.beginShutdown();
+    return this.#runs.close(() => this.#leave(), {
+      limitMs: config['rebalance.drain.timeout.ms'] + config['offsets.channel.socket.timeout.ms'],
+      giveUp: () => this.#store.close(),
+    });
   }
 
   #rejoin(trigger: RebalanceTrigger): void {

@@ -149,6 +149,15 @@ describe('the group coordinator', () => {
     },
   );
 
+  it('does not keep connection attempts to a silent broker that nobody waits for', async () => {
+    const attempts: AbortSignal[] = [];
+    const connect: Connect = (_, signal) => new Promise(() => attempts.push(signal));
+    using store = kafkaStoreOf([await nowhere(1)], { 'offsets.channel.socket.timeout.ms': 100 }, { connect });
+    await store.write(AT, ONCE);
+    expect(attempts).toHaveLength(1);
+    await waitFor(() => attempts[0]?.aborted, { description: 'the end of the attempt' });
+  });
+
   it('is looked up again at once, within the same try, if the broker is no longer the coordinator', async () => {
     await using one = await ScriptedCoordinator.start({ id: 1 });
     await using two = await ScriptedCoordinator.start({ id: 2 });
@@ -276,7 +285,7 @@ describe('the group coordinator', () => {
     let isKnown = false;
     const connect: Connect = async (endpoint, signal) => {
       // Because of its silence. Later connections need not wait for that.
-      if (!isKnown) await delay(400, signal);
+      if (!isKnown) await delay(2500, signal);
       signal.throwIfAborted();
       isKnown = true;
       return BrokerConnection.connect(endpoint, {
@@ -286,7 +295,7 @@ describe('the group coordinator', () => {
         signal,
       });
     };
-    using store = kafkaStoreOf([broker.endpoint], { 'offsets.channel.socket.timeout.ms': 100 }, { connect });
+    using store = kafkaStoreOf([broker.endpoint], { 'offsets.channel.socket.timeout.ms': 2000 }, { connect });
     expect((await store.write(AT, ONCE)).size).toBe(AT.length);
     await waitFor(() => isKnown, { description: 'the first connection' });
     await expect(store.write(AT, ONCE)).resolves.toEqual(new Map());
