@@ -106,7 +106,8 @@ connector.on('session:connected', (session) => (sessionId = session.sessionId));
 connector.on('session:lost', () => (lostSessions += 1));
 // Not at the last message, because a rebalance may just then move the partition to another member.
 setInterval(() => {
-  for (const at of connector.ownedPartitions()) if (at.nextOffset > 0 && at.nextOffset === at.highWatermark) void rewind(at);
+  for (const at of connector.ownedPartitions())
+    if (at.nextOffset > 0 && at.nextOffset === at.highWatermark) void rewind(at);
 }, REWIND_MS);
 connector.on('rebalance:failed', ({ error }) => console.error(`A rebalance has failed: ${error.message}`));
 commands.on('line', (command) => void respond(command));

@@ -12,10 +12,10 @@ const SLOW = { speed: 1_000_000, bytes: (streams * setBytes) / 8 } as const;
 const FULL = { speed: 'full', bytes: streams * setBytes } as const;
 /** Limits are in MiB. */
 const CASES = [
-...[STUCK, SLOW].flatMap((speed) => LOOPS.map((loop) => ({ ...speed, loop, limit: 256 }))),
-{ ...SLOW, loop: 'batches', limit: 64 },
-{ ...FULL, loop: 'batches', limit: 2047 },
-{ ...FULL, loop: 'batches', limit: 256 },
+  ...[STUCK, SLOW].flatMap((speed) => LOOPS.map((loop) => ({ ...speed, loop, limit: 256 }))),
+  { ...SLOW, loop: 'batches', limit: 64 },
+  { ...FULL, loop: 'batches', limit: 2047 },
+  { ...FULL, loop: 'batches', limit: 256 },
 ] as const;
 
 async function main(): Promise<void> {
