@@ -5,6 +5,7 @@ import { AddedPartitions } from './group/AddedPartitions';
 import type { GroupMember, Plan } from './group/GroupMember';
 import type { GroupMembership, GroupMembershipOptions } from './group/GroupMembership';
 import { Membership } from './group/Membership';
+import { PostponedMove } from './group/PostponedMove';
 import { RebalanceRuns } from './group/RebalanceRuns';
 import { commitBeforeRelease } from './offsets/commitBeforeRelease';
 import { isUnsupportedFilter } from './topicFilter/topicPattern';
@@ -27,6 +28,7 @@ export class ZKRebalanceListener implements GroupMembership {
   readonly #membership: Membership;
   /** Finds partitions that must be read from their first message. */
   readonly #added: AddedPartitions;
+  readonly #move: PostponedMove;
   /** The inputs of the current assignment. */
   #inputs: string | null = null;
   /** Ends the current attempt's wait for offsets that are stored in Kafka. */
@@ -61,6 +63,7 @@ export class ZKRebalanceListener implements GroupMembership {
         sessionLost: () => this.#sessionLost(),
       },
     });
+    this.#move = new PostponedMove(config['rebalance.backoff.ms'] / 2, () => this.trigger('members-changed'));
     this.#added = new AddedPartitions(config, consumerId);
   }
 
@@ -123,16 +126,19 @@ export class ZKRebalanceListener implements GroupMembership {
     const ending = (this.#ending = new AbortController());
 
     const before = await this.#lookAhead(member);
+    const held = consumption.ownedPartitions();
     if (
       before !== null &&
       !before.wasMissing &&
       before.inputs === this.#inputs &&
-      consumption.isConsuming(before.mine) &&
-      (await member.ownership.isIntact(before.mine))
+      consumption.isConsuming(held) &&
+      (await this.#mayKeep(member, before)) &&
+      (await member.ownership.isIntact(held))
     ) {
-      this.#runs.finished({ trigger, startedMs, mine: before.mine, changed: false });
+      this.#runs.finished({ trigger, startedMs, mine: held, changed: false });
       return;
     }
+    this.#move.cancel();
 
     // 1. Stop the fetchers, clear the queues, let the application process its current messages, and commit.
     await this.#runs.step('stop-fetchers', () => consumption.stop(consumption.partitions));
@@ -182,9 +188,18 @@ export class ZKRebalanceListener implements GroupMembership {
     }
   }
 
+  /** Whether the partitions are still those of the plan, or moving them can wait because all have an owner. */
+  async #mayKeep(member: GroupMember, plan: Plan): Promise<boolean> {
+    if (!this.#options.consumption.isConsuming(plan.mine))
+      return this.#move.postpone() && member.areAllOwned(plan);
+    this.#move.cancel();
+    return true;
+  }
+
   /** The reverse of joining. Leaves nothing behind in ZooKeeper, and no handle in this process. */
   async #leave(): Promise<void> {
     const { consumption, config } = this.#options;
+    this.#move.cancel();
     await this.#runs.try('stop-fetchers', () => consumption.stop(consumption.partitions));
     if (config['auto.commit.enable']) {
       await this.#runs.try('commit', () => commitBeforeRelease(consumption, config));

@@ -163,6 +163,18 @@ export class GroupMember {
     return { mine, assignment, topics, members, inputs: comparable(own), wasMissing };
   }
 
+  /** Whether each partition of this member's topics has an owner node, whoever it names. */
+  async areAllOwned({ topics }: Plan): Promise<boolean> {
+    const results = await inParallel(
+      topicsOf(this.#options.consumerId, topics),
+      async ({ topic, partitions }) => {
+        const claimed = new Set(await this.session.children(this.#paths.ownersOf(topic)));
+        return partitions.every((partition) => claimed.has(String(partition)));
+      },
+    );
+    return results.every(Boolean);
+  }
+
   /** The partitions that the last plan gives to others, but that no live member has claimed. One request per shared topic. */
   async unowned(): Promise<TopicPartition[]> {
     if (this.#lastPlan === null) return [];

@@ -27,12 +27,22 @@ afterEach(async () => {
   await restarts.finally(() => cluster.stop());
 });
 
-function memberOf(id: string, subscription: MemberSubscription, strategy: Strategy = 'range'): LocalMember {
+function memberOf(
+  id: string,
+  subscription: MemberSubscription,
+  strategy: Strategy = 'range',
+  backoffMs = 2000,
+): LocalMember {
   return new LocalMember({
     zookeeperConnect: cluster.zookeeperConnect,
     group: 'g',
     ...subscription,
-    properties: { 'consumer.id': id, 'client.id': id, 'partition.assignment.strategy': strategy },
+    properties: {
+      'consumer.id': id,
+      'client.id': id,
+      'partition.assignment.strategy': strategy,
+      'rebalance.backoff.ms': backoffMs,
+    },
   });
 }
 
@@ -97,6 +107,21 @@ describe('a member that joins and leaves every 100 ms', () => {
       );
     },
   );
+
+  it('does not interrupt them even if it shifts the turn of roundrobin', async () => {
+    // On a busy machine, a restart may take longer than a shift waits by default.
+    await using a = await memberOf('a', OURS, 'roundrobin', 60_000).start();
+    await using c = await memberOf('c', OURS, 'roundrobin', 60_000).start();
+    await untilReading(a, ['t2/0']);
+    await untilReading(c, ['t2/1']);
+    const releases = [a, c].map(releasesOf);
+
+    restartInLoop(() => memberOf('b', THEIRS, 'roundrobin'));
+    await Promise.all([a, c].map((member) => untilNoticed(member, 10)));
+    produceToBoth('meanwhile');
+    for (const member of [a, c]) await member.untilReceived(1);
+    expect([a, c].map(releasesOf)).toEqual(releases);
+  });
 
   it('lets readers of other topics start and read, although their broker needs longer than that to respond', async () => {
     cluster.network.delay(150, { server: 'broker', client: /^[ab]\b/ }, 'answers');

@@ -159,7 +159,7 @@ export const REBALANCE_MUTATIONS: readonly Mutation[] = [
   },
   {
     fault: 'a rebalance that finds no change does not check the owner nodes',
-    edits: [without('(await member.ownership.isIntact(before.mine))', 'Date.now() > 0')],
+    edits: [without('(await member.ownership.isIntact(held))', 'Date.now() > 0')],
     spec: SPECS.ownerNodeMissing,
   },
   {
