@@ -16,7 +16,7 @@ import type { BlockingQueue } from './stream/BlockingQueue';
 import type { ConnectorStream } from './stream/ConnectorStream';
 import { drainStreams } from './stream/drainStreams';
 import { MemoryBudget } from './stream/memory/MemoryBudget';
-import { ALL, type PartitionTopicInfo } from './stream/PartitionTopicInfo';
+import { ALL, namesOf, type PartitionTopicInfo } from './stream/PartitionTopicInfo';
 import type { NextOffset, OwnedPartition, TopicPartition } from './types';
 
 /** Key for a stream that is not limited to one topic. No topic has this name. */
@@ -189,6 +189,12 @@ export class Consumption {
    */
   letGo(): void {
     if (this.#claim === null) return;
+    const ahead = this.#partitions.owned.filter(({ isAhead }) => isAhead);
+    if (this.#shutdownMs !== null && this.#config['auto.commit.enable'] && ahead.length > 0) {
+      this.#logger.error(
+        `the session was lost before the shutdown could commit ${namesOf(ahead)}: messages will be repeated`,
+      );
+    }
     const lost = this.#disown(this.partitions);
     this.#running = null;
     for (const stream of this.#streams.values()) {

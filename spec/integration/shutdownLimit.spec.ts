@@ -51,3 +51,25 @@ describe('shutdown() in a rebalance that waits for ZooKeeper', () => {
     expect(warn.mock.calls.join()).toContain('the shutdown has taken 3200 ms');
   });
 });
+
+it('shutdown() logs an error if the session is lost before the last commit', async () => {
+  await using cluster = await EmbeddedCluster.start({ topics: { t: 1 } });
+  const error = jest.fn();
+  await using member = await LocalMember.start({
+    zookeeperConnect: cluster.zookeeperConnect,
+    group: 'g',
+    topics: { t: 1 },
+    consume: false,
+    logger: { ...silentLogger, error },
+    properties: { 'rebalance.drain.timeout.ms': 300_000 },
+  });
+  cluster.produce('t', ['a', 'b']);
+  const loop = member.stream('t').messages();
+  await loop.next();
+  await loop.next();
+  const closed = member.connector.shutdown();
+  cluster.expireSession(member.eventsOf('session:connected').at(-1)?.sessionId ?? '');
+  await waitFor(() => member.eventsOf('partitions:lost').length > 0, { description: 'the loss' });
+  await Promise.all([loop.return?.(), closed]);
+  expect(error.mock.calls.join()).toContain('the session was lost before the shutdown could commit t/0');
+});

@@ -63,7 +63,7 @@ export class MemoryBudget {
     this.#hasWarned = true;
     this.#logger.warn(
       `a compressed set of ${partitionName} has ${setBytes} bytes when decompressed, more than its part of ` +
-        `queued.max.bytes (${this.#limitBytes}). Such sets are decompressed several times, which takes longer. ` +
+        `queued.max.bytes (${this.#limitBytes}), which all partitions share. Such sets are decompressed several times, which takes longer. ` +
         'Raise that setting, or let the producers write smaller batches',
     );
   }
