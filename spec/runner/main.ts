@@ -52,8 +52,8 @@ async function runAll(runs: readonly PlannedRun[], withCheck: boolean): Promise<
   };
   const withoutJava = tasksOf(runs.filter((run) => !usesJava(run.needs) && !packing.includes(run)));
   const withJava = tasksOf(runs.filter(({ needs }) => usesJava(needs)));
-  // Most specs wait for timeouts more than they compute, so two cores serve four lanes. The empty one helps the others.
-  const lanes = [[building], withoutJava, withJava, []];
+  // Most specs wait for timeouts more than they compute, so two cores serve five lanes. The empty ones help the others.
+  const lanes = [[building], withoutJava, withJava, [], []];
   await inLanes(availableParallelism() > 1 ? lanes : [lanes.flat()]);
   return outcomes;
 }
@@ -64,7 +64,7 @@ async function runAll(runs: readonly PlannedRun[], withCheck: boolean): Promise<
  * each spec file of the other projects in its own process. With patterns it runs only the spec files whose
  * path, such as integration/ownership.spec.ts, contains one of them. Integration specs run on embedded
  * clusters by default, on real ones, or on both. With `--full`, the interop specs run all combinations of
- * releases. With two or more cores, four processes run in parallel. Specs that cannot
+ * releases. With two or more cores, five processes run in parallel. Specs that cannot
  * run on this machine are left out and listed at the end; with CI=true they count as failed.
  */
 async function main(args: RunnerArguments): Promise<number> {
