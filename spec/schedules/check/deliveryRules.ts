@@ -78,7 +78,7 @@ export function* nothingIsRepeated(history: History, partition: PartitionHistory
     yield violation(
       'nothing is repeated',
       delivery,
-      `again, after ${before.member} (${before.end ?? 'still the owner'})`,
+      `although ${before.member} had already delivered it (end of that ownership: ${before.end ?? 'none'})`,
     );
   }
 }
@@ -92,8 +92,9 @@ function firstRepeatable(
 ): number {
   if (before === next) return Infinity;
   // It may have read its offset when another member already owned the partition.
-  if (wasEvicted(history, next.member, next.fromMs)) return 0;
-  const { store, drainMs } = history.rules;
+  const isStale = wasEvicted(history, next.member, next.fromMs);
+  const { store, drainMs, sessionMs } = history.rules;
+  const readMs = next.fromMs - (isStale ? sessionMs : 0);
   const commits = partition.commits.filter(({ outcome }) => outcome !== 'refused');
   const late = commits.filter(
     (one) => one.atMs > before.fromMs && one.arrivedMs < next.fromMs && isLate(history, partition, one),
@@ -101,12 +102,12 @@ function firstRepeatable(
   // With dual commits the larger offset counts, so ZooKeeper corrects a late commit.
   const overwritten = store === 'dual' ? Infinity : Math.min(...late.map(({ offset }) => offset));
 
-  if (isLostOwner(history, before)) {
+  if ((isStale && before.toMs > readMs) || isLostOwner(history, before)) {
     const confirmed = commits.findLast(
       (one) =>
         one.outcome === 'stored' &&
         one.store === (store === 'kafka' ? 'kafka' : 'zookeeper') &&
-        one.atMs < Math.min(before.toMs, next.fromMs) &&
+        one.atMs < Math.min(before.toMs, readMs) &&
         !isLate(history, partition, one),
     );
     return Math.min(overwritten, confirmed?.offset ?? 0);

@@ -40,14 +40,17 @@ export function isLate(history: History, { tenures }: PartitionHistory, commit: 
   return (tenure !== undefined && tenure.toMs < atMs) || isStalled || wasEvicted(history, member, atMs);
 }
 
-/** Whether the owner had no chance of a last commit. */
+/** Whether a fault has left the owner no chance of a last commit. */
 export function isLostOwner(
   history: History,
   { member, end, stopMs, toMs, hasFailedCommit }: Tenure,
 ): boolean {
-  if (end !== 'released' || wasEvicted(history, member, toMs)) return true;
-  // A session can still end for a fault that is over.
-  return hasFailedCommit && history.wasCutOff(member, { fromMs: stopMs - history.rules.sessionMs, toMs });
+  if (end === 'killed' || end === null || wasEvicted(history, member, toMs)) return true;
+  const { sessionMs, slackMs } = history.rules;
+  // A session can still end for a fault that is over, or because a real machine is busy.
+  const hasReason =
+    slackMs > 0 || history.wasCutOff(member, { fromMs: Math.min(stopMs, toMs) - sessionMs, toMs });
+  return hasReason && (end === 'lost' || hasFailedCommit);
 }
 
 /** `heartbeat.interval.ms`, and the time until the next survey has ended. */

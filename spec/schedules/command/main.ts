@@ -24,13 +24,17 @@ function describe(result: Result, { cluster, defect }: Run): string {
 
 async function play(run: Run): Promise<number> {
   const totals = { played: 0, failed: 0, punctual: 0, deliveries: 0 };
-  const printTotals = (): void =>
+  const progress = (): string =>
+    `${totals.played} of ${run.count} seeds played, ${totals.failed} failed (${Math.round(process.uptime())} s)`;
+  const seeds = run.count === 1 ? `seed ${run.from}` : `seeds ${run.from} to ${run.from + run.count - 1}`;
+  console.log(`Playing ${seeds} on ${run.cluster} servers`);
+  setInterval(() => console.log(`... ${progress()}`), PROGRESS_MS).unref();
+  // Also after Ctrl-C.
+  process.on('exit', () => {
     console.log(
-      `${totals.played} of ${run.count} seeds played, ${totals.failed} failed, ${totals.punctual} settled within two session ` +
-        `timeouts (${totals.deliveries} deliveries, ${Math.round(process.uptime())} s)`,
+      `${progress()}; ${totals.deliveries} deliveries; ${totals.punctual} groups settled within two session timeouts`,
     );
-  console.log(`Playing seeds ${run.from} to ${run.from + run.count - 1} on ${run.cluster} servers`);
-  setInterval(printTotals, PROGRESS_MS).unref();
+  });
   await runSeeds({
     ...run,
     onResult(result) {
@@ -42,7 +46,6 @@ async function play(run: Run): Promise<number> {
       return 'continue';
     },
   });
-  printTotals();
   return totals.failed === 0 ? 0 : 1;
 }
 
@@ -51,7 +54,7 @@ async function main(): Promise<number> {
   try {
     run = readOptions(process.argv.slice(2));
   } catch (error) {
-    console.error(`${errorText(error)}\n\n${HELP}`);
+    console.error(`${errorText(error)}\nOptions follow "--". To list them: npm run schedules -- --help`);
     return 2;
   }
   if (run === 'help') {

@@ -21,6 +21,8 @@ export const HELP = `Plays random faults against a consumer group, and checks wh
   --defect NAME  puts a bug into the package, to see that it is found:
 ${DEFECTS.map(({ name }) => `                   "${name}"`).join('\n')}
   --help         prints this text
+
+Traces are saved in build/schedules. Exit codes: 0 all seeds passed, 1 one has failed, 2 wrong options.
 `;
 
 /** Throws an error for the user if an option is wrong. */

@@ -61,8 +61,9 @@ export class Application {
 
     if (getEventListeners(this.#signal, 'abort').length > 0)
       record({ type: 'leftover', what: 'a listener on the signal' });
-    if (connector.metrics()['fetch-queue-size'] > 0)
-      record({ type: 'leftover', what: 'chunks in its queues' });
+    const metrics = connector.metrics();
+    if (metrics['fetch-queue-size'] > 0 || metrics['bytes-queued'] !== 0)
+      record({ type: 'leftover', what: `${metrics['bytes-queued']} bytes in its queues` });
     this.#connector = null;
     return [connector, ...streams].map((one) => new WeakRef(one));
   }

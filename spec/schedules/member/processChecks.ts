@@ -16,3 +16,7 @@ export function isRetained(objects: readonly WeakRef<object>[]): boolean {
   globalThis.gc();
   return objects.some((one) => one.deref() !== undefined);
 }
+
+export function processListeners(): number {
+  return process.eventNames().reduce((sum: number, name) => sum + process.listenerCount(name), 0);
+}

@@ -69,7 +69,7 @@ export const kafkaProtocol: Protocol = {
           type: 'commit',
           store: 'kafka',
           partition,
-          offset: Number(committedOffset),
+          offset: committedOffset,
           ...journey,
           outcome,
         };

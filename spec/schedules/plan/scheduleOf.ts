@@ -66,9 +66,10 @@ function drawMember(
 ): Omit<MemberPlan, 'expectsTimestamps'> {
   const favourite = draw.one(existing);
   const loop = draw.one(['for await', 'for await', 'batches', 'forEach', 'forEach', 'forEachBatch'] as const);
+  const seed = draw.number(2 ** 31);
   return {
     name,
-    seed: draw.number(2 ** 31),
+    seed,
     subscription: draw.one(['names', 'names', 'whitelist', 'blacklist']),
     topics: TOPICS.filter((topic) => topic === favourite || draw.chance(0.6)),
     threads: draw.between(1, 3),
@@ -82,6 +83,7 @@ function drawMember(
       ...settings,
       'consumer.id': name,
       'client.id': name,
+      ...(seed % 4 === 0 && { 'queued.max.bytes': 4000 }),
       'auto.commit.interval.ms': draw.one([500, 2000, 5000, 60_000]),
       'fetch.wait.max.ms': draw.one([500, 2000, 2000]),
       'fetch.message.max.bytes': draw.one([500, 1_048_576]),

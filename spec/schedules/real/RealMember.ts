@@ -19,12 +19,13 @@ export class RealMember implements MemberProcess {
   #isKilled = false;
 
   constructor(program: string, plan: MemberPlan, routes: Routes, record: Recorder) {
-    // The system sends SIGHUP to a process group with a stalled process when its shell ends.
-    const child = spawn(
-      process.execPath,
-      ['--expose-gc', '--no-opt', '--no-deprecation', program, JSON.stringify({ plan, routes })],
-      { detached: true },
-    );
+    const child = spawn(process.execPath, [
+      '--expose-gc',
+      '--no-opt',
+      '--no-deprecation',
+      program,
+      JSON.stringify({ plan, routes }),
+    ]);
     this.#child = child;
     running.add(child);
     child.stdin.on('error', () => undefined); // a command may follow the end of the process

@@ -28,6 +28,8 @@ function writeNow(text: string): void {
 const { plan, routes } = JSON.parse(process.argv[2] ?? '') as { plan: MemberPlan; routes: Routes };
 const record: Recorder = (fact, atMs = nowMs()) => writeNow(`${JSON.stringify([fact, atMs])}\n`);
 recordCrashes(record);
+// A stalled process gets this signal when the shell of a background run ends.
+process.on('SIGHUP', () => undefined);
 redirect(() => routes);
 
 const application = new Application(plan, record);

@@ -3,7 +3,7 @@ import net, { type ServerOpts, type TcpNetConnectOpts } from 'node:net';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 
 import { randomOf } from '../../support/randomOf';
-import { isRetained, recordCrashes } from '../member/processChecks';
+import { isRetained, processListeners, recordCrashes } from '../member/processChecks';
 import { redirect } from '../network/redirect';
 import type { Journal } from '../play/Journal';
 import { Player } from '../play/Player';
@@ -43,9 +43,12 @@ serveSeeds('embedded', (schedule, next) => {
     members.push(member);
     return member;
   };
+  const listeners = processListeners();
   return simulation.run(async () => {
     await new Player(schedule, { servers: await embeddedServers(schedule), startMember }, next).play();
     await nextTurn();
+    if (processListeners() > listeners)
+      next.record({ type: 'leftover', member: SOMEBODY, what: 'a listener on the process' });
     if (
       [1, 2].includes(schedule.seed % SEEDS_PER_COLLECTION) &&
       isRetained(members.flatMap(({ remains }) => remains))

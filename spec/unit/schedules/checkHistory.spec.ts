@@ -146,9 +146,10 @@ const WRONG: Record<Rule, Cases> = {
   },
   'nothing is repeated': {
     'a repeat after an orderly release': [REPEATED],
+    'a repeat after a loss without a fault': [{ ...REPEATED, endOfA: event(930, 'A', 'lost') }],
     'a repeat by the same owner': [{ again: read(300, 'A', 1) }],
     'a repeat of what a lost owner had committed': [
-      { again: read(1050, 'B', 1), endOfA: event(930, 'A', 'lost') },
+      { CUT_OFF, again: read(1050, 'B', 1), endOfA: event(930, 'A', 'lost') },
     ],
     'a repeat of work that got less than the drain timeout': [SLOW],
     'a repeat of finished work before the slow one': [
@@ -198,7 +199,9 @@ const ALLOWED: Cases = {
   'one more heartbeat to settle after an abandoned join': [
     { join: event(1900, 'C', 'abandoned join'), survey: [survey(14_000, []), survey(17_000)] },
   ],
-  'a repeat of what a lost owner had not committed': [{ ...REPEATED, endOfA: event(930, 'A', 'lost') }],
+  'a repeat of what a lost owner had not committed': [
+    { ...REPEATED, CUT_OFF, endOfA: event(930, 'A', 'lost') },
+  ],
   'a repeat of what a killed owner had not committed': [{ ...REPEATED, endOfA: event(930, 'A', 'killed') }],
   'a repeat after a fault has prevented the last commit': [
     { ...REPEATED, CUT_OFF, failed: event(925, 'A', 'not committed') },
