@@ -116,7 +116,7 @@ describe('the plan of the test runner', () => {
       expect.arrayContaining(['integration (embedded)', 'integration (real)', 'real', 'interop']),
     );
     expect([...new Set(projects)].slice(0, 5)).toEqual([
-      ...['unit', 'package', 'integration (embedded)', 'clients', 'integration (real)'],
+      ...['unit', 'package', 'schedules', 'integration (embedded)', 'clients'],
     ]);
     expect(new Set(names).size).toBe(names.length);
   });

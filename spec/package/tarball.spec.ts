@@ -7,7 +7,7 @@ import { ROOT, run } from './support/commands';
 import { pack, type Tarball } from './support/tarball';
 
 /** For those who work on the package: only in the repository. */
-const FOR_CONTRIBUTORS = ['architecture.md', 'contributing.md'];
+const FOR_CONTRIBUTORS = ['architecture.md', 'contributing.md', 'schedules.md'];
 /** Those that can be copied. */
 const EXAMPLES = [
   'ConsumerGroupExample',
