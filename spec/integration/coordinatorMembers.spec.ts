@@ -78,12 +78,14 @@ describe('a member that joins', () => {
       topics: { t: 4 },
     });
     const first = await group.member('first', { properties: { 'session.timeout.ms': 2_000 } });
-    // The leader gets no response to its next join, so it assigns nothing, and its session ends.
-    const held = group.tap.hold('JoinGroup', 'first');
+    // The leader gets no response to its next join, so it assigns nothing. It is cut off then, because it would
+    // repeat the join just when its session ends.
+    const cutOff = group.tap
+      .hold('JoinGroup', 'first')
+      .arrived.then(() => group.cluster.network.blackHole({ client: 'first' }));
     const second = await group.member('second');
-    await held.arrived;
     await group.untilShared([second]);
-    held.release();
+    (await cutOff).heal();
     await group.untilShared([first, second]);
     expect(group.memberIds).toHaveLength(2);
   });
