@@ -23,7 +23,7 @@ export interface ConsumerRebalanceListener {
    *
    * Called in each rebalance that changes something; in a ZooKeeper group, changes to other topics count only if they
    * move partitions of this member. The map is empty the first time and after a lost session. Not called by
-   * `shutdown()`.
+   * `shutdown()`, or by a rebalance that it interrupts.
    *
    * @param owned - the partitions of each topic
    */

@@ -143,6 +143,7 @@ export class ZKRebalanceListener implements GroupMembership {
     // 1. Stop the fetchers, clear the queues, let the application process its current messages, and commit.
     await this.#runs.step('stop-fetchers', () => consumption.stop(consumption.partitions));
     if (config['auto.commit.enable']) await this.#runs.step('commit', () => this.#commit());
+    this.#runs.throwIfClosing();
     await callbacks.beforeReleasingPartitions(consumption.ownedPartitions());
 
     // 2. Delete our owner nodes. From here on other members may claim the partitions.
@@ -162,6 +163,7 @@ export class ZKRebalanceListener implements GroupMembership {
       const added = await this.#added.among(plan, offsets, member);
       const { lease } = member.session;
       consumption.claim({ partitions: plan.mine, tenures, offsets, added, store, cluster, lease });
+      this.#runs.throwIfClosing();
       await callbacks.beforeStartingFetchers(consumerId, plan.assignment);
       await this.#runs.step('start-fetchers', () => consumption.start());
     } catch (error) {

@@ -175,6 +175,7 @@ export class CoordinatorMembership implements GroupMembership {
     // 1. Stop the fetchers, clear queues and streams, let the application finish the messages being processed, commit.
     await this.#runs.step('stop-fetchers', () => consumption.stop(consumption.partitions));
     await this.#commit();
+    this.#runs.throwIfClosing();
     await callbacks.beforeReleasingPartitions(consumption.ownedPartitions());
     await this.#runs.step('release', () => consumption.release(consumption.partitions));
     if (this.#streams.areAllSilent) {
@@ -195,6 +196,7 @@ export class CoordinatorMembership implements GroupMembership {
     const [store, cluster] = [this.#store, this.#cluster];
     consumption.claim({ partitions, tenures: assigned.tenures, offsets, added, store, cluster, lease });
     try {
+      this.#runs.throwIfClosing();
       await callbacks.beforeStartingFetchers(consumerId, ownersOf(partitions));
       await this.#runs.step('start-fetchers', () => consumption.start());
     } catch (error) {
@@ -273,6 +275,7 @@ export class CoordinatorMembership implements GroupMembership {
   async #commit(): Promise<void> {
     const { consumption, config } = this.#options;
     if (!config['auto.commit.enable']) return;
+    this.#runs.throwIfClosing(); // not a failed commit: `#leave` commits
     await this.#runs.try('commit', () =>
       this.#runs.step('commit', () => commitBeforeRelease(consumption, config)),
     );

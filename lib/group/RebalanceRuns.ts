@@ -113,9 +113,14 @@ export class RebalanceRuns {
     await this.#runs.add(leave).finally(() => clearTimeout(timer));
   }
 
+  /** Ends an attempt once the shutdown has begun. Slow work that starts now would use up the time of the last commit. */
+  throwIfClosing(): void {
+    if (this.signal.aborted) throw new ConnectorError('CONNECTOR_CLOSED', 'the connector is shutting down');
+  }
+
   /** Runs a step of an attempt and reports how long it took. */
   async step<T>(step: RebalanceStep, work: () => T | Promise<T>): Promise<T> {
-    if (this.signal.aborted) throw new ConnectorError('CONNECTOR_CLOSED', 'the connector is shutting down');
+    this.throwIfClosing();
     const startedMs = performance.now();
     const result = await work();
     this.#options.events.emit('rebalance:step', { step, durationMs: performance.now() - startedMs });
