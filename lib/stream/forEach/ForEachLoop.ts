@@ -180,14 +180,14 @@ export class ForEachLoop<Item, Raw> implements TaskOwner {
     for (const work of this.#select(which)) {
       const { topic, partition } = work.info;
       const name = keyOf(work.info);
-      const { state, lastError: error } = work.oldest ?? {};
+      const error = work.oldest?.lastError;
+      const cause = work.whyUnfinished(this.#source.delivery.paused) ?? why;
       const reason = new ConnectorError('NOT_OWNED', `${name} was given up: ${why}`, { topic, partition });
       this.#abortedCount += work.running.filter((task) => !task.isAborted).length;
       const offsets = work.interrupt(reason);
       if (offsets.length === 0) continue;
       this.#source.logger.warn(
-        `processing ${name} at offset ${shortList(offsets)} was interrupted and will be repeated: ` +
-          (state === 'unfinished' ? 'it has failed, and its partition is released' : why),
+        `processing ${name} at offset ${shortList(offsets)} was interrupted and will be repeated: ${cause}`,
         error === undefined ? undefined : { error },
       );
     }

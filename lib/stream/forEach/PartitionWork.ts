@@ -143,6 +143,13 @@ export class PartitionWork {
     this.endRetries();
   }
 
+  /** Why the oldest task cannot finish before a release, if it is not for lack of time. */
+  whyUnfinished(isStreamPaused: boolean): string | null {
+    if (this.#oldest?.state === 'unfinished') return 'it has failed, and its partition is released';
+    if (!this.hasOvertaken || !(isStreamPaused || this.info.paused)) return null;
+    return 'its partition is released during a pause, so the later messages that have overtaken it are repeated';
+  }
+
   /** The partition is given up. Returns the offsets of the interrupted tasks, lowest first. */
   interrupt(reason: ConnectorError): number[] {
     this.followSeek();

@@ -32,6 +32,24 @@ describe('forEach in a rebalance', () => {
     expect(await calls.finish('0@3', '0@4')).toEqual([]);
   });
 
+  it.each(['stream', 'partition'])(
+    'starts no overtaken message of a paused %s, and says so',
+    async (what) => {
+      await using broker = await brokerWith(0);
+      broker.log('orders', 0).append(...Array.from('xxy', (key) => ({ key: Buffer.from(key) })));
+      await using member = new MemberUnderTest(clusterOf([broker]), PATIENT);
+      void member.stream.forEach(calls.work, { concurrency: 4, order: 'key' });
+      await claimAndRun(member, 2);
+      if (what === 'stream') member.stream.pause();
+      else member.consumption.pause([member.at(0)]);
+      const released = member.release();
+      expect(await calls.finish('0@2', '0@0')).toEqual([]);
+      await released;
+      expect(member.store.stored.get('orders/0')).toBe(1);
+      expect(member.warnings).toEqual([expect.stringMatching(/orders\/0 at offset 1 .* during a pause/)]);
+    },
+  );
+
   it('finishes an overtaken message that waits for interrupted work with its key', async () => {
     await using broker = await brokerWith(0);
     broker.log('orders', 0).append(...Array.from('xy', (key) => ({ key: Buffer.from(key) })));
