@@ -202,6 +202,7 @@ export class Consumption {
       stream.interrupt(ALL, 'the session was lost');
     }
     void this.#fetchers?.stop();
+    for (const info of this.#partitions.all) info.memory.releaseAll();
     this.#events.emit('partitions:lost', { partitions: lost });
   }
 

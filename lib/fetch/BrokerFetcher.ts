@@ -166,7 +166,7 @@ export class BrokerFetcher {
     const { fetch, fetchNearest } = connection.versions;
     const version = source === 'nearest' || source === 'replica' ? (fetchNearest ?? fetch) : fetch;
     const pace = (this.#pace ??= paceFor(version, config));
-    const { asked, leftOut } = this.#partitions.choose(version >= 3, pace.limitBytes);
+    const { asked, leftOut, enoughBytes } = this.#partitions.choose(version >= 3, pace.limitBytes);
     if (asked.length === 0) {
       await this.#waitForWork(signal);
       return false;
@@ -179,7 +179,7 @@ export class BrokerFetcher {
     const response = await connection.request(
       fetchRequest(version, {
         maxWaitMs: Math.min(waitMs, longestWaitMs),
-        minBytes: config['fetch.min.bytes'],
+        minBytes: Math.min(config['fetch.min.bytes'], enoughBytes),
         maxBytes: pace.limitBytes,
         isolationLevel: config['isolation.level'],
         rack: config['client.rack'] ?? '',

@@ -11,6 +11,13 @@ export interface RequestedPartition extends FetchAllowance {
   readonly offset: number;
 }
 
+export interface FetchChoice {
+  readonly asked: readonly RequestedPartition[];
+  readonly leftOut: LeftOut;
+  /** The broker must not wait for more than this: the memory limit lets a partition with a backlog fetch no more. */
+  readonly enoughBytes: number;
+}
+
 /** The partitions of one fetcher. Those that were fetched last are at the end, so that each gets its turn. */
 export class FetchOrder {
   readonly #partitions = new Map<string, PartitionTopicInfo>();
@@ -40,13 +47,11 @@ export class FetchOrder {
    * and every requested partition moves to the end of the queue. From version 3 on, all partitions are requested and
    * the broker serves the first ones first, so only partitions that returned messages move to the end.
    */
-  choose(
-    brokerLimits: boolean,
-    limitBytes: number,
-  ): { asked: readonly RequestedPartition[]; leftOut: LeftOut } {
+  choose(brokerLimits: boolean, limitBytes: number): FetchChoice {
     const asked: RequestedPartition[] = [];
     let leftOut: LeftOut = 'nothing';
     let sizeBytes = 0;
+    let enoughBytes = Infinity;
     for (const info of this.#partitions.values()) {
       if (info.paused || info.failure !== null || info.fetchOffset === null || info.endsInDamage) continue;
       const isBehind = info.readableEnd > info.fetchOffset;
@@ -63,12 +68,13 @@ export class FetchOrder {
         leftOut = 'too-much';
         break;
       }
+      if (isBehind && maxBytes < info.fetchSizeBytes) enoughBytes = Math.min(enoughBytes, maxBytes);
       asked.push({ info, epoch: info.epoch, offset: info.fetchOffset, maxBytes, loanBytes });
       info.queue.budget.borrowedBytes += loanBytes;
     }
     if (!brokerLimits) for (const { info } of asked) this.moveToEnd(info);
     this.#asked = asked;
-    return { asked, leftOut };
+    return { asked, leftOut, enoughBytes };
   }
 
   /** The fetch has failed, or its chunks are counted by now. */

@@ -109,6 +109,33 @@ describe('queued.max.bytes', () => {
     expect([sizes[0], Math.max(...sizes.slice(1))]).toEqual([16, 4]);
   });
 
+  it('does not let the broker wait for more of a backlog than may be fetched', async () => {
+    await using broker = await ScriptedBroker.start();
+    await using member = memberOf(broker, LIMIT_BYTES, {
+      'fetch.min.bytes': 1_000_000,
+      'fetch.wait.max.ms': 50,
+    });
+    fill(broker);
+    await member.claim([0]);
+    expect(await read(member.stream, VALUES.length)).toEqual(VALUES);
+    const [first, ...later] = broker.fetches.filter(
+      ({ partitions }) => partitions[0]?.offset !== VALUES.length,
+    );
+    expect(first?.minBytes).toBe(1_000_000);
+    expect(later.length).toBeGreaterThan(1);
+    for (const { minBytes, partitions } of later) expect(minBytes).toBe(partitions[0]?.maxBytes);
+  });
+
+  it('gets all its bytes back when the session is lost', async () => {
+    await using broker = await ScriptedBroker.start();
+    await using member = memberOf(broker);
+    fill(broker);
+    await member.claim([0], [1]);
+    await untilFull(member);
+    member.consumption.letGo();
+    expect(heldBy(member)).toEqual([0, 0, 0]);
+  });
+
   it('gets its bytes back from chunks that were read, skipped by a seek, or damaged', async () => {
     await using broker = await ScriptedBroker.start();
     await using member = memberOf(broker);
