@@ -111,18 +111,27 @@ export class History {
   }
 
   /** The faults of this member or of the servers that overlap the period. */
-  faultsOf(member: string, { fromMs, toMs }: Period): (Period & Pick<Fault, 'kind'>)[] {
+  faultsOf(member: string, { fromMs, toMs }: Period): (Period & Fault)[] {
     return this.all('fault').flatMap(({ id, fault, atMs }) => {
       const overMs = this.all('fault over').find((over) => over.id === id)?.atMs ?? Infinity;
       const isHit = (!('member' in fault) || fault.member === member) && atMs <= toMs && overMs >= fromMs;
-      return isHit ? [{ kind: fault.kind, fromMs: atMs, toMs: overMs }] : [];
+      return isHit ? [{ ...fault, fromMs: atMs, toMs: overMs }] : [];
     });
   }
 
-  /** Whether a fault can explain that requests of this member have failed in the period. */
-  wasCutOff(member: string, period: Period): boolean {
-    return this.faultsOf(member, period).some(({ kind }) => !HARMLESS_TO_REQUESTS.includes(kind));
+  /** Whether a fault can explain that requests of this member to that store have failed in the period. */
+  wasCutOff(member: string, period: Period, store: Rules['store']): boolean {
+    // Requests to Kafka need ZooKeeper, too: it lists the brokers, and holds the session that allows a commit.
+    return this.faultsOf(member, period).some(
+      (fault) =>
+        !HARMLESS_TO_REQUESTS.includes(fault.kind) && !(store === 'zookeeper' && hitsOnlyBrokers(fault)),
+    );
   }
+}
+
+function hitsOnlyBrokers(fault: Fault): boolean {
+  if ('target' in fault) return fault.target !== 'all' && fault.target !== 'zookeeper';
+  return fault.kind === 'restart broker' || fault.kind === 'move coordinator';
 }
 
 const HARMLESS_TO_REQUESTS: readonly Fault['kind'][] = [

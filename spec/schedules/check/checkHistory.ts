@@ -1,4 +1,9 @@
-import { offsetsNeverGoBack, onlyOwnersCommit, onlyProcessedIsCommitted } from './commitRules';
+import {
+  lastOwnerCommits,
+  offsetsNeverGoBack,
+  onlyOwnersCommit,
+  onlyProcessedIsCommitted,
+} from './commitRules';
 import { inOrder, nothingIsLost, nothingIsRepeated, oneReaderAtATime } from './deliveryRules';
 import type { History } from './History';
 import { claimsAreRolledBack, cleanProcesses, shutdownInTime } from './memberRules';
@@ -12,6 +17,7 @@ const PARTITION_RULES = [
   inOrder,
   nothingIsLost,
   nothingIsRepeated,
+  lastOwnerCommits,
   onlyOwnersCommit,
   onlyProcessedIsCommitted,
   offsetsNeverGoBack,

@@ -1,4 +1,4 @@
-import { isLate } from './exceptions';
+import { isLate, isLostOwner } from './exceptions';
 import type { EntryOf, History } from './History';
 import { firstUnprocessed, type PartitionHistory } from './partitionHistories';
 import type { Rule, Violation } from './Violation';
@@ -67,4 +67,20 @@ export function* offsetsNeverGoBack(history: History, partition: PartitionHistor
     if (!isAfterLate)
       yield violation('offsets never go back', commit, `after ${before.member} had stored ${before.offset}`);
   }
+}
+
+/** The last owner has no successor whose repeats would show that its last commit is missing. */
+export function* lastOwnerCommits(
+  history: History,
+  { name, tenures, deliveries, commits }: PartitionHistory,
+): Iterable<Violation> {
+  const last = tenures.at(-1);
+  if (last?.end !== 'released' || isLostOwner(history, last)) return;
+  const first = Math.max(0, last.positions[name] ?? 0);
+  const own = deliveries.filter(({ tenure }) => tenure === last);
+  const next = firstUnprocessed(own, Math.min(last.stopMs, last.toMs), first);
+  if (next === first || commits.some(({ offset, outcome }) => outcome !== 'refused' && offset >= next))
+    return;
+  const text = `${last.member} released ${name} without committing offset ${next}, so the next run would repeat messages`;
+  yield { rule: 'nothing is repeated', atMs: last.toMs, text };
 }

@@ -1,5 +1,5 @@
 /** The cases in which a rule does not apply. docs/schedules.md lists them. */
-import type { EntryOf, History } from './History';
+import type { EntryOf, History, Rules } from './History';
 import type { Delivery, PartitionHistory, Tenure } from './partitionHistories';
 
 /**
@@ -8,8 +8,13 @@ import type { Delivery, PartitionHistory, Tenure } from './partitionHistories';
  */
 export function wasEvicted(history: History, member: string, atMs: number): boolean {
   const period = { fromMs: atMs - history.rules.sessionMs, toMs: atMs };
-  return history.faultsOf(member, period).some(({ kind }) => kind === 'expire');
+  const knowsSince = (sinceMs: number): boolean =>
+    history.all('lost').some((lost) => lost.member === member && lost.atMs >= sinceMs && lost.atMs < atMs);
+  return history.faultsOf(member, period).some(({ kind, toMs }) => kind === 'expire' && !knowsSince(toMs));
 }
+
+/** How long a busy machine may take to run a process that has been resumed. */
+const RESUME_MS = 2_000;
 
 /** A real process can be stopped between the check of its session and the call of the application. */
 export function wasInProgress(
@@ -23,16 +28,18 @@ export function wasInProgress(
   const fromMs = deliveries.findLast((one) => one.member === member && one.atMs < atMs)?.atMs ?? 0;
   return history
     .faultsOf(member, { fromMs, toMs: atMs })
-    .some((fault) => fault.kind === 'stall' && fault.fromMs > fromMs - 100);
+    .some((fault) => fault.kind === 'stall' && fault.fromMs > fromMs - 100 && atMs < fault.toMs + RESUME_MS);
 }
 
 /** A commit to Kafka that the broker handled when its sender had given up on it, or on the partition. */
 export function isLate(history: History, { tenures }: PartitionHistory, commit: EntryOf<'commit'>): boolean {
-  const { store, member, isAbandoned, sentMs, atMs } = commit;
+  const { store, member, isAbandoned, sentMs, arrivedMs, atMs } = commit;
   if (store !== 'kafka') return false;
+  if (history.rules.membership === 'coordinator') {
+    // A coordinator refuses the commits of members that have lost their partitions.
+    return isAbandoned && tenures.findLast(({ fromMs }) => fromMs < arrivedMs)?.member === member;
+  }
   if (isAbandoned) return true;
-  // A coordinator refuses the commits of members that have lost their partitions.
-  if (history.rules.membership === 'coordinator') return false;
   const tenure = tenures.findLast((one) => one.member === member && one.fromMs <= sentMs);
   const isStalled = history
     .faultsOf(member, { fromMs: sentMs, toMs: atMs })
@@ -46,11 +53,13 @@ export function isLostOwner(
   { member, end, stopMs, toMs, hasFailedCommit }: Tenure,
 ): boolean {
   if (end === 'killed' || end === null || wasEvicted(history, member, toMs)) return true;
-  const { sessionMs, slackMs } = history.rules;
+  const { membership, store, sessionMs, slackMs } = history.rules;
   // A session can still end for a fault that is over, or because a real machine is busy.
-  const hasReason =
-    slackMs > 0 || history.wasCutOff(member, { fromMs: Math.min(stopMs, toMs) - sessionMs, toMs });
-  return hasReason && (end === 'lost' || hasFailedCommit);
+  const period = { fromMs: Math.min(stopMs, toMs) - sessionMs, toMs };
+  const wasCutOffFrom = (server: Rules['store']): boolean =>
+    slackMs > 0 || history.wasCutOff(member, period, server);
+  if (end === 'lost' && wasCutOffFrom(membership === 'zookeeper' ? 'zookeeper' : 'kafka')) return true;
+  return hasFailedCommit && wasCutOffFrom(store);
 }
 
 /** `heartbeat.interval.ms`, and the time until the next survey has ended. */
@@ -58,7 +67,8 @@ const NEXT_HEARTBEAT_MS = 5_000;
 
 /**
  * A rebalance may wait one session timeout for a dead member. If another one has died after sending its join, it gets
- * partitions, and keeps them for a second timeout. Only their next heartbeat tells the others.
+ * partitions, and keeps them for a second timeout. Only their next heartbeat tells the others. A join that a
+ * live member has abandoned has the same effect.
  */
 export function extraSettlingMs(history: History, healedMs: number): number {
   const isRecent = ({ atMs }: { atMs: number }): boolean =>

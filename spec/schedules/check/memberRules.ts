@@ -32,7 +32,8 @@ export function* shutdownInTime(history: History): Iterable<Violation> {
 
 export function* claimsAreRolledBack(history: History): Iterable<Violation> {
   for (const { member, sinceMs, atMs } of history.all('claim refused')) {
-    if (history.wasCutOff(member, { fromMs: sinceMs - history.rules.sessionMs, toMs: atMs })) continue;
+    if (history.wasCutOff(member, { fromMs: sinceMs - history.rules.sessionMs, toMs: atMs }, 'zookeeper'))
+      continue;
     const held = new Set<string>();
     for (const node of history.all('owner node')) {
       if (node.member !== member || node.atMs < sinceMs || node.atMs > atMs) continue;

@@ -32,7 +32,7 @@ async function play(run: Run): Promise<number> {
   // Also after Ctrl-C.
   process.on('exit', () => {
     console.log(
-      `${progress()}; ${totals.deliveries} deliveries; ${totals.punctual} groups settled within two session timeouts`,
+      `${progress()}; deliveries: ${totals.deliveries}; settled within two session timeouts: ${totals.punctual}`,
     );
   });
   await runSeeds({

@@ -85,11 +85,14 @@ const CORRECT: Lines = {
   probe: read(13_000, 'B', 3),
   survey: survey(14_000),
   leaving: event(20_000, 'B', 'leaving'),
+  finalCommit: commit(20_010, 'B', 4),
+  endOfB: event(20_050, 'B', 'released'),
   left: event(20_100, 'B', 'left'),
 };
 
 const REPEATED: Lines = { lastCommit: [], again: read(1050, 'B', 1) };
 const CUT_OFF = fault(800, 950, { kind: 'break', member: 'A', target: 'all', share: 1 });
+const BROKER_RESTART = fault(300, 950, { kind: 'restart broker', broker: 1 });
 const SLOW: Lines = { ...REPEATED, second: read(200, 'A', 1, 1500) };
 const ZOMBIE: Lines = { endOfA: event(1300, 'A', 'lost'), zombie: read(1200, 'A', 2) };
 const STALL = fault(950, 1199, { kind: 'stall', member: 'A' });
@@ -128,6 +131,17 @@ const WRONG: Record<Rule, Cases> = {
     'a delivery after another member has taken over': [ZOMBIE],
     'such a delivery after a simulated stall': [{ ...ZOMBIE, STALL }],
     'a second delivery after a real stall': [{ ...ZOMBIE, STALL, next: read(1210, 'A', 3) }, { slackMs: 1 }],
+    'a delivery long after a real stall': [
+      { endOfA: event(6300, 'A', 'lost'), zombie: read(6200, 'A', 2), STALL },
+      { slackMs: 1 },
+    ],
+    'a delivery in the session that follows a forced expiry': [
+      {
+        ...ZOMBIE,
+        expiry: fault(-20, -19, { kind: 'expire', member: 'A' }),
+        noticed: event(-10, 'A', 'lost'),
+      },
+    ],
     'a delivery more than a session timeout after a forced expiry': [
       {
         endOfA: event(8000, 'A', 'lost'),
@@ -136,17 +150,30 @@ const WRONG: Record<Rule, Cases> = {
       },
     ],
   },
-  'claims are rolled back': { 'an owner node that stays after a failed claim': [REFUSED] },
+  'claims are rolled back': {
+    'an owner node that stays after a failed claim': [REFUSED],
+    'such a node while a broker restarts': [{ ...REFUSED, BROKER_RESTART }],
+  },
   'nothing is lost': {
-    'a skipped message': [{ third: [] }],
+    'a skipped message': [{ third: [], finalCommit: commit(20_010, 'B', 2) }],
     'a message that only a killed member has started': [
-      { second: read(200, 'A', 1).slice(0, 1), lastCommit: [], endOfA: event(930, 'A', 'killed') },
+      {
+        second: read(200, 'A', 1).slice(0, 1),
+        lastCommit: [],
+        endOfA: event(930, 'A', 'killed'),
+        finalCommit: [],
+        endOfB: event(20_050, 'B', 'killed'),
+      },
     ],
     'a wrong payload': [{ produced: { atMs: 0, type: 'produced', partition, offset: 1, value: 'other' } }],
   },
   'nothing is repeated': {
     'a repeat after an orderly release': [REPEATED],
     'a repeat after a loss without a fault': [{ ...REPEATED, endOfA: event(930, 'A', 'lost') }],
+    'a repeat after a fault of a broker and the loss of a ZooKeeper session': [
+      { ...REPEATED, BROKER_RESTART, endOfA: event(930, 'A', 'lost') },
+    ],
+    'a last shutdown without a commit': [{ finalCommit: [] }],
     'a repeat by the same owner': [{ again: read(300, 'A', 1) }],
     'a repeat of what a lost owner had committed': [
       { CUT_OFF, again: read(1050, 'B', 1), endOfA: event(930, 'A', 'lost') },
@@ -176,6 +203,13 @@ const WRONG: Record<Rule, Cases> = {
   'offsets never go back': {
     'a smaller offset of the next owner': [{ back: commit(1200, 'B', 1) }],
     'a late commit to ZooKeeper': [lateCommit('zookeeper')],
+    'an abandoned commit after that of the next owner in a coordinator group': [
+      {
+        ...lateCommit('kafka'),
+        lastCommit: commit(920, 'A', 2, { ...IN_KAFKA, isAbandoned: true, arrivedMs: 1500, atMs: 1501 }),
+      },
+      { ...IN_KAFKA, membership: 'coordinator' },
+    ],
     'a late commit in a coordinator group': [lateCommit('kafka'), { ...IN_KAFKA, membership: 'coordinator' }],
   },
   'only processed messages are committed': {
@@ -214,6 +248,17 @@ const ALLOWED: Cases = {
     { ...ZOMBIE, expiry: fault(950, 951, { kind: 'expire', member: 'A' }) },
   ],
   'a late commit to Kafka in a ZooKeeper group': [lateCommit('kafka'), IN_KAFKA],
+  'an abandoned commit after a newer one of the same member in a coordinator group': [
+    {
+      earlyCommit: commit(150, 'A', 1, { ...IN_KAFKA, isAbandoned: true, arrivedMs: 500, atMs: 501 }),
+      newer: commit(300, 'A', 2, IN_KAFKA),
+    },
+    { ...IN_KAFKA, membership: 'coordinator' },
+  ],
+  'a repeat after a fault of a broker has prevented the last commit to Kafka': [
+    { ...REPEATED, BROKER_RESTART, failed: event(925, 'A', 'not committed') },
+    IN_KAFKA,
+  ],
   'a smaller offset that the server refused': [{ back: commit(1200, 'B', 1, { outcome: 'refused' }) }],
   'swapped messages with different keys, if the loop orders by key': [
     { ...SWAPPED, started: { atMs: 0, member: 'A', type: 'started', order: 'key' } },
