@@ -5,6 +5,7 @@ import { progressOf, type ClusterAccess } from './cluster/ClusterAccess';
 import { logBounds, type LogBounds } from './cluster/logOffsets';
 import { messageTimes, type MessageTime } from './cluster/messageTimes';
 import { messagesOf, orNull } from './cluster/orError';
+import { unknownTopic } from './cluster/Topology';
 import { byPartition, kindOf, positionsOf, type Position } from './groups/positions';
 import {
   assertExists,
@@ -41,6 +42,8 @@ export async function listGroups(access: ClusterAccess, topic: string | undefine
     entries: entriesOf(access, record).filter((at) => (topic ?? at.topic) === at.topic),
   }));
   const shown = all.filter(({ entries }) => topic === undefined || entries.length > 0);
+  if (topic !== undefined && orNull(access.topology)?.hasTopic(topic) === false)
+    access.logger.warn(unknownTopic(topic).message);
   const logs = await readLogs(
     access,
     shown.flatMap(({ entries }) => entries),

@@ -1,4 +1,4 @@
-import { keyOf } from '../stream/PartitionTopicInfo';
+import { keyOf, namesOf } from '../stream/PartitionTopicInfo';
 import type { NextOffset } from '../types';
 import { excerpt } from '../util/excerpt';
 import { wrongArguments } from '../util/wrongArguments';
@@ -15,7 +15,7 @@ import {
 import { writeOffsets } from './groups/writeOffsets';
 import { isNodeName } from './groups/zookeeperGroup';
 import { logRanges, selectedPartitions, targetOffsets, type LogRange } from './resetTargets';
-import type { OffsetReset, OffsetsStorage, ResetOptions } from './types';
+import type { OffsetChange, OffsetReset, OffsetsStorage, ResetOptions } from './types';
 
 export async function exportOffsets(access: ClusterAccess, group: string): Promise<NextOffset[]> {
   const { storage, topology, logger } = access;
@@ -82,6 +82,7 @@ async function change(
     const currentOffset = orNull(positions.get(keyOf(log))?.[0].offset);
     return { group, topic, partition, currentOffset, newOffset, requestedOffset, newLag: end - newOffset };
   });
+  warnOfHiddenChanges(access, record, partitions);
   if (execute) {
     await writeOffsets(
       access,
@@ -91,6 +92,25 @@ async function change(
     );
   }
   return { group, executed: execute, stores, partitions };
+}
+
+/** With `offsets.storage`, the plan shows the current offsets of that store only. */
+function warnOfHiddenChanges(
+  { storage, logger }: ClusterAccess,
+  record: GroupRecord,
+  changes: readonly OffsetChange[],
+): void {
+  if (storage === null) return;
+  const other = storage === 'kafka' ? 'zookeeper' : 'kafka';
+  const positions = positionsOf(record, other);
+  const hidden = changes.filter((at) => {
+    const offset = positions.get(keyOf(at))?.[0].offset;
+    return offset !== undefined && offset !== at.currentOffset && offset !== at.newOffset;
+  });
+  if (hidden.length === 0) return;
+  logger.warn(
+    `the new offsets also replace other ones in ${other} for ${namesOf(hidden)}, because with dual commit the larger offset wins`,
+  );
 }
 
 /** Every store that holds offsets, because with dual commit the larger offset wins, and the one that members will read. */
@@ -105,9 +125,9 @@ function storesToWrite(
   if (stores.length === 0) {
     stores.push(usesZookeeper ? 'zookeeper' : 'kafka');
     const where = usesZookeeper
-      ? 'ZooKeeper, where a coordinator group would not find them; for that, set offsets.storage (--offsets-storage) to kafka'
-      : 'Kafka; for a ZooKeeper group, set zookeeper.connect (--zookeeper)';
-    logger.warn(`group ${excerpt(group)} has no offsets yet, so they go to ${where}`);
+      ? 'yet, so they go to ZooKeeper, where a coordinator group would not find them; for that, set offsets.storage (--offsets-storage) to kafka'
+      : 'yet in Kafka, and gets them there. Members and offsets in ZooKeeper are not seen; for a ZooKeeper group, set zookeeper.connect (--zookeeper)';
+    logger.warn(`group ${excerpt(group)} has no offsets ${where}`);
   }
   if (stores.includes('zookeeper') && !isNodeName(group)) {
     throw wrongArguments([

@@ -258,7 +258,8 @@ export class BrokerRequests implements LoginConnection {
     // With TLS 1.3 the client is connected before the broker has seen its certificate.
     if (this.#answers === 0 && tls)
       return `${always} the broker rejects this client's certificate or requires one: check ssl.keystore.location`;
-    if (this.#answers === 0) return `${always} the listener requires TLS: check security.protocol`;
+    if (this.#answers === 0)
+      return `${always} this is not the port of a broker, or the listener requires TLS: check security.protocol`;
     // A listener with SASL responds only to ApiVersions before authentication.
     if (this.#answers === 1 && !sasl) return `${always} the listener requires SASL: check security.protocol`;
     return '';

@@ -70,8 +70,8 @@ export function whyUnproved(timeoutMs: number, lease: SessionLease): string {
 
 export function chrootMissing({ chroot }: SessionOptions): ConnectorError {
   const message =
-    `The chroot ${chroot} of zookeeper.connect does not exist in ZooKeeper. Create it, one level at a time, ` +
-    `for example with "create ${chroot} ''" in zkCli.sh, or correct zookeeper.connect.`;
+    `The chroot ${chroot} of zookeeper.connect does not exist in ZooKeeper. Use the same chroot as the brokers, ` +
+    `or none if they have none. For a new one, create it level by level, for example with "create ${chroot} ''" in zkCli.sh.`;
   return new ConnectorError('CHROOT_MISSING', message, { path: chroot });
 }
 

@@ -241,3 +241,10 @@ describe('verify', () => {
     expect(codesOf(await admin().verifyGroup(scene.group))).toEqual(['two-kinds']);
   });
 });
+
+it('groups says that a topic does not exist', async () => {
+  const { address } = await AdminScene.create();
+  expect((await zkconsumer(`groups ${address} --topic ordres`)).stderr).toContain(
+    'topic "ordres" does not exist',
+  );
+});

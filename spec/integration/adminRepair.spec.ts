@@ -101,6 +101,13 @@ describe('a group with different offsets in both stores', () => {
     expect((await stored()).flat()).toEqual(Array(6).fill(offset));
   });
 
+  it('gets a warning about the offsets that the plan of one store does not show', async () => {
+    const warningOf = async (offset: number): Promise<string> =>
+      (await scene.run(`reset-offsets --all-topics --to-offset ${offset} --offsets-storage kafka`)).stderr;
+    expect(await warningOf(1)).toContain(`also replace other ones in zookeeper for ${scene.topic}/0`);
+    expect(await warningOf(4)).not.toContain('also replace');
+  });
+
   it('is neither exported nor shifted until a store is chosen', async () => {
     for (const command of ['export-offsets', 'reset-offsets --all-topics --shift-by 1']) {
       expect(await scene.run(command)).toEqual({

@@ -95,6 +95,12 @@ describe('queued.max.bytes', () => {
     expect(got).toEqual(VALUES);
   });
 
+  it('warns of a value that is probably meant in MiB', async () => {
+    await using broker = await ScriptedBroker.start();
+    await using member = memberOf(broker, 128);
+    expect(member.warnings).toEqual([expect.stringContaining('For 128 MiB, set it to 134217728')]);
+  });
+
   it('ends batches at their part of the limit', async () => {
     await using broker = await ScriptedBroker.start();
     await using member = memberOf(broker);

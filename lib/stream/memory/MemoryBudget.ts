@@ -12,6 +12,8 @@ const POOL = 1 - SHARES - BATCHES;
 const LOANS = 1 / 4;
 /** One set gets only a part of the free pool, as if this many were about to be opened. */
 const EXPECTED_SETS = 8;
+/** A limit below this is probably meant in MiB. */
+const LEAST_LIKELY_BYTES = 2048;
 
 /**
  * Divides `queued.max.bytes` among the partitions of a connector. When memory is short, fetches, batches and the kept
@@ -34,6 +36,10 @@ export class MemoryBudget {
     this.#limitBytes = limitBytes;
     this.#logger = logger;
     this.batchBytes = Math.ceil(limitBytes * BATCHES);
+    if (limitBytes >= LEAST_LIKELY_BYTES) return;
+    logger.warn(
+      `queued.max.bytes is only ${limitBytes} bytes, so reading will be slow. For ${limitBytes} MiB, set it to ${limitBytes * 1024 * 1024}`,
+    );
   }
 
   /** Sets the partitions that are being read. */
