@@ -70,7 +70,7 @@ export function whyUnproved(timeoutMs: number, lease: SessionLease): string {
 
 export function chrootMissing({ chroot }: SessionOptions): ConnectorError {
   const message =
-    `The chroot ${chroot} of zookeeper.connect does not exist in ZooKeeper. Use the same chroot as the brokers, ` +
+    `The chroot ${chroot} of zookeeper.connect does not exist in ZooKeeper. Give zookeeper.connect the chroot of the brokers, ` +
     `or none if they have none. For a new one, create it level by level, for example with "create ${chroot} ''" in zkCli.sh.`;
   return new ConnectorError('CHROOT_MISSING', message, { path: chroot });
 }
