@@ -1,4 +1,5 @@
 import type { ConnectorConfig } from '../../lib';
+import { silentLogger } from '../../lib/logger';
 import { EmbeddedCluster } from '../../lib/testing';
 import { LocalMember } from '../support/members/LocalMember';
 import { waitFor } from '../support/waitFor';
@@ -48,10 +49,12 @@ it('if the group coordinator rejects the commit of a rebalance, the partitions s
 it('a shutdown waits for a silent coordinator only once, however many commits are waiting', async () => {
   await using cluster = await EmbeddedCluster.start({ kafka: '1.1', topics: { t: 1 } });
   const { zookeeperConnect } = cluster;
+  const error = jest.fn();
   await using member = await LocalMember.start({
     zookeeperConnect,
     group: 'g',
     topics: { t: 1 },
+    logger: { ...silentLogger, error },
     properties: {
       'offsets.storage': 'kafka',
       'dual.commit.enabled': false,
@@ -70,6 +73,11 @@ it('a shutdown waits for a silent coordinator only once, however many commits ar
   await member.connector.shutdown();
   // If each of them waited for 400 ms, they would take 80 s.
   expect(performance.now() - startedMs).toBeLessThan(20_000);
+  expect(error).toHaveBeenCalledWith('could not commit', {
+    error: expect.objectContaining({
+      message: 'not committed within offsets.channel.socket.timeout.ms (400)',
+    }) as unknown,
+  });
   for (const { status } of await outcomes) expect(status).toBe('rejected');
   silence.heal();
 });
