@@ -1,6 +1,6 @@
 import { isLate, isLostOwner } from './exceptions';
 import type { EntryOf, History } from './History';
-import { firstUnprocessed, type PartitionHistory } from './partitionHistories';
+import { firstUnprocessed, positionOf, type PartitionHistory } from './partitionHistories';
 import type { Rule, Violation } from './Violation';
 
 /** The way from a member to the place where its requests are recorded. */
@@ -70,15 +70,12 @@ export function* offsetsNeverGoBack(history: History, partition: PartitionHistor
 }
 
 /** The last owner has no successor whose repeats would show that its last commit is missing. */
-export function* lastOwnerCommits(
-  history: History,
-  { name, tenures, deliveries, commits }: PartitionHistory,
-): Iterable<Violation> {
+export function* lastOwnerCommits(history: History, partition: PartitionHistory): Iterable<Violation> {
+  const { name, tenures, commits } = partition;
   const last = tenures.at(-1);
   if (last?.end !== 'released' || isLostOwner(history, last)) return;
-  const first = Math.max(0, last.positions[name] ?? 0);
-  const own = deliveries.filter(({ tenure }) => tenure === last);
-  const next = firstUnprocessed(own, Math.min(last.stopMs, last.toMs), first);
+  const first = positionOf(partition, last, last.fromMs);
+  const next = positionOf(partition, last, Math.min(last.stopMs, last.toMs));
   if (next === first || commits.some(({ offset, outcome }) => outcome !== 'refused' && offset >= next))
     return;
   const text = `${last.member} released ${name} without committing offset ${next}, so the next run would repeat messages`;

@@ -1,7 +1,13 @@
 import { groupBy } from '../../../lib/util/groupBy';
 import { isLate, isLostOwner, wasEvicted, wasInProgress } from './exceptions';
 import type { History } from './History';
-import { firstUnprocessed, type Delivery, type PartitionHistory, type Tenure } from './partitionHistories';
+import {
+  firstUnprocessed,
+  positionOf,
+  type Delivery,
+  type PartitionHistory,
+  type Tenure,
+} from './partitionHistories';
 import type { Rule, Violation } from './Violation';
 
 /** Timers may fire a little early. */
@@ -114,9 +120,5 @@ function firstRepeatable(
   }
   const drainedMs = before.stopMs + drainMs - TIMER_MS;
   if (before.toMs < drainedMs) return overwritten;
-  const own = partition.deliveries.filter(({ tenure }) => tenure === before);
-  return Math.min(
-    overwritten,
-    firstUnprocessed(own, drainedMs, Math.max(0, before.positions[partition.name] ?? 0)),
-  );
+  return Math.min(overwritten, positionOf(partition, before, drainedMs));
 }

@@ -108,3 +108,9 @@ export function firstUnprocessed(deliveries: readonly Delivery[], byMs: number, 
   while (processed.has(offset)) offset += 1;
   return offset;
 }
+
+/** The offset up to which this owner had processed the partition by that time. */
+export function positionOf({ name, deliveries }: PartitionHistory, owner: Tenure, byMs: number): number {
+  const own = deliveries.filter(({ tenure }) => tenure === owner);
+  return firstUnprocessed(own, byMs, Math.max(0, owner.positions[name] ?? 0));
+}
