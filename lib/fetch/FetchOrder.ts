@@ -14,7 +14,7 @@ export interface RequestedPartition extends FetchAllowance {
 export interface FetchChoice {
   readonly asked: readonly RequestedPartition[];
   readonly leftOut: LeftOut;
-  /** The broker must not wait for more than this: the memory limit lets a partition with a backlog fetch no more. */
+  /** The cap on `fetch.min.bytes`: the smallest request for a backlog that the memory limit has reduced. */
   readonly enoughBytes: number;
 }
 
