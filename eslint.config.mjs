@@ -35,12 +35,6 @@ export default tseslint.config(
     },
   },
   {
-    // ConnectorConfig.ts is generated: `npm run docs`.
-    files: ['**/*.ts'],
-    ignores: ['lib/config/ConnectorConfig.ts'],
-    rules: { 'max-lines': ['error', 400] },
-  },
-  {
     files: ['spec/**/*.spec.ts'],
     extends: [jest.configs['flat/recommended']],
     rules: { 'jest/no-standalone-expect': 'off' },

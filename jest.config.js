@@ -9,8 +9,8 @@ const PROJECTS = [
   'real',
   'interop',
   'differential',
-  'clients',
-  'schedules',
+  'checkers',
+  'repository',
 ];
 
 /**

@@ -4,7 +4,7 @@ import { loadavg } from 'node:os';
 import path from 'node:path';
 import { promisify } from 'node:util';
 
-import { inParallel } from '../lib/util/inParallel';
+import { inParallel } from '../lib/common/inParallel';
 import { RealCluster } from '../spec/support/cluster/RealCluster';
 import { GroupOffsets } from '../spec/support/GroupOffsets';
 import { Producer } from '../spec/support/produce/Producer';

@@ -1,9 +1,9 @@
+import type { Logger } from './common/logger';
+import { faultsOfNames, wrongArguments } from './common/wrongArguments';
 import { faultsOfLogin } from './config/security/loginOptions';
 import { faultsOfCodecs, type Codecs } from './kafka/compression/codecs';
-import type { Logger } from './logger';
-import type { SaslLogin } from './sasl/SaslExchange';
+import type { SaslLogin } from './security/sasl/SaslExchange';
 import { faultOfSignal } from './stream/streamOptions';
-import { faultsOfNames, wrongArguments } from './util/wrongArguments';
 
 /** Options of a connector besides its settings. */
 export interface ConnectorOptions {

@@ -1,30 +1,10 @@
 import { setMaxListeners } from 'node:events';
 
-import type { ConnectorSettings } from './config/ConnectorConfig';
-import type { ConnectorOptions } from './ConnectorOptions';
-import { CoordinatorMembership } from './coordinator/CoordinatorMembership';
-import { assertRebalanceListener, type ConsumerRebalanceListener } from './ConsumerRebalanceListener';
-import { Consumption } from './Consumption';
-import { closedError, ConnectorError } from './errors';
-import { Events, type ConnectorEvents } from './events';
-import { consumerIdString, threadId } from './group/consumerId';
-import { startPeriodicTasks } from './group/periodicTasks';
-import type { GroupMembership } from './group/GroupMembership';
-import { RebalanceCallbacks } from './group/RebalanceCallbacks';
-import type { Subscription } from './group/registration';
-import { filterSubscriptionOf, subscriptionOf } from './group/subscription';
-import { codecsWith } from './kafka/compression/codecs';
-import { logEvents } from './logging/eventLog';
-import type { ConnectorMetrics } from './monitoring/metricTable';
-import { Monitor } from './monitoring/Monitor';
-import type { Health } from './monitoring/problems';
-import { ManualPositions } from './offsets/ManualPositions';
-import { partitionsGiven } from './offsets/partitionArguments';
-import { setUpClient, type ClientSetup } from './setUpClient';
-import { EventLoopTurn } from './stream/EventLoopTurn';
-import { MessageStream } from './stream/MessageStream';
-import { assertStreamOptions } from './stream/streamOptions';
-import type { TopicFilter } from './TopicFilter';
+import { assertRebalanceListener, type ConsumerRebalanceListener } from './common/ConsumerRebalanceListener';
+import { closedError, ConnectorError } from './common/errors';
+import { logEvents } from './common/eventLog';
+import { Events, type ConnectorEvents } from './common/events';
+import { partitionsGiven } from './common/partitionArguments';
 import type {
   ConnectorState,
   KafkaStream,
@@ -32,8 +12,27 @@ import type {
   OwnedPartition,
   StreamOptions,
   TopicPartition,
-} from './types';
-import { ZKRebalanceListener } from './ZKRebalanceListener';
+} from './common/types';
+import type { ConnectorSettings } from './config/ConnectorConfig';
+import type { ConnectorOptions } from './ConnectorOptions';
+import { Consumption } from './consumption/Consumption';
+import { ManualPositions } from './consumption/ManualPositions';
+import { startPeriodicTasks } from './consumption/periodicTasks';
+import { consumerIdString, threadId } from './group/consumerId';
+import { CoordinatorMembership } from './group/coordinator/CoordinatorMembership';
+import type { GroupMembership } from './group/GroupMembership';
+import { RebalanceCallbacks } from './group/RebalanceCallbacks';
+import { type Subscription, filterSubscriptionOf, subscriptionOf } from './group/subscription';
+import { ZKRebalanceListener } from './group/zookeeper/ZKRebalanceListener';
+import { codecsWith } from './kafka/compression/codecs';
+import type { ConnectorMetrics } from './monitoring/metricTable';
+import { Monitor } from './monitoring/Monitor';
+import type { Health } from './monitoring/problems';
+import { setUpClient, type ClientSetup } from './setUpClient';
+import { EventLoopTurn } from './stream/EventLoopTurn';
+import { MessageStream } from './stream/MessageStream';
+import { assertStreamOptions } from './stream/streamOptions';
+import type { TopicFilter } from './topicFilter/TopicFilter';
 
 /**
  * The high-level consumer of Apache Kafka (kafka.consumer.ZookeeperConsumerConnector, Kafka 0.8 to 1.1). It joins a
@@ -71,7 +70,7 @@ export class ZookeeperConsumerConnector implements AsyncDisposable {
   /** Calls the application's rebalance listener. */
   #callbacks: RebalanceCallbacks;
   /** Registers and rebalances; null until streams are created. */
-  #listener: GroupMembership | null = null;
+  #membership: GroupMembership | null = null;
   /** The state of the connector. While it is `active`, the session and the rebalance decide the details. */
   #phase: 'idle' | 'connecting' | 'active' | 'closing' | 'closed' = 'idle';
   /** Ends the periodic tasks. */
@@ -111,7 +110,7 @@ export class ZookeeperConsumerConnector implements AsyncDisposable {
       config: resolved,
       events: this.#events,
       consumption: this.#consumption,
-      membership: () => this.#listener,
+      membership: () => this.#membership,
       state: () => this.state,
     });
     setMaxListeners(Infinity, this.#closing.signal); // one per periodic task and request, which is not a leak
@@ -129,7 +128,7 @@ export class ZookeeperConsumerConnector implements AsyncDisposable {
 
   get state(): ConnectorState {
     if (this.#phase !== 'active') return this.#phase;
-    if (this.#listener?.sessionState !== 'connected') return 'suspended';
+    if (this.#membership?.sessionState !== 'connected') return 'suspended';
     return this.#consumption.isRunning ? 'running' : 'rebalancing';
   }
 
@@ -287,7 +286,7 @@ export class ZookeeperConsumerConnector implements AsyncDisposable {
     this.#phase = 'closing';
     this.#forgetSignal();
     this.#closing.abort();
-    await this.#listener?.close();
+    await this.#membership?.close();
     this.#consumption.close(error);
     this.#phase = 'closed';
     this.#events.emit('connector:closed', { error });
@@ -335,7 +334,7 @@ export class ZookeeperConsumerConnector implements AsyncDisposable {
     for (const stream of streams) this.#consumption.addStream(stream);
     const Membership =
       this.#client.config['group.membership'] === 'zookeeper' ? ZKRebalanceListener : CoordinatorMembership;
-    this.#listener = new Membership({
+    this.#membership = new Membership({
       ...this.#client,
       consumerId: this.consumerId,
       subscription,
@@ -345,14 +344,14 @@ export class ZookeeperConsumerConnector implements AsyncDisposable {
       onFenced: (error) => void (this.#shutdown ??= this.#close(error)),
     });
     try {
-      await this.#listener.join();
+      await this.#membership.join();
       await this.#consumption.untilPositioned(this.#closing.signal);
     } catch (error) {
       // Nothing stays registered, so the application can try again.
-      await this.#listener.close();
+      await this.#membership.close();
       if (this.#shutdown === null) {
         this.#consumption.removeStreams();
-        this.#listener = null;
+        this.#membership = null;
         this.#phase = 'idle';
         throw error;
       }
@@ -365,7 +364,7 @@ export class ZookeeperConsumerConnector implements AsyncDisposable {
       config: this.#client.config,
       consumption: this.#consumption,
       logger: this.#client.logger,
-      check: () => this.#listener?.trigger('interval'),
+      check: () => this.#membership?.trigger('interval'),
       signal: this.#closing.signal,
     });
   }
@@ -373,6 +372,6 @@ export class ZookeeperConsumerConnector implements AsyncDisposable {
   /** Waits if a rebalance has released the partitions and not claimed them again yet. */
   async #untilClaimed(): Promise<void> {
     if (this.#phase === 'closed') throw closedError();
-    await this.#listener?.attempt;
+    await this.#membership?.attempt;
   }
 }

@@ -1,5 +1,5 @@
+import { wrongArguments } from './common/wrongArguments';
 import { METRICS } from './monitoring/metricTable';
-import { wrongArguments } from './util/wrongArguments';
 import type { ZookeeperConsumerConnector } from './ZookeeperConsumerConnector';
 
 /** What `registerMetrics` uses of a prom-client `Registry`. */

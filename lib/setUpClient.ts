@@ -1,10 +1,10 @@
+import { connectWith } from './cluster/connectWith';
+import type { Connect } from './cluster/metadataFromAnyOf';
+import { openSessionWith, type OpenSession } from './cluster/openSessionWith';
+import { consoleLogger } from './common/consoleLogger';
+import { guarded, silentLogger, type Logger } from './common/logger';
 import { resolveConfig, type ResolvedConfig } from './config/resolveConfig';
 import { assertConnectorOptions, type ConnectorOptions } from './ConnectorOptions';
-import { connectWith } from './fetch/connectWith';
-import { openSessionWith, type OpenSession } from './group/openSessionWith';
-import type { Connect } from './kafka/metadataFromAnyOf';
-import { guarded, silentLogger, type Logger } from './logger';
-import { consoleLogger } from './logging/consoleLogger';
 
 /** What a client needs to talk to a cluster. */
 export interface ClientSetup {

@@ -8,7 +8,7 @@ export class BareSocket {
   /** The buffer for the next bytes: four bytes for a size, or a response. */
   #target = Buffer.allocUnsafeSlow(4);
   #filledBytes = 0;
-  #onAnswer: (answer: Buffer) => void = () => undefined;
+  #onResponse: (response: Buffer) => void = () => undefined;
 
   constructor({ host, port }: Job['broker']) {
     const onread = {
@@ -22,7 +22,7 @@ export class BareSocket {
   /** Returns the response without its size. It starts with the correlation id. */
   ask(request: Buffer): Promise<Buffer> {
     return new Promise((resolve) => {
-      this.#onAnswer = resolve;
+      this.#onResponse = resolve;
       this.#socket.write(request);
     });
   }
@@ -34,7 +34,7 @@ export class BareSocket {
     const isSize = target.length === 4;
     this.#target = Buffer.allocUnsafeSlow(isSize ? target.readInt32BE() : 4);
     this.#filledBytes = 0;
-    if (!isSize) this.#onAnswer(target);
+    if (!isSize) this.#onResponse(target);
     return true;
   }
 }

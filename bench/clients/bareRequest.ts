@@ -3,8 +3,8 @@ import type { Job } from './job';
 const hex = (size: number, value: number): string => value.toString(16).padStart(2 * size, '0');
 const NOBODY = 'ffffffff';
 const WAIT = hex(4, 100);
-const LEAST_BYTES = hex(4, 1);
-const MOST_BYTES = hex(4, 50 << 20);
+const MIN_BYTES = hex(4, 1);
+const MAX_BYTES = hex(4, 50 << 20);
 const PARTITION_BYTES = hex(4, 1 << 20);
 const NO_SESSION = `00000000${NOBODY}`;
 const NO_OFFSET = NOBODY + NOBODY;
@@ -20,7 +20,7 @@ export function bareRequest({ topic, fetchVersion }: Job, positions: readonly nu
     return `${hex(4, partition)}${from}${PARTITION_BYTES}`;
   });
   const head = `0001${hex(2, fetchVersion)}00000000ffff`; // Fetch, correlation id, no client id
-  const limits = `${NOBODY}${WAIT}${LEAST_BYTES}${isNew ? `${MOST_BYTES}00${NO_SESSION}` : ''}`;
+  const limits = `${NOBODY}${WAIT}${MIN_BYTES}${isNew ? `${MAX_BYTES}00${NO_SESSION}` : ''}`;
   const name = `${hex(2, topic.length)}${Buffer.from(topic).toString('hex')}`;
   const asked = `00000001${name}${hex(4, positions.length)}${partitions.join('')}${isNew ? '00000000' : ''}`;
   const body = `${head}${limits}${asked}`;

@@ -5,7 +5,7 @@
 import { Registry } from 'prom-client';
 
 import { registerMetrics, ZookeeperConsumerConnector, type KafkaStream } from '../../lib';
-import { Events } from '../../lib/events';
+import { Events } from '../../lib/common/events';
 import { HealthCheck } from '../../lib/monitoring/HealthCheck';
 import { Metrics } from '../../lib/monitoring/Metrics';
 import { BlockingQueue } from '../../lib/stream/BlockingQueue';

@@ -8,7 +8,7 @@ import { rotated, type Surroundings } from '../measureCell';
 import { MemberProcess } from './MemberProcess';
 import { JOIN, MEMBERS, TOPIC_KIND, type MemberName } from './plan';
 import type { JoinFigures, JoinResult, JoinRun } from './results';
-import { longestSilenceMs } from './silence';
+import { maxSilenceMs } from './silence';
 
 /** On a busy machine, a JVM can take more than half a minute to deliver its first message. */
 const LIMIT_MS = 90_000;
@@ -62,8 +62,8 @@ async function joinOnce(startMember: () => MemberProcess, partitions: number): P
   await untilDelivered([first, second], partitions, 'the group reads all partitions again');
   const deliveries = [...first.deliveries, ...second.deliveries];
   return {
-    aloneMs: longestSilenceMs(deliveries, aloneAt, joinAt),
-    joinMs: longestSilenceMs(deliveries, joinAt, endAt),
+    aloneMs: maxSilenceMs(deliveries, aloneAt, joinAt),
+    joinMs: maxSilenceMs(deliveries, joinAt, endAt),
   };
 }
 

@@ -16,7 +16,7 @@ export function parseDelivery(line: string): Delivery | null {
  * The longest time between two new messages of one partition, of those that overlap the period. A repeated message is
  * no progress, so it does not end a silence. Throws if messages were skipped.
  */
-export function longestSilenceMs(deliveries: readonly Delivery[], fromMs: number, toMs: number): number {
+export function maxSilenceMs(deliveries: readonly Delivery[], fromMs: number, toMs: number): number {
   const newest = new Map<number, Delivery>();
   let longest = 0;
   for (const delivery of [...deliveries].sort((a, b) => a.atMs - b.atMs || a.offset - b.offset)) {

@@ -1,16 +1,16 @@
-import { ConnectorError } from '../errors';
-import { LogDeduplicator } from '../logging/LogDeduplicator';
-import { assertOffset, partitionsGiven } from '../offsets/partitionArguments';
-import type { NextOffset } from '../types';
-import { delay } from '../util/delay';
-import { wrongArguments } from '../util/wrongArguments';
-import { setUpAdmin } from './setUpAdmin';
+import { delay } from '../common/delay';
+import { ConnectorError } from '../common/errors';
+import { LogDeduplicator } from '../common/LogDeduplicator';
+import { assertOffset, partitionsGiven } from '../common/partitionArguments';
+import type { NextOffset } from '../common/types';
+import { wrongArguments } from '../common/wrongArguments';
 import { assertGroup, assertOptions } from './arguments';
 import { withCluster, type AdminSetup, type ClusterAccess } from './cluster/ClusterAccess';
 import { deleteGroup } from './deleteGroup';
 import { describeGroup, listGroups } from './describe';
 import { LagHistory } from './LagHistory';
 import { exportOffsets, importOffsets, resetOffsets } from './offsets';
+import { setUpAdmin } from './setUpAdmin';
 import type {
   AdminOptions,
   AdminSettings,

@@ -1,4 +1,4 @@
-import { keyOf } from '../stream/PartitionTopicInfo';
+import { keyOf } from '../common/partitionNames';
 import type { GroupDescription, GroupList, GroupSummary, PartitionDescription } from './types';
 
 /** Two automatic commits of a ZooKeeper group, between which its lag always grows. */

@@ -1,8 +1,8 @@
 import { types } from 'node:util';
 
-import { MAX_INT } from '../config/settingTypes';
-import { shownValue } from '../util/shownValue';
-import { faultsOfNames, wrongArguments } from '../util/wrongArguments';
+import { MAX_INT } from '../common/delay';
+import { shownValue } from '../common/shownValue';
+import { faultsOfNames, wrongArguments } from '../common/wrongArguments';
 
 /* JavaScript callers can pass anything. */
 

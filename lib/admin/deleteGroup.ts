@@ -1,8 +1,8 @@
-import { ConnectorError } from '../errors';
-import { deleteGroupRequest } from '../kafka/deleteGroups';
-import { GROUP_ID_NOT_FOUND, NONE } from '../kafka/errorCodes';
-import { excerpt } from '../util/excerpt';
-import { inParallel } from '../util/inParallel';
+import { ConnectorError } from '../common/errors';
+import { excerpt } from '../common/excerpt';
+import { inParallel } from '../common/inParallel';
+import { deleteGroupRequest } from '../kafka/protocol/deleteGroups';
+import { GROUP_ID_NOT_FOUND, NONE } from '../kafka/protocol/errorCodes';
 import { GroupPaths } from '../zookeeper/paths';
 import type { ZookeeperSession } from '../zookeeper/ZookeeperSession';
 import { progressOf, type ClusterAccess } from './cluster/ClusterAccess';

@@ -1,6 +1,6 @@
-import { ConnectorError } from '../errors';
-import { keyOf, shortList } from '../stream/PartitionTopicInfo';
-import type { NextOffset, TopicPartition } from '../types';
+import { ConnectorError } from '../common/errors';
+import { keyOf, shortList } from '../common/partitionNames';
+import type { NextOffset, TopicPartition } from '../common/types';
 import { progressOf, type ClusterAccess } from './cluster/ClusterAccess';
 import { logBounds, type LogBounds } from './cluster/logOffsets';
 import { messageTimes, type MessageTime } from './cluster/messageTimes';

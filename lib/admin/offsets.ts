@@ -1,7 +1,7 @@
-import { keyOf, namesOf } from '../stream/PartitionTopicInfo';
-import type { NextOffset } from '../types';
-import { excerpt } from '../util/excerpt';
-import { wrongArguments } from '../util/wrongArguments';
+import { excerpt } from '../common/excerpt';
+import { keyOf, namesOf } from '../common/partitionNames';
+import type { NextOffset } from '../common/types';
+import { wrongArguments } from '../common/wrongArguments';
 import type { ClusterAccess } from './cluster/ClusterAccess';
 import { orNull, orThrow } from './cluster/orError';
 import { assertStoresAgree, byPartition, kindOf, positionsOf, STORES } from './groups/positions';

@@ -1,12 +1,12 @@
 import { createReadStream } from 'node:fs';
 
+import { MAX_INT } from '../common/delay';
+import { errorText } from '../common/errorText';
+import { excerpt } from '../common/excerpt';
+import { keyOf, shortList } from '../common/partitionNames';
+import type { NextOffset } from '../common/types';
+import { wrongArguments } from '../common/wrongArguments';
 import { readProblem } from '../config/readProblem';
-import { MAX_INT } from '../config/settingTypes';
-import { keyOf, shortList } from '../stream/PartitionTopicInfo';
-import type { NextOffset } from '../types';
-import { errorText } from '../util/errorText';
-import { excerpt } from '../util/excerpt';
-import { wrongArguments } from '../util/wrongArguments';
 import { isLegalTopicName } from '../zookeeper/paths';
 
 /** More than half a million partitions. */

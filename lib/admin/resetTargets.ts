@@ -1,10 +1,10 @@
 import { types } from 'node:util';
 
-import { ConnectorError } from '../errors';
-import { keyOf, namesOf } from '../stream/PartitionTopicInfo';
-import type { TopicPartition } from '../types';
-import { excerpt } from '../util/excerpt';
-import { wrongArguments } from '../util/wrongArguments';
+import { ConnectorError } from '../common/errors';
+import { excerpt } from '../common/excerpt';
+import { keyOf, namesOf } from '../common/partitionNames';
+import type { TopicPartition } from '../common/types';
+import { wrongArguments } from '../common/wrongArguments';
 import type { ClusterAccess } from './cluster/ClusterAccess';
 import { logBounds, logOffsets } from './cluster/logOffsets';
 import { orThrow } from './cluster/orError';

@@ -1,3 +1,4 @@
+import { wrongArguments } from '../common/wrongArguments';
 import { mayBeSecret } from '../config/misplacedSecrets';
 import { GROUP_SETTINGS } from '../config/settings/groupSettings';
 import { OFFSET_SETTINGS } from '../config/settings/offsetSettings';
@@ -6,7 +7,6 @@ import type { Setting } from '../config/settingTypes';
 import { readSettingValue } from '../config/settingValue';
 import { codecsWith } from '../kafka/compression/codecs';
 import { setUpClient } from '../setUpClient';
-import { wrongArguments } from '../util/wrongArguments';
 import { assertMilliseconds } from './arguments';
 import type { AdminSetup } from './cluster/ClusterAccess';
 import type { AdminOptions, AdminSettings, OffsetsStorage } from './types';

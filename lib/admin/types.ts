@@ -1,6 +1,6 @@
+import type { TopicPartition } from '../common/types';
 import type { ConnectorSettings } from '../config/ConnectorConfig';
 import type { ConnectorOptions } from '../ConnectorOptions';
-import type { TopicPartition } from '../types';
 
 /** The settings of a connector, with `zookeeper.connect`, `bootstrap.servers` or both. `group.id` is not needed. */
 export type AdminSettings = Partial<ConnectorSettings>;

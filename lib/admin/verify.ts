@@ -1,10 +1,10 @@
-import { ConnectorError } from '../errors';
+import { ConnectorError } from '../common/errors';
+import { groupBy } from '../common/groupBy';
+import { keyOf } from '../common/partitionNames';
 import type { Assignment, TopicToAssign } from '../group/assignment';
 import { consumerOfThread } from '../group/consumerId';
 import { rangeAssign } from '../group/rangeAssignor';
-import { roundRobinAssign } from '../group/roundRobinAssignor';
-import { keyOf } from '../stream/PartitionTopicInfo';
-import { groupBy } from '../util/groupBy';
+import { roundRobinAssign } from '../group/zookeeper/roundRobinAssignor';
 import type { ClusterAccess } from './cluster/ClusterAccess';
 import { messagesOf, orNull } from './cluster/orError';
 import { unknownTopic, type Topology } from './cluster/Topology';

@@ -1,9 +1,9 @@
 import type { Writable } from 'node:stream';
 
 import type { Progress } from '../admin/types';
-import { silentLogger, type Logger } from '../logger';
-import { messageLine } from '../logging/consoleLogger';
-import { printable } from '../util/printable';
+import { messageLine } from '../common/consoleLogger';
+import { silentLogger, type Logger } from '../common/logger';
+import { printable } from '../common/printable';
 
 type Output = Writable & { readonly isTTY?: boolean; readonly columns?: number };
 
@@ -16,7 +16,7 @@ const CLEAR_LINE = '\r\u001b[K';
 const CLEAR_SCREEN = '\u001b[H\u001b[J';
 /** How often progress is shown: in place on a terminal, and as lines in a log. Quick commands show none. */
 const PROGRESS_MS = { terminal: 250, log: 3_000 };
-const MOST_NOTES = 20;
+const MAX_NOTES = 20;
 
 /** Data goes to standard output, and everything else to standard error. Text is escaped here. */
 export class Terminal {
@@ -71,9 +71,8 @@ export class Terminal {
   }
 
   noteErrors(errors: readonly string[]): void {
-    for (const error of errors.slice(0, MOST_NOTES)) this.note(`Error: ${error}`);
-    if (errors.length > MOST_NOTES)
-      this.note(`... and ${errors.length - MOST_NOTES} more; --json lists all.`);
+    for (const error of errors.slice(0, MAX_NOTES)) this.note(`Error: ${error}`);
+    if (errors.length > MAX_NOTES) this.note(`... and ${errors.length - MAX_NOTES} more; --json lists all.`);
   }
 
   /** Shows the progress until there is output. */

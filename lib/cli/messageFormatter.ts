@@ -1,6 +1,6 @@
-import type { Message } from '../types';
-import { excerpt } from '../util/excerpt';
-import { printable } from '../util/printable';
+import { excerpt } from '../common/excerpt';
+import { printable } from '../common/printable';
+import type { Message } from '../common/types';
 import { usageError, type Values } from './options';
 
 type Part = (message: Message) => Buffer;

@@ -1,5 +1,5 @@
-import type { TopicPartition } from '../types';
-import { excerpt } from '../util/excerpt';
+import { excerpt } from '../common/excerpt';
+import type { TopicPartition } from '../common/types';
 import { usageError, type OptionName } from './options';
 
 const DATE_TIME =

@@ -1,8 +1,8 @@
 import { parseArgs } from 'node:util';
 
-import { excerpt } from '../util/excerpt';
-import { didYouMean } from '../util/unknownNames';
-import { wrongArguments } from '../util/wrongArguments';
+import { excerpt } from '../common/excerpt';
+import { didYouMean } from '../common/unknownNames';
+import { wrongArguments } from '../common/wrongArguments';
 
 export interface Option {
   /** What its value is called in the help; a flag has none. */

@@ -1,9 +1,9 @@
 import { GroupAdmin } from '../admin/GroupAdmin';
+import { ConnectorError } from '../common/errors';
+import { errorCode, errorText } from '../common/errorText';
+import { excerpt } from '../common/excerpt';
+import { rightNames } from '../common/wrongArguments';
 import { loadConsumerProperties } from '../config/loadConsumerProperties';
-import { ConnectorError } from '../errors';
-import { errorCode, errorText } from '../util/errorText';
-import { excerpt } from '../util/excerpt';
-import { rightNames } from '../util/wrongArguments';
 import { EXIT, type Command, type Invocation } from './Command';
 import { consume } from './commands/consume';
 import { describe, groups } from './commands/lag';

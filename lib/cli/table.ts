@@ -1,4 +1,4 @@
-import { printable } from '../util/printable';
+import { printable } from '../common/printable';
 
 export interface Column<Row> {
   readonly title: string;

@@ -1,7 +1,8 @@
 import { isIPv6 } from 'node:net';
-import { excerpt } from '../util/excerpt';
-import { hostFault, portFault } from '../util/hosts';
-import { refuseText } from '../util/parseFault';
+
+import { excerpt } from '../common/excerpt';
+import { hostFault, portFault } from '../common/hosts';
+import { refuseText } from '../common/parseFault';
 
 export interface BootstrapServer {
   /** An IPv6 address has no brackets here. */

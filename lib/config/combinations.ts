@@ -1,4 +1,4 @@
-import { shownValue } from '../util/shownValue';
+import { shownValue } from '../common/shownValue';
 import { namesEncryption } from './bootstrapServers';
 import { CONFIG_TABLE, type ResolvedConfig } from './configTable';
 import type { GivenSettings } from './givenSettings';

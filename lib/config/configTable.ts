@@ -5,7 +5,7 @@ import { REBALANCE_SETTINGS } from './settings/rebalanceSettings';
 import { SASL_SETTINGS } from './settings/saslSettings';
 import { TLS_SETTINGS } from './settings/securitySettings';
 import { ZOOKEEPER_SETTINGS } from './settings/zookeeperSettings';
-import type { Membership, Setting, Settings, ValueOf } from './settingTypes';
+import type { GroupKind, Setting, Settings, ValueOf } from './settingTypes';
 
 /** The settings by subject, in the order of the documentation. */
 export const CONFIG_SUBJECTS: readonly { readonly title: string; readonly settings: Settings }[] = [
@@ -37,7 +37,7 @@ export type ConfigKey = keyof Table;
 export type ResolvedConfig = { readonly [K in ConfigKey]: ValueOf<Table[K]> };
 
 /** A setting with the rules of one kind of group. */
-export function settingIn(membership: Membership | undefined, setting: Setting): Setting {
+export function settingIn(membership: GroupKind | undefined, setting: Setting): Setting {
   if (membership !== 'coordinator') return setting;
   // The type of a setting and the type of its rules belong together.
   return { ...setting, ...setting.inCoordinatorGroups } as Setting;

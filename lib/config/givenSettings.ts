@@ -1,6 +1,6 @@
 import { CONFIG_TABLE, settingIn } from './configTable';
 import { noEffectText } from './settingText';
-import type { Membership, Setting } from './settingTypes';
+import type { GroupKind, Setting } from './settingTypes';
 import { readSettingValue } from './settingValue';
 
 /** What an application has given, for one kind of group. */
@@ -15,7 +15,7 @@ export interface GivenSettings {
 }
 
 /** The kind of group; undefined if the value is wrong. */
-export function membershipIn(properties: ReadonlyMap<string, unknown>): Membership | undefined {
+export function membershipIn(properties: ReadonlyMap<string, unknown>): GroupKind | undefined {
   const setting = CONFIG_TABLE['group.membership'];
   if (!properties.has('group.membership')) return setting.default;
   const read = readSettingValue(setting, properties.get('group.membership'));
@@ -25,7 +25,7 @@ export function membershipIn(properties: ReadonlyMap<string, unknown>): Membersh
 /** Recognises settings by both of their names, and sorts out those of the other kind of group. */
 export function givenSettings(
   properties: ReadonlyMap<string, unknown>,
-  membership: Membership | undefined,
+  membership: GroupKind | undefined,
 ): GivenSettings {
   const given = new Map(properties);
   const ignored = new Map<string, unknown>();

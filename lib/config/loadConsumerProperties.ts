@@ -2,9 +2,10 @@ import type { Stats } from 'node:fs';
 import { readFile, stat } from 'node:fs/promises';
 import { resolve } from 'node:path';
 import { inspect } from 'node:util';
-import { ConnectorError } from '../errors';
-import { excerpt } from '../util/excerpt';
-import { shownValue } from '../util/shownValue';
+
+import { ConnectorError } from '../common/errors';
+import { excerpt } from '../common/excerpt';
+import { shownValue } from '../common/shownValue';
 import { CONFIG_TABLE, type ConfigKey } from './configTable';
 import type { ConnectorConfig } from './ConnectorConfig';
 import { isSecretProperty } from './misplacedSecrets';

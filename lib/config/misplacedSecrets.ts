@@ -1,8 +1,9 @@
 import { existsSync } from 'node:fs';
 import { dirname } from 'node:path';
-import { excerpt } from '../util/excerpt';
-import { wholeText } from '../util/shownValue';
-import { nearestName } from '../util/unknownNames';
+
+import { excerpt } from '../common/excerpt';
+import { wholeText } from '../common/shownValue';
+import { nearestName } from '../common/unknownNames';
 import type { Setting } from './settingTypes';
 
 // A password can end up in any setting, or on a line of its own. These rules decide what a message may quote.
@@ -21,7 +22,7 @@ const NUMBER_WITH_UNIT = /^[-+\d.,_ *]+[a-z]{0,3}$/i;
 const DOTTED_NAME = /^[a-z]+(\.[a-z]+)+$/;
 const CLASS_NAME = /^([a-z]+\.){2,}[A-Z]\w+$/;
 /** keytool accepts no shorter one. */
-const SHORTEST_PASSWORD = 6;
+const MIN_PASSWORD = 6;
 
 /** Whether a property is secret, judging by its name or by the syntax of its value. It need not be a setting. */
 export function isSecretProperty(name: string, value: unknown): boolean {
@@ -38,12 +39,12 @@ export function mayBeSecret(name: string, setting: Setting, given: ReadonlyMap<s
   // Names and addresses are free text, which cannot be told from a password.
   if (typeof value !== 'string' || setting.type === 'string') return false;
   return (
-    text.length >= SHORTEST_PASSWORD && !text.split(',').every((word) => resemblesValue(word.trim(), setting))
+    text.length >= MIN_PASSWORD && !text.split(',').every((word) => resemblesValue(word.trim(), setting))
   );
 }
 
 function isPasswordIn(given: ReadonlyMap<string, unknown>, text: string): boolean {
-  if (text.length < SHORTEST_PASSWORD) return false;
+  if (text.length < MIN_PASSWORD) return false;
   return [...given].some(
     ([name, value]) =>
       typeof value === 'string' &&

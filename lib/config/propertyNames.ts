@@ -1,4 +1,4 @@
-import { nearestName } from '../util/unknownNames';
+import { nearestName } from '../common/unknownNames';
 import { CONFIG_TABLE, type ConfigKey } from './configTable';
 import { looksStray, shownName } from './misplacedSecrets';
 import { NEEDS_NOTHING, NOT_SUPPORTED } from './otherProperties';

@@ -1,4 +1,4 @@
-import { errorCode, errorText } from '../util/errorText';
+import { errorCode, errorText } from '../common/errorText';
 
 const READ_PROBLEMS: ReadonlyMap<unknown, string> = new Map([
   ['ENOENT', 'the file does not exist'],

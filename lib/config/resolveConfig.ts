@@ -1,8 +1,10 @@
 import { types } from 'node:util';
-import { ConnectorError } from '../errors';
-import type { BrokerSecurity } from '../kafka/brokerSecurity';
-import { excerpt } from '../util/excerpt';
-import { hiddenValue } from '../util/shownValue';
+
+import { MAX_INT } from '../common/delay';
+import { ConnectorError } from '../common/errors';
+import { excerpt } from '../common/excerpt';
+import { hiddenValue } from '../common/shownValue';
+import type { BrokerSecurity } from '../security/connectionSecurity';
 import { combinationFaults, combinationWarnings } from './combinations';
 import { CONFIG_TABLE, settingIn, type ConfigKey, type ResolvedConfig } from './configTable';
 import { givenSettings, membershipIn, type GivenSettings } from './givenSettings';
@@ -10,12 +12,12 @@ import { readingWarnings, strayNames } from './loadConsumerProperties';
 import { mayBeSecret } from './misplacedSecrets';
 import { isExternalName, similarName, unknownNameWarnings } from './propertyNames';
 import { brokerSecurity } from './security/brokerSecurity';
+import { insecureIgnoredSettings } from './security/insecureIgnoredSettings';
 import type { LoginOptions } from './security/loginOptions';
 import type { SecurityInput } from './security/securityInput';
-import { unmetRequestFaults } from './security/unmetRequests';
 import { zookeeperSecurity, type ZookeeperSecurity } from './security/zookeeperSecurity';
 import { expectedText } from './settingText';
-import { MAX_INT, type Setting } from './settingTypes';
+import type { Setting } from './settingTypes';
 import { readSettingValue, type ConfigValue } from './settingValue';
 
 export type { ResolvedConfig } from './configTable';
@@ -74,7 +76,7 @@ export function resolveConfig(input: unknown, logins: LoginOptions = {}): Config
   const security = brokerSecurity(checked, logins);
   const zookeeper = zookeeperSecurity(checked);
   const unknownValues = new Map(unknown.map((name) => [name, given.get(name)]));
-  faults.push(...unmetRequestFaults(checked, unknownValues, security, zookeeper));
+  faults.push(...insecureIgnoredSettings(checked, unknownValues, security, zookeeper));
   if (faults.length > 0) throw configError(faults);
   // The loops have set a checked value for each name in the table.
   const config = Object.freeze(Object.fromEntries(values)) as unknown as ResolvedConfig;

@@ -1,5 +1,6 @@
-import { excerpt } from '../util/excerpt';
-import { MAX_INT, type ChoiceSetting, type Setting } from './settingTypes';
+import { MAX_INT } from '../common/delay';
+import { excerpt } from '../common/excerpt';
+import type { ChoiceSetting, Setting } from './settingTypes';
 
 /** What a value must be, in words that can follow "expected". */
 export function expectedText(setting: Setting): string {

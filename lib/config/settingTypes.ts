@@ -1,8 +1,5 @@
-/** The largest Java int. The JVM reads all numbers in its configuration as ints; it is also the limit of Node's timers. */
-export const MAX_INT = 2 ** 31 - 1;
-
 /** Who manages a group: its members in ZooKeeper, or the coordinator, which is one of the brokers (`group.membership`). */
-export type Membership = 'zookeeper' | 'coordinator';
+export type GroupKind = 'zookeeper' | 'coordinator';
 
 interface SettingBase {
   /** Markdown for the documentation: what the setting does, and when to change it. */
@@ -21,7 +18,7 @@ interface SettingBase {
   /** The name of the same setting in the Java consumer. Both names work in all groups. */
   readonly javaName?: string;
   /** The setting has an effect only in groups of this kind. In others, its value is not even checked. */
-  readonly only?: Membership;
+  readonly only?: GroupKind;
   /** A boolean setting. Unless it is true, this one has no effect and is not checked. Null counts as not given. */
   readonly needs?: string;
   /** A blank text or null counts as not given. */

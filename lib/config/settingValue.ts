@@ -1,14 +1,8 @@
-import { javaTrim } from '../util/javaString';
-import { hiddenValue, shownValue, wholeText } from '../util/shownValue';
+import { MAX_INT } from '../common/delay';
+import { javaTrim } from '../common/javaString';
+import { hiddenValue, shownValue, wholeText } from '../common/shownValue';
 import { expectedText, writingAdvice } from './settingText';
-import {
-  MAX_INT,
-  type ChoiceSetting,
-  type IntSetting,
-  type ListSetting,
-  type Setting,
-  type StringSetting,
-} from './settingTypes';
+import type { ChoiceSetting, IntSetting, ListSetting, Setting, StringSetting } from './settingTypes';
 
 export type ConfigValue = string | number | boolean | readonly string[];
 

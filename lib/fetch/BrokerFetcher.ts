@@ -1,18 +1,19 @@
 import { performance } from 'node:perf_hooks';
 
+import { delay } from '../common/delay';
+import { ConnectorError } from '../common/errors';
+import type { Events } from '../common/events';
+import { keyOf } from '../common/partitionNames';
+import { Wakeup } from '../common/Wakeup';
+import { WorkSlice } from '../common/WorkSlice';
 import type { ResolvedConfig } from '../config/configTable';
-import { ConnectorError } from '../errors';
-import type { Events } from '../events';
-import type { BrokerConnection } from '../kafka/BrokerConnection';
 import type { Codecs } from '../kafka/compression/codecs';
-import { NONE, OFFSET_OUT_OF_RANGE } from '../kafka/errorCodes';
-import { fetchRequest, type FetchAnswer, type FetchedPartition } from '../kafka/fetch';
+import type { BrokerConnection } from '../kafka/connection/BrokerConnection';
+import { NONE, OFFSET_OUT_OF_RANGE } from '../kafka/protocol/errorCodes';
+import { fetchRequest, type FetchResponse, type FetchedPartition } from '../kafka/protocol/fetch';
 import { MessageCursor } from '../kafka/records/MessageCursor';
 import { scanMessageSet } from '../kafka/records/messageSet';
-import { keyOf, type PartitionTopicInfo } from '../stream/PartitionTopicInfo';
-import { delay } from '../util/delay';
-import { Wakeup } from '../util/Wakeup';
-import { WorkSlice } from '../util/WorkSlice';
+import type { PartitionTopicInfo } from '../stream/PartitionTopicInfo';
 import { fetchFailure, isUnauthorized, partitionFailure, tooLarge } from './fetchErrors';
 import { FetchOrder, type RequestedPartition } from './FetchOrder';
 import { holdsBack, paceFor, type FetchPace } from './FetchPace';
@@ -26,15 +27,15 @@ const SHORT_WAIT_MS = 10;
 /** How long queued chunks may keep their response in memory while nothing else is fetched. */
 const LINGER_MS = 100;
 /** If a response without messages arrives sooner than this, a pause follows, which doubles each time. */
-const LEAST_ROUND_MS = 10;
+const MIN_ROUND_MS = 10;
 /** The longest of these pauses: as long as a fetch waits for messages by default. */
-const LONGEST_PAUSE_MS = 100;
+const MAX_PAUSE_MS = 100;
 /** If a connection takes longer to open, its partitions count as stalled. */
 const SLOW_MS = 1_000;
 /**
  * Brokers may delay a response for any time to enforce a quota. The Java consumer waits this long (request.timeout.ms).
  */
-const LONGEST_HOLD_MS = 305_000;
+const MAX_HOLD_MS = 305_000;
 
 /** What a fetcher needs from its manager. */
 export interface BrokerFetcherSettings {
@@ -78,7 +79,7 @@ export class BrokerFetcher {
   /** Wakes the loop when there is work: a new partition, space in a queue, or a resumed partition. */
   readonly #wakeup = new Wakeup();
   /** The pause after the next response that is empty and arrives at once. */
-  #pauseMs = LEAST_ROUND_MS;
+  #pauseMs = MIN_ROUND_MS;
   /**
    * How long the next fetch waits if a stream is full. Doubles each time, until the stream has space or messages
    * arrive.
@@ -172,13 +173,13 @@ export class BrokerFetcher {
       return false;
     }
 
-    const longestWaitMs = config['fetch.wait.max.ms'];
-    const waitMs = { nothing: longestWaitMs, full: this.#shortWaitMs, 'too-much': SHORT_WAIT_MS }[leftOut];
+    const fullWaitMs = config['fetch.wait.max.ms'];
+    const waitMs = { nothing: fullWaitMs, full: this.#shortWaitMs, 'too-much': SHORT_WAIT_MS }[leftOut];
     const startedMs = performance.now();
-    this.pending = { broker, asked, dueMs: startedMs + longestWaitMs };
+    this.pending = { broker, asked, dueMs: startedMs + fullWaitMs };
     const response = await connection.request(
       fetchRequest(version, {
-        maxWaitMs: Math.min(waitMs, longestWaitMs),
+        maxWaitMs: Math.min(waitMs, fullWaitMs),
         minBytes: Math.min(config['fetch.min.bytes'], enoughBytes),
         maxBytes: pace.limitBytes,
         isolationLevel: config['isolation.level'],
@@ -206,13 +207,13 @@ export class BrokerFetcher {
     if (throttleMs > 0) this.#settings.onThrottled(broker);
     const moved = await this.#accept(asked, response, signal);
     this.#partitions.settle();
-    this.#shortWaitMs = moved ? SHORT_WAIT_MS : Math.min(longestWaitMs, this.#shortWaitMs * 2);
+    this.#shortWaitMs = moved ? SHORT_WAIT_MS : Math.min(fullWaitMs, this.#shortWaitMs * 2);
     const tookMs = performance.now() - startedMs;
     if (throttledMs > 0) await delay(throttledMs, signal);
-    else if (moved || tookMs >= LEAST_ROUND_MS) this.#pauseMs = LEAST_ROUND_MS;
+    else if (moved || tookMs >= MIN_ROUND_MS) this.#pauseMs = MIN_ROUND_MS;
     else {
       await delay(this.#pauseMs, signal);
-      this.#pauseMs = Math.min(LONGEST_PAUSE_MS, this.#pauseMs * 2);
+      this.#pauseMs = Math.min(MAX_PAUSE_MS, this.#pauseMs * 2);
     }
     return true;
   }
@@ -227,7 +228,7 @@ export class BrokerFetcher {
     signal: AbortSignal,
   ): Promise<boolean> {
     const { broker, connect, onThrottled } = this.#settings;
-    const isOver = performance.now() - sinceMs > LONGEST_HOLD_MS;
+    const isOver = performance.now() - sinceMs > MAX_HOLD_MS;
     if (isOver || one === undefined || !(await isAlive(one.info, connect, signal))) return false;
     onThrottled(broker);
     return true;
@@ -246,7 +247,7 @@ export class BrokerFetcher {
    */
   async #accept(
     asked: readonly RequestedPartition[],
-    { partitions, isCut }: FetchAnswer,
+    { partitions, isCut }: FetchResponse,
     signal: AbortSignal,
   ): Promise<boolean> {
     const expected = new Map(asked.map((one) => [keyOf(one.info), one]));
@@ -261,7 +262,8 @@ export class BrokerFetcher {
       const one = expected.get(key);
       expected.delete(key);
       // Ignore the response if the position has been moved in the meantime.
-      if (one === undefined || one.epoch !== one.info.epoch || one.offset !== one.info.fetchOffset) continue;
+      if (one === undefined || one.revision !== one.info.revision || one.offset !== one.info.fetchOffset)
+        continue;
       const { info } = one;
       if (fetched.errorCode === NONE) {
         this.#settings.onRead(info);
@@ -338,7 +340,7 @@ export class BrokerFetcher {
     const options = { codecs, abortedTransactions, memory };
     const cursor = new MessageCursor(records, offset, info.topic, info.partition, options);
     this.#fetched.push(cursor);
-    info.queue.put({ kind: 'messages', info, epoch: info.epoch, cursor, memory, nextOffset });
+    info.queue.put({ kind: 'messages', info, revision: info.revision, cursor, memory, nextOffset });
     return true;
   }
 
@@ -371,7 +373,7 @@ export class BrokerFetcher {
   /** The partition stays here, but is not fetched until a seek restarts it. */
   #fail(info: PartitionTopicInfo, error: ConnectorError): void {
     info.failure = error;
-    info.queue.put({ kind: 'failure', info, epoch: info.epoch, error });
+    info.queue.put({ kind: 'failure', info, revision: info.revision, error });
   }
 
   #giveBack(infos: readonly PartitionTopicInfo[], error: ConnectorError): void {

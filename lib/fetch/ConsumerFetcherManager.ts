@@ -1,22 +1,22 @@
 import { setMaxListeners } from 'node:events';
 
+import type { Cluster } from '../cluster/Cluster';
+import { lookUpOffsets } from '../cluster/lookUpOffsets';
+import { delay } from '../common/delay';
+import { ConnectorError } from '../common/errors';
+import type { Events } from '../common/events';
+import { javaHashCode } from '../common/javaString';
+import type { Logger } from '../common/logger';
+import type { TopicPartition } from '../common/types';
+import { untilAnyAborted } from '../common/withinTime';
 import type { ResolvedConfig } from '../config/configTable';
-import { ConnectorError } from '../errors';
-import type { Events } from '../events';
-import { brokerAddress, type BrokerEndpoint } from '../kafka/brokerVersions';
 import type { Codecs } from '../kafka/compression/codecs';
-import type { Logger } from '../logger';
+import { brokerAddress, type BrokerEndpoint } from '../kafka/connection/brokerVersions';
 import type { Share } from '../stream/EndOffsets';
 import type { PartitionTopicInfo } from '../stream/PartitionTopicInfo';
-import type { TopicPartition } from '../types';
-import { delay } from '../util/delay';
-import { javaHashCode } from '../util/javaString';
-import { untilAnyAborted } from '../util/withinTime';
 import { BrokerFetcher } from './BrokerFetcher';
-import type { Cluster } from './cluster';
 import { LeaderFinder } from './LeaderFinder';
 import { findEnds } from './logEnds';
-import { lookUpOffsets } from './lookUpOffsets';
 import type { ReadSource } from './readSource';
 import { StalledPartitions, type Stall } from './StalledPartitions';
 
@@ -46,9 +46,9 @@ export class ConsumerFetcherManager {
   readonly #stalled: StalledPartitions;
   /**
    * Topics that the client is not authorized to read, by topic and thread. Their streams have received the error, in
-   * this epoch of this partition.
+   * this revision of this partition.
    */
-  readonly #unauthorized = new Map<string, Stall & { readonly epoch: number }>();
+  readonly #unauthorized = new Map<string, Stall & { readonly revision: number }>();
   /** Partitions whose nearest replica has failed. Their leaders are not asked for it until the next review. */
   readonly #replicaFailed = new Set<PartitionTopicInfo>();
   /** All running loops. */
@@ -225,10 +225,10 @@ export class ConsumerFetcherManager {
     const reported = this.#unauthorized.get(key);
     // A seek discards an error that was not delivered yet, so it must be reported again. If the stored position cannot
     // be read either, the stream receives that error instead.
-    if (info.failure === null && (reported === undefined || reported.epoch !== reported.info.epoch)) {
-      const { epoch } = info;
-      this.#unauthorized.set(key, { info, epoch, error, sinceMs: performance.now() });
-      info.queue.put({ kind: 'unauthorized', info, epoch, error });
+    if (info.failure === null && (reported === undefined || reported.revision !== reported.info.revision)) {
+      const { revision } = info;
+      this.#unauthorized.set(key, { info, revision, error, sinceMs: performance.now() });
+      info.queue.put({ kind: 'unauthorized', info, revision, error });
     }
     void delay(REFUSED_PAUSE_MS, this.#stopping.signal).then(() => this.#leaderFinder.add([info]));
   }

@@ -1,5 +1,6 @@
+import { keyOf } from '../common/partitionNames';
 import type { FetchAllowance } from '../stream/memory/PartitionMemory';
-import { keyOf, type PartitionTopicInfo } from '../stream/PartitionTopicInfo';
+import type { PartitionTopicInfo } from '../stream/PartitionTopicInfo';
 
 /** Which partitions a fetch leaves out: those of full streams, or also those that did not fit into the size limit. */
 export type LeftOut = 'nothing' | 'full' | 'too-much';
@@ -7,7 +8,7 @@ export type LeftOut = 'nothing' | 'full' | 'too-much';
 /** A partition as it was requested. */
 export interface RequestedPartition extends FetchAllowance {
   readonly info: PartitionTopicInfo;
-  readonly epoch: number;
+  readonly revision: number;
   readonly offset: number;
 }
 
@@ -69,7 +70,7 @@ export class FetchOrder {
         break;
       }
       if (isBehind && maxBytes < info.fetchSizeBytes) enoughBytes = Math.min(enoughBytes, maxBytes);
-      asked.push({ info, epoch: info.epoch, offset: info.fetchOffset, maxBytes, loanBytes });
+      asked.push({ info, revision: info.revision, offset: info.fetchOffset, maxBytes, loanBytes });
       info.queue.budget.borrowedBytes += loanBytes;
     }
     if (!brokerLimits) for (const { info } of asked) this.moveToEnd(info);

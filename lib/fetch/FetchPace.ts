@@ -1,5 +1,5 @@
 import type { ResolvedConfig } from '../config/configTable';
-import type { FetchVersion } from '../kafka/fetch';
+import type { FetchVersion } from '../kafka/protocol/fetch';
 
 /** We request only as much as a quota delays for about this long: the smaller the response, the sooner it arrives. */
 const WANTED_HOLD_MS = 1_000;
@@ -19,12 +19,12 @@ export interface PacedResponse {
  * larger response for longer (up to 2.0), or returns nothing and ignores requests for a time (since then).
  */
 export class FetchPace {
-  readonly #mostBytes: number;
+  readonly #maxBytes: number;
   #limitBytes: number;
 
-  constructor(startBytes: number, mostBytes: number) {
-    this.#limitBytes = Math.min(startBytes, mostBytes);
-    this.#mostBytes = mostBytes;
+  constructor(startBytes: number, maxBytes: number) {
+    this.#limitBytes = Math.min(startBytes, maxBytes);
+    this.#maxBytes = maxBytes;
   }
 
   get limitBytes(): number {
@@ -35,7 +35,7 @@ export class FetchPace {
   adapt({ throttleMs, tookMs, bytes }: PacedResponse): number {
     const wanted = bytes === 0 ? this.#limitBytes / CUT : (bytes * WANTED_HOLD_MS) / throttleMs;
     const next = throttleMs > 0 ? wanted : this.#limitBytes * 2;
-    this.#limitBytes = Math.max(1, Math.min(this.#mostBytes, Math.floor(next)));
+    this.#limitBytes = Math.max(1, Math.min(this.#maxBytes, Math.floor(next)));
     return Math.max(0, throttleMs - tookMs);
   }
 }
@@ -47,6 +47,6 @@ export function holdsBack(version: FetchVersion): boolean {
 
 /** Starts small if the broker may delay responses: a large one could be delayed for minutes. */
 export function paceFor(version: FetchVersion, config: ResolvedConfig): FetchPace {
-  const mostBytes = config['fetch.max.bytes'];
-  return new FetchPace(holdsBack(version) ? config['fetch.message.max.bytes'] : mostBytes, mostBytes);
+  const maxBytes = config['fetch.max.bytes'];
+  return new FetchPace(holdsBack(version) ? config['fetch.message.max.bytes'] : maxBytes, maxBytes);
 }

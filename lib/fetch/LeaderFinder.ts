@@ -1,12 +1,13 @@
+import { findLeaders, type Cluster } from '../cluster/Cluster';
+import { delay } from '../common/delay';
+import { ConnectorError } from '../common/errors';
+import type { Events } from '../common/events';
+import { keyOf } from '../common/partitionNames';
+import { Wakeup } from '../common/Wakeup';
 import type { ResolvedConfig } from '../config/configTable';
-import { ConnectorError } from '../errors';
-import type { Events } from '../events';
-import type { BrokerEndpoint } from '../kafka/brokerVersions';
-import { UNKNOWN_TOPIC_OR_PARTITION } from '../kafka/errorCodes';
-import { keyOf, type PartitionTopicInfo } from '../stream/PartitionTopicInfo';
-import { delay } from '../util/delay';
-import { Wakeup } from '../util/Wakeup';
-import { findLeaders, type Cluster } from './cluster';
+import type { BrokerEndpoint } from '../kafka/connection/brokerVersions';
+import { UNKNOWN_TOPIC_OR_PARTITION } from '../kafka/protocol/errorCodes';
+import type { PartitionTopicInfo } from '../stream/PartitionTopicInfo';
 import { isUnauthorized } from './fetchErrors';
 import type { StalledPartitions } from './StalledPartitions';
 

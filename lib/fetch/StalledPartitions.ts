@@ -1,8 +1,9 @@
-import type { ConnectorError } from '../errors';
-import type { Logger } from '../logger';
-import { namesOf, type PartitionTopicInfo, type Selection } from '../stream/PartitionTopicInfo';
-import { delay } from '../util/delay';
-import { Wakeup } from '../util/Wakeup';
+import { delay } from '../common/delay';
+import type { ConnectorError } from '../common/errors';
+import type { Logger } from '../common/logger';
+import { namesOf } from '../common/partitionNames';
+import { Wakeup } from '../common/Wakeup';
+import type { PartitionTopicInfo, Selection } from '../stream/PartitionTopicInfo';
 
 /** An election or the restart of a broker takes less time. If messages stop for longer, the log must say why. */
 export const PATIENCE_MS = 5_000;

@@ -1,13 +1,13 @@
-import { ConnectorError } from '../errors';
+import { ConnectorError } from '../common/errors';
+import type { TopicPartition } from '../common/types';
 import {
   CORRUPT_MESSAGE,
   TOPIC_AUTHORIZATION_FAILED,
   UNSUPPORTED_COMPRESSION_TYPE,
   UNSUPPORTED_VERSION,
-} from '../kafka/errorCodes';
-import { errorName } from '../kafka/errorNames';
+} from '../kafka/protocol/errorCodes';
+import { errorName } from '../kafka/protocol/errorNames';
 import { lastOffsetOfCut } from '../kafka/records/messageSet';
-import type { TopicPartition } from '../types';
 
 /** Whether the client is not authorized to read the topic. The right may be granted at any time. */
 export function isUnauthorized({ context }: ConnectorError): boolean {

@@ -1,7 +1,7 @@
-import type { BrokerConnection } from '../kafka/BrokerConnection';
-import { listOffsetsRequest } from '../kafka/listOffsets';
-import type { TopicPartition } from '../types';
-import { withinTime } from '../util/withinTime';
+import type { TopicPartition } from '../common/types';
+import { withinTime } from '../common/withinTime';
+import type { BrokerConnection } from '../kafka/connection/BrokerConnection';
+import { listOffsetsRequest } from '../kafka/protocol/listOffsets';
 
 const LIMIT_MS = 5_000;
 

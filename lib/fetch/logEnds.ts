@@ -1,15 +1,16 @@
 import { setMaxListeners } from 'node:events';
 
+import { lookUpOffsets, type OffsetLookUp } from '../cluster/lookUpOffsets';
+import { delay } from '../common/delay';
+import type { Logger } from '../common/logger';
+import { namesOf } from '../common/partitionNames';
 import type { ResolvedConfig } from '../config/configTable';
-import type { FetchedPartition } from '../kafka/fetch';
-import type { Logger } from '../logger';
-import { END_UNKNOWN, namesOf, NO_END, type PartitionTopicInfo } from '../stream/PartitionTopicInfo';
-import { delay } from '../util/delay';
-import { lookUpOffsets, type OffsetLookUp } from './lookUpOffsets';
+import type { FetchedPartition } from '../kafka/protocol/fetch';
+import { END_UNKNOWN, NO_END, type PartitionTopicInfo } from '../stream/PartitionTopicInfo';
 import { PATIENCE_MS } from './StalledPartitions';
 
-const SHORTEST_PAUSE_MS = 100;
-const LONGEST_PAUSE_MS = 2_000;
+const MIN_PAUSE_MS = 100;
+const MAX_PAUSE_MS = 2_000;
 
 /** Looks up the ends of partitions, until all are known or the signal is aborted. Never rejects. */
 export async function findEnds(
@@ -35,7 +36,7 @@ export async function findEnds(
         if (!signal.aborted) lookUp.onOffset(info, offset);
       },
     });
-    if (unknown.size > 0) await delay(Math.min(LONGEST_PAUSE_MS, SHORTEST_PAUSE_MS * 2 ** attempt), signal);
+    if (unknown.size > 0) await delay(Math.min(MAX_PAUSE_MS, MIN_PAUSE_MS * 2 ** attempt), signal);
   }
   clearTimeout(warning);
 }

@@ -1,10 +1,11 @@
+import type { ConnectorError } from '../common/errors';
+import type { Events } from '../common/events';
+import { keyOf } from '../common/partitionNames';
 import type { ResolvedConfig } from '../config/configTable';
-import type { ConnectorError } from '../errors';
-import type { Events } from '../events';
-import type { BrokerConnection } from '../kafka/BrokerConnection';
-import { NONE } from '../kafka/errorCodes';
-import { listOffsetsRequest } from '../kafka/listOffsets';
-import { keyOf, type PartitionTopicInfo } from '../stream/PartitionTopicInfo';
+import type { BrokerConnection } from '../kafka/connection/BrokerConnection';
+import { NONE } from '../kafka/protocol/errorCodes';
+import { listOffsetsRequest } from '../kafka/protocol/listOffsets';
+import type { PartitionTopicInfo } from '../stream/PartitionTopicInfo';
 import { partitionFailure } from './fetchErrors';
 
 /**
@@ -17,7 +18,7 @@ export async function resetPositions(
   { broker, config, events }: { broker: string; config: ResolvedConfig; events: Events },
   signal: AbortSignal,
 ): Promise<ReadonlyMap<PartitionTopicInfo, ConnectorError>> {
-  const asked = infos.map((info) => ({ info, epoch: info.epoch }));
+  const asked = infos.map((info) => ({ info, revision: info.revision }));
   const timeFor = ({ isAdded, outOfRangeOffset }: PartitionTopicInfo): 'smallest' | 'largest' =>
     isAdded && outOfRangeOffset === null ? 'smallest' : config['auto.offset.reset'];
   const response = await connection.request(
@@ -30,8 +31,8 @@ export async function resetPositions(
   );
   const offsets = new Map(response.map((one) => [keyOf(one), one]));
   const failures = new Map<PartitionTopicInfo, ConnectorError>();
-  for (const { info, epoch } of asked) {
-    if (info.epoch !== epoch) continue; // a seek has set the position
+  for (const { info, revision } of asked) {
+    if (info.revision !== revision) continue; // a seek has set the position
     const listed = offsets.get(keyOf(info));
     const { topic, partition, outOfRangeOffset: from } = info;
     if (listed === undefined || listed.offset === null) {
@@ -46,7 +47,7 @@ export async function resetPositions(
     // If nothing was delivered before, set the position at once, so that a rebalance before the next message keeps it.
     if (info.processedOffset === from) info.restartAt(to);
     // Otherwise the reset goes through the queue, because earlier messages are still delivered.
-    else info.queue.put({ kind: 'reset', info, epoch, nextOffset: to });
+    else info.queue.put({ kind: 'reset', info, revision, nextOffset: to });
   }
   return failures;
 }

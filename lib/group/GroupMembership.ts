@@ -1,13 +1,13 @@
+import type { Connect } from '../cluster/metadataFromAnyOf';
+import type { OpenSession } from '../cluster/openSessionWith';
+import type { Events, RebalanceTrigger } from '../common/events';
+import type { SessionState } from '../common/lease';
+import type { Logger } from '../common/logger';
+import type { TopicPartition } from '../common/types';
 import type { ResolvedConfig } from '../config/configTable';
-import type { Consumption } from '../Consumption';
-import type { Events, RebalanceTrigger } from '../events';
-import type { Connect } from '../kafka/metadataFromAnyOf';
-import type { Logger } from '../logger';
-import type { TopicPartition } from '../types';
-import type { SessionState } from '../zookeeper/sessionTypes';
-import type { OpenSession } from './openSessionWith';
+import type { Consumption } from '../consumption/Consumption';
 import type { RebalanceCallbacks } from './RebalanceCallbacks';
-import type { Subscription } from './registration';
+import type { Subscription } from './subscription';
 
 export interface GroupMembershipOptions {
   readonly config: ResolvedConfig;

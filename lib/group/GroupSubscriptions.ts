@@ -1,9 +1,9 @@
+import { WorkSlice } from '../common/WorkSlice';
 import type { ResolvedConfig } from '../config/configTable';
 import { internalTopics, topicPattern } from '../topicFilter/topicPattern';
-import { WorkSlice } from '../util/WorkSlice';
 import type { TopicToAssign } from './assignment';
 import { compareThreadIds, threadId } from './consumerId';
-import type { Registration } from './registration';
+import type { Registration } from './subscription';
 
 /** The number of streams that a member has for a topic. */
 type StreamsOf = (topic: string) => number;

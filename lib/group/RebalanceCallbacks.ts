@@ -1,10 +1,10 @@
 import { AsyncLocalStorage } from 'node:async_hooks';
 
-import type { ConsumerRebalanceListener, PartitionOwner } from '../ConsumerRebalanceListener';
-import { ConnectorError } from '../errors';
-import type { Logger } from '../logger';
-import type { TopicPartition } from '../types';
-import { delay } from '../util/delay';
+import type { ConsumerRebalanceListener, PartitionOwner } from '../common/ConsumerRebalanceListener';
+import { delay } from '../common/delay';
+import { ConnectorError } from '../common/errors';
+import type { Logger } from '../common/logger';
+import type { TopicPartition } from '../common/types';
 import type { Assignment } from './assignment';
 import { consumerOfThread } from './consumerId';
 

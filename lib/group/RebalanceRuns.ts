@@ -1,14 +1,13 @@
 import PQueue from 'p-queue';
 
+import { MAX_INT, delay } from '../common/delay';
+import { ConnectorError } from '../common/errors';
+import type { Events, RebalanceStep, RebalanceTrigger } from '../common/events';
+import { LogDeduplicator } from '../common/LogDeduplicator';
+import type { Logger } from '../common/logger';
+import type { TopicPartition } from '../common/types';
+import { Wakeup } from '../common/Wakeup';
 import type { ResolvedConfig } from '../config/configTable';
-import { MAX_INT } from '../config/settingTypes';
-import { ConnectorError } from '../errors';
-import type { Events, RebalanceStep, RebalanceTrigger } from '../events';
-import type { Logger } from '../logger';
-import { LogDeduplicator } from '../logging/LogDeduplicator';
-import type { TopicPartition } from '../types';
-import { delay } from '../util/delay';
-import { Wakeup } from '../util/Wakeup';
 import { asRebalanceError, kindOfFailure, logFailure, pauseAfter } from './attemptFailures';
 import type { RebalanceCallbacks } from './RebalanceCallbacks';
 

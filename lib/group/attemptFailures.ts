@@ -1,19 +1,19 @@
-import { ConnectorError, type ConnectorErrorCode } from '../errors';
+import { ConnectorError, type ConnectorErrorCode } from '../common/errors';
+import type { Logger } from '../common/logger';
 import {
   COORDINATOR_LOAD_IN_PROGRESS,
   COORDINATOR_NOT_AVAILABLE,
   NOT_COORDINATOR,
-} from '../kafka/errorCodes';
-import type { Logger } from '../logger';
+} from '../kafka/protocol/errorCodes';
 
 /** The longest pause between attempts that keep failing. */
-const LONGEST_BACKOFF_MS = 30_000;
+const MAX_BACKOFF_MS = 30_000;
 /** Members that join or leave need less time to settle. If messages stop for longer, the log must say why. */
 const PATIENCE_MS = 5_000;
 /**
  * The longest pause while servers are unavailable. Members continue within a second after these are available again.
  */
-const LONGEST_OUTAGE_PAUSE_MS = 500;
+const MAX_OUTAGE_PAUSE_MS = 500;
 
 /**
  * Why an attempt to join or rebalance has failed. None of these ends a connector that has joined, because each may be
@@ -64,10 +64,10 @@ export function pauseAfter(
 ): number {
   const baseMs = config['rebalance.backoff.ms'];
   if (kindOfFailure(error) === 'outage') {
-    return Math.min(baseMs * 2 ** Math.min(attempt - 1, 20), LONGEST_OUTAGE_PAUSE_MS);
+    return Math.min(baseMs * 2 ** Math.min(attempt - 1, 20), MAX_OUTAGE_PAUSE_MS);
   }
   const attemptsBeyond = Math.min(Math.max(0, attempt - config['rebalance.max.retries']), 20);
-  return Math.min(Math.max(baseMs, LONGEST_BACKOFF_MS), baseMs * 2 ** attemptsBeyond);
+  return Math.min(Math.max(baseMs, MAX_BACKOFF_MS), baseMs * 2 ** attemptsBeyond);
 }
 
 /** @param failingMs - time since the first of these failures in a row */

@@ -1,10 +1,9 @@
 import { types } from 'node:util';
 
-import { isTopicFilter, type TopicFilter } from '../TopicFilter';
-import { shownValue } from '../util/shownValue';
-import { wrongArguments } from '../util/wrongArguments';
+import { shownValue } from '../common/shownValue';
+import { wrongArguments } from '../common/wrongArguments';
+import { isTopicFilter, type TopicFilter } from '../topicFilter/TopicFilter';
 import { isLegalTopicName } from '../zookeeper/paths';
-import { MAX_STREAMS_PER_MEMBER, type Subscription } from './registration';
 
 /**
  * Checks a subscription to topics by name. An invalid one would be registered and block everyone's rebalance.
@@ -78,3 +77,23 @@ function isRecordOrMap(given: unknown): boolean {
 function show(value: unknown): string {
   return typeof value === 'string' ? JSON.stringify(value) : shownValue(value);
 }
+
+export type SubscriptionPattern = 'static' | 'white_list' | 'black_list';
+
+/** The subscription of a member. */
+export interface Subscription {
+  readonly pattern: SubscriptionPattern;
+  /** The number of streams per topic. With the other patterns the only key is a regex for topics. */
+  readonly subscription: ReadonlyMap<string, number>;
+}
+
+/**
+ * The registration of a member, read from a child of `ids`. An unknown pattern counts as `static`, as for JVM members.
+ */
+export interface Registration extends Subscription {
+  /** The node it was read from, for error messages. */
+  readonly path: string;
+}
+
+/** Every member keeps a thread id for each stream in memory. A larger sum is a mistake or an attack. */
+export const MAX_STREAMS_PER_MEMBER = 100_000;

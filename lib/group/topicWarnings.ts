@@ -1,5 +1,5 @@
-import type { Logger } from '../logger';
-import type { Subscription } from './registration';
+import type { Logger } from '../common/logger';
+import type { Subscription } from './subscription';
 
 /** A topic may be created later, but a misspelt name would look the same. */
 export function warnOfAbsentTopics(logger: Logger, topics: readonly string[]): void {

@@ -1,6 +1,6 @@
-import type { ConnectorError } from '../errors';
-import { namesOf } from '../stream/PartitionTopicInfo';
-import type { TopicPartition } from '../types';
+import type { ConnectorError } from '../common/errors';
+import { namesOf } from '../common/partitionNames';
+import type { TopicPartition } from '../common/types';
 import type { Monitored } from './Monitored';
 import { failureSymptoms, fetchSymptoms, streamSymptoms } from './partitionSymptoms';
 import { PROBLEMS, type Health, type Symptom } from './problems';

@@ -1,4 +1,4 @@
-import { lookUpOffsets } from '../fetch/lookUpOffsets';
+import { lookUpOffsets } from '../cluster/lookUpOffsets';
 import type { PartitionTopicInfo } from '../stream/PartitionTopicInfo';
 import { Meter } from './Meter';
 import type { ConnectorMetrics } from './metricTable';

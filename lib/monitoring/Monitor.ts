@@ -1,4 +1,4 @@
-import { delay } from '../util/delay';
+import { delay } from '../common/delay';
 import { HealthCheck } from './HealthCheck';
 import { Metrics } from './Metrics';
 import type { ConnectorMetrics } from './metricTable';

@@ -1,8 +1,8 @@
+import type { Events } from '../common/events';
+import type { ConnectorState } from '../common/types';
 import type { ResolvedConfig } from '../config/configTable';
-import type { Consumption } from '../Consumption';
-import type { Events } from '../events';
+import type { Consumption } from '../consumption/Consumption';
 import type { GroupMembership } from '../group/GroupMembership';
-import type { ConnectorState } from '../types';
 
 /** The parts of a connector that metrics and health look at. */
 export interface Monitored {

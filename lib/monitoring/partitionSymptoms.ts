@@ -1,9 +1,10 @@
-import type { Stall } from '../fetch/StalledPartitions';
+import { errorText } from '../common/errorText';
+import { groupBy } from '../common/groupBy';
+import { keyOf, namesOf } from '../common/partitionNames';
 import { isUnauthorized } from '../fetch/fetchErrors';
+import type { Stall } from '../fetch/StalledPartitions';
 import type { ConnectorStream } from '../stream/ConnectorStream';
-import { keyOf, namesOf, type PartitionTopicInfo } from '../stream/PartitionTopicInfo';
-import { errorText } from '../util/errorText';
-import { groupBy } from '../util/groupBy';
+import type { PartitionTopicInfo } from '../stream/PartitionTopicInfo';
 import { queuedIn } from './Metrics';
 import type { HealthProblemCode, Symptom } from './problems';
 

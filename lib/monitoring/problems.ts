@@ -1,4 +1,4 @@
-import type { TopicPartition } from '../types';
+import type { TopicPartition } from '../common/types';
 
 /** The kinds of problems. docs/monitoring.md says when each is reported. */
 export type HealthProblemCode =

@@ -1,6 +1,6 @@
-import { ConnectorError } from '../errors';
-import { keyOf } from '../stream/PartitionTopicInfo';
-import type { NextOffset, TopicPartition } from '../types';
+import { ConnectorError } from '../common/errors';
+import { keyOf } from '../common/partitionNames';
+import type { NextOffset, TopicPartition } from '../common/types';
 import type { OffsetStore, WriteOptions } from './OffsetStore';
 
 /**

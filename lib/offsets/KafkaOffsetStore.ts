@@ -1,33 +1,33 @@
 import PQueue from 'p-queue';
 
+import type { Cluster } from '../cluster/Cluster';
+import { memberFailure, type GroupRequest } from '../cluster/coordinatorErrors';
+import { GroupCoordinator, type RequestLimits } from '../cluster/GroupCoordinator';
+import type { Connect } from '../cluster/metadataFromAnyOf';
+import { delay } from '../common/delay';
+import { ConnectorError } from '../common/errors';
+import type { Logger } from '../common/logger';
+import { keyOf } from '../common/partitionNames';
+import type { NextOffset, TopicPartition } from '../common/types';
+import { untilAnyAborted } from '../common/withinTime';
 import type { ResolvedConfig } from '../config/configTable';
-import { ConnectorError } from '../errors';
-import type { Cluster } from '../fetch/cluster';
-import type { BrokerEndpoint, BrokerVersions } from '../kafka/brokerVersions';
-import { NONE } from '../kafka/errorCodes';
-import type { Connect } from '../kafka/metadataFromAnyOf';
-import type { GenerationIdentity } from '../kafka/groupMembership';
-import { offsetCommitRequest } from '../kafka/offsetCommit';
-import { offsetFetchRequest, type StoredPartition } from '../kafka/offsetFetch';
-import type { PartitionAnswer } from '../kafka/topicGroups';
-import type { KafkaRequest } from '../kafka/wire';
-import type { Logger } from '../logger';
-import { keyOf } from '../stream/PartitionTopicInfo';
-import type { NextOffset, TopicPartition } from '../types';
-import { delay } from '../util/delay';
-import { untilAnyAborted } from '../util/withinTime';
-import { memberFailure, type GroupRequest } from './coordinatorErrors';
-import { GroupCoordinator, type RequestLimits } from './GroupCoordinator';
+import type { BrokerEndpoint, BrokerVersions } from '../kafka/connection/brokerVersions';
+import { NONE } from '../kafka/protocol/errorCodes';
+import type { GenerationIdentity } from '../kafka/protocol/groupRequests';
+import { offsetCommitRequest } from '../kafka/protocol/offsetCommit';
+import { offsetFetchRequest, type StoredPartition } from '../kafka/protocol/offsetFetch';
+import type { PartitionResponse } from '../kafka/protocol/topicGroups';
+import type { KafkaRequest } from '../kafka/protocol/wire';
 import type { OffsetStore, WriteOptions } from './OffsetStore';
 import {
+  isPending,
   hasMoved,
   isElsewhere,
   isUnknown,
-  mayPass,
+  isRetriable,
   resultsOf,
   type PartitionResults,
 } from './partitionResults';
-import { isPending } from './pendingPositions';
 
 /** Requests wait for `prepare`, so it gives up early. */
 const PREPARE_LIMIT_MS = 1_000;
@@ -45,7 +45,7 @@ export interface KafkaOffsetStoreOptions {
   readonly connect: Connect;
   readonly existingTopics: Cluster['existingTopics'];
   /** Whether the session of the claim is proved alive. If not, nothing is written. */
-  readonly isProved: () => boolean;
+  readonly isValid: () => boolean;
   /** This member, if the coordinator manages the group. */
   readonly member?: CommittingMember;
   readonly config: Pick<
@@ -117,7 +117,7 @@ export class KafkaOffsetStore implements OffsetStore {
     positions: readonly NextOffset[],
     { retryOnFailure }: WriteOptions,
   ): Promise<ReadonlyMap<string, ConnectorError>> {
-    return this.#queue.add(() => this.#write(positions, retryOnFailure ? this.#mostTries : 1));
+    return this.#queue.add(() => this.#write(positions, retryOnFailure ? this.#maxTries : 1));
   }
 
   /** Cancels running requests at once. */
@@ -126,7 +126,7 @@ export class KafkaOffsetStore implements OffsetStore {
     this.#coordinator.close();
   }
 
-  get #mostTries(): number {
+  get #maxTries(): number {
     return 1 + this.#options.config['offsets.commit.max.retries'];
   }
 
@@ -134,7 +134,7 @@ export class KafkaOffsetStore implements OffsetStore {
     partitions: readonly TopicPartition[],
     signal: AbortSignal,
   ): Promise<Map<string, number | null | ConnectorError>> {
-    const results = await this.#settle<TopicPartition, StoredPartition>(partitions, this.#mostTries, {
+    const results = await this.#settle<TopicPartition, StoredPartition>(partitions, this.#maxTries, {
       name: 'OffsetFetch',
       assertAllowed: () => undefined,
       request: ({ offsetFetch: version }, pending) =>
@@ -156,14 +156,14 @@ export class KafkaOffsetStore implements OffsetStore {
 
   async #write(
     positions: readonly NextOffset[],
-    mostTries: number,
+    maxTries: number,
   ): Promise<ReadonlyMap<string, ConnectorError>> {
     const { group, member } = this.#options;
     const generation = member?.generation ?? null;
-    const results = await this.#settle<NextOffset, PartitionAnswer>(positions, mostTries, {
+    const results = await this.#settle<NextOffset, PartitionResponse>(positions, maxTries, {
       name: 'OffsetCommit',
       assertAllowed: () => {
-        this.#assertProved();
+        this.#assertLeaseValid();
         if (member !== undefined && member.generation !== generation) throw rebalanced();
       },
       request: ({ offsetCommit: version }, pending) =>
@@ -193,9 +193,9 @@ export class KafkaOffsetStore implements OffsetStore {
    * `offsets.channel.socket.timeout.ms` is the limit for all tries together, because a rebalance or shutdown may be
    * waiting.
    */
-  async #settle<P extends TopicPartition, A extends PartitionAnswer>(
+  async #settle<P extends TopicPartition, A extends PartitionResponse>(
     wanted: readonly P[],
-    mostTries: number,
+    maxTries: number,
     exchange: Exchange<P, A>,
   ): Promise<PartitionResults<A>> {
     const { config, logger } = this.#options;
@@ -206,10 +206,10 @@ export class KafkaOffsetStore implements OffsetStore {
     for (let tries = 1; pending.length > 0; tries += 1) {
       for (const [key, result] of await this.#try(pending, { ...exchange, untilMs }))
         results.set(key, result);
-      const unsettled = pending.filter((at) => mayPass(results.get(keyOf(at))));
+      const unsettled = pending.filter((at) => isRetriable(results.get(keyOf(at))));
       pending = unsettled.length === 0 ? [] : await exchange.worthTrying(unsettled, results);
       const [next] = pending;
-      const isOver = tries === mostTries || performance.now() + backoffMs > untilMs;
+      const isOver = tries === maxTries || performance.now() + backoffMs > untilMs;
       if (next === undefined || isOver) break;
       const error = results.get(keyOf(next));
       logger.info(`${exchange.name} has failed for ${pending.length} partitions`, {
@@ -254,7 +254,7 @@ export class KafkaOffsetStore implements OffsetStore {
   }
 
   /** One try. If the coordinator has moved, it continues at once with the new one. */
-  async #try<P extends TopicPartition, A extends PartitionAnswer>(
+  async #try<P extends TopicPartition, A extends PartitionResponse>(
     pending: readonly P[],
     exchange: Exchange<P, A> & RequestLimits,
   ): Promise<PartitionResults<A>> {
@@ -264,7 +264,7 @@ export class KafkaOffsetStore implements OffsetStore {
     return new Map([...results, ...(await this.#ask(moved, exchange))]);
   }
 
-  async #ask<P extends TopicPartition, A extends PartitionAnswer>(
+  async #ask<P extends TopicPartition, A extends PartitionResponse>(
     pending: readonly P[],
     { name, assertAllowed, request, signal, untilMs }: Exchange<P, A> & RequestLimits,
   ): Promise<PartitionResults<A>> {
@@ -290,8 +290,8 @@ export class KafkaOffsetStore implements OffsetStore {
     return results;
   }
 
-  #assertProved(): void {
-    if (this.#options.isProved()) return;
+  #assertLeaseValid(): void {
+    if (this.#options.isValid()) return;
     const text = 'the session of this claim is no longer proved alive, so nothing is committed';
     throw new ConnectorError('SESSION_LOST', text);
   }

@@ -1,5 +1,5 @@
-import type { ConnectorError } from '../errors';
-import type { NextOffset, TopicPartition } from '../types';
+import type { ConnectorError } from '../common/errors';
+import type { NextOffset, TopicPartition } from '../common/types';
 
 export interface WriteOptions {
   /**

@@ -1,7 +1,7 @@
-import { ConnectorError } from '../errors';
-import { keyOf } from '../stream/PartitionTopicInfo';
-import type { NextOffset, TopicPartition } from '../types';
-import { inParallel } from '../util/inParallel';
+import { ConnectorError } from '../common/errors';
+import { inParallel } from '../common/inParallel';
+import { keyOf } from '../common/partitionNames';
+import type { NextOffset, TopicPartition } from '../common/types';
 import { decodeOffset, encodeOffset } from '../zookeeper/offsetText';
 import type { GroupPaths } from '../zookeeper/paths';
 import type { ZookeeperSession } from '../zookeeper/ZookeeperSession';
@@ -51,7 +51,7 @@ export class ZookeeperOffsetStore implements OffsetStore {
 
   async #write({ topic, partition, nextOffset }: NextOffset): Promise<void> {
     const path = this.#paths.offset(topic, partition);
-    if (!this.#session.isProved) {
+    if (!this.#session.isValid) {
       const text = `the session that owned ${topic}/${partition} is no longer proved alive, so nothing is committed`;
       throw new ConnectorError('SESSION_LOST', text, { path, topic, partition });
     }

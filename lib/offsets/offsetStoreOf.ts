@@ -1,6 +1,6 @@
+import type { Cluster } from '../cluster/Cluster';
+import type { Logger } from '../common/logger';
 import type { ResolvedConfig } from '../config/configTable';
-import type { Cluster } from '../fetch/cluster';
-import type { Logger } from '../logger';
 import type { GroupPaths } from '../zookeeper/paths';
 import type { ZookeeperSession } from '../zookeeper/ZookeeperSession';
 import { DualOffsetStore } from './DualOffsetStore';
@@ -26,7 +26,7 @@ export function offsetStoreOf(parts: {
     clusterBrokers: () => cluster.brokers(),
     connect: cluster.connect,
     existingTopics: (topics) => cluster.existingTopics(topics),
-    isProved: () => session.isProved,
+    isValid: () => session.isValid,
   });
   return config['dual.commit.enabled'] ? new DualOffsetStore(inKafka, inZookeeper) : inKafka;
 }

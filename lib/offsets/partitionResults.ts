@@ -1,14 +1,16 @@
-import { ConnectorError } from '../errors';
+import { coordinatorFailure, type GroupRequest } from '../cluster/coordinatorErrors';
+import { ConnectorError } from '../common/errors';
+import { keyOf } from '../common/partitionNames';
+import type { TopicPartition } from '../common/types';
 import {
   COORDINATOR_NOT_AVAILABLE,
   NONE,
   NOT_COORDINATOR,
   UNKNOWN_TOPIC_OR_PARTITION,
-} from '../kafka/errorCodes';
-import type { PartitionAnswer } from '../kafka/topicGroups';
-import { keyOf } from '../stream/PartitionTopicInfo';
-import type { TopicPartition } from '../types';
-import { coordinatorFailure, type GroupRequest } from './coordinatorErrors';
+  GROUP_AUTHORIZATION_FAILED,
+  TOPIC_AUTHORIZATION_FAILED,
+} from '../kafka/protocol/errorCodes';
+import type { PartitionResponse } from '../kafka/protocol/topicGroups';
 
 /** The result or error of each partition, by {@link keyOf}. */
 export type PartitionResults<A> = ReadonlyMap<string, A | ConnectorError>;
@@ -18,7 +20,7 @@ export type PartitionResults<A> = ReadonlyMap<string, A | ConnectorError>;
  *
  * @throws ConnectorError BROKER_ERROR if the response contains a partition that was not requested, or one twice
  */
-export function resultsOf<A extends PartitionAnswer>(
+export function resultsOf<A extends PartitionResponse>(
   asked: readonly TopicPartition[],
   responses: readonly A[],
   {
@@ -48,7 +50,7 @@ export function resultsOf<A extends PartitionAnswer>(
 }
 
 /** Whether another try may succeed. */
-export function mayPass(result: unknown): boolean {
+export function isRetriable(result: unknown): boolean {
   return ConnectorError.is(result) && result.code === 'BROKER_UNREACHABLE';
 }
 
@@ -66,4 +68,14 @@ export function hasMoved(result: unknown): boolean {
 export function isElsewhere(result: unknown): boolean {
   const isGone = ConnectorError.is(result) && result.context.brokerCode === COORDINATOR_NOT_AVAILABLE;
   return isGone || hasMoved(result);
+}
+
+export const RIGHTS: readonly unknown[] = [TOPIC_AUTHORIZATION_FAILED, GROUP_AUTHORIZATION_FAILED];
+
+/**
+ * Whether a stored position cannot be read yet, but may be later: the topic is new, or a missing right may still be
+ * granted.
+ */
+export function isPending({ context: { brokerCode } }: ConnectorError): boolean {
+  return brokerCode === UNKNOWN_TOPIC_OR_PARTITION || RIGHTS.includes(brokerCode);
 }

@@ -1,7 +1,7 @@
-import type { ConnectorError } from '../errors';
+import type { ConnectorError } from '../common/errors';
+import { silentLogger } from '../common/logger';
 import type { MessageCursor } from '../kafka/records/MessageCursor';
 import type { MessageFields } from '../kafka/records/MessageFields';
-import { silentLogger } from '../logger';
 import { MemoryBudget } from './memory/MemoryBudget';
 import type { ChunkMemory } from './memory/PartitionMemory';
 import { ALL, type PartitionTopicInfo, type Selection } from './PartitionTopicInfo';
@@ -15,9 +15,9 @@ export type Cursor = MessageFields & Pick<MessageCursor, 'advance' | 'stepBack'>
 interface ChunkBase {
   readonly info: PartitionTopicInfo;
   /**
-   * The partition's epoch when the chunk was fetched. If the partition has another epoch by now, the chunk is stale.
+   * The partition's revision when the chunk was fetched. If the partition has another revision by now, the chunk is stale.
    */
-  readonly epoch: number;
+  readonly revision: number;
 }
 
 /** Messages of one partition. Each one is decoded when it is delivered. */
@@ -145,8 +145,8 @@ export class BlockingQueue {
 }
 
 /** Whether the position has changed since the chunk was fetched. */
-function isStale({ epoch, info }: Chunk): boolean {
-  return epoch !== info.epoch;
+function isStale({ revision, info }: Chunk): boolean {
+  return revision !== info.revision;
 }
 
 /** Without the permission to read a partition, its end cannot be looked up either, so that error does not wait for it. */

@@ -1,26 +1,14 @@
-import type { ConnectorError } from '../errors';
-import type { Message, MessageBatch, StreamOptions, TopicPartition } from '../types';
+import type { ConnectorError } from '../common/errors';
+import type { Lease } from '../common/lease';
+import type { Message, MessageBatch, StreamOptions, TopicPartition } from '../common/types';
 import { advanceBeforeEnd, type BlockingQueue, type Chunk, type MessageChunk } from './BlockingQueue';
 import { MessageDecoder } from './decoders';
 import { ALL, type PartitionTopicInfo, type Selection } from './PartitionTopicInfo';
 
-/** Proof that this member still owns its partitions. */
-export interface Lease {
-  /** Nothing is delivered after this time, compared with Date.now(). */
-  readonly endsAtMs: number;
-  /**
-   * Whether the monotonic clock agrees. Must be checked once per turn of the event loop, because the wall clock may be
-   * set back.
-   */
-  readonly isProved: boolean;
-  /** Calls back when there is a new proof. If there never is one, it does not call. */
-  whenProved(callback: () => void): void;
-}
-
 const NO_LEASE: Lease = {
   endsAtMs: Number.NEGATIVE_INFINITY,
-  isProved: false,
-  whenProved: () => undefined,
+  isValid: false,
+  whenValid: () => undefined,
 };
 
 /**
@@ -42,8 +30,8 @@ export class Delivery<K, V> {
   #inProgress: PartitionTopicInfo | null = null;
   /** The position after the message or batch in progress. */
   #inProgressNext = 0;
-  /** The epoch of its partition when it was delivered. */
-  #inProgressEpoch = 0;
+  /** The revision of its partition when it was delivered. */
+  #inProgressRevision = 0;
   /** How long messages may be delivered. Set by each claim. */
   #lease: Lease = NO_LEASE;
   /** Nothing is delivered, because of a rebalance or shutdown. */
@@ -51,7 +39,7 @@ export class Delivery<K, V> {
   /** Whether the application has paused the stream. */
   paused = false;
   /** Called when the lease is valid again after it had expired. */
-  onProved: () => void = () => undefined;
+  onValid: () => void = () => undefined;
 
   constructor(
     queue: BlockingQueue,
@@ -83,7 +71,7 @@ export class Delivery<K, V> {
    * expired, it has.
    */
   get nowMs(): number {
-    return this.#lease.isProved ? Date.now() : Number.POSITIVE_INFINITY;
+    return this.#lease.isValid ? Date.now() : Number.POSITIVE_INFINITY;
   }
 
   /** Called when the application requests the next item, which means that it has processed the last one. */
@@ -94,7 +82,7 @@ export class Delivery<K, V> {
 
   /** Lets commits include the item in progress. A rebalance still waits for it. */
   acknowledge(): void {
-    this.#inProgress?.processed(this.#inProgressNext, this.#inProgressEpoch);
+    this.#inProgress?.processed(this.#inProgressNext, this.#inProgressRevision);
   }
 
   /** Stops delivery and discards what was fetched for these partitions. Messages in progress stay in progress. */
@@ -147,7 +135,7 @@ export class Delivery<K, V> {
       } while (
         messages.length < maxMessages &&
         queue.bytesRead < fullAtBytes &&
-        chunk.epoch === info.epoch &&
+        chunk.revision === info.revision &&
         advanceBeforeEnd(chunk) === 'message'
       );
     } catch (error) {
@@ -167,7 +155,7 @@ export class Delivery<K, V> {
     if (this.#stopped || this.paused) return undefined;
     // Check the clock at each delivery: when a stopped process resumes, no timer may have fired yet.
     if (nowMs >= this.#lease.endsAtMs) {
-      this.#lease.whenProved(this.onProved);
+      this.#lease.whenValid(this.onValid);
       return undefined;
     }
     for (;;) {
@@ -187,10 +175,10 @@ export class Delivery<K, V> {
           const step = this.#advance(chunk);
           if (step === 'message') return chunk;
           // After the last message there may be offsets without a message (compaction).
-          const { info, epoch } = chunk;
+          const { info, revision } = chunk;
           const position = step === 'end of chunk' ? chunk.nextOffset : info.endOffset;
           info.deliveredOffset = Math.max(position, info.deliveredOffset ?? 0);
-          info.processed(position, epoch);
+          info.processed(position, revision);
           if (step === 'end of loop') this.putBack();
           if (info.isHeld) this.#queue.onSpace();
         }
@@ -205,7 +193,7 @@ export class Delivery<K, V> {
       this.#queue.onSpace(); // its chunks no longer block the other partitions
     }
     const current = this.#chunk;
-    if (current === undefined || current.epoch !== current.info.epoch) this.#chunk = this.#queue.take();
+    if (current === undefined || current.revision !== current.info.revision) this.#chunk = this.#queue.take();
     return this.#chunk;
   }
 
@@ -217,12 +205,12 @@ export class Delivery<K, V> {
     }
   }
 
-  #delivered({ info, epoch }: MessageChunk, nextOffset: number): void {
+  #delivered({ info, revision }: MessageChunk, nextOffset: number): void {
     // If a decoder has called seek, the position is already the new one.
-    if (epoch === info.epoch) info.deliveredOffset = nextOffset;
+    if (revision === info.revision) info.deliveredOffset = nextOffset;
     this.#inProgress = info;
     this.#inProgressNext = nextOffset;
-    this.#inProgressEpoch = epoch;
+    this.#inProgressRevision = revision;
   }
 
   /** Stops a partition whose next message cannot be delivered. */

@@ -1,5 +1,6 @@
-import { delay } from '../util/delay';
-import { END_UNKNOWN, keyOf, NO_END, type PartitionTopicInfo } from './PartitionTopicInfo';
+import { delay } from '../common/delay';
+import { keyOf } from '../common/partitionNames';
+import { END_UNKNOWN, NO_END, type PartitionTopicInfo } from './PartitionTopicInfo';
 
 /** How often to check whether a log has become shorter. */
 const REVIEW_MS = 1_000;

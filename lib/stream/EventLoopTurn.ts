@@ -2,7 +2,7 @@
  * How long messages may be delivered before the event loop gets a turn. Two such runs can follow each other between two
  * turns of the timers: one when a response wakes a stream, and one directly after it.
  */
-const LONGEST_RUN_MS = 5;
+const MAX_RUN_MS = 5;
 
 /**
  * Lets timers and sockets run while messages are delivered. A loop over messages that are ready never leaves the
@@ -19,7 +19,7 @@ export class EventLoopTurn {
    * Whether messages have been delivered for too long without a turn. If the clock was set back, a turn is due, too.
    */
   isDue(nowMs: number): boolean {
-    return nowMs - this.#lastMs >= LONGEST_RUN_MS || nowMs < this.#lastMs;
+    return nowMs - this.#lastMs >= MAX_RUN_MS || nowMs < this.#lastMs;
   }
 
   /**

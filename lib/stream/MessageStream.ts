@@ -1,8 +1,9 @@
 import { setMaxListeners } from 'node:events';
 import type { Readable } from 'node:stream';
 
-import { ConnectorError } from '../errors';
-import type { Logger } from '../logger';
+import { ConnectorError } from '../common/errors';
+import type { Lease } from '../common/lease';
+import type { Logger } from '../common/logger';
 import type {
   ForEachBatchOptions,
   ForEachOptions,
@@ -13,10 +14,10 @@ import type {
   StreamOptions,
   TopicPartition,
   Work,
-} from '../types';
+} from '../common/types';
 import { BlockingQueue } from './BlockingQueue';
 import { MessageDecoder } from './decoders';
-import { Delivery, type Lease } from './Delivery';
+import { Delivery } from './Delivery';
 import { EndOffsets, type Share } from './EndOffsets';
 import type { EventLoopTurn } from './EventLoopTurn';
 import { ForEachLoop, type RunningForEach } from './forEach/ForEachLoop';
@@ -94,7 +95,7 @@ export class MessageStream<K, V> implements KafkaStream<K, V>, LoopSource {
     this.queue = new BlockingQueue(settings.maxChunks);
     this.#delivery = new Delivery(this.queue, settings, settings.onFailure);
     this.queue.onChunk = () => this.wake();
-    this.#delivery.onProved = () => this.wake();
+    this.#delivery.onValid = () => this.wake();
   }
 
   // --- the application's side -----------------------------------------------------------------------------------

@@ -1,5 +1,6 @@
-import type { ConnectorError } from '../errors';
-import type { TopicPartition } from '../types';
+import type { ConnectorError } from '../common/errors';
+import { keyOf } from '../common/partitionNames';
+import type { TopicPartition } from '../common/types';
 import type { BlockingQueue } from './BlockingQueue';
 import { PartitionMemory } from './memory/PartitionMemory';
 
@@ -48,8 +49,8 @@ export class PartitionTopicInfo implements TopicPartition {
   highWatermark = -1;
   /** The end for the lag: with `read_committed` the last stable offset. Also updated while nothing is fetched. */
   readableEnd = -1;
-  /** Increased when the position jumps. Chunks and messages of an earlier epoch no longer count. */
-  epoch = 0;
+  /** Increased when the position jumps. Chunks and messages of an earlier revision no longer count. */
+  revision = 0;
   /** Whether the application has paused the partition. Survives rebalances. */
   paused = false;
   /** The partition was created while the group was running, so it is read from its first message. */
@@ -69,8 +70,8 @@ export class PartitionTopicInfo implements TopicPartition {
   resetsInARow = 0;
   /** Where the current loop stops (`until: 'end'`). */
   endOffset = NO_END;
-  /** The epoch that `fail` has started. */
-  #stoppedEpoch = -1;
+  /** The revision that `fail` has started. */
+  #stoppedRevision = -1;
 
   constructor(
     at: TopicPartition,
@@ -104,7 +105,7 @@ export class PartitionTopicInfo implements TopicPartition {
 
   /** Whether a loop has received its `failure`. */
   get hasStopped(): boolean {
-    return this.#stoppedEpoch === this.epoch;
+    return this.#stoppedRevision === this.revision;
   }
 
   /** Sets the stored position, which could not be read when the partition was claimed. */
@@ -120,8 +121,8 @@ export class PartitionTopicInfo implements TopicPartition {
    * fetching stops.
    */
   fail(error: ConnectorError): void {
-    this.epoch += 1;
-    this.#stoppedEpoch = this.epoch;
+    this.revision += 1;
+    this.#stoppedRevision = this.revision;
     this.failure = error;
     this.memory.releaseAll();
     this.endsInDamage = false;
@@ -139,7 +140,7 @@ export class PartitionTopicInfo implements TopicPartition {
 
   /** Like `moveTo`, from outside the stream: the end of a chunk that it still holds must not move the position back. */
   restartAt(nextOffset: number): void {
-    this.epoch += 1;
+    this.revision += 1;
     this.moveTo(nextOffset);
     this.memory.releaseAll();
   }
@@ -163,8 +164,8 @@ export class PartitionTopicInfo implements TopicPartition {
   }
 
   /** The application has processed everything before `nextOffset`. Ignored if the position has jumped since then. */
-  processed(nextOffset: number, epoch: number): void {
-    if (epoch !== this.epoch) return;
+  processed(nextOffset: number, revision: number): void {
+    if (revision !== this.revision) return;
     if (this.processedOffset === null || nextOffset > this.processedOffset) this.processedOffset = nextOffset;
   }
 
@@ -225,22 +226,3 @@ export class PartitionTopicInfo implements TopicPartition {
 export type Selection = (info: PartitionTopicInfo) => boolean;
 
 export const ALL: Selection = () => true;
-
-/** The key of a partition in maps. Topic names contain no slash. */
-export function keyOf(at: TopicPartition): string {
-  return `${at.topic}/${at.partition}`;
-}
-
-/** More names would only make the message longer. */
-const MOST_NAMED = 10;
-
-/** Partitions as they are listed in a log message. */
-export function namesOf(partitions: readonly TopicPartition[]): string {
-  return shortList(partitions.map(keyOf));
-}
-
-/** The first of these items and the number of the others, for a log message. */
-export function shortList(items: readonly (string | number)[]): string {
-  const others = items.length - MOST_NAMED;
-  return items.slice(0, MOST_NAMED).join(', ') + (others > 0 ? ` and ${others} others` : '');
-}

@@ -1,5 +1,5 @@
+import type { Message } from '../common/types';
 import { NO_HEADERS } from '../kafka/records/MessageFields';
-import type { Message } from '../types';
 import type { Cursor } from './BlockingQueue';
 
 /** Reads messages again that a loop has taken from their chunks, but not finished. */

@@ -1,4 +1,4 @@
-import type { LoopOptions } from '../types';
+import type { LoopOptions } from '../common/types';
 
 /** What a loop needs from its stream. */
 export interface LoopSource {

@@ -1,7 +1,7 @@
-import { ConnectorError } from '../errors';
+import { ConnectorError } from '../common/errors';
+import type { DecodedField, Decoder, Message, StreamOptions } from '../common/types';
+import { wrongArguments } from '../common/wrongArguments';
 import type { MessageFields } from '../kafka/records/MessageFields';
-import type { DecodedField, Decoder, Message, StreamOptions } from '../types';
-import { wrongArguments } from '../util/wrongArguments';
 
 /** Parses JSON. Use it as it is, with a type (`decoders.json<Order>`), or with a check (`decoders.json(isOrder)`). */
 export interface JsonDecoder {

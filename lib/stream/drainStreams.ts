@@ -1,7 +1,8 @@
-import type { Logger } from '../logger';
-import { delay } from '../util/delay';
+import { delay } from '../common/delay';
+import type { Logger } from '../common/logger';
+import { keyOf } from '../common/partitionNames';
 import type { ConnectorStream } from './ConnectorStream';
-import { keyOf, type Selection } from './PartitionTopicInfo';
+import type { Selection } from './PartitionTopicInfo';
 
 export interface DrainOptions {
   /** `rebalance.drain.timeout.ms`, and how much of it has already passed. */

@@ -1,6 +1,6 @@
-import type { KafkaStream, StreamOptions } from '../types';
-import { shownValue } from '../util/shownValue';
-import { faultsOfNames, wrongArguments } from '../util/wrongArguments';
+import { shownValue } from '../common/shownValue';
+import type { KafkaStream, StreamOptions } from '../common/types';
+import { faultsOfNames, wrongArguments } from '../common/wrongArguments';
 
 export const DEFAULT_BATCH_MESSAGES = 1000;
 

@@ -1,4 +1,4 @@
-import { shownValue } from '../util/shownValue';
+import { shownValue } from '../common/shownValue';
 import type { EmbeddedBrokerProperties } from './EmbeddedClusterOptions';
 import { BrokerProperties } from './kafka/cluster/BrokerProperties';
 import { type Generation, GENERATIONS } from './kafka/protocol/Generation';

@@ -1,4 +1,4 @@
-import { errorName } from '../kafka/errorNames';
+import { errorName } from '../kafka/protocol/errorNames';
 import type { PartitionState, TopicState } from './kafka/cluster/KafkaState';
 import type { LogCodec } from './kafka/log/codecs';
 import { splitEntries } from './kafka/log/entryLayout';
@@ -89,7 +89,7 @@ function setsOf(
   const sets: Map<number, OutgoingMessage>[] = [];
   let leftBytes = 0;
   for (const [index, message] of messages) {
-    const sizeBytes = mostBytesOf(message);
+    const sizeBytes = maxBytesOf(message);
     if (sets.length === 0 || sizeBytes > leftBytes) {
       sets.push(new Map());
       leftBytes = maxBytes - SET_BYTES;
@@ -100,7 +100,7 @@ function setsOf(
   return sets;
 }
 
-function mostBytesOf({ key, value, headers = [] }: OutgoingMessage): number {
+function maxBytesOf({ key, value, headers = [] }: OutgoingMessage): number {
   const parts = [key, value, ...headers.map((header) => header.value)];
   const names = headers.reduce((sum, header) => sum + Buffer.byteLength(header.key) + PART_BYTES, 0);
   return parts.reduce((sum, part) => sum + (part?.length ?? 0) + PART_BYTES, names + MESSAGE_BYTES);

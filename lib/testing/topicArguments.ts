@@ -1,4 +1,4 @@
-import { excerpt } from '../util/excerpt';
+import { excerpt } from '../common/excerpt';
 import type { EmbeddedTopicOptions } from './EmbeddedClusterOptions';
 import { isTopicName } from './kafka/cluster/Topic';
 import type { Generation } from './kafka/protocol/Generation';

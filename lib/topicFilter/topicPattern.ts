@@ -1,6 +1,6 @@
-import { ConnectorError } from '../errors';
-import { excerpt } from '../util/excerpt';
-import { javaTrim } from '../util/javaString';
+import { ConnectorError } from '../common/errors';
+import { excerpt } from '../common/excerpt';
+import { javaTrim } from '../common/javaString';
 import { JavaPattern } from './javaRegex/JavaPattern';
 import { UnsupportedRegex } from './javaRegex/RegexReader';
 

@@ -1,9 +1,9 @@
-import type { SaslExchange, SaslLogin } from '../sasl/SaslExchange';
-import { errorText } from '../util/errorText';
+import { errorText } from '../common/errorText';
+import type { SaslExchange, SaslLogin } from '../security/sasl/SaslExchange';
 import type { ZooKeeperServer } from './connectString';
 import { readSaslResponse } from './responseLayout';
 import { CHECK_LOGIN, type ServerFailure } from './ServerFailures';
-import { codeOfAnswer } from './sessionTypes';
+import { codeOfResponse } from './sessionTypes';
 
 const SASL_REQUEST = 102;
 
@@ -48,7 +48,7 @@ export class ConnectionLogin {
   }
 
   start(): void {
-    void this.#answer(null);
+    void this.#respond(null);
   }
 
   /** Takes the server's next response. Throws if it does not follow the protocol. */
@@ -61,7 +61,7 @@ export class ConnectionLogin {
     // The server has no SASL, or would let us continue without the identity that was asked for.
     else if (token === null) this.#fail(this.#rejection(error));
     else if (this.#sentCount === MAX_TOKENS) throw new Error(`the login takes more than ${MAX_TOKENS} steps`);
-    else void this.#answer(token);
+    else void this.#respond(token);
   }
 
   /** Stops the login and releases what its mechanism holds. Must be called even after a success. */
@@ -70,7 +70,7 @@ export class ConnectionLogin {
     this.#connection.abort();
   }
 
-  async #answer(challenge: Buffer | null): Promise<void> {
+  async #respond(challenge: Buffer | null): Promise<void> {
     const { sasl, server } = this.#options;
     this.#enter('computing');
     let token: Buffer | null;
@@ -95,7 +95,7 @@ export class ConnectionLogin {
 
   #rejection(error: number): ServerFailure {
     const login = `the ${this.#options.sasl.mechanism} login`;
-    const code = codeOfAnswer(error);
+    const code = codeOfResponse(error);
     const isUnsupported = code === 'UNIMPLEMENTED' || (error === 0 && this.#sentCount === 1);
     if (isUnsupported) return { why: `it ignores ${login}; ${NO_SASL}`, refusal: 'certain' };
     if (error === 0 || code === 'AUTH_FAILED' || code === 'LOGIN_REQUIRED')

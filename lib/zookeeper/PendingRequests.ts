@@ -1,4 +1,4 @@
-import { codeOfAnswer, ZookeeperFailure, type FailureCode } from './sessionTypes';
+import { codeOfResponse, ZookeeperFailure, type FailureCode } from './sessionTypes';
 
 /** A Node callback. The package calls it at most once, or never. */
 export type Callback<T> = (error: unknown, value?: T) => void;
@@ -56,5 +56,5 @@ export class PendingRequests {
 
 function failureOf(error: unknown): ZookeeperFailure {
   const { code, message } = error as { code?: unknown; message?: unknown };
-  return new ZookeeperFailure(codeOfAnswer(code), String(message));
+  return new ZookeeperFailure(codeOfResponse(code), String(message));
 }

@@ -1,7 +1,8 @@
 import { setMaxListeners } from 'node:events';
 
-import type { Logger } from '../logger';
-import { addressShares, type AddressShares } from '../util/hosts';
+import { addressShares, type AddressShares } from '../common/hosts';
+import { thisMoment, type Moment } from '../common/lease';
+import type { Logger } from '../common/logger';
 import { askIfServing } from './askIfServing';
 import { ConnectionLogin } from './ConnectionLogin';
 import {
@@ -13,7 +14,7 @@ import {
 } from './ServerFailures';
 import { openServerSocket, type ServerAddress } from './serverSocket';
 import { attachSocket, replaceConnect, type ConnectionManager } from './sessionGuards';
-import { thisMoment, type Moment, type ZookeeperSecurity } from './sessionTypes';
+import type { ZookeeperSecurity } from './sessionTypes';
 
 /** While an attempt is unanswered, all servers are asked this often whether they serve clients. */
 const SEARCH_INTERVAL_MS = 700;

@@ -1,6 +1,6 @@
-import { tlsAdvice } from '../kafka/tlsAdvice';
-import type { Logger } from '../logger';
-import { errorText, isHangUp } from '../util/errorText';
+import { errorText, isHangUp } from '../common/errorText';
+import type { Logger } from '../common/logger';
+import { tlsAdvice } from '../security/tlsAdvice';
 import { serverText, type ZooKeeperServer } from './connectString';
 
 /** Why a connection attempt has failed. */

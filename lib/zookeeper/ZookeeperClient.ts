@@ -10,8 +10,8 @@ import {
   type Stat,
 } from 'node-zookeeper-client';
 
-import type { Logger } from '../logger';
-import { errorText } from '../util/errorText';
+import { errorText } from '../common/errorText';
+import type { Logger } from '../common/logger';
 import { parseConnectString } from './connectString';
 import { PendingRequests, type Callback } from './PendingRequests';
 import { ServerAttempts } from './ServerAttempts';
@@ -27,7 +27,7 @@ import {
   type ConnectionManager,
 } from './sessionGuards';
 import {
-  codeOfAnswer,
+  codeOfResponse,
   sessionIdText,
   ZookeeperFailure,
   type ClientEvents,
@@ -49,13 +49,13 @@ const NOTHING = Buffer.alloc(0);
  * The pause between two rounds of attempts at all servers. With its random spread, each server is tried more than once
  * a second.
  */
-const LONGEST_PAUSE_MS = 400;
+const MAX_PAUSE_MS = 400;
 
 /**
  * How long to wait for the response when a session is closed. Then the connection is cut, and the next one shows
  * whether the session is closed.
  */
-const CLOSE_ANSWER_TIMEOUT_MS = 1_000;
+const CLOSE_RESPONSE_TIMEOUT_MS = 1_000;
 
 const OPEN = [new ACL(Permission.ALL, new Id('world', 'anyone'))];
 
@@ -102,7 +102,7 @@ export class ZookeeperClient {
   readonly #forgetConnection: () => void;
   /** Set while the session is being closed on the server. Must be called when the connection has ended. */
   #closed: (() => void) | undefined;
-  #isCloseAnswered = false;
+  #hasCloseResponse = false;
   #givenUp = false;
 
   constructor(options: ZookeeperClientOptions) {
@@ -124,15 +124,15 @@ export class ZookeeperClient {
       security: options.security,
       attemptTimeoutMs,
       logger,
-      pauseMs: Math.min(LONGEST_PAUSE_MS, sessionTimeoutMs / 20),
+      pauseMs: Math.min(MAX_PAUSE_MS, sessionTimeoutMs / 20),
     });
     this.#forgetConnection = guardSocketData(this.#connections, {
       askedTimeoutMs: sessionTimeoutMs,
       accepted: (timeoutMs, proceed) => this.#attempts.logIn(timeoutMs, proceed),
       frameRead: (error) => {
-        this.#noteCloseAnswer();
+        this.#noteCloseResponse();
         // Checked here, because it may be the response to a request that the package has made by itself.
-        if (codeOfAnswer(error) === 'LOGIN_REQUIRED') options.events.loginRequired();
+        if (codeOfResponse(error) === 'LOGIN_REQUIRED') options.events.loginRequired();
       },
       isNotUnderstood: (error) => {
         logger.warn('invalid response from the ZooKeeper server', { error });
@@ -210,10 +210,10 @@ export class ZookeeperClient {
 
   read(path: string, watch: boolean, deadlineMs: number): Promise<Znode> {
     return this.#request<Znode>(deadlineMs, (callback) => {
-      const answer = (error: unknown, data: Buffer | undefined, stat: Stat): void =>
+      const response = (error: unknown, data: Buffer | undefined, stat: Stat): void =>
         error ? callback(error) : callback(null, { data: data ?? NOTHING, ...statOf(stat) });
-      if (watch) this.#client.getData(path, this.#watcher, answer);
-      else this.#client.getData(path, answer);
+      if (watch) this.#client.getData(path, this.#watcher, response);
+      else this.#client.getData(path, response);
     });
   }
 
@@ -314,22 +314,22 @@ export class ZookeeperClient {
 
   /** Returns false if the connection broke before the response. */
   async #closeOnce(): Promise<boolean> {
-    const timer = setTimeout(() => this.dropConnection(), CLOSE_ANSWER_TIMEOUT_MS);
+    const timer = setTimeout(() => this.dropConnection(), CLOSE_RESPONSE_TIMEOUT_MS);
     await new Promise<void>((resolve) => {
-      this.#isCloseAnswered = false;
+      this.#hasCloseResponse = false;
       this.#closed = resolve;
       this.#client.close();
     });
     clearTimeout(timer);
     this.#closed = undefined;
-    return this.#isCloseAnswered || this.#givenUp;
+    return this.#hasCloseResponse || this.#givenUp;
   }
 
   /** The close request is the last one, so its response leaves no unanswered request. */
-  #noteCloseAnswer(): void {
+  #noteCloseResponse(): void {
     const { packetQueue, pendingQueue } = this.#connections;
     if (this.#closed && packetQueue.queue.length === 0 && pendingQueue.length === 0)
-      this.#isCloseAnswered = true;
+      this.#hasCloseResponse = true;
   }
 
   #onState(state: number): void {

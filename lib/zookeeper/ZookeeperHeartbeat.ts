@@ -1,9 +1,10 @@
-import type { Logger } from '../logger';
-import { thisMoment, type Moment, failureCode, type FailureCode } from './sessionTypes';
+import { thisMoment, type Moment } from '../common/lease';
+import type { Logger } from '../common/logger';
+import { failureCode, type FailureCode } from './sessionTypes';
 import type { ZookeeperClient } from './ZookeeperClient';
 
 /** Failures that only the leader of the ensemble can decide, so they prove as much as a success. */
-const LEADER_ANSWERS: ReadonlySet<FailureCode | undefined> = new Set(['NO_NODE', 'NO_AUTH', 'BAD_VERSION']);
+const LEADER_RESPONSES: ReadonlySet<FailureCode | undefined> = new Set(['NO_NODE', 'NO_AUTH', 'BAD_VERSION']);
 
 /** A node that is never created. A write to it fails at the leader and changes nothing. */
 const ABSENT_PATH = '/proof-of-life';
@@ -40,7 +41,7 @@ export interface HeartbeatOptions {
  */
 export class ZookeeperHeartbeat {
   /** The node that each heartbeat checks. It need not exist. */
-  proofPath = '/';
+  heartbeatPath = '/';
   readonly #options: HeartbeatOptions;
   /** The timer for the next heartbeat. */
   #timer: NodeJS.Timeout | undefined;
@@ -72,12 +73,12 @@ export class ZookeeperHeartbeat {
     const { client, logger } = this.#options;
     const sent = thisMoment();
     const nextMs = sent.ms + client.timeoutMs / BEATS_PER_TIMEOUT;
-    void this.#ask(nextMs).then((isAnswered) => {
-      if (isAnswered) this.#isQuestionKnown = true;
+    void this.#ask(nextMs).then((hasResponse) => {
+      if (hasResponse) this.#isQuestionKnown = true;
       else if (!this.#isQuestionKnown)
         this.#question = this.#question === 'transaction' ? 'write' : 'transaction';
       if (run !== this.#run) return;
-      if (!isAnswered) {
+      if (!hasResponse) {
         logger.warn('ZooKeeper does not respond to heartbeats: switching to another server', {
           sessionId: client.sessionId,
         });
@@ -115,11 +116,11 @@ export class ZookeeperHeartbeat {
   async #ask(deadlineMs: number): Promise<boolean> {
     const { client } = this.#options;
     try {
-      if (this.#question === 'transaction') await client.check(this.proofPath, deadlineMs);
+      if (this.#question === 'transaction') await client.check(this.heartbeatPath, deadlineMs);
       else await client.write(ABSENT_PATH, Buffer.alloc(0), IMPOSSIBLE_VERSION, deadlineMs);
       return true;
     } catch (error) {
-      return LEADER_ANSWERS.has(failureCode(error));
+      return LEADER_RESPONSES.has(failureCode(error));
     }
   }
 }

@@ -1,13 +1,12 @@
-import { ConnectorError } from '../errors';
+import { ConnectorError } from '../common/errors';
+import type { Moment, SessionState } from '../common/lease';
+import { SessionLease } from '../common/SessionLease';
 import type { ServerAddress } from './serverSocket';
-import { chrootMissing, loginRequired, openError, refusal, sessionLost, whyUnproved } from './sessionErrors';
-import { SessionLease } from './SessionLease';
+import { chrootMissing, loginRequired, openError, refusal, sessionLost, whyExpired } from './sessionErrors';
 import { SessionRequests } from './sessionRequests';
 import {
   failureCode,
-  type Moment,
   type SessionOptions,
-  type SessionState,
   type WatchOption,
   type Znode,
   type ZnodeKind,
@@ -16,13 +15,13 @@ import {
 import { ZookeeperClient } from './ZookeeperClient';
 import { ZookeeperHeartbeat } from './ZookeeperHeartbeat';
 
-export type { SessionOptions, SessionState, WatchOption, Znode, ZnodeKind, ZnodeStat } from './sessionTypes';
+export type { SessionOptions, WatchOption, Znode, ZnodeKind, ZnodeStat } from './sessionTypes';
 
 /**
  * The minimum time for trying all servers, even if a shorter session timeout is requested: servers grant a longer
  * one.
  */
-const LEAST_ATTEMPTS_MS = 1_000;
+const MIN_ATTEMPTS_MS = 1_000;
 
 /** `close` stops trying to reach the server after this time. */
 const CLOSE_TIMEOUT_MS = 2_000;
@@ -85,7 +84,7 @@ export class ZookeeperSession {
       logger,
       // Every server is tried before the time is over.
       attemptTimeoutMs:
-        Math.min(Math.max(sessionTimeoutMs, LEAST_ATTEMPTS_MS), connectionTimeoutMs) /
+        Math.min(Math.max(sessionTimeoutMs, MIN_ATTEMPTS_MS), connectionTimeoutMs) /
         (servers.split(',').length + 1),
       events: {
         connected: (sentAfter) => this.#connected(sentAfter),
@@ -150,14 +149,14 @@ export class ZookeeperSession {
     if (isFinal(this.#state)) return this.#state;
     // The clocks decide, even if the timer is late and the loss has not been reported yet.
     if (this.#isLeaseOver()) return 'lost';
-    return this.isProved ? this.#state : 'suspended';
+    return this.isValid ? this.#state : 'suspended';
   }
 
   /**
    * How long the session is proved alive, by `performance.now()` and unless the wall clock says less; 0 if it is over.
    */
-  get provedUntilMs(): number {
-    return this.lease.provedUntilMs;
+  get validUntilMs(): number {
+    return this.lease.validUntilMs;
   }
 
   /** Why the session is over; null while it may be alive. */
@@ -166,13 +165,13 @@ export class ZookeeperSession {
     return this.#reason ?? null;
   }
 
-  get isProved(): boolean {
-    return this.lease.isProved;
+  get isValid(): boolean {
+    return this.lease.isValid;
   }
 
   /** Sets the node that heartbeats check. At first it is `/`. */
-  setProofPath(path: string): void {
-    this.#heartbeat.proofPath = path;
+  setHeartbeatPath(path: string): void {
+    this.#heartbeat.heartbeatPath = path;
   }
 
   /** Returns null if the node does not exist. The watch is set in both cases. */
@@ -307,7 +306,7 @@ export class ZookeeperSession {
 
   #loseIfLeaseOver(): boolean {
     if (isFinal(this.#state) || !this.#isLeaseOver()) return false;
-    this.#enter('lost', sessionLost(this.#id, whyUnproved(this.timeoutMs, this.lease)));
+    this.#enter('lost', sessionLost(this.#id, whyExpired(this.timeoutMs, this.lease)));
     this.#ending ??= this.#client.closeSession();
     return true;
   }
@@ -338,7 +337,7 @@ export class ZookeeperSession {
       this.#loseIfLeaseOver();
       const finalError = this.#finalError(path);
       if (finalError) throw finalError;
-      if (this.#client.isConnected && this.isProved) return;
+      if (this.#client.isConnected && this.isValid) return;
       if (performance.now() >= deadlineMs) {
         throw new ConnectorError('ZOOKEEPER_UNREACHABLE', `No connection to ZooKeeper, needed for ${path}.`, {
           path,

@@ -1,4 +1,4 @@
-import type { TlsSettings } from '../kafka/brokerSecurity';
+import type { TlsSettings } from '../security/connectionSecurity';
 import { ResponseFrames } from './ResponseFrames';
 import { checkConnectResponse } from './responseLayout';
 import { openServerSocket, type ServerAddress } from './serverSocket';

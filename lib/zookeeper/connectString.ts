@@ -1,8 +1,8 @@
 import { isIPv6 } from 'node:net';
 
-import { excerpt } from '../util/excerpt';
-import { hostFault, portFault } from '../util/hosts';
-import { refuseText } from '../util/parseFault';
+import { excerpt } from '../common/excerpt';
+import { hostFault, portFault } from '../common/hosts';
+import { refuseText } from '../common/parseFault';
 import { illegalPathCharacter } from './paths';
 
 export interface ZooKeeperServer {

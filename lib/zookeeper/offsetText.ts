@@ -1,4 +1,4 @@
-import { ConnectorError } from '../errors';
+import { ConnectorError } from '../common/errors';
 import { znodeError, type ZnodeData } from './znodeText';
 
 /** Means that no offset is stored. JVM members interpret a stored negative number in the same way. */

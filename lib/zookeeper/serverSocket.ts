@@ -1,8 +1,8 @@
 import net, { type Socket } from 'node:net';
 import { connect as connectWithTls } from 'node:tls';
 
-import { tlsOptions, type TlsSettings } from '../kafka/brokerSecurity';
-import type { AddressShares } from '../util/hosts';
+import type { AddressShares } from '../common/hosts';
+import { tlsOptions, type TlsSettings } from '../security/connectionSecurity';
 import type { ZooKeeperServer } from './connectString';
 
 export interface ServerAddress extends ZooKeeperServer {

@@ -1,6 +1,6 @@
-import { ConnectorError } from '../errors';
+import { ConnectorError } from '../common/errors';
+import type { SessionLease } from '../common/SessionLease';
 import type { ServerFailures } from './ServerFailures';
-import type { SessionLease } from './SessionLease';
 import { failureCode, type SessionOptions } from './sessionTypes';
 
 /** The error for a failed request, in a session that continues. */
@@ -57,7 +57,7 @@ export function sessionLost(sessionId: string, why: string, cause?: ConnectorErr
   return new ConnectorError('SESSION_LOST', `The ZooKeeper session ${sessionId} is lost: ${why}.`, { cause });
 }
 
-export function whyUnproved(timeoutMs: number, lease: SessionLease): string {
+export function whyExpired(timeoutMs: number, lease: SessionLease): string {
   // The heartbeat copes with shorter blocks, however many there are.
   const busyMs = lease.blockedMs(timeoutMs / 6);
   const why = `it could not be proved alive within its timeout of ${timeoutMs} ms`;

@@ -34,7 +34,7 @@ export interface ConnectionManager extends EventEmitter {
 }
 
 /** The package knows the watch events 1 to 4. */
-const HIGHEST_EVENT_TYPE = 4;
+const MAX_EVENT_TYPE = 4;
 
 /** The value of `state` while the response to the connect request is due. */
 const CONNECTING = 1;
@@ -142,7 +142,7 @@ export function guardWatchEvents(connections: ConnectionManager, happened: (path
   const watchers = connections.watcherManager;
   const emit = watchers.emit.bind(watchers);
   watchers.emit = (event) => {
-    if (event.type >= 1 && event.type <= HIGHEST_EVENT_TYPE) emit(event);
+    if (event.type >= 1 && event.type <= MAX_EVENT_TYPE) emit(event);
     else happened(event.path);
   };
 }
@@ -203,7 +203,7 @@ function forgetWatches({ watcherManager }: ConnectionManager): void {
 /** ZooKeeper's default for the longest session timeout. Up to this, every granted timeout is accepted. */
 const USUAL_MS = 60_000;
 /** No server has a minimum session timeout above this. */
-const LONGEST_MS = 3_600_000;
+const MAX_MS = 3_600_000;
 
 /**
  * Decides which granted session timeouts are accepted. A server may grant more than requested, if its minimum is
@@ -222,7 +222,7 @@ export class GrantedTimeouts {
   /** Returns false if the server must be asked again. */
   accepts(grantedMs: number): boolean {
     const isLong = grantedMs > Math.max(USUAL_MS, this.#askedMs);
-    const isBelieved = !isLong || (grantedMs === this.#longMs && grantedMs <= LONGEST_MS);
+    const isBelieved = !isLong || (grantedMs === this.#longMs && grantedMs <= MAX_MS);
     this.#longMs = isLong ? grantedMs : undefined;
     return isBelieved;
   }

@@ -1,4 +1,4 @@
-import { ConnectorError } from '../errors';
+import { ConnectorError } from '../common/errors';
 import { requestError } from './sessionErrors';
 import {
   failureCode,
@@ -35,7 +35,7 @@ interface Change<Result> {
   attempt(): Promise<unknown>;
   readonly done: Result;
   /** Failures that are regular results. */
-  readonly answers: { readonly [Code in FailureCode]?: Result };
+  readonly responses: { readonly [Code in FailureCode]?: Result };
   /** Finds out whether the change was made before the connection broke. */
   settle(): Promise<Result | 'repeat' | 'unknown'>;
 }
@@ -78,7 +78,7 @@ export class SessionRequests {
       deadlineMs,
       attempt: () => client.create(path, data, kind, access, deadlineMs),
       done: 'created',
-      answers: { NODE_EXISTS: 'exists', NO_NODE: 'no-parent' },
+      responses: { NODE_EXISTS: 'exists', NO_NODE: 'no-parent' },
       settle: async () => {
         const node = await this.read(path, false, deadlineMs);
         if (node === null) return 'repeat';
@@ -115,7 +115,7 @@ export class SessionRequests {
       deadlineMs,
       attempt: () => this.#gate.client.write(path, data, -1, deadlineMs),
       done: 'written',
-      answers: { NO_NODE: 'absent' },
+      responses: { NO_NODE: 'absent' },
       settle: () => Promise.resolve('repeat'),
     });
   }
@@ -129,7 +129,7 @@ export class SessionRequests {
       deadlineMs,
       attempt: () => client.remove(path, version, deadlineMs),
       done: 'removed',
-      answers: { NO_NODE: 'absent', BAD_VERSION: 'changed' },
+      responses: { NO_NODE: 'absent', BAD_VERSION: 'changed' },
       settle: async () => {
         const node = await this.exists(path, false, deadlineMs);
         if (node === null) return 'removed';
@@ -191,8 +191,8 @@ export class SessionRequests {
         return change.done;
       } catch (error) {
         const code = failureCode(error);
-        const answer = code && change.answers[code];
-        if (answer !== undefined) return answer;
+        const response = code && change.responses[code];
+        if (response !== undefined) return response;
         if (!isLoss(error)) throw this.#toError(error, path);
         if (code === 'NOT_CONNECTED') continue;
       }

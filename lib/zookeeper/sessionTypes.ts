@@ -1,6 +1,7 @@
-import type { TlsSettings } from '../kafka/brokerSecurity';
-import type { Logger } from '../logger';
-import type { SaslLogin } from '../sasl/SaslExchange';
+import type { SessionState, Moment } from '../common/lease';
+import type { Logger } from '../common/logger';
+import type { TlsSettings } from '../security/connectionSecurity';
+import type { SaslLogin } from '../security/sasl/SaslExchange';
 
 /** A node without its data. */
 export interface ZnodeStat {
@@ -41,15 +42,6 @@ export interface ZookeeperSecurity {
 export interface WatchOption {
   readonly watch?: boolean;
 }
-
-/**
- * - `connected`: requests are sent. Next states: `suspended`, `lost`, `closed`.
- * - `suspended`: there is no connection, but the session may be alive. Requests wait. Next states: all others.
- * - `lost`: final. The server has ended the session, or it can no longer be proved alive. Its ephemeral nodes may be
- *   gone.
- * - `closed`: final. `close` was called.
- */
-export type SessionState = 'connected' | 'suspended' | 'lost' | 'closed';
 
 export interface SessionOptions {
   /** `h1:2181,h2:2181` */
@@ -92,7 +84,7 @@ export interface ClientEvents {
 }
 
 /** The error codes of ZooKeeper that we distinguish. All others are OTHER. */
-const ANSWER_CODES = new Map([
+const RESPONSE_CODES = new Map([
   [-4, 'CONNECTION_LOSS'],
   [-6, 'UNIMPLEMENTED'],
   [-8, 'BAD_ARGUMENTS'],
@@ -107,16 +99,16 @@ const ANSWER_CODES = new Map([
   [-124, 'LOGIN_REQUIRED'],
 ] as const);
 
-type AnswerCode = typeof ANSWER_CODES extends Map<number, infer Name> ? Name : never;
+type ResponseCode = typeof RESPONSE_CODES extends Map<number, infer Name> ? Name : never;
 
 /**
  * Why a request has no result. NOT_CONNECTED: it was not sent. REFUSED: the package rejected it. DEADLINE: there was no
  * response in time.
  */
-export type FailureCode = AnswerCode | 'OTHER' | 'NOT_CONNECTED' | 'REFUSED' | 'DEADLINE';
+export type FailureCode = ResponseCode | 'OTHER' | 'NOT_CONNECTED' | 'REFUSED' | 'DEADLINE';
 
-export function codeOfAnswer(code: unknown): FailureCode {
-  return (ANSWER_CODES as ReadonlyMap<unknown, AnswerCode>).get(code) ?? 'OTHER';
+export function codeOfResponse(code: unknown): FailureCode {
+  return (RESPONSE_CODES as ReadonlyMap<unknown, ResponseCode>).get(code) ?? 'OTHER';
 }
 
 /** The failure of one request, before we know what it means for the caller. */
@@ -137,19 +129,4 @@ export function failureCode(error: unknown): FailureCode | undefined {
 /** ZooKeeper writes session ids in hex without leading zeros. */
 export function sessionIdText(id: Buffer): string {
   return `0x${id.readBigUInt64BE().toString(16)}`;
-}
-
-/**
- * A moment by two clocks. The monotonic clock cannot be changed, but on Linux it stops while the machine is suspended.
- * The wall clock continues then, but can be changed.
- */
-export interface Moment {
-  /** performance.now() */
-  readonly ms: number;
-  /** Date.now() */
-  readonly wallMs: number;
-}
-
-export function thisMoment(): Moment {
-  return { ms: performance.now(), wallMs: Date.now() };
 }

@@ -1,5 +1,5 @@
-import { ConnectorError, type ConnectorErrorCode } from '../errors';
-import { excerpt } from '../util/excerpt';
+import { ConnectorError, type ConnectorErrorCode } from '../common/errors';
+import { excerpt } from '../common/excerpt';
 
 /** The data of a node. A node may have none. */
 export type ZnodeData = Buffer | null | undefined;

@@ -6,7 +6,7 @@ export interface Piece {
 }
 
 /** A response of a server, or the reason why there was none. */
-export type Answer = readonly Piece[] | 'closed' | 'silent';
+export type Response = readonly Piece[] | 'closed' | 'silent';
 
 export interface Difference {
   /** The request that got different responses. */
@@ -20,7 +20,7 @@ export interface Difference {
 export class Comparison {
   readonly differences: Difference[] = [];
   /** Number of compared responses. */
-  answers = 0;
+  responses = 0;
   /** Number of compared bytes. */
   bytes = 0;
   /** Number of skipped fields, by name without indices. */
@@ -32,8 +32,8 @@ export class Comparison {
     this.#isLeftOut = isLeftOut;
   }
 
-  add(request: string, real: Answer, embedded: Answer): void {
-    this.answers += 1;
+  add(request: string, real: Response, embedded: Response): void {
+    this.responses += 1;
     if (typeof real === 'string' || typeof embedded === 'string') {
       if (real !== embedded) this.#differ(request, '(whole)', show(real), show(embedded));
       return;
@@ -56,7 +56,7 @@ export class Comparison {
   /** What was compared and what was skipped, for the test output. */
   summary(): string {
     const left = [...this.leftOut].sort().map(([field, count]) => `${field} (${count})`);
-    return `${this.answers} responses, ${this.bytes} bytes compared; left out: ${left.join(', ') || 'nothing'}`;
+    return `${this.responses} responses, ${this.bytes} bytes compared; left out: ${left.join(', ') || 'nothing'}`;
   }
 
   #addPiece(request: string, real: Piece, embedded: Piece): void {
@@ -81,6 +81,6 @@ export function withoutIndices(field: string): string {
   return field.replaceAll(/\[\d+\]/g, '[]');
 }
 
-function show(answer: Answer): string {
-  return typeof answer === 'string' ? answer : answer.map(({ field }) => field).join(' ');
+function show(response: Response): string {
+  return typeof response === 'string' ? response : response.map(({ field }) => field).join(' ');
 }

@@ -4,7 +4,7 @@ import { connect, type Socket } from 'node:net';
 import type { ServerAddress } from '../support/cluster/clusterFiles';
 
 /** The content of a frame, or 'closed' if the server closed the connection, or 'silent' if nothing came in time. */
-export type RawAnswer = Buffer | 'closed' | 'silent';
+export type RawResponse = Buffer | 'closed' | 'silent';
 
 /** A connection that sends bytes unchanged, and returns frames in the order in which they arrive. */
 export class RawConnection {
@@ -49,7 +49,7 @@ export class RawConnection {
   }
 
   /** The next frame, without its length. */
-  next(timeoutMs: number): Promise<RawAnswer> {
+  next(timeoutMs: number): Promise<RawResponse> {
     return this.#wait(timeoutMs, () => this.#takeFrame());
   }
 
@@ -63,7 +63,7 @@ export class RawConnection {
     this.#socket.destroy();
   }
 
-  async #wait(timeoutMs: number, take: () => Buffer | null): Promise<RawAnswer> {
+  async #wait(timeoutMs: number, take: () => Buffer | null): Promise<RawResponse> {
     const end = Date.now() + timeoutMs;
     for (;;) {
       const taken = take();

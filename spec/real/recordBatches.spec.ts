@@ -2,10 +2,10 @@ import { readFile } from 'node:fs/promises';
 import path from 'node:path';
 
 import { ConnectorError, type Message } from '../../lib';
-import { BrokerConnection } from '../../lib/kafka/BrokerConnection';
+import { BrokerConnection } from '../../lib/kafka/connection/BrokerConnection';
 import type { Codec, JvmOutgoing } from '../support/jvm/JvmProducer';
-import { OneBroker } from '../support/OneBroker';
 import { offsetsIn, range } from '../support/members/readOn';
+import { OneBroker } from '../support/OneBroker';
 import { waitFor } from '../support/waitFor';
 import { MemberUnderTest } from '../unit/fetch/support/MemberUnderTest';
 import { existingTopic } from '../unit/fetch/support/parts';

@@ -1,7 +1,7 @@
 import type { OffsetsStorage } from '../../lib/admin';
 import { cluster, producer, zookeeper } from './cluster/useCluster';
 import { GroupOffsets } from './GroupOffsets';
-import type { Membership } from './members/GroupScene';
+import type { GroupKind } from './members/GroupScene';
 import { LocalMember, type LocalMemberOptions } from './members/LocalMember';
 import { zkconsumer } from './zkconsumer';
 
@@ -15,14 +15,14 @@ export class AdminScene {
   readonly topic = `topic-${++made}`;
   readonly group = `group-${made}`;
   readonly nowMs = Date.now();
-  readonly kind: Membership;
+  readonly kind: GroupKind;
   readonly #inKafka = new GroupOffsets(cluster.brokers, this.group);
 
-  private constructor(kind: Membership) {
+  private constructor(kind: GroupKind) {
     this.kind = kind;
   }
 
-  static async create(kind: Membership = 'zookeeper'): Promise<AdminScene> {
+  static async create(kind: GroupKind = 'zookeeper'): Promise<AdminScene> {
     const scene = new AdminScene(kind);
     await cluster.createTopic(scene.topic, { partitions: PARTITIONS.length });
     const messages = Array.from({ length: 10 }, (_, n) => ({

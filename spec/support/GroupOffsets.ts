@@ -3,7 +3,7 @@ import { ByteWriter } from './produce/bytes';
 import type { Request } from './produce/requests';
 import { waitFor } from './waitFor';
 
-const ANSWER_MS = 10_000;
+const RESPONSE_MS = 10_000;
 const LIMIT_MS = 90_000;
 
 interface Coordinator extends BrokerAddress {
@@ -62,7 +62,7 @@ export class GroupOffsets {
 }
 
 async function asked<T>(broker: BrokerAddress, request: Request<T>): Promise<T> {
-  const connection = new BrokerConnection(broker, { timeoutMs: ANSWER_MS });
+  const connection = new BrokerConnection(broker, { timeoutMs: RESPONSE_MS });
   try {
     return await connection.ask(request);
   } finally {
@@ -76,9 +76,9 @@ function findRequest(group: string): Request<Coordinator | null> {
     apiKey: 10,
     apiVersion: 0,
     body: new ByteWriter().string(group).toBuffer(),
-    read: (answer) => {
-      const errorCode = answer.int16();
-      const coordinator = { id: answer.int32(), host: answer.string(), port: answer.int32() };
+    read: (response) => {
+      const errorCode = response.int16();
+      const coordinator = { id: response.int32(), host: response.string(), port: response.int32() };
       return errorCode === 0 ? coordinator : null;
     },
   };
@@ -90,14 +90,14 @@ function fetchRequest(group: string, topic: string, partition: number): Request<
     apiKey: 9,
     apiVersion: 1,
     body: body.toBuffer(),
-    read: (answer) => {
-      if (answer.int32() !== 1) return null; // 3.9 omits them if it is not the coordinator
-      answer.string();
-      answer.int32(); // one partition
-      answer.int32();
-      const offset = answer.int64();
-      answer.string(); // metadata
-      return answer.int16() === 0 ? offset : null;
+    read: (response) => {
+      if (response.int32() !== 1) return null; // 3.9 omits them if it is not the coordinator
+      response.string();
+      response.int32(); // one partition
+      response.int32();
+      const offset = response.int64();
+      response.string(); // metadata
+      return response.int16() === 0 ? offset : null;
     },
   };
 }
@@ -114,12 +114,12 @@ function commitRequest(
     apiKey: 8,
     apiVersion: 1,
     body: body.toBuffer(),
-    read: (answer) => {
-      answer.int32(); // one topic
-      answer.string();
-      answer.int32(); // one partition
-      answer.int32();
-      return answer.int16() === 0 ? offset : null;
+    read: (response) => {
+      response.int32(); // one topic
+      response.string();
+      response.int32(); // one partition
+      response.int32();
+      return response.int16() === 0 ? offset : null;
     },
   };
 }

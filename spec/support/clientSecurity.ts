@@ -1,5 +1,5 @@
 import type { ConnectorConfig } from '../../lib';
-import type { SaslMechanism, SecurityProtocol } from '../../lib/kafka/brokerSecurity';
+import type { SaslMechanism, SecurityProtocol } from '../../lib/security/connectionSecurity';
 import { certificates, STORE_PASSWORD } from './cluster/certificates';
 import { USER } from './cluster/securedBrokers';
 

@@ -14,8 +14,8 @@ export interface Roles {
 export function rolesOf({ zookeeperServers }: TestCluster): Promise<Roles> {
   return waitFor(
     async () => {
-      const answers = await Promise.all(zookeeperServers.map((server) => fourLetterWord(server, 'srvr')));
-      const modes = answers.map((text) => /^Mode: (\w+)$/m.exec(text)?.[1]);
+      const responses = await Promise.all(zookeeperServers.map((server) => fourLetterWord(server, 'srvr')));
+      const modes = responses.map((text) => /^Mode: (\w+)$/m.exec(text)?.[1]);
       const followers = modes.flatMap((mode, index) => (mode === 'follower' ? [index + 1] : []));
       const leader = modes.indexOf('leader') + 1;
       return leader > 0 && followers.length === modes.length - 1 && { leader, followers };

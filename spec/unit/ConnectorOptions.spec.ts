@@ -1,6 +1,6 @@
 import { ZookeeperConsumerConnector } from '../../lib';
 import type { ConnectorConfig, ConnectorOptions, Logger } from '../../lib';
-import { connectorErrorOf } from './connectorErrorOf';
+import { connectorErrorOf } from '../support/connectorErrorOf';
 
 const CONFIG: ConnectorConfig = { 'group.id': 'g', 'zookeeper.connect': '127.0.0.1:1' };
 const faultsOf = (options: unknown): readonly string[] | undefined => {

@@ -1,17 +1,17 @@
-import { ConnectorError } from '../../errors';
-import type { BrokerConnection } from '../../kafka/BrokerConnection';
+import type { Connect } from '../../cluster/metadataFromAnyOf';
+import { ConnectorError } from '../../common/errors';
+import { withinTime } from '../../common/withinTime';
+import type { BrokerConnection } from '../../kafka/connection/BrokerConnection';
 import {
   brokerAddress,
-  mustAnswer,
+  mustRespond,
   type BrokerEndpoint,
   type BrokerVersions,
-} from '../../kafka/brokerVersions';
-import type { Connect } from '../../kafka/metadataFromAnyOf';
-import type { KafkaRequest } from '../../kafka/wire';
-import { withinTime } from '../../util/withinTime';
+} from '../../kafka/connection/brokerVersions';
+import type { KafkaRequest } from '../../kafka/protocol/wire';
 
 /** Kafka 0.9 is recognised only by 2 s of silence. */
-const LEAST_OLD_BROKER_MS = 3_000;
+const MIN_OLD_BROKER_MS = 3_000;
 
 /**
  * The connections of one call: one per broker, with pipelined requests. A broker that has failed is not tried again, so
@@ -50,7 +50,7 @@ export class BrokerPool {
   }
 
   #connectionTo(broker: BrokerEndpoint): Promise<BrokerConnection> {
-    const limitMs = Math.max(this.#patienceMs, mustAnswer(broker) ? 0 : LEAST_OLD_BROKER_MS);
+    const limitMs = Math.max(this.#patienceMs, mustRespond(broker) ? 0 : MIN_OLD_BROKER_MS);
     const key = `${brokerAddress(broker)} ${limitMs}`;
     const connection = this.#connections.get(key) ?? this.#open(broker, limitMs);
     this.#connections.set(key, connection);

@@ -1,11 +1,11 @@
 import { setMaxListeners } from 'node:events';
 
-import { ConnectorError } from '../../errors';
-import { bootstrapBrokers } from '../../fetch/bootstrapBrokers';
-import { ClusterView } from '../../group/ClusterView';
-import type { BrokerEndpoint } from '../../kafka/brokerVersions';
+import { bootstrapBrokers } from '../../cluster/bootstrapBrokers';
+import { ClusterView } from '../../cluster/ClusterView';
+import { ReachableListeners } from '../../cluster/ReachableListeners';
+import { ConnectorError } from '../../common/errors';
 import type { Codecs } from '../../kafka/compression/codecs';
-import { ReachableListeners } from '../../kafka/ReachableListeners';
+import type { BrokerEndpoint } from '../../kafka/connection/brokerVersions';
 import type { ClientSetup } from '../../setUpClient';
 import type { OffsetsStorage, Progress } from '../types';
 import { BrokerPool } from './BrokerPool';

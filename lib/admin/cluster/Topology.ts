@@ -1,11 +1,11 @@
-import { ConnectorError } from '../../errors';
-import { knownBroker, type BrokerEndpoint, type BrokerVersions } from '../../kafka/brokerVersions';
-import { firstToConnect } from '../../kafka/firstToConnect';
-import { metadataRequest, type BrokerAddress, type ClusterMetadata } from '../../kafka/metadata';
-import { inOrderToAsk } from '../../kafka/metadataFromAnyOf';
-import { keyOf } from '../../stream/PartitionTopicInfo';
-import type { TopicPartition } from '../../types';
-import { excerpt } from '../../util/excerpt';
+import { inOrderToAsk } from '../../cluster/metadataFromAnyOf';
+import { ConnectorError } from '../../common/errors';
+import { excerpt } from '../../common/excerpt';
+import { keyOf } from '../../common/partitionNames';
+import type { TopicPartition } from '../../common/types';
+import { knownBroker, type BrokerEndpoint, type BrokerVersions } from '../../kafka/connection/brokerVersions';
+import { firstToConnect } from '../../kafka/connection/firstToConnect';
+import { metadataRequest, type BrokerAddress, type ClusterMetadata } from '../../kafka/protocol/metadata';
 import type { BrokerPool } from './BrokerPool';
 
 /** If a broker has not responded after this time, the next one is asked in parallel. */

@@ -1,13 +1,13 @@
 import PQueue from 'p-queue';
 
-import { MOST_IN_FLIGHT } from '../../util/inParallel';
+import { MAX_IN_FLIGHT } from '../../common/inParallel';
 import type { Znode, ZookeeperSession } from '../../zookeeper/ZookeeperSession';
 
 /** Reads nodes for many groups at once, with one limit for the requests in flight. */
 export class ZookeeperReader {
   readonly session: ZookeeperSession;
   readonly #signal: AbortSignal;
-  readonly #queue = new PQueue({ concurrency: MOST_IN_FLIGHT });
+  readonly #queue = new PQueue({ concurrency: MAX_IN_FLIGHT });
 
   /** @param signal - its reason explains why the session was closed */
   constructor(session: ZookeeperSession, signal: AbortSignal) {

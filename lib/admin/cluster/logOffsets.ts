@@ -1,10 +1,10 @@
-import { ConnectorError } from '../../errors';
-import { NONE } from '../../kafka/errorCodes';
-import { errorName } from '../../kafka/errorNames';
-import { listOffsetsRequest, type OffsetQuery } from '../../kafka/listOffsets';
-import { keyOf } from '../../stream/PartitionTopicInfo';
-import type { TopicPartition } from '../../types';
-import { groupBy } from '../../util/groupBy';
+import { ConnectorError } from '../../common/errors';
+import { groupBy } from '../../common/groupBy';
+import { keyOf } from '../../common/partitionNames';
+import type { TopicPartition } from '../../common/types';
+import { NONE } from '../../kafka/protocol/errorCodes';
+import { errorName } from '../../kafka/protocol/errorNames';
+import { listOffsetsRequest, type OffsetQuery } from '../../kafka/protocol/listOffsets';
 import type { ClusterAccess } from './ClusterAccess';
 import { orError, orThrow } from './orError';
 

@@ -1,16 +1,16 @@
 import PQueue from 'p-queue';
 
-import { ConnectorError } from '../../errors';
-import type { BrokerEndpoint } from '../../kafka/brokerVersions';
+import { ConnectorError } from '../../common/errors';
+import { groupBy, slicesOf } from '../../common/groupBy';
+import { keyOf } from '../../common/partitionNames';
+import type { NextOffset } from '../../common/types';
 import type { Codecs } from '../../kafka/compression/codecs';
-import { NONE } from '../../kafka/errorCodes';
-import { errorName } from '../../kafka/errorNames';
-import { fetchRequest, type FetchedPartition } from '../../kafka/fetch';
+import type { BrokerEndpoint } from '../../kafka/connection/brokerVersions';
+import { NONE } from '../../kafka/protocol/errorCodes';
+import { errorName } from '../../kafka/protocol/errorNames';
+import { fetchRequest, type FetchedPartition } from '../../kafka/protocol/fetch';
 import { MessageCursor } from '../../kafka/records/MessageCursor';
 import { scanMessageSet } from '../../kafka/records/messageSet';
-import { keyOf } from '../../stream/PartitionTopicInfo';
-import type { NextOffset } from '../../types';
-import { groupBy, slicesOf } from '../../util/groupBy';
 import { progressOf, type ClusterAccess } from './ClusterAccess';
 import { orError, orThrow } from './orError';
 

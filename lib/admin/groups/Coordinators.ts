@@ -1,10 +1,14 @@
-import { ConnectorError } from '../../errors';
-import { brokerAddress, type BrokerEndpoint } from '../../kafka/brokerVersions';
-import { CLUSTER_AUTHORIZATION_FAILED, GROUP_AUTHORIZATION_FAILED, NONE } from '../../kafka/errorCodes';
-import { errorName } from '../../kafka/errorNames';
-import { findCoordinatorRequest } from '../../kafka/findCoordinator';
-import { listGroupsRequest } from '../../kafka/listGroups';
-import { excerpt } from '../../util/excerpt';
+import { ConnectorError } from '../../common/errors';
+import { excerpt } from '../../common/excerpt';
+import { brokerAddress, type BrokerEndpoint } from '../../kafka/connection/brokerVersions';
+import {
+  CLUSTER_AUTHORIZATION_FAILED,
+  GROUP_AUTHORIZATION_FAILED,
+  NONE,
+} from '../../kafka/protocol/errorCodes';
+import { errorName } from '../../kafka/protocol/errorNames';
+import { findCoordinatorRequest } from '../../kafka/protocol/findCoordinator';
+import { listGroupsRequest } from '../../kafka/protocol/listGroups';
 import type { BrokerPool } from '../cluster/BrokerPool';
 import { orError } from '../cluster/orError';
 import type { Topology } from '../cluster/Topology';

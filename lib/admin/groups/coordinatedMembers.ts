@@ -1,10 +1,13 @@
-import { decodeAssignment, decodeSubscription } from '../../coordinator/consumerProtocol';
-import { ConnectorError } from '../../errors';
-import type { BrokerEndpoint } from '../../kafka/brokerVersions';
-import { consumerGroupDescribeRequest, type DescribedConsumerGroup } from '../../kafka/consumerGroupDescribe';
-import { describeGroupsRequest, type DescribedGroup } from '../../kafka/describeGroups';
-import { GROUP_ID_NOT_FOUND, NONE, UNSUPPORTED_VERSION } from '../../kafka/errorCodes';
-import { excerpt } from '../../util/excerpt';
+import { ConnectorError } from '../../common/errors';
+import { excerpt } from '../../common/excerpt';
+import type { BrokerEndpoint } from '../../kafka/connection/brokerVersions';
+import {
+  consumerGroupDescribeRequest,
+  type DescribedConsumerGroup,
+} from '../../kafka/protocol/consumerGroupDescribe';
+import { decodeAssignment, decodeSubscription } from '../../kafka/protocol/consumerProtocol';
+import { describeGroupsRequest, type DescribedGroup } from '../../kafka/protocol/describeGroups';
+import { GROUP_ID_NOT_FOUND, NONE, UNSUPPORTED_VERSION } from '../../kafka/protocol/errorCodes';
 import type { BrokerPool } from '../cluster/BrokerPool';
 import { groupError } from './Coordinators';
 

@@ -1,12 +1,16 @@
-import { ConnectorError } from '../../errors';
+import { delay } from '../../common/delay';
+import { ConnectorError } from '../../common/errors';
+import { groupBy, slicesOf } from '../../common/groupBy';
+import { inParallel } from '../../common/inParallel';
 import { isElection } from '../../group/attemptFailures';
-import type { BrokerEndpoint } from '../../kafka/brokerVersions';
-import { NONE, UNKNOWN_TOPIC_OR_PARTITION } from '../../kafka/errorCodes';
-import { allOffsetsRequest, offsetFetchRequest, type StoredPartition } from '../../kafka/offsetFetch';
+import type { BrokerEndpoint } from '../../kafka/connection/brokerVersions';
+import { NONE, UNKNOWN_TOPIC_OR_PARTITION } from '../../kafka/protocol/errorCodes';
+import {
+  allOffsetsRequest,
+  offsetFetchRequest,
+  type StoredPartition,
+} from '../../kafka/protocol/offsetFetch';
 import { positionIn } from '../../offsets/KafkaOffsetStore';
-import { delay } from '../../util/delay';
-import { groupBy, slicesOf } from '../../util/groupBy';
-import { inParallel } from '../../util/inParallel';
 import { progressOf, type ClusterAccess } from '../cluster/ClusterAccess';
 import { orError, orThrow } from '../cluster/orError';
 import { coordinatedMembers, topicsOfMembers, type CoordinatedMembers } from './coordinatedMembers';

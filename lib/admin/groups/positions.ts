@@ -1,8 +1,8 @@
-import { ConnectorError } from '../../errors';
-import { keyOf, namesOf } from '../../stream/PartitionTopicInfo';
-import type { TopicPartition } from '../../types';
-import { groupBy } from '../../util/groupBy';
-import { wrongArguments } from '../../util/wrongArguments';
+import { ConnectorError } from '../../common/errors';
+import { groupBy } from '../../common/groupBy';
+import { keyOf, namesOf } from '../../common/partitionNames';
+import type { TopicPartition } from '../../common/types';
+import { wrongArguments } from '../../common/wrongArguments';
 import type { OffsetsStorage } from '../types';
 import type { GroupRecord } from './readGroups';
 import type { StoredOffset } from './zookeeperGroup';

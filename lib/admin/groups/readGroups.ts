@@ -1,8 +1,8 @@
 import PQueue from 'p-queue';
 
-import { ConnectorError } from '../../errors';
-import { shortList } from '../../stream/PartitionTopicInfo';
-import { excerpt } from '../../util/excerpt';
+import { ConnectorError } from '../../common/errors';
+import { excerpt } from '../../common/excerpt';
+import { shortList } from '../../common/partitionNames';
 import { CONSUMERS_PATH } from '../../zookeeper/paths';
 import { progressOf, type ClusterAccess } from '../cluster/ClusterAccess';
 import { orError, orNull } from '../cluster/orError';

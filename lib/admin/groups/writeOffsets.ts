@@ -1,11 +1,11 @@
-import { ConnectorError } from '../../errors';
+import { ConnectorError } from '../../common/errors';
+import { errorText } from '../../common/errorText';
+import { slicesOf } from '../../common/groupBy';
+import { keyOf, namesOf } from '../../common/partitionNames';
+import type { NextOffset } from '../../common/types';
 import { KafkaOffsetStore } from '../../offsets/KafkaOffsetStore';
 import type { OffsetStore } from '../../offsets/OffsetStore';
 import { ZookeeperOffsetStore } from '../../offsets/ZookeeperOffsetStore';
-import { keyOf, namesOf } from '../../stream/PartitionTopicInfo';
-import type { NextOffset } from '../../types';
-import { errorText } from '../../util/errorText';
-import { slicesOf } from '../../util/groupBy';
 import { GroupPaths } from '../../zookeeper/paths';
 import { progressOf, type ClusterAccess } from '../cluster/ClusterAccess';
 import { orThrow } from '../cluster/orError';
@@ -85,7 +85,7 @@ function kafkaStore(
     clusterBrokers: () => Promise.resolve([orThrow(topology).contact]),
     existingTopics: (topics) =>
       Promise.resolve(Array.from(topics, (name) => ({ name, isToBeDeleted: false }))),
-    isProved: () => true,
+    isValid: () => true,
     config: {
       'offsets.channel.backoff.ms': BACKOFF_MS,
       'offsets.channel.socket.timeout.ms': limitMs,

@@ -1,11 +1,12 @@
-import { ConnectorError } from '../../errors';
+import { ConnectorError } from '../../common/errors';
+import type { TopicPartition } from '../../common/types';
 import { consumerOfThread } from '../../group/consumerId';
-import { NO_SESSION } from '../../group/ConsumerRegistry';
 import { GroupSubscriptions } from '../../group/GroupSubscriptions';
-import { decodeRegistration, type Registration } from '../../group/registration';
+import type { Registration } from '../../group/subscription';
+import { NO_SESSION } from '../../group/zookeeper/ConsumerRegistry';
+import { decodeRegistration } from '../../group/zookeeper/registration';
 import { positionIn } from '../../offsets/ZookeeperOffsetStore';
 import { internalTopics } from '../../topicFilter/topicPattern';
-import type { TopicPartition } from '../../types';
 import { GroupPaths, illegalPathCharacter } from '../../zookeeper/paths';
 import type { ClusterAccess } from '../cluster/ClusterAccess';
 import { orError, orNull } from '../cluster/orError';

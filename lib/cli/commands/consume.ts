@@ -1,5 +1,5 @@
+import type { KafkaStream } from '../../common/types';
 import type { ConnectorSettings } from '../../config/ConnectorConfig';
-import type { KafkaStream } from '../../types';
 import { ZookeeperConsumerConnector } from '../../ZookeeperConsumerConnector';
 import { EXIT, type Command, type Invocation } from '../Command';
 import { messageFormatter } from '../messageFormatter';

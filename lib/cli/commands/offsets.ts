@@ -1,6 +1,6 @@
 import { formatOffsets, loadOffsets } from '../../admin/offsetsFile';
 import type { OffsetChange, OffsetReset, OffsetsStorage, ResetOptions, ResetTarget } from '../../admin/types';
-import type { NextOffset } from '../../types';
+import type { NextOffset } from '../../common/types';
 import { EXIT, type Command, type Invocation } from '../Command';
 import { OFFSET_COLUMNS } from '../offsetColumns';
 import { required, usageError, type Values } from '../options';

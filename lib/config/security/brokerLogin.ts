@@ -1,6 +1,6 @@
-import type { DescribedLogin, SaslSettings } from '../../kafka/brokerSecurity';
-import { kerberosLogin } from '../../sasl/kerberosLogin';
-import type { SaslLogin } from '../../sasl/SaslExchange';
+import type { DescribedLogin, SaslSettings } from '../../security/connectionSecurity';
+import { kerberosLogin } from '../../security/sasl/kerberosLogin';
+import type { SaslLogin } from '../../security/sasl/SaslExchange';
 import { brokerEntry, passwordSettings, type BrokerEntry } from './jaasConfig';
 import { JAAS_FILE } from './jaasFile';
 import { kerberosCredentials, warnOfNoRenewal } from './kerberosCredentials';

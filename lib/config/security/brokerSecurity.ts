@@ -1,4 +1,4 @@
-import { PLAINTEXT, type BrokerSecurity } from '../../kafka/brokerSecurity';
+import { PLAINTEXT, type BrokerSecurity } from '../../security/connectionSecurity';
 import type { ConfigKey } from '../configTable';
 import { SASL_SETTINGS } from '../settings/saslSettings';
 import { TLS_SETTINGS } from '../settings/securitySettings';

@@ -1,5 +1,5 @@
-import type { PasswordSettings, SaslMechanism } from '../../kafka/brokerSecurity';
-import { excerpt } from '../../util/excerpt';
+import { excerpt } from '../../common/excerpt';
+import type { PasswordSettings, SaslMechanism } from '../../security/connectionSecurity';
 import { JAAS_FILE, jaasSection, type JaasKey } from './jaasFile';
 import { parseJaasEntry, type JaasEntry } from './jaasSyntax';
 import { KERBEROS_LOGIN_MODULE } from './kerberosCredentials';

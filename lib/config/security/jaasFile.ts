@@ -2,9 +2,10 @@ import { readFileSync, statSync } from 'node:fs';
 import { homedir, userInfo } from 'node:os';
 import { sep } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { ConnectorError } from '../../errors';
-import { errorCode } from '../../util/errorText';
-import { refuseText } from '../../util/parseFault';
+
+import { ConnectorError } from '../../common/errors';
+import { errorCode } from '../../common/errorText';
+import { refuseText } from '../../common/parseFault';
 import { parseJaasFile, type JaasEntry } from './jaasSyntax';
 import type { SecurityInput } from './securityInput';
 

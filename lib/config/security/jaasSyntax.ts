@@ -1,4 +1,4 @@
-import { refuseText } from '../../util/parseFault';
+import { refuseText } from '../../common/parseFault';
 
 export interface JaasEntry {
   /** Class name of the login module. */

@@ -1,6 +1,7 @@
 import type { X509Certificate } from 'node:crypto';
-import { excerpt } from '../../util/excerpt';
-import type { Identity, JavaStore, StoredKey } from '../stores/javaStore';
+
+import { excerpt } from '../../common/excerpt';
+import type { Identity, JavaStore, StoredKey } from '../../security/stores/javaStore';
 import { openStore, spellingsOf, tryPasswords } from './openStore';
 import { addFault, isForBrokers, isRefused, warnOfNoEffect, type SecurityInput } from './securityInput';
 import { addFileFault, type KeyPair, type StoreFile } from './storeFile';

@@ -1,7 +1,8 @@
 import { accessSync, constants, statSync } from 'node:fs';
 import { resolve } from 'node:path';
-import type { KerberosCredentials } from '../../sasl/kerberosLogin';
-import { errorCode } from '../../util/errorText';
+
+import { errorCode } from '../../common/errorText';
+import type { KerberosCredentials } from '../../security/sasl/kerberosLogin';
 import type { JaasKey } from './jaasFile';
 import { addFault, type SecurityInput } from './securityInput';
 

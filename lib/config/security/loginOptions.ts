@@ -1,4 +1,4 @@
-import type { SaslLogin } from '../../sasl/SaslExchange';
+import type { SaslLogin } from '../../security/sasl/SaslExchange';
 
 /** The constructor options that take part in a login. */
 export interface LoginOptions {

@@ -1,7 +1,7 @@
-import { javaTrim } from '../../util/javaString';
-import { StoreFault, WrongPassword, type JavaStore } from '../stores/javaStore';
-import { readJks } from '../stores/jks';
-import { readPkcs12 } from '../stores/pkcs12';
+import { javaTrim } from '../../common/javaString';
+import { StoreFault, WrongPassword, type JavaStore } from '../../security/stores/javaStore';
+import { readJks } from '../../security/stores/jks';
+import { readPkcs12 } from '../../security/stores/pkcs12';
 import { addFault, isRefused, type SecurityInput } from './securityInput';
 import { addFileFault, type StoreFile } from './storeFile';
 

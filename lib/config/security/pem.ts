@@ -1,5 +1,6 @@
 import { X509Certificate } from 'node:crypto';
-import { errorText } from '../../util/errorText';
+
+import { errorText } from '../../common/errorText';
 
 /** One block of a PEM text. */
 export interface PemBlock {

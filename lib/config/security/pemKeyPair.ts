@@ -1,5 +1,6 @@
 import { createPrivateKey, type KeyObject } from 'node:crypto';
-import { hiddenValue } from '../../util/shownValue';
+
+import { hiddenValue } from '../../common/shownValue';
 import type { ConfigKey } from '../configTable';
 import { certificatesOf, opensslReason, pemParts, whyNone } from './pem';
 import { addFault, isRefused, warnOfNoEffect, type SecurityInput } from './securityInput';

@@ -1,6 +1,7 @@
 import { closeSync, openSync, readSync } from 'node:fs';
 import { resolve } from 'node:path';
-import { hiddenValue } from '../../util/shownValue';
+
+import { hiddenValue } from '../../common/shownValue';
 import { looksLikePath } from '../misplacedSecrets';
 import { readProblem } from '../readProblem';
 import { isPem } from './pem';

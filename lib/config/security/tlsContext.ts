@@ -1,7 +1,8 @@
 import { createSecureContext, type SecureContextOptions, type SecureVersion } from 'node:tls';
-import type { TlsSettings } from '../../kafka/brokerSecurity';
-import { expectedText } from '../settingText';
+
+import type { TlsSettings } from '../../security/connectionSecurity';
 import { TLS_SETTINGS } from '../settings/securitySettings';
+import { expectedText } from '../settingText';
 import { keyPair } from './keyStore';
 import { opensslReason } from './pem';
 import { addFault, isForBrokers, type SecurityInput } from './securityInput';

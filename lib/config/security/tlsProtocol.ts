@@ -1,6 +1,7 @@
 import { getCiphers, type SecureVersion } from 'node:tls';
-import { excerpt } from '../../util/excerpt';
-import { refuseText } from '../../util/parseFault';
+
+import { excerpt } from '../../common/excerpt';
+import { refuseText } from '../../common/parseFault';
 
 const VERSIONS: readonly SecureVersion[] = ['TLSv1', 'TLSv1.1', 'TLSv1.2', 'TLSv1.3'];
 const EMPTY_NAME = 'a name is missing; check the commas';

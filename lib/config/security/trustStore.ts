@@ -1,4 +1,4 @@
-import { hiddenValue } from '../../util/shownValue';
+import { hiddenValue } from '../../common/shownValue';
 import { openStore } from './openStore';
 import { certificatesOf } from './pem';
 import { addFault, isRefused, warnOfNoEffect, type SecurityInput } from './securityInput';

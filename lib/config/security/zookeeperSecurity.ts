@@ -1,6 +1,6 @@
-import { kerberosLogin } from '../../sasl/kerberosLogin';
-import type { SaslLogin } from '../../sasl/SaslExchange';
-import { digestMd5Login } from '../../zookeeper/digestMd5Login';
+import { digestMd5Login } from '../../security/sasl/digestMd5Login';
+import { kerberosLogin } from '../../security/sasl/kerberosLogin';
+import type { SaslLogin } from '../../security/sasl/SaslExchange';
 import type { ZookeeperSecurity } from '../../zookeeper/sessionTypes';
 import { ZOOKEEPER_SETTINGS } from '../settings/zookeeperSettings';
 import { expectedText } from '../settingText';

@@ -1,4 +1,4 @@
-import { faultOf } from '../../util/parseFault';
+import { faultOf } from '../../common/parseFault';
 import { parseBootstrapServers } from '../bootstrapServers';
 import type { Settings } from '../settingTypes';
 

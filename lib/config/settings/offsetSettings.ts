@@ -1,4 +1,5 @@
-import { MAX_INT, type Settings } from '../settingTypes';
+import { MAX_INT } from '../../common/delay';
+import type { Settings } from '../settingTypes';
 
 /** Where reading starts, and when and where offsets are committed. */
 export const OFFSET_SETTINGS = {

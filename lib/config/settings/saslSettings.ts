@@ -1,4 +1,4 @@
-import { faultOf } from '../../util/parseFault';
+import { faultOf } from '../../common/parseFault';
 import { parseJaasEntry } from '../security/jaasSyntax';
 import type { Settings } from '../settingTypes';
 

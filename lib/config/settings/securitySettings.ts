@@ -1,4 +1,4 @@
-import { faultOf } from '../../util/parseFault';
+import { faultOf } from '../../common/parseFault';
 import { parseCipherSuites, parseTlsVersions } from '../security/tlsProtocol';
 import type { Settings } from '../settingTypes';
 

@@ -1,4 +1,4 @@
-import { faultOf } from '../../util/parseFault';
+import { faultOf } from '../../common/parseFault';
 import { parseConnectString } from '../../zookeeper/connectString';
 import type { Settings } from '../settingTypes';
 import { parseZookeeperAuth } from '../zookeeperAuth';

@@ -1,4 +1,4 @@
-import { shownValue } from '../../util/shownValue';
+import { shownValue } from '../../common/shownValue';
 import { gunzip } from './gzip';
 import { lz4Frame } from './lz4';
 import { withRightHeader } from './lz4Header';

@@ -1,4 +1,4 @@
-import { errorCode } from '../../util/errorText';
+import { errorCode } from '../../common/errorText';
 
 /** Also the code of node:zlib's error, so that one check covers both. */
 const TOO_LARGE = 'ERR_BUFFER_TOO_LARGE';

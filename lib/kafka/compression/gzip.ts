@@ -1,10 +1,10 @@
 import { gunzipSync } from 'node:zlib';
 
-const LEAST_CHUNK_BYTES = 1024;
+const MIN_CHUNK_BYTES = 1024;
 /** Node keeps the last chunk of each call for a while, so chunks as large as their sets would defeat `queued.max.bytes`. */
-const MOST_CHUNK_BYTES = 1024 * 1024;
+const MAX_CHUNK_BYTES = 1024 * 1024;
 /** The maximum compression ratio of deflate. */
-const MOST_BYTES_PER_BYTE = 1032;
+const MAX_BYTES_PER_BYTE = 1032;
 
 /**
  * gzip data ends with the decompressed size. It is only a hint, but with an output chunk of that size plus one byte, most sets are
@@ -12,7 +12,7 @@ const MOST_BYTES_PER_BYTE = 1032;
  */
 export function gunzip(compressed: Buffer, maxBytes: number): Buffer {
   const hintBytes = compressed.length >= 4 ? compressed.readUInt32LE(compressed.length - 4) + 1 : 0;
-  const believableBytes = Math.min(hintBytes, maxBytes + 1, compressed.length * MOST_BYTES_PER_BYTE);
-  const chunkSize = Math.min(Math.max(believableBytes, LEAST_CHUNK_BYTES), MOST_CHUNK_BYTES);
+  const believableBytes = Math.min(hintBytes, maxBytes + 1, compressed.length * MAX_BYTES_PER_BYTE);
+  const chunkSize = Math.min(Math.max(believableBytes, MIN_CHUNK_BYTES), MAX_CHUNK_BYTES);
   return gunzipSync(compressed, { maxOutputLength: maxBytes, chunkSize });
 }

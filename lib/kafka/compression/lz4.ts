@@ -9,20 +9,20 @@ const STORED = 0x8000_0000;
 const SIZE_BYTES = 4;
 const CHECKSUM_BYTES = 4;
 /** The maximum compression ratio: a length byte adds at most this to a match. */
-const MOST_BYTES_PER_BYTE = 255;
+const MAX_BYTES_PER_BYTE = 255;
 
 /** Decompresses one frame. Further bytes are an error; the JVM's reader would silently lose them. */
 export function lz4Frame(compressed: Buffer, maxBytes: number): Buffer {
   const header = readLz4Header(compressed);
-  const mostBytes = mostBytesOf(compressed, header);
+  const boundBytes = boundOf(compressed, header);
   const { contentBytes } = header;
   if (contentBytes !== null) {
-    if (contentBytes > mostBytes) {
+    if (contentBytes > boundBytes) {
       throw new DamagedError(`an lz4 frame of ${compressed.length} bytes claims to hold ${contentBytes}`, 0);
     }
     if (contentBytes > maxBytes) throw new TooLargeError(maxBytes);
   }
-  const output = outputFor(Math.min(contentBytes ?? mostBytes, maxBytes));
+  const output = outputFor(Math.min(contentBytes ?? boundBytes, maxBytes));
   const sizeBytes = decodeBlocks(compressed, header, output, maxBytes);
   if (contentBytes !== null && contentBytes !== sizeBytes) {
     throw new DamagedError(`an lz4 frame contains ${sizeBytes} bytes instead of ${contentBytes}`, 0);
@@ -37,10 +37,10 @@ export function lz4Frame(compressed: Buffer, maxBytes: number): Buffer {
 }
 
 /** Checks the sizes of all blocks. Returns their maximum decompressed size. */
-function mostBytesOf(compressed: Buffer, header: Lz4Header): number {
+function boundOf(compressed: Buffer, header: Lz4Header): number {
   const { endAt, maxBlockBytes, blockChecksums, contentChecksum } = header;
   const checksumBytes = blockChecksums ? CHECKSUM_BYTES : 0;
-  let mostBytes = 0;
+  let boundBytes = 0;
   let at = endAt;
   for (;;) {
     if (compressed.length - at < SIZE_BYTES)
@@ -57,7 +57,7 @@ function mostBytesOf(compressed: Buffer, header: Lz4Header): number {
     const nextAt = at + SIZE_BYTES + blockBytes + checksumBytes;
     if (nextAt > compressed.length)
       throw new DamagedError('an lz4 frame ends in the middle of the block', at);
-    mostBytes += size >= STORED ? blockBytes : Math.min(blockBytes * MOST_BYTES_PER_BYTE, maxBlockBytes);
+    boundBytes += size >= STORED ? blockBytes : Math.min(blockBytes * MAX_BYTES_PER_BYTE, maxBlockBytes);
     at = nextAt;
   }
   at += SIZE_BYTES + (contentChecksum ? CHECKSUM_BYTES : 0);
@@ -66,7 +66,7 @@ function mostBytesOf(compressed: Buffer, header: Lz4Header): number {
   if (at < compressed.length) {
     throw new DamagedError(`${compressed.length - at} extra bytes follow the lz4 frame`, at);
   }
-  return mostBytes;
+  return boundBytes;
 }
 
 /** Decompresses the blocks and returns their total size. */
@@ -83,17 +83,17 @@ function decodeBlocks(compressed: Buffer, header: Lz4Header, output: Buffer, max
       throw new DamagedError('an lz4 block with a wrong checksum', sizeAt);
     }
     const room = Math.min(output.length, maxBytes) - out;
-    const mostBytes = Math.min(room, header.maxBlockBytes);
+    const boundBytes = Math.min(room, header.maxBlockBytes);
     if (size >= STORED) {
       if (end - at > room) throw outOfRoom(header, maxBytes, sizeAt);
       compressed.copy(output, out, at, end);
       out += end - at;
     } else {
       const windowStart = header.linkedBlocks ? 0 : out;
-      const outEnd = decodeLz4Block(compressed, at, end, output, out, out + mostBytes, windowStart);
+      const outEnd = decodeLz4Block(compressed, at, end, output, out, out + boundBytes, windowStart);
       if (outEnd < 0) {
-        if (mostBytes < header.maxBlockBytes) throw outOfRoom(header, maxBytes, sizeAt);
-        throw new DamagedError(`an lz4 block decompresses to more than ${mostBytes} bytes`, sizeAt);
+        if (boundBytes < header.maxBlockBytes) throw outOfRoom(header, maxBytes, sizeAt);
+        throw new DamagedError(`an lz4 block decompresses to more than ${boundBytes} bytes`, sizeAt);
       }
       out = outEnd;
     }

@@ -1,7 +1,7 @@
 import { copyLiterals, copyMatch } from './copies';
 import { DamagedError } from './damage';
 
-const LEAST_MATCH_BYTES = 4;
+const MIN_MATCH_BYTES = 4;
 const RUN_MASK = 15;
 
 /* Positions are compared with the ends before bytes are read or written. */
@@ -50,8 +50,8 @@ export function decodeLz4Block(
     if (distance === 0 || distance > out - windowStart) {
       throw new DamagedError('an lz4 match starts before its window', at - 2);
     }
-    length = (token & RUN_MASK) + LEAST_MATCH_BYTES;
-    if (length === RUN_MASK + LEAST_MATCH_BYTES) {
+    length = (token & RUN_MASK) + MIN_MATCH_BYTES;
+    if (length === RUN_MASK + MIN_MATCH_BYTES) {
       let byte: number;
       do {
         if (at === end) throw new DamagedError('an lz4 block ends inside a length', tokenAt);

@@ -18,7 +18,7 @@ const FLAGS_AT = 4;
 const BLOCK_SIZE_AT = 5;
 const CONTENT_SIZE_AT = 6;
 const CONTENT_SIZE_BYTES = 8;
-const LEAST_HEADER_BYTES = 7;
+const MIN_HEADER_BYTES = 7;
 
 const VERSION_BITS = 0xc0;
 const VERSION_1 = 0x40;
@@ -68,7 +68,7 @@ export function withRightHeader(frame: Buffer, magic: number): Buffer {
 }
 
 function checksumPlace(frame: Buffer): number {
-  if (frame.length < LEAST_HEADER_BYTES)
+  if (frame.length < MIN_HEADER_BYTES)
     throw new DamagedError('an lz4 frame ends inside its header', frame.length);
   if (frame.readUInt32LE(0) !== MAGIC) throw new DamagedError('not the magic number of an lz4 frame', 0);
   const flags = frame.readUInt8(FLAGS_AT);

@@ -5,8 +5,8 @@ const SCRATCH_BYTES = 256 * 1024;
 let scratch: Buffer | null = null;
 
 /** A buffer for up to `maxBytes` bytes. It is valid until the next call. */
-export function outputFor(mostBytes: number): Buffer {
-  if (mostBytes > SCRATCH_BYTES) return Buffer.allocUnsafeSlow(mostBytes);
+export function outputFor(maxBytes: number): Buffer {
+  if (maxBytes > SCRATCH_BYTES) return Buffer.allocUnsafeSlow(maxBytes);
   scratch ??= Buffer.allocUnsafeSlow(SCRATCH_BYTES);
   return scratch;
 }

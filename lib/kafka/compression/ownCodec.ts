@@ -1,6 +1,7 @@
 import { isUint8Array } from 'node:util/types';
-import { shownValue } from '../../util/shownValue';
-import { errorText } from '../../util/errorText';
+
+import { errorText } from '../../common/errorText';
+import { shownValue } from '../../common/shownValue';
 import type { CodecName, Decompressor, Inflate } from './codecs';
 import { isTooLarge, TooLargeError } from './damage';
 

@@ -2,8 +2,8 @@ import { copyLiterals, copyMatch } from './copies';
 import { DamagedError, TooLargeError } from './damage';
 
 /** The maximum compression ratio: a copy of 64 bytes takes 3 bytes. */
-const MOST_BYTES_PER_BYTE = 22;
-const MOST_LENGTH_BYTES = 5;
+const MAX_BYTES_PER_BYTE = 22;
+const MAX_LENGTH_BYTES = 5;
 
 /** Decompresses one raw block. */
 export function snappyBlock(compressed: Buffer, maxBytes: number): Buffer {
@@ -26,10 +26,10 @@ export function snappyBlockSize(input: Buffer, start: number, end: number): numb
     const byte = input[at++]!;
     size += (byte & 0x7f) * factor;
     if (byte < 0x80) break;
-    if (at - start === MOST_LENGTH_BYTES)
+    if (at - start === MAX_LENGTH_BYTES)
       throw new DamagedError('the size of a snappy block has too many bytes', at);
   }
-  if (size > (end - at) * MOST_BYTES_PER_BYTE) {
+  if (size > (end - at) * MAX_BYTES_PER_BYTE) {
     throw new DamagedError(`a snappy block of ${end - start} bytes claims to hold ${size}`, start);
   }
   return size;

@@ -1,4 +1,5 @@
 import * as zlib from 'node:zlib';
+
 import { DamagedError, TooLargeError } from './damage';
 import { finishedOutput, outputFor } from './outputBuffer';
 import { decodeZstdFrame } from './zstdDecoder';
@@ -9,8 +10,8 @@ type NativeZstd = (bytes: Buffer, options: { maxOutputLength: number; chunkSize:
 /** Missing before Node 22.15 and in the types of Node 20. */
 const native = (zlib as { readonly zstdDecompressSync?: NativeZstd }).zstdDecompressSync;
 
-const LEAST_CHUNK_BYTES = 1024;
-const MOST_CHUNK_BYTES = 1024 * 1024;
+const MIN_CHUNK_BYTES = 1024;
+const MAX_CHUNK_BYTES = 1024 * 1024;
 
 /**
  * Decompresses all frames of a set. Node's zstd ignores truncated frames and stops after the first one, so it gets one complete
@@ -21,7 +22,7 @@ export const zstd = native === undefined ? zstdByScript : zstdByNode(native);
 /** Exported for its spec. Always used before Node 22.15. */
 export function zstdByScript(compressed: Buffer, maxBytes: number): Buffer {
   const frames = zstdFramesOf(compressed);
-  const output = outputFor(mostBytesOf(frames, maxBytes));
+  const output = outputFor(boundOf(frames, maxBytes));
   const to = Math.min(output.length, maxBytes);
   let out = 0;
   for (const frame of frames) {
@@ -37,13 +38,13 @@ export function zstdByScript(compressed: Buffer, maxBytes: number): Buffer {
 export function zstdByNode(decompress: NativeZstd): (compressed: Buffer, maxBytes: number) => Buffer {
   return (compressed, maxBytes) => {
     const frames = zstdFramesOf(compressed);
-    mostBytesOf(frames, maxBytes);
+    boundOf(frames, maxBytes);
     const parts: Buffer[] = [];
     let out = 0;
     for (const frame of frames) {
       // With one spare byte in the chunk, zlib sees the end without a second chunk.
-      const mostBytes = Math.min(frame.mostBytes, maxBytes) + 1;
-      const chunkSize = Math.min(Math.max(mostBytes, LEAST_CHUNK_BYTES), MOST_CHUNK_BYTES);
+      const boundBytes = Math.min(frame.boundBytes, maxBytes) + 1;
+      const chunkSize = Math.min(Math.max(boundBytes, MIN_CHUNK_BYTES), MAX_CHUNK_BYTES);
       const maxOutputLength = Math.max(maxBytes - out, 1);
       const part = decompress(compressed.subarray(frame.start, frame.end), { maxOutputLength, chunkSize });
       assertContentSize(frame, part.length);
@@ -57,15 +58,15 @@ export function zstdByNode(decompress: NativeZstd): (compressed: Buffer, maxByte
 }
 
 /** The maximum size to expect. Compares the limit with sizes stated in headers. */
-function mostBytesOf(frames: readonly ZstdFrame[], maxBytes: number): number {
+function boundOf(frames: readonly ZstdFrame[], maxBytes: number): number {
   let certainBytes = 0;
-  let mostBytes = 0;
+  let boundBytes = 0;
   for (const frame of frames) {
     certainBytes += frame.contentBytes ?? 0;
-    mostBytes += frame.mostBytes;
+    boundBytes += frame.boundBytes;
   }
   if (certainBytes > maxBytes) throw new TooLargeError(maxBytes);
-  return Math.min(mostBytes, maxBytes);
+  return Math.min(boundBytes, maxBytes);
 }
 
 function assertContentSize({ contentBytes, start }: ZstdFrame, sizeBytes: number): void {

@@ -11,7 +11,7 @@ export interface ZstdFrame {
   /** Maximum decompressed size of a block. */
   readonly maxBlockBytes: number;
   /** Maximum decompressed size of the frame. */
-  readonly mostBytes: number;
+  readonly boundBytes: number;
 }
 
 export const BLOCK_HEADER_BYTES = 3;
@@ -84,10 +84,10 @@ function frameAt(bytes: Buffer, start: number): ZstdFrame {
   const walked = walkBlocks(bytes, start, blocksAt, maxBlockBytes);
   const end = walked.end + checksumBytes;
   if (end > bytes.length) throw endsEarly(start);
-  if (contentBytes !== null && contentBytes > walked.mostBytes) {
+  if (contentBytes !== null && contentBytes > walked.boundBytes) {
     throw new DamagedError(`a zstd frame of ${end - start} bytes claims to hold ${contentBytes}`, sizeAt);
   }
-  return { start, end, blocksAt, contentBytes, maxBlockBytes, mostBytes: contentBytes ?? walked.mostBytes };
+  return { start, end, blocksAt, contentBytes, maxBlockBytes, boundBytes: contentBytes ?? walked.boundBytes };
 }
 
 function walkBlocks(
@@ -95,9 +95,9 @@ function walkBlocks(
   start: number,
   blocksAt: number,
   maxBlockBytes: number,
-): { end: number; mostBytes: number } {
+): { end: number; boundBytes: number } {
   let at = blocksAt;
-  let mostBytes = 0;
+  let boundBytes = 0;
   for (let last = false; !last;) {
     if (bytes.length - at < BLOCK_HEADER_BYTES) throw endsEarly(start);
     const header = bytes.readUIntLE(at, BLOCK_HEADER_BYTES);
@@ -107,12 +107,12 @@ function walkBlocks(
     if (size > maxBlockBytes) {
       throw new DamagedError(`a zstd block of ${size} bytes exceeds the maximum of ${maxBlockBytes}`, at);
     }
-    mostBytes += kind === STORED_BLOCK || kind === ONE_BYTE_BLOCK ? size : maxBlockBytes;
+    boundBytes += kind === STORED_BLOCK || kind === ONE_BYTE_BLOCK ? size : maxBlockBytes;
     at += BLOCK_HEADER_BYTES + (kind === ONE_BYTE_BLOCK ? 1 : size);
     if (at > bytes.length) throw endsEarly(start);
     last = (header & 1) === 1;
   }
-  return { end: at, mostBytes };
+  return { end: at, boundBytes };
 }
 
 /** A size field of two bytes starts at 256. */

@@ -7,8 +7,8 @@ export interface FseTable {
   readonly entries: Uint32Array;
 }
 
-const MOST_SYMBOLS = 256;
-const LEAST_LOG = 5;
+const MAX_SYMBOLS = 256;
+const MIN_LOG = 5;
 
 /* All positions and symbols are range-checked before use. */
 /* eslint-disable @typescript-eslint/no-non-null-assertion */
@@ -29,9 +29,9 @@ export function readFseTable(
   maxLog: number,
   maxSymbol: number,
 ): FseTable {
-  const counts = new Int16Array(MOST_SYMBOLS);
+  const counts = new Int16Array(MAX_SYMBOLS);
   let bitAt = start * 8 + 4;
-  const log = (byteAt(input, start, end) & 0x0f) + LEAST_LOG;
+  const log = (byteAt(input, start, end) & 0x0f) + MIN_LOG;
   if (log > maxLog) throw new DamagedError('a zstd table is too large', start);
   // This always stops at the end of the input, because the bits after it are 0, which means a rare symbol (-1).
   let remaining = 1 << log;
@@ -68,7 +68,7 @@ export function readFseTable(
 export function fseTable(counts: ArrayLike<number>, log: number): FseTable {
   const size = 1 << log;
   const entries = new Uint32Array(size);
-  const next = new Uint16Array(MOST_SYMBOLS);
+  const next = new Uint16Array(MAX_SYMBOLS);
   let high = size;
   for (let symbol = 0; symbol < counts.length; symbol++) {
     const count = counts[symbol]!;

@@ -8,9 +8,9 @@ export interface HuffmanTable {
   readonly entries: Uint16Array;
 }
 
-const MOST_BITS = 11;
-const MOST_WEIGHTS = 255;
-const MOST_WEIGHTS_LOG = 6;
+const MAX_BITS = 11;
+const MAX_WEIGHTS = 255;
+const MAX_WEIGHTS_LOG = 6;
 /** A header byte from this value on is the number of 4-bit weights; below, it is the size of the compressed weights. */
 const PLAIN_WEIGHTS = 128;
 
@@ -28,7 +28,7 @@ export function endOfHuffmanTable(): number {
 /** Reads a table description in `input[start..end)`. */
 export function readHuffmanTable(input: Buffer, view: DataView, start: number, end: number): HuffmanTable {
   if (start >= end) throw new DamagedError('a zstd block ends before its Huffman table', start);
-  const weights = new Uint8Array(MOST_WEIGHTS + 1);
+  const weights = new Uint8Array(MAX_WEIGHTS + 1);
   const header = input[start]!;
   const plainWeights = header - PLAIN_WEIGHTS + 1;
   const sizeBytes = plainWeights > 0 ? (plainWeights + 1) >>> 1 : header;
@@ -49,19 +49,19 @@ export function readHuffmanTable(input: Buffer, view: DataView, start: number, e
 
 /** Decompresses the weights. There are as many as the bits encode. */
 function readWeights(input: Buffer, view: DataView, start: number, end: number, weights: Uint8Array): number {
-  const { log, entries } = readFseTable(input, start, end, MOST_WEIGHTS_LOG, MOST_BITS + 1);
+  const { log, entries } = readFseTable(input, start, end, MAX_WEIGHTS_LOG, MAX_BITS + 1);
   const base = endOfFseTable();
   let bitsLeft = bitsBelowMark(input, base, end) - 2 * log;
   if (bitsLeft < 0) throw new DamagedError('a zstd Huffman table ends too early', end);
   let state = bitsBelow(view, base, bitsLeft + log, log);
   let other = bitsBelow(view, base, bitsLeft, log);
-  for (let count = 0; count < MOST_WEIGHTS;) {
+  for (let count = 0; count < MAX_WEIGHTS;) {
     const entry = entries[state]!;
     weights[count++] = entry & 0xff;
     const bits = (entry >>> 8) & 0xff;
     bitsLeft -= bits;
     if (bitsLeft < 0) {
-      if (count === MOST_WEIGHTS) break;
+      if (count === MAX_WEIGHTS) break;
       weights[count++] = entries[other]! & 0xff;
       return count;
     }
@@ -75,13 +75,13 @@ function readWeights(input: Buffer, view: DataView, start: number, end: number, 
 function huffmanTable(weights: Uint8Array, count: number, start: number): HuffmanTable {
   let sum = 0;
   for (let index = 0; index < count; index++) {
-    if (weights[index]! > MOST_BITS)
+    if (weights[index]! > MAX_BITS)
       throw new DamagedError('a zstd Huffman table has codes that are too long', start);
     sum += (1 << weights[index]!) >>> 1;
   }
   const log = 32 - Math.clz32(sum);
   const left = (1 << log) - sum;
-  if (sum === 0 || log > MOST_BITS || (left & (left - 1)) !== 0) {
+  if (sum === 0 || log > MAX_BITS || (left & (left - 1)) !== 0) {
     throw new DamagedError('a zstd Huffman table has an invalid set of codes', start);
   }
   weights[count] = 32 - Math.clz32(left);
@@ -113,7 +113,7 @@ export function decodeHuffmanStream(
   let bitsLeft = bitsBelowMark(input, start, end);
   let out = from;
   // A word always contains at least 25 more bits, enough for two codes.
-  for (const last = to - 2; out <= last && bitsLeft >= 2 * MOST_BITS; out += 2) {
+  for (const last = to - 2; out <= last && bitsLeft >= 2 * MAX_BITS; out += 2) {
     const wordEnd = (bitsLeft + 7) >>> 3;
     const word = view.getUint32(start + wordEnd - 4, true);
     const shift = bitsLeft - wordEnd * 8 + 32 - log;

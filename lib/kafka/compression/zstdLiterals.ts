@@ -1,7 +1,7 @@
 import { DamagedError } from './damage';
 import { decodeHuffmanStream, endOfHuffmanTable, type HuffmanTable, readHuffmanTable } from './zstdHuffman';
 
-const MOST_LITERALS = 128 * 1024;
+const MAX_LITERALS = 128 * 1024;
 /** Extra bytes, because whole words are read at the end. */
 const ROOM_FOR_WORDS = 16;
 const STORED = 0;
@@ -103,7 +103,7 @@ export class ZstdLiterals {
 
   /** A buffer for literals that must be decoded. */
   #own(size: number): Buffer {
-    scratch ??= Buffer.allocUnsafeSlow(MOST_LITERALS + ROOM_FOR_WORDS);
+    scratch ??= Buffer.allocUnsafeSlow(MAX_LITERALS + ROOM_FOR_WORDS);
     this.bytes = scratch;
     this.start = 0;
     this.end = size;

@@ -15,7 +15,7 @@ import { bitsBelowMark } from './zstdHuffman';
 import type { ZstdLiterals } from './zstdLiterals';
 
 /** Larger codes stand for distances beyond the maximum window; their bits may not fit in one word. */
-const MOST_OFFSET_CODE = 27;
+const MAX_OFFSET_CODE = 27;
 
 const PREDEFINED = 0;
 const ONE_SYMBOL = 1;
@@ -108,7 +108,7 @@ export class ZstdSequences {
       const offsetCode = offsetEntry & 0xff;
       const literalCode = literalEntry & 0xff;
       const matchCode = matchEntry & 0xff;
-      if (offsetCode > MOST_OFFSET_CODE) throw fromOutside(base);
+      if (offsetCode > MAX_OFFSET_CODE) throw fromOutside(base);
       const matchBits = MATCH_LENGTH_BITS[matchCode]!;
       const literalBits = LITERAL_LENGTH_BITS[literalCode]!;
       let offset = 1 << offsetCode;
@@ -212,7 +212,7 @@ export class ZstdSequences {
       case PREDEFINED:
         return predefined;
       case ONE_SYMBOL: {
-        const symbol = at < end ? this.#input[this.#at++]! : MOST_OFFSET_CODE * 10;
+        const symbol = at < end ? this.#input[this.#at++]! : MAX_OFFSET_CODE * 10;
         if (symbol > maxSymbol) throw new DamagedError('a zstd block with an unknown code', at);
         return fseTableOfOne(symbol);
       }

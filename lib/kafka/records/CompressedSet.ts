@@ -1,4 +1,4 @@
-import { errorText } from '../../util/errorText';
+import { errorText } from '../../common/errorText';
 import { InflatedSet } from './InflatedSet';
 import type { Inflating } from './inflateSet';
 import { innerOffsetBase } from './innerSet';

@@ -1,7 +1,7 @@
 import { inflateSet, type Inflating, type SetHeader } from './inflateSet';
 
 /** A set is cut into at most this many parts, because each part costs as much time as the whole set. */
-const MOST_PARTS = 16;
+const MAX_PARTS = 16;
 /** A larger part would not save enough to be worth a copy. */
 const LARGEST_PART = 7 / 8;
 
@@ -59,7 +59,7 @@ export class InflatedSet {
     const { memory } = this.#inflating;
     if (memory === undefined) return 0;
     const setBytes = this.bytes.length;
-    const partEnd = end + Math.ceil(Math.max(memory.allowedBytes(), setBytes / MOST_PARTS));
+    const partEnd = end + Math.ceil(Math.max(memory.allowedBytes(), setBytes / MAX_PARTS));
     if (partEnd - at < setBytes * LARGEST_PART) {
       this.bytes = Buffer.from(this.bytes.subarray(at, partEnd));
       this.#start = at;

@@ -1,4 +1,4 @@
-import { ConnectorError } from '../../errors';
+import { ConnectorError } from '../../common/errors';
 import { builtInCodecs, type Codecs } from '../compression/codecs';
 import { AbortedTransactions, type AbortedTransaction } from './AbortedTransactions';
 import { checkedLastOffset } from './checkRecordBatch';
@@ -17,7 +17,7 @@ import {
   ATTRIBUTES_AT,
   CODEC_BITS,
   ENTRY_HEADER_BYTES,
-  LEAST_MESSAGE_BYTES,
+  MIN_MESSAGE_BYTES,
   MAGIC_AT,
   MAX_OFFSET,
   readInt64,
@@ -160,7 +160,7 @@ export class MessageCursor implements MessageFields {
       const leftBytes = view.byteLength - at - ENTRY_HEADER_BYTES;
       if (leftBytes < 0) return false;
       const sizeBytes = view.getInt32(at + SIZE_AT);
-      if (sizeBytes < LEAST_MESSAGE_BYTES)
+      if (sizeBytes < MIN_MESSAGE_BYTES)
         throw this.#unbelievable(`an entry has an impossible size of ${sizeBytes} bytes`);
       if (sizeBytes > leftBytes) return false;
       const offset = readInt64(view, at);

@@ -1,4 +1,4 @@
-import type { ConnectorErrorCode } from '../../errors';
+import type { ConnectorErrorCode } from '../../common/errors';
 
 /** Why messages cannot be read. The cursor adds the topic and partition. */
 export class MessageFault extends Error {

@@ -12,11 +12,11 @@ export interface RecordBase {
 }
 
 /** One byte each for the key length and the value length. */
-const LEAST_HEADER_BYTES = 2;
+const MIN_HEADER_BYTES = 2;
 const SEVEN_BITS = 0x7f;
 const MORE_BIT = 0x80;
 /** A 32-bit varint has at most 5 bytes, a 64-bit one 10. The last byte holds only the remaining bits. */
-const MOST_BYTES_32 = 5;
+const MAX_BYTES_32 = 5;
 const LAST_SHIFT_32 = 28;
 const LAST_BITS_32 = 0x0f;
 const LAST_POWER_64 = 63;
@@ -65,7 +65,7 @@ export class RecordReader implements MessageRun {
   next(into: MessageFields, from: number): boolean {
     const { set } = this;
     while (this.#left > 0) {
-      if (set?.lacks(this.#at + MOST_BYTES_32)) this.#follow(set, set.restore());
+      if (set?.lacks(this.#at + MAX_BYTES_32)) this.#follow(set, set.restore());
       const lengthBytes = this.#varint(this.#end);
       if (set?.lacks(this.#at + lengthBytes)) this.#follow(set, set.restore());
       const end = this.#at + lengthBytes;
@@ -133,7 +133,7 @@ export class RecordReader implements MessageRun {
   #headers(end: number): readonly MessageHeader[] {
     const count = this.#varint(end);
     if (count === 0) return NO_HEADERS;
-    if (count < 0 || count * LEAST_HEADER_BYTES > end - this.#at) {
+    if (count < 0 || count * MIN_HEADER_BYTES > end - this.#at) {
       throw this.#brokenRecord(`it claims ${count} headers, but ${end - this.#at} bytes are left`);
     }
     const headers: MessageHeader[] = [];

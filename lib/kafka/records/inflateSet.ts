@@ -1,6 +1,6 @@
+import { errorText } from '../../common/errorText';
 import { codecName, inflaterOf, isTooLarge, type Codecs } from '../compression/codecs';
 import { OwnCodecError } from '../compression/ownCodec';
-import { errorText } from '../../util/errorText';
 import { MessageFault } from './MessageFault';
 
 /** The memory for the set that one cursor is reading. */

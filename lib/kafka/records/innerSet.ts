@@ -1,4 +1,4 @@
-import { ENTRY_HEADER_BYTES, LEAST_MESSAGE_BYTES, MAX_OFFSET, readInt64, SIZE_AT } from './messageFormat';
+import { ENTRY_HEADER_BYTES, MIN_MESSAGE_BYTES, MAX_OFFSET, readInt64, SIZE_AT } from './messageFormat';
 
 /** Thrown for a compressed set with malformed contents. The cursor adds topic, partition and offset. */
 export class InnerSetError extends Error {
@@ -32,7 +32,7 @@ function lastOffsetInside(view: DataView): number {
   while (at < length) {
     const leftBytes = length - at - ENTRY_HEADER_BYTES;
     const sizeBytes = leftBytes >= 0 ? view.getInt32(at + SIZE_AT) : 0;
-    if (sizeBytes < LEAST_MESSAGE_BYTES || sizeBytes > leftBytes) {
+    if (sizeBytes < MIN_MESSAGE_BYTES || sizeBytes > leftBytes) {
       throw new InnerSetError(`its contents are malformed at byte ${at} of ${length}`);
     }
     const offset = readInt64(view, at);

@@ -8,7 +8,7 @@ export const MAGIC_AT = 16;
 /** The magic number of format 2. */
 export const RECORD_BATCH = 2;
 /** CRC, magic, attributes, key length and value length: a message of format 0 with null key and value. */
-export const LEAST_MESSAGE_BYTES = 14;
+export const MIN_MESSAGE_BYTES = 14;
 
 /** Attributes of formats 0 and 1 are one byte. */
 export const ATTRIBUTES_AT = 17;

@@ -1,7 +1,7 @@
 import { hasRightChecksum, offsetBehind } from './checkRecordBatch';
 import {
   ENTRY_HEADER_BYTES,
-  LEAST_MESSAGE_BYTES,
+  MIN_MESSAGE_BYTES,
   MAX_OFFSET,
   readInt64,
   MAGIC_AT,
@@ -50,7 +50,7 @@ export function scanMessageSet(records: Buffer, highWatermark = Infinity): Messa
   while (length - at >= ENTRY_HEADER_BYTES) {
     const sizeBytes = view.getInt32(at + SIZE_AT);
     const entryBytes = ENTRY_HEADER_BYTES + sizeBytes;
-    if (sizeBytes < LEAST_MESSAGE_BYTES) {
+    if (sizeBytes < MIN_MESSAGE_BYTES) {
       damaged = true;
       break;
     }

@@ -20,11 +20,11 @@ export const TRANSACTIONAL_BIT = 0x10;
 export const CONTROL_BIT = 0x20;
 
 /** The size field of a batch without records. */
-const LEAST_SIZE_BYTES = RECORDS_AT - ENTRY_HEADER_BYTES;
+const MIN_SIZE_BYTES = RECORDS_AT - ENTRY_HEADER_BYTES;
 
 /** Last offset of the record batch in the complete entry at `at`, or -1 if its header is malformed. */
 export function lastOffsetOfBatch(view: DataView, at: number): number {
-  if (view.getInt32(at + SIZE_AT) < LEAST_SIZE_BYTES) return -1;
+  if (view.getInt32(at + SIZE_AT) < MIN_SIZE_BYTES) return -1;
   const delta = view.getInt32(at + LAST_OFFSET_DELTA_AT);
   const lastOffset = readInt64(view, at) + delta;
   return delta < 0 || lastOffset > MAX_OFFSET ? -1 : lastOffset;

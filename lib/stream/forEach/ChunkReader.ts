@@ -1,5 +1,5 @@
-import type { ConnectorError } from '../../errors';
-import type { Message } from '../../types';
+import type { ConnectorError } from '../../common/errors';
+import type { Message } from '../../common/types';
 import { advanceBeforeEnd, type Chunk, type MessageChunk } from '../BlockingQueue';
 import { MessageDecoder } from '../decoders';
 import type { PartitionTopicInfo } from '../PartitionTopicInfo';
@@ -7,14 +7,14 @@ import { ReplayCursor } from '../ReplayCursor';
 import type { Schedule } from './plans';
 
 /** One is read while the next one is fetched. */
-const MOST_CHUNKS = 2;
+const MAX_CHUNKS = 2;
 /** Tasks keep the original bytes, for retries and `onFailure`. */
 const RAW = new MessageDecoder<Buffer, Buffer>({});
 
-/** Reads the chunks of one partition in one epoch. */
+/** Reads the chunks of one partition in one revision. */
 export class ChunkReader {
   readonly info: PartitionTopicInfo;
-  readonly epoch: number;
+  readonly revision: number;
   /** The position after everything that was read; null if nothing was. */
   nextOffset: number | null = null;
   /** Oldest first. */
@@ -22,11 +22,11 @@ export class ChunkReader {
 
   constructor(info: PartitionTopicInfo) {
     this.info = info;
-    this.epoch = info.epoch;
+    this.revision = info.revision;
   }
 
   get hasSpace(): boolean {
-    return this.#chunks.length < MOST_CHUNKS;
+    return this.#chunks.length < MAX_CHUNKS;
   }
 
   add(chunk: Chunk): void {
@@ -68,10 +68,16 @@ export class ChunkReader {
 
   /** Returns these messages, and everything that was not read, to the front of the stream's queue. */
   putBack(unfinished: readonly Message[]): void {
-    const { info, epoch, nextOffset } = this;
+    const { info, revision, nextOffset } = this;
     for (const chunk of this.#chunks.splice(0).reverse()) info.queue.putBack(chunk);
     if (nextOffset === null || unfinished.length === 0) return;
-    info.queue.putBack({ kind: 'messages', info, epoch, cursor: new ReplayCursor(unfinished), nextOffset });
+    info.queue.putBack({
+      kind: 'messages',
+      info,
+      revision,
+      cursor: new ReplayCursor(unfinished),
+      nextOffset,
+    });
   }
 
   #readFrom(chunk: MessageChunk, { maxMessages, concurrency }: Schedule): Message[] | undefined {
@@ -99,7 +105,7 @@ export class ChunkReader {
       this.#chunks[0] = {
         kind: 'failure',
         info: this.info,
-        epoch: this.epoch,
+        revision: this.revision,
         error: error as ConnectorError,
       };
       return messages;

@@ -1,10 +1,11 @@
-import { ConnectorError } from '../../errors';
-import type { Logger } from '../../logger';
-import type { Message } from '../../types';
+import { ConnectorError } from '../../common/errors';
+import type { Lease } from '../../common/lease';
+import type { Logger } from '../../common/logger';
+import { keyOf, shortList } from '../../common/partitionNames';
+import type { Message } from '../../common/types';
 import type { BlockingQueue } from '../BlockingQueue';
-import type { Lease } from '../Delivery';
 import type { EventLoopTurn } from '../EventLoopTurn';
-import { ALL, keyOf, shortList, type PartitionTopicInfo, type Selection } from '../PartitionTopicInfo';
+import { ALL, type PartitionTopicInfo, type Selection } from '../PartitionTopicInfo';
 import { PartitionWork } from './PartitionWork';
 import type { Plan } from './plans';
 import { runTask, type Outcome, type TaskOwner } from './runTask';
@@ -27,7 +28,7 @@ export interface ForEachSource {
     readonly lease: Lease;
     readonly isStopped: boolean;
     readonly paused: boolean;
-    readonly onProved: () => void;
+    readonly onValid: () => void;
   };
   /** `consumer.timeout.ms`; negative: wait forever. */
   readonly timeoutMs: number;
@@ -78,9 +79,9 @@ export class ForEachLoop<Item, Raw> implements TaskOwner {
   /** How many of the running tasks have lost their partitions. The loop does not wait for them. */
   #abortedCount = 0;
   /** Whether anything has happened other than the end of a task. */
-  #hasNews = true;
+  #hasNewChunks = true;
   /** What the monotonic clock said about the lease at the last news, which includes each turn of the event loop. */
-  #wasProved = false;
+  #wasValid = false;
   /** Whether the event loop must turn before the next task starts. */
   #waitsForTurn = false;
   /** Whether it has just turned. One task starts then, even if other streams have already used up the time. */
@@ -113,9 +114,9 @@ export class ForEachLoop<Item, Raw> implements TaskOwner {
     });
   }
 
-  get isProved(): boolean {
+  get isValid(): boolean {
     const { lease } = this.#source.delivery;
-    return lease.isProved && Date.now() < lease.endsAtMs;
+    return lease.isValid && Date.now() < lease.endsAtMs;
   }
 
   /** Tasks start only here, never inside a call from the application, a fetcher or a rebalance. */
@@ -130,9 +131,9 @@ export class ForEachLoop<Item, Raw> implements TaskOwner {
     try {
       await Promise.resolve();
       for (;;) {
-        if (this.#hasNews) this.#takeNews();
+        if (this.#hasNewChunks) this.#drainQueue();
         this.#startTasks();
-        if (this.#hasNews) continue;
+        if (this.#hasNewChunks) continue;
         if (this.#drain !== null && this.#isDrained(this.#drain.which)) this.#drain.resolve();
         if (this.#isOver()) break;
         await new Promise(this.#sleep);
@@ -149,7 +150,7 @@ export class ForEachLoop<Item, Raw> implements TaskOwner {
 
   /** Called for a new chunk, a seek, a resumed partition, or a new proof of the session. */
   wake(): void {
-    this.#hasNews = true;
+    this.#hasNewChunks = true;
     this.#continue();
   }
 
@@ -221,10 +222,10 @@ export class ForEachLoop<Item, Raw> implements TaskOwner {
     this.#continue();
   }
 
-  #takeNews(): void {
+  #drainQueue(): void {
     const { queue, delivery } = this.#source;
-    this.#hasNews = false;
-    this.#wasProved = delivery.lease.isProved;
+    this.#hasNewChunks = false;
+    this.#wasValid = delivery.lease.isValid;
     while (!delivery.isStopped) {
       const chunk = queue.take();
       if (chunk === undefined) break;
@@ -267,8 +268,8 @@ export class ForEachLoop<Item, Raw> implements TaskOwner {
     if (this.#state === 'ending' || this.#state === 'closed' || delivery.paused || this.#waitsForTurn)
       return false;
     const nowMs = Date.now();
-    if (!this.#wasProved || nowMs >= delivery.lease.endsAtMs) {
-      delivery.lease.whenProved(delivery.onProved);
+    if (!this.#wasValid || nowMs >= delivery.lease.endsAtMs) {
+      delivery.lease.whenValid(delivery.onValid);
       return false;
     }
     if (!this.#hasTurn && turn.isDue(nowMs)) {

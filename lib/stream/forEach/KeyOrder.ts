@@ -2,7 +2,7 @@ import { detach } from '../../kafka/records/MessageFields';
 import { takeBelow, type Task } from './Task';
 
 /** A partition is not read further while this many bytes wait for their keys. */
-const MOST_WAITING_BYTES = 4 * 1024 * 1024;
+const MAX_WAITING_BYTES = 4 * 1024 * 1024;
 
 /** Lets the messages of one partition that have the same key run one after the other. */
 export class KeyOrder {
@@ -13,7 +13,7 @@ export class KeyOrder {
   #waitingBytes = 0;
 
   get isFull(): boolean {
-    return this.#waitingBytes >= MOST_WAITING_BYTES;
+    return this.#waitingBytes >= MAX_WAITING_BYTES;
   }
 
   /** Whether the task gets its key at once. Otherwise `takeReady` returns it later. */

@@ -1,4 +1,4 @@
-import type { ConnectorError } from '../../errors';
+import type { ConnectorError } from '../../common/errors';
 import type { Chunk } from '../BlockingQueue';
 import type { PartitionTopicInfo } from '../PartitionTopicInfo';
 import { ChunkReader } from './ChunkReader';
@@ -76,7 +76,7 @@ export class PartitionWork {
 
   /** Whether another chunk may be fetched. */
   get hasSpace(): boolean {
-    return this.#reader.hasSpace || this.#reader.epoch !== this.info.epoch;
+    return this.#reader.hasSpace || this.#reader.revision !== this.info.revision;
   }
 
   add(chunk: Chunk): void {
@@ -90,7 +90,7 @@ export class PartitionWork {
 
   /** Drops all tasks if the position has been moved. */
   followSeek(): void {
-    if (this.#reader.epoch !== this.info.epoch) this.#reset();
+    if (this.#reader.revision !== this.info.revision) this.#reset();
   }
 
   /**

@@ -1,5 +1,5 @@
-import type { Logger } from '../../logger';
-import { keyOf } from '../PartitionTopicInfo';
+import type { Logger } from '../../common/logger';
+import { keyOf } from '../../common/partitionNames';
 import type { PartitionWork } from './PartitionWork';
 import type { Task } from './Task';
 
@@ -7,7 +7,7 @@ export const SLOW_CHECK_MS = 250;
 /** A task is logged after this time if its partition has reached `maxAhead`, or else after the longer time. */
 const FULL_PATIENCE_MS = 1_000;
 const PATIENCE_MS = 10_000;
-const LONGEST_PATIENCE_MS = 300_000;
+const MAX_PATIENCE_MS = 300_000;
 
 interface Sighting {
   readonly task: Task;
@@ -40,7 +40,7 @@ export class SlowTasks {
     }
     seen.ms += SLOW_CHECK_MS;
     const patienceMs = Math.max(partition.isFull ? FULL_PATIENCE_MS : PATIENCE_MS, 2 * this.#usualMs);
-    if (seen.isLogged || seen.ms < Math.min(patienceMs, LONGEST_PATIENCE_MS)) return;
+    if (seen.isLogged || seen.ms < Math.min(patienceMs, MAX_PATIENCE_MS)) return;
     seen.isLogged = true;
     const { offset, lastError: error } = seen.task;
     const text =

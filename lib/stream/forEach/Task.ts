@@ -1,6 +1,6 @@
-import type { ConnectorError } from '../../errors';
-import type { Message, WorkContext } from '../../types';
-import { delay } from '../../util/delay';
+import { delay } from '../../common/delay';
+import type { ConnectorError } from '../../common/errors';
+import type { Message, WorkContext } from '../../common/types';
 
 /**
  * - `waiting`: for an earlier message with the same key, or for its turn

@@ -1,4 +1,4 @@
-import type { ForEachBatchOptions, ForEachOptions, Message, MessageBatch, Work } from '../../types';
+import type { ForEachBatchOptions, ForEachOptions, Message, MessageBatch, Work } from '../../common/types';
 import type { MessageDecoder } from '../decoders';
 import { DEFAULT_BATCH_MESSAGES } from '../streamOptions';
 

@@ -5,7 +5,7 @@ import { TaskContext, type Task } from './Task';
 
 /** The delay before the first retry. It doubles each time, up to the longest one. */
 const FIRST_RETRY_MS = 100;
-const LONGEST_RETRY_MS = 30_000;
+const MAX_RETRY_MS = 30_000;
 
 /** `split`: the first part of a batch is done. `failed`: the loop must reject with the task's last error. */
 export type Outcome = 'done' | 'split' | 'interrupted' | 'failed';
@@ -13,7 +13,7 @@ export type Outcome = 'done' | 'split' | 'interrupted' | 'failed';
 /** What a task needs from its loop. */
 export interface TaskOwner {
   /** Whether the partitions are proved to belong to this member. */
-  readonly isProved: boolean;
+  readonly isValid: boolean;
   attemptFailed(): void;
   taskEnded(task: Task, partition: PartitionWork, outcome: Outcome): void;
 }
@@ -44,12 +44,12 @@ export async function runTask<Item, Raw>(
         owner.attemptFailed();
         partition.followSeek();
         if (item !== undefined && attempt < plan.retries) {
-          const delayMs = Math.min(LONGEST_RETRY_MS, FIRST_RETRY_MS * 2 ** attempt);
-          if ((await task.waitForRetry(delayMs)) && (await untilProved(task, owner))) continue;
+          const delayMs = Math.min(MAX_RETRY_MS, FIRST_RETRY_MS * 2 ** attempt);
+          if ((await task.waitForRetry(delayMs)) && (await untilValid(task, owner))) continue;
           break;
         }
         if (onFailure === undefined || (item === undefined && isWrongDecoder(error))) throw error;
-        if (!(await untilProved(task, owner))) break;
+        if (!(await untilValid(task, owner))) break;
         const raw = plan.rawOf(task.messages.slice(0, size));
         await onFailure(item ?? raw, error, { raw, signal: task.signal });
       }
@@ -65,7 +65,7 @@ export async function runTask<Item, Raw>(
 }
 
 /** Like a delivery, each further call needs a proved session. Resolves with false if there must be none. */
-async function untilProved(task: Task, owner: TaskOwner): Promise<boolean> {
-  while (!owner.isProved) if (!(await task.waitForRetry(FIRST_RETRY_MS))) return false;
+async function untilValid(task: Task, owner: TaskOwner): Promise<boolean> {
+  while (!owner.isValid) if (!(await task.waitForRetry(FIRST_RETRY_MS))) return false;
   return !task.isVoid;
 }

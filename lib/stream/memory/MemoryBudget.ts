@@ -1,4 +1,4 @@
-import type { Logger } from '../../logger';
+import type { Logger } from '../../common/logger';
 
 /* The limit has three parts. */
 /** For fetched bytes, in equal shares per partition. No partition can use up the share of another. */
@@ -13,7 +13,7 @@ const LOANS = 1 / 4;
 /** One set gets only a part of the free pool, as if this many were about to be opened. */
 const EXPECTED_SETS = 8;
 /** A limit below this is probably meant in MiB. */
-const LEAST_LIKELY_BYTES = 2048;
+const MIN_LIKELY_BYTES = 2048;
 
 /**
  * Divides `queued.max.bytes` among the partitions of a connector. When memory is short, fetches, batches and the kept
@@ -36,7 +36,7 @@ export class MemoryBudget {
     this.#limitBytes = limitBytes;
     this.#logger = logger;
     this.batchBytes = Math.ceil(limitBytes * BATCHES);
-    if (limitBytes >= LEAST_LIKELY_BYTES) return;
+    if (limitBytes >= MIN_LIKELY_BYTES) return;
     logger.warn(
       `queued.max.bytes is only ${limitBytes} bytes, so reading will be slow. For ${limitBytes} MiB, set it to ${limitBytes * 1024 * 1024}`,
     );

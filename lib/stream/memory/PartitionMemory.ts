@@ -2,7 +2,7 @@ import type { SetMemory } from '../../kafka/records/inflateSet';
 import type { MemoryBudget } from './MemoryBudget';
 
 /** Smaller fetches would consist mostly of their headers. */
-const LEAST_FETCH_BYTES = 1024;
+const MIN_FETCH_BYTES = 1024;
 
 /** What one chunk holds. */
 export interface ChunkMemory extends SetMemory {
@@ -50,10 +50,10 @@ export class PartitionMemory {
     const { shareBytes, loanBytes } = this.#budget;
     const ownBytes = Math.max(0, shareBytes - this.#fetchedBytes);
     const freeBytes = ownBytes + (isBehind ? loanBytes : 0);
-    const leastBytes = Math.min(wantedBytes, Math.max(this.neededBytes, shareBytes >> 1, LEAST_FETCH_BYTES));
-    this.isFull = freeBytes < leastBytes && this.#holdings.size > 0;
+    const minBytes = Math.min(wantedBytes, Math.max(this.neededBytes, shareBytes >> 1, MIN_FETCH_BYTES));
+    this.isFull = freeBytes < minBytes && this.#holdings.size > 0;
     if (this.isFull) return null;
-    const maxBytes = Math.max(leastBytes, Math.min(wantedBytes, freeBytes));
+    const maxBytes = Math.max(minBytes, Math.min(wantedBytes, freeBytes));
     return { maxBytes, loanBytes: Math.max(0, maxBytes - ownBytes) };
   }
 

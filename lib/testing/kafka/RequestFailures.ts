@@ -1,6 +1,6 @@
-import { ERROR_NAMES, errorName, UNKNOWN_SERVER_ERROR } from '../../kafka/errorNames';
-import { shownValue } from '../../util/shownValue';
-import { didYouMean } from '../../util/unknownNames';
+import { shownValue } from '../../common/shownValue';
+import { didYouMean } from '../../common/unknownNames';
+import { ERROR_NAMES, errorName, UNKNOWN_SERVER_ERROR } from '../../kafka/protocol/errorNames';
 import { ArgumentFaults } from '../util/ArgumentFaults';
 import { type PlannedFailure, PlannedFailures } from '../util/PlannedFailures';
 import { errorCodeOf, type KafkaErrorName, NONE } from './protocol/errorCodes';

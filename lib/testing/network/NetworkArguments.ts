@@ -73,11 +73,11 @@ export class NetworkArguments {
     if (filter === null) return null;
     const { server, number } = filter;
     if (server !== undefined) this.#faults.oneOf('filter.server', server, ['broker', 'zookeeper']);
-    if (number !== undefined) this.#faults.wholeNumber('filter.number', number, 1, this.#mostOf(server));
+    if (number !== undefined) this.#faults.wholeNumber('filter.number', number, 1, this.#maxOf(server));
     return filter;
   }
 
-  #mostOf(server: unknown): number {
+  #maxOf(server: unknown): number {
     const { broker, zookeeper } = this.#servers;
     const most =
       server === 'broker' ? broker : server === 'zookeeper' ? zookeeper : Math.max(broker, zookeeper);

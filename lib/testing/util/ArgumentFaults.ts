@@ -1,8 +1,8 @@
 import { types } from 'node:util';
 
-import { excerpt } from '../../util/excerpt';
-import { shownValue } from '../../util/shownValue';
-import { didYouMean } from '../../util/unknownNames';
+import { excerpt } from '../../common/excerpt';
+import { shownValue } from '../../common/shownValue';
+import { didYouMean } from '../../common/unknownNames';
 
 /** Limit of reported errors: a call can have a million messages. */
 const MAX_REPORTED = 20;

@@ -1,10 +1,10 @@
-import { excerpt } from '../../util/excerpt';
+import { excerpt } from '../../common/excerpt';
 import { matchingSteps, finishesWithin } from './matchingTime';
 import { parseJavaRegex } from './parseJavaRegex';
 import { UnsupportedRegex } from './RegexReader';
 import type { RegexNode } from './regexTree';
 import { toJavaScript } from './toJavaScript';
-import { LONGEST_TOPIC } from './topicChars';
+import { MAX_TOPIC } from './topicChars';
 
 /** Matching needs no time limit if it takes at most this many steps per topic, which is about a millisecond. */
 const STEPS_UNWATCHED = 100_000;
@@ -95,7 +95,7 @@ function workedSince({ clock, processor }: Times): number {
 
 /** The longest of these topic lengths that certainly takes few steps. */
 function unwatchedLength(tree: RegexNode): number {
-  const lengths = [LONGEST_TOPIC, 128, 64, 32, 16];
+  const lengths = [MAX_TOPIC, 128, 64, 32, 16];
   return lengths.find((length) => matchingSteps(tree, length) <= STEPS_UNWATCHED) ?? 0;
 }
 

@@ -1,4 +1,4 @@
-import { excerpt } from '../../util/excerpt';
+import { excerpt } from '../../common/excerpt';
 
 /** Reads the text of a regex from start to end. */
 export class RegexReader {

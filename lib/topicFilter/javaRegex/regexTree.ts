@@ -1,6 +1,6 @@
-import { excerpt } from '../../util/excerpt';
+import { excerpt } from '../../common/excerpt';
 import { UnsupportedRegex } from './RegexReader';
-import { LONGEST_TOPIC, type TopicChars } from './topicChars';
+import { MAX_TOPIC, type TopicChars } from './topicChars';
 
 /** A parsed Java regex, as far as it matters for whole topic names. */
 export type RegexNode =
@@ -122,9 +122,9 @@ export function lengthBehind(node: RegexNode): number {
 }
 
 function checked(length: number): number {
-  if (length <= LONGEST_TOPIC) return length;
+  if (length <= MAX_TOPIC) return length;
   throw new UnsupportedRegex(
-    `a look-behind of more than ${LONGEST_TOPIC} characters is longer than any topic name`,
+    `a look-behind of more than ${MAX_TOPIC} characters is longer than any topic name`,
   );
 }
 

@@ -1,4 +1,4 @@
-import { excerpt } from '../../util/excerpt';
+import { excerpt } from '../../common/excerpt';
 import { UnsupportedRegex } from './RegexReader';
 import {
   lengthBehind,

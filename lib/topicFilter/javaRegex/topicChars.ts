@@ -9,7 +9,7 @@ export const ALL_TOPIC_CHARS: TopicChars =
   '-.0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZ_abcdefghijklmnopqrstuvwxyz';
 
 /** The length of the longest topic name. */
-export const LONGEST_TOPIC = 255;
+export const MAX_TOPIC = 255;
 
 export function topicChars(isIn: (char: string) => boolean): TopicChars {
   return Array.from(ALL_TOPIC_CHARS).filter(isIn).join('');

@@ -7,7 +7,7 @@ import { readJson } from './readJson';
 import type { Release } from './releases';
 import { BROKERS, brokerPropertiesOf, type Side } from './Side';
 
-const MOST_STARTS = 12;
+const MAX_STARTS = 12;
 
 /** Settings for features that embedded brokers do not have. */
 const REAL_PROPERTIES: BrokerProperties = {
@@ -56,7 +56,7 @@ export async function startReal(release: Release): Promise<Side> {
     });
     if ((await controllerOf(cluster)) === 1) return cluster;
     await cluster.stop();
-    if (starts === MOST_STARTS) throw new Error(`broker 1 was not the controller in ${starts} starts`);
+    if (starts === MAX_STARTS) throw new Error(`broker 1 was not the controller in ${starts} starts`);
   }
 }
 

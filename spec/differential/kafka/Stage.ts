@@ -1,20 +1,20 @@
-import type { Answer, Piece } from '../Comparison';
 import { ZookeeperAdmin } from '../../support/cluster/ZookeeperAdmin';
-import { cutAnswer, type CutAnswer } from './definitions/cutAnswer';
+import type { Response, Piece } from '../Comparison';
+import { RawConnection } from '../RawConnection';
+import { cutResponse, type CutResponse } from './definitions/cutResponse';
 import type { Fields, MessageDefinitions } from './definitions/messageDefinition';
 import type { Part } from './definitions/PartReader';
 import { framed, writeRequest } from './definitions/writeRequest';
 import { KnownNames, type Expected } from './KnownNames';
 import { readJson } from './readJson';
 import { withoutOrder } from './records/withoutOrder';
-import { RawConnection } from '../RawConnection';
 import type { Release } from './releases';
 import type { Side } from './Side';
 
 /** A request, and its response with the cluster's own values replaced by names. */
 export interface Recorded {
   readonly request: string;
-  readonly answer: Answer;
+  readonly response: Response;
   /** The received bytes and a function that reads them. Missing if the script has renamed or removed parts. */
   readonly source?: { readonly raw: Buffer; readonly read: (raw: Buffer) => readonly Piece[] };
 }
@@ -31,7 +31,7 @@ export interface AskOptions {
   readonly clientId?: string | null;
 }
 
-const ANSWER_LIMIT_MS = 10_000;
+const RESPONSE_LIMIT_MS = 10_000;
 /** Timeout for requests that may get no response. */
 export const SILENCE_MS = 300;
 export const CLIENT_ID = 'spec';
@@ -122,7 +122,7 @@ export class Stage implements AsyncDisposable {
     version: number,
     options: AskOptions = {},
   ): Promise<Fields> {
-    const raw = await connection.next(options.timeoutMs ?? ANSWER_LIMIT_MS);
+    const raw = await connection.next(options.timeoutMs ?? RESPONSE_LIMIT_MS);
     // A broker that does not respond to one request will not respond to the next one either.
     if (raw === 'silent') connection.close();
     const request = `${api} v${version}${options.note === undefined ? '' : `, ${options.note}`}`;
@@ -131,8 +131,8 @@ export class Stage implements AsyncDisposable {
       return {};
     }
     const { arrange, expected } = options;
-    const cut = (bytes: Buffer): CutAnswer =>
-      cutAnswer(this.definitions.api(api), layoutOf(this.release, api, version), bytes);
+    const cut = (bytes: Buffer): CutResponse =>
+      cutResponse(this.definitions.api(api), layoutOf(this.release, api, version), bytes);
     const translate = (parts: readonly Part[]): readonly Piece[] => {
       const ordered = withoutOrder(api, this.release, parts);
       return (arrange?.(ordered) ?? ordered).map((part) => this.names.translate(part, expected));
@@ -150,9 +150,9 @@ export class Stage implements AsyncDisposable {
     // Without the next correlation id, because the number of attempts may differ between clusters.
     const header = { version, correlationId: 0, clientId: CLIENT_ID };
     connection.send(framed(writeRequest(this.definitions.api(api), header, fields)));
-    const raw = await connection.next(ANSWER_LIMIT_MS);
+    const raw = await connection.next(RESPONSE_LIMIT_MS);
     if (!Buffer.isBuffer(raw)) throw new Error(`${api} v${version} at broker ${broker}: ${raw}`);
-    return cutAnswer(this.definitions.api(api), version, raw).fields;
+    return cutResponse(this.definitions.api(api), version, raw).fields;
   }
 
   /** Encodes a request with the next correlation id, without the frame length. */
@@ -185,9 +185,9 @@ export class Stage implements AsyncDisposable {
     await this.zookeeper?.close();
   }
 
-  #record(request: string, answer: Answer, source?: Recorded['source']): void {
+  #record(request: string, response: Response, source?: Recorded['source']): void {
     const label = `${this.#subject}: ${request}`;
-    this.recorded.push({ request: label, answer, ...(source && { source }) });
+    this.recorded.push({ request: label, response, ...(source && { source }) });
   }
 
   #address(broker: number): Side['brokers'][number] {

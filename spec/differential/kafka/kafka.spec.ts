@@ -1,3 +1,4 @@
+import { report } from '../../support/report';
 import { Comparison } from '../Comparison';
 import { MessageDefinitions } from './definitions/messageDefinition';
 import { startEmbedded } from './EmbeddedSide';
@@ -8,7 +9,6 @@ import { SCRIPTS } from './scripts';
 import { unseenBytes, unseenPieces } from './sensitivity';
 import type { Side } from './Side';
 import { Stage, type Recorded } from './Stage';
-import { report } from '../../support/report';
 
 /** A field name with a reason in parentheses must not be compared. */
 const isLeftOut = (field: string): boolean => field.includes(' (');
@@ -31,8 +31,8 @@ async function runOn(side: Side, release: Release, definitions: MessageDefinitio
 
 function compare(real: readonly Recorded[], embedded: readonly Recorded[]): Comparison {
   const comparison = new Comparison(isLeftOut);
-  for (const [index, { request, answer }] of real.entries()) {
-    comparison.add(request, answer, embedded[index]?.answer ?? 'silent');
+  for (const [index, { request, response }] of real.entries()) {
+    comparison.add(request, response, embedded[index]?.response ?? 'silent');
   }
   return comparison;
 }
@@ -61,7 +61,7 @@ describe.each(RELEASES)('embedded brokers of $generation and real brokers of Kaf
     const named = [...real.named].sort().map(([field, count]) => `${field} (${count})`);
     report(`Kafka ${release.kafka}: ${comparison.summary()}; replaced with names: ${named.join(', ')}`);
     expect(comparison.differences).toEqual([]);
-    expect(comparison.answers).toBeGreaterThanOrEqual(release.leastAnswers);
+    expect(comparison.responses).toBeGreaterThanOrEqual(release.minResponses);
   });
 
   it('would be told apart by any altered byte in a compared field', () => {

@@ -11,13 +11,13 @@ export interface Release {
   /** By request name, such as "Fetch". */
   readonly versions: Readonly<Record<string, VersionPair>>;
   /** Minimum number of responses to compare. */
-  readonly leastAnswers: number;
+  readonly minResponses: number;
 }
 
 export const RELEASES: readonly Release[] = [
   {
     kafka: '0.8.2.2',
-    leastAnswers: 300,
+    minResponses: 300,
     generation: '0.8',
     format: 0,
     versions: {
@@ -32,7 +32,7 @@ export const RELEASES: readonly Release[] = [
   },
   {
     kafka: '0.10.2.2',
-    leastAnswers: 800,
+    minResponses: 800,
     generation: '0.10.2',
     format: 1,
     versions: {
@@ -54,7 +54,7 @@ export const RELEASES: readonly Release[] = [
   },
   {
     kafka: '3.9.1',
-    leastAnswers: 4000,
+    minResponses: 4000,
     generation: '3.9',
     format: 2,
     versions: {
@@ -78,7 +78,7 @@ export const RELEASES: readonly Release[] = [
   },
   {
     kafka: '4.0.0',
-    leastAnswers: 3900,
+    minResponses: 3900,
     generation: '4',
     format: 2,
     versions: {

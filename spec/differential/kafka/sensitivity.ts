@@ -1,4 +1,4 @@
-import { Comparison, type Answer, type Piece } from '../Comparison';
+import { Comparison, type Response, type Piece } from '../Comparison';
 import type { Recorded } from './Stage';
 
 /** An altered response that the comparison did not notice. */
@@ -10,7 +10,7 @@ export interface Unseen {
 type IsLeftOut = (field: string) => boolean;
 
 /** Longer responses would take too long, because they are read again for each altered byte. */
-const MOST_BYTES = 1500;
+const MAX_BYTES = 1500;
 const SOME_BITS = 0x15;
 
 /** Alters each byte of each compared piece, and returns the alterations that the comparison misses. */
@@ -18,13 +18,13 @@ export function unseenPieces(recorded: readonly Recorded[], isLeftOut: IsLeftOut
   const unseen: Unseen[] = [];
   // Check pieces that occur in several responses only once.
   const seen = new Set<string>();
-  for (const { request, answer } of recorded) {
-    if (typeof answer === 'string') {
-      if (isSame(answer, answer === 'closed' ? 'silent' : 'closed', isLeftOut))
-        unseen.push({ request, what: answer });
+  for (const { request, response } of recorded) {
+    if (typeof response === 'string') {
+      if (isSame(response, response === 'closed' ? 'silent' : 'closed', isLeftOut))
+        unseen.push({ request, what: response });
       continue;
     }
-    for (const piece of answer) {
+    for (const piece of response) {
       const key = `${piece.field} ${piece.bytes.toString('latin1')}`;
       if (isLeftOut(piece.field) || seen.has(key)) continue;
       seen.add(key);
@@ -46,18 +46,18 @@ function unseenIn(request: string, piece: Piece, isLeftOut: IsLeftOut): Unseen[]
  */
 export function unseenBytes(recorded: readonly Recorded[], isLeftOut: IsLeftOut): Unseen[] {
   const kinds = new Set<string>();
-  return recorded.flatMap(({ request, answer, source }) => {
+  return recorded.flatMap(({ request, response, source }) => {
     const kind = request.split(',')[0] ?? request;
-    if (source === undefined || source.raw.length > MOST_BYTES || kinds.has(kind)) return [];
+    if (source === undefined || source.raw.length > MAX_BYTES || kinds.has(kind)) return [];
     kinds.add(kind);
     const { raw, read } = source;
-    const unseen = [...raw.keys()].filter((at) => isSame(answer, read(altered(raw, at)), isLeftOut));
-    const most = typeof answer === 'string' ? 0 : sizeOf(answer.filter(({ field }) => isLeftOut(field)));
+    const unseen = [...raw.keys()].filter((at) => isSame(response, read(altered(raw, at)), isLeftOut));
+    const most = typeof response === 'string' ? 0 : sizeOf(response.filter(({ field }) => isLeftOut(field)));
     return unseen.length <= most ? [] : [{ request, what: `bytes ${unseen.join(', ')}` }];
   });
 }
 
-function isSame(one: Answer, other: Answer, isLeftOut: IsLeftOut): boolean {
+function isSame(one: Response, other: Response, isLeftOut: IsLeftOut): boolean {
   const comparison = new Comparison(isLeftOut);
   comparison.add('', one, other);
   return comparison.differences.length === 0;

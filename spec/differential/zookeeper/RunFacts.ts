@@ -23,11 +23,11 @@ export class RunFacts {
   }
 
   /** Gives the session in this response the next number, if it is new. */
-  learn(connectAnswer: Buffer): void {
-    const id = connectAnswer.subarray(ID_AT, ID_AT + 8);
+  learn(connectResponse: Buffer): void {
+    const id = connectResponse.subarray(ID_AT, ID_AT + 8);
     if (id.length < 8 || isZero(id) || this.#numbers.has(id.toString('hex'))) return;
     this.#sessions += 1;
-    for (const bytes of [id, connectAnswer.subarray(PASSWORD_AT, PASSWORD_END)]) {
+    for (const bytes of [id, connectResponse.subarray(PASSWORD_AT, PASSWORD_END)]) {
       const number = Buffer.alloc(bytes.length);
       number.writeUInt32BE(this.#sessions);
       this.#numbers.set(bytes.toString('hex'), number);

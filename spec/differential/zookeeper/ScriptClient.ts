@@ -1,9 +1,9 @@
 import { RawConnection } from '../RawConnection';
-import type { Shape } from './answerShapes';
 import { connectFrame, NO_PASSWORD, requestFrame, type ConnectFields } from './requestFrames';
 import { closeSession, ping, type ZookeeperRequest } from './requests';
+import type { Shape } from './responseShapes';
 import type { ScriptedServer } from './ScriptedServer';
-import type { Tape, TapedAnswer } from './Tape';
+import type { Tape, TapedResponse } from './Tape';
 
 /** A server that sends nothing for this long counts as silent. The longest normal wait is a session expiry of 3 s. */
 const LIMIT_MS = 8000;
@@ -129,21 +129,21 @@ export class ScriptClient {
   }
 
   async #take(what: string, expectation: Expectation): Promise<void> {
-    const answers: TapedAnswer[] = [];
+    const responses: TapedResponse[] = [];
     for (let isLast = false; !isLast;) {
       const frame = (await this.#connection?.next(LIMIT_MS)) ?? 'closed';
       if (typeof frame === 'string') {
-        answers.push(frame);
+        responses.push(frame);
         // A server that does not respond to one request will not respond to the next one either.
         if (frame === 'silent') this.#connection?.close();
         break;
       }
       const expected = expectation(frame);
       isLast = expected.isLast;
-      answers.push({ shape: expected.shape, frame });
+      responses.push({ shape: expected.shape, frame });
       this.#learn(expected.shape, frame);
     }
-    this.#tape.add({ request: `${this.name}: ${what}`, answers });
+    this.#tape.add({ request: `${this.name}: ${what}`, responses });
   }
 
   #learn(shape: Shape, frame: Buffer): void {

@@ -1,7 +1,7 @@
 import { RawConnection } from '../RawConnection';
+import type { ConnectFields } from './requestFrames';
 import { ScriptClient } from './ScriptClient';
 import type { ScriptedServer } from './ScriptedServer';
-import type { ConnectFields } from './requestFrames';
 import { Tape } from './Tape';
 
 /** Requests about one subject, below one node. The requests must not depend on the responses. */
@@ -58,10 +58,10 @@ export class Stage {
   async word(word: string, part: RegExp): Promise<void> {
     const connection = await RawConnection.open(this.#server);
     connection.send(Buffer.from(word));
-    const answer = await connection.bytesToTheEnd(WORD_LIMIT_MS);
+    const response = await connection.bytesToTheEnd(WORD_LIMIT_MS);
     connection.close();
-    const text = typeof answer === 'string' ? '' : (part.exec(answer.toString())?.[0] ?? '');
+    const text = typeof response === 'string' ? '' : (part.exec(response.toString())?.[0] ?? '');
     const taped = text === '' ? 'silent' : ({ shape: 'word', frame: Buffer.from(text) } as const);
-    this.tape.add({ request: word, answers: [taped] });
+    this.tape.add({ request: word, responses: [taped] });
   }
 }

@@ -1,6 +1,6 @@
-import { cutAnswer, type Shape } from './answerShapes';
+import type { Response } from '../Comparison';
+import { cutResponse, type Shape } from './responseShapes';
 import { RunFacts } from './RunFacts';
-import type { Answer } from '../Comparison';
 
 export interface TapedFrame {
   readonly shape: Shape;
@@ -8,13 +8,13 @@ export interface TapedFrame {
   readonly frame: Buffer;
 }
 
-export type TapedAnswer = TapedFrame | 'closed' | 'silent';
+export type TapedResponse = TapedFrame | 'closed' | 'silent';
 
 /** A step of a script, and everything that was received during it. */
 export interface Exchange {
   /** The client's name, and what it sent or waited for. */
   readonly request: string;
-  readonly answers: readonly TapedAnswer[];
+  readonly responses: readonly TapedResponse[];
 }
 
 /** Everything that the scripts received from one server, in order. */
@@ -28,12 +28,12 @@ export class Tape {
     this.#subject = subject;
   }
 
-  add({ request, answers }: Exchange): void {
-    for (const answer of answers) {
-      if (typeof answer !== 'string' && answer.shape === 'connect') this.#facts.learn(answer.frame);
-      this.cut(answer); // learns the times in the response
+  add({ request, responses }: Exchange): void {
+    for (const response of responses) {
+      if (typeof response !== 'string' && response.shape === 'connect') this.#facts.learn(response.frame);
+      this.cut(response); // learns the times in the response
     }
-    this.exchanges.push({ request: `${this.#subject}: ${request}`, answers });
+    this.exchanges.push({ request: `${this.#subject}: ${request}`, responses });
   }
 
   /** Ends the recording. */
@@ -42,7 +42,7 @@ export class Tape {
   }
 
   /** Cuts a response of this run into pieces. */
-  cut(answer: TapedAnswer): Answer {
-    return typeof answer === 'string' ? answer : cutAnswer(answer.frame, answer.shape, this.#facts);
+  cut(response: TapedResponse): Response {
+    return typeof response === 'string' ? response : cutResponse(response.frame, response.shape, this.#facts);
   }
 }

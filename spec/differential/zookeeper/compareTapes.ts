@@ -10,10 +10,10 @@ export function compareTapes(real: Tape, embedded: Tape): Comparison {
   for (let index = 0; index < Math.max(real.exchanges.length, embedded.exchanges.length); index++) {
     const [one, other] = [real.exchanges[index], embedded.exchanges[index]];
     const request = one?.request ?? other?.request ?? '';
-    const count = Math.max(one?.answers.length ?? 0, other?.answers.length ?? 0);
-    for (let answer = 0; answer < count; answer++) {
-      const ofReal = real.cut(one?.answers[answer] ?? 'silent');
-      comparison.add(request, ofReal, embedded.cut(other?.answers[answer] ?? 'silent'));
+    const count = Math.max(one?.responses.length ?? 0, other?.responses.length ?? 0);
+    for (let response = 0; response < count; response++) {
+      const ofReal = real.cut(one?.responses[response] ?? 'silent');
+      comparison.add(request, ofReal, embedded.cut(other?.responses[response] ?? 'silent'));
     }
   }
   return comparison;
@@ -30,15 +30,15 @@ export interface Alterations {
 export function alterEachByte(tape: Tape): Alterations {
   const unnoticed: string[] = [];
   let bytes = 0;
-  for (const { request, answers } of tape.exchanges) {
-    for (const answer of answers) {
-      if (typeof answer === 'string') continue;
-      const original = tape.cut(answer);
-      for (const [at, byte] of answer.frame.entries()) {
-        const frame = Buffer.from(answer.frame);
+  for (const { request, responses } of tape.exchanges) {
+    for (const response of responses) {
+      if (typeof response === 'string') continue;
+      const original = tape.cut(response);
+      for (const [at, byte] of response.frame.entries()) {
+        const frame = Buffer.from(response.frame);
         frame[at] = byte ^ 1;
         const comparison = new Comparison(isLeftOut);
-        comparison.add(request, original, tape.cut({ ...answer, frame }));
+        comparison.add(request, original, tape.cut({ ...response, frame }));
         bytes += 1;
         if (comparison.differences.length === 0) unnoticed.push(`${request}, byte ${at}`);
       }

@@ -2,7 +2,7 @@ import { JuteWriter } from './JuteWriter';
 import type { ZookeeperRequest } from './requests';
 
 /** Long enough that no session expires while later scripts run. */
-export const LONGEST_SESSION_MS = 600_000;
+export const MAX_SESSION_MS = 600_000;
 
 export interface ConnectFields {
   /** Default 0. */
@@ -27,7 +27,7 @@ export function connectFrame(fields: ConnectFields): Buffer {
   const writer = new JuteWriter()
     .int32(fields.protocolVersion ?? 0)
     .int64(fields.lastZxidSeen ?? 0n)
-    .int32(fields.timeoutMs ?? LONGEST_SESSION_MS)
+    .int32(fields.timeoutMs ?? MAX_SESSION_MS)
     .int64(fields.sessionId ?? 0n)
     .buffer(password);
   if (readOnly !== null) writer.boolean(readOnly);

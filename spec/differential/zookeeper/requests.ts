@@ -1,5 +1,5 @@
-import type { Shape } from './answerShapes';
 import { JuteWriter } from './JuteWriter';
+import type { Shape } from './responseShapes';
 
 /** A client request. The specs encode it themselves, without code from `lib`. */
 export interface ZookeeperRequest {

@@ -1,7 +1,7 @@
 import { EmbeddedNetwork } from '../../../lib/testing/network/EmbeddedNetwork';
 import { ZookeeperEnsemble } from '../../../lib/testing/zookeeper/ZookeeperEnsemble';
 import { RealCluster } from '../../support/cluster/RealCluster';
-import { LONGEST_SESSION_MS } from './requestFrames';
+import { MAX_SESSION_MS } from './requestFrames';
 import type { ScriptedServer } from './ScriptedServer';
 
 /** Short, because scripts wait for sessions to expire. */
@@ -30,7 +30,7 @@ export async function withRealServer<T>(
     chroot: '',
     zookeeperProperties: {
       tickTime: String(TICK_MS),
-      maxSessionTimeout: String(LONGEST_SESSION_MS),
+      maxSessionTimeout: String(MAX_SESSION_MS),
       // Scripts use words that are disabled by default.
       '4lw.commands.whitelist': '*',
     },
@@ -52,7 +52,7 @@ export async function withEmbeddedServer<T>(
     servers: 1,
     release: embedded,
     tickTimeMs: TICK_MS,
-    maxSessionTimeoutMs: LONGEST_SESSION_MS,
+    maxSessionTimeoutMs: MAX_SESSION_MS,
   });
   await ensemble.start();
   try {

@@ -1,11 +1,11 @@
+import { report } from '../../support/report';
 import { alterEachByte, compareTapes } from './compareTapes';
 import { allScripts, SEED } from './scripts';
 import { releases, withEmbeddedServer, withRealServer } from './servers';
 import { Stage } from './Stage';
 import type { Tape } from './Tape';
-import { report } from '../../support/report';
 
-const LEAST_ANSWERS = 5000;
+const MIN_RESPONSES = 5000;
 
 describe.each(releases)('the embedded ZooKeeper and a real ZooKeeper $zookeeper', (release) => {
   let real: Tape;
@@ -24,7 +24,7 @@ describe.each(releases)('the embedded ZooKeeper and a real ZooKeeper $zookeeper'
     report(`ZooKeeper ${release.zookeeper}, seed ${SEED}: ${comparison.summary()}`);
 
     expect(comparison.differences).toEqual([]);
-    expect(comparison.answers).toBeGreaterThan(LEAST_ANSWERS);
+    expect(comparison.responses).toBeGreaterThan(MIN_RESPONSES);
   });
 
   it('would be told apart by any altered byte', () => {

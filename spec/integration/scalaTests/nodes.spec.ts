@@ -1,5 +1,5 @@
-import { silentLogger } from '../../../lib/logger';
-import { PartitionOwnership } from '../../../lib/group/PartitionOwnership';
+import { silentLogger } from '../../../lib/common/logger';
+import { PartitionOwnership } from '../../../lib/group/zookeeper/PartitionOwnership';
 import { GroupPaths } from '../../../lib/zookeeper/paths';
 import { ZookeeperSession } from '../../../lib/zookeeper/ZookeeperSession';
 import { startCluster } from '../../support/cluster/startCluster';

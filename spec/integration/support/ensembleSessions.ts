@@ -1,11 +1,8 @@
 import { performance } from 'node:perf_hooks';
 
-import { silentLogger } from '../../../lib/logger';
-import {
-  ZookeeperSession,
-  type SessionOptions,
-  type SessionState,
-} from '../../../lib/zookeeper/ZookeeperSession';
+import type { SessionState } from '../../../lib/common/lease';
+import { silentLogger } from '../../../lib/common/logger';
+import { ZookeeperSession, type SessionOptions } from '../../../lib/zookeeper/ZookeeperSession';
 import { SHORT_SESSIONS } from '../../support/cluster/startCluster';
 import { cluster, useCluster, zookeeper } from '../../support/cluster/useCluster';
 import type { ZookeeperNodeState } from '../../support/cluster/ZookeeperAdmin';
@@ -91,9 +88,9 @@ export function homeOf(session: ZookeeperSession): Promise<number> {
  * Resolves when the session has been proved twice from now on. Only the second heartbeat is certain to have been sent
  * after this call.
  */
-export async function provedAnew(session: ZookeeperSession): Promise<void> {
+export async function renewed(session: ZookeeperSession): Promise<void> {
   const atMs = performance.now();
-  await waitFor(() => session.provedUntilMs > atMs + session.timeoutMs, {
+  await waitFor(() => session.validUntilMs > atMs + session.timeoutMs, {
     ...LIMIT,
     description: 'a proof of a later moment',
   });

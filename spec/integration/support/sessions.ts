@@ -1,12 +1,9 @@
 import { spawn } from 'node:child_process';
 import { createServer, type AddressInfo, type Server } from 'node:net';
 
-import { silentLogger } from '../../../lib/logger';
-import {
-  ZookeeperSession,
-  type SessionOptions,
-  type SessionState,
-} from '../../../lib/zookeeper/ZookeeperSession';
+import type { SessionState } from '../../../lib/common/lease';
+import { silentLogger } from '../../../lib/common/logger';
+import { ZookeeperSession, type SessionOptions } from '../../../lib/zookeeper/ZookeeperSession';
 import { SHORT_SESSIONS } from '../../support/cluster/startCluster';
 import { cluster, useCluster, zookeeper } from '../../support/cluster/useCluster';
 import { TcpProxy } from '../../support/proxies/TcpProxy';
@@ -78,8 +75,8 @@ export async function watched(path: string): Promise<void> {
 
 /** Resolves when the session has been proved alive after this call. */
 export async function proved(session: ZookeeperSession): Promise<void> {
-  const before = session.provedUntilMs;
-  await waitFor(() => session.provedUntilMs > before, { description: 'next proof', intervalMs: 2 });
+  const before = session.validUntilMs;
+  await waitFor(() => session.validUntilMs > before, { description: 'next proof', intervalMs: 2 });
 }
 
 export async function elapsedMs(work: () => Promise<unknown>): Promise<number> {
@@ -108,7 +105,7 @@ export const MINUTE = { sessionTimeoutMs: 40_000, connectionTimeoutMs: 60_000 };
 export async function runAlone(body: string): Promise<Run> {
   const program = `
     const { ZookeeperSession } = require('./lib/zookeeper/ZookeeperSession.ts');
-    const { silentLogger } = require('./lib/logger.ts');
+    const { silentLogger } = require('./lib/common/logger.ts');
     const options = { ...${JSON.stringify(options(MINUTE))}, logger: silentLogger, onWatch() {}, onState() {} };
     (async () => { ${body} })();`;
   const child = spawn(process.execPath, ['--require', 'tsx/cjs', '--eval', program]);

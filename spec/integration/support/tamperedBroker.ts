@@ -1,8 +1,8 @@
 import type { TopicOptions } from '../../support/cluster/TestCluster';
 import { cluster, producer, useCluster } from '../../support/cluster/useCluster';
+import { changed } from '../../support/corruption/mutation';
+import { attributesAt, entriesOf, withChecksum } from '../../support/corruption/recordEntries';
 import { offsetsIn, range, type ReadOn } from '../../support/members/readOn';
-import { changed } from '../../support/mutating/mutation';
-import { attributesAt, entriesOf, withChecksum } from '../../support/mutating/recordEntries';
 import type { ProducedMessage } from '../../support/produce/Producer';
 import { BrokerProxies, type BrokerProxy } from '../../support/proxies/BrokerProxy';
 import { waitFor } from '../../support/waitFor';
@@ -21,7 +21,7 @@ export function useTamperedBroker(kafka: string): void {
   });
 
   afterEach(() => {
-    proxy.tamper = (answer) => answer;
+    proxy.tamper = (response) => response;
   });
 
   afterAll(() => proxies[Symbol.asyncDispose]());
@@ -36,13 +36,13 @@ export const VALUES = range(0, 10).map((n) => ({ value: n === 5 ? 'to-be-damaged
  * Changes the codec in the entry of the message `to-be-damaged`, which is the only one there and has a null key.
  * Brokers reject unknown codecs, so such a message cannot be produced.
  */
-export function withCodec(answer: Buffer, codec: number, valueAt: number): Buffer {
-  const at = answer.indexOf('to-be-damaged') - valueAt;
-  if (at < 0) return answer;
-  const [entry] = entriesOf(answer.subarray(at));
+export function withCodec(response: Buffer, codec: number, valueAt: number): Buffer {
+  const at = response.indexOf('to-be-damaged') - valueAt;
+  if (at < 0) return response;
+  const [entry] = entriesOf(response.subarray(at));
   if (entry === undefined) throw new Error('the entry of the message is not where it is expected');
   const other = withChecksum(changed(entry, (copy) => copy.writeUInt8(codec, attributesAt(copy))));
-  return Buffer.concat([answer.subarray(0, at), other, answer.subarray(at + other.length)]);
+  return Buffer.concat([response.subarray(0, at), other, response.subarray(at + other.length)]);
 }
 
 /** Adds the length prefix to a frame. */

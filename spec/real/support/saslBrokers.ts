@@ -1,6 +1,6 @@
 import type { ConnectorConfig, ConnectorOptions, SaslContext, SaslExchange, SaslLogin } from '../../../lib';
-import type { BrokerConnection } from '../../../lib/kafka/BrokerConnection';
-import { listOffsetsRequest } from '../../../lib/kafka/listOffsets';
+import type { BrokerConnection } from '../../../lib/kafka/connection/BrokerConnection';
+import { listOffsetsRequest } from '../../../lib/kafka/protocol/listOffsets';
 import { setUpClient } from '../../../lib/setUpClient';
 import { freePorts } from '../../support/cluster/freePorts';
 import { RealCluster, type RealClusterOptions } from '../../support/cluster/RealCluster';

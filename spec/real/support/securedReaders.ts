@@ -2,7 +2,7 @@ import { performance } from 'node:perf_hooks';
 import { inspect } from 'node:util';
 
 import { type ConnectorConfig, ConnectorError, type Logger } from '../../../lib';
-import type { SecurityProtocol } from '../../../lib/kafka/brokerSecurity';
+import type { SecurityProtocol } from '../../../lib/security/connectionSecurity';
 import { type Access, ALL_ACCESSES } from '../../support/clientSecurity';
 import { RealCluster } from '../../support/cluster/RealCluster';
 import { writeScramUser } from '../../support/cluster/scramUsers';

@@ -1,7 +1,7 @@
 import { withDeadline } from '../waitFor';
 import { JavaProcess, type JavaProcessOptions } from './JavaProcess';
 
-interface PendingAnswer {
+interface PendingResponse {
   readonly resolve: (items: string[]) => void;
   readonly reject: (error: Error) => void;
 }
@@ -15,7 +15,7 @@ export class JvmCommands {
   /** The name of the JVM in error messages. */
   readonly #what: string;
   /** The command that waits for a response. */
-  #pending: PendingAnswer | null = null;
+  #pending: PendingResponse | null = null;
   /** The items of that response so far. */
   #items: string[] = [];
   /** Settles with the response to the last command. */
@@ -58,7 +58,7 @@ export class JvmCommands {
   }
 
   #ask(lines: string | null, timeoutMs: number): Promise<string[]> {
-    const answer = this.#last.then(async () => {
+    const response = this.#last.then(async () => {
       const name = lines?.split('\n', 1)[0] ?? 'start';
       try {
         return await withDeadline(this.#next(lines), timeoutMs, name);
@@ -67,21 +67,21 @@ export class JvmCommands {
         throw new Error(`${this.#what} failed at "${name}": ${reason}\n${this.logTail()}`, { cause: error });
       }
     });
-    this.#last = answer.catch(() => undefined);
-    return answer;
+    this.#last = response.catch(() => undefined);
+    return response;
   }
 
   async #next(lines: string | null): Promise<string[]> {
     if (this.#jvm.hasExited) throw new Error('the JVM is not running');
     if (this.#pending !== null) throw new Error('the previous command is still running');
-    const answer = new Promise<string[]>((resolve, reject) => {
+    const response = new Promise<string[]>((resolve, reject) => {
       this.#pending = { resolve, reject };
     });
     if (lines !== null) this.#jvm.writeLine(lines);
     const ended = this.#jvm.exited.then((how) => {
       throw new Error(`the JVM ended with ${how}`);
     });
-    return Promise.race([answer, ended]);
+    return Promise.race([response, ended]);
   }
 
   #receive(line: string): boolean {

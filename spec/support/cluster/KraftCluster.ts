@@ -179,11 +179,11 @@ function topicRequest(
   return {
     ...api,
     body: body.toBuffer(),
-    read: (answer) => {
-      answer.int32(); // throttle time
-      answer.int32(); // one topic
-      answer.string();
-      return answer.int16();
+    read: (response) => {
+      response.int32(); // throttle time
+      response.int32(); // one topic
+      response.string();
+      return response.int16();
     },
   };
 }

@@ -36,14 +36,14 @@ export class ZookeeperAcls implements AsyncDisposable {
 
   /** Sorted. */
   async get(path: string): Promise<AclText[]> {
-    const answer = new Promise<AclText[]>((resolve, reject) => {
+    const response = new Promise<AclText[]>((resolve, reject) => {
       this.#client.getACL(path, (error: unknown, acls) => {
         if (error instanceof Error) reject(error);
         // The typings use another name for this field.
         else resolve((acls as unknown as { permission: number; id: AclId }[]).map(textOf).sort());
       });
     });
-    return withDeadline(answer, LIMIT_MS, `ACL of ${path}`);
+    return withDeadline(response, LIMIT_MS, `ACL of ${path}`);
   }
 
   /** Gives these credentials all permissions, and nobody else any. */
@@ -57,13 +57,13 @@ export class ZookeeperAcls implements AsyncDisposable {
   }
 
   async #giveTo(path: string, id: Id): Promise<void> {
-    const answer = new Promise<void>((resolve, reject) => {
+    const response = new Promise<void>((resolve, reject) => {
       this.#client.setACL(path, [new zookeeper.ACL(zookeeper.Permission.ALL, id)], (error: unknown) => {
         if (error instanceof Error) reject(error);
         else resolve();
       });
     });
-    await withDeadline(answer, LIMIT_MS, `set ACL of ${path}`);
+    await withDeadline(response, LIMIT_MS, `set ACL of ${path}`);
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

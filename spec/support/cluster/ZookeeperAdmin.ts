@@ -162,14 +162,14 @@ export class ZookeeperAdmin implements AsyncDisposable {
   }
 
   #ask<T>(description: string, call: (done: Callback<T>) => void): Promise<T> {
-    const answer = new Promise<T>((resolve, reject) => {
+    const response = new Promise<T>((resolve, reject) => {
       call((error, value) => {
         const failure: unknown = error;
         if (error) reject(failure);
         else resolve(value);
       });
     });
-    return withDeadline(answer, this.#timeoutMs, `ZooKeeper: ${description}`);
+    return withDeadline(response, this.#timeoutMs, `ZooKeeper: ${description}`);
   }
 }
 

@@ -2,15 +2,15 @@ import { createHash } from 'node:crypto';
 import { writeFile } from 'node:fs/promises';
 import path from 'node:path';
 
-import type { SecurityProtocol } from '../../../lib/kafka/brokerSecurity';
+import type { SecurityProtocol } from '../../../lib/security/connectionSecurity';
 import { buildOnce } from './buildOnce';
 import { certificates, STORE_PASSWORD } from './certificates';
-import type { RealClusterOptions } from './RealCluster';
-import type { BrokerProperties } from './TestCluster';
 import type { BrokerAddress } from './clusterFiles';
 import { freePorts } from './freePorts';
 import { CACHE } from './kafkaJars';
+import type { RealClusterOptions } from './RealCluster';
 import { writeScramUser } from './scramUsers';
+import type { BrokerProperties } from './TestCluster';
 
 /** This user can log in with any mechanism. */
 export const USER = { name: 'alice', password: 'alice-secret' };

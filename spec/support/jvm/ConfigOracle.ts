@@ -4,7 +4,7 @@ import { startOracle } from './startOracle';
 const LIMIT_MS = 90_000;
 
 /** Values by name, or the message of the exception. */
-export type JvmAnswer = ReadonlyMap<string, string> | { readonly refused: string };
+export type JvmResponse = ReadonlyMap<string, string> | { readonly refused: string };
 
 /** Reads properties files with java.util.Properties and the ConsumerConfig of a release. */
 export class ConfigOracle implements AsyncDisposable {
@@ -20,12 +20,12 @@ export class ConfigOracle implements AsyncDisposable {
   }
 
   /** The properties in a file with these bytes. */
-  load(bytes: Buffer): Promise<JvmAnswer> {
+  load(bytes: Buffer): Promise<JvmResponse> {
     return this.#ask('load', bytes);
   }
 
   /** The values of the resulting ConsumerConfig, by the names of its getters. */
-  config(bytes: Buffer): Promise<JvmAnswer> {
+  config(bytes: Buffer): Promise<JvmResponse> {
     return this.#ask('config', bytes);
   }
 
@@ -33,7 +33,7 @@ export class ConfigOracle implements AsyncDisposable {
     return this.#jvm.end();
   }
 
-  async #ask(command: 'load' | 'config', bytes: Buffer): Promise<JvmAnswer> {
+  async #ask(command: 'load' | 'config', bytes: Buffer): Promise<JvmResponse> {
     const items = await this.#jvm.command(`${command} ${bytes.toString('base64')}`, LIMIT_MS);
     const fields = items.map((item) => item.split(' '));
     const refused = fields.find(([, value]) => value === undefined);

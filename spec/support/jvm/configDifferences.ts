@@ -1,5 +1,5 @@
+import { javaTrim } from '../../../lib/common/javaString';
 import { CONFIG_TABLE } from '../../../lib/config/configTable';
-import { javaTrim } from '../../../lib/util/javaString';
 import type { SharedName } from './configGetters';
 import { FOREIGN_DIGIT, SERVERS, type Properties } from './configInputs';
 

@@ -40,7 +40,7 @@ export const FLAWLESS: Flaws = { missing: [], repeated: [], errors: [] };
 type Properties = LocalMemberOptions['properties'];
 
 /** Who manages the group, as in the setting `group.membership`. */
-export type Membership = 'coordinator' | 'zookeeper';
+export type GroupKind = 'coordinator' | 'zookeeper';
 
 /** Any release of Kafka will do. */
 const ZOOKEEPER_RELEASE = '3.9.1';
@@ -70,7 +70,7 @@ export class GroupScene implements AsyncDisposable {
   }
 
   /** With real brokers of this release. A group in ZooKeeper has a separate ZooKeeper, which Kafka 4 does not use. */
-  static async real(kafka: string, membership: Membership = 'coordinator'): Promise<GroupScene> {
+  static async real(kafka: string, membership: GroupKind = 'coordinator'): Promise<GroupScene> {
     const zookeeper =
       membership === 'zookeeper' ? await RealCluster.start({ kafka: ZOOKEEPER_RELEASE, brokers: 0 }) : null;
     try {

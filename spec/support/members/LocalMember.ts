@@ -11,7 +11,7 @@ import {
   type StreamOptions,
   type TopicPartition,
 } from '../../../lib';
-import { EVENT_NAMES } from '../../../lib/events';
+import { EVENT_NAMES } from '../../../lib/common/events';
 import { nextInOrder } from '../order';
 import { waitFor } from '../waitFor';
 import { subscribe, type MemberSubscription } from './subscription';

@@ -1,5 +1,5 @@
 import { EmbeddedCluster } from '../../../lib/testing';
-import type { Membership } from './GroupScene';
+import type { GroupKind } from './GroupScene';
 import { LocalMember, type LocalMemberOptions } from './LocalMember';
 
 export interface MonitoredMember extends AsyncDisposable {
@@ -13,7 +13,7 @@ export interface MonitoredMember extends AsyncDisposable {
  * only on broker n + 1.
  */
 export async function monitoredMember(
-  kind: Membership,
+  kind: GroupKind,
   options: Pick<LocalMemberOptions, 'properties' | 'consume' | 'handle' | 'streams'> = {},
 ): Promise<MonitoredMember> {
   const topics = { orders: { assignment: [[1], [2]] }, __consumer_offsets: { assignment: [[1]] } };

@@ -7,7 +7,7 @@ import {
   type ConnectorConfig,
   type ConnectorEvents,
 } from '../../../lib';
-import { EVENT_NAMES } from '../../../lib/events';
+import { EVENT_NAMES } from '../../../lib/common/events';
 import { subscribe, type MemberSubscription } from './subscription';
 
 /** The first argument, as JSON. */

@@ -9,7 +9,7 @@ export interface BrokerAddress {
 }
 
 interface Pending {
-  readonly resolve: (answer: Buffer) => void;
+  readonly resolve: (response: Buffer) => void;
   readonly reject: (error: Error) => void;
   readonly timer: NodeJS.Timeout;
 }
@@ -43,14 +43,14 @@ export class BrokerConnection {
     const correlationId = this.#correlationId++;
     const header = new ByteWriter().int16(apiKey).int16(apiVersion).int32(correlationId).string(CLIENT_ID);
     this.#socket.write(new ByteWriter().bytes(header.raw(body).toBuffer()).toBuffer());
-    const answer = await new Promise<Buffer>((resolve, reject) => {
+    const response = await new Promise<Buffer>((resolve, reject) => {
       const timer = setTimeout(
         () => this.#fail(new Error(`No response to request type ${apiKey} within ${this.#timeoutMs} ms`)),
         this.#timeoutMs,
       );
       this.#pending.set(correlationId, { resolve, reject, timer });
     });
-    return read(new ByteReader(answer));
+    return read(new ByteReader(response));
   }
 
   close(): void {

@@ -73,8 +73,8 @@ export class Producer implements AsyncDisposable {
   async offset(topic: string, partition: number, which: 'first' | 'next' = 'next'): Promise<number> {
     const time = which === 'next' ? -1 : -2;
     const request = listOffsetsRequest(topic, [partition], time, this.#magic === 2 ? 1 : 0);
-    const answers = await this.#askLeader(topic, partition, request, (list) => list[0]?.errorCode ?? -1);
-    return answers[0]?.offsets[0] ?? -1;
+    const responses = await this.#askLeader(topic, partition, request, (list) => list[0]?.errorCode ?? -1);
+    return responses[0]?.offsets[0] ?? -1;
   }
 
   close(): void {
@@ -92,21 +92,21 @@ export class Producer implements AsyncDisposable {
     topic: string,
     partition: number,
     request: Request<T>,
-    errorCodeOf: (answer: T) => number,
+    errorCodeOf: (response: T) => number,
   ): Promise<T> {
     const end = Date.now() + this.#timeoutMs;
     const name = `${topic}/${partition}`;
     for (;;) {
       const failure = await this.#tryLeader(topic, partition, request).then(
-        (answer) => {
-          const code = errorCodeOf(answer);
-          if (code === 0) return { answer };
+        (response) => {
+          const code = errorCodeOf(response);
+          if (code === 0) return { response };
           const error = new Error(`The broker responded for ${name} with error ${code}`);
           return { error, passing: PASSING_ERRORS.has(code) };
         },
         (error: unknown) => ({ error, passing: true }),
       );
-      if ('answer' in failure) return failure.answer;
+      if ('response' in failure) return failure.response;
       if (!failure.passing || this.#closed) throw failure.error;
       this.#leaders.delete(name);
       if (Date.now() + RETRY_DELAY_MS > end) {

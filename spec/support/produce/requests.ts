@@ -5,7 +5,7 @@ export interface Request<T> {
   readonly apiKey: number;
   readonly apiVersion: number;
   readonly body: Buffer;
-  readonly read: (answer: ByteReader) => T;
+  readonly read: (response: ByteReader) => T;
 }
 
 export interface PartitionMetadata {
@@ -38,15 +38,23 @@ export function metadataRequest(topics: readonly string[]): Request<Metadata> {
   return { apiKey: 3, apiVersion: 0, body: body.toBuffer(), read: readMetadata };
 }
 
-function readMetadata(answer: ByteReader): Metadata {
-  const brokers = answer.array(() => ({ id: answer.int32(), host: answer.string(), port: answer.int32() }));
-  const topics = answer.array(() => ({
-    errorCode: answer.int16(),
-    topic: answer.string(),
-    partitions: answer.array(() => {
-      const partition = { errorCode: answer.int16(), partition: answer.int32(), leader: answer.int32() };
-      answer.array(() => answer.int32()); // replicas
-      answer.array(() => answer.int32()); // in-sync replicas
+function readMetadata(response: ByteReader): Metadata {
+  const brokers = response.array(() => ({
+    id: response.int32(),
+    host: response.string(),
+    port: response.int32(),
+  }));
+  const topics = response.array(() => ({
+    errorCode: response.int16(),
+    topic: response.string(),
+    partitions: response.array(() => {
+      const partition = {
+        errorCode: response.int16(),
+        partition: response.int32(),
+        leader: response.int32(),
+      };
+      response.array(() => response.int32()); // replicas
+      response.array(() => response.int32()); // in-sync replicas
       return partition;
     }),
   }));
@@ -69,12 +77,12 @@ export function produceRequest(
     apiKey: 0,
     apiVersion: version,
     body: body.toBuffer(),
-    read: (answer) => {
-      answer.int32(); // one topic
-      answer.string();
-      answer.int32(); // one partition
-      answer.int32();
-      return { errorCode: answer.int16(), baseOffset: answer.int64() };
+    read: (response) => {
+      response.int32(); // one topic
+      response.string();
+      response.int32(); // one partition
+      response.int32();
+      return { errorCode: response.int16(), baseOffset: response.int64() };
     },
   };
 }
@@ -104,13 +112,13 @@ export function listOffsetsRequest(
     apiKey: 2,
     apiVersion: version,
     body: body.toBuffer(),
-    read: (answer) => {
-      const topics = answer.array(() => {
-        answer.string();
-        return answer.array(() => ({
-          partition: answer.int32(),
-          errorCode: answer.int16(),
-          offsets: version === 0 ? answer.array(() => answer.int64()) : [timestampAndOffset(answer)],
+    read: (response) => {
+      const topics = response.array(() => {
+        response.string();
+        return response.array(() => ({
+          partition: response.int32(),
+          errorCode: response.int16(),
+          offsets: version === 0 ? response.array(() => response.int64()) : [timestampAndOffset(response)],
         }));
       });
       return topics.flat();
@@ -118,7 +126,7 @@ export function listOffsetsRequest(
   };
 }
 
-function timestampAndOffset(answer: ByteReader): number {
-  answer.int64(); // the timestamp
-  return answer.int64();
+function timestampAndOffset(response: ByteReader): number {
+  response.int64(); // the timestamp
+  return response.int64();
 }

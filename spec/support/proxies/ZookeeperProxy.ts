@@ -32,8 +32,8 @@ export interface ZookeeperRecord {
   readonly sentAt: number;
   readonly sentMs: number;
   /** When the response was passed to the client; Infinity until then. */
-  answeredAt: number;
-  answeredMs: number;
+  respondedAt: number;
+  respondedMs: number;
   /** 0 for success, else ZooKeeper's error code; null until the server has responded. */
   error: number | null;
 }
@@ -154,8 +154,8 @@ export class ZookeeperProxy extends TcpProxy {
     this.pass(link, 'responses', () => {
       if (!link.near.writable) return;
       if (record !== undefined) {
-        record.answeredAt = nextInOrder();
-        record.answeredMs = performance.now();
+        record.respondedAt = nextInOrder();
+        record.respondedMs = performance.now();
       }
       link.near.write(withLength(frame));
     });
@@ -181,8 +181,8 @@ export class ZookeeperProxy extends TcpProxy {
       path: path?.startsWith(this.#chroot) === true ? path.slice(this.#chroot.length) || '/' : path,
       sentAt: nextInOrder(),
       sentMs: performance.now(),
-      answeredAt: Infinity,
-      answeredMs: Infinity,
+      respondedAt: Infinity,
+      respondedMs: Infinity,
       error: null,
     };
     this.records.push(record);

@@ -1,4 +1,4 @@
-import type { AbortedTransaction } from './fetchAnswer';
+import type { AbortedTransaction } from './fetchResponse';
 
 /**
  * Finds aborted transactional batches like Kafka's own consumer: all batches of a producer from the first offset of

@@ -1,8 +1,8 @@
 import { entry } from '../../unit/kafka/support/encodeMessageSet';
-import type { Chance } from '../mutating/mutation';
+import type { Chance } from '../corruption/mutation';
 import { compress, LZ4 } from './compress';
 import { controlBatch, encodeBatch, type SpecBatch, type SpecHeader, type SpecRecord } from './encodeBatch';
-import type { AbortedTransaction } from './fetchAnswer';
+import type { AbortedTransaction } from './fetchResponse';
 import { lz4Frame } from './writeLz4';
 
 const WORDS = [

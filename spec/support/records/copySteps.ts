@@ -7,8 +7,8 @@ export interface CopyStep {
   readonly length: number;
 }
 
-const LEAST_COPY_BYTES = 4;
-const MOST_DISTANCE = 0xffff;
+const MIN_COPY_BYTES = 4;
+const MAX_DISTANCE = 0xffff;
 /** The last bytes of lz4 must be literals. Other codecs allow it. */
 const TAIL_BYTES = 12;
 
@@ -22,11 +22,11 @@ export function copySteps(bytes: Buffer): CopyStep[] {
     const word = bytes.readUInt32LE(at);
     const before = places.get(word);
     places.set(word, at);
-    if (before === undefined || at - before > MOST_DISTANCE) {
+    if (before === undefined || at - before > MAX_DISTANCE) {
       at += 1;
       continue;
     }
-    let length = LEAST_COPY_BYTES;
+    let length = MIN_COPY_BYTES;
     while (at + length < bytes.length - TAIL_BYTES && bytes[before + length] === bytes[at + length]) {
       length += 1;
     }

@@ -3,7 +3,7 @@ import { SlowReader, Unreadable } from './SlowReader';
 import { TooLarge } from './TooLarge';
 
 const MAGIC = 0x184d_2204;
-const MOST_BLOCK_BYTES = [0, 0, 0, 0, 65_536, 262_144, 1_048_576, 4_194_304];
+const MAX_BLOCK_BYTES = [0, 0, 0, 0, 65_536, 262_144, 1_048_576, 4_194_304];
 
 const uint32LE = (reader: SlowReader): number => reader.take(4).readUInt32LE();
 
@@ -15,21 +15,21 @@ function length(reader: SlowReader, first: number): number {
 }
 
 /** Appends the content of a block. Copies may start at `windowAt` or later. */
-function block(bytes: Buffer, out: number[], windowAt: number, mostBytes: number, maxBytes: number): void {
+function block(bytes: Buffer, out: number[], windowAt: number, limitBytes: number, maxBytes: number): void {
   const reader = new SlowReader(bytes);
   const before = out.length;
   for (;;) {
     const [token = 0] = reader.take(1);
     const literals = length(reader, token >> 4);
     for (const byte of reader.take(literals)) out.push(byte);
-    if (out.length - before > mostBytes) throw new Unreadable('more than the maximum block size');
+    if (out.length - before > limitBytes) throw new Unreadable('more than the maximum block size');
     if (out.length > maxBytes) throw new TooLarge();
     if (reader.left === 0) return;
     const distance = reader.take(2).readUInt16LE();
     const count = length(reader, token & 15) + 4;
     if (distance === 0 || distance > out.length - windowAt)
       throw new Unreadable('a copy from before the start');
-    if (out.length + count - before > mostBytes) throw new Unreadable('more than the maximum block size');
+    if (out.length + count - before > limitBytes) throw new Unreadable('more than the maximum block size');
     if (out.length + count > maxBytes) throw new TooLarge();
     for (let n = 0; n < count; n += 1) out.push(out[out.length - distance] ?? 0);
   }
@@ -46,8 +46,8 @@ export function readLz4(bytes: Buffer, maxBytes: number, magic: number): Buffer 
   if (flags >> 6 !== 1) throw new Unreadable('another version of lz4 frames');
   if ((flags & 0x03) !== 0 || (descriptor & 0x8f) !== 0)
     throw new Unreadable('a dictionary, or reserved bits');
-  const mostBlockBytes = MOST_BLOCK_BYTES[descriptor >> 4] ?? 0;
-  if (mostBlockBytes === 0) throw new Unreadable('an unknown block size');
+  const maxBlockBytes = MAX_BLOCK_BYTES[descriptor >> 4] ?? 0;
+  if (maxBlockBytes === 0) throw new Unreadable('an unknown block size');
   const isLinked = (flags & 0x20) === 0;
   const contentBytes = (flags & 0x08) === 0 ? null : reader.take(8).readBigUInt64LE();
   const header = bytes.subarray(0, reader.at);
@@ -60,14 +60,14 @@ export function readLz4(bytes: Buffer, maxBytes: number, magic: number): Buffer 
   for (let size = uint32LE(reader); size !== 0; size = uint32LE(reader)) {
     const isStored = size >= 0x8000_0000;
     const content = reader.take(isStored ? size - 0x8000_0000 : size);
-    if (content.length > mostBlockBytes) throw new Unreadable('more than the maximum block size');
+    if (content.length > maxBlockBytes) throw new Unreadable('more than the maximum block size');
     if ((flags & 0x10) !== 0 && uint32LE(reader) !== xxHash32(content)) {
       throw new Unreadable('a wrong checksum of a block');
     }
     if (isStored) {
       for (const byte of content) out.push(byte);
       if (out.length > maxBytes) throw new TooLarge();
-    } else block(content, out, isLinked ? 0 : out.length, mostBlockBytes, maxBytes);
+    } else block(content, out, isLinked ? 0 : out.length, maxBlockBytes, maxBytes);
   }
   const opened = Buffer.from(out);
   if ((flags & 0x04) !== 0 && uint32LE(reader) !== xxHash32(opened)) {

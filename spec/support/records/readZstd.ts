@@ -5,14 +5,14 @@ const MAGIC = 0xfd2f_b528;
 const RAW = 0;
 const RLE = 1;
 
-const MOST_BLOCK_BYTES = 128 * 1024;
+const MAX_BLOCK_BYTES = 128 * 1024;
 /** The default limit of libzstd. */
-const MOST_WINDOW_BYTES = 128 * 1024 * 1024;
+const MAX_WINDOW_BYTES = 128 * 1024 * 1024;
 
 interface FrameHeader {
   /** The size of the content; null if the header does not contain it. */
   readonly size: bigint | null;
-  readonly mostBlockBytes: number;
+  readonly maxBlockBytes: number;
 }
 
 /**
@@ -31,7 +31,7 @@ export function readPlainZstd(bytes: Buffer, maxBytes: number): Buffer | null {
     const type = (word >> 1) & 3;
     const count = word >> 3;
     if (type !== RAW && type !== RLE) return null;
-    if (count > header.mostBlockBytes) throw new Unreadable(`a block of ${count} bytes`);
+    if (count > header.maxBlockBytes) throw new Unreadable(`a block of ${count} bytes`);
     const content = type === RAW ? reader.take(count) : Buffer.alloc(count, reader.take(1));
     length += count;
     if (length > maxBytes) throw new TooLarge();
@@ -52,8 +52,8 @@ function frameHeader(reader: SlowReader): FrameHeader | null {
   const sizeBytes = [isSingleSegment ? 1 : 0, 2, 4, 8][flags >> 6] ?? 0;
   const size = sizeBytes === 0 ? null : sizeIn(reader.take(sizeBytes));
   const window = 2 ** (10 + (descriptor >> 3)) * (1 + (descriptor & 7) / 8);
-  if (!isSingleSegment && window > MOST_WINDOW_BYTES) throw new Unreadable(`a window of ${window} bytes`);
-  return { size, mostBlockBytes: Math.min(MOST_BLOCK_BYTES, isSingleSegment ? Number(size) : window) };
+  if (!isSingleSegment && window > MAX_WINDOW_BYTES) throw new Unreadable(`a window of ${window} bytes`);
+  return { size, maxBlockBytes: Math.min(MAX_BLOCK_BYTES, isSingleSegment ? Number(size) : window) };
 }
 
 function sizeIn(field: Buffer): bigint {

@@ -4,9 +4,9 @@ import type { ReferenceHeader, ReferenceMessage } from './referenceDecoder';
 import type { ReferenceTransactions } from './ReferenceTransactions';
 import { SlowReader, Unreadable } from './SlowReader';
 
-const MOST_OFFSET = BigInt(Number.MAX_SAFE_INTEGER) - 1n;
-const MOST_EXACT = BigInt(Number.MAX_SAFE_INTEGER);
-const LEAST_BATCH_BYTES = 61;
+const MAX_OFFSET = BigInt(Number.MAX_SAFE_INTEGER) - 1n;
+const MAX_EXACT = BigInt(Number.MAX_SAFE_INTEGER);
+const MIN_BATCH_BYTES = 61;
 const CHECKED_FROM = 21;
 const COUNT_AT = 57;
 
@@ -44,10 +44,10 @@ interface BatchHeader {
 
 /** The last offset of a batch; null if its header is invalid. */
 export function lastOffsetOf(entry: Buffer): bigint | null {
-  if (entry.length < LEAST_BATCH_BYTES) return null;
+  if (entry.length < MIN_BATCH_BYTES) return null;
   const delta = entry.readInt32BE(23);
   const last = entry.readBigInt64BE(0) + BigInt(delta);
-  return delta < 0 || last > MOST_OFFSET ? null : last;
+  return delta < 0 || last > MAX_OFFSET ? null : last;
 }
 
 function readHeader(entry: Buffer): BatchHeader {
@@ -203,7 +203,7 @@ function timeOf(
   const parts = isAppend ? [maxTimestamp] : [baseTimestamp, delta, time];
   return {
     timestamp: time === -1n ? null : time,
-    isTimeExact: parts.every((part) => part <= MOST_EXACT && part >= -MOST_EXACT),
+    isTimeExact: parts.every((part) => part <= MAX_EXACT && part >= -MAX_EXACT),
     timestampType: isAppend ? 'append' : 'create',
   };
 }

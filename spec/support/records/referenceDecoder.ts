@@ -1,16 +1,16 @@
-import type { AbortedTransaction } from './fetchAnswer';
+import type { AbortedTransaction } from './fetchResponse';
 import { FoundFault } from './FoundFault';
 import { openCompressed, type ZstdReader } from './openCompressed';
-import { ReferenceTransactions } from './ReferenceTransactions';
 import { isOldDamage, lastOffsetOf, readBatch } from './referenceBatch';
 import { readEntry, readInnerSet, type TimeOfWrapper } from './referenceMessage';
+import { ReferenceTransactions } from './ReferenceTransactions';
 
 /** The largest offset for which the next one can be represented exactly. */
-export const MOST_OFFSET = BigInt(Number.MAX_SAFE_INTEGER) - 1n;
+export const MAX_OFFSET = BigInt(Number.MAX_SAFE_INTEGER) - 1n;
 const ENTRY_HEADER_BYTES = 12;
-const LEAST_ENTRY_BYTES = 14;
+const MIN_ENTRY_BYTES = 14;
 const MAGIC_AT = 16;
-const MOST_NESTED = 3;
+const MAX_NESTED = 3;
 
 export interface ReferenceHeader {
   readonly key: string;
@@ -111,10 +111,10 @@ export class ReferenceDecoder {
     let at = 0;
     while (bytes.length - at >= ENTRY_HEADER_BYTES) {
       const size = bytes.readInt32BE(at + 8);
-      if (size < LEAST_ENTRY_BYTES) throw new FoundFault('MESSAGE_CORRUPT', `an entry of ${size} bytes`);
+      if (size < MIN_ENTRY_BYTES) throw new FoundFault('MESSAGE_CORRUPT', `an entry of ${size} bytes`);
       if (size > bytes.length - at - ENTRY_HEADER_BYTES) return; // cut off by the size of the fetch
       const offset = bytes.readBigInt64BE(at);
-      if (offset < 0n || offset > MOST_OFFSET) throw new FoundFault('MESSAGE_CORRUPT', `offset ${offset}`);
+      if (offset < 0n || offset > MAX_OFFSET) throw new FoundFault('MESSAGE_CORRUPT', `offset ${offset}`);
       const entry = bytes.subarray(at, at + ENTRY_HEADER_BYTES + size);
       at += entry.length;
       if (entry.readInt8(MAGIC_AT) === 2) this.#batch(entry, offset, offsetAt(bytes, at));
@@ -161,7 +161,7 @@ export class ReferenceDecoder {
     const lost = { firstOffset: null, lastOffset: offset };
     if (message.value === null)
       throw new FoundFault('MESSAGE_CORRUPT', 'a compressed set without a value', lost);
-    if (depth === MOST_NESTED) throw new FoundFault('MESSAGE_CORRUPT', 'too many nested sets', lost);
+    if (depth === MAX_NESTED) throw new FoundFault('MESSAGE_CORRUPT', 'too many nested sets', lost);
     const inner = this.#inflated({ codec, magic, payload: message.value }, null, offset);
     for (const one of readInnerSet(inner, magic, offset)) {
       if (one.offset < this.#nextOffset) continue;
@@ -181,7 +181,7 @@ export class ReferenceDecoder {
 /** The offset of the entry that starts there; null if it is incomplete or invalid. */
 function offsetAt(bytes: Buffer, at: number): bigint | null {
   const offset = bytes.length - at >= 8 ? bytes.readBigInt64BE(at) : 0n;
-  return offset > 0n && offset <= MOST_OFFSET ? offset : null;
+  return offset > 0n && offset <= MAX_OFFSET ? offset : null;
 }
 
 function max(one: bigint, other: bigint): bigint {

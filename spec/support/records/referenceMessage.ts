@@ -3,9 +3,9 @@ import { FoundFault } from './FoundFault';
 import type { ReferenceMessage } from './referenceDecoder';
 import { SlowReader, Unreadable } from './SlowReader';
 
-const MOST_OFFSET = BigInt(Number.MAX_SAFE_INTEGER) - 1n;
-const MOST_EXACT = BigInt(Number.MAX_SAFE_INTEGER);
-const LEAST_MESSAGE_BYTES = 14n;
+const MAX_OFFSET = BigInt(Number.MAX_SAFE_INTEGER) - 1n;
+const MAX_EXACT = BigInt(Number.MAX_SAFE_INTEGER);
+const MIN_MESSAGE_BYTES = 14n;
 
 /** The timestamp of a wrapper of format 1, which may apply to the messages inside. */
 export type TimeOfWrapper = Pick<ReferenceMessage, 'timestamp' | 'isTimeExact' | 'timestampType'>;
@@ -53,7 +53,7 @@ function timeOf(own: bigint | null, isAppend: boolean, wrapper: TimeOfWrapper | 
     return { timestamp, isTimeExact, timestampType };
   }
   const timestampType = wrapper === null ? (isAppend ? 'append' : 'create') : 'create';
-  const isTimeExact = own <= MOST_EXACT && own >= -MOST_EXACT;
+  const isTimeExact = own <= MAX_EXACT && own >= -MAX_EXACT;
   return { timestamp: own === -1n ? null : own, isTimeExact, timestampType };
 }
 
@@ -76,9 +76,9 @@ export function readInnerSet(
     try {
       const offset = reader.int(8);
       const size = reader.int(4);
-      if (size < LEAST_MESSAGE_BYTES) throw new Unreadable(`an entry of ${size} bytes`);
+      if (size < MIN_MESSAGE_BYTES) throw new Unreadable(`an entry of ${size} bytes`);
       reader.take(size);
-      if (offset <= last || offset > MOST_OFFSET) throw new Unreadable(`offset ${offset} after ${last}`);
+      if (offset <= last || offset > MAX_OFFSET) throw new Unreadable(`offset ${offset} after ${last}`);
       entries.push({ entry: bytes.subarray(from, reader.at), offset });
       last = offset;
     } catch (error) {

@@ -1,6 +1,6 @@
 import { hasRightChecksum, lastOffsetOf } from './referenceBatch';
 
-const MOST_OFFSET = BigInt(Number.MAX_SAFE_INTEGER) - 1n;
+const MAX_OFFSET = BigInt(Number.MAX_SAFE_INTEGER) - 1n;
 
 /** The result of scanning the entries, with the field names of the connector's own scan. */
 export interface ReferenceScan {
@@ -22,7 +22,7 @@ export function scanByReference(bytes: Buffer): ReferenceScan {
     const isBatch = entry.readInt8(16) === 2;
     const lastHere = isBatch ? believedLast(entry, bytes.subarray(at + entry.length)) : offset;
     const isOutOfOrder = isBatch && last !== null && offset <= last;
-    if (offset < 0n || offset > MOST_OFFSET || lastHere === null || isOutOfOrder) {
+    if (offset < 0n || offset > MAX_OFFSET || lastHere === null || isOutOfOrder) {
       return { validBytes: at, nextOffset: offsetAfter(last), damaged: true };
     }
     // Brokers send some entries of the old formats twice.
@@ -39,7 +39,7 @@ export function scanByReference(bytes: Buffer): ReferenceScan {
 function believedLast(batch: Buffer, rest: Buffer): bigint | null {
   const stated = lastOffsetOf(batch);
   const nextEntryOffset = rest.length >= 8 ? rest.readBigInt64BE(0) : -1n;
-  const next = nextEntryOffset > 0n && nextEntryOffset <= MOST_OFFSET ? nextEntryOffset : null;
+  const next = nextEntryOffset > 0n && nextEntryOffset <= MAX_OFFSET ? nextEntryOffset : null;
   if (stated !== null && (next === null || stated < next)) return stated;
   if (hasRightChecksum(batch)) return stated;
   return next === null ? null : next - 1n;

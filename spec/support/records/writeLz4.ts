@@ -2,7 +2,7 @@ import { xxHash32 } from './checksums';
 import { copySteps } from './copySteps';
 
 const MAGIC = Buffer.from([0x04, 0x22, 0x4d, 0x18]);
-const LEAST_COPY_BYTES = 4;
+const MIN_COPY_BYTES = 4;
 /** A maximum block size of 64 KiB. */
 const BLOCK_DESCRIPTOR = 0x40;
 const UNCOMPRESSED_BIT = 0x8000_0000;
@@ -35,7 +35,7 @@ function more(length: number): number[] {
 export function lz4Block(bytes: Buffer): Buffer {
   const parts: Buffer[] = [];
   for (const { literals, distance, length } of copySteps(bytes)) {
-    const copied = distance === 0 ? 0 : length - LEAST_COPY_BYTES;
+    const copied = distance === 0 ? 0 : length - MIN_COPY_BYTES;
     const token = (Math.min(literals.length, 15) << 4) | Math.min(copied, 15);
     parts.push(Buffer.from([token, ...more(literals.length)]), literals);
     if (distance > 0) parts.push(Buffer.from([distance & 0xff, distance >> 8, ...more(copied)]));

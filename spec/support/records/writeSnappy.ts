@@ -1,9 +1,9 @@
 import { copySteps } from './copySteps';
 
 const XERIAL_MAGIC = Buffer.from([0x82, ...Buffer.from('SNAPPY'), 0]);
-const MOST_COPY_BYTES = 64;
+const MAX_COPY_BYTES = 64;
 /** From this value on, a tag is followed by bytes with the literal's length. */
-const SHORTEST_LONG_LITERAL = 60;
+const MIN_LONG_LITERAL = 60;
 
 /** An unsigned number. Each byte has seven bits, the lowest first. */
 export function unsignedVarint(value: number): Buffer {
@@ -20,9 +20,9 @@ function littleEndian(value: number, count: number): number[] {
 function literal(bytes: Buffer): Buffer {
   if (bytes.length === 0) return bytes;
   const last = bytes.length - 1;
-  if (last < SHORTEST_LONG_LITERAL) return Buffer.concat([Buffer.from([last << 2]), bytes]);
+  if (last < MIN_LONG_LITERAL) return Buffer.concat([Buffer.from([last << 2]), bytes]);
   const count = last < 0x100 ? 1 : last < 0x1_0000 ? 2 : 3;
-  const tag = [(SHORTEST_LONG_LITERAL + count - 1) << 2, ...littleEndian(last, count)];
+  const tag = [(MIN_LONG_LITERAL + count - 1) << 2, ...littleEndian(last, count)];
   return Buffer.concat([Buffer.from(tag), bytes]);
 }
 
@@ -40,8 +40,8 @@ export function snappyBlock(bytes: Buffer): Buffer {
   const parts: Buffer[] = [unsignedVarint(bytes.length)];
   for (const { literals, distance, length } of copySteps(bytes)) {
     parts.push(literal(literals));
-    for (let left = length; left > 0; left -= MOST_COPY_BYTES) {
-      parts.push(Buffer.from(copy(distance, Math.min(left, MOST_COPY_BYTES))));
+    for (let left = length; left > 0; left -= MAX_COPY_BYTES) {
+      parts.push(Buffer.from(copy(distance, Math.min(left, MAX_COPY_BYTES))));
     }
   }
   return Buffer.concat(parts);

@@ -1,8 +1,9 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { ConnectorConfig, ConnectorSettings } from '../../../lib/config/ConnectorConfig';
+
 import type { CONFIG_TABLE } from '../../../lib/config/configTable';
-import { connectorConfigSource } from '../../support/docs/connectorConfigSource';
+import type { ConnectorConfig, ConnectorSettings } from '../../../lib/config/ConnectorConfig';
+import { connectorConfigSource } from '../../tools/docs/connectorConfigSource';
 
 type Table = typeof CONFIG_TABLE;
 type GivenValue<S> = S extends { type: 'int' }

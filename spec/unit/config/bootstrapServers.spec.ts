@@ -1,5 +1,5 @@
 import { parseBootstrapServers } from '../../../lib/config/bootstrapServers';
-import { connectorErrorOf } from '../connectorErrorOf';
+import { connectorErrorOf } from '../../support/connectorErrorOf';
 
 describe('bootstrap.servers', () => {
   it.each([

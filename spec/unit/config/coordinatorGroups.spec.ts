@@ -2,7 +2,7 @@ import { CONFIG_TABLE } from '../../../lib/config/configTable';
 import { NOT_SUPPORTED } from '../../../lib/config/otherProperties';
 import { resolveConfig, type ResolvedConfig } from '../../../lib/config/resolveConfig';
 import type { Setting } from '../../../lib/config/settingTypes';
-import { connectorErrorOf } from '../connectorErrorOf';
+import { connectorErrorOf } from '../../support/connectorErrorOf';
 import { JAVA_CONSUMER_PROPERTIES } from './support/javaConsumerProperties';
 
 const ZOOKEEPER = { 'group.id': 'g', 'zookeeper.connect': 'h1:2181' };

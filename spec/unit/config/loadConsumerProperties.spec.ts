@@ -2,9 +2,10 @@ import { execFileSync } from 'node:child_process';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+
+import { ConnectorError } from '../../../lib/common/errors';
 import { loadConsumerProperties } from '../../../lib/config/loadConsumerProperties';
 import { resolveConfig } from '../../../lib/config/resolveConfig';
-import { ConnectorError } from '../../../lib/errors';
 import { WAIT_LIMIT_MS, withDeadline } from '../../support/waitFor';
 
 let folder: string;

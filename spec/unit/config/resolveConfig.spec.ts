@@ -1,8 +1,9 @@
 import { createContext, runInContext } from 'node:vm';
-import type { ConnectorConfig } from '../../../lib/config/ConnectorConfig';
+
 import { CONFIG_SUBJECTS, CONFIG_TABLE } from '../../../lib/config/configTable';
+import type { ConnectorConfig } from '../../../lib/config/ConnectorConfig';
 import { resolveConfig, type ResolvedConfig } from '../../../lib/config/resolveConfig';
-import { connectorErrorOf } from '../connectorErrorOf';
+import { connectorErrorOf } from '../../support/connectorErrorOf';
 
 const REQUIRED: ConnectorConfig = { 'group.id': 'g', 'zookeeper.connect': 'h1:2181/kafka' };
 const resolve = (settings: object): ResolvedConfig => resolveConfig({ ...REQUIRED, ...settings }).config;

@@ -1,7 +1,8 @@
+import { MAX_INT } from '../../../lib/common/delay';
 import { CONFIG_TABLE } from '../../../lib/config/configTable';
-import { MAX_INT, type Setting } from '../../../lib/config/settingTypes';
 import { resolveConfig } from '../../../lib/config/resolveConfig';
-import { connectorErrorOf } from '../connectorErrorOf';
+import type { Setting } from '../../../lib/config/settingTypes';
+import { connectorErrorOf } from '../../support/connectorErrorOf';
 
 const REQUIRED = { 'group.id': 'g', 'zookeeper.connect': 'h1:2181' };
 const TABLE = Object.entries<Setting>(CONFIG_TABLE);

@@ -1,5 +1,5 @@
 import { parseZookeeperAuth } from '../../../lib/config/zookeeperAuth';
-import { connectorErrorOf } from '../connectorErrorOf';
+import { connectorErrorOf } from '../../support/connectorErrorOf';
 
 describe('zookeeper.auth', () => {
   it.each([

@@ -2,7 +2,7 @@ import {
   CORRUPT_MESSAGE,
   TOPIC_AUTHORIZATION_FAILED,
   UNSUPPORTED_COMPRESSION_TYPE,
-} from '../../../lib/kafka/errorCodes';
+} from '../../../lib/kafka/protocol/errorCodes';
 import { waitFor } from '../../support/waitFor';
 import { APPEND_TIME, damaged, entry, messageSet, wrapper } from '../kafka/support/encodeMessageSet';
 import { isPending } from '../stream/support/parts';
@@ -217,13 +217,13 @@ describe('BrokerFetcher, a quota', () => {
   it('may delay a response for longer than socket.timeout.ms, as long as the broker responds on other connections', async () => {
     await using broker = await ScriptedBroker.start();
     await using t = new FetcherUnderTest(broker, { 'socket.timeout.ms': 200 });
-    let answer = (): void => undefined;
-    broker.gate = new Promise((resolve) => (answer = resolve));
+    let respond = (): void => undefined;
+    broker.gate = new Promise((resolve) => (respond = resolve));
     broker.produce('orders', 0, 'a');
     t.add(0);
     t.run();
     await until('three time-outs', () => t.throttled >= 3);
-    answer();
+    respond();
     expect(await nextMessages(t, 1)).toEqual(['0@0']);
     expect([broker.fetches.length <= 2, t.returned, t.recorded]).toEqual([true, [], []]);
   });

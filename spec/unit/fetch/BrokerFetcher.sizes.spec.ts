@@ -1,4 +1,4 @@
-import { ConnectorError } from '../../../lib/errors';
+import { ConnectorError } from '../../../lib/common/errors';
 import type { MessageStream } from '../../../lib/stream/MessageStream';
 import { encodeBatch } from '../../support/records/encodeBatch';
 import { waitFor } from '../../support/waitFor';

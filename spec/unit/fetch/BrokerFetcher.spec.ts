@@ -44,7 +44,7 @@ describe.each(['0.8', '0.10.1'] as const)('BrokerFetcher and a broker of Kafka %
     await seen(5);
     expect(got.filter((one) => one.startsWith('0'))).toEqual(['0@1', '0@2', '0@3']);
     expect(got.filter((one) => one.startsWith('1'))).toEqual(['1@0', '1@1']);
-    expect(broker.mostInFlight).toBe(1);
+    expect(broker.maxInFlight).toBe(1);
     expect(new Set(broker.fetches.map(({ version }) => version))).toEqual(new Set([kafka === '0.8' ? 0 : 3]));
   });
 
@@ -133,7 +133,7 @@ describe.each(['0.8', '0.10.1'] as const)('BrokerFetcher and a broker of Kafka %
     await using broker = await ScriptedBroker.start({ kafka });
     await using t = new FetcherUnderTest(broker);
     broker.produce('orders', 0, 'a');
-    broker.closesInAnswer = true;
+    broker.closesInResponse = true;
     const infos = [t.add(0), t.add(1)];
     broker.log('orders', 1);
     t.run();
@@ -262,13 +262,13 @@ describe('BrokerFetcher, the size of requests', () => {
       expect(cursor?.advance()).toBe(true);
       return cursor?.value?.buffer.byteLength ?? 0;
     };
-    const inAnswerBytes = keptBytes(0);
+    const inResponseBytes = keptBytes(0);
     broker.produce('orders', 2, 'next');
     await until('the next answer', () => t.queue.size === 1);
 
-    expect(inAnswerBytes).toBeGreaterThan(100_000);
+    expect(inResponseBytes).toBeGreaterThan(100_000);
     expect(keptBytes(0)).toBeLessThanOrEqual(8192);
-    expect(keptBytes(1)).toBe(inAnswerBytes);
+    expect(keptBytes(1)).toBe(inResponseBytes);
     expect(keptBytes(2)).toBeLessThanOrEqual(8192);
   });
 
@@ -290,7 +290,7 @@ describe('BrokerFetcher, the size of requests', () => {
         await new Promise((resolve) => setTimeout(resolve, 400));
         for (const info of infos) info.paused = false;
       } else {
-        broker.closesInAnswer = true;
+        broker.closesInResponse = true;
         broker.produce('orders', 2, 'lost');
         await t.running;
       }

@@ -1,6 +1,6 @@
-import type { Cluster } from '../../../lib/fetch/cluster';
+import type { Cluster } from '../../../lib/cluster/Cluster';
 import { fetcherIdOf } from '../../../lib/fetch/ConsumerFetcherManager';
-import { TOPIC_AUTHORIZATION_FAILED } from '../../../lib/kafka/errorCodes';
+import { TOPIC_AUTHORIZATION_FAILED } from '../../../lib/kafka/protocol/errorCodes';
 import { ManagerUnderTest } from './support/ManagerUnderTest';
 import { clusterOf, existingTopic, values } from './support/parts';
 import { ScriptedBroker } from './support/ScriptedBroker';
@@ -12,7 +12,7 @@ describe('ConsumerFetcherManager', () => {
     await using t = new ManagerUnderTest(clusterOf([broker]), { 'num.consumer.fetchers': 3 });
     t.start(12);
     await t.until('all messages', () => t.got.length >= 36);
-    expect([t.got.length, new Set(t.got).size, broker.mostInFlight]).toEqual([36, 36, 1]);
+    expect([t.got.length, new Set(t.got).size, broker.maxInFlight]).toEqual([36, 36, 1]);
     const fetchersOf = new Map<number, Set<string>>();
     for (const { partitions } of broker.fetches) {
       const group = String(Math.min(...partitions.map(({ partition }) => partition % 3)));

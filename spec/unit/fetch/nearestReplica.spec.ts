@@ -4,7 +4,7 @@ import {
   NOT_LEADER_OR_FOLLOWER,
   OFFSET_OUT_OF_RANGE,
   REPLICA_NOT_AVAILABLE,
-} from '../../../lib/kafka/errorCodes';
+} from '../../../lib/kafka/protocol/errorCodes';
 import { ManagerUnderTest } from './support/ManagerUnderTest';
 import { clusterOf, values } from './support/parts';
 import { ScriptedBroker, type ScriptedKafka } from './support/ScriptedBroker';

@@ -1,9 +1,9 @@
 import { GroupSubscriptions } from '../../../lib/group/GroupSubscriptions';
 import { rangeAssign } from '../../../lib/group/rangeAssignor';
-import type { Registration, SubscriptionPattern } from '../../../lib/group/registration';
-import { roundRobinAssign } from '../../../lib/group/roundRobinAssignor';
+import type { Registration, SubscriptionPattern } from '../../../lib/group/subscription';
+import { roundRobinAssign } from '../../../lib/group/zookeeper/roundRobinAssignor';
+import { connectorErrorOf } from '../../support/connectorErrorOf';
 import { holdUp, TurnMeter } from '../../support/TurnMeter';
-import { connectorErrorOf } from '../connectorErrorOf';
 
 const member = (pattern: SubscriptionPattern, ...counts: [string, number][]): Registration => ({
   path: '/consumers/g/ids/g_m',

@@ -1,7 +1,7 @@
 import type { ConsumerRebalanceListener } from '../../../lib';
-import { assertRebalanceListener } from '../../../lib/ConsumerRebalanceListener';
+import { assertRebalanceListener } from '../../../lib/common/ConsumerRebalanceListener';
 import { RebalanceCallbacks } from '../../../lib/group/RebalanceCallbacks';
-import { connectorErrorOf } from '../connectorErrorOf';
+import { connectorErrorOf } from '../../support/connectorErrorOf';
 
 const PARTITIONS = [
   { topic: 'a', partition: 1 },

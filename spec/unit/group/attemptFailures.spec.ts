@@ -1,4 +1,4 @@
-import { ConnectorError } from '../../../lib/errors';
+import { ConnectorError } from '../../../lib/common/errors';
 import { kindOfFailure, pauseAfter } from '../../../lib/group/attemptFailures';
 
 const CONFIG = { 'rebalance.backoff.ms': 2000, 'rebalance.max.retries': 4 };

@@ -4,7 +4,7 @@ import type { TopicToAssign } from '../../../lib/group/assignment';
 import { compareThreadIds, threadId } from '../../../lib/group/consumerId';
 import { GroupSubscriptions } from '../../../lib/group/GroupSubscriptions';
 import { rangeAssign } from '../../../lib/group/rangeAssignor';
-import type { Registration } from '../../../lib/group/registration';
+import type { Registration } from '../../../lib/group/subscription';
 
 const consumerIds = fc.uniqueArray(fc.stringMatching(/^g_[a-zA-Z0-9._-]{1,6}$/), {
   minLength: 1,

@@ -1,8 +1,8 @@
 import { runInNewContext } from 'node:vm';
 
 import { filterSubscriptionOf, subscriptionOf } from '../../../lib/group/subscription';
-import { Blacklist, Whitelist } from '../../../lib/TopicFilter';
-import { connectorErrorOf } from '../connectorErrorOf';
+import { Blacklist, Whitelist } from '../../../lib/topicFilter/TopicFilter';
+import { connectorErrorOf } from '../../support/connectorErrorOf';
 
 type Given = Parameters<typeof subscriptionOf>[0];
 

@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 
-import { ConnectorError } from '../../../lib/errors';
+import { ConnectorError } from '../../../lib/common/errors';
 import { DualOffsetStore } from '../../../lib/offsets/DualOffsetStore';
 import { AGAIN, NO_END, ONCE, positions } from './support/kafkaStoreOf';
 import { MemoryOffsetStore } from './support/MemoryOffsetStore';

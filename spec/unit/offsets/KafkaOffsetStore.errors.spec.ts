@@ -1,7 +1,7 @@
 import { setTimeout as delay } from 'node:timers/promises';
 
-import { ConnectorError } from '../../../lib/errors';
-import { BrokerConnection } from '../../../lib/kafka/BrokerConnection';
+import { ConnectorError } from '../../../lib/common/errors';
+import { BrokerConnection } from '../../../lib/kafka/connection/BrokerConnection';
 import { existingTopic } from '../fetch/support/parts';
 import { failureOf } from '../kafka/support/failureOf';
 import { AGAIN, kafkaStoreOf, NO_END, ONCE, positions } from './support/kafkaStoreOf';
@@ -194,14 +194,14 @@ describe('a commit to Kafka', () => {
 
   it('is not sent once the session can no longer be proved alive, even if it was alive before the look-up', async () => {
     await using broker = await ScriptedCoordinator.start();
-    let isProved = false;
-    using store = kafkaStoreOf([broker.endpoint], {}, { isProved: () => isProved });
+    let isValid = false;
+    using store = kafkaStoreOf([broker.endpoint], {}, { isValid: () => isValid });
     const lost = AT.map(() => ({ code: 'SESSION_LOST' }));
     expect([...(await store.write(AT, AGAIN)).values()]).toMatchObject(lost);
     expect(broker.asked).toEqual([]);
-    isProved = true;
+    isValid = true;
     broker.fate = () => {
-      isProved = false;
+      isValid = false;
       return 'answer';
     };
     expect([...(await store.write(AT, AGAIN)).values()]).toMatchObject(lost);
@@ -210,12 +210,12 @@ describe('a commit to Kafka', () => {
 
   it('does not retry once the session is no longer proved alive', async () => {
     await using broker = await ScriptedCoordinator.start();
-    let isProved = true;
+    let isValid = true;
     broker.commitErrorCode = () => {
-      isProved = false;
+      isValid = false;
       return 7;
     };
-    using store = kafkaStoreOf([broker.endpoint], {}, { isProved: () => isProved });
+    using store = kafkaStoreOf([broker.endpoint], {}, { isValid: () => isValid });
     expect([...(await store.write(AT, AGAIN)).values()]).toMatchObject(
       AT.map(() => ({ code: 'SESSION_LOST' })),
     );
@@ -383,7 +383,7 @@ describe('reading offsets from Kafka', () => {
 
   it('works even while the session of the claim is not proved alive, because it changes nothing', async () => {
     await using broker = await ScriptedCoordinator.start();
-    using store = kafkaStoreOf([broker.endpoint], {}, { isProved: () => false });
+    using store = kafkaStoreOf([broker.endpoint], {}, { isValid: () => false });
     await expect(store.read(AT.slice(0, 1), NO_END)).resolves.toEqual(new Map([['t/0', null]]));
   });
 });

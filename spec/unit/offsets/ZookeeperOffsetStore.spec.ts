@@ -1,4 +1,4 @@
-import { ConnectorError } from '../../../lib/errors';
+import { ConnectorError } from '../../../lib/common/errors';
 import { ZookeeperOffsetStore } from '../../../lib/offsets/ZookeeperOffsetStore';
 import { GroupPaths } from '../../../lib/zookeeper/paths';
 import { FakeSession } from '../zookeeper/support/FakeSession';
@@ -31,7 +31,7 @@ it('writes the position even if somebody else creates the node at the same time'
 
 it('sends nothing to ZooKeeper if the session of the claim is no longer proved alive', async () => {
   const { fake, store } = make();
-  fake.isProved = false;
+  fake.isValid = false;
   const errors = await store.write([{ ...at, nextOffset: 17 }]);
   expect([...errors]).toMatchObject([['t/0', { code: 'SESSION_LOST', context: { path } }]]);
   expect(fake.asked).toEqual([]);

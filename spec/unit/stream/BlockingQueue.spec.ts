@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 
-import { ConnectorError } from '../../../lib/errors';
+import { ConnectorError } from '../../../lib/common/errors';
 import { BlockingQueue, type Chunk } from '../../../lib/stream/BlockingQueue';
 import type { PartitionTopicInfo } from '../../../lib/stream/PartitionTopicInfo';
 import { feed, infoOf } from './support/parts';
@@ -8,7 +8,7 @@ import { feed, infoOf } from './support/parts';
 const FAILURE = new ConnectorError('MESSAGE_CORRUPT', 'for a spec');
 
 function reset(info: PartitionTopicInfo, nextOffset: number): Chunk {
-  return { kind: 'reset', info, epoch: info.epoch, nextOffset };
+  return { kind: 'reset', info, revision: info.revision, nextOffset };
 }
 
 /** Takes everything. Returns the partition and position of each chunk. */
@@ -31,7 +31,7 @@ describe('BlockingQueue', () => {
     const [a, b] = infosOf(queue, 2) as [PartitionTopicInfo, PartitionTopicInfo];
     feed(a, 3);
     queue.put(reset(b, 70));
-    queue.put({ kind: 'failure', info: a, epoch: a.epoch, error: FAILURE });
+    queue.put({ kind: 'failure', info: a, revision: a.revision, error: FAILURE });
     feed(b, 1);
     expect(takeAll(queue)).toEqual(['0@3', '1@70', '0@failure', '1@1']);
   });
@@ -194,11 +194,11 @@ describe('BlockingQueue', () => {
     for (const info of infos) queue.put(reset(info, 1));
     let epochReads = 0;
     for (const info of infos) {
-      const { epoch } = info;
-      Object.defineProperty(info, 'epoch', {
+      const { revision } = info;
+      Object.defineProperty(info, 'revision', {
         get: () => {
           epochReads += 1;
-          return epoch;
+          return revision;
         },
       });
     }

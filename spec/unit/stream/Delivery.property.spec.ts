@@ -1,11 +1,11 @@
 import fc from 'fast-check';
 
-import { ConnectorError } from '../../../lib/errors';
+import { ConnectorError } from '../../../lib/common/errors';
 import { BlockingQueue } from '../../../lib/stream/BlockingQueue';
 import { Delivery } from '../../../lib/stream/Delivery';
 import type { PartitionTopicInfo } from '../../../lib/stream/PartitionTopicInfo';
 import { messageSet } from '../kafka/support/encodeMessageSet';
-import { chunkOf, infoOf, PROVED } from './support/parts';
+import { chunkOf, infoOf, VALID_LEASE } from './support/parts';
 
 const PARTITIONS = 3;
 const LAST = 40;
@@ -35,7 +35,7 @@ type Step = typeof step extends fc.Arbitrary<infer T> ? T : never;
 /** A fetch that was sent and has no response yet. */
 interface Asked {
   readonly info: PartitionTopicInfo;
-  readonly epoch: number;
+  readonly revision: number;
   readonly from: number;
 }
 
@@ -58,7 +58,7 @@ class Model {
       return bytes;
     };
     this.delivery = new Delivery(this.queue, { valueDecoder }, () => undefined);
-    this.delivery.start(PROVED);
+    this.delivery.start(VALID_LEASE);
   }
 
   do(one: Step): void {
@@ -68,11 +68,11 @@ class Model {
         this.count = one.count;
         for (const info of this.infos) {
           if (info.paused || info.failure !== null || !this.queue.accepts(info)) continue;
-          this.asked.push({ info, epoch: info.epoch, from: info.fetchOffset ?? 0 });
+          this.asked.push({ info, revision: info.revision, from: info.fetchOffset ?? 0 });
         }
         return;
       case 'answer':
-        this.#answer();
+        this.#respond();
         return;
       case 'message':
       case 'batch':
@@ -91,7 +91,7 @@ class Model {
         this.asked = [];
         this.delivery.stop();
         for (const info of this.infos) info.discardFetched();
-        this.delivery.start(PROVED);
+        this.delivery.start(VALID_LEASE);
     }
   }
 
@@ -110,9 +110,9 @@ class Model {
     }
   }
 
-  #answer(): void {
-    for (const { info, epoch, from } of this.asked) {
-      if (epoch !== info.epoch) continue;
+  #respond(): void {
+    for (const { info, revision, from } of this.asked) {
+      if (revision !== info.revision) continue;
       const offsets = OFFSETS.filter((offset) => offset >= from).slice(0, this.count);
       if (offsets.length === 0) continue;
       const records = messageSet(offsets.map((offset) => ({ offset, value: Buffer.from(String(offset)) })));

@@ -1,11 +1,11 @@
-import type { ConnectorError } from '../../../lib/errors';
+import type { ConnectorError } from '../../../lib/common/errors';
+import type { StreamOptions } from '../../../lib/common/types';
 import { BlockingQueue } from '../../../lib/stream/BlockingQueue';
 import { Delivery } from '../../../lib/stream/Delivery';
 import type { PartitionTopicInfo } from '../../../lib/stream/PartitionTopicInfo';
-import type { StreamOptions } from '../../../lib/types';
-import { connectorErrorOf } from '../connectorErrorOf';
+import { connectorErrorOf } from '../../support/connectorErrorOf';
 import { CRC_AT, damaged, entry, messageSet } from '../kafka/support/encodeMessageSet';
-import { chunkOf, FakeLease, feed, infoOf, PROVED, textOf } from './support/parts';
+import { chunkOf, FakeLease, feed, infoOf, VALID_LEASE, textOf } from './support/parts';
 
 interface Parts {
   readonly queue: BlockingQueue;
@@ -19,7 +19,7 @@ function parts(decoders: StreamOptions<Buffer, Buffer> = {}): Parts {
   const queue = new BlockingQueue(4);
   const failed: { partition: number; error: ConnectorError }[] = [];
   const delivery = new Delivery(queue, decoders, ({ partition }, error) => failed.push({ partition, error }));
-  delivery.start(PROVED);
+  delivery.start(VALID_LEASE);
   return { queue, delivery, failed, a: infoOf(queue), b: infoOf(queue, { partition: 1 }) };
 }
 
@@ -127,7 +127,7 @@ describe('Delivery, message by message', () => {
   it('delivers what was fetched before a reset, then moves the position', () => {
     const p = parts();
     feed(p.a, 1);
-    p.queue.put({ kind: 'reset', info: p.a, epoch: p.a.epoch, nextOffset: 70 });
+    p.queue.put({ kind: 'reset', info: p.a, revision: p.a.revision, nextOffset: 70 });
     p.a.fetchOffset = 70;
     feed(p.a, 1);
     expect(next(p)).toBe('0@0');
@@ -147,7 +147,7 @@ describe('Delivery, when it is stopped', () => {
     feed(p.a, 1);
     expect(next(p)).toBeNull();
     expect([p.a.processedOffset, p.delivery.inProgress() !== null]).toEqual([1, false]);
-    p.delivery.start(PROVED);
+    p.delivery.start(VALID_LEASE);
     expect(next(p)).toBe('0@2');
   });
 
@@ -269,7 +269,7 @@ describe('Delivery, messages that cannot be delivered', () => {
       next(broken);
     });
     feed(p.a, 1);
-    p.queue.put({ kind: 'failure', info: p.a, epoch: p.a.epoch, error });
+    p.queue.put({ kind: 'failure', info: p.a, revision: p.a.revision, error });
     expect(next(p)).toBe('0@0');
     expect(connectorErrorOf(() => next(p))).toBe(error);
     expect([next(p), p.a.processedOffset]).toEqual([null, 1]);
@@ -281,7 +281,7 @@ describe('Delivery, messages that cannot be delivered', () => {
       feed(p.b, 1);
       next(p);
     });
-    p.queue.put({ kind: 'failure', info: p.a, epoch: p.a.epoch, error });
+    p.queue.put({ kind: 'failure', info: p.a, revision: p.a.revision, error });
     p.a.jump(9);
     expect(next(p)).toBeNull();
   });
@@ -344,7 +344,7 @@ describe('Delivery, in batches', () => {
     feed(p.a, 4);
     expect(nextBatch(p)).toBe('0@0,1 then 2');
     p.delivery.stop();
-    p.delivery.start(PROVED);
+    p.delivery.start(VALID_LEASE);
     expect(nextBatch(p)).toBeNull();
   });
 

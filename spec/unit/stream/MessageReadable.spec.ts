@@ -2,11 +2,11 @@ import { Writable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import { setImmediate as turn } from 'node:timers/promises';
 
+import type { Message } from '../../../lib/common/types';
 import type { MessageStream, MessageStreamSettings } from '../../../lib/stream/MessageStream';
 import type { PartitionTopicInfo } from '../../../lib/stream/PartitionTopicInfo';
-import type { Message } from '../../../lib/types';
+import { connectorErrorOf } from '../../support/connectorErrorOf';
 import { waitFor, WAIT_LIMIT_MS, withDeadline } from '../../support/waitFor';
-import { connectorErrorOf } from '../connectorErrorOf';
 import { CRC_AT, damaged, entry } from '../kafka/support/encodeMessageSet';
 import { chunkOf, feed, infoOf, isPending, streamOf } from './support/parts';
 

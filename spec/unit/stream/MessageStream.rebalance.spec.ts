@@ -1,7 +1,7 @@
 import { EventLoopTurn } from '../../../lib/stream/EventLoopTurn';
 import { holdUp, TurnMeter } from '../../support/TurnMeter';
 import { DONE, parts, read } from './support/messageStreams';
-import { FakeLease, feed, isPending, PROVED } from './support/parts';
+import { FakeLease, feed, isPending, VALID_LEASE } from './support/parts';
 
 describe('MessageStream, in a rebalance', () => {
   it('does not resolve a waiting next() between stop and start', async () => {
@@ -10,7 +10,7 @@ describe('MessageStream, in a rebalance', () => {
     stream.stop();
     feed(a, 1);
     expect(await isPending(reading)).toBe(true);
-    stream.start(PROVED);
+    stream.start(VALID_LEASE);
     expect(await reading).toEqual(['0']);
   });
 
@@ -24,7 +24,7 @@ describe('MessageStream, in a rebalance', () => {
     feed(a, 1);
     expect(await isPending(reading)).toBe(true);
     expect(a.deliveredOffset).toBe(0);
-    stream.start(PROVED);
+    stream.start(VALID_LEASE);
     expect(await reading).toEqual(['0']);
   });
 
@@ -45,7 +45,7 @@ describe('MessageStream, in a rebalance', () => {
     stream.start(lease);
     const reading = read(stream, 1);
     expect(await isPending(reading)).toBe(true);
-    lease.isProved = false;
+    lease.isValid = false;
     feed(a, 1);
     expect(await isPending(reading)).toBe(true);
     lease.extend(Date.now() + 60_000);
@@ -65,7 +65,7 @@ describe('MessageStream, in a rebalance', () => {
     const nowMs = Date.now() + byMs;
     const clock = jest.spyOn(Date, 'now').mockReturnValue(nowMs);
     try {
-      lease.isProved = false;
+      lease.isValid = false;
       const next = loop.next();
       expect(await isPending(next)).toBe(true);
       lease.extend(Number.POSITIVE_INFINITY);
@@ -123,7 +123,7 @@ describe('MessageStream, in a rebalance', () => {
     stream.close();
     expect(await waiting).toEqual([]);
     feed(a, 1);
-    stream.start(PROVED);
+    stream.start(VALID_LEASE);
     expect(await read(stream, 1)).toEqual([]);
     const other = stream.batches();
     expect([await other.next(), await other.next()]).toEqual([DONE, DONE]);

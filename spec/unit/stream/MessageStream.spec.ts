@@ -2,8 +2,8 @@ import { getEventListeners, getMaxListeners } from 'node:events';
 import { setImmediate as turn } from 'node:timers/promises';
 
 import type { MessageStream } from '../../../lib/stream/MessageStream';
+import { connectorErrorOf } from '../../support/connectorErrorOf';
 import { holdUp } from '../../support/TurnMeter';
-import { connectorErrorOf } from '../connectorErrorOf';
 import { messageSet, wrapper } from '../kafka/support/encodeMessageSet';
 import { DONE, feedCorrupt, parts, read } from './support/messageStreams';
 import { chunkOf, feed, infoOf, isPending, textOf } from './support/parts';

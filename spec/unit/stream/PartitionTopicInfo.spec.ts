@@ -1,5 +1,6 @@
+import { keyOf } from '../../../lib/common/partitionNames';
 import { BlockingQueue } from '../../../lib/stream/BlockingQueue';
-import { keyOf, type PartitionTopicInfo } from '../../../lib/stream/PartitionTopicInfo';
+import type { PartitionTopicInfo } from '../../../lib/stream/PartitionTopicInfo';
 import { infoOf } from './support/parts';
 
 /** Stores a position if necessary, as a commit does. */
@@ -26,12 +27,12 @@ describe('PartitionTopicInfo', () => {
     expect(keyOf(known)).toBe('orders/0');
   });
 
-  it('counts a message as processed only forwards, and only in the epoch of its delivery', () => {
+  it('counts a message as processed only forwards, and only in the revision of its delivery', () => {
     const info = infoOf(queue, { stored: 7 });
-    info.processed(9, info.epoch);
-    info.processed(8, info.epoch);
+    info.processed(9, info.revision);
+    info.processed(8, info.revision);
     expect(info.processedOffset).toBe(9);
-    const before = info.epoch;
+    const before = info.revision;
     info.jump(3);
     info.processed(10, before);
     expect(info.processedOffset).toBe(3);
@@ -96,7 +97,7 @@ describe('PartitionTopicInfo', () => {
       ...[fetchOffset, deliveredOffset, processedOffset],
     ];
     const before = infoOf(queue, { stored: 7 });
-    before.processed(9, before.epoch);
+    before.processed(9, before.revision);
     before.deliveredOffset = 10;
     const after = infoOf(queue, { stored: 7 });
     after.continueFrom(before);

@@ -1,5 +1,5 @@
+import type { Decoder } from '../../../lib/common/types';
 import { decoders } from '../../../lib/stream/decoders';
-import type { Decoder } from '../../../lib/types';
 
 const AT = { topic: 'orders', partition: 0, offset: 7, field: 'value' } as const;
 

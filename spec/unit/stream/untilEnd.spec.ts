@@ -1,5 +1,5 @@
-import { TOPIC_AUTHORIZATION_FAILED } from '../../../lib/kafka/errorCodes';
-import type { KafkaStream, Message } from '../../../lib/types';
+import type { KafkaStream, Message } from '../../../lib/common/types';
+import { TOPIC_AUTHORIZATION_FAILED } from '../../../lib/kafka/protocol/errorCodes';
 import { brokerWith, range, until } from '../fetch/support/consumption';
 import { MemberUnderTest } from '../fetch/support/MemberUnderTest';
 import { clusterOf, values } from '../fetch/support/parts';

@@ -1,6 +1,6 @@
 import { Blacklist, Whitelist } from '../../../lib';
 import { filterText, topicPattern } from '../../../lib/topicFilter/topicPattern';
-import { connectorErrorOf } from '../connectorErrorOf';
+import { connectorErrorOf } from '../../support/connectorErrorOf';
 
 const PATH = '/consumers/g/ids/g_m';
 

@@ -1,5 +1,5 @@
 import { parseConnectString } from '../../../lib/zookeeper/connectString';
-import { connectorErrorOf } from '../connectorErrorOf';
+import { connectorErrorOf } from '../../support/connectorErrorOf';
 
 describe('parseConnectString', () => {
   it.each([

@@ -1,11 +1,11 @@
-import { silentLogger } from '../../../lib/logger';
-import type { SaslExchange, SaslLogin } from '../../../lib/sasl/SaslExchange';
-import { digestMd5Login } from '../../../lib/zookeeper/digestMd5Login';
+import { silentLogger } from '../../../lib/common/logger';
+import { digestMd5Login } from '../../../lib/security/sasl/digestMd5Login';
+import type { SaslExchange, SaslLogin } from '../../../lib/security/sasl/SaslExchange';
 import { ZookeeperSession, type SessionOptions } from '../../../lib/zookeeper/ZookeeperSession';
 import { waitFor } from '../../support/waitFor';
 import { framed, ints, UnusualServer } from './support/UnusualServer';
 
-/* What real servers do is in real/zookeeperSecurity.spec.ts. */
+/* What real servers do is in real/security/zookeeper.spec.ts. */
 
 const SASL = 102;
 const AUTH_FAILED = -115;
@@ -32,8 +32,8 @@ const token = (text: string): Buffer => framed(Buffer.from(text));
 
 /** The responses to the next tokens. Later ones get an empty token. */
 function respond(...responses: (Buffer | number | null)[]): void {
-  const usual = server.answer;
-  server.answer = (request) =>
+  const usual = server.respond;
+  server.respond = (request) =>
     request.type === SASL && responses.length > 0 ? (responses.shift() ?? null) : usual(request);
 }
 
@@ -137,7 +137,7 @@ describe('a login to ZooKeeper', () => {
 
   it('is the reason for the loss of a session if a server starts to require it', async () => {
     const session = await open(undefined);
-    server.answer = () => LOGIN_REQUIRED;
+    server.respond = () => LOGIN_REQUIRED;
     await expect(session.exists('/a')).rejects.toThrow(/is lost: .* requires clients to log in/);
   });
 });

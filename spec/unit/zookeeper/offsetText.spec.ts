@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 
 import { decodeOffset, encodeOffset, NO_OFFSET } from '../../../lib/zookeeper/offsetText';
-import { connectorErrorOf } from '../connectorErrorOf';
+import { connectorErrorOf } from '../../support/connectorErrorOf';
 
 const PATH = '/consumers/g/offsets/t/0';
 const decode = (text: string): number => decodeOffset(Buffer.from(text), PATH);

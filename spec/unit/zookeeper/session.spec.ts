@@ -1,11 +1,8 @@
 import { createServer, type AddressInfo } from 'node:net';
 
-import { silentLogger } from '../../../lib/logger';
-import {
-  ZookeeperSession,
-  type SessionOptions,
-  type SessionState,
-} from '../../../lib/zookeeper/ZookeeperSession';
+import type { SessionState } from '../../../lib/common/lease';
+import { silentLogger } from '../../../lib/common/logger';
+import { ZookeeperSession, type SessionOptions } from '../../../lib/zookeeper/ZookeeperSession';
 import { BUSY_MS, waitFor } from '../../support/waitFor';
 import {
   TYPE,
@@ -16,8 +13,8 @@ import {
   UnusualServer,
   framed,
   ints,
-  connectAnswer,
-  answerFrame,
+  connectResponse,
+  responseFrame,
   stat,
   CHECKED,
   watchEvent,
@@ -67,19 +64,19 @@ describe('the proof of life', () => {
   it('is a response of the leader, so a server that only answers reads is abandoned and the lease expires', async () => {
     const session = await open();
     await until(() => server.of(TYPE.multi).length === 3);
-    const { answer } = server;
-    server.answer = (request) => (request.type === TYPE.multi ? null : answer(request));
-    const lastProofMs = server.of(TYPE.multi).at(-1)?.atMs ?? 0;
+    const { respond } = server;
+    server.respond = (request) => (request.type === TYPE.multi ? null : respond(request));
+    const lastRenewalMs = server.of(TYPE.multi).at(-1)?.atMs ?? 0;
     const { connectionCount } = server;
     expect(await session.exists('/a')).not.toBeNull();
     // To continue the session, a server must ask the leader, which a follower that is cut off cannot do.
     server.timeoutMs = 0;
-    let provedUntilMs = 0;
+    let validUntilMs = 0;
     await until(() => {
-      provedUntilMs = Math.max(provedUntilMs, session.provedUntilMs);
+      validUntilMs = Math.max(validUntilMs, session.validUntilMs);
       return states.includes('lost');
     });
-    expect(provedUntilMs).toBeLessThan(lastProofMs + 1_000);
+    expect(validUntilMs).toBeLessThan(lastRenewalMs + 1_000);
     expect(server.connectionCount).toBeGreaterThan(connectionCount);
     await expect(session.exists('/a')).rejects.toMatchObject({ code: 'SESSION_LOST' });
   });
@@ -89,20 +86,20 @@ describe('the proof of life', () => {
     let checked = 0;
     for (let beat = 2; beat <= 6; beat += 1) {
       await until(() => server.of(TYPE.multi).length >= beat);
-      const { provedUntilMs } = session;
+      const { validUntilMs } = session;
       const beats = server.of(TYPE.multi);
       const [previous, last] = [beats.at(-2), beats.at(-1)];
       if (!previous || !last) continue;
-      expect(provedUntilMs).toBeLessThan(last.atMs + session.timeoutMs - 200);
-      expect(provedUntilMs).toBeLessThanOrEqual(previous.atMs + session.timeoutMs);
-      expect(session.isProved).toBe(true);
+      expect(validUntilMs).toBeLessThan(last.atMs + session.timeoutMs - 200);
+      expect(validUntilMs).toBeLessThanOrEqual(previous.atMs + session.timeoutMs);
+      expect(session.isValid).toBe(true);
       checked += 1;
     }
     expect(checked).toBe(5);
   });
 
   it.each([NO_NODE, -102])('is also the error code %i, which only the leader can send', async (code) => {
-    server.answer = ({ type }) => (type === TYPE.multi ? code : stat());
+    server.respond = ({ type }) => (type === TYPE.multi ? code : stat());
     const session = await open();
     await until(() => server.of(TYPE.multi).length >= 8);
     expect(session.state).toBe('connected');
@@ -111,16 +108,16 @@ describe('the proof of life', () => {
 
   it('is not an error that a server can send by itself', async () => {
     const session = await open();
-    server.answer = ({ type }) => (type === TYPE.multi ? SESSION_MOVED : stat());
+    server.respond = ({ type }) => (type === TYPE.multi ? SESSION_MOVED : stat());
     await until(() => states.includes('suspended'));
-    expect(session.isProved).toBe(true);
+    expect(session.isValid).toBe(true);
   });
 
   it('is a failing write if the server drops transactions, as before ZooKeeper 3.4', async () => {
-    server.answer = ({ type }) => (type === TYPE.multi ? null : type === TYPE.write ? NO_NODE : stat());
+    server.respond = ({ type }) => (type === TYPE.multi ? null : type === TYPE.write ? NO_NODE : stat());
     const session = await open();
     await until(() => server.of(TYPE.write).length >= 6);
-    expect(session.isProved).toBe(true);
+    expect(session.isValid).toBe(true);
     expect(server.of(TYPE.multi)).toHaveLength(1);
   });
 });
@@ -128,7 +125,7 @@ describe('the proof of life', () => {
 describe('a server with unusual responses', () => {
   it.each([THROTTLED, -13, -12345])('such as the error code %i fails one request', async (code) => {
     const session = await open();
-    server.answer = ({ type }) => (type === TYPE.multi ? CHECKED : code);
+    server.respond = ({ type }) => (type === TYPE.multi ? CHECKED : code);
     const asking = session.exists('/a');
     await expect(asking).rejects.toMatchObject({ code: 'ZOOKEEPER_UNREACHABLE', context: { path: '/a' } });
     expect(session.state).toBe('connected');
@@ -138,7 +135,7 @@ describe('a server with unusual responses', () => {
   it('such as "session moved" is asked again on a new connection, which takes the session back', async () => {
     const session = await open();
     let moved = 0;
-    server.answer = ({ type }) => {
+    server.respond = ({ type }) => {
       if (type === TYPE.multi) return CHECKED;
       return (moved += 1) <= 2 ? SESSION_MOVED : stat();
     };
@@ -159,7 +156,7 @@ describe('a server with unusual responses', () => {
 
   it('such as "session expired" to a request ends the session', async () => {
     const session = await open();
-    server.answer = () => SESSION_EXPIRED;
+    server.respond = () => SESSION_EXPIRED;
     await expect(session.exists('/a')).rejects.toMatchObject({ code: 'SESSION_LOST' });
     expect(states).toEqual(['lost']);
   });
@@ -167,11 +164,11 @@ describe('a server with unusual responses', () => {
   it('such as a partial response before a disconnect is understood after the reconnect', async () => {
     const session = await open();
     let isCut = false;
-    server.answer = ({ type, socket }) => {
+    server.respond = ({ type, socket }) => {
       if (type === TYPE.multi) return CHECKED;
       if (isCut) return stat();
       isCut = true;
-      socket.end(answerFrame(1, stat()).subarray(0, 30));
+      socket.end(responseFrame(1, stat()).subarray(0, 30));
       return null;
     };
     const asking = session.exists('/a');
@@ -198,14 +195,14 @@ describe('a server with unusual responses', () => {
   it('such as thousands of responses in one chunk is read completely', async () => {
     server.timeoutMs = 30_000;
     const session = await open();
-    const multi = server.answer;
+    const multi = server.respond;
     let held: Buffer[] = [];
     let xid = 0;
-    server.answer = (request) => multi(request);
+    server.respond = (request) => multi(request);
     await until(() => server.of(TYPE.multi).length === 1);
     xid = server.requests.length;
-    server.answer = ({ type }) => {
-      held.push(answerFrame(xid, type === TYPE.multi ? CHECKED : stat()));
+    server.respond = ({ type }) => {
+      held.push(responseFrame(xid, type === TYPE.multi ? CHECKED : stat()));
       xid += 1;
       return null;
     };
@@ -213,7 +210,7 @@ describe('a server with unusual responses', () => {
     await until(() => held.length >= 3_000);
     server.requests.at(-1)?.socket.write(Buffer.concat(held));
     held = [];
-    server.answer = multi;
+    server.respond = multi;
     expect((await Promise.all(asked)).every((found) => found !== null)).toBe(true);
     expect(server.connectionCount).toBe(1);
   });
@@ -223,8 +220,8 @@ describe('misleading numbers', () => {
   it.each([
     ['a password of 2 GiB', ints(0, 1_000, 0, 0x5e55, 0x7fff_ffff)],
     ['a password of a negative size', ints(0, 1_000, 0, 0x5e55, -2)],
-  ])('such as %s open no session', async (_name, answer) => {
-    server.connectAnswer = () => answer;
+  ])('such as %s open no session', async (_name, respond) => {
+    server.connectResponse = () => respond;
     await expect(open()).rejects.toMatchObject({
       code: 'ZOOKEEPER_UNREACHABLE',
       message: expect.stringContaining("its response does not follow ZooKeeper's protocol") as string,
@@ -232,28 +229,28 @@ describe('misleading numbers', () => {
   });
 
   it('such as a session timeout of 1 ms leave the server enough time to respond', async () => {
-    server.connectAnswer = () => {
+    server.connectResponse = () => {
       const untilMs = performance.now() + 20;
       while (performance.now() < untilMs);
-      return connectAnswer(1_000);
+      return connectResponse(1_000);
     };
     expect((await open({ sessionTimeoutMs: 1 })).timeoutMs).toBe(1_000);
   });
 
   it('such as the minimum timeout of a server, which is longer than the requested one, are accepted', async () => {
-    server.connectAnswer = () => connectAnswer(3_600_000);
+    server.connectResponse = () => connectResponse(3_600_000);
     expect((await open({ sessionTimeoutMs: 6_000 })).timeoutMs).toBe(3_600_000);
   });
 
   it('such as a long timeout are not accepted unless the server repeats them', async () => {
     const granted = [3_600_000, 300_000];
-    server.connectAnswer = () => connectAnswer(granted.shift() ?? 6_000);
+    server.connectResponse = () => connectResponse(granted.shift() ?? 6_000);
     const session = await open({ sessionTimeoutMs: 6_000, connectionTimeoutMs: BUSY_MS });
     expect(session.timeoutMs).toBe(6_000);
   });
 
   it('such as a timeout of 24 days are never accepted', async () => {
-    server.connectAnswer = () => connectAnswer(0x7fff_ffff);
+    server.connectResponse = () => connectResponse(0x7fff_ffff);
     await expect(open()).rejects.toMatchObject({
       code: 'ZOOKEEPER_UNREACHABLE',
       message: expect.stringContaining('it grants a session timeout of 2147483647 ms') as string,
@@ -266,23 +263,23 @@ describe('misleading numbers', () => {
     ['more children than fit', Buffer.concat([ints(30, 1), Buffer.alloc(80)])],
   ])('such as %s cost the connection', async (_name, body) => {
     const session = await open();
-    server.answer = ({ type }) => (type === TYPE.multi ? CHECKED : body);
+    server.respond = ({ type }) => (type === TYPE.multi ? CHECKED : body);
     await expect(session.children('/a')).rejects.toMatchObject({ code: 'ZOOKEEPER_UNREACHABLE' });
     expect(server.connectionCount).toBeGreaterThan(1);
   });
 
   it('such as a transaction that never ends cost the connection', async () => {
     const session = await open();
-    server.answer = ({ type }) =>
+    server.respond = ({ type }) =>
       type === TYPE.multi ? Buffer.concat([ints(1), Buffer.alloc(1), ints(0, -13)]) : stat();
     await until(() => server.connectionCount > 1);
-    server.answer = ({ type }) => (type === TYPE.multi ? CHECKED : stat());
+    server.respond = ({ type }) => (type === TYPE.multi ? CHECKED : stat());
     expect(await session.exists('/a')).not.toBeNull();
   });
 
   it('such as the error "connection lost" do not cause retries without a pause', async () => {
     const session = await open();
-    server.answer = ({ type }) => (type === TYPE.multi ? CHECKED : -4);
+    server.respond = ({ type }) => (type === TYPE.multi ? CHECKED : -4);
     await expect(session.exists('/a')).rejects.toMatchObject({ code: 'ZOOKEEPER_UNREACHABLE' });
     expect(server.of(TYPE.exists).length).toBeLessThan(40);
   });

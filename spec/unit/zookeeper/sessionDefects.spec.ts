@@ -1,14 +1,11 @@
 import { EventEmitter } from 'node:events';
 import { setTimeout as delay } from 'node:timers/promises';
 
-import { silentLogger } from '../../../lib/logger';
-import { inParallel } from '../../../lib/util/inParallel';
+import { inParallel } from '../../../lib/common/inParallel';
+import type { SessionState } from '../../../lib/common/lease';
+import { silentLogger } from '../../../lib/common/logger';
 import { guardSocketData, type ConnectionManager } from '../../../lib/zookeeper/sessionGuards';
-import {
-  ZookeeperSession,
-  type SessionOptions,
-  type SessionState,
-} from '../../../lib/zookeeper/ZookeeperSession';
+import { ZookeeperSession, type SessionOptions } from '../../../lib/zookeeper/ZookeeperSession';
 import { waitFor } from '../../support/waitFor';
 import { FakeZookeeper, NO_AUTH, NO_NODE, NODE_EXISTS, OP } from './support/FakeZookeeper';
 
@@ -144,7 +141,7 @@ describe('missing parents', () => {
   it('are created, but existing ones, which we may not be allowed to create, are not tried', async () => {
     const session = await open();
     const nodes = new Set(['', '/consumers']);
-    zookeeper.answer = ({ op, path }) => {
+    zookeeper.respond = ({ op, path }) => {
       if (op !== OP.create) return 0;
       // As on a server, the right to create the node is checked before its existence.
       if (path === '/consumers') return NO_AUTH;
@@ -162,8 +159,8 @@ describe('missing parents', () => {
 describe('many responses', () => {
   it('in one chunk are read one after the other, without recursion', () => {
     // The xid and transaction id of a ping, without an error.
-    const answer = Buffer.concat([Buffer.from([0, 0, 0, 16]), Buffer.alloc(16)]);
-    answer.writeInt32BE(-2, 4);
+    const response = Buffer.concat([Buffer.from([0, 0, 0, 16]), Buffer.alloc(16)]);
+    response.writeInt32BE(-2, 4);
     let [read, depth, deepest] = [0, 0, 0];
     const connections = Object.assign(new EventEmitter(), {
       state: 2,
@@ -174,7 +171,7 @@ describe('many responses', () => {
         depth += 1;
         deepest = Math.max(deepest, depth);
         read += 1;
-        if (chunk.length > answer.length) this.onSocketData(chunk.subarray(answer.length));
+        if (chunk.length > response.length) this.onSocketData(chunk.subarray(response.length));
         depth -= 1;
       },
     }) as unknown as ConnectionManager;
@@ -188,7 +185,7 @@ describe('many responses', () => {
       },
       isDoubted: () => undefined,
     });
-    connections.onSocketData(Buffer.concat(Array.from({ length: 1_000 }, () => answer)));
+    connections.onSocketData(Buffer.concat(Array.from({ length: 1_000 }, () => response)));
     expect({ read, told, deepest }).toEqual({ read: 1_000, told: 1_000, deepest: 1 });
   });
 

@@ -1,12 +1,9 @@
 import dns from 'node:dns';
 import net from 'node:net';
 
-import { silentLogger } from '../../../lib/logger';
-import {
-  ZookeeperSession,
-  type SessionOptions,
-  type SessionState,
-} from '../../../lib/zookeeper/ZookeeperSession';
+import type { SessionState } from '../../../lib/common/lease';
+import { silentLogger } from '../../../lib/common/logger';
+import { ZookeeperSession, type SessionOptions } from '../../../lib/zookeeper/ZookeeperSession';
 import { waitFor } from '../../support/waitFor';
 import { FakeZookeeper, OP } from './support/FakeZookeeper';
 
@@ -170,16 +167,16 @@ describe('when the wall clock changes', () => {
     const session = await open();
     zookeeper.onConnect = () => 'wait';
     jump(LONG_MS);
-    expect([session.isProved, session.state]).toEqual([false, 'suspended']);
-    let isAnswered = false;
-    const asking = session.exists('/a').then(() => (isAnswered = true));
+    expect([session.isValid, session.state]).toEqual([false, 'suspended']);
+    let hasResponse = false;
+    const asking = session.exists('/a').then(() => (hasResponse = true));
     await until('the question to the server', () => zookeeper.connectionCount === 2);
-    expect([session.isProved, isAnswered]).toEqual([false, false]);
+    expect([session.isValid, hasResponse]).toEqual([false, false]);
     let isTold = false;
-    session.lease.whenProved(() => (isTold = true));
+    session.lease.whenValid(() => (isTold = true));
     zookeeper.letIn();
     await asking;
-    expect([session.isProved, session.state, isTold]).toEqual([true, 'connected', true]);
+    expect([session.isValid, session.state, isTold]).toEqual([true, 'connected', true]);
     expect(states).toEqual(['suspended', 'connected']);
   });
 
@@ -194,7 +191,7 @@ describe('when the wall clock changes', () => {
   it('forwards by less than the proof lasts, the proof ends earlier by that time', async () => {
     const session = await open();
     jump(LONG_MS / 2);
-    expect(session.isProved).toBe(true);
+    expect(session.isValid).toBe(true);
     expect(session.lease.endsAtMs - Date.now()).toBeLessThanOrEqual(LONG_MS / 2);
   });
 
@@ -205,6 +202,6 @@ describe('when the wall clock changes', () => {
     zookeeper.onConnect = () => 'hang up';
     zookeeper.cut();
     await until('the loss', () => states.includes('lost'));
-    expect(session.isProved).toBe(false);
+    expect(session.isValid).toBe(false);
   });
 });

@@ -1,4 +1,4 @@
-import { rightNames } from '../../../util/wrongArguments';
+import { rightNames } from '../../../common/wrongArguments';
 import type { Generation } from '../protocol/Generation';
 
 type Default = string | Readonly<Record<Generation, string>>;

@@ -7,9 +7,9 @@ import { Partition } from './Partition';
 export const OFFSETS_TOPIC = '__consumer_offsets';
 
 const INTERNAL: readonly string[] = [OFFSETS_TOPIC, '__transaction_state'];
-const LONGEST_NAME = 249;
+const MAX_NAME = 249;
 /** In Kafka 0.8 and 0.9. */
-const LONGEST_OLD_NAME = 255;
+const MAX_OLD_NAME = 255;
 
 const NEWEST_FORMAT: Readonly<Record<Generation, MessageFormat>> = {
   '0.8': 0,
@@ -75,7 +75,7 @@ export class Topic implements TopicState {
 
 /** True for names that Kafka allows. */
 export function isTopicName(name: string, generation: Generation): boolean {
-  const longest = generation === '0.8' || generation === '0.9' ? LONGEST_OLD_NAME : LONGEST_NAME;
+  const longest = generation === '0.8' || generation === '0.9' ? MAX_OLD_NAME : MAX_NAME;
   return /^[a-zA-Z0-9._-]+$/.test(name) && name !== '.' && name !== '..' && name.length <= longest;
 }
 

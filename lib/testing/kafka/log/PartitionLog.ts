@@ -132,9 +132,9 @@ export class PartitionLog {
       return { errorCode: OFFSET_OUT_OF_RANGE, sizeBytes: 0, isFirstCut: false };
     }
     const firstBytes = this.#entries.sizeAt(offset);
-    const mostBytes = Math.max(maxBytes, isFirstWhole ? firstBytes : 0);
-    const sizeBytes = Math.min(mostBytes, this.#entries.sizeFrom(offset));
-    return { errorCode: NONE, sizeBytes, isFirstCut: mostBytes < firstBytes };
+    const limitBytes = Math.max(maxBytes, isFirstWhole ? firstBytes : 0);
+    const sizeBytes = Math.min(limitBytes, this.#entries.sizeFrom(offset));
+    return { errorCode: NONE, sizeBytes, isFirstCut: limitBytes < firstBytes };
   }
 
   /** The first message with this timestamp or a later one, for ListOffsets from version 1 on; null if there is none. */

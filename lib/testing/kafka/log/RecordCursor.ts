@@ -125,10 +125,10 @@ export class RecordCursor {
   }
 
   /** Zigzag encoding, seven bits per byte, the lowest first. */
-  #signed(mostBytes: number): number {
+  #signed(maxBytes: number): number {
     let value = 0;
     let factor = 1;
-    for (let left = mostBytes; left > 0; left--) {
+    for (let left = maxBytes; left > 0; left--) {
       const byte = this.#bytes[this.#at++];
       if (byte === undefined) throw refusal('an incomplete number');
       value += (byte & 0x7f) * factor;

@@ -1,6 +1,6 @@
-import { ERROR_NAMES, UNKNOWN_SERVER_ERROR } from '../../../kafka/errorNames';
+import { ERROR_NAMES, UNKNOWN_SERVER_ERROR } from '../../../kafka/protocol/errorNames';
 
-export { UNKNOWN_SERVER_ERROR } from '../../../kafka/errorNames';
+export { UNKNOWN_SERVER_ERROR } from '../../../kafka/protocol/errorNames';
 
 /** Name of an error in Kafka's protocol guide. */
 export type KafkaErrorName = (typeof ERROR_NAMES)[number] | 'UNKNOWN_SERVER_ERROR';

@@ -88,7 +88,7 @@ const NO_RESPONSE = 0;
 const LEADER_ONLY = 1;
 const ALL_IN_SYNC = -1;
 /** The longest delay of a timer, 25 days. */
-const LONGEST_DELAY_MS = 0x7fff_ffff;
+const MAX_DELAY_MS = 0x7fff_ffff;
 const MIN_IN_SYNC = 'min.insync.replicas';
 /** A client that wants no response learns of an error only from the end of the connection. */
 const UNREPORTABLE = 'an error that cannot be reported, because the client wants no response';
@@ -110,7 +110,7 @@ export const produceHandler = requestHandler(produce, {
     if (isNull && context.generation === '0.9') return null;
     if (isNull && isSince(context.generation, '3.9')) {
       // The real broker's handler fails, and the broker ignores everything else that arrives on the connection.
-      await elapsed(LONGEST_DELAY_MS, context.signal);
+      await elapsed(MAX_DELAY_MS, context.signal);
       return null;
     }
     const responses = named.map(([name, partitions]) => ({

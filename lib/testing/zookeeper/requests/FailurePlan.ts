@@ -1,4 +1,4 @@
-import { shownValue } from '../../../util/shownValue';
+import { shownValue } from '../../../common/shownValue';
 import { ArgumentFaults } from '../../util/ArgumentFaults';
 import { type PlannedFailure, PlannedFailures } from '../../util/PlannedFailures';
 import { FAULT_NUMBERS, type ZookeeperCode } from '../protocol/ZookeeperFault';

@@ -42,7 +42,7 @@ export interface MessageDefinition {
 export interface ApiDefinition {
   readonly name: string;
   readonly request: MessageDefinition;
-  readonly answer: MessageDefinition;
+  readonly response: MessageDefinition;
 }
 
 export interface VersionRange {
@@ -98,7 +98,7 @@ export class MessageDefinitions {
     const known = this.#known.get(name) ?? {
       name,
       request: this.#message(`${name}Request`),
-      answer: this.#message(`${name}Response`),
+      response: this.#message(`${name}Response`),
     };
     this.#known.set(name, known);
     return known;

@@ -7,7 +7,7 @@ const ENTRY_HEADER_BYTES = 12;
 /** Number of bytes from the base offset to the record count, inclusive. */
 const BATCH_HEADER_BYTES = 61;
 const CODEC_BITS = 0x07;
-const MOST_BYTES = 16 * 1024 * 1024;
+const MAX_BYTES = 16 * 1024 * 1024;
 
 /** Cuts a record set of any format into the fields of its entries. An incomplete entry becomes one part. */
 export function cutRecords(reader: PartReader, name: string, sizeBytes: number): void {
@@ -94,7 +94,7 @@ function cutInside(
   packed: Buffer,
   cut: (inside: PartReader) => void,
 ): void {
-  const opened = openCompressed(codec, magic, packed, MOST_BYTES, zstd);
+  const opened = openCompressed(codec, magic, packed, MAX_BYTES, zstd);
   if (!Buffer.isBuffer(opened)) throw new Unreadable(`${name}: ${opened.why}`);
   const inside = new PartReader(opened, true);
   cut(inside);

@@ -3,8 +3,8 @@ import type { Fields } from '../definitions/messageDefinition';
 import type { Part } from '../definitions/PartReader';
 import type { Script } from '../script';
 import type { Stage } from '../Stage';
-import { notePaths } from './nodes';
 import { leadersOf, learnTopicId } from '../topics';
+import { notePaths } from './nodes';
 
 const LIMIT_MS = 15_000;
 
@@ -31,10 +31,10 @@ async function run(stage: Stage): Promise<void> {
 async function ready(stage: Stage, topic: string): Promise<void> {
   await waitFor(
     async () => {
-      const answers = await Promise.all(
+      const responses = await Promise.all(
         stage.side.brokers.map(({ id }) => stage.look(id, 'Metadata', 0, { topics: [{ name: topic }] })),
       );
-      return answers.every(({ topics }) => {
+      return responses.every(({ topics }) => {
         const [found] = topics as readonly Fields[];
         const partitions = (found?.['partitions'] ?? []) as readonly Fields[];
         const isKnown = partitions.length > 0 && found?.['errorCode'] === 0;

@@ -12,11 +12,11 @@ const LIMIT_MS = 15_000;
 export function coordinatorOf(stage: Stage, group: string): Promise<number> {
   return waitFor(
     async () => {
-      const answers = await Promise.all(
+      const responses = await Promise.all(
         stage.side.brokers.map(({ id }) => stage.look(id, 'FindCoordinator', 0, { key: group })),
       );
-      const isKnown = answers.every(({ errorCode }) => errorCode === 0);
-      const broker = Number(answers[0]?.['nodeId']);
+      const isKnown = responses.every(({ errorCode }) => errorCode === 0);
+      const broker = Number(responses[0]?.['nodeId']);
       return isKnown && (await hasLoaded(stage, broker, group)) && broker;
     },
     { timeoutMs: LIMIT_MS, description: `the coordinator of ${group}` },

@@ -3,9 +3,9 @@ import type { Part } from '../definitions/PartReader';
 import { recordSet } from '../records/sets';
 import type { Script } from '../script';
 import type { Stage } from '../Stage';
+import { createTopic } from '../topics';
 import { fillTopic } from './fetchLogs';
 import { produceFields } from './produce';
-import { createTopic } from '../topics';
 
 const FIRST_VERSION = 7;
 const SESSION = 'sessionId';
@@ -28,11 +28,11 @@ class Session {
 
   async ask(note: string, sessionEpoch: number, topics: readonly Value[], more: Fields = {}): Promise<void> {
     const fields = { maxWaitMs: 0, minBytes: 0, sessionId: this.#id, sessionEpoch, topics, ...more };
-    const answer = await this.#stage.ask(1, 'Fetch', this.#version, fields, {
+    const response = await this.#stage.ask(1, 'Fetch', this.#version, fields, {
       note,
       arrange: (parts) => parts.map((part) => this.#named(part)),
     });
-    if (this.#id === 0) this.#id = Number(answer[SESSION] ?? 0);
+    if (this.#id === 0) this.#id = Number(response[SESSION] ?? 0);
   }
 
   /** Session ids are random, so only compare whether there is one and whether it stays the same. */

@@ -69,8 +69,14 @@ async function requestMemberId(
   more: Fields = {},
 ): Promise<string> {
   if (version < ID_REQUIRED_VERSION) return '';
-  const answer = await group.ask(member, 'JoinGroup', version, 'without an id', joinFields(member, '', more));
-  return textOf(answer['memberId']);
+  const response = await group.ask(
+    member,
+    'JoinGroup',
+    version,
+    'without an id',
+    joinFields(member, '', more),
+  );
+  return textOf(response['memberId']);
 }
 
 async function alone(group: GroupStage, { join, sync, heartbeat }: Versions): Promise<string> {
@@ -148,8 +154,8 @@ async function together(group: GroupStage, { join, sync, heartbeat }: Versions, 
 async function rebalanceOf(group: GroupStage, memberId: string, generationId: number): Promise<void> {
   await waitFor(
     async () => {
-      const answer = await group.look('Heartbeat', 0, { memberId, generationId });
-      return answer['errorCode'] === REBALANCE_IN_PROGRESS;
+      const response = await group.look('Heartbeat', 0, { memberId, generationId });
+      return response['errorCode'] === REBALANCE_IN_PROGRESS;
     },
     { timeoutMs: LIMIT_MS, description: `a rebalance of ${group.group}` },
   );

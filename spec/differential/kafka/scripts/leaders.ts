@@ -2,14 +2,14 @@ import type { ZookeeperAdmin } from '../../../support/cluster/ZookeeperAdmin';
 import { waitFor } from '../../../support/waitFor';
 import type { Fields, Value } from '../definitions/messageDefinition';
 import type { Part } from '../definitions/PartReader';
-import { recordSet } from '../records/sets';
 import { readJson } from '../readJson';
+import { recordSet } from '../records/sets';
 import type { Script } from '../script';
 import type { Stage } from '../Stage';
+import { createTopic, learnTopicId, topicReady } from '../topics';
 import { fetchFields, fillTopic } from './fetchLogs';
 import { notePaths } from './nodes';
 import { formatOfProduce, produceFields } from './produce';
-import { createTopic, learnTopicId, topicReady } from '../topics';
 
 const TOPIC = 'leaders';
 /** Its only replica is on broker 2. */
@@ -89,8 +89,8 @@ async function until(
   for (const topic of topics) {
     await waitFor(
       async () => {
-        const answer = await stage.look(1, 'Metadata', version, { topics: [{ name: topic }] });
-        const [found] = answer['topics'] as readonly Fields[];
+        const response = await stage.look(1, 'Metadata', version, { topics: [{ name: topic }] });
+        const [found] = response['topics'] as readonly Fields[];
         return isSo((found?.['partitions'] ?? []) as readonly Fields[]);
       },
       { timeoutMs: LIMIT_MS, description },

@@ -1,5 +1,5 @@
-import { connectFrame, framed, LONGEST_SESSION_MS, requestFrame } from '../requestFrames';
 import { JuteWriter } from '../JuteWriter';
+import { connectFrame, framed, MAX_SESSION_MS, requestFrame } from '../requestFrames';
 import { create, exists, ping } from '../requests';
 import type { Script } from '../Stage';
 
@@ -8,7 +8,7 @@ export const connecting: Script = {
   async play(stage) {
     const a = await stage.client('a');
     await a.ask(create('/n'), exists('/n'));
-    const longest = [-1, 0, 1].map((more) => LONGEST_SESSION_MS + more);
+    const longest = [-1, 0, 1].map((more) => MAX_SESSION_MS + more);
     for (const timeoutMs of [1, 0, -1, 999, 1000, 1001, 1250, ...longest, 2_147_483_647]) {
       const client = await stage.client(`timeout ${timeoutMs}`, { timeoutMs });
       await client.ask(ping());

@@ -5,7 +5,7 @@ import type { Script } from '../Stage';
 
 const SEQUENCES = 100;
 const STEPS = 40;
-const MOST_AT_ONCE = 6;
+const MAX_AT_ONCE = 6;
 
 /** Three clients with one small tree. Their requests depend only on the seed, not on responses. */
 export function randomScript(seed: number, knowsNewer: boolean): Script {
@@ -34,7 +34,7 @@ async function takeStep(client: ScriptClient, random: RandomRequests): Promise<v
     await client.connect();
     await client.ask(random.setWatches(zxid));
   } else if (random.chance(0.1)) {
-    await client.askTogether(...random.nextTogether(MOST_AT_ONCE), ping());
+    await client.askTogether(...random.nextTogether(MAX_AT_ONCE), ping());
   } else {
     await client.ask(random.next());
   }

@@ -5,8 +5,8 @@ import { pathToFileURL } from 'node:url';
 
 import { resolveConfig, type ConfigResult } from '../../../../lib/config/resolveConfig';
 import { assertConnectorOptions } from '../../../../lib/ConnectorOptions';
-import { oauthBearer } from '../../../../lib/sasl/oauthBearer';
-import { connectorErrorOf } from '../../connectorErrorOf';
+import { oauthBearer } from '../../../../lib/security/sasl/oauthBearer';
+import { connectorErrorOf } from '../../../support/connectorErrorOf';
 import { faultsOf, PLAIN_LOGIN, resolve, SCRAM_LOGIN, type GivenSettings } from '../support/securitySettings';
 
 const FILE = 'java.security.auth.login.config';

@@ -1,7 +1,8 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
+
 import { parseJaasEntry } from '../../../../lib/config/security/jaasSyntax';
-import { connectorErrorOf } from '../../connectorErrorOf';
+import { connectorErrorOf } from '../../../support/connectorErrorOf';
 import { faultsOf, resolve, type GivenSettings } from '../support/securitySettings';
 
 const PLAIN = 'org.apache.kafka.common.security.plain.PlainLoginModule';

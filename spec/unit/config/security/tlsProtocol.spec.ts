@@ -1,10 +1,11 @@
 import { getCiphers } from 'node:tls';
+
 import {
   opensslName,
   parseCipherSuites,
   parseTlsVersions,
 } from '../../../../lib/config/security/tlsProtocol';
-import { connectorErrorOf } from '../../connectorErrorOf';
+import { connectorErrorOf } from '../../../support/connectorErrorOf';
 
 describe('ssl.enabled.protocols', () => {
   it.each([

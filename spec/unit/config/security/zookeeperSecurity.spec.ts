@@ -4,7 +4,7 @@ import path from 'node:path';
 import { inspect } from 'node:util';
 
 import { resolveConfig, type ConfigResult } from '../../../../lib/config/resolveConfig';
-import { connectorErrorOf } from '../../connectorErrorOf';
+import { connectorErrorOf } from '../../../support/connectorErrorOf';
 
 const TLS = { 'zookeeper.ssl.client.enable': 'true' };
 const SET_ACL = { 'zookeeper.set.acl': true };

@@ -1,5 +1,5 @@
 import { resolveConfig, type ConfigResult } from '../../../../lib/config/resolveConfig';
-import { connectorErrorOf } from '../../connectorErrorOf';
+import { connectorErrorOf } from '../../../support/connectorErrorOf';
 
 const REQUIRED = { 'group.id': 'g', 'zookeeper.connect': 'h1:2181' };
 

@@ -1,8 +1,8 @@
+import type { Cluster } from '../../../../lib/cluster/Cluster';
+import { silentLogger } from '../../../../lib/common/logger';
 import type { ConnectorConfig } from '../../../../lib/config/ConnectorConfig';
-import type { Cluster } from '../../../../lib/fetch/cluster';
 import { ConsumerFetcherManager } from '../../../../lib/fetch/ConsumerFetcherManager';
 import { builtInCodecs } from '../../../../lib/kafka/compression/codecs';
-import { silentLogger } from '../../../../lib/logger';
 import { BlockingQueue } from '../../../../lib/stream/BlockingQueue';
 import type { PartitionTopicInfo } from '../../../../lib/stream/PartitionTopicInfo';
 import { waitFor } from '../../../support/waitFor';

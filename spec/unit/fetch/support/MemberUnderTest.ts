@@ -1,19 +1,19 @@
 import { setImmediate as turn } from 'node:timers/promises';
 
+import type { Cluster } from '../../../../lib/cluster/Cluster';
+import type { Lease } from '../../../../lib/common/lease';
+import { silentLogger } from '../../../../lib/common/logger';
+import { keyOf } from '../../../../lib/common/partitionNames';
 import type { ResolvedConfig } from '../../../../lib/config/configTable';
 import type { ConnectorConfig } from '../../../../lib/config/ConnectorConfig';
-import { Consumption } from '../../../../lib/Consumption';
-import type { Tenure } from '../../../../lib/fetch/claimedPartition';
-import type { Cluster } from '../../../../lib/fetch/cluster';
+import type { Tenure } from '../../../../lib/consumption/claimedPartition';
+import { Consumption } from '../../../../lib/consumption/Consumption';
 import { builtInCodecs } from '../../../../lib/kafka/compression/codecs';
-import { silentLogger } from '../../../../lib/logger';
-import type { Lease } from '../../../../lib/stream/Delivery';
 import { EventLoopTurn } from '../../../../lib/stream/EventLoopTurn';
 import { MessageStream } from '../../../../lib/stream/MessageStream';
-import { keyOf } from '../../../../lib/stream/PartitionTopicInfo';
 import { waitFor } from '../../../support/waitFor';
 import { MemoryOffsetStore } from '../../offsets/support/MemoryOffsetStore';
-import { PROVED } from '../../stream/support/parts';
+import { VALID_LEASE } from '../../stream/support/parts';
 import { configOf, recordedEvents, type RecordedEvent } from './parts';
 
 export interface MemberOptions {
@@ -31,7 +31,7 @@ export class MemberUnderTest implements AsyncDisposable {
   readonly recorded: RecordedEvent[];
   readonly warnings: string[] = [];
   readonly topic: string;
-  lease: Lease = PROVED;
+  lease: Lease = VALID_LEASE;
   /** The tenure of the next claim. While it is the same, nobody else has owned a partition. */
   tenure: Tenure = { watched: Symbol('first'), othersInTopic: null };
   readonly #config: ResolvedConfig;

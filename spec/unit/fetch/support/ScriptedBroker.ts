@@ -1,4 +1,4 @@
-import { ByteReader } from '../../../../lib/kafka/wire';
+import { ByteReader } from '../../../../lib/kafka/protocol/wire';
 import { array, bytes, int16, int32, int64, int8, string } from '../../kafka/support/bytes';
 import {
   ancient,
@@ -51,7 +51,7 @@ export interface SeenFetch {
   readonly partitions: readonly SeenPosition[];
 }
 
-interface FetchedAnswer extends SeenPosition {
+interface FetchedResponse extends SeenPosition {
   readonly errorCode: number;
   readonly highWatermark: number;
   /** -1 for none. */
@@ -86,7 +86,7 @@ export class ScriptedBroker implements AsyncDisposable {
   /** Responses to fetches wait for this. */
   gate: Promise<void> = Promise.resolve();
   /** Set to close the connection in the middle of the next response to a fetch. */
-  closesInAnswer = false;
+  closesInResponse = false;
   /** The error code of a whole fetch, from version 7 on. */
   fetchErrorCode = 0;
   /** The throttle time in responses to fetches. */
@@ -97,7 +97,7 @@ export class ScriptedBroker implements AsyncDisposable {
   readonly listed: string[] = [];
   metadataRequests = 0;
   /** The most fetches that ran at once on one connection. */
-  mostInFlight = 0;
+  maxInFlight = 0;
 
   readonly #logs = new Map<string, ScriptedLog>();
   readonly #fake: FakeBroker;
@@ -120,7 +120,7 @@ export class ScriptedBroker implements AsyncDisposable {
               [LIST_OFFSETS, 0, listOffsets],
               [METADATA, 0, metadata],
             ] as const;
-            if (request.apiKey === API_VERSIONS) this.#answer(request, apiVersionsBody(apis));
+            if (request.apiKey === API_VERSIONS) this.#respond(request, apiVersionsBody(apis));
             else handle(request);
           };
   }
@@ -214,7 +214,7 @@ export class ScriptedBroker implements AsyncDisposable {
       since1(int32(-1)),
       array(topics),
     ];
-    this.#answer(request, Buffer.concat(parts));
+    this.#respond(request, Buffer.concat(parts));
   }
 
   #listOffsets(request: ReceivedRequest, reader: ByteReader): void {
@@ -237,7 +237,7 @@ export class ScriptedBroker implements AsyncDisposable {
       });
       return [string(topic), array(partitions)];
     });
-    this.#answer(request, Buffer.concat([version >= 2 ? int32(0) : NOTHING, array(topics)]));
+    this.#respond(request, Buffer.concat([version >= 2 ? int32(0) : NOTHING, array(topics)]));
   }
 
   async #fetch(request: ReceivedRequest, reader: ByteReader): Promise<void> {
@@ -275,10 +275,10 @@ export class ScriptedBroker implements AsyncDisposable {
     this.fetches.push(seen);
     const inFlight = (this.#inFlight.get(connection) ?? 0) + 1;
     this.#inFlight.set(connection, inFlight);
-    this.mostInFlight = Math.max(this.mostInFlight, inFlight);
+    this.maxInFlight = Math.max(this.maxInFlight, inFlight);
     this.onFetch(seen);
     await this.gate;
-    const answers = await this.#whenReady(seen);
+    const responses = await this.#whenReady(seen);
     this.#inFlight.set(connection, inFlight - 1);
     const byTopic = new Map<string, (readonly Buffer[])[]>();
     for (const {
@@ -289,7 +289,7 @@ export class ScriptedBroker implements AsyncDisposable {
       preferredReplica,
       aborted,
       records,
-    } of answers) {
+    } of responses) {
       const group = byTopic.get(topic) ?? [];
       const transactions = isolationLevel === 1 ? aborted : null;
       group.push([
@@ -308,21 +308,21 @@ export class ScriptedBroker implements AsyncDisposable {
       version >= 7 ? Buffer.concat([int16(this.fetchErrorCode), int32(0)]) : NOTHING,
       array(this.fetchErrorCode === 0 || version < 7 ? topics : []),
     ];
-    this.#answer(request, Buffer.concat(parts));
+    this.#respond(request, Buffer.concat(parts));
   }
 
   /** Responds like a broker: at once if there are messages, otherwise when there are, or when the time is over. */
-  #whenReady(seen: SeenFetch): Promise<FetchedAnswer[]> {
+  #whenReady(seen: SeenFetch): Promise<FetchedResponse[]> {
     const { minBytes, maxWaitMs } = seen;
     return new Promise((resolve) => {
       const look = (isOver: boolean): void => {
-        const answers = this.#read(seen);
-        const readBytes = answers.reduce((sum, { records }) => sum + records.length, 0);
-        const isNews = answers.some((one) => one.errorCode !== 0 || one.preferredReplica !== NO_REPLICA);
+        const responses = this.#read(seen);
+        const readBytes = responses.reduce((sum, { records }) => sum + records.length, 0);
+        const isNews = responses.some((one) => one.errorCode !== 0 || one.preferredReplica !== NO_REPLICA);
         if (!isOver && readBytes < minBytes && !isNews) return;
         clearTimeout(timer);
         this.#waiting.delete(again);
-        resolve(answers);
+        resolve(responses);
       };
       const again = (): void => look(false);
       const timer = setTimeout(() => look(true), maxWaitMs);
@@ -336,13 +336,13 @@ export class ScriptedBroker implements AsyncDisposable {
    * From version 3 on, the first entry of the response is complete, and a partition whose first entry does not fit is
    * empty.
    */
-  #read({ partitions, maxBytes, version, rack }: SeenFetch): FetchedAnswer[] {
+  #read({ partitions, maxBytes, version, rack }: SeenFetch): FetchedResponse[] {
     const preferredReplica = (rack === null ? null : this.preferredReplicaOf(rack)) ?? NO_REPLICA;
     let leftBytes = maxBytes;
     let isFirst = true;
     return partitions.map((at) => {
       const log = this.#logs.get(`${at.topic}/${at.partition}`);
-      const failed = (errorCode: number): FetchedAnswer => ({
+      const failed = (errorCode: number): FetchedResponse => ({
         ...at,
         errorCode,
         highWatermark: -1,
@@ -356,22 +356,22 @@ export class ScriptedBroker implements AsyncDisposable {
         return { ...failed(0), highWatermark: log.end, preferredReplica };
       }
       if (log.records === null && (at.offset < log.start || at.offset > log.end)) return failed(OUT_OF_RANGE);
-      const mostBytes = Math.max(0, Math.min(at.maxBytes, leftBytes));
+      const limitBytes = Math.max(0, Math.min(at.maxBytes, leftBytes));
       const records =
-        version >= 3 ? log.readWhole(at.offset, mostBytes, isFirst) : log.read(at.offset, mostBytes);
+        version >= 3 ? log.readWhole(at.offset, limitBytes, isFirst) : log.read(at.offset, limitBytes);
       leftBytes -= records.length;
       if (records.length > 0) isFirst = false;
       return { ...at, errorCode: 0, highWatermark: log.end, preferredReplica, aborted: log.aborted, records };
     });
   }
 
-  #answer({ socket, correlationId, apiKey }: ReceivedRequest, body: Buffer): void {
+  #respond({ socket, correlationId, apiKey }: ReceivedRequest, body: Buffer): void {
     if (this.isDeaf) return;
-    const answer = frame(correlationId, body);
-    if (this.closesInAnswer && apiKey === FETCH) {
-      this.closesInAnswer = false;
-      socket.end(answer.subarray(0, answer.length / 2));
-    } else if (!socket.destroyed) socket.write(answer);
+    const response = frame(correlationId, body);
+    if (this.closesInResponse && apiKey === FETCH) {
+      this.closesInResponse = false;
+      socket.end(response.subarray(0, response.length / 2));
+    } else if (!socket.destroyed) socket.write(response);
   }
 }
 

@@ -1,4 +1,5 @@
 import fc from 'fast-check';
+
 import { isTooLarge } from '../../../../lib/kafka/compression/codecs';
 import { zstdByScript } from '../../../../lib/kafka/compression/zstd';
 import { inflate } from './support/inflate';
@@ -41,19 +42,19 @@ function mutated(bytes: Buffer, one: Mutation): Buffer {
 /** Buffers that are reused may exceed the limit by a fixed size. */
 const SCRATCH_BYTES = 256 * 1024;
 /** A hang takes minutes; a set takes milliseconds, or many times that on a busy machine. */
-const LONGEST_MS = 20_000;
+const MAX_MS = 20_000;
 /** For more runs: `MUTATIONS=100000`. */
 const RUNS = Number(process.env['MUTATIONS'] ?? 1_000);
 
 describe('damaged sets', () => {
-  let mostAllocatedBytes = 0;
+  let maxAllocatedBytes = 0;
 
   beforeEach(() => {
     for (const name of ['alloc', 'allocUnsafe', 'allocUnsafeSlow'] as const) {
       const allocate: (sizeBytes: number) => Buffer = Buffer[name].bind(Buffer);
       const spy = jest.spyOn(Buffer, name) as unknown as jest.SpyInstance<Buffer, [number]>;
       spy.mockImplementation((sizeBytes) => {
-        mostAllocatedBytes = Math.max(mostAllocatedBytes, sizeBytes);
+        maxAllocatedBytes = Math.max(maxAllocatedBytes, sizeBytes);
         return allocate(sizeBytes);
       });
     }
@@ -72,7 +73,7 @@ describe('damaged sets', () => {
   ): string[] => {
     const faults: string[] = [];
     const before = Buffer.from(bytes);
-    mostAllocatedBytes = 0;
+    maxAllocatedBytes = 0;
     const startedMs = performance.now();
     try {
       const { length } = inflateOne(bytes, maxBytes);
@@ -81,9 +82,9 @@ describe('damaged sets', () => {
       if (isBug(error)) faults.push(String(error));
     }
     const tookMs = performance.now() - startedMs;
-    if (tookMs > LONGEST_MS) faults.push(`it took ${tookMs} ms`);
-    const mostBytes = Math.max(maxBytes + 1, SCRATCH_BYTES, bytes.length);
-    if (mostAllocatedBytes > mostBytes) faults.push(`it allocated ${mostAllocatedBytes} bytes`);
+    if (tookMs > MAX_MS) faults.push(`it took ${tookMs} ms`);
+    const limitBytes = Math.max(maxBytes + 1, SCRATCH_BYTES, bytes.length);
+    if (maxAllocatedBytes > limitBytes) faults.push(`it allocated ${maxAllocatedBytes} bytes`);
     if (!bytes.equals(before)) faults.push('it changed the set');
     return faults;
   };

@@ -1,6 +1,7 @@
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
+
 import { MessageCursor } from '../../../../lib/kafka/records/MessageCursor';
 import {
   APPEND_TIME,
@@ -243,11 +244,11 @@ describe('MessageCursor', () => {
     'releases the memory of its response after unpin, called at message %d of 3',
     async (count) => {
       const set = messageSet([1, 2, 3].map((offset) => ({ offset, key: Buffer.from('k'), value })));
-      const inAnswer = (): Buffer =>
+      const inResponse = (): Buffer =>
         Buffer.concat([Buffer.alloc(500_000), set, Buffer.alloc(500_000)]).subarray(500_000, -500_000);
-      const cursor = new MessageCursor(inAnswer(), 0, 'orders', 3);
+      const cursor = new MessageCursor(inResponse(), 0, 'orders', 3);
       cursor.advance();
-      const answer = new WeakRef(cursor.key?.buffer ?? set);
+      const response = new WeakRef(cursor.key?.buffer ?? set);
       for (let step = 1; step < count; step++) cursor.advance();
       cursor.unpin();
       setFlagsFromString('--expose-gc');
@@ -259,7 +260,7 @@ describe('MessageCursor', () => {
       }
       await nextTurn();
 
-      expect(answer.deref()).toBeUndefined();
+      expect(response.deref()).toBeUndefined();
       expect(cursor.advance()).toBe(count < 3);
     },
   );

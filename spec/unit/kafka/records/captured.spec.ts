@@ -1,11 +1,11 @@
 import { scanMessageSet } from '../../../../lib/kafka/records/messageSet';
-import { CAPTURED_RELEASES, releaseOf } from '../../../support/capture/releases';
+import { CAPTURED_RELEASES, releaseOf } from '../../../tools/capture/releases';
 import {
-  ANSWERS,
-  answersOf,
+  RESPONSES,
+  responsesOf,
   decodeAll,
   expectedMessages,
-  readAnswer,
+  readResponse,
   recordsOf,
   TOPICS,
 } from '../support/captures';
@@ -16,10 +16,10 @@ function mayBePadded(kafka: string): boolean {
 }
 
 describe.each(TOPICS)('the response of Kafka $kafka for $topic', (topic) => {
-  it.each(answersOf(topic))('is decoded as it was produced: $asked', (captured) => {
-    const answer = readAnswer(captured.version, Buffer.from(captured.body, 'base64'));
+  it.each(responsesOf(topic))('is decoded as it was produced: $asked', (captured) => {
+    const response = readResponse(captured.version, Buffer.from(captured.body, 'base64'));
 
-    expect(answer).toMatchObject({
+    expect(response).toMatchObject({
       errorCode: 0,
       partitions: [
         {
@@ -30,14 +30,14 @@ describe.each(TOPICS)('the response of Kafka $kafka for $topic', (topic) => {
         },
       ],
     });
-    const { records = Buffer.alloc(0), abortedTransactions } = answer.partitions[0] ?? {};
+    const { records = Buffer.alloc(0), abortedTransactions } = response.partitions[0] ?? {};
 
     expect(
       decodeAll(records, captured.offset, abortedTransactions === undefined ? {} : { abortedTransactions }),
     ).toEqual(expectedMessages(captured));
   });
 
-  it.each(answersOf(topic))('is scanned up to its last complete entry: $asked', (captured) => {
+  it.each(responsesOf(topic))('is scanned up to its last complete entry: $asked', (captured) => {
     const scan = scanMessageSet(recordsOf(captured));
 
     expect(scan).toMatchObject({ nextOffset: captured.endsAt ?? -1, damaged: false });
@@ -52,7 +52,7 @@ describe.each(TOPICS)('the response of Kafka $kafka for $topic', (topic) => {
 describe('the captured responses', () => {
   it('cover each release with each of its Fetch versions and codecs', () => {
     const found = new Set(
-      ANSWERS.filter((answer) => expectedMessages(answer).length > 0).map(
+      RESPONSES.filter((response) => expectedMessages(response).length > 0).map(
         ({ topic, version }) => `${topic.kafka} ${topic.codec} v${version}`,
       ),
     );
@@ -81,7 +81,7 @@ describe('the captured responses', () => {
   });
 
   it('include some truncated in the first entry and some truncated in a later one', () => {
-    const cut = ANSWERS.filter(({ isCut, topic }) => isCut && !mayBePadded(topic.kafka));
+    const cut = RESPONSES.filter(({ isCut, topic }) => isCut && !mayBePadded(topic.kafka));
 
     expect(cut.filter(({ endsAt }) => endsAt === null).length).toBeGreaterThan(5);
     expect(cut.filter(({ endsAt }) => endsAt !== null).length).toBeGreaterThan(5);

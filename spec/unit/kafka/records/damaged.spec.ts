@@ -1,13 +1,13 @@
 import { isDeepStrictEqual } from 'node:util';
 
-import { ConnectorError } from '../../../../lib/errors';
+import { ConnectorError } from '../../../../lib/common/errors';
 import type { AbortedTransaction } from '../../../../lib/kafka/records/AbortedTransactions';
 import {
-  ANSWERS,
+  RESPONSES,
   decodeAll,
   expectedMessages,
-  readAnswer,
-  type CapturedAnswer,
+  readResponse,
+  type CapturedResponse,
   type DecodedMessage,
 } from '../support/captures';
 import { classOf, entriesOf, flipped, insideOf, mended, withInside, type Entry } from '../support/damage';
@@ -16,7 +16,7 @@ import { readPastDamage, type Fault, type Reading } from '../support/readPastDam
 interface Subject {
   readonly name: string;
   readonly body: Buffer;
-  readonly answer: CapturedAnswer;
+  readonly response: CapturedResponse;
   readonly records: Buffer;
   readonly entries: readonly Entry[];
   readonly aborted: readonly AbortedTransaction[];
@@ -42,26 +42,26 @@ const CHOSEN: readonly (readonly [kafka: string, scenario: string, version: numb
 
 const MASKS = [0x01, 0x80];
 
-const SUBJECTS = ANSWERS.filter(
+const SUBJECTS = RESPONSES.filter(
   ({ topic, version, offset, maxBytes, errorCode, endsAt }) =>
     offset === 0 &&
     maxBytes > 1000 &&
     errorCode === 0 &&
     endsAt !== null &&
     CHOSEN.some((one) => isDeepStrictEqual(one, [topic.kafka, topic.scenario, version])),
-).map((answer): Subject => {
-  const body = Buffer.from(answer.body, 'base64');
-  const partition = readAnswer(answer.version, body).partitions[0];
+).map((response): Subject => {
+  const body = Buffer.from(response.body, 'base64');
+  const partition = readResponse(response.version, body).partitions[0];
   if (partition === undefined) throw new Error('a response without its partition');
   const { records, abortedTransactions } = partition;
   return {
-    name: `${answer.topic.topic} of Kafka ${answer.topic.kafka} by ${answer.asked}`,
+    name: `${response.topic.topic} of Kafka ${response.topic.kafka} by ${response.asked}`,
     body,
-    answer,
+    response,
     records,
     entries: entriesOf(records),
     aborted: abortedTransactions,
-    right: expectedMessages(answer),
+    right: expectedMessages(response),
   };
 });
 
@@ -124,7 +124,7 @@ function faultWrong(fault: Fault | undefined, first: number, last: number): stri
 }
 
 describe.each(SUBJECTS)('$name', (subject) => {
-  const { records, entries, aborted, right, body, answer } = subject;
+  const { records, entries, aborted, right, body, response } = subject;
 
   it('loses only the last entries when it is truncated at any byte', () => {
     const wrong: number[] = [];
@@ -142,7 +142,7 @@ describe.each(SUBJECTS)('$name', (subject) => {
     const wrong: number[] = [];
     for (let length = 0; length < body.length; length++) {
       try {
-        readAnswer(answer.version, body.subarray(0, length));
+        readResponse(response.version, body.subarray(0, length));
         wrong.push(length);
       } catch (error) {
         if (!ConnectorError.is(error) || error.code !== 'BROKER_ERROR') wrong.push(length);
@@ -171,7 +171,7 @@ describe.each(SUBJECTS)('$name', (subject) => {
   });
 
   it('yields no wrong message when bytes without a checksum are damaged', () => {
-    const contents = answer.topic.messages.map(({ key, value }) => JSON.stringify([key, value]));
+    const contents = response.topic.messages.map(({ key, value }) => JSON.stringify([key, value]));
     const wrong = wrongAfter(
       subject,
       (entry, at, mask) =>
@@ -205,7 +205,7 @@ describe.each(SUBJECTS)('$name', (subject) => {
   });
 
   it('limits damage to its entry when the checksum was updated', () => {
-    const isTransactional = answer.topic.scenario === 'transactions';
+    const isTransactional = response.topic.scenario === 'transactions';
     const wrong = wrongAfter(
       subject,
       (entry, at, mask) =>

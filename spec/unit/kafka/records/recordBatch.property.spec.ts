@@ -1,7 +1,8 @@
 import { isDeepStrictEqual } from 'node:util';
 
 import fc from 'fast-check';
-import { ConnectorError } from '../../../../lib/errors';
+
+import { ConnectorError } from '../../../../lib/common/errors';
 import type { AbortedTransaction } from '../../../../lib/kafka/records/AbortedTransactions';
 import { MessageCursor } from '../../../../lib/kafka/records/MessageCursor';
 import { scanMessageSet } from '../../../../lib/kafka/records/messageSet';
@@ -253,10 +254,10 @@ describe('generated record batches', () => {
             context: { topic: 'orders', partition: 3, offset: firstOffset },
           });
           const next = entries[index + 1];
-          const mostNext = next === undefined ? Infinity : Number(next.readBigInt64BE(0));
+          const maxNext = next === undefined ? Infinity : Number(next.readBigInt64BE(0));
 
           expect(result.error?.context.nextOffset).toBeGreaterThan(firstOffset);
-          expect(result.error?.context.nextOffset).toBeLessThanOrEqual(mostNext);
+          expect(result.error?.context.nextOffset).toBeLessThanOrEqual(maxNext);
         },
       ),
       { numRuns: 500 },

@@ -126,8 +126,8 @@ describe('record batches', () => {
       controlBatch(8, 7, 'abort'),
       wrapper({ offset: 11 }, messageSet([{ offset: 0 }, { offset: 1 }])),
     ]);
-    const answer = Buffer.concat([Buffer.alloc(3 * set.length), set]);
-    const records = answer.subarray(3 * set.length);
+    const response = Buffer.concat([Buffer.alloc(3 * set.length), set]);
+    const records = response.subarray(3 * set.length);
     const abortedTransactions = [{ producerId: 7, firstOffset: 6 }];
     const expected = offsetsOf(readAll(records, 0, { abortedTransactions }));
     for (let before = 0; before <= expected.length + 1; before++) {

@@ -24,7 +24,7 @@ export class ScramServer {
   name = '';
   readonly #options: Required<ScramServerOptions>;
   /** The client's first message, and the response to it. */
-  #first: { readonly bare: string; readonly answer: string } | null = null;
+  #first: { readonly bare: string; readonly response: string } | null = null;
 
   constructor(options: ScramServerOptions) {
     this.#options = { salt: Buffer.from('salt of the spec'), iterations: 4096, nonce: 'server', ...options };
@@ -33,10 +33,10 @@ export class ScramServer {
   /** The response to the client's next token. */
   next(token: Buffer): string | null {
     const text = token.toString('utf8');
-    return this.#first === null ? this.#answerFirst(text) : this.#answerFinal(text, this.#first);
+    return this.#first === null ? this.#respondToFirst(text) : this.#respondToFinal(text, this.#first);
   }
 
-  #answerFirst(text: string): string | null {
+  #respondToFirst(text: string): string | null {
     const { username, salt, iterations, nonce } = this.#options;
     const [, bare = '', name = '', theirs = ''] =
       /^n,,(n=([^,]+),r=([\x21-\x2b\x2d-\x7e]+))$/s.exec(text) ?? [];
@@ -44,18 +44,18 @@ export class ScramServer {
     if (!/^([^=]|=2C|=3D)+$/s.test(name)) return null;
     this.name = name.replace(/=2C|=3D/g, (escaped) => (escaped === '=2C' ? ',' : '='));
     if (this.name !== username) return null;
-    const answer = `r=${theirs}${nonce},s=${salt.toString('base64')},i=${iterations}`;
-    this.#first = { bare, answer };
-    return answer;
+    const response = `r=${theirs}${nonce},s=${salt.toString('base64')},i=${iterations}`;
+    this.#first = { bare, response };
+    return response;
   }
 
-  #answerFinal(text: string, first: { readonly bare: string; readonly answer: string }): string | null {
+  #respondToFinal(text: string, first: { readonly bare: string; readonly response: string }): string | null {
     const { hash, password, salt, iterations } = this.#options;
     const [, withoutProof = '', nonce = '', proof = ''] = /^(c=biws,r=([^,]+)),p=([^,]+)$/.exec(text) ?? [];
-    if (!first.answer.startsWith(`r=${nonce},`)) return null;
+    if (!first.response.startsWith(`r=${nonce},`)) return null;
     const hmac = (key: Buffer, what: string): Buffer => createHmac(hash, key).update(what).digest();
     const salted = pbkdf2Sync(password, salt, iterations, KEY_BYTES[hash], hash);
-    const signed = [first.bare, first.answer, withoutProof].join(',');
+    const signed = [first.bare, first.response, withoutProof].join(',');
     const storedKey = createHash(hash).update(hmac(salted, 'Client Key')).digest();
     const clientKey = xor(Buffer.from(proof, 'base64'), hmac(storedKey, signed));
     const hashed = createHash(hash).update(clientKey).digest();

@@ -1,4 +1,4 @@
-import type { KafkaRequest } from '../../../../lib/kafka/wire';
+import type { KafkaRequest } from '../../../../lib/kafka/protocol/wire';
 import { bytes } from './bytes';
 import { frame, type Handler } from './FakeBroker';
 
@@ -20,6 +20,6 @@ export function blob(sizeBytes: number): Buffer {
   ).subarray(0, sizeBytes);
 }
 
-export const answerBlob: Handler = ({ socket, correlationId, body }) => {
+export const responseBlob: Handler = ({ socket, correlationId, body }) => {
   socket.write(frame(correlationId, bytes(blob(body.readInt32BE(0)))));
 };

@@ -1,4 +1,4 @@
-import { ByteReader, ByteWriter, type KafkaRequest } from '../../../../lib/kafka/wire';
+import { ByteReader, ByteWriter, type KafkaRequest } from '../../../../lib/kafka/protocol/wire';
 import { int64 } from './encodeMessageSet';
 
 /* Parts of the protocol, to write responses by hand. */
@@ -41,8 +41,8 @@ export function bodyOf(request: KafkaRequest<unknown>): Buffer {
 }
 
 /** Decodes a response, which must be read completely. */
-export function answerOf<T>(request: KafkaRequest<T>, answer: readonly Buffer[]): T {
-  const reader = new ByteReader(Buffer.concat(answer), request.name, 'host:9092');
+export function responseOf<T>(request: KafkaRequest<T>, response: readonly Buffer[]): T {
+  const reader = new ByteReader(Buffer.concat(response), request.name, 'host:9092');
   const result = request.read(reader);
   reader.end();
   return result;

@@ -1,17 +1,17 @@
+import { fetchRequest, type FetchResponse } from '../../../../lib/kafka/protocol/fetch';
+import { ByteReader } from '../../../../lib/kafka/protocol/wire';
 import { MessageCursor, type MessageCursorOptions } from '../../../../lib/kafka/records/MessageCursor';
-import { fetchRequest, type FetchAnswer } from '../../../../lib/kafka/fetch';
-import { ByteReader } from '../../../../lib/kafka/wire';
+import { capturedTopics } from '../../../support/records/capturedResponses';
 import type {
   Capture,
   CapturedHeader,
   CapturedMessage,
   CapturedTopic,
   FetchVersion,
-} from '../../../support/capture/captured';
-import { capturedTopics } from '../../../support/records/capturedAnswers';
+} from '../../../tools/capture/captured';
 
 /** A broker's response, with the version of the request. */
-export interface CapturedAnswer extends Capture {
+export interface CapturedResponse extends Capture {
   readonly topic: CapturedTopic;
   readonly version: FetchVersion;
   /** For the names of specs. */
@@ -24,7 +24,7 @@ export interface DecodedMessage extends Omit<CapturedMessage, 'format' | 'fate'>
 
 export const TOPICS: readonly CapturedTopic[] = capturedTopics();
 
-export function answersOf(topic: CapturedTopic): CapturedAnswer[] {
+export function responsesOf(topic: CapturedTopic): CapturedResponse[] {
   return topic.captures.flatMap((capture) =>
     capture.fetchVersions.map((version) => {
       const { isolation = 'read_uncommitted', offset, maxBytes } = capture;
@@ -34,14 +34,14 @@ export function answersOf(topic: CapturedTopic): CapturedAnswer[] {
   );
 }
 
-export const ANSWERS: readonly CapturedAnswer[] = TOPICS.flatMap(answersOf);
+export const RESPONSES: readonly CapturedResponse[] = TOPICS.flatMap(responsesOf);
 
 /** Reads the complete body. */
-export function readAnswer(version: FetchVersion, body: Buffer): FetchAnswer {
+export function readResponse(version: FetchVersion, body: Buffer): FetchResponse {
   const reader = new ByteReader(body, `Fetch v${version}`);
-  const answer = fetchRequest(version, NOTHING_ASKED).read(reader);
+  const response = fetchRequest(version, NOTHING_ASKED).read(reader);
   reader.end();
-  return answer;
+  return response;
 }
 
 /** The content of the request does not matter for decoding. */
@@ -54,8 +54,8 @@ const NOTHING_ASKED = {
 } as const;
 
 /** The records of the response's only partition. */
-export function recordsOf({ version, body }: CapturedAnswer): Buffer {
-  return readAnswer(version, Buffer.from(body, 'base64')).partitions[0]?.records ?? Buffer.alloc(0);
+export function recordsOf({ version, body }: CapturedResponse): Buffer {
+  return readResponse(version, Buffer.from(body, 'base64')).partitions[0]?.records ?? Buffer.alloc(0);
 }
 
 /** The newest format that a response of that version may have; brokers convert newer ones. */
@@ -68,8 +68,8 @@ function newestFormat(version: FetchVersion): 0 | 1 | 2 {
  * The messages produced from the requested offset on, up to the end of the response, with the fields that
  * this version has.
  */
-export function expectedMessages(answer: CapturedAnswer): DecodedMessage[] {
-  const { topic, version, offset, endsAt, isolation } = answer;
+export function expectedMessages(response: CapturedResponse): DecodedMessage[] {
+  const { topic, version, offset, endsAt, isolation } = response;
   return topic.messages
     .filter((message) => message.offset >= offset && message.offset < (endsAt ?? 0))
     .filter(({ fate }) => isDelivered(fate, isolation === 'read_committed'))

@@ -1,6 +1,6 @@
 import { inspect } from 'node:util';
 
-import { ConnectorError } from '../../../../lib/errors';
+import { ConnectorError } from '../../../../lib/common/errors';
 
 /** Returns the ConnectorError that rejects `work`; any other outcome fails the spec. */
 export async function failureOf(work: Promise<unknown>): Promise<ConnectorError> {

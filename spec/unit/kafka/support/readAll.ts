@@ -1,4 +1,4 @@
-import { ConnectorError } from '../../../../lib/errors';
+import { ConnectorError } from '../../../../lib/common/errors';
 import { MessageCursor, type MessageCursorOptions } from '../../../../lib/kafka/records/MessageCursor';
 
 export interface ReadMessage {

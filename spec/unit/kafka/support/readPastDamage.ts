@@ -1,4 +1,4 @@
-import { ConnectorError } from '../../../../lib/errors';
+import { ConnectorError } from '../../../../lib/common/errors';
 import type { AbortedTransaction } from '../../../../lib/kafka/records/AbortedTransactions';
 import { MessageCursor } from '../../../../lib/kafka/records/MessageCursor';
 import { messageAt, type DecodedMessage } from './captures';

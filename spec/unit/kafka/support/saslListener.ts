@@ -51,8 +51,8 @@ export function plainServer(): SaslServer {
 export function scramServer(hash: 'sha256' | 'sha512', iterations = 4096): SaslServer {
   const server = new ScramServer({ hash, ...CREDENTIALS, iterations });
   return (token) => {
-    const answer = server.next(token);
-    return answer === null ? null : Buffer.from(answer);
+    const response = server.next(token);
+    return response === null ? null : Buffer.from(response);
   };
 }
 
@@ -92,13 +92,13 @@ class SaslConnection {
       this.#options.handler(request);
       return;
     }
-    if (!this.#answersNext(request.socket)) return;
-    const answer = this.#answer(request);
-    if (answer === null) request.socket.end();
-    else request.socket.write(frame(request.correlationId, answer));
+    if (!this.#respondsNext(request.socket)) return;
+    const response = this.#respond(request);
+    if (response === null) request.socket.end();
+    else request.socket.write(frame(request.correlationId, response));
   }
 
-  #answer(request: ReceivedRequest): Buffer | null {
+  #respond(request: ReceivedRequest): Buffer | null {
     const { mechanisms, version } = this.#options;
     const { apiKey, apiVersion, body } = request;
     if (apiKey === API_VERSIONS) {
@@ -122,14 +122,14 @@ class SaslConnection {
   }
 
   #takeBare(token: Buffer, { socket, takeTokens }: ReceivedRequest): void {
-    if (!this.#answersNext(socket)) return;
-    const answer = this.#next(token);
+    if (!this.#respondsNext(socket)) return;
+    const response = this.#next(token);
     if (this.#tokens === this.#options.tokens) takeTokens(null);
-    if (answer === null) socket.end();
-    else socket.write(bytes(answer));
+    if (response === null) socket.end();
+    else socket.write(bytes(response));
   }
 
-  #answersNext(socket: Socket): boolean {
+  #respondsNext(socket: Socket): boolean {
     this.#count += 1;
     const act = this.#options.instead?.(this.#count);
     act?.(socket);
@@ -137,8 +137,8 @@ class SaslConnection {
   }
 
   #next(token: Buffer): Buffer | null {
-    const answer = this.#server?.(token) ?? null;
-    if (answer !== null) this.#tokens += 1;
-    return answer;
+    const response = this.#server?.(token) ?? null;
+    if (response !== null) this.#tokens += 1;
+    return response;
   }
 }

@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import path from 'node:path';
 import { createSecureContext, type SecureContextOptions, type TlsOptions } from 'node:tls';
 
-import type { BrokerSecurity, TlsSettings } from '../../../../lib/kafka/brokerSecurity';
+import type { BrokerSecurity, TlsSettings } from '../../../../lib/security/connectionSecurity';
 
 const FIXTURES = path.join(__dirname, '../../../fixtures');
 

@@ -1,7 +1,7 @@
-import type { ConnectorError } from '../../../../lib/errors';
+import type { ConnectorError } from '../../../../lib/common/errors';
+import { keyOf } from '../../../../lib/common/partitionNames';
+import type { NextOffset, TopicPartition } from '../../../../lib/common/types';
 import type { OffsetStore, WriteOptions } from '../../../../lib/offsets/OffsetStore';
-import { keyOf } from '../../../../lib/stream/PartitionTopicInfo';
-import type { NextOffset, TopicPartition } from '../../../../lib/types';
 
 /** Stores positions in memory. Writes can be delayed and made to fail. */
 export class MemoryOffsetStore implements OffsetStore {

@@ -1,5 +1,5 @@
-import { ByteReader } from '../../../../lib/kafka/wire';
-import type { TopicPartition } from '../../../../lib/types';
+import type { TopicPartition } from '../../../../lib/common/types';
+import { ByteReader } from '../../../../lib/kafka/protocol/wire';
 import { array, int16, int32, string } from '../../kafka/support/bytes';
 import {
   ancient,
@@ -73,7 +73,7 @@ export class ScriptedCoordinator implements AsyncDisposable {
       apis === null
         ? ancient(handle)
         : (request) => {
-            if (request.apiKey === API_VERSIONS) answer(request, [apiVersionsBody(apis)]);
+            if (request.apiKey === API_VERSIONS) respond(request, [apiVersionsBody(apis)]);
             else handle(request);
           };
   }
@@ -110,7 +110,7 @@ export class ScriptedCoordinator implements AsyncDisposable {
     this.askedMs.push(performance.now());
     const fate = this.fate(name, nth);
     if (fate === 'hang up') request.socket.destroy();
-    if (fate === 'answer') answer(request, parts);
+    if (fate === 'answer') respond(request, parts);
   }
 
   #read(request: ReceivedRequest, nth: number): { text: string; parts: readonly Buffer[] } {
@@ -160,7 +160,7 @@ export class ScriptedCoordinator implements AsyncDisposable {
   }
 }
 
-function answer({ socket, correlationId }: ReceivedRequest, parts: readonly Buffer[]): void {
+function respond({ socket, correlationId }: ReceivedRequest, parts: readonly Buffer[]): void {
   socket.write(frame(correlationId, Buffer.concat(parts)));
 }
 

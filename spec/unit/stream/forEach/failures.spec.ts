@@ -1,7 +1,7 @@
-import { ConnectorError } from '../../../../lib/errors';
-import { silentLogger } from '../../../../lib/logger';
+import { ConnectorError } from '../../../../lib/common/errors';
+import { silentLogger } from '../../../../lib/common/logger';
+import type { MessageBatch } from '../../../../lib/common/types';
 import { decoders } from '../../../../lib/stream/decoders';
-import type { MessageBatch } from '../../../../lib/types';
 import { until } from '../../fetch/support/consumption';
 import { feedKeys, ManualWork } from '../support/ManualWork';
 import { feedCorrupt, parts, read } from '../support/messageStreams';
@@ -183,7 +183,7 @@ describe('forEach with work that fails', () => {
     );
     await calls.settled();
     expect(calls.running.get('0@0')?.signal.aborted).toBe(false);
-    lease.isProved = false;
+    lease.isValid = false;
     await calls.fail('0@0');
     expect(dead).toEqual([]);
     lease.extend(Infinity);

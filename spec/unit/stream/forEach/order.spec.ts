@@ -1,4 +1,4 @@
-import { silentLogger } from '../../../../lib/logger';
+import { silentLogger } from '../../../../lib/common/logger';
 import { waitFor } from '../../../support/waitFor';
 import { messageSet } from '../../kafka/support/encodeMessageSet';
 import { feedKeys, ManualWork } from '../support/ManualWork';
@@ -43,7 +43,7 @@ describe('forEach', () => {
 
   it('applies an offset reset only after the earlier messages are done', async () => {
     feed(a, 1);
-    a.queue.put({ kind: 'reset', info: a, epoch: a.epoch, nextOffset: (a.fetchOffset = 50) });
+    a.queue.put({ kind: 'reset', info: a, revision: a.revision, nextOffset: (a.fetchOffset = 50) });
     feed(a, 1);
     void stream.forEach(calls.work, { concurrency: 10, order: 'none' });
     expect([await calls.settled(), a.processedOffset]).toEqual([['0@0'], 0]);

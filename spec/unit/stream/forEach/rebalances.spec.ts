@@ -57,7 +57,7 @@ describe('forEach in a rebalance', () => {
     void member.stream.forEach(calls.work, { concurrency: 4, order: 'key' });
     await claimAndRun(member, 2);
     await calls.finish('0@1');
-    member.consumption.letGo();
+    member.consumption.abandon();
     await member.release();
     await claimAndRun(member, 2);
     await calls.finish('0@1');
@@ -92,7 +92,7 @@ describe('forEach in a rebalance', () => {
     const onFailure = jest.fn();
     const loop = member.stream.forEach(calls.work, { ...TWO, onFailure });
     await claimAndRun(member, 2);
-    member.consumption.letGo();
+    member.consumption.abandon();
     expect(Array.from(calls.running.values(), ({ signal }) => signal.aborted)).toEqual([true, true]);
     expect(member.warnings).toContainEqual(expect.stringMatching(/offset 0, 1 .* session was lost/));
     expect(await calls.fail('0@0')).toEqual(['0@1']);

@@ -1,9 +1,9 @@
+import type { Message, WorkContext } from '../../../../lib/common/types';
 import { ALL } from '../../../../lib/stream/PartitionTopicInfo';
-import type { Message, WorkContext } from '../../../../lib/types';
 import { randomOf } from '../../../support/randomOf';
 import { feedKeys, ManualWork } from '../support/ManualWork';
 import { parts } from '../support/messageStreams';
-import { isPending, PROVED } from '../support/parts';
+import { isPending, VALID_LEASE } from '../support/parts';
 
 const LENGTH = 30;
 const SEEDS = Array.from({ length: 60 }, (_, seed) => seed);
@@ -46,7 +46,7 @@ async function play(order: 'partition' | 'key' | 'none', seed: number): Promise<
     while (await isPending(drained)) await endOne();
     stream.interrupt(ALL, 'the rebalance continues');
     for (const info of [a, b]) info.discardFetched();
-    stream.start(PROVED);
+    stream.start(VALID_LEASE);
   };
 
   const loop = run();

@@ -1,7 +1,7 @@
 import { setImmediate as turn } from 'node:timers/promises';
 
+import type { Message, WorkContext } from '../../../../lib/common/types';
 import type { PartitionTopicInfo } from '../../../../lib/stream/PartitionTopicInfo';
-import type { Message, WorkContext } from '../../../../lib/types';
 import { messageSet } from '../../kafka/support/encodeMessageSet';
 import { chunkOf } from './parts';
 

@@ -1,10 +1,10 @@
 import { setImmediate as turn } from 'node:timers/promises';
 
-import type { ConnectorError } from '../../../../lib/errors';
+import type { ConnectorError } from '../../../../lib/common/errors';
+import type { Lease } from '../../../../lib/common/lease';
+import { silentLogger } from '../../../../lib/common/logger';
 import { MessageCursor } from '../../../../lib/kafka/records/MessageCursor';
-import { silentLogger } from '../../../../lib/logger';
 import type { BlockingQueue, MessageChunk } from '../../../../lib/stream/BlockingQueue';
-import type { Lease } from '../../../../lib/stream/Delivery';
 import { EventLoopTurn } from '../../../../lib/stream/EventLoopTurn';
 import { MessageStream, type MessageStreamSettings } from '../../../../lib/stream/MessageStream';
 import { PartitionTopicInfo } from '../../../../lib/stream/PartitionTopicInfo';
@@ -13,20 +13,20 @@ import { messageSet, type SpecMessage } from '../../kafka/support/encodeMessageS
 /** A lease that ends when the spec says. */
 export class FakeLease implements Lease {
   endsAtMs: number;
-  isProved = true;
+  isValid = true;
   readonly #waiting = new Set<() => void>();
 
   constructor(endsAtMs: number) {
     this.endsAtMs = endsAtMs;
   }
 
-  whenProved(callback: () => void): void {
+  whenValid(callback: () => void): void {
     this.#waiting.add(callback);
   }
 
   extend(endsAtMs: number): void {
     this.endsAtMs = endsAtMs;
-    this.isProved = true;
+    this.isValid = true;
     const waiting = [...this.#waiting];
     this.#waiting.clear();
     for (const proved of waiting) proved();
@@ -34,7 +34,7 @@ export class FakeLease implements Lease {
 }
 
 /** A session that is always proved alive. */
-export const PROVED: Lease = new FakeLease(Number.POSITIVE_INFINITY);
+export const VALID_LEASE: Lease = new FakeLease(Number.POSITIVE_INFINITY);
 
 export function infoOf(
   queue: BlockingQueue,
@@ -47,10 +47,10 @@ export function infoOf(
 /** Queues a chunk like a fetcher, which then continues after it. */
 export function chunkOf(info: PartitionTopicInfo, records: Buffer, nextOffset: number): MessageChunk {
   const from = info.fetchOffset ?? 0;
-  const { topic, partition, epoch } = info;
+  const { topic, partition, revision } = info;
   info.fetchOffset = nextOffset;
   const cursor = new MessageCursor(records, from, topic, partition);
-  return { kind: 'messages', info, epoch, cursor, nextOffset };
+  return { kind: 'messages', info, revision, cursor, nextOffset };
 }
 
 /** Queues a chunk of `count` messages at the current fetch position. Their values are their offsets. */
@@ -83,7 +83,7 @@ export function streamOf(settings: Partial<MessageStreamSettings<Buffer, Buffer>
     onFailure: (_, error) => failures.push(error),
     ...settings,
   });
-  stream.start(PROVED);
+  stream.start(VALID_LEASE);
   return { stream, failures };
 }
 

@@ -1,5 +1,6 @@
-import { silentLogger } from '../../../../lib/logger';
-import { ZookeeperSession, type SessionState } from '../../../../lib/zookeeper/ZookeeperSession';
+import type { SessionState } from '../../../../lib/common/lease';
+import { silentLogger } from '../../../../lib/common/logger';
+import { ZookeeperSession } from '../../../../lib/zookeeper/ZookeeperSession';
 import { ZookeeperAdmin } from '../../../support/cluster/ZookeeperAdmin';
 import { waitFor } from '../../../support/waitFor';
 import { TestEnsemble } from './support/TestEnsemble';

@@ -10,8 +10,8 @@ type Part = Pick<
   | 'id'
   | 'connection'
   | 'timeoutMs'
-  | 'isProved'
-  | 'setProofPath'
+  | 'isValid'
+  | 'setHeartbeatPath'
   | 'exists'
   | 'read'
   | 'children'
@@ -32,8 +32,8 @@ export class FakeSession implements Part {
   readonly id = OWN_ID;
   readonly timeoutMs = 1_000;
   connection = 1;
-  isProved = true;
-  proofPath = '/';
+  isValid = true;
+  heartbeatPath = '/';
   /** The nodes by path, without parents. */
   readonly nodes = new Map<string, FakeNode>();
   /** The requests, such as "create /a". */
@@ -52,27 +52,27 @@ export class FakeSession implements Part {
     this.nodes.set(path, { data: Buffer.from(data), owner });
   }
 
-  setProofPath(path: string): void {
-    this.proofPath = path;
+  setHeartbeatPath(path: string): void {
+    this.heartbeatPath = path;
   }
 
   exists(path: string): Promise<ZnodeStat | null> {
-    return this.#answer(`exists ${path}`, () => this.#node(path));
+    return this.#respond(`exists ${path}`, () => this.#node(path));
   }
 
   read(path: string): Promise<Znode | null> {
-    return this.#answer(`read ${path}`, () => this.#node(path));
+    return this.#respond(`read ${path}`, () => this.#node(path));
   }
 
   children(path: string): Promise<string[] | null> {
-    return this.#answer(`children ${path}`, () => {
+    return this.#respond(`children ${path}`, () => {
       const names = [...this.nodes.keys()].filter((name) => name.startsWith(`${path}/`));
       return names.map((name) => name.slice(path.length + 1));
     });
   }
 
   createWithParents(path: string, data: Buffer | null, kind: ZnodeKind): Promise<'created' | 'exists'> {
-    return this.#answer(`create ${path}`, () => {
+    return this.#respond(`create ${path}`, () => {
       if (this.nodes.has(path)) return 'exists';
       this.put(path, String(data ?? ''), kind === 'ephemeral' ? OWN_ID : '0x0');
       return 'created';
@@ -80,7 +80,7 @@ export class FakeSession implements Part {
   }
 
   write(path: string, data: Buffer): Promise<'written' | 'absent'> {
-    return this.#answer(`write ${path}`, () => {
+    return this.#respond(`write ${path}`, () => {
       const node = this.nodes.get(path);
       if (node === undefined) return 'absent';
       this.put(path, data.toString(), node.owner);
@@ -89,7 +89,7 @@ export class FakeSession implements Part {
   }
 
   remove(path: string): Promise<'removed' | 'absent'> {
-    return this.#answer(`remove ${path}`, () => (this.nodes.delete(path) ? 'removed' : 'absent'));
+    return this.#respond(`remove ${path}`, () => (this.nodes.delete(path) ? 'removed' : 'absent'));
   }
 
   #node(path: string): Znode | null {
@@ -99,12 +99,12 @@ export class FakeSession implements Part {
       : { data: node.data, ephemeralOwner: node.owner, version: 0, createdBy: 0n, childrenEver: 0 };
   }
 
-  async #answer<T>(request: string, work: () => T): Promise<T> {
+  async #respond<T>(request: string, work: () => T): Promise<T> {
     this.asked.push(request);
     await Promise.resolve();
     this.before(request);
-    const answer = work();
+    const response = work();
     this.after(request);
-    return answer;
+    return response;
   }
 }

@@ -43,7 +43,7 @@ export class FakeZookeeper implements AsyncDisposable {
    */
   onConnect: (connection: number) => 'let in' | 'wait' | 'hang up' | 'let in and cut' = () => 'let in';
   /** The error code of the response to a request; 0 for success, null for no response. */
-  answer: (frame: SentFrame) => number | null = () => 0;
+  respond: (frame: SentFrame) => number | null = () => 0;
   readonly #server: Server = createServer((socket) => this.#serve(socket));
   readonly #sockets = new Set<Socket>();
 
@@ -89,7 +89,7 @@ export class FakeZookeeper implements AsyncDisposable {
 
   /** Responds to the waiting connect requests. */
   letIn(): void {
-    for (const socket of this.#sockets) socket.write(connectAnswer(this.timeoutMs));
+    for (const socket of this.#sockets) socket.write(connectResponse(this.timeoutMs));
   }
 
   cut(): void {
@@ -125,8 +125,8 @@ export class FakeZookeeper implements AsyncDisposable {
   #welcome(socket: Socket, connection: number, seenZxid: bigint): void {
     this.frames.push({ op: OP.connect, path: '', connection, atMs: performance.now() });
     const decision = seenZxid > this.zxid ? 'hang up' : this.onConnect(connection);
-    if (decision === 'let in') socket.write(connectAnswer(this.timeoutMs));
-    if (decision === 'let in and cut') socket.end(connectAnswer(this.timeoutMs));
+    if (decision === 'let in') socket.write(connectResponse(this.timeoutMs));
+    if (decision === 'let in and cut') socket.end(connectResponse(this.timeoutMs));
     if (decision === 'hang up') socket.destroy();
   }
 
@@ -136,7 +136,7 @@ export class FakeZookeeper implements AsyncDisposable {
     const frame = { op, path, connection, atMs: performance.now() };
     this.frames.push(frame);
     const isUnderSpec = op === OP.create || op === OP.exists || op === OP.multi;
-    const code = isUnderSpec ? this.answer(frame) : 0;
+    const code = isUnderSpec ? this.respond(frame) : 0;
     if (code === null) return;
     socket.write(framed(Buffer.concat([ints(xid, 0, 1, code), code === 0 ? bodyOf(op, path) : NOTHING])));
     if (op === OP.close) socket.end();
@@ -156,7 +156,7 @@ function bodyOf(op: number, path: string): Buffer {
 }
 
 /** Version, timeout, session id, password. */
-function connectAnswer(timeoutMs: number): Buffer {
+function connectResponse(timeoutMs: number): Buffer {
   return framed(Buffer.concat([ints(0, timeoutMs, 0, 0x5e55, 16), Buffer.alloc(16, 1)]));
 }
 

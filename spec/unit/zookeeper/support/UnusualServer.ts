@@ -10,7 +10,7 @@ export const SESSION_MOVED = -118;
 export const THROTTLED = -127;
 
 /** An error code, the body of a successful response, or null for no response. */
-type Answer = number | Buffer | null;
+type Response = number | Buffer | null;
 
 interface Request {
   readonly type: number;
@@ -22,10 +22,10 @@ interface Request {
 export class UnusualServer {
   timeoutMs = 1_000;
   connectionCount = 0;
-  connectAnswer = (): Buffer => connectAnswer(this.timeoutMs);
+  connectResponse = (): Buffer => connectResponse(this.timeoutMs);
   readonly requests: Request[] = [];
   /** Decides the response to everything except pings and the end of the session. */
-  answer: (request: Request) => Answer = ({ type }) => (type === TYPE.multi ? CHECKED : stat());
+  respond: (request: Request) => Response = ({ type }) => (type === TYPE.multi ? CHECKED : stat());
   readonly #server: Server = createServer((socket) => this.#serve(socket));
   readonly #sockets = new Set<Socket>();
   #port = 0;
@@ -65,7 +65,7 @@ export class UnusualServer {
       while (rest.length >= 4 && rest.length >= 4 + rest.readInt32BE()) {
         const frame = rest.subarray(4, 4 + rest.readInt32BE());
         rest = rest.subarray(4 + frame.length);
-        if (isNew) socket.write(framed(this.connectAnswer()));
+        if (isNew) socket.write(framed(this.connectResponse()));
         else this.#reply(socket, frame);
         isNew = false;
       }
@@ -75,14 +75,14 @@ export class UnusualServer {
   #reply(socket: Socket, frame: Buffer): void {
     const [xid, type] = [frame.readInt32BE(0), frame.readInt32BE(4)];
     if (xid === PING_XID) {
-      socket.write(answerFrame(xid, 0));
+      socket.write(responseFrame(xid, 0));
     } else if (type === TYPE.close) {
-      socket.end(answerFrame(xid, 0));
+      socket.end(responseFrame(xid, 0));
     } else {
       const request = { type, atMs: performance.now(), socket };
       this.requests.push(request);
-      const answer = this.answer(request);
-      if (answer !== null) socket.write(answerFrame(xid, answer));
+      const response = this.respond(request);
+      if (response !== null) socket.write(responseFrame(xid, response));
     }
   }
 }
@@ -99,13 +99,13 @@ export function ints(...values: number[]): Buffer {
   return buffer;
 }
 
-export function connectAnswer(timeoutMs: number): Buffer {
+export function connectResponse(timeoutMs: number): Buffer {
   return Buffer.concat([ints(0, timeoutMs, 0, 0x5e55, 16), Buffer.alloc(16, 1)]);
 }
 
 /** xid, an 8-byte transaction id, error code, body. */
-export function answerFrame(xid: number, answer: number | Buffer): Buffer {
-  const [code, body] = typeof answer === 'number' ? [answer, Buffer.alloc(0)] : [0, answer];
+export function responseFrame(xid: number, response: number | Buffer): Buffer {
+  const [code, body] = typeof response === 'number' ? [response, Buffer.alloc(0)] : [0, response];
   return framed(Buffer.concat([ints(xid, 0, 1, code), body]));
 }
 
@@ -119,5 +119,5 @@ export const CHECKED = Buffer.concat([ints(13), Buffer.from([0]), ints(0, -1), B
 
 /** Event type, connection state, path. */
 export function watchEvent(type: number, path: string): Buffer {
-  return answerFrame(WATCH_XID, Buffer.concat([ints(type, 3, path.length), Buffer.from(path)]));
+  return responseFrame(WATCH_XID, Buffer.concat([ints(type, 3, path.length), Buffer.from(path)]));
 }

@@ -1,7 +1,7 @@
-import type { Generation } from '../../../../../lib/testing/kafka/protocol/Generation';
-import { encodeRecords } from '../../../../../lib/testing/kafka/log/writeEntries';
 import type { MessageFormat } from '../../../../../lib/testing/kafka/log/PartitionLog';
-import { Chance } from '../../../../support/mutating/mutation';
+import { encodeRecords } from '../../../../../lib/testing/kafka/log/writeEntries';
+import type { Generation } from '../../../../../lib/testing/kafka/protocol/Generation';
+import { Chance } from '../../../../support/corruption/mutation';
 import { crc32, crc32c } from '../../../../support/records/checksums';
 import { newLog, NOW_MS } from './support/logs';
 

@@ -1,5 +1,5 @@
-import { apiVersions } from '../../../../../lib/testing/kafka/requests/apiVersions';
 import { readHeader, readRequest, writeResponse } from '../../../../../lib/testing/kafka/protocol/Api';
+import { apiVersions } from '../../../../../lib/testing/kafka/requests/apiVersions';
 import { metadata } from '../../../../../lib/testing/kafka/requests/metadata';
 import { ALL_APIS } from '../../../../support/testing/allApis';
 import { kafkaSchemas } from '../../../../support/testing/kafkaSchemas';
@@ -50,7 +50,7 @@ describe('writeResponse', () => {
         schema?.response.find(({ first, last }) => first <= version && version <= last)?.sample ?? '',
         'base64',
       );
-      const value = readAnswer(api, version, body);
+      const value = readResponse(api, version, body);
       const header = digit === '1' ? '0000000900' : '00000009';
       expect(writeResponse(api, { version, correlationId: 9 }, value as never).toString('hex')).toBe(
         header + body.toString('hex'),
@@ -60,6 +60,6 @@ describe('writeResponse', () => {
   });
 });
 
-function readAnswer(api: (typeof ALL_APIS)[number], version: number, body: Buffer): unknown {
+function readResponse(api: (typeof ALL_APIS)[number], version: number, body: Buffer): unknown {
   return readRequest({ ...api, request: api.response }, version, body);
 }

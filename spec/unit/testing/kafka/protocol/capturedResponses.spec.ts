@@ -1,7 +1,7 @@
-import { fetch } from '../../../../../lib/testing/kafka/requests/fetch';
 import { ProtocolReader } from '../../../../../lib/testing/kafka/protocol/ProtocolReader';
 import { ProtocolWriter } from '../../../../../lib/testing/kafka/protocol/ProtocolWriter';
-import { capturedTopics } from '../../../../support/records/capturedAnswers';
+import { fetch } from '../../../../../lib/testing/kafka/requests/fetch';
+import { capturedTopics } from '../../../../support/records/capturedResponses';
 
 const TOPICS = capturedTopics();
 

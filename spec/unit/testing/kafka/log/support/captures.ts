@@ -1,11 +1,12 @@
 import { createHash } from 'node:crypto';
-import type { Generation } from '../../../../../../lib/testing/kafka/protocol/Generation';
-import type { MessageFormat } from '../../../../../../lib/testing/kafka/log/PartitionLog';
+
 import { zstd } from '../../../../../../lib/kafka/compression/zstd';
-import type { CapturedTopic, FetchVersion } from '../../../../../support/capture/captured';
-import { capturedTopics } from '../../../../../support/records/capturedAnswers';
-import { readAnswer } from '../../../../../support/records/readAnswer';
+import type { MessageFormat } from '../../../../../../lib/testing/kafka/log/PartitionLog';
+import type { Generation } from '../../../../../../lib/testing/kafka/protocol/Generation';
+import { capturedTopics } from '../../../../../support/records/capturedResponses';
+import { readResponse } from '../../../../../support/records/readResponse';
 import { decodeByReference } from '../../../../../support/records/referenceDecoder';
+import type { CapturedTopic, FetchVersion } from '../../../../../tools/capture/captured';
 
 type CapturedGeneration = Exclude<Generation, '4'>;
 
@@ -48,7 +49,7 @@ export function capturedLogs(): CapturedLog[] {
 function readsOf({ captures }: CapturedTopic): CapturedRead[] {
   return captures.flatMap(({ fetchVersions, isolation = null, offset, maxBytes, errorCode, body }) =>
     fetchVersions.map((fetchVersion) => {
-      const response = readAnswer(fetchVersion, Buffer.from(body, 'base64'));
+      const response = readResponse(fetchVersion, Buffer.from(body, 'base64'));
       const records = response.topics[0]?.partitions[0]?.records ?? Buffer.alloc(0);
       return { fetchVersion, isolation, offset, maxBytes, errorCode, records };
     }),

@@ -1,0 +1,250 @@
+import { setMaxListeners } from 'node:events';
+
+import { ConnectorError } from '../common/errors';
+import { withGracePeriod, untilAnyAborted, withinTime } from '../common/withinTime';
+import type { BrokerConnection } from '../kafka/connection/BrokerConnection';
+import {
+  brokerAddress,
+  knownBroker,
+  type BrokerEndpoint,
+  type BrokerVersions,
+} from '../kafka/connection/brokerVersions';
+import { NONE } from '../kafka/protocol/errorCodes';
+import { findCoordinatorRequest } from '../kafka/protocol/findCoordinator';
+import type { KafkaRequest } from '../kafka/protocol/wire';
+import { coordinatorFailure, isFinal } from './coordinatorErrors';
+import { inOrderToAsk, type Connect } from './metadataFromAnyOf';
+
+export interface GroupCoordinatorOptions {
+  readonly group: string;
+  /** The registered brokers. */
+  readonly clusterBrokers: () => Promise<readonly BrokerEndpoint[]>;
+  readonly connect: Connect;
+}
+
+/** What limits a request. */
+export interface RequestLimits {
+  readonly signal: AbortSignal;
+  /** By performance.now(). Includes looking up the coordinator, the connection and the request. */
+  readonly untilMs: number;
+  /**
+   * For requests that the coordinator holds back: after this long without a response, check that the broker is alive and still
+   * the coordinator. Otherwise the connection is lost.
+   */
+  readonly checkAfterMs?: number;
+}
+
+export interface CoordinatorResponse<T> {
+  readonly response: T;
+  /** `host:port` of the coordinator. */
+  readonly broker: string;
+}
+
+/** With less time left, no request can succeed. Timers may fire a little early. */
+const MIN_MS = 10;
+/** One silent broker may use at most this fraction of the time of a look-up, so that others can still be asked. */
+const SHARES = 3;
+/** For the check whether a silent broker is still the coordinator. */
+const CHECK_LIMIT_MS = 5_000;
+/** With the whole `socket.timeout.ms`, connections to silent brokers would pile up. */
+const ABANDONED_MS = 3_000;
+
+/**
+ * The broker that stores the offsets of a group, and the single connection to it. It is looked up when needed, and
+ * again after the connection is lost or dropped. It handles one request at a time.
+ */
+export class GroupCoordinator {
+  readonly #options: GroupCoordinatorOptions;
+  /** Kept until it is lost; null while the coordinator is unknown. */
+  #connection: BrokerConnection | null = null;
+  /** Ends connection attempts. */
+  readonly #closing = new AbortController();
+
+  constructor(options: GroupCoordinatorOptions) {
+    this.#options = options;
+    setMaxListeners(Infinity, this.#closing.signal); // one per connection attempt, which is not a leak
+  }
+
+  /**
+   * Sends a request to the coordinator. Rejects with BROKER_UNREACHABLE (no broker names the coordinator, or it does
+   * not respond) or BROKER_ERROR, with the error that `request` throws, with the error of reading the brokers, or with
+   * the reason of the signal.
+   *
+   * @param request - called with the coordinator's versions, right before the request is sent
+   */
+  async ask<T>(
+    request: (versions: BrokerVersions) => KafkaRequest<T>,
+    limits: RequestLimits,
+  ): Promise<CoordinatorResponse<T>> {
+    const kept = this.#connection;
+    if (kept !== null && !kept.closed) {
+      try {
+        return await this.#send(kept, request, limits);
+      } catch (error) {
+        // A connection that died while it was idle fails only now. If the coordinator was silent instead, the time is
+        // over.
+        const isDead = isUnreachable(error) && performance.now() < limits.untilMs - MIN_MS;
+        if (!isDead || limits.signal.aborted) throw error;
+      }
+    }
+    return this.#send(await this.#open(limits), request, limits);
+  }
+
+  /** Opens the connection before a request needs it. Rejects like `ask`. */
+  async connect(limits: RequestLimits): Promise<void> {
+    if (this.#connection?.closed !== false) await this.#open(limits);
+  }
+
+  /** Closes the connection. The next request looks up the coordinator again. */
+  drop(): void {
+    this.#connection?.close();
+    this.#connection = null;
+  }
+
+  /** Ends everything. */
+  close(): void {
+    this.#closing.abort();
+    this.drop();
+  }
+
+  async #send<T>(
+    connection: BrokerConnection,
+    request: (versions: BrokerVersions) => KafkaRequest<T>,
+    limits: RequestLimits,
+  ): Promise<CoordinatorResponse<T>> {
+    const timeoutMs = remainingMs(limits);
+    const broker = brokerAddress(connection.broker);
+    const asked = request(connection.versions);
+    const late = `group coordinator ${broker} has not responded to ${asked.name}`;
+    const { checkAfterMs } = limits;
+    const response = await within(late, limits, (signal) =>
+      connection.request(asked, {
+        timeoutMs: Math.min(timeoutMs, checkAfterMs ?? timeoutMs),
+        ...(checkAfterMs !== undefined && {
+          isHeldBack: () => this.#isCoordinator(connection.broker, signal),
+        }),
+        signal,
+      }),
+    );
+    return { response, broker };
+  }
+
+  async #isCoordinator(broker: BrokerEndpoint, signal: AbortSignal): Promise<boolean> {
+    const limits = { signal, untilMs: performance.now() + CHECK_LIMIT_MS };
+    try {
+      const coordinator = await within('no coordinator', limits, (ending) =>
+        this.#lookUp({ ...limits, signal: ending }),
+      );
+      if (brokerAddress(coordinator) !== brokerAddress(broker)) return false;
+      (await within('no connection', limits, (ending) => this.#connect(coordinator, ending))).close();
+      return true;
+    } catch {
+      return false;
+    }
+  }
+
+  async #open({ signal, untilMs, checkAfterMs = Infinity }: RequestLimits): Promise<BrokerConnection> {
+    // The long wait is for the response. A silent broker must not use it up before the request is sent.
+    const limits = { signal, untilMs: Math.min(untilMs, performance.now() + checkAfterMs) };
+    this.drop();
+    const unnamed = 'no broker has named the group coordinator';
+    const coordinator = await within(unnamed, limits, (signal) => this.#lookUp({ ...limits, signal }));
+    const late = `the group coordinator, ${brokerAddress(coordinator)}, could not be connected to`;
+    const connection = await within(late, limits, (signal) => this.#connect(coordinator, signal));
+    this.#connection = connection;
+    // If it was ended in the meantime, there was nothing to drop yet.
+    if (limits.signal.aborted) this.drop();
+    return connection;
+  }
+
+  /** Asks brokers in random order until one of them names the coordinator. */
+  async #lookUp(limits: RequestLimits): Promise<BrokerEndpoint> {
+    const brokers = await this.#options.clusterBrokers();
+    let failure: unknown = new ConnectorError(
+      'BROKER_UNREACHABLE',
+      'no broker is available to look up the group coordinator',
+    );
+    for (const [index, broker] of inOrderToAsk(brokers).entries()) {
+      const shareMs = remainingMs(limits) / Math.min(SHARES, brokers.length - index);
+      const share = { ...limits, untilMs: performance.now() + shareMs };
+      try {
+        const late = `broker ${brokerAddress(broker)} has not named the group coordinator`;
+        return await within(late, share, (signal) => this.#nameOf(broker, brokers, { ...share, signal }));
+      } catch (error) {
+        // If one broker rejects the group for good, all of them do.
+        const isRefused = ConnectorError.is(error) && isFinal(error.context.brokerCode);
+        if (limits.signal.aborted || isRefused) throw error;
+        failure = error;
+      }
+    }
+    throw failure;
+  }
+
+  /** The coordinator that this broker names, with what is known from its registration. */
+  async #nameOf(
+    broker: BrokerEndpoint,
+    registered: readonly BrokerEndpoint[],
+    limits: RequestLimits,
+  ): Promise<BrokerEndpoint> {
+    const { group } = this.#options;
+    const { signal } = limits;
+    const connection = await this.#connect(broker, signal);
+    try {
+      const { errorCode, coordinator } = await connection.request(findCoordinatorRequest(group), {
+        timeoutMs: remainingMs(limits),
+        signal,
+      });
+      if (errorCode !== NONE) {
+        throw coordinatorFailure(errorCode, 'FindCoordinator', group, brokerAddress(broker));
+      }
+      return knownBroker(coordinator, registered);
+    } catch (error) {
+      const isOldest = connection.versions.offsetCommit === 1;
+      throw isOldest && connection.closed && !signal.aborted && isUnreachable(error) ? tooOld(error) : error;
+    } finally {
+      connection.close();
+    }
+  }
+
+  /**
+   * The attempt continues for a moment when nobody waits for it any more. Brokers of 0.9 are recognised only after up
+   * to 2 s of silence, and the next look-up should not have to wait for that again.
+   */
+  async #connect(broker: BrokerEndpoint, signal: AbortSignal): Promise<BrokerConnection> {
+    const connection = await withGracePeriod(signal, ABANDONED_MS, (abandoned) =>
+      untilAnyAborted([abandoned, this.#closing.signal], (ending) => this.#options.connect(broker, ending)),
+    );
+    if (signal.aborted) connection.close();
+    return connection;
+  }
+}
+
+/** @param what - what has not happened, if the time runs out */
+function within<T>(
+  what: string,
+  limits: RequestLimits,
+  work: (signal: AbortSignal) => Promise<T>,
+): Promise<T> {
+  const limitMs = remainingMs(limits);
+  const late = (): ConnectorError =>
+    new ConnectorError('BROKER_UNREACHABLE', `${what} within ${Math.round(limitMs)} ms`);
+  return withinTime({ limitMs, late, signal: limits.signal }, work);
+}
+
+/** At least 1 ms, so that work which takes no time can still succeed. */
+function remainingMs({ untilMs }: RequestLimits): number {
+  return Math.max(1, untilMs - performance.now());
+}
+
+function isUnreachable(error: unknown): error is ConnectorError {
+  return ConnectorError.is(error) && error.code === 'BROKER_UNREACHABLE';
+}
+
+/** 0.8.1 and 0.8.2 have the same registration. Neither supports TLS, which would otherwise be the likely cause. */
+function tooOld(cause: ConnectorError): ConnectorError {
+  const { broker } = cause.context;
+  const text =
+    `broker ${broker} closed the connection when it was asked for the group coordinator. If this always happens, it runs ` +
+    'Kafka 0.8.1, which has no group coordinators: offsets.storage=kafka needs 0.8.2 or later';
+  return new ConnectorError('BROKER_UNREACHABLE', text, { ...cause.context, cause });
+}

@@ -1,0 +1,33 @@
+import type { BrokerConnection } from '../kafka/connection/BrokerConnection';
+import { brokerAddress, type BrokerEndpoint } from '../kafka/connection/brokerVersions';
+import { firstToConnect } from '../kafka/connection/firstToConnect';
+import type { Connect } from './metadataFromAnyOf';
+
+/** If a listener has not connected after this time, the broker's next listener is tried in parallel. */
+const HEAD_START_MS = 1_000;
+
+/** Connects to a broker through whichever listener is reachable, and tries that one first next time. */
+export class ReachableListeners {
+  readonly #connect: Connect;
+  /** Addresses that worked before. */
+  readonly #reached = new Set<string>();
+
+  constructor(connect: Connect) {
+    this.#connect = connect;
+  }
+
+  readonly connect: Connect = async ({ others = [], ...broker }, signal) => {
+    const listeners = [broker, ...others.filter((other) => brokerAddress(other) !== brokerAddress(broker))];
+    if (listeners.length === 1) return this.#connect(broker, signal);
+    const hasWorked = (listener: BrokerEndpoint): boolean => this.#reached.has(brokerAddress(listener));
+    const connection = await firstToConnect<BrokerEndpoint, BrokerConnection>({
+      among: [...listeners.filter(hasWorked), ...listeners.filter((listener) => !hasWorked(listener))],
+      attempt: (listener, ending) => this.#connect({ ...broker, ...listener }, ending),
+      headStartMs: HEAD_START_MS,
+      signal,
+      discard: (surplus) => surplus.close(),
+    });
+    this.#reached.add(brokerAddress(connection.broker));
+    return connection;
+  };
+}

@@ -1,0 +1,22 @@
+import type { ResolvedConfig } from '../config/configTable';
+import { BrokerConnection } from '../kafka/connection/BrokerConnection';
+import { BrokerVersionsMemory } from '../kafka/connection/BrokerVersionsMemory';
+import type { BrokerSecurity } from '../security/connectionSecurity';
+import type { Connect } from './metadataFromAnyOf';
+
+/** The lowest limit for the size of a response. A single message may be larger than `fetch.max.bytes`. */
+const MIN_FRAME_LIMIT_BYTES = 128 * 1024 * 1024;
+
+/** How a connector opens connections to brokers. */
+export function connectWith(config: ResolvedConfig, security: BrokerSecurity): Connect {
+  const memory = new BrokerVersionsMemory();
+  return (broker, signal) =>
+    BrokerConnection.connect(broker, {
+      clientId: config['client.id'],
+      timeoutMs: config['socket.timeout.ms'],
+      maxFrameBytes: Math.max(MIN_FRAME_LIMIT_BYTES, 2 * config['fetch.max.bytes']),
+      memory,
+      security,
+      signal,
+    });
+}

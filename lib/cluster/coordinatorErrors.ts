@@ -1,0 +1,106 @@
+import { ConnectorError } from '../common/errors';
+import type { TopicPartition } from '../common/types';
+import {
+  COORDINATOR_LOAD_IN_PROGRESS,
+  COORDINATOR_NOT_AVAILABLE,
+  FENCED_INSTANCE_ID,
+  GROUP_AUTHORIZATION_FAILED,
+  ILLEGAL_GENERATION,
+  INVALID_COMMIT_OFFSET_SIZE,
+  INVALID_GROUP_ID,
+  NOT_COORDINATOR,
+  OFFSET_METADATA_TOO_LARGE,
+  REBALANCE_IN_PROGRESS,
+  TOPIC_AUTHORIZATION_FAILED,
+  UNKNOWN_MEMBER_ID,
+  UNKNOWN_TOPIC_OR_PARTITION,
+} from '../kafka/protocol/errorCodes';
+import { errorName } from '../kafka/protocol/errorNames';
+
+/** Requests to the coordinator of a group, or to find it. */
+export type GroupRequest = 'FindCoordinator' | 'OffsetCommit' | 'OffsetFetch';
+
+const HAS_MEMBERS =
+  'a group with this name has members that are coordinated by the brokers (clients since 0.9): stop them, or choose another group.id';
+
+/** Advice for permanent errors. All other errors may be temporary. */
+const FINAL: ReadonlyMap<number, string> = new Map([
+  [
+    OFFSET_METADATA_TOO_LARGE,
+    'this client sends no metadata: check offset.metadata.max.bytes of the brokers',
+  ],
+  [ILLEGAL_GENERATION, HAS_MEMBERS],
+  [INVALID_GROUP_ID, 'choose another group.id'],
+  [UNKNOWN_MEMBER_ID, HAS_MEMBERS],
+  [REBALANCE_IN_PROGRESS, HAS_MEMBERS],
+  [INVALID_COMMIT_OFFSET_SIZE, 'it does not fit into the offsets topic: check its max.message.bytes'],
+  [TOPIC_AUTHORIZATION_FAILED, 'the client needs Read permission for the topic'],
+  [GROUP_AUTHORIZATION_FAILED, 'the client needs Read permission for the group'],
+]);
+
+const NEXT_OWNER = 'the next owners of its partitions continue from the last successful commit';
+
+/** What these errors mean for a member of a group that the coordinator manages. */
+const OF_MEMBER: ReadonlyMap<number | undefined, string> = new Map([
+  [ILLEGAL_GENERATION, `the group has rebalanced without this member: ${NEXT_OWNER}`],
+  [UNKNOWN_MEMBER_ID, `the coordinator has removed this member from the group: ${NEXT_OWNER}`],
+  [REBALANCE_IN_PROGRESS, `the group is rebalancing: ${NEXT_OWNER}`],
+  [FENCED_INSTANCE_ID, `another process uses the same group.instance.id: ${NEXT_OWNER}`],
+]);
+
+/** May be temporary, so it is retried. */
+const IS_UNKNOWN =
+  'the topic is new, or the client needs Describe permission for it (brokers from 0.10.1 to 0.11 do not say which)';
+
+/** Errors of the whole group, even if a response lists them for its partitions. */
+const OF_GROUP: ReadonlySet<number> = new Set([
+  COORDINATOR_LOAD_IN_PROGRESS,
+  COORDINATOR_NOT_AVAILABLE,
+  NOT_COORDINATOR,
+  ILLEGAL_GENERATION,
+  INVALID_GROUP_ID,
+  UNKNOWN_MEMBER_ID,
+  REBALANCE_IN_PROGRESS,
+  GROUP_AUTHORIZATION_FAILED,
+]);
+
+/** Whether the error is permanent, so that another try is useless. */
+export function isFinal(code: number | undefined): boolean {
+  return code !== undefined && FINAL.has(code);
+}
+
+/**
+ * The error for a coordinator's error code: BROKER_ERROR if it is permanent, BROKER_UNREACHABLE if it may be temporary.
+ * It names the partition unless the error concerns the whole group.
+ */
+export function coordinatorFailure(
+  code: number,
+  request: GroupRequest,
+  group: string,
+  broker: string,
+  at?: TopicPartition,
+): ConnectorError {
+  const final = FINAL.get(code);
+  const advice = code === UNKNOWN_TOPIC_OR_PARTITION ? IS_UNKNOWN : final;
+  const partition = at === undefined || OF_GROUP.has(code) ? undefined : at;
+  const what = partition === undefined ? '' : `${partition.topic}/${partition.partition} of `;
+  return new ConnectorError(
+    final === undefined ? 'BROKER_UNREACHABLE' : 'BROKER_ERROR',
+    `broker ${broker} responded with ${errorName(code)} to ${request} for ${what}group "${group}"` +
+      (advice === undefined ? '' : `: ${advice}`),
+    {
+      broker,
+      brokerCode: code,
+      ...(partition && { topic: partition.topic, partition: partition.partition }),
+    },
+  );
+}
+
+/** The error of a refused commit as a member of a managed group should read it. */
+export function memberFailure(error: ConnectorError, group: string): ConnectorError {
+  const { broker, brokerCode } = error.context;
+  const why = OF_MEMBER.get(brokerCode);
+  if (brokerCode === undefined || why === undefined) return error;
+  const text = `broker ${broker ?? ''} responded with ${errorName(brokerCode)} to OffsetCommit for group "${group}": ${why}`;
+  return new ConnectorError('BROKER_ERROR', text, error.context);
+}

@@ -1,0 +1,111 @@
+import { EventLoopBlocks } from './EventLoopBlocks';
+import type { Moment, Lease } from './lease';
+
+/** The two clocks may differ by less than this at the end of a proof without a clock change. */
+const MIN_JUMP_MS = 50;
+
+/** How often per timeout the timer fires, to see whether the event loop is blocked. */
+const CHECKS_PER_TIMEOUT = 16;
+
+export interface SessionLeaseEvents {
+  /** The last proof has expired. Called a little late, because timers are late when the event loop is busy. */
+  over(): void;
+  /**
+   * The proof has expired only by the wall clock: the clock was changed, or the machine was suspended. Called once per
+   * proof.
+   */
+  doubted(): void;
+}
+
+/**
+ * How long a session is proved alive, by two clocks. The proof ends when either of them says so. With only the
+ * monotonic clock, the old session would continue after the machine wakes up. With only the wall clock, setting it back
+ * would prolong the session.
+ */
+export class SessionLease implements Lease {
+  /** When it ends, by performance.now(); 0 if it is over. */
+  validUntilMs = 0;
+  /** When it ends, by Date.now(); 0 if it is over. */
+  endsAtMs = 0;
+  /** When the last request that proved the session was sent, by performance.now(); null before the first. */
+  renewedAtMs: number | null = null;
+  readonly #events: SessionLeaseEvents;
+  /** Since the last proof. */
+  #blocks = new EventLoopBlocks();
+  /** Fires in steps up to `validUntilMs`. */
+  #timer: NodeJS.Timeout | undefined;
+  #isDoubted = false;
+  /** Called at the next proof. */
+  readonly #waiting = new Set<() => void>();
+
+  constructor(events: SessionLeaseEvents) {
+    this.#events = events;
+  }
+
+  get isOver(): boolean {
+    return performance.now() >= this.validUntilMs;
+  }
+
+  get isValid(): boolean {
+    return !this.isOver && Date.now() < this.endsAtMs;
+  }
+
+  /**
+   * How long the event loop has been blocked since the last proof, in blocks of at least `minMs`. While it is blocked,
+   * no response can prove anything.
+   */
+  blockedMs(minMs: number): number {
+    return this.#blocks.totalMs(minMs);
+  }
+
+  whenValid(callback: () => void): void {
+    this.#waiting.add(callback);
+    this.check();
+  }
+
+  /** Extends the proof. The leader started the session's timeout at this moment or later. */
+  extend(from: Moment, timeoutMs: number): void {
+    this.renewedAtMs = from.ms;
+    this.validUntilMs = from.ms + timeoutMs;
+    this.endsAtMs = from.wallMs + timeoutMs;
+    this.#isDoubted = false;
+    this.#blocks = new EventLoopBlocks();
+    this.#watch(timeoutMs / CHECKS_PER_TIMEOUT);
+    this.check();
+    if (!this.isValid) return;
+    const waiting = [...this.#waiting];
+    this.#waiting.clear();
+    for (const proved of waiting) proved();
+  }
+
+  /** Reports it if only the wall clock says that the proof has expired. */
+  check(): void {
+    if (this.#isDoubted || this.isValid) return;
+    if (this.validUntilMs - performance.now() < MIN_JUMP_MS) return;
+    this.#isDoubted = true;
+    this.#events.doubted();
+  }
+
+  end(): void {
+    this.validUntilMs = 0;
+    this.endsAtMs = 0;
+    clearTimeout(this.#timer);
+    this.#waiting.clear();
+  }
+
+  #watch(stepMs: number): void {
+    clearTimeout(this.#timer);
+    const waitMs = Math.min(stepMs, this.validUntilMs - performance.now());
+    this.#timer = setTimeout(() => {
+      this.#blocks.note();
+      if (!this.isOver) {
+        this.#watch(stepMs);
+        return;
+      }
+      // Wait one more turn: a response that is already in the socket may contain a newer proof.
+      setImmediate(() => {
+        if (this.validUntilMs !== 0 && this.isOver) this.#events.over();
+      });
+    }, waitMs);
+  }
+}

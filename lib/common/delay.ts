@@ -1,0 +1,16 @@
+/** Resolves after `ms`, or at once when the signal is aborted. Never rejects, and leaves no timer behind. */
+export function delay(ms: number, signal: AbortSignal): Promise<void> {
+  if (signal.aborted) return Promise.resolve();
+  return new Promise((resolve) => {
+    const done = (): void => {
+      clearTimeout(timer);
+      signal.removeEventListener('abort', done);
+      resolve();
+    };
+    const timer = setTimeout(done, ms);
+    signal.addEventListener('abort', done, { once: true });
+  });
+}
+
+/** The largest Java int. The JVM reads all numbers in its configuration as ints; it is also the limit of Node's timers. */
+export const MAX_INT = 2 ** 31 - 1;

@@ -1,0 +1,42 @@
+import { performance } from 'node:perf_hooks';
+
+import type { Events } from './events';
+import type { Logger } from './logger';
+
+/**
+ * A broker that stays unavailable is logged at most once in this time. `StalledPartitions` warns separately if
+ * partitions cannot be read.
+ */
+const FETCH_FAILURE_LOG_MS = 10_000;
+
+/** Logs the events that matter to an operator. The rest is for event listeners. */
+export function logEvents(events: Events, logger: Logger, membership: 'zookeeper' | 'coordinator'): void {
+  const server = membership === 'zookeeper' ? 'ZooKeeper' : 'the group coordinator';
+  const renewal =
+    membership === 'zookeeper' ? 'there is a new ZooKeeper session' : 'this member has rejoined its group';
+  /** When a failure was last logged, by broker. */
+  const writtenMs = new Map<string | null, number>();
+  events.on('rebalance:finished', ({ changed, ...fields }) => {
+    const message = changed ? 'rebalance finished' : 'rebalance finished, nothing changed';
+    // A periodic check that changes nothing is not worth an entry.
+    const level = changed || fields.trigger !== 'interval' ? 'info' : 'debug';
+    logger[level](message, fields);
+  });
+  // Messages continue for as long as the session is proved alive, so that a server can restart.
+  events.on('session:suspended', (fields) => logger.info(`no connection to ${server}`, fields));
+  events.on('session:lost', ({ error }) => {
+    logger.warn(`messages stop until ${renewal}`, { error });
+  });
+  events.on('partitions:lost', (fields) => logger.info('partitions lost without a commit', fields));
+  events.on('partition:failed', (fields) => logger.error('a partition has stopped', fields));
+  events.on('offset:reset', (fields) => {
+    if (fields.why === 'none') logger.info('no offset was stored: using auto.offset.reset', fields);
+    else logger.warn('the stored offset is no longer in the log: using auto.offset.reset', fields);
+  });
+  events.on('fetch:failed', (fields) => {
+    const nowMs = performance.now();
+    if (nowMs - (writtenMs.get(fields.broker) ?? Number.NEGATIVE_INFINITY) < FETCH_FAILURE_LOG_MS) return;
+    writtenMs.set(fields.broker, nowMs);
+    logger.info('fetching from a broker failed', fields);
+  });
+}

@@ -1,0 +1,20 @@
+import type { TopicPartition } from './types';
+
+/** The key of a partition in maps. Topic names contain no slash. */
+export function keyOf(at: TopicPartition): string {
+  return `${at.topic}/${at.partition}`;
+}
+
+/** More names would only make the message longer. */
+const MAX_NAMED = 10;
+
+/** Partitions as they are listed in a log message. */
+export function namesOf(partitions: readonly TopicPartition[]): string {
+  return shortList(partitions.map(keyOf));
+}
+
+/** The first of these items and the number of the others, for a log message. */
+export function shortList(items: readonly (string | number)[]): string {
+  const others = items.length - MAX_NAMED;
+  return items.slice(0, MAX_NAMED).join(', ') + (others > 0 ? ` and ${others} others` : '');
+}

@@ -1,0 +1,29 @@
+import { ConnectorError } from './errors';
+import { excerpt } from './excerpt';
+import { shownValue } from './shownValue';
+import { didYouMean } from './unknownNames';
+
+/** The error for wrong arguments of an application, with everything that is wrong. */
+export function wrongArguments(faults: readonly string[]): ConnectorError {
+  return new ConnectorError('CONFIG_INVALID', faults.join('\n'), { faults });
+}
+
+/**
+ * Reports each unknown name in an object of options, because a misspelt option would silently have no effect.
+ *
+ * @param subject - such as `the options of the streams`
+ * @throws ConnectorError CONFIG_INVALID if the value is not an object
+ */
+export function faultsOfNames(given: unknown, known: readonly string[], subject: string): string[] {
+  if (typeof given !== 'object' || given === null) {
+    throw wrongArguments([`${subject} must be an object, not ${shownValue(given)}`]);
+  }
+  const unknown = Object.keys(given).filter((name) => !known.includes(name));
+  return unknown.map((name) => `Unknown name ${excerpt(name)} in ${subject}${rightNames(name, known)}`);
+}
+
+/** The end of a message about an unknown name: a similar valid name, or else all valid names. */
+export function rightNames(name: string, known: readonly string[]): string {
+  const hint = didYouMean(name, known);
+  return hint === undefined ? `. Valid names: ${known.join(', ')}` : `. ${hint}`;
+}

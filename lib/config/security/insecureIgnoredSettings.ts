@@ -1,0 +1,219 @@
+import { excerpt } from '../../common/excerpt';
+import type { BrokerSecurity } from '../../security/connectionSecurity';
+import type { ConfigKey } from '../configTable';
+import { similarName } from '../propertyNames';
+import type { SecurityInput } from './securityInput';
+import type { ZookeeperSecurity } from './zookeeperSecurity';
+
+/** The situations in which ignoring a property can do harm, and what the harm is. */
+const CONSEQUENCES = {
+  'brokers without TLS': 'connections to brokers would not be encrypted',
+  'brokers with TLS': 'connections to brokers would be less secure than intended',
+  'brokers without SASL': 'this client would not log in to brokers',
+  'brokers with SASL': 'this client would not log in to brokers as intended',
+  zookeeper: 'everyone could change the nodes of this member',
+  'zookeeper without TLS':
+    'everything would be sent to ZooKeeper unencrypted, including the password in zookeeper.auth',
+  'zookeeper with TLS': 'connections to ZooKeeper would be less secure than intended',
+  'zookeeper without SASL': 'this client would not log in to ZooKeeper',
+} as const;
+
+type Situation = keyof typeof CONSEQUENCES;
+
+/** An unsupported property that asks for a more secure connection than there would be without it. */
+interface InsecureSetting {
+  readonly about: Situation;
+  /** Values that ask for nothing, besides empty and false ones. */
+  readonly harmless?: RegExp | undefined;
+  /** If the value is an object with options of Node's TLS: those that make the request. */
+  readonly options?: readonly string[];
+  /** Settings that do what is asked for, if one of them is given. */
+  readonly metBy?: readonly ConfigKey[];
+  readonly expected: string;
+}
+
+const TRUST: InsecureSetting = {
+  about: 'brokers with TLS',
+  metBy: ['ssl.truststore.location', 'ssl.truststore.certificates'],
+  expected: 'the trusted certificates in ssl.truststore.location',
+};
+
+const IDENTITY: InsecureSetting = {
+  about: 'brokers with TLS',
+  metBy: ['ssl.keystore.location', 'ssl.keystore.key'],
+  expected: "this client's key and certificate in ssl.keystore.location",
+};
+
+const SUITES: InsecureSetting = {
+  about: 'brokers with TLS',
+  metBy: ['ssl.cipher.suites'],
+  expected: 'the cipher suites in ssl.cipher.suites',
+};
+
+const TLS_OPTIONS = /^(ssl|tls)(Options)?$/;
+
+/** What Kafka Connect, Spark and Spring put before the settings of a consumer. */
+const PREFIX = /^(spring[._])?(kafka[._])?(consumer[._])?(override[._]|properties[._])?/i;
+
+/** Properties of the Java clients of Kafka and ZooKeeper, of kafka-node, librdkafka and kafka-python, and likely guesses. */
+const FOREIGN: readonly (readonly [name: RegExp, request: InsecureSetting])[] = [
+  [
+    /^(ssl|tls)(Options|\.enabled?)?$/,
+    { about: 'brokers without TLS', expected: 'SSL or SASL_SSL in security.protocol' },
+  ],
+  [
+    /^sasl(\.enabled?)?$/,
+    { about: 'brokers without SASL', expected: 'SASL_SSL or SASL_PLAINTEXT in security.protocol' },
+  ],
+  // These two match only after a prefix.
+  [
+    /^security\.protocol$/,
+    {
+      about: 'brokers without TLS',
+      harmless: /^(SASL_)?PLAINTEXT$/i,
+      expected: 'its value in security.protocol',
+    },
+  ],
+  [
+    /^security\.protocol$/,
+    {
+      about: 'brokers without SASL',
+      harmless: /^(PLAINTEXT|SSL)$/i,
+      expected: 'its value in security.protocol',
+    },
+  ],
+  [TLS_OPTIONS, { ...TRUST, options: ['ca'] }],
+  [TLS_OPTIONS, { ...IDENTITY, options: ['key', 'cert', 'pfx'] }],
+  [TLS_OPTIONS, { ...SUITES, options: ['ciphers'] }],
+  [/^ssl[._]ciphers?$/i, SUITES],
+  [
+    /^zookeeper\.sasl\.(jaas\.config|username|password)$/,
+    {
+      about: 'zookeeper without SASL',
+      expected: 'a file with a section Client in java.security.auth.login.config',
+    },
+  ],
+  [/^ssl\.engine\.factory\.class$/, { ...TRUST, harmless: /\.DefaultSslEngineFactory$/ }],
+  [/^ssl\.trustmanager\.algorithm$/, { ...TRUST, harmless: /^(Ibm)?PKIX$|^(Sun|Ibm)X509$/i }],
+  [/^(javax\.net\.)?ssl[._](ca|trust[._]?store)[._]?(location|pem|file|path|certs?)?$/i, TRUST],
+  [/^(javax\.net\.)?ssl[._](cert|certificate|key|key[._]?store)[._]?(location|pem|file|path)?$/i, IDENTITY],
+  [
+    /^ssl[._]crl(\.location|file)$/,
+    { about: 'brokers with TLS', expected: 'no certificate revocation list' },
+  ],
+  [
+    /^zookeeper\.(client\.secure|ssl(\.enabled?)?)$/,
+    { about: 'zookeeper without TLS', expected: 'zookeeper.ssl.client.enable=true instead' },
+  ],
+  [/^zookeeper\.ssl\.(crl|ocsp)(\.enable)?$/, { about: 'zookeeper with TLS', expected: 'false' }],
+  [
+    /^zookeeper\.ssl\.(context\.supplier\.class|trust\.?store(\.file|\.path)?)$/i,
+    {
+      about: 'zookeeper with TLS',
+      metBy: ['zookeeper.ssl.truststore.location'],
+      expected: 'the trusted certificates in zookeeper.ssl.truststore.location',
+    },
+  ],
+  // Unlike ssl.protocol for brokers, it is also the default of the enabled versions.
+  [
+    /^zookeeper\.ssl\.protocol$/,
+    {
+      about: 'zookeeper with TLS',
+      harmless: /^TLS(v1(\.[12])?)?$/i,
+      metBy: ['zookeeper.ssl.enabled.protocols'],
+      expected: 'the version in zookeeper.ssl.enabled.protocols',
+    },
+  ],
+];
+
+/** Settings that must not be ignored if they are misspelt. Those that are required in their situation need no entry. */
+const OWN: readonly (readonly [name: ConfigKey, about: Situation, harmless?: RegExp])[] = [
+  ['security.protocol', 'brokers without TLS', /^(SASL_)?PLAINTEXT$/i],
+  ['security.protocol', 'brokers without SASL', /^PLAINTEXT$/i],
+  ['ssl.truststore.location', 'brokers with TLS'],
+  ['ssl.truststore.certificates', 'brokers with TLS'],
+  ['ssl.keystore.location', 'brokers with TLS'],
+  ['ssl.keystore.key', 'brokers with TLS'],
+  ['ssl.enabled.protocols', 'brokers with TLS'],
+  ['ssl.cipher.suites', 'brokers with TLS'],
+  ['sasl.mechanism', 'brokers with SASL'],
+  ['sasl.jaas.config', 'brokers with SASL'],
+  ['java.security.auth.login.config', 'brokers with SASL'],
+  ['java.security.auth.login.config', 'zookeeper without SASL'],
+  ['zookeeper.sasl.clientconfig', 'zookeeper without SASL'],
+  // Names such as zookeeper.path are similar, too.
+  ['zookeeper.auth', 'zookeeper without SASL', /^(?!digest:)/i],
+  ['zookeeper.set.acl', 'zookeeper'],
+  ['zookeeper.ssl.client.enable', 'zookeeper without TLS'],
+  ['zookeeper.ssl.truststore.location', 'zookeeper with TLS'],
+  ['zookeeper.ssl.keystore.location', 'zookeeper with TLS'],
+  ['zookeeper.ssl.enabled.protocols', 'zookeeper with TLS'],
+  ['zookeeper.ssl.cipher.suites', 'zookeeper with TLS'],
+];
+
+/**
+ * Faults of unknown properties that must not be ignored, because a connection would be less secure than intended. Other
+ * unknown properties only cause a warning.
+ */
+export function insecureIgnoredSettings(
+  input: SecurityInput,
+  unknown: ReadonlyMap<string, unknown>,
+  brokers: BrokerSecurity,
+  zookeeper: ZookeeperSecurity,
+): string[] {
+  const situations = situationsOf(input, brokers, zookeeper);
+  return [...unknown].flatMap(([name, value]) => {
+    const bare = name.replace(PREFIX, '');
+    const foreign = FOREIGN.filter(([pattern]) => pattern.test(bare)).map(([, request]) => request);
+    const request = (foreign.length > 0 ? foreign : misspelt(bare)).find(
+      ({ about, harmless, options, metBy = [] }) =>
+        situations.includes(about) &&
+        (options ? hasOption(value, options) : isMade(value, harmless)) &&
+        !metBy.some((other) => input.isGiven(other)),
+    );
+    // The fault of a missing setting may already point to this name.
+    if (!request || input.faults.some((fault) => fault.includes(`(found ${excerpt(name)}`))) return [];
+    const subject = foreign.length > 0 ? `${name}: it is not supported` : `${excerpt(name)}: it is unknown`;
+    return [`${subject}, so ${CONSEQUENCES[request.about]}; expected ${request.expected}`];
+  });
+}
+
+function situationsOf(
+  input: SecurityInput,
+  { protocol }: BrokerSecurity,
+  zookeeper: ZookeeperSecurity,
+): Situation[] {
+  const situations: Situation[] = [
+    protocol.endsWith('SSL') ? 'brokers with TLS' : 'brokers without TLS',
+    protocol.startsWith('SASL') ? 'brokers with SASL' : 'brokers without SASL',
+  ];
+  if (input.valueOf('group.membership') === 'coordinator') return situations;
+  situations.push(
+    'zookeeper',
+    input.valueOf('zookeeper.ssl.client.enable') ? 'zookeeper with TLS' : 'zookeeper without TLS',
+  );
+  if (!zookeeper.sasl) situations.push('zookeeper without SASL');
+  return situations;
+}
+
+function misspelt(name: string): InsecureSetting[] {
+  const similar = similarName(name);
+  return OWN.filter(([meant]) => meant === similar).map(([meant, about, harmless]) => ({
+    about,
+    harmless,
+    metBy: [meant],
+    expected: `${meant}, if that is what you mean`,
+  }));
+}
+
+function isMade(value: unknown, harmless: RegExp | undefined): boolean {
+  if (typeof value !== 'string') return Boolean(value);
+  const text = value.trim();
+  return text !== '' && text.toLowerCase() !== 'false' && harmless?.test(text) !== true;
+}
+
+function hasOption(value: unknown, options: readonly string[]): boolean {
+  return (
+    typeof value === 'object' && value !== null && options.some((name) => Boolean(Reflect.get(value, name)))
+  );
+}

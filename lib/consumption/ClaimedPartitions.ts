@@ -1,0 +1,107 @@
+import { ConnectorError } from '../common/errors';
+import { keyOf } from '../common/partitionNames';
+import type { TopicPartition } from '../common/types';
+import type { BlockingQueue } from '../stream/BlockingQueue';
+import type { PartitionTopicInfo } from '../stream/PartitionTopicInfo';
+import type { Claim } from './Claim';
+import { claimedPartition, isUnbroken, type Tenure } from './claimedPartition';
+
+type Assigned = Claim['partitions'][number];
+
+interface Entry {
+  readonly info: PartitionTopicInfo;
+  readonly tenure: Tenure | undefined;
+  isOwned: boolean;
+}
+
+/**
+ * The partitions that this member has claimed. Released ones are remembered until the next claim, so that they keep
+ * their positions if they are claimed again.
+ */
+export class ClaimedPartitions {
+  readonly #fetchSizeBytes: number;
+  /** By key. */
+  #entries = new Map<string, Entry>();
+  /** The partitions that the application has paused, by key. Survives rebalances. */
+  readonly #paused = new Set<string>();
+
+  constructor(fetchSizeBytes: number) {
+    this.#fetchSizeBytes = fetchSizeBytes;
+  }
+
+  /** Owned and released ones. */
+  get all(): PartitionTopicInfo[] {
+    return Array.from(this.#entries.values(), ({ info }) => info);
+  }
+
+  get owned(): PartitionTopicInfo[] {
+    return [...this.#entries.values()].filter(({ isOwned }) => isOwned).map(({ info }) => info);
+  }
+
+  /** Those of these partitions that are owned or remembered. */
+  among(partitions: Iterable<TopicPartition>): PartitionTopicInfo[] {
+    return [...partitions].flatMap((at) => this.#entries.get(keyOf(at))?.info ?? []);
+  }
+
+  readonly isOwned = (info: PartitionTopicInfo): boolean => {
+    const entry = this.#entries.get(keyOf(info));
+    return entry?.info === info && entry.isOwned;
+  };
+
+  /** @throws ConnectorError NOT_OWNED */
+  getOwned(at: TopicPartition): PartitionTopicInfo {
+    const entry = this.#entries.get(keyOf(at));
+    if (entry?.isOwned === true) return entry.info;
+    const { topic, partition } = at;
+    const text = `${topic}/${partition} is not owned by this member at the moment; see ownedPartitions()`;
+    throw new ConnectorError('NOT_OWNED', text, { topic, partition });
+  }
+
+  /** Adds the partitions of a claim, and forgets the released ones that are not part of it. */
+  add(claim: Claim, queueOf: (at: Assigned) => BlockingQueue): void {
+    const entries = new Map([...this.#entries].filter(([, { isOwned }]) => isOwned));
+    for (const at of claim.partitions) entries.set(keyOf(at), this.#entryFor(at, queueOf(at), claim));
+    this.#entries = entries;
+  }
+
+  /** Returns those that were owned. */
+  release(partitions: Iterable<TopicPartition>): TopicPartition[] {
+    return [...partitions].flatMap(({ topic, partition }) => {
+      const entry = this.#entries.get(keyOf({ topic, partition }));
+      if (entry?.isOwned !== true) return [];
+      entry.isOwned = false;
+      return { topic, partition };
+    });
+  }
+
+  pause(partitions: Iterable<TopicPartition>): void {
+    for (const info of Array.from(partitions, (at) => this.getOwned(at))) {
+      info.paused = true;
+      this.#paused.add(keyOf(info));
+    }
+  }
+
+  resume(partitions: Iterable<TopicPartition>): void {
+    // A paused partition may belong to another member now. Otherwise it would still be paused when it comes back.
+    const resumed = Array.from(partitions, (at) => (this.#paused.has(keyOf(at)) ? at : this.getOwned(at)));
+    for (const at of resumed) this.#paused.delete(keyOf(at));
+    for (const info of this.among(resumed)) info.paused = false;
+  }
+
+  #entryFor(at: Assigned, queue: BlockingQueue, { tenures, offsets, added }: Claim): Entry {
+    const key = keyOf(at);
+    const last = this.#entries.get(key);
+    const tenure = tenures.get(key);
+    // If the store has lost its data (a new ZooKeeper, for example), this member still knows the position. A topic that
+    // was created again has other messages there.
+    const known = added.has(key) ? null : last?.info.storedOffset;
+    const info = claimedPartition(at, queue, {
+      stored: offsets.get(key) ?? known ?? null,
+      before: isUnbroken(last?.tenure, tenure) ? last?.info : undefined,
+      fetchSizeBytes: this.#fetchSizeBytes,
+    });
+    info.paused = this.#paused.has(key);
+    info.isAdded = added.has(key);
+    return { info, tenure, isOwned: true };
+  }
+}

@@ -1,0 +1,387 @@
+import { ConnectorError } from '../common/errors';
+import type { Events } from '../common/events';
+import type { Logger } from '../common/logger';
+import { assertOffset } from '../common/partitionArguments';
+import { namesOf } from '../common/partitionNames';
+import type { NextOffset, OwnedPartition, TopicPartition } from '../common/types';
+import type { ResolvedConfig } from '../config/configTable';
+import { ConsumerFetcherManager } from '../fetch/ConsumerFetcherManager';
+import type { Stall } from '../fetch/StalledPartitions';
+import type { Codecs } from '../kafka/compression/codecs';
+import type { WriteOptions } from '../offsets/OffsetStore';
+import { isPending } from '../offsets/partitionResults';
+import type { BlockingQueue } from '../stream/BlockingQueue';
+import type { ConnectorStream } from '../stream/ConnectorStream';
+import { drainStreams } from '../stream/drainStreams';
+import { MemoryBudget } from '../stream/memory/MemoryBudget';
+import { ALL, type PartitionTopicInfo } from '../stream/PartitionTopicInfo';
+import type { Claim } from './Claim';
+import { ClaimedPartitions } from './ClaimedPartitions';
+import { FirstPositions } from './FirstPositions';
+import { OffsetCommits } from './OffsetCommits';
+import { readPendingPositions } from './pendingPositions';
+
+/** Key for a stream that is not limited to one topic. No topic has this name. */
+const ALL_TOPICS = '*';
+/** How long `createMessageStreams` waits for the first positions. */
+const POSITIONS_LIMIT_MS = 5_000;
+
+/**
+ * Controls fetchers, streams and positions for a membership, which only says which partitions to consume: it calls
+ * `claim` and `start`, later `stop`, `commit…` and `release`, or `abandon` if the claim is lost.
+ *
+ * A partition is owned from `claim` to `release` or `abandon`. At any other time nothing is committed for it. While it is
+ * owned, its messages are delivered from `start` to `stop`. Partitions that a call does not name keep their state.
+ */
+export class Consumption {
+  readonly budget: MemoryBudget;
+  readonly #config: ResolvedConfig;
+  readonly #events: Events;
+  readonly #logger: Logger;
+  /** Decompresses messages. */
+  readonly #codecs: Codecs;
+  /** All streams, by topic (or {@link ALL_TOPICS}) and thread id. */
+  readonly #streams = new Map<string, ConnectorStream>();
+  readonly #partitions: ClaimedPartitions;
+  /** The latest claim; null once all partitions are released. */
+  #claim: Claim | null = null;
+  /** The fetchers of the current claim, until `stop`. They run from `start` on. */
+  #fetchers: ConsumerFetcherManager | null = null;
+  /** The partitions that they fetch; null while they do not run. */
+  #running: ReadonlySet<PartitionTopicInfo> | null = null;
+  readonly #commits: OffsetCommits;
+  readonly #firstPositions: FirstPositions;
+  /** Aborted when the claim ends. */
+  #claimEnds = new AbortController();
+  /** When the shutdown began, by performance.now(). */
+  #shutdownMs: number | null = null;
+
+  constructor(config: ResolvedConfig, events: Events, logger: Logger, codecs: Codecs) {
+    this.#config = config;
+    this.#events = events;
+    this.#logger = logger;
+    this.#codecs = codecs;
+    this.budget = new MemoryBudget(config['queued.max.bytes'], logger);
+    this.#partitions = new ClaimedPartitions(config['fetch.message.max.bytes']);
+    this.#commits = new OffsetCommits(events, this.#partitions.isOwned);
+    this.#firstPositions = new FirstPositions({
+      claimed: () => (this.#claim === null ? null : this.#partitions.owned),
+      commit: config['auto.commit.enable']
+        ? (infos) => this.commitProcessed(infos, { retryOnFailure: false })
+        : null,
+      logger,
+    });
+  }
+
+  /** Adds the stream of one consumer thread, for one topic or for all topics. */
+  addStream(stream: ConnectorStream): void {
+    this.#streams.set(`${stream.topic ?? ALL_TOPICS}/${stream.threadId}`, stream);
+    stream.queue.budget = this.budget;
+    stream.queue.onSpace = () => this.#fetchers?.wake();
+  }
+
+  /** Removes all streams, because the group could not be joined. */
+  removeStreams(): void {
+    this.close();
+    this.#streams.clear();
+    this.#shutdownMs = null;
+  }
+
+  /** Stops delivery at once, since `stop` may have to wait for a rebalance. Its drain timeout counts from now. */
+  beginShutdown(): void {
+    this.#shutdownMs ??= performance.now();
+    this.#streams.forEach((stream) => stream.stop());
+  }
+
+  /** All claimed partitions. Released and lost ones count until the next claim: they may still have to be stopped. */
+  get partitions(): ReadonlySet<TopicPartition> {
+    return new Set(this.#partitions.all);
+  }
+
+  /** The owned partitions of the stream with this queue. */
+  partitionsOf(queue: BlockingQueue): TopicPartition[] {
+    return this.#partitions.owned.filter((info) => info.queue === queue);
+  }
+
+  /** Whether partitions are claimed, so that their positions can be stored. */
+  get isClaimed(): boolean {
+    return this.#claim !== null;
+  }
+
+  /** Whether messages are fetched and delivered. */
+  get isRunning(): boolean {
+    return this.#claim !== null && this.#running !== null;
+  }
+
+  /** Whether exactly these partitions are claimed and being consumed. */
+  isConsuming(partitions: Claim['partitions']): boolean {
+    if (!this.isRunning || partitions.length !== this.#running?.size) return false;
+    return partitions.every((at) => this.#partitions.among([at])[0]?.threadId === at.threadId);
+  }
+
+  /**
+   * Stops fetching and delivering these partitions, and discards what was fetched. Then waits until the application has
+   * processed their current messages, at most `rebalance.drain.timeout.ms`. They stay owned, so positions can be stored.
+   */
+  async stop(partitions: Iterable<TopicPartition>): Promise<void> {
+    const stopping = new Set(this.#partitions.among(partitions));
+    const others = new Set([...(this.#running ?? [])].filter((info) => !stopping.has(info)));
+    const isStopped = (info: PartitionTopicInfo): boolean => !others.has(info);
+    const streams = [...this.#streams.values()];
+    for (const stream of streams) stream.stop(isStopped);
+    this.#running = null;
+    await this.#fetchers?.stop();
+    this.#fetchers = null;
+    for (const stream of streams) stream.stop(isStopped); // the last responses may have arrived in the meantime
+    if (others.size > 0 && this.#claim !== null) {
+      this.#fetchers = this.#newFetchers(this.#claim);
+      this.#run([...others]);
+    }
+    const limitMs = this.#config['rebalance.drain.timeout.ms'];
+    const spentMs = this.#shutdownMs === null ? 0 : performance.now() - this.#shutdownMs;
+    await drainStreams(streams, isStopped, { limitMs, spentMs, logger: this.#logger });
+    for (const info of stopping) info.discardFetched();
+  }
+
+  /**
+   * Whether messages would be repeated if the next owner started at the stored position. Also valid after `release`.
+   */
+  isAhead(at: TopicPartition): boolean {
+    return this.#partitions.among([at]).some((info) => info.isAhead);
+  }
+
+  /** Stores the positions after the last processed messages of these partitions. Skips any that are not owned. */
+  commitProcessed(partitions: Iterable<TopicPartition>, options: WriteOptions): Promise<void> {
+    const infos = this.#partitions.among(partitions).filter(this.#partitions.isOwned);
+    return this.#commit(
+      infos.map((info) => [info, info.processedOffset]),
+      options,
+    );
+  }
+
+  /** Stores the positions after the last delivered messages. */
+  async commitDelivered(): Promise<void> {
+    await this.#commit(
+      this.#partitions.owned.map((info) => [info, info.deliveredOffset]),
+      { retryOnFailure: true },
+    );
+  }
+
+  /** Stores exactly these positions. If a partition is listed several times, the last one counts. */
+  async commitExactly(offsets: readonly NextOffset[]): Promise<void> {
+    for (const at of offsets) assertOffset('commitOffsets', at, at.nextOffset);
+    const positions = new Map(offsets.map((at) => [this.#partitions.getOwned(at), at.nextOffset]));
+    await this.#commit(positions, { retryOnFailure: true });
+  }
+
+  /**
+   * Gives up these partitions, which must be stopped. From now on nothing can be committed for them. Waits for a commit
+   * that is already running, so that it cannot overwrite one of the next owner. Positions are kept for the next claim.
+   */
+  async release(partitions: Iterable<TopicPartition>): Promise<void> {
+    if (this.#claim === null) return;
+    const released = this.#disown(partitions);
+    await this.#commits.idle();
+    this.#events.emit('partitions:released', { partitions: released });
+  }
+
+  /**
+   * Drops the claim, because it is lost. From this moment on nothing is delivered or committed. The fetchers end in the
+   * background, and the next `stop` waits for them.
+   */
+  abandon(): void {
+    if (this.#claim === null) return;
+    const ahead = this.#partitions.owned.filter(({ isAhead }) => isAhead);
+    if (this.#shutdownMs !== null && this.#config['auto.commit.enable'] && ahead.length > 0) {
+      this.#logger.error(
+        `the session was lost before the shutdown could commit ${namesOf(ahead)}: messages will be repeated`,
+      );
+    }
+    const lost = this.#disown(this.partitions);
+    this.#running = null;
+    for (const stream of this.#streams.values()) {
+      stream.stop();
+      stream.interrupt(ALL, 'the session was lost');
+    }
+    void this.#fetchers?.stop();
+    for (const info of this.#partitions.all) info.memory.releaseAll();
+    this.#events.emit('partitions:lost', { partitions: lost });
+  }
+
+  /** Adds partitions to those that this member owns. Their positions can now be moved and stored. They are not fetched yet. */
+  claim(claim: Claim): void {
+    this.#partitions.add(claim, ({ topic, threadId }) => {
+      const stream =
+        this.#streams.get(`${topic}/${threadId}`) ?? this.#streams.get(`${ALL_TOPICS}/${threadId}`);
+      if (stream === undefined) throw new Error(`no stream for ${topic} of ${threadId}`);
+      return stream.queue;
+    });
+    const isFirst = this.#claim === null;
+    this.#claim = claim;
+    if (this.#running === null) this.#fetchers = this.#newFetchers(claim);
+    if (isFirst) {
+      this.#claimEnds = new AbortController();
+      void this.#firstPositions.store(this.#claimEnds.signal);
+    }
+    this.#firstPositions.changed();
+  }
+
+  /** Starts to fetch the claimed partitions, and to deliver their messages to the streams of their threads. */
+  start(): void {
+    this.#run(this.#partitions.owned.filter((info) => this.#running?.has(info) !== true));
+  }
+
+  /**
+   * Resolves when the positions of all claimed partitions are known and, with automatic commits, stored. From then on
+   * no new message is skipped. A partition whose position cannot be found delays this by a few seconds at most.
+   */
+  async untilPositioned(signal: AbortSignal): Promise<void> {
+    if (this.#claim !== null) await this.#firstPositions.settled(POSITIONS_LIMIT_MS, signal);
+  }
+
+  /** Ends all loops over the streams; with this error, if there is one. */
+  close(failure: ConnectorError | null = null): void {
+    for (const stream of this.#streams.values()) stream.close(failure);
+  }
+
+  /** All streams, to see which of them the application reads. */
+  get streams(): Iterable<ConnectorStream> {
+    return this.#streams.values();
+  }
+
+  /** What metrics and health look at. */
+  get view(): { owned: PartitionTopicInfo[]; stalls: Stall[]; cluster: Claim['cluster'] | undefined } {
+    const stalls = this.isRunning ? (this.#fetchers?.stalls ?? []) : [];
+    return { owned: this.#partitions.owned, stalls, cluster: this.#claim?.cluster };
+  }
+
+  /** The streams that own partitions, but have had no loop for this long. */
+  unreadStreams(ms: number): Pick<ConnectorStream, 'threadId' | 'topic'>[] {
+    const infos = this.#partitions.owned;
+    return [...this.#streams.values()].filter(
+      ({ queue, unreadMs }) => unreadMs >= ms && infos.some((info) => info.queue === queue && !info.paused),
+    );
+  }
+
+  ownedPartitions(): OwnedPartition[] {
+    return this.#partitions.owned.map(
+      ({ topic, partition, threadId, deliveredOffset, highWatermark, paused }) => ({
+        topic,
+        partition,
+        threadId,
+        highWatermark,
+        paused,
+        nextOffset: deliveredOffset ?? -1,
+      }),
+    );
+  }
+
+  pause(partitions: Iterable<TopicPartition>): void {
+    this.#partitions.pause(partitions);
+    this.#fetchers?.wake(); // its queued chunks no longer block the other partitions
+  }
+
+  resume(partitions: Iterable<TopicPartition>): void {
+    this.#partitions.resume(partitions);
+    this.#wake();
+  }
+
+  /**
+   * Moves the position, and restarts a partition that has stopped after an error. Resolves with false if a rebalance started
+   * before the offset was known: the partition may still be owned afterwards.
+   */
+  async seek(at: TopicPartition, to: number | 'smallest' | 'largest'): Promise<boolean> {
+    const info = this.#partitions.getOwned(at);
+    const isNamed = to === 'smallest' || to === 'largest';
+    if (!isNamed) assertOffset('seek', at, to);
+    const nextOffset = isNamed ? await this.#lookUp(info, to) : to;
+    if (nextOffset === null) return false;
+    info.jump(nextOffset);
+    this.#wake();
+    return true;
+  }
+
+  #newFetchers({ cluster }: Claim): ConsumerFetcherManager {
+    return new ConsumerFetcherManager({
+      config: this.#config,
+      events: this.#events,
+      logger: this.#logger,
+      codecs: this.#codecs,
+      cluster,
+      onReset: this.#firstPositions.changed,
+    });
+  }
+
+  #run(infos: readonly PartitionTopicInfo[]): void {
+    const [claim, fetchers] = [this.#claim, this.#fetchers];
+    if (claim === null || fetchers === null) {
+      throw new ConnectorError('SESSION_LOST', 'the session was lost before the fetchers were started');
+    }
+    const running = [...(this.#running ?? []), ...infos];
+    this.#running = new Set(running);
+    this.budget.divideAmong(running);
+    fetchers.start(infos);
+    for (const stream of this.#streams.values()) {
+      stream.assign({
+        infos: running.filter(({ queue }) => queue === stream.queue),
+        findEnds: fetchers.findEnds,
+      });
+      stream.start(claim.lease);
+    }
+    const pending: PartitionTopicInfo[] = [];
+    for (const info of infos) {
+      const { failure: error, queue, revision } = info;
+      if (error === null) continue;
+      if (isPending(error)) pending.push(info);
+      else queue.put({ kind: 'failure', info, revision, error });
+    }
+    void readPendingPositions({
+      infos: pending,
+      store: claim.store,
+      signal: fetchers.stopped,
+      onPosition: () => {
+        this.#firstPositions.changed();
+        fetchers.wake();
+      },
+    });
+  }
+
+  /** Returns those that were owned. The claim ends with its last partition. */
+  #disown(partitions: Iterable<TopicPartition>): TopicPartition[] {
+    const released = this.#partitions.release(partitions);
+    if (this.#partitions.owned.length === 0) {
+      this.#claimEnds.abort();
+      this.#claim = null;
+    }
+    return released;
+  }
+
+  /** Null if the fetchers are stopped before the offset is known. */
+  async #lookUp(info: PartitionTopicInfo, time: 'smallest' | 'largest'): Promise<number | null> {
+    const fetchers = this.#fetchers;
+    try {
+      const offset = await fetchers?.lookUpOffset(info, time);
+      return fetchers === null || fetchers.stopped.aborted ? null : (offset ?? null);
+    } catch (error) {
+      if (fetchers?.stopped.aborted === true) return null;
+      throw error;
+    }
+  }
+
+  #commit(
+    positions: Iterable<readonly [PartitionTopicInfo, number | null]>,
+    options: WriteOptions,
+  ): Promise<void> {
+    const store = this.#claim?.store;
+    if (store === undefined) return Promise.resolve();
+    const wanted = [...positions].flatMap(([info, nextOffset]) =>
+      nextOffset === null ? [] : [{ info, nextOffset, jumps: info.jumps }],
+    );
+    return this.#commits.commit(store, wanted, options);
+  }
+
+  #wake(): void {
+    for (const stream of this.#streams.values()) stream.wake();
+    this.#fetchers?.wake();
+  }
+}

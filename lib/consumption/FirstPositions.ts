@@ -1,0 +1,96 @@
+import { delay } from '../common/delay';
+import type { Logger } from '../common/logger';
+import { namesOf } from '../common/partitionNames';
+import { Wakeup } from '../common/Wakeup';
+import type { PartitionTopicInfo } from '../stream/PartitionTopicInfo';
+
+/** The first and the longest pause after failures to store positions. */
+const MIN_PAUSE_MS = 100;
+const MAX_PAUSE_MS = 5_000;
+
+export interface FirstPositionsOptions {
+  /** The partitions of the current claim; null between two claims. */
+  readonly claimed: () => readonly PartitionTopicInfo[] | null;
+  /** Stores the processed positions of these partitions; null if the application commits itself. */
+  readonly commit: ((infos: readonly PartitionTopicInfo[]) => Promise<void>) | null;
+  readonly logger: Logger;
+}
+
+/**
+ * Stores the positions that `auto.offset.reset` has set. With automatic commits they are stored at once, and retried
+ * for as long as the partition is owned. Otherwise, after a crash, `largest` would be looked up again, and the messages
+ * in between would be skipped.
+ */
+export class FirstPositions {
+  readonly #options: FirstPositionsOptions;
+  /** Wakes the loop that stores positions. */
+  readonly #found = new Wakeup();
+  /** Wakes `settled`. */
+  readonly #changed = new Wakeup();
+
+  constructor(options: FirstPositionsOptions) {
+    this.#options = options;
+  }
+
+  /** Called when positions have been set or cannot be read, or when there is a new claim. */
+  readonly changed = (): void => {
+    this.#found.wake();
+    this.#changed.wake();
+  };
+
+  /** Stores positions until the signal is aborted, at the end of the claim. Never rejects. */
+  async store(signal: AbortSignal): Promise<void> {
+    const { claimed, commit, logger } = this.#options;
+    if (commit === null) return;
+    const isOver = (): boolean => signal.aborted;
+    let pauseMs = MIN_PAUSE_MS;
+    while (!isOver()) {
+      const unstored = (claimed() ?? []).filter((info) => info.isUnstored);
+      if (unstored.length === 0) {
+        pauseMs = MIN_PAUSE_MS;
+        await this.#found.wait(signal);
+        continue;
+      }
+      try {
+        await commit(unstored);
+        this.#changed.wake();
+      } catch (error) {
+        if (isOver()) return;
+        const text = `first positions of ${namesOf(unstored)} could not be stored; trying again`;
+        if (pauseMs === MIN_PAUSE_MS) logger.warn(text, { error });
+        else logger.debug(text, { error });
+        await delay(pauseMs, signal);
+        pauseMs = Math.min(MAX_PAUSE_MS, pauseMs * 2);
+      }
+    }
+  }
+
+  /**
+   * Resolves when each claimed partition has a position (stored, with automatic commits) or has failed, or when the
+   * signal is aborted. When the time is over, logs a warning that names the other partitions and resolves.
+   */
+  async settled(limitMs: number, signal: AbortSignal): Promise<void> {
+    const { claimed, logger } = this.#options;
+    const untilMs = performance.now() + limitMs;
+    while (!signal.aborted) {
+      const infos = claimed();
+      const unsettled = (infos ?? []).filter((info) => !this.#isSettled(info));
+      if (infos !== null && unsettled.length === 0) return;
+      const leftMs = untilMs - performance.now();
+      if (leftMs <= 0) {
+        if (unsettled.length === 0) return;
+        logger.warn(
+          `the streams are ready, except for ${namesOf(unsettled)}: their start position has not been received from the brokers ` +
+            'or has not been stored yet. This is retried, but with auto.offset.reset=largest messages that arrive before that may be skipped',
+        );
+        return;
+      }
+      await this.#changed.wait(signal, leftMs);
+    }
+  }
+
+  #isSettled(info: PartitionTopicInfo): boolean {
+    if (info.failure !== null) return true;
+    return info.processedOffset !== null && (this.#options.commit === null || !info.isUnstored);
+  }
+}

@@ -1,0 +1,78 @@
+import { delay } from '../common/delay';
+import { closedError, ConnectorError } from '../common/errors';
+import { partitionGiven, partitionsGiven } from '../common/partitionArguments';
+import type { NextOffset, TopicPartition } from '../common/types';
+import type { BlockingQueue } from '../stream/BlockingQueue';
+import type { Consumption } from './Consumption';
+
+/** The pause before `seek` tries again after a rebalance. */
+const SEEK_PAUSE_MS = 50;
+
+export interface ManualPositionsOptions {
+  readonly consumption: Consumption;
+  /** Waits if a rebalance has released the partitions and not claimed them again yet. */
+  readonly untilClaimed: () => Promise<void>;
+  readonly hasStreams: () => boolean;
+  /** Whether the current call comes from the application's rebalance listener. */
+  readonly isListener: () => boolean;
+  /** Aborted by `shutdown()`. */
+  readonly closing: AbortSignal;
+}
+
+/** The application's commits and seeks, which may come at any point of a rebalance. */
+export class ManualPositions {
+  readonly #options: ManualPositionsOptions;
+
+  constructor(options: ManualPositionsOptions) {
+    this.#options = options;
+  }
+
+  async commitDelivered(): Promise<void> {
+    const { consumption } = this.#options;
+    // Await only if necessary: messages that are delivered after this call must not be included.
+    if (!consumption.isClaimed) await this.#options.untilClaimed();
+    this.#assertClaimed();
+    return consumption.commitDelivered();
+  }
+
+  /** Commits what the stream with this queue has processed. */
+  async commitStream(queue: BlockingQueue): Promise<void> {
+    const { consumption } = this.#options;
+    if (!consumption.isClaimed) await this.#options.untilClaimed();
+    this.#assertClaimed();
+    return consumption.commitProcessed(consumption.partitionsOf(queue), { retryOnFailure: true });
+  }
+
+  async commitExactly(offsets: Iterable<NextOffset>): Promise<void> {
+    const { consumption } = this.#options;
+    const given = partitionsGiven(offsets, 'commitOffsets takes a list of { topic, partition, nextOffset }');
+    if (!consumption.isClaimed) await this.#options.untilClaimed();
+    return consumption.commitExactly(given);
+  }
+
+  async seek(to: TopicPartition & { nextOffset: number | 'smallest' | 'largest' }): Promise<void> {
+    const { consumption, untilClaimed, isListener, closing } = this.#options;
+    partitionGiven(to, 'seek takes { topic, partition, nextOffset }');
+    if (!consumption.isClaimed) await untilClaimed();
+    while (!(await consumption.seek(to, to.nextOffset))) {
+      // The rebalance waits for its listener, which therefore cannot wait for the rebalance.
+      if (isListener()) throw beingReleased(to);
+      if (closing.aborted) throw closedError();
+      await untilClaimed();
+      await delay(SEEK_PAUSE_MS, closing); // the attempt may have failed after it stopped the fetchers
+    }
+  }
+
+  #assertClaimed(): void {
+    const { consumption, hasStreams, isListener } = this.#options;
+    // In the rebalance listener it is no error if there is nothing to store.
+    if (consumption.isClaimed || !hasStreams() || isListener()) return;
+    const text = 'no partition is claimed at the moment, because the last rebalance failed';
+    throw new ConnectorError('COMMIT_FAILED', text);
+  }
+}
+
+function beingReleased({ topic, partition }: TopicPartition): ConnectorError {
+  const text = `${topic}/${partition} is being released, so its offsets cannot be looked up`;
+  return new ConnectorError('NOT_OWNED', text, { topic, partition });
+}

@@ -1,0 +1,138 @@
+import PQueue from 'p-queue';
+
+import { ConnectorError } from '../common/errors';
+import { errorText } from '../common/errorText';
+import type { Events } from '../common/events';
+import { keyOf } from '../common/partitionNames';
+import type { NextOffset } from '../common/types';
+import type { OffsetStore, WriteOptions } from '../offsets/OffsetStore';
+import type { PartitionTopicInfo } from '../stream/PartitionTopicInfo';
+
+/** A position to store. */
+export interface WantedCommit {
+  readonly info: PartitionTopicInfo;
+  readonly nextOffset: number;
+  /** `info.jumps` at the time of the request. A position from before a seek does not limit the positions after it. */
+  readonly jumps: number;
+}
+
+/** The commits that wait for the running one. They are stored together. */
+interface Batch {
+  readonly store: OffsetStore;
+  readonly wanted: Map<PartitionTopicInfo, WantedCommit>;
+  retryOnFailure: boolean;
+  outcomes?: Promise<Outcomes>;
+}
+
+/** The error of each position that needed a write; null if it was stored. */
+type Outcomes = ReadonlyMap<PartitionTopicInfo, unknown>;
+
+/**
+ * Stores positions, one commit after the other. Unchanged positions are written only to a store that deletes old ones.
+ * Within one ownership a commit never goes back, except after a seek or reset.
+ */
+export class OffsetCommits {
+  readonly #events: Events;
+  /** Whether the partition is still owned. Checked when the commit starts. */
+  readonly #isOwned: (info: PartitionTopicInfo) => boolean;
+  /** One at a time, so that a later commit is never overwritten by an earlier one. */
+  readonly #queue = new PQueue({ concurrency: 1 });
+  /** One by one, commits could pile up until the last one before a release runs out of time. */
+  #waiting: Batch | null = null;
+
+  constructor(events: Events, isOwned: (info: PartitionTopicInfo) => boolean) {
+    this.#events = events;
+    this.#isOwned = isOwned;
+  }
+
+  /**
+   * Stores positions, at most one per partition. Rejects with COMMIT_FAILED if any of them could not be stored, or its
+   * partition is no longer owned when the commit starts. The others are stored.
+   */
+  async commit(store: OffsetStore, wanted: readonly WantedCommit[], options: WriteOptions): Promise<void> {
+    if (this.#waiting?.store !== store) this.#waiting = { store, wanted: new Map(), retryOnFailure: false };
+    const batch = this.#waiting;
+    batch.retryOnFailure ||= options.retryOnFailure;
+    for (const one of wanted) {
+      const other = batch.wanted.get(one.info);
+      if (other?.jumps !== one.jumps || other.nextOffset < one.nextOffset) batch.wanted.set(one.info, one);
+    }
+    const outcomes = await (batch.outcomes ??= this.#queue.add(() => this.#write(batch)));
+
+    const written = wanted.filter(({ info }) => outcomes.has(info));
+    const failures = written.map(({ info }) => outcomes.get(info)).filter((error) => error !== null);
+    if (failures.length === 0) return;
+    const [cause] = failures;
+    const context = ConnectorError.is(cause) ? cause.context : {};
+    throw new ConnectorError(
+      'COMMIT_FAILED',
+      `${failures.length} of ${written.length} offsets could not be stored: ${errorText(cause)}`,
+      { ...context, cause },
+    );
+  }
+
+  /** Resolves when no commit is running or waiting. */
+  idle(): Promise<void> {
+    return this.#queue.onIdle();
+  }
+
+  async #write(batch: Batch): Promise<Outcomes> {
+    if (this.#waiting === batch) this.#waiting = null;
+    const { store, wanted, retryOnFailure } = batch;
+    const due: WantedCommit[] = [];
+    const outcomes = new Map<PartitionTopicInfo, unknown>();
+    for (const one of wanted.values()) {
+      const { info, nextOffset } = one;
+      const isNew = info.needsCommit(nextOffset);
+      if (!isNew && !(store.forgets && nextOffset === info.storedOffset)) continue;
+      if (this.#isOwned(info)) due.push(one);
+      else if (isNew) outcomes.set(info, noLongerOwned(info));
+    }
+    const startedMs = performance.now();
+    const errors = await errorsOf(store, due, { retryOnFailure });
+    if (due.length > 0)
+      this.#events.measured('commit', {
+        durationMs: performance.now() - startedMs,
+        hasFailed: errors.size > 0,
+      });
+    const stored: NextOffset[] = [];
+    for (const { info, nextOffset, jumps } of due) {
+      const key = keyOf(info);
+      if (errors.has(key)) {
+        info.notStored(nextOffset);
+        outcomes.set(info, errors.get(key));
+        info.commitFailure = errors.get(key);
+      } else {
+        info.stored(nextOffset, jumps);
+        outcomes.set(info, null);
+        stored.push({ topic: info.topic, partition: info.partition, nextOffset });
+      }
+    }
+    if (stored.length > 0) this.#events.emit('offsets:committed', { offsets: stored });
+    return outcomes;
+  }
+}
+
+/** The errors of the positions that could not be stored, by {@link keyOf}. */
+async function errorsOf(
+  store: OffsetStore,
+  due: readonly WantedCommit[],
+  options: WriteOptions,
+): Promise<ReadonlyMap<string, unknown>> {
+  if (due.length === 0) return new Map();
+  const positions = due.map(({ info: { topic, partition }, nextOffset }) => ({
+    topic,
+    partition,
+    nextOffset,
+  }));
+  try {
+    return await store.write(positions, options);
+  } catch (error) {
+    return new Map(positions.map((at) => [keyOf(at), error]));
+  }
+}
+
+function noLongerOwned({ topic, partition }: PartitionTopicInfo): ConnectorError {
+  const text = `${topic}/${partition} was released before this commit could start: its next owner continues from the stored offset`;
+  return new ConnectorError('NOT_OWNED', text, { topic, partition });
+}

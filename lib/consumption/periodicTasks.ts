@@ -1,0 +1,65 @@
+import { delay } from '../common/delay';
+import { LogDeduplicator } from '../common/LogDeduplicator';
+import type { Logger } from '../common/logger';
+import type { ResolvedConfig } from '../config/configTable';
+import type { Consumption } from './Consumption';
+
+/** A stream without a loop is logged after this time. */
+const UNREAD_LIMIT_MS = 30_000;
+/** How often streams are checked for this. */
+const UNREAD_INTERVAL_MS = 5_000;
+
+export interface PeriodicTasksOptions {
+  readonly config: ResolvedConfig;
+  readonly consumption: Consumption;
+  /** Compares the owned partitions with the group, in addition to the notifications. */
+  readonly check: () => void;
+  readonly logger: Logger;
+  /** Ends the tasks. */
+  readonly signal: AbortSignal;
+}
+
+/** Starts the periodic tasks of a member, from its first rebalance to its shutdown. */
+export function startPeriodicTasks({
+  config,
+  consumption,
+  check,
+  logger,
+  signal,
+}: PeriodicTasksOptions): void {
+  /** Logs a repeated problem only once, until a round succeeds without it. */
+  const every = async (intervalMs: number, task: (log: Logger) => void | Promise<void>): Promise<void> => {
+    const repeated = new LogDeduplicator(logger);
+    for (;;) {
+      await delay(intervalMs, signal);
+      if (signal.aborted) return;
+      repeated.beginRound();
+      try {
+        await task(repeated.logger);
+        repeated.endRound();
+      } catch (error) {
+        repeated.logger.warn('offsets could not be committed; trying again after the next interval', {
+          error,
+        });
+      }
+    }
+  };
+  void every(config['metadata.max.age.ms'], check);
+  void every(UNREAD_INTERVAL_MS, (log) => warnOfUnread(consumption, log));
+  if (config['auto.commit.enable']) {
+    void every(config['auto.commit.interval.ms'], () =>
+      consumption.commitProcessed(consumption.partitions, { retryOnFailure: false }),
+    );
+  }
+}
+
+/** No other member can own these partitions, so without a loop nobody receives their messages. */
+function warnOfUnread(consumption: Consumption, log: Logger): void {
+  for (const { threadId, topic } of consumption.unreadStreams(UNREAD_LIMIT_MS)) {
+    const stream = topic === null ? `stream ${threadId}` : `stream ${threadId} of topic "${topic}"`;
+    log.warn(
+      `nobody reads the messages of ${stream}: it owns partitions, but has had no loop for ${UNREAD_LIMIT_MS / 1000} s; ` +
+        'read it, or call shutdown() to release its partitions',
+    );
+  }
+}

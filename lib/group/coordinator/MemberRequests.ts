@@ -1,0 +1,200 @@
+import PQueue from 'p-queue';
+
+import type { Cluster } from '../../cluster/Cluster';
+import { GroupCoordinator, type CoordinatorResponse } from '../../cluster/GroupCoordinator';
+import { delay } from '../../common/delay';
+import { ConnectorError } from '../../common/errors';
+import { thisMoment, type Moment } from '../../common/lease';
+import type { Logger } from '../../common/logger';
+import { untilAnyAborted } from '../../common/withinTime';
+import type { ResolvedConfig } from '../../config/configTable';
+import type { BrokerVersions } from '../../kafka/connection/brokerVersions';
+import { errorName } from '../../kafka/protocol/errorNames';
+import type { KafkaRequest } from '../../kafka/protocol/wire';
+import { AbandonedJoins } from './AbandonedJoins';
+import { groupFailure } from './groupFailure';
+import { reactionTo, type MemberRequest, type Outcome } from './reactions';
+
+/** The first and the longest pause before a request is repeated. */
+const MIN_PAUSE_MS = 50;
+const MAX_PAUSE_MS = 1_000;
+/** Errors that should be temporary are reported after this time, and the caller starts over. */
+const RETRY_LIMIT_MS = 10_000;
+
+/** The coordinator responds to these when other members have sent theirs. */
+const HELD_BACK: ReadonlySet<MemberRequest> = new Set(['JoinGroup', 'SyncGroup']);
+/** The longest session that Kafka 0.9 allows by default, and a margin for the network. */
+const MAX_SESSION_OF_09_MS = 30_000;
+const MARGIN_MS = 5_000;
+
+export interface MemberResponse<R> {
+  readonly response: R;
+  readonly outcome: Outcome;
+  /** The coordinator counts its timeouts from when the request arrived, which is later. */
+  readonly sentAt: Moment;
+}
+
+export interface MemberRequestsOptions {
+  readonly config: ResolvedConfig;
+  readonly cluster: Cluster;
+  readonly logger: Logger;
+  readonly hasMemberId: () => boolean;
+  /** Another process has joined with the same `group.instance.id`. */
+  readonly onFenced: (error: ConnectorError) => void;
+}
+
+interface Limits {
+  /** For the response to one request, with the search for the coordinator. */
+  readonly limitMs: number;
+  readonly signal: AbortSignal;
+}
+
+/**
+ * Sends the requests of a member to the coordinator of its group. All of them follow the same rule: while the coordinator is
+ * loading the group, ask it again; if it has moved or its connection is lost, find it again; then repeat the request.
+ */
+export class MemberRequests {
+  readonly #options: MemberRequestsOptions;
+  readonly #coordinator: GroupCoordinator;
+  /** The coordinator handles the requests of a connection one after the other, so only one is sent at a time. */
+  readonly #queue = new PQueue({ concurrency: 1 });
+  readonly #abandoned = new AbandonedJoins();
+  /** Of the last coordinator that was asked. */
+  #versions: BrokerVersions | null = null;
+
+  constructor(options: MemberRequestsOptions) {
+    this.#options = options;
+    const { config, cluster } = options;
+    this.#coordinator = new GroupCoordinator({
+      group: config['group.id'],
+      clusterBrokers: () => cluster.brokers(),
+      connect: cluster.connect,
+    });
+  }
+
+  /** Whether the coordinator knows `group.instance.id` (Kafka 2.3 and later). */
+  get supportsStaticMembers(): boolean {
+    return (this.#versions?.joinGroup ?? 0) >= 5;
+  }
+
+  /** Kafka 0.9 and 0.10.0 wait for members in a rebalance for the session timeout. */
+  get supportsRebalanceTimeout(): boolean {
+    return (this.#versions?.joinGroup ?? 0) >= 1;
+  }
+
+  /**
+   * Rejects with BROKER_UNREACHABLE if there is no usable response in time, with BROKER_ERROR if a person must change something.
+   *
+   * @param request - called right before the request is sent
+   */
+  send<R extends { readonly errorCode: number }>(
+    name: MemberRequest,
+    request: (versions: BrokerVersions) => KafkaRequest<R>,
+    limits: Limits,
+  ): Promise<MemberResponse<R>> {
+    return this.#queue.add(() => this.#send(name, request, limits));
+  }
+
+  close(): void {
+    this.#coordinator.close();
+  }
+
+  async #send<R extends { readonly errorCode: number }>(
+    name: MemberRequest,
+    request: (versions: BrokerVersions) => KafkaRequest<R>,
+    { limitMs, signal }: Limits,
+  ): Promise<MemberResponse<R>> {
+    const { config, logger, hasMemberId, onFenced } = this.#options;
+    const isFirstJoin = name === 'JoinGroup' && !hasMemberId();
+    const retryUntilMs = performance.now() + Math.min(limitMs, RETRY_LIMIT_MS);
+    for (let pauseMs = MIN_PAUSE_MS; ; pauseMs = Math.min(2 * pauseMs, MAX_PAUSE_MS)) {
+      let sentAt = thisMoment();
+      const { response, broker } = await this.#ask(
+        name,
+        (versions) => {
+          this.#versions = versions;
+          sentAt = thisMoment();
+          if (isFirstJoin) this.#abandoned.sent();
+          return request(versions);
+        },
+        { limitMs, signal },
+      );
+      if (isFirstJoin) this.#abandoned.answered();
+      let reaction = reactionTo(name, response.errorCode);
+      if (reaction === 'stop' && this.#abandoned.takeOne()) reaction = 'join as a new member';
+      if (reaction === 'find coordinator') this.#coordinator.drop();
+      else if (reaction === 'stop' || reaction === 'fail') {
+        const error = groupFailure(name, response.errorCode, { config, broker });
+        if (reaction === 'stop') onFenced(error);
+        throw error;
+      } else if (reaction !== 'retry') return { response, outcome: reaction, sentAt };
+
+      const text = `broker ${broker} responded to ${name} with ${errorName(response.errorCode)}`;
+      if (performance.now() + pauseMs >= retryUntilMs) {
+        throw new ConnectorError('BROKER_UNREACHABLE', text, { broker, brokerCode: response.errorCode });
+      }
+      logger.debug(`${text}: the request is repeated`);
+      await delay(pauseMs, signal);
+      signal.throwIfAborted();
+    }
+  }
+
+  /**
+   * A request that the coordinator holds back may never get a response: older coordinators forget the join of a member
+   * that they remove, 0.9 loses requests that it reads together with ApiVersions, and connections die in silence. So it
+   * is repeated on a new connection, instead of waiting for `max.poll.interval.ms`.
+   */
+  async #ask<R>(
+    name: MemberRequest,
+    request: (versions: BrokerVersions) => KafkaRequest<R>,
+    { limitMs, signal }: Limits,
+  ): Promise<CoordinatorResponse<R>> {
+    const untilMs = performance.now() + limitMs;
+    if (!HELD_BACK.has(name)) return this.#coordinator.ask(request, { signal, untilMs });
+
+    const { config, logger } = this.#options;
+    for (;;) {
+      const lost = new AbortController();
+      let timer: NodeJS.Timeout | undefined;
+      const timed = (versions: BrokerVersions): KafkaRequest<R> => {
+        clearTimeout(timer);
+        const waitMs = this.#repeatAfterMs(versions);
+        if (performance.now() + waitMs < untilMs) timer = setTimeout(() => lost.abort(), waitMs);
+        return request(versions);
+      };
+      try {
+        return await untilAnyAborted([signal, lost.signal], (ending) =>
+          this.#coordinator.ask(timed, {
+            signal: ending,
+            untilMs,
+            checkAfterMs: config['socket.timeout.ms'],
+          }),
+        );
+      } catch (error) {
+        if (signal.aborted || !lost.signal.aborted) throw error;
+        logger.info(`the group coordinator has not responded to ${name} yet: the request is repeated`);
+        this.#coordinator.drop();
+      } finally {
+        clearTimeout(timer);
+      }
+    }
+  }
+
+  /**
+   * With a member id, a request replaces the earlier one. Without one, it would add a second member, so it is repeated
+   * only if it is certainly lost: 0.9 holds a response back only for the longest session in the group.
+   */
+  #repeatAfterMs(versions: BrokerVersions): number {
+    const sessionMs = this.#options.config['session.timeout.ms'];
+    if (this.#options.hasMemberId()) return sessionMs;
+    const isKafka09 = versions.fetch === 1;
+    return isKafka09 ? Math.max(sessionMs, MAX_SESSION_OF_09_MS) + MARGIN_MS : Infinity;
+  }
+}
+
+/** @throws ConnectorError BROKER_ERROR if the coordinator is too old for groups of this kind */
+export function supported<V>(version: V | null, name: MemberRequest): V {
+  if (version !== null) return version;
+  const text = `the group coordinator does not support ${name}: group.membership=coordinator requires Kafka 0.9 or later`;
+  throw new ConnectorError('BROKER_ERROR', text);
+}

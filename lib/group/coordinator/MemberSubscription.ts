@@ -1,0 +1,86 @@
+import type { BrokerView } from '../../cluster/BrokerView';
+import { ConnectorError } from '../../common/errors';
+import type { Logger } from '../../common/logger';
+import type { ResolvedConfig } from '../../config/configTable';
+import { threadId } from '../consumerId';
+import { excludedTopics, GroupSubscriptions } from '../GroupSubscriptions';
+import type { Subscription } from '../subscription';
+import { warnOfAbsentTopics, warnOfEmptyFilter } from '../topicWarnings';
+import type { ActiveStreams } from './ActiveStreams';
+
+/** What this member wants at the moment. */
+export interface WantedTopics {
+  /** Sorted. Without those whose streams the application does not read. */
+  readonly topics: readonly string[];
+  readonly threadsOf: (topic: string) => readonly string[];
+  /** Whether the application reads this thread's stream. */
+  readonly isActive: (topic: string, threadId: string) => boolean;
+}
+
+export interface MemberSubscriptionOptions {
+  readonly config: ResolvedConfig;
+  readonly consumerId: string;
+  readonly subscription: Subscription;
+  readonly cluster: BrokerView;
+  readonly streams: ActiveStreams;
+  readonly logger: Logger;
+  readonly signal: AbortSignal;
+}
+
+/** The topics that this member subscribes to, by name or with a filter. */
+export class MemberSubscription {
+  /** As of the last call of `wanted`. */
+  absentTopics: readonly string[] = [];
+  readonly #options: MemberSubscriptionOptions;
+  /** Remembers which topics the filter selects. */
+  #evaluated: GroupSubscriptions | null = null;
+
+  constructor(options: MemberSubscriptionOptions) {
+    this.#options = options;
+  }
+
+  /** @throws ConnectorError REGISTRATION_INVALID for a filter that cannot be evaluated */
+  async wanted(): Promise<WantedTopics> {
+    const { cluster, config, consumerId, logger, signal, streams, subscription } = this.#options;
+    const registration = { ...subscription, path: `the subscription of ${consumerId}` };
+    this.#evaluated ??= new GroupSubscriptions(
+      new Map([[consumerId, registration]]),
+      excludedTopics(config),
+      signal,
+    );
+    const existing = this.#evaluated.hasFilters ? await cluster.topics() : [];
+    const selected = await this.#evaluated.topics(existing);
+    const [first = 0] = subscription.subscription.values();
+    const countOf = (topic: string): number =>
+      subscription.pattern === 'static' ? (subscription.subscription.get(topic) ?? 0) : first;
+    const threadsOf = (topic: string): readonly string[] =>
+      Array.from({ length: countOf(topic) }, (_, n) => threadId(consumerId, n));
+    const isActive = (topic: string, thread: string): boolean => streams.isActive(topic, thread);
+    if (subscription.pattern === 'static') await this.#warnOfAbsent([...selected]);
+    else if (selected.size === 0) warnOfEmptyFilter(logger, subscription);
+    const topics = [...selected]
+      .filter((topic) => threadsOf(topic).some((thread) => isActive(topic, thread)))
+      .sort();
+    for (const topic of selected) if (!topics.includes(topic)) this.#warnOfSilence(topic);
+    return { topics, threadsOf, isActive };
+  }
+
+  /** If the brokers are unavailable, there is more to report than this. */
+  async #warnOfAbsent(topics: readonly string[]): Promise<void> {
+    const { cluster, logger } = this.#options;
+    const partitions = await cluster.partitionsOf(topics).catch(() => null);
+    this.absentTopics = topics.filter((topic) => {
+      const ids = partitions?.get(topic);
+      return ids !== undefined && !ConnectorError.is(ids) && ids.length === 0;
+    });
+    warnOfAbsentTopics(logger, this.absentTopics);
+  }
+
+  #warnOfSilence(topic: string): void {
+    const { config, logger } = this.#options;
+    logger.warn(
+      `no stream of topic "${topic}" has asked for a message within max.poll.interval.ms (${config['max.poll.interval.ms']}): other ` +
+        'members get its partitions until one does. Increase that setting if your messages take longer to process',
+    );
+  }
+}

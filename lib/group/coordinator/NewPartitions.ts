@@ -1,0 +1,170 @@
+import type { BrokerView } from '../../cluster/BrokerView';
+import { ConnectorError } from '../../common/errors';
+import type { Logger } from '../../common/logger';
+import { keyOf } from '../../common/partitionNames';
+import type { TopicPartition } from '../../common/types';
+import type { ResolvedConfig } from '../../config/configTable';
+import type { OffsetStore } from '../../offsets/OffsetStore';
+import {
+  decodeReport,
+  encodeReport,
+  mergeReports,
+  type KnownPartitions,
+  type PartitionReport,
+} from './knownPartitions';
+
+const NONE: ReadonlySet<string> = new Set();
+const NO_REPORT = Buffer.alloc(0);
+
+export interface NewPartitionsOptions {
+  readonly config: ResolvedConfig;
+  readonly cluster: BrokerView;
+  readonly store: OffsetStore;
+  readonly logger: Logger;
+  readonly signal: AbortSignal;
+}
+
+/**
+ * Finds the partitions that were created while the group was running. It notices them some time after their first messages, which
+ * nobody would read with `auto.offset.reset=largest`. So they are read from their first message.
+ *
+ * Each member knows which partitions there were when it started. It tells the leader when it joins, and the leader passes on what
+ * the oldest of them knows, so that a member that has just started gets it right, too. Leaders of other kinds ignore this; then each
+ * member uses what it knows itself.
+ */
+export class NewPartitions {
+  readonly #options: NewPartitionsOptions;
+  /** Null before the first look, and if all partitions start at their first message anyway. */
+  #known: KnownPartitions | null = null;
+  #isExperienced = false;
+
+  constructor(options: NewPartitionsOptions) {
+    this.#options = options;
+  }
+
+  /** Must be called before the first join, with the topics that this member subscribes to. */
+  async look(topics: readonly string[]): Promise<void> {
+    const { config, cluster } = this.#options;
+    if (config['auto.offset.reset'] !== 'largest' || this.#known !== null) return;
+    const found = await cluster.partitionsOf(topics);
+    this.#known = new Map(
+      // What cannot be described is not taken for new.
+      Array.from(found, ([topic, ids]) => [
+        topic,
+        ConnectorError.is(ids) ? Number.MAX_SAFE_INTEGER : ids.length,
+      ]),
+    );
+  }
+
+  /** What this member tells the leader. */
+  report(topics: readonly string[]): Buffer {
+    const known = this.#known;
+    if (known === null) return NO_REPORT;
+    const ofTopics = new Map(topics.map((topic) => [topic, known.get(topic) ?? 0]));
+    return encodeReport({ known: ofTopics, isExperienced: this.#isExperienced });
+  }
+
+  /**
+   * As the leader: what to tell the members that would start a partition at the wrong place, by member id. The others are told nothing,
+   * because brokers refuse consumers with `group.protocol=consumer` while any assignment of the group has user data.
+   */
+  async corrections(
+    userData: ReadonlyMap<string, Buffer>,
+    existing: ReadonlyMap<string, readonly number[]>,
+  ): Promise<ReadonlyMap<string, Buffer>> {
+    const members = [...userData].flatMap(([memberId, bytes]) => {
+      const report = decodeReport(bytes);
+      return report === null ? [] : [{ memberId, ...report }];
+    });
+    const merged = await this.#merge(members);
+    const isMistaken = ({ known }: PartitionReport, at: TopicPartition): boolean =>
+      known.has(at.topic) && isNew(at, known) !== isNew(at, merged.known);
+    const disputed = await this.#withoutOffset(
+      [...existing]
+        .flatMap(([topic, ids]) => ids.map((partition) => ({ topic, partition })))
+        .filter((at) => members.some((member) => isMistaken(member, at))),
+    );
+    const mistaken = members.filter((member) => disputed.some((at) => isMistaken(member, at)));
+    return new Map(mistaken.map(({ memberId }) => [memberId, encodeReport(merged)]));
+  }
+
+  /** As a static leader that has restarted: partitions that it had not assigned were added while it was away. */
+  inherit(assigned: ReadonlyMap<string, readonly number[]>): void {
+    if (this.#known === null) return;
+    this.#known = new Map(
+      Array.from(this.#known, ([topic, count]) => {
+        const before = assigned.get(topic)?.length ?? 0;
+        // A topic without any may be an old one that the group did not subscribe to.
+        return [topic, before === 0 ? count : Math.min(before, count)];
+      }),
+    );
+  }
+
+  /** What the leader has told this member. */
+  adopt(report: Buffer): void {
+    const adopted = decodeReport(report);
+    if (this.#known !== null && adopted !== null) this.#known = new Map([...this.#known, ...adopted.known]);
+    this.#isExperienced = true;
+  }
+
+  /** The new ones among these partitions, by {@link keyOf}. A partition with a stored offset continues there. */
+  among(
+    partitions: readonly TopicPartition[],
+    offsets: ReadonlyMap<string, number | null | ConnectorError>,
+  ): ReadonlySet<string> {
+    const known = this.#known;
+    if (known === null) return NONE;
+    return new Set(
+      partitions.filter((at) => typeof offsets.get(keyOf(at)) !== 'number' && isNew(at, known)).map(keyOf),
+    );
+  }
+
+  /** What all members together know. */
+  async #merge(reports: readonly PartitionReport[]): Promise<PartitionReport> {
+    const { config, logger } = this.#options;
+    const merged = mergeReports(reports);
+    if (merged.isExperienced || !config['auto.commit.enable']) return merged;
+    try {
+      return { ...merged, known: await this.#knownBefore(merged.known) };
+    } catch (error) {
+      logger.info('partitions that were added while the group had no members cannot be found', { error });
+      return merged;
+    }
+  }
+
+  /** All of them if the offsets cannot be read. */
+  async #withoutOffset(partitions: readonly TopicPartition[]): Promise<readonly TopicPartition[]> {
+    if (partitions.length === 0) return partitions;
+    const { store, signal } = this.#options;
+    const offsets = await store.read(partitions, signal).catch(() => null);
+    return partitions.filter((at) => typeof offsets?.get(keyOf(at)) !== 'number');
+  }
+
+  /**
+   * No member has been here before, but the group may have. It commits an offset for each partition as soon as it reads it, so partitions
+   * after the last one with an offset were created since.
+   */
+  async #knownBefore(known: KnownPartitions): Promise<KnownPartitions> {
+    const { store, signal } = this.#options;
+    const isDescribed = (count: number): boolean => count > 0 && count < Number.MAX_SAFE_INTEGER;
+    const partitions = [...known].flatMap(([topic, count]) =>
+      isDescribed(count) ? Array.from({ length: count }, (_, partition) => ({ topic, partition })) : [],
+    );
+    if (partitions.length === 0) return known;
+    const offsets = await store.read(partitions, signal);
+    const before = new Map(known);
+    for (const [topic, count] of known) {
+      if (!isDescribed(count)) continue;
+      const stored = partitions.filter(
+        (at) => at.topic === topic && typeof offsets.get(keyOf(at)) === 'number',
+      );
+      const last = stored.at(-1);
+      if (last !== undefined) before.set(topic, last.partition + 1);
+    }
+    return before;
+  }
+}
+
+function isNew({ topic, partition }: TopicPartition, known: KnownPartitions): boolean {
+  return partition >= (known.get(topic) ?? 0);
+}

@@ -1,0 +1,108 @@
+import { MAX_INT, delay } from '../../common/delay';
+import { ConnectorError } from '../../common/errors';
+import { withGracePeriod } from '../../common/withinTime';
+import {
+  joinGroupRequest,
+  syncGroupRequest,
+  type JoinGroupResponse,
+} from '../../kafka/protocol/groupRequests';
+import type { AssignorName } from './assignors';
+import type { GroupSession } from './GroupSession';
+import { groupToLead, type LedGroup } from './groupToLead';
+import { supported, type MemberResponse } from './MemberRequests';
+
+/** The coordinator responds to JoinGroup after the rebalance timeout at the latest; this is for the way. */
+const MARGIN_MS = 5_000;
+/**
+ * How long a shutdown waits for the response to the first join. Only that contains the member id, without which this member cannot
+ * leave the group, and others would wait for it until its session ends.
+ */
+const LEAVE_GRACE_MS = 3_000;
+const MIN_PAUSE_MS = 100;
+/** After this many joins in a row without an assignment, the attempt fails and is reported. */
+const MAX_JOINS = 10;
+/**
+ * The only assignor that kafkajs supports by default, a kind of `roundrobin`. It comes last in the list, so that a group uses it only
+ * if its members have nothing else in common.
+ */
+const KAFKAJS_ASSIGNOR = 'RoundRobinAssigner';
+
+export interface JoinOptions {
+  /** What this member subscribes to, in Java's format, as are the assignments. */
+  readonly subscription: Buffer;
+  readonly assignors: readonly AssignorName[];
+  readonly sessionTimeoutMs: number;
+  readonly rebalanceTimeoutMs: number;
+  /** Divides the partitions among all members, by member id. Called if this member is the leader. */
+  readonly assign: (group: LedGroup) => Promise<ReadonlyMap<string, Buffer>>;
+  readonly signal: AbortSignal;
+}
+
+/** This member's part of a new generation. */
+export interface JoinedGeneration {
+  readonly generationId: number;
+  readonly memberId: string;
+  readonly assignment: Buffer;
+}
+
+/**
+ * Joins the next generation of the group: join, assign if this member is the leader, sync. After an error in either request it
+ * joins again, as the coordinator's response demands.
+ */
+export async function joinGroup(session: GroupSession, options: JoinOptions): Promise<JoinedGeneration> {
+  const { subscription, assignors, sessionTimeoutMs, rebalanceTimeoutMs, assign, signal } = options;
+  const protocols = [...assignors, KAFKAJS_ASSIGNOR].map((name) => ({ name, metadata: subscription }));
+  const limitMs = Math.min(rebalanceTimeoutMs + MARGIN_MS, MAX_INT); // a timer takes no more
+
+  for (let joins = 1; joins <= MAX_JOINS; joins += 1) {
+    await session.exit();
+    signal.throwIfAborted();
+
+    // 1. Join. The coordinator responds when all members have joined, with the list of members for the leader.
+    const join = (ending: AbortSignal): Promise<MemberResponse<JoinGroupResponse>> =>
+      session.request(
+        'JoinGroup',
+        ({ joinGroup: version }) =>
+          joinGroupRequest(supported(version, 'JoinGroup'), {
+            ...session.identity,
+            sessionTimeoutMs,
+            rebalanceTimeoutMs,
+            protocols,
+          }),
+        { limitMs, signal: ending },
+      );
+    const isNew = session.identity.memberId === '';
+    const { response: joined, outcome } = await (isNew
+      ? withGracePeriod(signal, LEAVE_GRACE_MS, join)
+      : join(signal));
+    if (outcome === 'join as a new member') session.identify('');
+    else if (joined.memberId !== '') session.identify(joined.memberId);
+    signal.throwIfAborted();
+    if (outcome === 'use the new id') continue;
+    if (outcome !== 'accept') {
+      await delay(MIN_PAUSE_MS * (joins - 1), signal);
+      continue;
+    }
+    const { generationId, memberId } = joined;
+    const generation = { ...session.identity, generationId };
+    session.enter(generation);
+
+    // 2. The leader assigns the partitions. Everyone else syncs at once, and waits for that.
+    const led = await groupToLead(session, joined, { limitMs: sessionTimeoutMs, signal });
+    const assignments = led === null ? new Map<string, Buffer>() : await assign(led);
+
+    // 3. Sync. The coordinator responds when the leader has sent the assignment.
+    const synced = await session.request(
+      'SyncGroup',
+      ({ syncGroup: version }) => syncGroupRequest(supported(version, 'SyncGroup'), generation, assignments),
+      { limitMs, signal },
+    );
+    if (synced.outcome === 'accept') {
+      await session.assigned(synced.sentAt);
+      return { generationId, memberId, assignment: synced.response.assignment };
+    }
+    if (synced.outcome === 'join as a new member') session.identify('');
+    await delay(MIN_PAUSE_MS * (joins - 1), signal);
+  }
+  throw new ConnectorError('REBALANCE_FAILED', `the group has not settled after ${MAX_JOINS} joins`);
+}

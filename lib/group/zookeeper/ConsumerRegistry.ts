@@ -1,0 +1,113 @@
+import { performance } from 'node:perf_hooks';
+
+import { delay } from '../../common/delay';
+import { ConnectorError } from '../../common/errors';
+import { inParallel } from '../../common/inParallel';
+import type { Logger } from '../../common/logger';
+import type { GroupPaths } from '../../zookeeper/paths';
+import type { ZookeeperSession } from '../../zookeeper/ZookeeperSession';
+import type { Registration, Subscription } from '../subscription';
+import { decodeRegistration, encodeRegistration } from './registration';
+
+/** How often to check whether the node of an earlier session is gone. */
+const ID_RETRY_MS = 200;
+
+/**
+ * ZooKeeper may keep a session for this long after its timeout, or for another timeout if that is longer: it expires
+ * sessions once a tick (3 s unless `tickTime` is set), and a follower may report activity up to half a tick late.
+ */
+const MIN_DELAY_MS = 5_000;
+
+/** The `ephemeralOwner` of a persistent node. */
+export const NO_SESSION = '0x0';
+
+/** A registered member. */
+export interface RegisteredMember extends Registration {
+  /** The id of the ZooKeeper transaction that registered it. */
+  readonly registeredBy: bigint;
+  /** False for a persistent node, which belongs to no process. */
+  readonly isLive: boolean;
+}
+
+/** The members of the group: `/consumers/[group]/ids`. */
+export class ConsumerRegistry {
+  readonly #session: ZookeeperSession;
+  readonly #paths: GroupPaths;
+  readonly #consumerId: string;
+  readonly #subscription: Subscription;
+  readonly #logger: Logger;
+
+  constructor(
+    session: ZookeeperSession,
+    paths: GroupPaths,
+    consumerId: string,
+    subscription: Subscription,
+    logger: Logger,
+  ) {
+    this.#session = session;
+    this.#paths = paths;
+    this.#consumerId = consumerId;
+    this.#subscription = subscription;
+    this.#logger = logger;
+  }
+
+  /**
+   * Registers this member. The node is created with all its data in one request, because an empty registration would
+   * fail the rebalance of every member. After a crash the node of the previous session remains until ZooKeeper expires
+   * that session, so this waits for that long.
+   */
+  async register(signal: AbortSignal): Promise<void> {
+    const path = this.#paths.id(this.#consumerId);
+    const { timeoutMs } = this.#session;
+    const limitMs = timeoutMs + Math.max(timeoutMs, MIN_DELAY_MS);
+    const untilMs = performance.now() + limitMs;
+    let isWaiting = false;
+    while (!signal.aborted) {
+      const data = encodeRegistration({ ...this.#subscription, timestampMs: Date.now() });
+      if ((await this.#session.createWithParents(path, data, 'ephemeral')) === 'created') {
+        this.#session.setHeartbeatPath(path);
+        return;
+      }
+      const there = await this.#session.exists(path);
+      if (there?.ephemeralOwner === this.#session.id) {
+        this.#session.setHeartbeatPath(path);
+        return;
+      }
+      if (performance.now() > untilMs) {
+        throw new ConnectorError(
+          'CONSUMER_ID_IN_USE',
+          `${path} belongs to another session (${there?.ephemeralOwner ?? 'it keeps changing'}): each member of ` +
+            'a group needs a different consumer.id; leave consumer.id out to have one generated. If the member that used it ' +
+            'has crashed with a longer zookeeper.session.timeout.ms, try again',
+          { path },
+        );
+      }
+      if (!isWaiting) {
+        const text = `${path} belongs to another session; waiting up to ${limitMs} ms for that session to end, in case its process has crashed`;
+        this.#logger.warn(text, { sessionId: there?.ephemeralOwner });
+        isWaiting = true;
+      }
+      await delay(ID_RETRY_MS, signal);
+    }
+    throw new ConnectorError('CONNECTOR_CLOSED', 'the connector was shut down while it registered', { path });
+  }
+
+  /** The registrations of all members. Sets a watch for changes. A member that has just left is not included. */
+  async members(): Promise<Map<string, RegisteredMember>> {
+    const ids = (await this.#session.children(this.#paths.ids, { watch: true })) ?? [];
+    const registrations = await inParallel(ids, async (id) => {
+      const path = this.#paths.id(id);
+      const node = await this.#session.read(path);
+      if (node === null) return null;
+      const isLive = node.ephemeralOwner !== NO_SESSION;
+      if (!isLive) {
+        this.#logger.warn(
+          `${path} belongs to no session, for example after a copy of ZooKeeper: ` +
+            'nobody reads the partitions assigned to this member. Delete the node',
+        );
+      }
+      return [id, { ...decodeRegistration(node.data, path), registeredBy: node.createdBy, isLive }] as const;
+    });
+    return new Map(registrations.filter((entry) => entry !== null));
+  }
+}

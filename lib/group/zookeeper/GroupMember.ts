@@ -1,0 +1,251 @@
+import { bootstrapBrokers } from '../../cluster/bootstrapBrokers';
+import { ClusterView } from '../../cluster/ClusterView';
+import type { Connect } from '../../cluster/metadataFromAnyOf';
+import type { OpenSession } from '../../cluster/openSessionWith';
+import { groupBy } from '../../common/groupBy';
+import { inParallel } from '../../common/inParallel';
+import type { SessionState } from '../../common/lease';
+import type { Logger } from '../../common/logger';
+import type { TopicPartition } from '../../common/types';
+import type { ResolvedConfig } from '../../config/configTable';
+import type { OffsetStore } from '../../offsets/OffsetStore';
+import { offsetStoreOf } from '../../offsets/offsetStoreOf';
+import { BROKER_TOPICS_PATH, GroupPaths } from '../../zookeeper/paths';
+import type { ZookeeperSession } from '../../zookeeper/ZookeeperSession';
+import { byTopic, oncePerList, type Assignment, type TopicToAssign } from '../assignment';
+import { consumerOfThread } from '../consumerId';
+import { excludedTopics, GroupSubscriptions } from '../GroupSubscriptions';
+import { rangeAssign } from '../rangeAssignor';
+import type { Subscription } from '../subscription';
+import { warnOfAbsentTopics, warnOfEmptyFilter } from '../topicWarnings';
+import { ConsumerRegistry, type RegisteredMember } from './ConsumerRegistry';
+import { PartitionOwnership, type AssignedPartition } from './PartitionOwnership';
+import { refusedByOldMembers, roundRobinAssign } from './roundRobinAssignor';
+
+/** Callbacks of a member. */
+export interface GroupMemberEvents {
+  membersChanged(): void;
+  topicChanged(): void;
+  /** A conflicting owner node is gone. */
+  conflictGone(): void;
+  /** The session has been opened (`connected`), or its state has changed. */
+  stateChanged(state: SessionState, session: ZookeeperSession): void;
+}
+
+export interface GroupMemberOptions {
+  readonly config: ResolvedConfig;
+  readonly consumerId: string;
+  readonly subscription: Subscription;
+  readonly connect: Connect;
+  readonly openSession: OpenSession;
+  /** How many owner nodes this member has created in all its sessions, by topic. */
+  readonly ownersMade: Map<string, number>;
+  /** Logs a repeated problem only once. */
+  readonly logger: Logger;
+  readonly events: GroupMemberEvents;
+  readonly signal: AbortSignal;
+}
+
+/** The assignment that results from one reading of ZooKeeper. */
+export interface Plan {
+  /** The partitions of this member, ordered by topic and partition. */
+  readonly mine: readonly AssignedPartition[];
+  /** The whole assignment, for the topics that were read. */
+  readonly assignment: Assignment;
+  /** The input of the assignment. */
+  readonly topics: readonly TopicToAssign[];
+  readonly members: ReadonlyMap<string, RegisteredMember>;
+  /**
+   * The partitions and threads of this member's topics as a string, to detect changes. The rest of the group matters
+   * only if it changes `mine`: a member that restarts in a loop must not stop the readers of other topics.
+   */
+  readonly inputs: string;
+  /**
+   * This member's registration was missing, so it has registered again. The others have assigned its partitions without
+   * it.
+   */
+  readonly wasMissing: boolean;
+}
+
+/**
+ * This member of the group within one ZooKeeper session: what it reads and what it claims. A new session needs a new
+ * instance.
+ */
+export class GroupMember {
+  readonly session: ZookeeperSession;
+  readonly cluster: ClusterView;
+  readonly ownership: PartitionOwnership;
+  readonly offsets: OffsetStore;
+  /** As of the last plan. */
+  absentTopics: readonly string[] = [];
+  readonly #options: GroupMemberOptions;
+  readonly #paths: GroupPaths;
+  readonly #registry: ConsumerRegistry;
+  /** Topics that no filter selects. */
+  readonly #excluded: readonly string[];
+  #lastPlan: Pick<Plan, 'assignment' | 'members'> | null = null;
+
+  private constructor(options: GroupMemberOptions, session: ZookeeperSession, paths: GroupPaths) {
+    this.session = session;
+    const { config, connect, logger, signal } = options;
+    this.cluster = new ClusterView({
+      session,
+      connect,
+      logger,
+      signal,
+      protocol: config['security.protocol'],
+      bootstrap: bootstrapBrokers(config),
+    });
+    this.ownership = new PartitionOwnership(session, paths, options.ownersMade);
+    this.offsets = offsetStoreOf({ config, session, paths, cluster: this.cluster, logger });
+    this.#options = options;
+    this.#excluded = excludedTopics(config);
+    this.#paths = paths;
+    this.#registry = new ConsumerRegistry(session, paths, options.consumerId, options.subscription, logger);
+  }
+
+  /**
+   * Opens a session and registers in it. The caller must close the session, which `stateChanged` reports, even if this
+   * rejects.
+   *
+   * @param last - the previous session of this member, whose nodes may still exist
+   */
+  static async join(options: GroupMemberOptions, last: ZookeeperSession | null): Promise<GroupMember> {
+    const { config, logger, signal, events } = options;
+    const paths = new GroupPaths(config['group.id']);
+    const onWatch = (path: string): void => {
+      if (path === paths.ids) events.membersChanged();
+      else if (path.startsWith(BROKER_TOPICS_PATH)) events.topicChanged();
+      else if (path.startsWith(`${paths.owners}/`) && member.ownership.watchFired(path))
+        events.conflictGone();
+    };
+    const onState = (state: SessionState): void => events.stateChanged(state, session);
+    const session = await options.openSession({ logger, signal, onWatch, onState }, last);
+    events.stateChanged('connected', session);
+    const member = new GroupMember(options, session, paths);
+    try {
+      // A member that no broker accepts would only take partitions away from the others.
+      await member.cluster.assertServed();
+      await member.#registry.register(signal);
+    } catch (error) {
+      session.end();
+      throw error;
+    }
+    return member;
+  }
+
+  /** Reads members and partitions, sets watches for changes, and computes the assignment. */
+  async plan(): Promise<Plan> {
+    const { consumerId, logger, subscription, signal } = this.#options;
+    let members = await this.#registry.members();
+    const wasMissing = !members.has(consumerId);
+    if (wasMissing) {
+      await this.#registry.register(signal);
+      members = await this.#registry.members();
+    }
+    const group = new GroupSubscriptions(members, this.#excluded, signal);
+    const partitions = await this.cluster.partitionsOf(await this.#topicsToAssign(group));
+    if (subscription.pattern === 'static') {
+      const named = [...subscription.subscription.keys()];
+      this.absentTopics = named.filter((topic) => partitions.get(topic)?.length === 0);
+      warnOfAbsentTopics(logger, this.absentTopics);
+    }
+    const topics = await group.assignmentInput(partitions);
+    const own = topicsOf(consumerId, topics);
+    if (subscription.pattern !== 'static' && own.length === 0) warnOfEmptyFilter(logger, subscription);
+    const assignment = this.#assign(topics);
+    this.#lastPlan = { assignment, members };
+    const mine: AssignedPartition[] = [];
+    for (const [topic, owners] of assignment) {
+      for (const [partition, thread] of owners) {
+        if (consumerOfThread(thread) === consumerId) mine.push({ topic, partition, threadId: thread });
+      }
+    }
+    return { mine, assignment, topics, members, inputs: comparable(own), wasMissing };
+  }
+
+  /** Whether each partition of this member's topics has an owner node, whoever it names. */
+  async areAllOwned({ topics }: Plan): Promise<boolean> {
+    const results = await inParallel(
+      topicsOf(this.#options.consumerId, topics),
+      async ({ topic, partitions }) => {
+        const claimed = new Set(await this.session.children(this.#paths.ownersOf(topic)));
+        return partitions.every((partition) => claimed.has(String(partition)));
+      },
+    );
+    return results.every(Boolean);
+  }
+
+  /** The partitions that the last plan gives to others, but that no live member has claimed. One request per shared topic. */
+  async unowned(): Promise<TopicPartition[]> {
+    if (this.#lastPlan === null) return [];
+    const { assignment, members } = this.#lastPlan;
+    const lists = await inParallel(assignment, async ([topic, threads]) => {
+      const owners = Array.from(threads, ([partition, thread]) => ({
+        partition,
+        id: consumerOfThread(thread),
+      }));
+      const others = owners.filter(({ id }) => id !== this.#options.consumerId);
+      if (others.length === 0) return [];
+      const claimed = new Set(await this.session.children(this.#paths.ownersOf(topic)));
+      return others
+        .filter(({ partition, id }) => !claimed.has(String(partition)) || members.get(id)?.isLive === false)
+        .map(({ partition }) => ({ topic, partition }));
+    });
+    return lists.flat();
+  }
+
+  /**
+   * The ids of the transactions that first stored an offset of each topic in ZooKeeper; null if there has never been
+   * one.
+   */
+  async storesSince(topics: Iterable<string>): Promise<ReadonlyMap<string, bigint | null>> {
+    const entries = await inParallel(topics, async (topic) => {
+      const folder = await this.session.exists(this.#paths.offsetsOf(topic));
+      return [topic, folder?.createdBy ?? null] as const;
+    });
+    return new Map(entries);
+  }
+
+  /**
+   * With `range` each topic is assigned independently, so only this member's topics matter. With `roundrobin` all
+   * topics of the group do.
+   */
+  async #topicsToAssign(group: GroupSubscriptions): Promise<Set<string>> {
+    const { config, consumerId, subscription, signal } = this.#options;
+    const own = { ...subscription, path: `the subscription of ${consumerId}` };
+    const isRange = config['partition.assignment.strategy'].includes('range');
+    const subscriptions = isRange
+      ? new GroupSubscriptions(new Map([[consumerId, own]]), this.#excluded, signal)
+      : group;
+    return subscriptions.topics(subscriptions.hasFilters ? await this.cluster.topics() : []);
+  }
+
+  #assign(topics: readonly TopicToAssign[]): Assignment {
+    const { config } = this.#options;
+    if (config['partition.assignment.strategy'].includes('range')) return rangeAssign(topics);
+    const order = config['roundrobin.text.order'];
+    if (order === '0.8') this.#warnOfRefusal(refusedByOldMembers(topics));
+    return roundRobinAssign(topics, order);
+  }
+
+  #warnOfRefusal(refusal: string | null): void {
+    if (refusal === null) return;
+    this.#options.logger.warn(`JVM members before 0.10.2 cannot take part in this group: ${refusal}`);
+  }
+}
+
+function topicsOf(consumerId: string, topics: readonly TopicToAssign[]): TopicToAssign[] {
+  const isAmong = oncePerList((threads) => threads.some((thread) => consumerOfThread(thread) === consumerId));
+  return topics.filter(({ threads }) => isAmong(threads));
+}
+
+/** Topics with the same subscribers share one list of threads. It may be long, so it is written only once. */
+function comparable(topics: readonly TopicToAssign[]): string {
+  const byThreads = groupBy(topics.toSorted(byTopic), ({ threads }) => threads);
+  const entries = Array.from(byThreads, ([threads, sharing]) => [
+    threads,
+    sharing.map(({ topic, partitions }) => [topic, partitions]),
+  ]);
+  return JSON.stringify(entries);
+}

@@ -1,0 +1,213 @@
+import { ConnectorError } from '../../common/errors';
+import { inParallel } from '../../common/inParallel';
+import { keyOf } from '../../common/partitionNames';
+import type { TopicPartition } from '../../common/types';
+import type { Tenure } from '../../consumption/claimedPartition';
+import type { GroupPaths } from '../../zookeeper/paths';
+import type { ZookeeperSession } from '../../zookeeper/ZookeeperSession';
+
+/** A partition and the consumer thread it is assigned to. */
+export interface AssignedPartition extends TopicPartition {
+  readonly threadId: string;
+}
+
+/** An owner node of another member that prevented a claim. */
+export interface OwnershipConflict {
+  readonly path: string;
+  /** The content of the node; null if it has disappeared in the meantime. */
+  readonly owner: string | null;
+}
+
+/** An owner node of ours. */
+interface OwnNode extends AssignedPartition {
+  /** See {@link Tenure}. */
+  readonly watched: symbol;
+  /** Whether nobody else has owned the partition since our earlier claim. */
+  readonly isKept: boolean;
+}
+
+/** An owner node that we have deleted, with a watch for the next owner. */
+interface FreeNode {
+  readonly watched: symbol;
+  /** The connection on which the watch was set. A watch misses what happens while there is no connection. */
+  readonly connection: number;
+}
+
+/** The maximum number of conflicting nodes to watch. One that disappears is enough to try again. */
+const MAX_WATCHED = 100;
+
+/**
+ * The owner nodes of one session: `/consumers/[group]/owners/[topic]/[partition]`, ephemeral, with the thread id. A
+ * node is ours only if its ephemeralOwner is this session. A node of an earlier session will disappear.
+ *
+ * A claim also reports whether others have owned a partition since an earlier claim (see {@link Tenure}):
+ * - A release leaves a watch on the deleted node, sent directly after the deletion. If the watch has not fired when we
+ *   create the node again on the same connection, nobody has owned the partition. Our own create makes it fire, too, so
+ *   events after that request was sent are ignored. A member that claims in this moment is gone again before our single
+ *   request is answered, so it cannot have read a message: it would have had to create the node, read the offset,
+ *   fetch, and delete the node, each with a separate request.
+ * - A watch is lost when the connection or session ends. Then we compare how many nodes others have ever created below
+ *   the topic. If the number is unchanged, nobody else has claimed any of its partitions, for example because this
+ *   member is alone in its group.
+ */
+export class PartitionOwnership {
+  readonly #session: ZookeeperSession;
+  readonly #paths: GroupPaths;
+  /** How many owner nodes this member has created in all its sessions, by topic. */
+  readonly #made: Map<string, number>;
+  /**
+   * Nodes that are ours or may be, by path. If the response to a create was lost, the node counts as ours until it has
+   * been checked.
+   */
+  readonly #nodes = new Map<string, OwnNode>();
+  /** Deleted nodes whose watch has not fired yet, by path. */
+  readonly #free = new Map<string, FreeNode>();
+  /** The conflicts of the last claim, until they are watched. */
+  #conflicts: readonly OwnershipConflict[] = [];
+
+  constructor(session: ZookeeperSession, paths: GroupPaths, made: Map<string, number>) {
+    this.#session = session;
+    this.#paths = paths;
+    this.#made = made;
+  }
+
+  /**
+   * Claims all partitions, each with a separate request, so that each conflict is found. If there is any conflict, the
+   * claim fails and everything it got is released again, so that it blocks no other member.
+   *
+   * @returns the tenures by {@link keyOf}
+   */
+  async claim(partitions: readonly AssignedPartition[]): Promise<ReadonlyMap<string, Tenure>> {
+    try {
+      await this.#claimAll(partitions);
+      return await this.#tenures();
+    } catch (error) {
+      await this.release().catch(() => undefined); // what cannot be released now is released before the next claim
+      throw error;
+    }
+  }
+
+  /**
+   * Deletes our owner nodes. Nodes that are gone, or belong to another session now, are left alone.
+   *
+   * @param matters - whether we need to know who owns the partition until our next claim; by default, only if we needed
+   *   to know it at the last release
+   */
+  async release(matters: (at: TopicPartition) => boolean = () => false): Promise<void> {
+    await inParallel([...this.#nodes], async ([path, node]) => {
+      const there = await this.#session.exists(path);
+      if (there?.ephemeralOwner === this.#session.id) {
+        if (node.isKept || matters(node)) await this.#removeAndWatch(path, node);
+        else await this.#session.remove(path);
+      }
+      this.#nodes.delete(path);
+    });
+  }
+
+  /** Whether exactly these partitions are claimed and all their nodes still exist as we created them. */
+  async isIntact(partitions: readonly AssignedPartition[]): Promise<boolean> {
+    if (partitions.length !== this.#nodes.size) return false;
+    const checks = await inParallel(partitions, async ({ topic, partition, threadId }) => {
+      const path = this.#paths.owner(topic, partition);
+      if (this.#nodes.get(path)?.threadId !== threadId) return false;
+      const node = await this.#session.read(path);
+      return node?.ephemeralOwner === this.#session.id && node.data.toString() === threadId;
+    });
+    return checks.every(Boolean);
+  }
+
+  /** Watches the conflicting nodes of the last claim. Returns true if one of them is gone already. */
+  async watchConflicts(): Promise<boolean> {
+    const watched = this.#conflicts.slice(0, MAX_WATCHED);
+    this.#conflicts = []; // an attempt that fails before its claim has no conflicts
+    const nodes = await inParallel(watched, ({ path }) => this.#session.exists(path, { watch: true }));
+    return nodes.some((node) => node === null);
+  }
+
+  /** Must be called for each watch on an owner node that fires. Returns true if the node was a conflicting one. */
+  watchFired(path: string): boolean {
+    return !this.#free.delete(path);
+  }
+
+  async #removeAndWatch(path: string, { watched }: OwnNode): Promise<void> {
+    const { connection } = this.#session;
+    // Send both requests together, so that the server sets the watch right after the deletion.
+    const [, next] = await Promise.all([
+      this.#session.remove(path),
+      this.#session.exists(path, { watch: true }),
+    ]);
+    if (next === null && connection === this.#session.connection)
+      this.#free.set(path, { watched, connection });
+  }
+
+  async #claimAll(partitions: readonly AssignedPartition[]): Promise<void> {
+    const results = await inParallel(partitions, async (at) => {
+      const path = this.#paths.owner(at.topic, at.partition);
+      const free = this.#free.get(path);
+      this.#nodes.set(path, { ...at, watched: Symbol(path), isKept: false });
+      const outcome = await this.#claimNode(path, at);
+      if (typeof outcome === 'object') {
+        this.#nodes.delete(path);
+        return outcome;
+      }
+      const isKept = outcome === 'at-once' && free?.connection === this.#session.connection;
+      if (isKept) this.#nodes.set(path, { ...at, watched: free.watched, isKept });
+      return null;
+    });
+    this.#conflicts = results.filter((conflict) => conflict !== null);
+    const [first] = this.#conflicts;
+    if (first === undefined) return;
+    throw new ConnectorError(
+      'REBALANCE_FAILED',
+      `${this.#conflicts.length} of the ${partitions.length} partitions assigned to this member still have another owner, for ` +
+        `example ${first.path}: ${first.owner ?? 'already released'}. If that member has crashed, its partitions become free when its session ends`,
+      { path: first.path },
+    );
+  }
+
+  /**
+   * Creates one node. Returns `at-once` if it had no other owner just before, `later` if it is ours otherwise, or the
+   * conflict.
+   */
+  async #claimNode(
+    path: string,
+    { topic, threadId }: AssignedPartition,
+  ): Promise<'at-once' | 'later' | OwnershipConflict> {
+    const data = Buffer.from(threadId);
+    // If the node was released between our create and our read, try again at once. After the third try it is a
+    // conflict.
+    for (let attempt = 1; attempt <= 3; attempt += 1) {
+      if ((await this.#session.createWithParents(path, data, 'ephemeral')) === 'created') {
+        this.#made.set(topic, (this.#made.get(topic) ?? 0) + 1);
+        return attempt === 1 ? 'at-once' : 'later';
+      }
+      const node = await this.#session.read(path);
+      if (node === null) continue;
+      if (node.ephemeralOwner !== this.#session.id) return { path, owner: node.data.toString() };
+      if (node.data.equals(data)) return 'later';
+      await this.#session.remove(path); // ours, but for another of our threads
+    }
+    return { path, owner: null };
+  }
+
+  /**
+   * The tenures of all our nodes. While these nodes exist, nobody else can own their partitions, so the result is
+   * complete.
+   */
+  async #tenures(): Promise<ReadonlyMap<string, Tenure>> {
+    const nodes = [...this.#nodes.values()];
+    const others = await inParallel(new Set(nodes.map(({ topic }) => topic)), async (topic) => {
+      const folder = await this.#session.exists(this.#paths.ownersOf(topic));
+      if (folder === null) return [topic, null] as const;
+      // A parent node that was created again has another transaction id and another count.
+      return [topic, `${folder.createdBy}: ${folder.childrenEver - (this.#made.get(topic) ?? 0)}`] as const;
+    });
+    const othersIn = new Map(others);
+    return new Map(
+      nodes.map((node) => [
+        keyOf(node),
+        { watched: node.watched, othersInTopic: othersIn.get(node.topic) ?? null },
+      ]),
+    );
+  }
+}

@@ -1,0 +1,191 @@
+import { ConnectorError } from '../../common/errors';
+import { PLAINTEXT, type BrokerSecurity } from '../../security/connectionSecurity';
+import { apiVersionsRequest } from '../protocol/apiVersions';
+import type { KafkaRequest } from '../protocol/wire';
+import { BrokerRequests, type RequestOptions } from './BrokerRequests';
+import { openBrokerSocket } from './brokerSocket';
+import {
+  brokerAddress,
+  chooseVersions,
+  isOld,
+  mustRespond,
+  saslVersions,
+  versionsWithoutResponse,
+  type BrokerEndpoint,
+  type BrokerVersions,
+  type SaslVersions,
+} from './brokerVersions';
+import type { BrokerVersionsMemory } from './BrokerVersionsMemory';
+import { ExpiringLogin } from './ExpiringLogin';
+import { logIn } from './logIn';
+import { versionsSince09 } from './versionsSince09';
+
+export type { BrokerEndpoint, BrokerVersions } from './brokerVersions';
+
+export interface BrokerConnectionOptions {
+  readonly clientId: string;
+  /** Timeout of each wait in `connect`, and the default timeout of a request. */
+  readonly timeoutMs: number;
+  /** Longer responses are rejected. */
+  readonly maxFrameBytes: number;
+  /** Default: plaintext without authentication. */
+  readonly security?: BrokerSecurity;
+  /** Aborts `connect`. Has no effect once connected. */
+  readonly signal?: AbortSignal;
+  /** Remembers which brokers do not respond to ApiVersions. */
+  readonly memory?: BrokerVersionsMemory;
+}
+
+/** On ApiVersions, 0.8 closes the connection and 0.9 never responds. */
+const VERSIONS_TIMEOUT_MS = 2000;
+
+const SASL_OF_0_9: SaslVersions = { handshake: null, authenticate: null };
+
+/**
+ * One authenticated connection to one broker, with the request versions to use. The first error closes it. It never
+ * retries; the owner opens a new connection.
+ */
+export class BrokerConnection {
+  readonly broker: BrokerEndpoint;
+  /** The request versions to use with this broker. */
+  readonly versions: BrokerVersions;
+  readonly #requests: BrokerRequests;
+  /** Set if the broker limits the lifetime of the login. */
+  #login: ExpiringLogin | null = null;
+
+  private constructor(broker: BrokerEndpoint, versions: BrokerVersions, requests: BrokerRequests) {
+    this.broker = broker;
+    this.versions = versions;
+    this.#requests = requests;
+  }
+
+  /**
+   * Connects, negotiates versions, and authenticates. If the broker does not respond to ApiVersions, this connects again and
+   * assumes 0.8 or 0.9. If its registration proves that it is newer, the missing response is an error instead: with the old
+   * versions, the broker would have to convert every message, and messages would lose their timestamps.
+   */
+  static async connect(broker: BrokerEndpoint, options: BrokerConnectionOptions): Promise<BrokerConnection> {
+    const { memory, signal, timeoutMs, security = PLAINTEXT } = options;
+    const isKerberos = security.sasl?.mechanism === 'GSSAPI';
+    // Brokers that do not respond to ApiVersions have no other mechanism.
+    const strict = mustRespond(broker) || (security.sasl !== undefined && !isKerberos);
+    if (strict || !memory?.lacksApiVersions(broker)) {
+      if (broker.kafka09 !== undefined && security.sasl === undefined)
+        return BrokerConnection.#connectSince09(broker, options);
+      const requests = await open(broker, options);
+      let hasResponse = false;
+      try {
+        const response = await requests.request(apiVersionsRequest(), {
+          timeoutMs: strict || isKerberos ? timeoutMs : Math.min(timeoutMs, VERSIONS_TIMEOUT_MS),
+          ...(signal && { signal }),
+        });
+        hasResponse = true;
+        const connection = new BrokerConnection(broker, chooseVersions(broker, response), requests);
+        await connection.#logInIfRequired(saslVersions(response), options);
+        return connection;
+      } catch (error) {
+        requests.close();
+        const isSilent = !hasResponse && ConnectorError.is(error) && error.code === 'BROKER_UNREACHABLE';
+        if (!isSilent || signal?.aborted) throw error;
+        // A SASL listener of 0.9 takes the request for an invalid Kerberos token, and closes the connection.
+        const isKerberosOf09 = isKerberos && !strict && requests.isHungUp;
+        if (security.sasl && !isKerberosOf09) throw isOld(broker) ? noLogin(requests.address, error) : error;
+        // Without SASL, only 0.8 closes the connection on ApiVersions, and 0.8 does not support TLS.
+        if (strict || (security.protocol === 'SSL' && requests.isHungUp)) throw error;
+      }
+    }
+    const connection = new BrokerConnection(
+      broker,
+      versionsWithoutResponse(broker),
+      await open(broker, options),
+    );
+    try {
+      await connection.#logInIfRequired(SASL_OF_0_9, options);
+    } catch (error) {
+      connection.close();
+      throw error;
+    }
+    memory?.markNoApiVersions(broker);
+    return connection;
+  }
+
+  /** Recognises 0.9 by proof, so that a network fault cannot make a newer broker look like it. */
+  static async #connectSince09(
+    broker: BrokerEndpoint,
+    options: BrokerConnectionOptions,
+  ): Promise<BrokerConnection> {
+    let requests = await open(broker, options);
+    try {
+      const response = await versionsSince09(requests, {
+        ...options,
+        is09Likely: broker.kafka09 === 'likely' || options.memory?.hasSeenOldBroker === true,
+      });
+      const versions = response === null ? versionsWithoutResponse(broker) : chooseVersions(broker, response);
+      if (requests.isClosed) requests = await open(broker, options);
+      if (response === null) options.memory?.markNoApiVersions(broker);
+      requests.open(options.maxFrameBytes);
+      return new BrokerConnection(broker, versions, requests);
+    } catch (error) {
+      requests.close();
+      throw error;
+    }
+  }
+
+  /** Logs in if the protocol has SASL, and opens the connection for all requests. */
+  async #logInIfRequired(versions: SaslVersions | null, options: BrokerConnectionOptions): Promise<void> {
+    const { timeoutMs, maxFrameBytes, security: { sasl } = PLAINTEXT } = options;
+    const requests = this.#requests;
+    if (sasl !== undefined) {
+      if (versions === null) throw noLogin(requests.address);
+      const plan = { broker: this.broker, sasl, versions, timeoutMs };
+      const validity = await logIn(requests, plan, options.signal);
+      if (validity.lifetimeMs !== Infinity) this.#login = new ExpiringLogin(requests, plan, validity);
+    }
+    requests.open(maxFrameBytes);
+  }
+
+  get closed(): boolean {
+    return this.#requests.isClosed;
+  }
+
+  /** Rejects with BROKER_UNREACHABLE (network, timeout, abort, closed) or BROKER_ERROR (a malformed response). */
+  request<T>(request: KafkaRequest<T>, options?: RequestOptions): Promise<T> {
+    return (this.#login ?? this.#requests).request(request, options);
+  }
+
+  /** Closes immediately and rejects all pending requests. */
+  close(): void {
+    this.#requests.close();
+  }
+}
+
+async function open(broker: BrokerEndpoint, options: BrokerConnectionOptions): Promise<BrokerRequests> {
+  const { clientId, timeoutMs, signal, memory, security = PLAINTEXT } = options;
+  const { host, port } = broker;
+  try {
+    const socket = await openBrokerSocket({
+      host,
+      port,
+      timeoutMs,
+      tls: security.tls,
+      ...(signal && { signal }),
+    });
+    return new BrokerRequests(socket, {
+      address: brokerAddress(broker),
+      clientId,
+      timeoutMs,
+      security,
+      onFailure: () => memory?.forget(broker),
+    });
+  } catch (error) {
+    if (!signal?.aborted) memory?.forget(broker);
+    throw error;
+  }
+}
+
+function noLogin(broker: string, cause?: unknown): ConnectorError {
+  const text =
+    `broker ${broker} does not support SaslHandshake, which Kafka has since 0.10; ` +
+    'check security.protocol';
+  return new ConnectorError('BROKER_ERROR', text, { broker, cause });
+}

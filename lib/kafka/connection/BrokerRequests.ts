@@ -1,0 +1,307 @@
+import type { Socket } from 'node:net';
+
+import { ConnectorError } from '../../common/errors';
+import { errorText, isHangUp } from '../../common/errorText';
+import type { BrokerSecurity } from '../../security/connectionSecurity';
+import { tlsAdvice } from '../../security/tlsAdvice';
+import { ByteReader, ByteWriter, type KafkaRequest } from '../protocol/wire';
+import type { BrokerSocket } from './brokerSocket';
+import { FrameReader } from './FrameReader';
+import type { LoginConnection } from './logIn';
+
+export interface BrokerRequestsOptions {
+  /** `host:port`, for messages. */
+  readonly address: string;
+  readonly clientId: string;
+  /** Default timeout of a request. */
+  readonly timeoutMs: number;
+  readonly security: BrokerSecurity;
+  /** Called when the connection is lost or a response is malformed, before any request is rejected. */
+  readonly onFailure: () => void;
+}
+
+export interface RequestOptions {
+  /** The connection is closed when no byte has arrived for this long. */
+  readonly timeoutMs?: number;
+  /** Called at that moment. If it returns true, the broker is known to be alive, and the timeout starts again. */
+  readonly isHeldBack?: () => Promise<boolean>;
+  /** Aborting a request that was already sent closes the connection, because its response will still arrive. */
+  readonly signal?: AbortSignal;
+}
+
+/** A request that was sent and has no response yet. */
+interface Pending {
+  /** Null for a SASL token without a request header. */
+  readonly id: number | null;
+  readonly maxBytes: number;
+  /** How many bytes to deliver from a response that exceeds the limit. */
+  readonly headBytes: number;
+  /** Decodes the response, or the start of one that is too long, and resolves. Throws if it is malformed. */
+  readonly respond: (body: Buffer, isCut: boolean) => void;
+  readonly fail: (error: ConnectorError) => void;
+}
+
+/** The longest response accepted before `open`, since the server has not been verified yet. */
+const MAX_LOGIN_BYTES = 64 * 1024;
+const MAX_CORRELATION_ID = 0x7fff_ffff;
+const LENGTH_BYTES = 4;
+
+/**
+ * Requests and responses on one socket. Requests can be pipelined; responses arrive in the same order.
+ *
+ * The first error destroys the socket and rejects all pending requests. Socket event handlers never throw.
+ */
+export class BrokerRequests implements LoginConnection {
+  readonly address: string;
+  readonly #options: BrokerRequestsOptions;
+  readonly #socket: Socket;
+  /** Splits the incoming bytes into responses. */
+  readonly #frames: FrameReader;
+  /** Requests without a response, oldest first. */
+  readonly #pending: Pending[] = [];
+  /** Correlation id of the last request sent. */
+  #correlationId = 0;
+  /** Number of responses received. */
+  #responses = 0;
+  /** Number of bytes received. */
+  #receivedBytes = 0;
+  /** The longest response accepted at the moment. */
+  #maxFrameBytes = MAX_LOGIN_BYTES;
+  /** The broker has closed the connection. */
+  #isHungUp = false;
+  /** Why the connection was closed; null while it is open. */
+  #closedBy: ConnectorError | null = null;
+  readonly #closing = new AbortController();
+
+  /** @param socket - from `openBrokerSocket` */
+  constructor({ socket, readInto }: BrokerSocket, options: BrokerRequestsOptions) {
+    this.address = options.address;
+    this.#options = options;
+    this.#socket = socket;
+    this.#frames = new FrameReader(
+      () => this.#pending[0],
+      (body, isCut) => {
+        // It stays pending until its response is decoded, so that a malformed response rejects it.
+        this.#pending[0]?.respond(body, isCut);
+        this.#pending.shift();
+        this.#responses += 1;
+      },
+    );
+    socket.on('error', (error) => {
+      this.#isHungUp = isHangUp(error);
+      this.#lose(`${errorText(error)}${this.#isHungUp ? this.#hint() : ''}`, error);
+    });
+    socket.on('end', () => {
+      this.#isHungUp = true;
+      this.#lose(
+        `the broker closed it${this.#frames.inside ? ' in the middle of a response' : this.#hint()}`,
+      );
+    });
+    socket.on('close', () => this.#lose('it was closed'));
+    readInto({
+      room: () => this.#frames.room(),
+      filled: (buffer, bytes) => this.#take(buffer, bytes),
+    });
+    // If the socket failed before these listeners were added, it emits nothing more.
+    if (socket.destroyed) this.#lose('it was closed', socket.errored ?? undefined);
+  }
+
+  /** Accepts longer responses from now on, because authentication has succeeded. */
+  open(maxFrameBytes: number): void {
+    this.#maxFrameBytes = maxFrameBytes;
+  }
+
+  get isClosed(): boolean {
+    return this.#closedBy !== null;
+  }
+
+  get closeSignal(): AbortSignal {
+    return this.#closing.signal;
+  }
+
+  get isHungUp(): boolean {
+    return this.#isHungUp;
+  }
+
+  /** Rejects with BROKER_UNREACHABLE (network, timeout, abort, closed) or BROKER_ERROR (a malformed response). */
+  request<T>(request: KafkaRequest<T>, options: RequestOptions = {}): Promise<T> {
+    return this.#send(request.name, options, () => {
+      const id = this.#correlationId === MAX_CORRELATION_ID ? 0 : this.#correlationId + 1;
+      const frame = encode(request, id, this.#options.clientId);
+      this.#correlationId = id;
+      return {
+        id,
+        frame,
+        headBytes: request.headBytes ?? 0,
+        read: (body, isCut) => {
+          const reader = new ByteReader(body, request.name, this.address, isCut);
+          const result = request.read(reader);
+          reader.end();
+          return result;
+        },
+      };
+    });
+  }
+
+  /** Sends a request with the correlation id of the last one, which gets the first response. A second one is an error. */
+  sendAlternative(request: KafkaRequest<unknown>): void {
+    if (this.#closedBy === null)
+      this.#socket.write(encode(request, this.#correlationId, this.#options.clientId));
+  }
+
+  /** Sends a raw SASL token, prefixed with its length, and resolves with the token in the response. */
+  exchangeToken(token: Buffer, options: RequestOptions = {}): Promise<Buffer> {
+    return this.#send('a SASL token', options, () => {
+      return { id: null, frame: encodeToken(token), headBytes: 0, read: (body) => body };
+    });
+  }
+
+  /** Sends a raw SASL token that gets no response. */
+  sendToken(token: Buffer): void {
+    if (this.#closedBy === null) this.#socket.write(encodeToken(token));
+  }
+
+  /** `prepare` is called only while the connection is open. It may throw if the request cannot be encoded. */
+  #send<T>(
+    name: string,
+    { timeoutMs = this.#options.timeoutMs, isHeldBack, signal }: RequestOptions,
+    prepare: () => {
+      id: number | null;
+      frame: Buffer;
+      headBytes: number;
+      read: (body: Buffer, isCut: boolean) => T;
+    },
+  ): Promise<T> {
+    return new Promise<T>((resolve, reject) => {
+      if (this.#closedBy !== null) {
+        reject(this.#unreachable(`the connection is closed: ${this.#closedBy.message}`, this.#closedBy));
+        return;
+      }
+      if (signal?.aborted) {
+        reject(this.#unreachable(`${name} was aborted before it was sent`, signal.reason));
+        return;
+      }
+      const { id, frame, headBytes, read } = prepare();
+      let seenBytes = 0;
+      let timer: NodeJS.Timeout | undefined;
+      let grace: NodeJS.Immediate | undefined;
+      let isSettled = false;
+      const expire = async (): Promise<void> => {
+        // A long response on a slow link is fine as long as bytes keep arriving (like SO_TIMEOUT in the JVM).
+        const isComing = this.#receivedBytes !== seenBytes || (await isHeldBack?.());
+        if (isSettled) return;
+        if (isComing) startClock();
+        else this.#lose(`no response to ${name} within ${timeoutMs} ms`);
+      };
+      const startClock = (): void => {
+        seenBytes = this.#receivedBytes;
+        // After a blocked event loop, timers run before I/O, so the response may already be in the socket.
+        timer = setTimeout(() => (grace = setImmediate(() => void expire())), timeoutMs);
+      };
+      startClock();
+      const onAbort = (): void => {
+        this.#end(this.#unreachable(`${name} was aborted`, signal?.reason));
+      };
+      const settle = (): void => {
+        isSettled = true;
+        clearTimeout(timer);
+        clearImmediate(grace);
+        signal?.removeEventListener('abort', onAbort);
+      };
+      signal?.addEventListener('abort', onAbort);
+      this.#pending.push({
+        id,
+        maxBytes: this.#maxFrameBytes,
+        headBytes,
+        respond: (body, isCut) => {
+          const result = read(body, isCut);
+          settle();
+          resolve(result);
+        },
+        fail: (error) => {
+          settle();
+          reject(error);
+        },
+      });
+      this.#socket.write(frame);
+    });
+  }
+
+  /** Closes immediately and rejects all pending requests. */
+  close(): void {
+    this.#end(this.#unreachable('connection closed'));
+  }
+
+  #take(buffer: Buffer, bytes: number): void {
+    this.#receivedBytes += bytes;
+    try {
+      this.#frames.filled(buffer, bytes);
+    } catch (error) {
+      this.#options.onFailure();
+      this.#end(ConnectorError.is(error) ? error : this.#refused(errorText(error), error));
+    }
+  }
+
+  /** Closes the connection because of an error. */
+  #lose(why: string, cause?: unknown): void {
+    if (this.#closedBy !== null) return;
+    this.#options.onFailure();
+    const advice = this.#options.security.tls && tlsAdvice(cause);
+    if (advice === undefined) this.#end(this.#unreachable(`the connection was lost: ${why}`, cause));
+    else this.#end(this.#refused(`${why}: ${advice}`, cause));
+  }
+
+  /** Suggests why a broker closes the connection on the first requests. */
+  #hint(): string {
+    const { tls, sasl } = this.#options.security;
+    const always = '; if this happens every time,';
+    if (this.#pending.length === 0) return '';
+    // With TLS 1.3 the client is connected before the broker has seen its certificate.
+    if (this.#responses === 0 && tls)
+      return `${always} the broker rejects this client's certificate or requires one: check ssl.keystore.location`;
+    if (this.#responses === 0)
+      return `${always} this is not the port of a broker, or the listener requires TLS: check security.protocol`;
+    // A listener with SASL responds only to ApiVersions before authentication.
+    if (this.#responses === 1 && !sasl)
+      return `${always} the listener requires SASL: check security.protocol`;
+    return '';
+  }
+
+  #end(error: ConnectorError): void {
+    if (this.#closedBy !== null) return;
+    this.#closedBy = error;
+    this.#frames.stop();
+    this.#socket.destroy();
+    for (const pending of this.#pending.splice(0)) pending.fail(error);
+    this.#closing.abort(error);
+  }
+
+  #unreachable(why: string, cause?: unknown): ConnectorError {
+    const broker = this.address;
+    return new ConnectorError('BROKER_UNREACHABLE', `broker ${broker}: ${why}`, { broker, cause });
+  }
+
+  #refused(why: string, cause: unknown): ConnectorError {
+    const broker = this.address;
+    return new ConnectorError('BROKER_ERROR', `broker ${broker}: ${why}`, { broker, cause });
+  }
+}
+
+function encodeToken(token: Buffer): Buffer {
+  const writer = new ByteWriter();
+  writer.bytes(token);
+  return writer.toBuffer();
+}
+
+/** The request header: length, API key, version, correlation id and client id. */
+function encode(request: KafkaRequest<unknown>, id: number, clientId: string): Buffer {
+  const writer = new ByteWriter();
+  writer.int32(0);
+  writer.int16(request.apiKey);
+  writer.int16(request.apiVersion);
+  writer.int32(id);
+  writer.string(clientId);
+  request.write(writer);
+  writer.setInt32(writer.length - LENGTH_BYTES, 0);
+  return writer.toBuffer();
+}

@@ -1,0 +1,61 @@
+import { delay } from '../../common/delay';
+import { ConnectorError } from '../../common/errors';
+
+export interface Race<A, T> {
+  /** In the order to try them. */
+  readonly among: readonly A[];
+  /** Stops soon after its signal is aborted. The signal has no effect on a connection that is already open. */
+  readonly attempt: (one: A, signal: AbortSignal) => Promise<T>;
+  /** The next address is tried when the previous one has failed or has taken this long. */
+  readonly headStartMs: number;
+  /** Closes a surplus connection, in case two succeed at the same moment. */
+  readonly discard: (surplus: T) => void;
+  readonly signal?: AbortSignal | undefined;
+}
+
+/**
+ * Connects to whichever of several equivalent addresses responds first ("happy eyeballs", RFC 8305). An address that does not
+ * respond only delays the next one by its head start, and a slow one keeps its chance.
+ */
+export async function firstToConnect<A, T>(race: Race<A, T>): Promise<T> {
+  const { among, attempt, headStartMs, discard, signal } = race;
+  const ending = new AbortController();
+  const stop = (): void => ending.abort(signal?.reason);
+  signal?.addEventListener('abort', stop, { once: true });
+  if (signal?.aborted) stop();
+  const running: Promise<T>[] = [];
+  /** The first successful attempt wins. */
+  const connected: T[] = [];
+  let headStart = new AbortController();
+  try {
+    for (const one of among) {
+      const own = (headStart = new AbortController());
+      const connecting = attempt(one, ending.signal);
+      running.push(connecting);
+      connecting.then(
+        (connection) => {
+          if (connected.push(connection) > 1) discard(connection);
+          headStart.abort();
+        },
+        () => own.abort(),
+      );
+      await delay(headStartMs, own.signal);
+      if (connected.length > 0) break;
+    }
+    return await Promise.any(running);
+  } catch (failure) {
+    throw joined((failure as { errors: readonly unknown[] }).errors);
+  } finally {
+    signal?.removeEventListener('abort', stop);
+    ending.abort();
+  }
+}
+
+/** Combines the errors of all addresses. A permanent refusal takes precedence over an unreachable address. */
+function joined(errors: readonly unknown[]): unknown {
+  const known = errors.filter((error) => ConnectorError.is(error));
+  const telling = known.find(({ code }) => code === 'BROKER_ERROR') ?? known[0];
+  if (telling === undefined || known.length < 2) return telling ?? errors[0];
+  const text = [...new Set(known.map(({ message }) => message))].join('; ');
+  return new ConnectorError(telling.code, text, { ...telling.context, cause: telling.cause });
+}

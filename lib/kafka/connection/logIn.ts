@@ -1,0 +1,167 @@
+import { performance } from 'node:perf_hooks';
+
+import { untilAnyAborted, withinTime } from '../../common/withinTime';
+import type { DescribedLogin, SaslSettings } from '../../security/connectionSecurity';
+import { passwordLogin } from '../../security/sasl/passwordLogin';
+import { SaslError, type SaslExchange } from '../../security/sasl/SaslExchange';
+import { apiVersionsRequest } from '../protocol/apiVersions';
+import { NONE } from '../protocol/errorCodes';
+import { errorName } from '../protocol/errorNames';
+import { listOffsetsRequest } from '../protocol/listOffsets';
+import { saslAuthenticateRequest, saslHandshakeRequest } from '../protocol/saslRequests';
+import type { KafkaRequest } from '../protocol/wire';
+import type { BrokerEndpoint, SaslVersions } from './brokerVersions';
+import { handshakeRefused, loginAborted, loginRefused, mechanismFailed, shown } from './loginErrors';
+
+/** A short timeout for brokers must not fail a mechanism that derives a key or starts a process on a busy machine. */
+const MIN_MECHANISM_LIMIT_MS = 10_000;
+
+/** The parts of a connection that authentication needs. */
+export interface LoginConnection {
+  /** `host:port`, for error messages. */
+  readonly address: string;
+  /** True once the broker has closed the connection. */
+  readonly isHungUp: boolean;
+  /** Aborted with the error that closes the connection. */
+  readonly closeSignal: AbortSignal;
+  request<T>(request: KafkaRequest<T>, options: Abortable): Promise<T>;
+  /** Sends a raw token and resolves with the one in the response. */
+  exchangeToken(token: Buffer, options: Abortable): Promise<Buffer>;
+  sendToken(token: Buffer): void;
+}
+
+interface Abortable {
+  readonly signal: AbortSignal;
+}
+
+export interface LoginPlan {
+  readonly broker: BrokerEndpoint;
+  readonly sasl: SaslSettings;
+  readonly versions: SaslVersions;
+  /** How long the mechanism may take for one token. */
+  readonly timeoutMs: number;
+}
+
+export interface LoginValidity {
+  /** The `performance.now()` at which the last token was sent. The broker starts counting a little later. */
+  readonly fromMs: number;
+  /** Infinity if the broker sets no limit. */
+  readonly lifetimeMs: number;
+}
+
+/**
+ * Authenticates a connection that has no request in progress. Rejects with BROKER_ERROR if the broker refuses or the
+ * mechanism fails, and with BROKER_UNREACHABLE if the connection is lost or the signal is aborted.
+ */
+export function logIn(
+  connection: LoginConnection,
+  plan: LoginPlan,
+  signal: AbortSignal = new AbortController().signal,
+): Promise<LoginValidity> {
+  return new LoginAttempt(connection, plan, signal).run();
+}
+
+class LoginAttempt {
+  readonly #connection: LoginConnection;
+  readonly #plan: LoginPlan;
+  readonly #login: DescribedLogin;
+  readonly #options: Abortable;
+  #exchange: SaslExchange | undefined;
+  #validity: LoginValidity = { fromMs: 0, lifetimeMs: Infinity };
+
+  constructor(connection: LoginConnection, plan: LoginPlan, signal: AbortSignal) {
+    this.#connection = connection;
+    this.#plan = plan;
+    this.#login = 'exchange' in plan.sasl ? plan.sasl : passwordLogin(plan.sasl);
+    this.#options = { signal };
+  }
+
+  async run(): Promise<LoginValidity> {
+    const { handshake, authenticate } = this.#plan.versions;
+    if (handshake !== null) await this.#shakeHands(handshake);
+    await (authenticate === null ? this.#sendRawTokens() : this.#sendRequests(authenticate));
+    if (authenticate !== null && this.#login.mechanism === 'GSSAPI') await this.#confirmPrincipal();
+    return this.#validity;
+  }
+
+  async #shakeHands(version: 0 | 1): Promise<void> {
+    const response = await this.#connection.request(
+      saslHandshakeRequest(version, this.#login.mechanism),
+      this.#options,
+    );
+    if (response.errorCode !== NONE) throw handshakeRefused(this.#connection.address, this.#login, response);
+  }
+
+  /** KIP-152: every token gets a response, and a refusal has a reason. */
+  async #sendRequests(version: 0 | 1): Promise<void> {
+    let token = await this.#nextToken(null);
+    while (token !== null) {
+      const fromMs = performance.now();
+      const response = await this.#connection.request(saslAuthenticateRequest(version, token), this.#options);
+      if (response.errorCode !== NONE) {
+        const why = `${errorName(response.errorCode)}: ${shown(response.errorMessage ?? 'no reason given')}`;
+        throw loginRefused(this.#connection.address, this.#login, why, { brokerCode: response.errorCode });
+      }
+      if (response.lifetimeMs > 0) this.#validity = { fromMs, lifetimeMs: response.lifetimeMs };
+      token = this.#exchange?.isComplete ? null : await this.#nextToken(response.token);
+    }
+  }
+
+  /** Before KIP-152, the broker closes the connection if it rejects a token. */
+  async #sendRawTokens(): Promise<void> {
+    const connection = this.#connection;
+    try {
+      let token = await this.#nextToken(null);
+      while (token !== null && !this.#exchange?.isComplete) {
+        token = await this.#nextToken(await connection.exchangeToken(token, this.#options));
+      }
+      if (token === null) return;
+      connection.sendToken(token);
+      // Only the next response shows that the broker has accepted it. This request asks for nothing.
+      await connection.request(listOffsetsRequest(0, [], 'read_uncommitted'), this.#options);
+    } catch (cause) {
+      if (!connection.isHungUp) throw cause;
+      const doubt =
+        this.#plan.versions.handshake === null ? ', as it also does if security.protocol is wrong' : '';
+      throw loginRefused(connection.address, this.#login, `it closed the connection${doubt}`, { cause });
+    }
+  }
+
+  /** A broker accepts a principal that it cannot turn into a user name, and then closes the connection at each request. */
+  async #confirmPrincipal(): Promise<void> {
+    try {
+      await this.#connection.request(apiVersionsRequest(), this.#options);
+    } catch (cause) {
+      if (!this.#connection.isHungUp) throw cause;
+      const why =
+        'it closed the connection after the login, as it does if none of its sasl.kerberos.principal.to.local.rules applies';
+      throw loginRefused(this.#connection.address, this.#login, why, { cause });
+    }
+  }
+
+  /** The mechanism may be the application's code, and may wait for a KDC or for another server. */
+  async #nextToken(challenge: Buffer | null): Promise<Buffer | null> {
+    const { address, closeSignal } = this.#connection;
+    const { signal } = this.#options;
+    const limitMs = Math.max(this.#plan.timeoutMs, MIN_MECHANISM_LIMIT_MS);
+    const late = (): Error => new Error(`the mechanism returned no token within ${limitMs} ms`);
+    try {
+      return await untilAnyAborted([signal, closeSignal], (either) =>
+        withinTime({ limitMs, late, signal: either }, () => this.#askMechanism(challenge)),
+      );
+    } catch (error) {
+      closeSignal.throwIfAborted();
+      if (signal.aborted) throw loginAborted(address, signal.reason);
+      if (error instanceof SaslError) throw loginRefused(address, this.#login, error.message);
+      throw mechanismFailed(address, this.#login, error);
+    }
+  }
+
+  async #askMechanism(challenge: Buffer | null): Promise<Buffer | null> {
+    const { host, port } = this.#plan.broker;
+    this.#exchange ??= this.#login.exchange({ host, port, signal: this.#connection.closeSignal });
+    const token: unknown = await this.#exchange.next(challenge);
+    if (Buffer.isBuffer(token) || (token === null && challenge !== null)) return token;
+    throw new TypeError('next() must return a Buffer, or null after at least one token');
+  }
+}

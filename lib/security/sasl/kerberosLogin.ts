@@ -1,0 +1,104 @@
+import { errorText } from '../../common/errorText';
+import { KerberosProcess } from './KerberosProcess';
+import type { KerberosCall, KerberosResult } from './kerberosProgram';
+import { SaslError, type SaslExchange, type SaslLogin } from './SaslExchange';
+
+/** Who logs in, and where the tickets come from. The Kerberos library has a default for each. */
+export interface KerberosCredentials {
+  readonly principal?: string | undefined;
+  /** A path. The library gets tickets with this keytab, and replaces them before they expire. */
+  readonly keytab?: string | undefined;
+  /** Used without a keytab. Another program must keep its tickets fresh. */
+  readonly ticketCache?: string | undefined;
+}
+
+/** Kafka and ZooKeeper use Kerberos only to log in, and leave encryption to TLS. */
+const NO_SECURITY_LAYER = 1;
+/** The layer, then three bytes for the size of its buffer. */
+const LAYER_CHOICE = Buffer.from([NO_SECURITY_LAYER, 0, 0, 0]);
+
+/** Logs in to servers whose principal is `serviceName/host`. Its connections share their tickets. */
+export function kerberosLogin(serviceName: string, credentials: KerberosCredentials): SaslLogin {
+  let shared: KerberosProcess | undefined;
+  const running = (): KerberosProcess => {
+    if (shared === undefined || shared.hasEnded) shared = new KerberosProcess(environmentFor(credentials));
+    return shared;
+  };
+  return {
+    mechanism: 'GSSAPI',
+    exchange: ({ host, signal }) => {
+      const service = `${serviceName}${process.platform === 'win32' ? '/' : '@'}${host}`;
+      // A login stays with the process that holds its security context.
+      let own: KerberosProcess | undefined;
+      return new GssapiExchange({ method: 'start', service, principal: credentials.principal }, (call) => {
+        signal.throwIfAborted();
+        own ??= running();
+        return own.call(signal, call);
+      });
+    },
+  };
+}
+
+function environmentFor({ keytab, ticketCache }: KerberosCredentials): Record<string, string> {
+  // With the user's own cache, the library would overwrite its tickets, or log in with them.
+  if (keytab !== undefined) return { KRB5_CLIENT_KTNAME: `FILE:${keytab}`, KRB5CCNAME: 'MEMORY:tickets' };
+  return ticketCache === undefined ? {} : { KRB5CCNAME: ticketCache };
+}
+
+/** SASL GSSAPI (RFC 4752): both sides prove who they are, then they agree on a security layer. */
+class GssapiExchange implements SaslExchange {
+  readonly #start: KerberosCall;
+  readonly #call: (call: KerberosCall) => Promise<KerberosResult>;
+  #state: 'new' | 'proving' | 'choosing layer' | 'complete' = 'new';
+
+  constructor(start: KerberosCall, call: (call: KerberosCall) => Promise<KerberosResult>) {
+    this.#start = start;
+    this.#call = call;
+  }
+
+  get isComplete(): boolean {
+    return this.#state === 'complete';
+  }
+
+  async next(challenge: Buffer | null): Promise<Buffer | null> {
+    switch (this.#state) {
+      case 'new':
+        return this.#prove(await this.#call(this.#start));
+      case 'proving':
+        return this.#prove(await this.#verify('step', challenge));
+      case 'choosing layer':
+        return this.#chooseLayer(tokenOf(await this.#verify('unwrap', challenge)));
+      case 'complete':
+        return null;
+    }
+  }
+
+  #prove(result: KerberosResult): Buffer {
+    this.#state = result.isEstablished ? 'choosing layer' : 'proving';
+    return tokenOf(result);
+  }
+
+  async #chooseLayer(offer: Buffer): Promise<Buffer> {
+    if (offer.length !== LAYER_CHOICE.length || (offer.readUInt8(0) & NO_SECURITY_LAYER) === 0)
+      throw new SaslError(
+        'it requires a SASL security layer, but only the quality of protection "auth" is supported',
+      );
+    const choice = await this.#call({ method: 'wrap', token: LAYER_CHOICE.toString('base64') });
+    this.#state = 'complete';
+    return tokenOf(choice);
+  }
+
+  async #verify(method: 'step' | 'unwrap', challenge: Buffer | null): Promise<KerberosResult> {
+    try {
+      return await this.#call({ method, token: challenge?.toString('base64') ?? '' });
+    } catch (error) {
+      throw new Error(`the server's Kerberos token could not be verified: ${errorText(error)}`, {
+        cause: error,
+      });
+    }
+  }
+}
+
+function tokenOf({ token }: KerberosResult): Buffer {
+  return Buffer.from(token, 'base64');
+}

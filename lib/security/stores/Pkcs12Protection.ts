@@ -1,0 +1,117 @@
+import { createHash, createHmac, pbkdf2Sync } from 'node:crypto';
+
+import { cipherWith, decipher, hashWith, SHA1, type Hash } from './algorithms';
+import { Asn1 } from './Asn1';
+import { damaged, StoreFault, unsupported, utf16be, WrongPassword } from './javaStore';
+import { derive, type Derivation } from './pkcs12Derivation';
+
+const PBKDF2 = '1.2.840.113549.1.5.12';
+const PBES2 = '1.2.840.113549.1.5.13';
+const PBMAC1 = '1.2.840.113549.1.5.14';
+/** For a whole file, because hashing blocks the process. A key store from Java 17 needs 30,000. */
+const MAX_ITERATIONS = 3_000_000;
+const MAC_KEY_BYTES = { min: 20, max: 256 };
+
+/** Verifies and decrypts the parts of one PKCS12 file, and limits the work that the file can ask for. */
+export class Pkcs12Protection {
+  #iterations = 0;
+
+  verify(mac: Asn1, content: Buffer, password: string): void {
+    const stored = mac.item(0).item(1).octets();
+    for (const { hash, key } of this.#macKeys(mac, password)) {
+      if (createHmac(hash.name, key).update(content).digest().equals(stored)) return;
+    }
+    throw new WrongPassword();
+  }
+
+  decrypt(algorithm: Asn1, bytes: Buffer, password: string): Asn1 {
+    for (const plain of this.#decryptions(algorithm, bytes, password)) {
+      const element = plain && wholeElement(plain);
+      if (element) return element;
+    }
+    throw new WrongPassword();
+  }
+
+  *#macKeys(mac: Asn1, password: string): Generator<{ hash: Hash; key: Buffer }> {
+    const algorithm = mac.item(0).item(0);
+    if (algorithm.item(0).oid() === PBMAC1) {
+      const derivation = algorithm.item(1).item(0);
+      const hash = hashWith(algorithm.item(1).item(1).item(0).oid());
+      const length = derivation.item(1).item(2).integer();
+      if (length < MAC_KEY_BYTES.min || length > MAC_KEY_BYTES.max)
+        damaged('the key of its checksum has a wrong length');
+      yield { hash, key: this.#pbkdf2(derivation, password, length) };
+      return;
+    }
+    const hash = hashWith(algorithm.item(0).oid());
+    const { length } = createHash(hash.name).digest();
+    for (const derivation of this.#derivations(hash, password, mac.item(1), mac.items[2])) {
+      yield { hash, key: derive(derivation, 'mac', length) };
+    }
+  }
+
+  *#decryptions(algorithm: Asn1, bytes: Buffer, password: string): Generator<Buffer | undefined> {
+    const scheme = algorithm.item(0).oid();
+    const parameters = algorithm.item(1);
+    if (scheme === PBES2) {
+      const encryption = parameters.item(1);
+      const cipher = cipherWith(encryption.item(0).oid());
+      const key = this.#pbkdf2(parameters.item(0), password, cipher.keyBytes);
+      yield decipher(cipher, key, encryption.item(1).octets(), bytes);
+      return;
+    }
+    const cipher = cipherWith(scheme);
+    for (const derivation of this.#derivations(SHA1, password, parameters.item(0), parameters.item(1))) {
+      const key = derive(derivation, 'key', cipher.keyBytes);
+      yield decipher(cipher, key, derive(derivation, 'iv', cipher.blockBytes), bytes);
+    }
+  }
+
+  /** A password ends with a zero character, but programs disagree on whether the empty one does. */
+  *#derivations(
+    hash: Hash,
+    password: string,
+    salt: Asn1,
+    iterations: Asn1 | undefined,
+  ): Generator<Derivation> {
+    for (const text of password === '' ? ['\0', ''] : [`${password}\0`]) {
+      yield {
+        hash,
+        password: utf16be(text),
+        salt: salt.octets(),
+        iterations: this.#spend(iterations?.integer() ?? 1),
+      };
+    }
+  }
+
+  #pbkdf2(derivation: Asn1, password: string, length: number): Buffer {
+    const oid = derivation.item(0).oid();
+    if (oid !== PBKDF2) unsupported(`the key derivation ${oid}`);
+    const parameters = derivation.item(1);
+    // After the salt and the iterations, both the length of the key and the HMAC are optional.
+    const hmac = parameters.items.slice(2).find(({ isConstructed }) => isConstructed);
+    const hash = hmac ? hashWith(hmac.item(0).oid()) : SHA1;
+    const iterations = this.#spend(parameters.item(1).integer());
+    return pbkdf2Sync(password, parameters.item(0).octets(), iterations, length, hash.name);
+  }
+
+  #spend(iterations: number): number {
+    if (iterations === 0) damaged('a number of iterations is 0');
+    this.#iterations += iterations;
+    if (this.#iterations > MAX_ITERATIONS) {
+      throw new StoreFault(`it exceeds the limit of ${MAX_ITERATIONS} iterations of password hashing`);
+    }
+    return iterations;
+  }
+}
+
+/** One in 256 wrong passwords leaves a valid padding, but what comes before it is noise. */
+function wholeElement(bytes: Buffer): Asn1 | undefined {
+  try {
+    const element = Asn1.read(bytes);
+    return element.isConstructed && element.encoded.length === bytes.length ? element : undefined;
+  } catch (error) {
+    if (error instanceof StoreFault) return undefined;
+    throw error;
+  }
+}

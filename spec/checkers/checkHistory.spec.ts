@@ -1,0 +1,282 @@
+import { checkHistory } from '../tools/schedules/check/checkHistory';
+import { History, type Entry, type EntryOf, type Rules, type Survey } from '../tools/schedules/check/History';
+import type { Rule } from '../tools/schedules/check/Violation';
+import type { Action } from '../tools/schedules/plan/Schedule';
+
+const partition = 'a/0';
+const RULES: Rules = {
+  membership: 'zookeeper',
+  store: 'zookeeper',
+  sessionMs: 6000,
+  drainMs: 500,
+  slackMs: 0,
+};
+const IN_KAFKA = { store: 'kafka' } as const;
+
+type Lines = Record<string, Entry | Entry[]>;
+type Plain = 'released' | 'lost' | 'killed' | 'leaving' | 'left' | 'not committed' | 'abandoned join';
+
+const event = (atMs: number, member: string, type: Plain): Entry => ({ atMs, member, type });
+const assigned = (atMs: number, member: string): Entry => ({
+  atMs,
+  member,
+  type: 'assigned',
+  positions: { [partition]: member === 'A' ? 0 : 2 },
+});
+const node = (atMs: number, member: string, change: 'created' | 'deleted'): Entry => ({
+  atMs,
+  member,
+  type: 'owner node',
+  partition,
+  change,
+});
+
+/** Odd and even offsets have different keys. */
+const read = (atMs: number, member: string, offset: number, doneMs = atMs + 1): Entry[] => [
+  { atMs, member, type: 'delivered', partition, offset, key: `k${offset % 2}`, value: `v${offset}` },
+  { atMs: doneMs, member, type: 'processed', partition, offset, deliveredMs: atMs },
+];
+
+const commit = (
+  sentMs: number,
+  member: string,
+  offset: number,
+  more: Partial<EntryOf<'commit'>> = {},
+): Entry => ({
+  type: 'commit',
+  member,
+  partition,
+  offset,
+  store: 'zookeeper',
+  outcome: 'stored',
+  isAbandoned: false,
+  sentMs,
+  arrivedMs: sentMs + 1,
+  atMs: sentMs + 2,
+  ...more,
+});
+
+const fault = (atMs: number, toMs: number, action: Action): Entry[] => [
+  { atMs, type: 'fault', id: atMs, fault: { ...action, startMs: atMs, forMs: toMs - atMs } },
+  { atMs: toMs, type: 'fault over', id: atMs },
+];
+
+const survey = (atMs: number, owners = ['B'], more: Partial<Survey> = {}): Entry => ({
+  atMs,
+  type: 'survey',
+  live: ['A', 'B'],
+  registered: ['B', 'A'],
+  partitions: [{ partition, probe: 3, owners }],
+  ...more,
+});
+
+/** A reads two messages and hands the partition over to B, which reads two more. Each case replaces or adds lines. */
+const CORRECT: Lines = {
+  assignedA: assigned(0, 'A'),
+  first: read(100, 'A', 0),
+  earlyCommit: commit(150, 'A', 1),
+  second: read(200, 'A', 1),
+  drained: { atMs: 910, member: 'A', type: 'drained', sinceMs: 900 },
+  lastCommit: commit(920, 'A', 2),
+  endOfA: event(930, 'A', 'released'),
+  assignedB: assigned(1000, 'B'),
+  third: read(1100, 'B', 2),
+  healed: { atMs: 2000, type: 'healed' },
+  probe: read(13_000, 'B', 3),
+  survey: survey(14_000),
+  leaving: event(20_000, 'B', 'leaving'),
+  finalCommit: commit(20_010, 'B', 4),
+  endOfB: event(20_050, 'B', 'released'),
+  left: event(20_100, 'B', 'left'),
+};
+
+const REPEATED: Lines = { lastCommit: [], again: read(1050, 'B', 1) };
+const CUT_OFF = fault(800, 950, { kind: 'break', member: 'A', target: 'all', share: 1 });
+const BROKER_RESTART = fault(300, 950, { kind: 'restart broker', broker: 1 });
+const SLOW: Lines = { ...REPEATED, second: read(200, 'A', 1, 1500) };
+const ZOMBIE: Lines = { endOfA: event(1300, 'A', 'lost'), zombie: read(1200, 'A', 2) };
+const STALL = fault(950, 1199, { kind: 'stall', member: 'A' });
+const SWAPPED: Lines = { first: read(120, 'A', 0), second: read(100, 'A', 1) };
+const REFUSED: Lines = {
+  created: node(500, 'B', 'created'),
+  refused: { atMs: 600, member: 'B', type: 'claim refused', sinceMs: 400 },
+};
+const lateCommit = (store: 'kafka' | 'zookeeper'): Lines => ({
+  lastCommit: commit(920, 'A', 2, { store, arrivedMs: 1500, atMs: 1501 }),
+  endOfA: event(930, 'A', 'lost'),
+  newer: commit(1200, 'B', 3, { store }),
+});
+
+function brokenRules(changes: Lines, rules: Partial<Rules> = {}): Rule[] {
+  const entries = Object.values({ ...CORRECT, ...changes }).flat();
+  return checkHistory(new History(entries, { ...RULES, ...rules })).map(({ rule }) => rule);
+}
+
+type Cases = Record<string, [Lines, Partial<Rules>?]>;
+
+const WRONG: Record<Rule, Cases> = {
+  settles: {
+    'a partition without an owner': [{ survey: survey(14_000, []) }],
+    'a partition with two owners': [{ survey: survey(14_000, ['B', 'A']) }],
+    'an owner that is not the reader': [{ survey: survey(14_000, ['A']) }],
+    'an owner that does not read': [{ probe: read(15_000, 'B', 3) }],
+    'a second member that thinks it is the owner': [{ endOfA: [] }],
+    'a member that never came back': [{ survey: survey(14_000, ['B'], { registered: ['B'] }) }],
+    'a dead member in the group': [{ survey: survey(14_000, ['B'], { live: ['B'] }) }],
+    'a group that settles too late': [{ survey: [survey(14_000, []), survey(15_000)] }],
+    'a run without a survey': [{ survey: [] }],
+  },
+  'one reader at a time': {
+    'a delivery after the release': [{ late: read(940, 'A', 2) }],
+    'a delivery after another member has taken over': [ZOMBIE],
+    'such a delivery after a simulated stall': [{ ...ZOMBIE, STALL }],
+    'a second delivery after a real stall': [{ ...ZOMBIE, STALL, next: read(1210, 'A', 3) }, { slackMs: 1 }],
+    'a delivery long after a real stall': [
+      { endOfA: event(6300, 'A', 'lost'), zombie: read(6200, 'A', 2), STALL },
+      { slackMs: 1 },
+    ],
+    'a delivery in the session that follows a forced expiry': [
+      {
+        ...ZOMBIE,
+        expiry: fault(-20, -19, { kind: 'expire', member: 'A' }),
+        noticed: event(-10, 'A', 'lost'),
+      },
+    ],
+    'a delivery more than a session timeout after a forced expiry': [
+      {
+        endOfA: event(8000, 'A', 'lost'),
+        zombie: read(7000, 'A', 2),
+        expiry: fault(950, 951, { kind: 'expire', member: 'A' }),
+      },
+    ],
+  },
+  'claims are rolled back': {
+    'an owner node that stays after a failed claim': [REFUSED],
+    'such a node while a broker restarts': [{ ...REFUSED, BROKER_RESTART }],
+  },
+  'nothing is lost': {
+    'a skipped message': [{ third: [], finalCommit: commit(20_010, 'B', 2) }],
+    'a message that only a killed member has started': [
+      {
+        second: read(200, 'A', 1).slice(0, 1),
+        lastCommit: [],
+        endOfA: event(930, 'A', 'killed'),
+        finalCommit: [],
+        endOfB: event(20_050, 'B', 'killed'),
+      },
+    ],
+    'a wrong payload': [{ produced: { atMs: 0, type: 'produced', partition, offset: 1, value: 'other' } }],
+  },
+  'nothing is repeated': {
+    'a repeat after an orderly release': [REPEATED],
+    'a repeat after a loss without a fault': [{ ...REPEATED, endOfA: event(930, 'A', 'lost') }],
+    'a repeat after a fault of a broker and the loss of a ZooKeeper session': [
+      { ...REPEATED, BROKER_RESTART, endOfA: event(930, 'A', 'lost') },
+    ],
+    'a last shutdown without a commit': [{ finalCommit: [] }],
+    'a repeat by the same owner': [{ again: read(300, 'A', 1) }],
+    'a repeat of what a lost owner had committed': [
+      { CUT_OFF, again: read(1050, 'B', 1), endOfA: event(930, 'A', 'lost') },
+    ],
+    'a repeat of work that got less than the drain timeout': [SLOW],
+    'a repeat of finished work before the slow one': [
+      {
+        ...SLOW,
+        drained: { atMs: 910, member: 'A', type: 'drained', sinceMs: 400 },
+        more: read(1040, 'B', 0),
+      },
+    ],
+    'a repeat after a commit that failed without a fault': [
+      { ...REPEATED, failed: event(925, 'A', 'not committed') },
+    ],
+    'a repeat after a fault that the member did not report': [{ ...REPEATED, CUT_OFF }],
+  },
+  'in order': {
+    'swapped messages': [SWAPPED],
+    'a message that starts before the previous one has finished': [{ third: read(1100, 'B', 2, 13_500) }],
+  },
+  'only owners commit': {
+    'a commit after the release': [{ lastCommit: commit(950, 'A', 2) }],
+    'a commit after the deletion of the owner node': [{ deleted: node(915, 'A', 'deleted') }],
+    'a commit before the claim': [{ early: commit(950, 'B', 2) }],
+  },
+  'offsets never go back': {
+    'a smaller offset of the next owner': [{ back: commit(1200, 'B', 1) }],
+    'a late commit to ZooKeeper': [lateCommit('zookeeper')],
+    'an abandoned commit after that of the next owner in a coordinator group': [
+      {
+        ...lateCommit('kafka'),
+        lastCommit: commit(920, 'A', 2, { ...IN_KAFKA, isAbandoned: true, arrivedMs: 1500, atMs: 1501 }),
+      },
+      { ...IN_KAFKA, membership: 'coordinator' },
+    ],
+    'a late commit in a coordinator group': [lateCommit('kafka'), { ...IN_KAFKA, membership: 'coordinator' }],
+  },
+  'only processed messages are committed': {
+    'a commit of an undelivered message': [{ earlyCommit: commit(150, 'A', 2) }],
+    'a commit of an unfinished message': [{ first: read(100, 'A', 0, 180) }],
+  },
+  'no crash': {
+    'an unhandled rejection': [{ crash: { atMs: 5, member: 'A', type: 'crash', text: 'Error' } }],
+  },
+  'shutdown in time': {
+    'a slow shutdown': [{ left: event(39_000, 'B', 'left') }],
+    'a shutdown that never ends': [{ left: [] }],
+  },
+  'nothing is left': {
+    'an open socket': [{ socket: { atMs: 20_200, member: 'B', type: 'leftover', what: 'a socket' } }],
+  },
+};
+
+const ALLOWED: Cases = {
+  'an orderly handover': [{}],
+  'one more heartbeat to settle after an abandoned join': [
+    { join: event(1900, 'C', 'abandoned join'), survey: [survey(14_000, []), survey(17_000)] },
+  ],
+  'a repeat of what a lost owner had not committed': [
+    { ...REPEATED, CUT_OFF, endOfA: event(930, 'A', 'lost') },
+  ],
+  'a repeat of what a killed owner had not committed': [{ ...REPEATED, endOfA: event(930, 'A', 'killed') }],
+  'a repeat after a fault has prevented the last commit': [
+    { ...REPEATED, CUT_OFF, failed: event(925, 'A', 'not committed') },
+  ],
+  'a repeat of work that outlasted the drain timeout': [
+    { ...SLOW, drained: { atMs: 910, member: 'A', type: 'drained', sinceMs: 400 } },
+  ],
+  'the message in progress when a real process was stalled': [{ ...ZOMBIE, STALL }, { slackMs: 1 }],
+  'a delivery right after a forced expiry': [
+    { ...ZOMBIE, expiry: fault(950, 951, { kind: 'expire', member: 'A' }) },
+  ],
+  'a late commit to Kafka in a ZooKeeper group': [lateCommit('kafka'), IN_KAFKA],
+  'an abandoned commit after a newer one of the same member in a coordinator group': [
+    {
+      earlyCommit: commit(150, 'A', 1, { ...IN_KAFKA, isAbandoned: true, arrivedMs: 500, atMs: 501 }),
+      newer: commit(300, 'A', 2, IN_KAFKA),
+    },
+    { ...IN_KAFKA, membership: 'coordinator' },
+  ],
+  'a repeat after a fault of a broker has prevented the last commit to Kafka': [
+    { ...REPEATED, BROKER_RESTART, failed: event(925, 'A', 'not committed') },
+    IN_KAFKA,
+  ],
+  'a smaller offset that the server refused': [{ back: commit(1200, 'B', 1, { outcome: 'refused' }) }],
+  'swapped messages with different keys, if the loop orders by key': [
+    { ...SWAPPED, started: { atMs: 0, member: 'A', type: 'started', order: 'key' } },
+  ],
+  'a failed claim that is rolled back': [{ ...REFUSED, deleted: node(550, 'B', 'deleted') }],
+  'a shutdown that was stalled': [
+    { left: event(40_000, 'B', 'left'), stall: fault(20_010, 39_000, { kind: 'stall', member: 'B' }) },
+  ],
+};
+
+describe('the checker of schedules', () => {
+  describe.each(Object.entries(WRONG))('reports only the rule "%s"', (rule, cases) => {
+    it.each(Object.entries(cases))('for %s', (_, [changes, rules]) => {
+      expect(brokenRules(changes, rules)).toEqual([rule]);
+    });
+  });
+
+  it.each(Object.entries(ALLOWED))('accepts %s', (_, [changes, rules]) => {
+    expect(brokenRules(changes, rules)).toEqual([]);
+  });
+});

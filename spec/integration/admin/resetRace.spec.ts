@@ -1,0 +1,48 @@
+import { EmbeddedCluster } from '../../../lib/testing';
+import { CoordinatedGroup } from '../../support/members/CoordinatedGroup';
+import { LocalMember } from '../../support/members/LocalMember';
+import { ZookeeperProxy } from '../../support/proxies/ZookeeperProxy';
+import { containing, zkconsumer } from '../../support/zkconsumer';
+
+describe('a member that joins during a reset', () => {
+  it('fails the command in a ZooKeeper group, because it may have read the old offsets', async () => {
+    await using cluster = await EmbeddedCluster.start({ kafka: '3.9', topics: { t: 1 } });
+    await using proxy = await ZookeeperProxy.start(cluster);
+    const writing = proxy.hold(({ op }) => op === 'setData');
+    const reset = zkconsumer(
+      `reset-offsets --zookeeper ${proxy.connectString} -G g --topic t --to-latest --execute`,
+    );
+    await writing.held;
+    await using member = await LocalMember.start({
+      zookeeperConnect: cluster.zookeeperConnect,
+      group: 'g',
+      topics: { t: 1 },
+    });
+    writing.release();
+    expect(await reset).toEqual({
+      code: 1,
+      stdout: '',
+      stderr: containing('a member joined while the offsets were written'),
+    });
+    expect(member.owned).toEqual(['t/0']);
+  });
+
+  it('fails the command in a coordinator group, whose offsets stay as they were', async () => {
+    await using group = await CoordinatedGroup.withTap({ kafka: '3.9', topics: { t: 1 } });
+    group.cluster.produce('t', ['unread']);
+    const line = `reset-offsets --bootstrap-server ${group.tap.address} -G g --topic t --execute`;
+    expect(await zkconsumer(`${line} --to-earliest`)).toMatchObject({ code: 0 });
+    // The command asks for the ends of the log after it has found the group empty.
+    const lookup = group.tap.hold('ListOffsets');
+    const reset = zkconsumer(`${line} --to-latest`);
+    await lookup.arrived;
+    await group.member('late', { consume: false });
+    lookup.release();
+    expect(await reset).toEqual({
+      code: 1,
+      stdout: '',
+      stderr: containing('a group with this name has members'),
+    });
+    expect(group.committed()).toEqual([0]);
+  });
+});

@@ -1,0 +1,129 @@
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import path from 'node:path';
+
+import * as recipes from '../../../examples/recipes';
+import { ZookeeperConsumerConnector, type Message } from '../../../lib';
+import { EmbeddedCluster } from '../../../lib/testing';
+import { LineProcess } from '../../support/LineProcess';
+import { range } from '../../support/members/readOn';
+import { randomOf } from '../../support/randomOf';
+import { waitFor, withDeadline } from '../../support/waitFor';
+import type { RecipeJob } from '../support/recipeProcess';
+
+const NAMES = Object.keys(recipes) as RecipeJob['recipe'][];
+const KILLS = 3;
+const PER_RUN = 120;
+const LIMIT_MS = 120_000;
+const read = (file: string): string => readFileSync(path.resolve(__dirname, '../../..', file), 'utf8');
+
+describe('the recipes', () => {
+  let cluster: EmbeddedCluster;
+  let folder: string;
+  let child: LineProcess | undefined;
+
+  beforeEach(async () => {
+    cluster = await EmbeddedCluster.start({ kafka: '3.9', topics: { orders: 4, 'orders.dead': 1 } });
+    folder = mkdtempSync(path.join(tmpdir(), 'recipes-'));
+  });
+  afterEach(async () => {
+    await child?.kill();
+    await cluster.stop();
+    rmSync(folder, { recursive: true });
+  });
+
+  /** A static member, so that a restart need not wait for the old session. */
+  function start(recipe: RecipeJob['recipe'], seed: number, killAt: number): LineProcess {
+    const settings = {
+      'group.membership': 'coordinator',
+      'bootstrap.servers': cluster.bootstrapServers,
+      'group.id': 'g',
+      'group.instance.id': 'only',
+      'auto.offset.reset': 'earliest',
+      'auto.commit.enable': recipe !== 'committingEach',
+      'auto.commit.interval.ms': 2,
+    } as const;
+    const brokers = cluster.bootstrapServers.split(',');
+    const job: RecipeJob = { recipe, settings, brokers, file: path.join(folder, 'stored'), seed, killAt };
+    const args = [
+      '--import',
+      'tsx',
+      path.join(__dirname, '../support/recipeProcess.ts'),
+      JSON.stringify(job),
+    ];
+    return (child = new LineProcess({ command: process.execPath, args, onLine: () => false }));
+  }
+
+  async function runToEnd(recipe: RecipeJob['recipe']): Promise<void> {
+    const last = start(recipe, 0, 0);
+    const isCommitted = (): boolean =>
+      cluster
+        .describeTopic('orders')
+        .every(
+          (at) => cluster.committedOffsets('g').get('orders')?.get(at.partition)?.offset === at.endOffset,
+        );
+    await waitFor(isCommitted, {
+      description: 'the last commit',
+      timeoutMs: LIMIT_MS,
+      details: () => last.logTail(),
+    });
+    if (recipe !== 'toTheEnd') await last.stop(LIMIT_MS);
+    expect(await withDeadline(last.exited, LIMIT_MS, 'the end')).toBe('exit code 0');
+  }
+
+  it('are the ones in docs/consuming.md, each under 15 lines', () => {
+    const functions = [...read('examples/recipes.ts').matchAll(/^export async function .*?\n(.*?)^}$/gms)];
+    expect(functions).toHaveLength(NAMES.length);
+    for (const [whole, body = ''] of functions) {
+      expect(whole.split('\n').length).toBeLessThan(15);
+      expect(read('docs/consuming.md')).toContain(body.replace(/^ {2}/gm, ''));
+    }
+  });
+
+  it.each(NAMES)('lose nothing if the process is killed at random moments: %s', async (recipe) => {
+    const random = randomOf(NAMES.indexOf(recipe));
+    for (let run = 0; run < KILLS; run += 1) {
+      const numbers = range(run * PER_RUN, (run + 1) * PER_RUN);
+      cluster.produce(
+        'orders',
+        numbers.map((n) => ({ partition: n % 4, key: String(n % 7), value: String(n) })),
+      );
+      const { exited } = start(recipe, run, 1 + Math.floor(random() * PER_RUN));
+      expect(await withDeadline(exited, LIMIT_MS, 'the crash')).toBe('signal SIGKILL');
+    }
+    await runToEnd(recipe);
+    const stored = read(path.join(folder, 'stored')).trim().split('\n');
+    expect(new Set(stored.map(Number))).toEqual(new Set(range(0, KILLS * PER_RUN)));
+  });
+
+  it('send dead letters with the original bytes, and replace the headers of an earlier round', async () => {
+    const [key, unreadable, refused] = [Buffer.of(0xfe), Buffer.of(0xff, 0), Buffer.from(' "refused" ')];
+    const headers = [
+      { key: 'trace', value: Buffer.of(0x80) },
+      { key: 'dead.error', value: 'an earlier one' },
+    ];
+    cluster.produce(
+      'orders',
+      [unreadable, refused].map((value) => ({ partition: 0, key, value, headers })),
+    );
+    await runToEnd('withDeadLetters');
+
+    await using reader = new ZookeeperConsumerConnector({
+      'zookeeper.connect': cluster.zookeeperConnect,
+      'group.id': 'reader',
+      'auto.offset.reset': 'smallest',
+    });
+    const dead: Message[] = [];
+    const streams = await reader.createMessageStreams({ 'orders.dead': 1 });
+    await streams.get('orders.dead')?.[0]?.forEach((message) => dead.push(message), { until: 'end' });
+    expect(dead).toMatchObject([
+      { key, value: unreadable },
+      { key, value: refused },
+    ]);
+    expect(dead[1]?.headers).toEqual([
+      headers[0],
+      { key: 'dead.error', value: Buffer.from('Error: the database refuses it') },
+      { key: 'dead.source', value: Buffer.from('orders/0@1') },
+    ]);
+  });
+});

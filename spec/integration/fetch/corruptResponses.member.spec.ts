@@ -1,0 +1,129 @@
+import { SHORT_SESSIONS, startCluster } from '../../support/cluster/startCluster';
+import { brokerMutations } from '../../support/corruption/brokerMutations';
+import { clientIdOf } from '../../support/corruption/fetchedParts';
+import type { MemberSubjectOptions } from '../../support/corruption/memberSubject';
+import { byCorrelationId, byXid, MutatingProxy } from '../../support/corruption/MutatingProxy';
+import { SubjectProcess } from '../../support/corruption/SubjectProcess';
+import { zookeeperMutations } from '../../support/corruption/zookeeperMutations';
+import { range } from '../../support/members/readOn';
+import { PartitionLoads } from '../../support/produce/PartitionLoads';
+import { advertising } from '../../support/proxies/BrokerProxy';
+import { waitFor } from '../../support/waitFor';
+
+const SEED = 20_151_130;
+/** The minimum that must arrive. */
+const RESPONSES = { zookeeper: 250, broker: 150 };
+/**
+ * A member that has lost its session rarely gets through a whole rebalance while ZooKeeper's responses are mutated, and
+ * sends nothing to the broker until then. So these mutations pause while they are this far ahead of the broker's.
+ */
+const MAX_LEAD = 0.25;
+const MIB = 1024 * 1024;
+/**
+ * Members accept frames of up to 128 MiB, so they may allocate that much (memory that is not touched before data
+ * arrives).
+ */
+const LIMITS = { largestBytes: 128 * MIB, growthBytes: 96 * MIB };
+const LIMIT_MS = 240_000;
+const STOP_LIMIT_MS = 90_000;
+const GROUPS = 4;
+const PARTITIONS = range(0, 4);
+const TOPIC = 'mutated';
+const CLIENT = 'member';
+
+/** Short timeouts, since every fourth mutation is silence or has the same effect. */
+const PROPERTIES = {
+  'client.id': CLIENT,
+  'zookeeper.session.timeout.ms': 1500,
+  'zookeeper.connection.timeout.ms': 3000,
+  'rebalance.backoff.ms': 100,
+  'refresh.leader.backoff.ms': 50,
+  'socket.timeout.ms': 600,
+  'fetch.wait.max.ms': 50,
+  'fetch.message.max.bytes': 65_536,
+  'fetch.max.bytes': MIB,
+  'auto.commit.interval.ms': 100,
+} as const;
+
+describe.each(['0.8.2.2', '3.9.1'])('connectors on Kafka %s', (kafka) => {
+  it('survive mutated responses from ZooKeeper and the broker at the same time, then read everything and shut down in time', async () => {
+    const brokers: MutatingProxy[] = [];
+    await using cluster = await startCluster({
+      kafka,
+      zookeeperProperties: SHORT_SESSIONS,
+      brokerProperties: async (broker): Promise<Record<string, string>> => {
+        const proxy = await MutatingProxy.start({
+          target: broker,
+          seed: SEED,
+          mutations: brokerMutations.filter(({ isPlausible }) => isPlausible !== true),
+          share: ({ request }) => (clientIdOf(request) === CLIENT ? 0.4 : 0),
+          isResponse: byCorrelationId,
+        });
+        brokers.push(proxy);
+        return advertising(kafka, proxy);
+      },
+    });
+    // If a first start of the cluster failed because a port was taken, it has added a proxy too.
+    const brokerProxy = brokers.at(-1);
+    const [target] = cluster.zookeeperServers;
+    if (brokerProxy === undefined || target === undefined) throw new Error('no server');
+    await using zookeeperProxy: MutatingProxy = await MutatingProxy.start({
+      target,
+      seed: SEED,
+      mutations: zookeeperMutations().filter(({ isPlausible }) => isPlausible !== true),
+      share: () => {
+        const brokerPart = brokerProxy.log.deliveredCount / RESPONSES.broker;
+        return zookeeperProxy.log.deliveredCount / RESPONSES.zookeeper < brokerPart + MAX_LEAD ? 0.15 : 0;
+      },
+      isResponse: byXid,
+    });
+    const proxies = [zookeeperProxy, brokerProxy];
+    const mutate = (isMutating: boolean): void => proxies.forEach((proxy) => (proxy.isMutating = isMutating));
+    try {
+      await cluster.createTopic(TOPIC, { partitions: PARTITIONS.length });
+      await using load = new PartitionLoads(cluster, TOPIC, PARTITIONS, { pauseMs: 30, paddingBytes: 50 });
+      const options: MemberSubjectOptions = {
+        zookeeperConnect: `${zookeeperProxy.address}/kafka`,
+        topic: TOPIC,
+        groups: GROUPS,
+        properties: PROPERTIES,
+      };
+      const logs = proxies.map(({ log }) => log);
+      await using subject = new SubjectProcess('memberSubject.ts', options, logs, LIMITS);
+      await subject.command('start', LIMIT_MS);
+      await waitFor(
+        async () => ((await subject.command('counts', LIMIT_MS)) as number[]).every((n) => n > 50),
+        { timeoutMs: LIMIT_MS, description: 'messages before the mutations' },
+      );
+      subject.startCounting();
+      await subject.command('heal', STOP_LIMIT_MS);
+      mutate(true);
+      await subject.until(
+        () =>
+          zookeeperProxy.log.deliveredCount >= RESPONSES.zookeeper &&
+          brokerProxy.log.deliveredCount >= RESPONSES.broker,
+        `${RESPONSES.zookeeper} mutated responses from ZooKeeper and ${RESPONSES.broker} from the broker`,
+        LIMIT_MS,
+      );
+      mutate(false);
+      const produced = await load.stop();
+      await waitFor(
+        async () =>
+          ((await subject.command('counts', LIMIT_MS)) as number[]).every((n) => n >= produced.length),
+        { timeoutMs: LIMIT_MS, description: `all of ${produced.length} messages`, intervalMs: 200 },
+      );
+      const delivered = (await subject.command('messages', LIMIT_MS)) as (readonly [string, string])[][];
+      for (const messages of delivered) {
+        const values = new Map(messages);
+        const missing = produced.filter(
+          ({ partition, offset, value }) => values.get(`${partition}@${offset}`) !== value,
+        );
+        expect(missing).toEqual([]);
+      }
+      await subject.command('stop', STOP_LIMIT_MS);
+      await subject.end();
+    } finally {
+      await Promise.all(brokers.map((proxy) => proxy[Symbol.asyncDispose]()));
+    }
+  });
+});

@@ -1,0 +1,114 @@
+import { setTimeout as delay } from 'node:timers/promises';
+
+import { silentLogger } from '../../../lib/common/logger';
+import { EmbeddedCluster } from '../../../lib/testing';
+import { LocalMember } from '../../support/members/LocalMember';
+import { waitFor } from '../../support/waitFor';
+
+describe('shutdown() in a rebalance that waits for ZooKeeper', () => {
+  let cluster: EmbeddedCluster;
+  let member: LocalMember;
+  const warn = jest.fn();
+
+  beforeEach(async () => {
+    warn.mockClear();
+    // The server grants a longer session than requested, so that no single request fails before the shutdown ends.
+    const zookeeperProperties = { minSessionTimeout: 300_000, maxSessionTimeout: 300_000 };
+    cluster = await EmbeddedCluster.start({ topics: { t: 1 }, zookeeperProperties });
+    member = await LocalMember.start({
+      zookeeperConnect: cluster.zookeeperConnect,
+      group: 'g',
+      logger: { ...silentLogger, warn },
+      topics: { t: 1 },
+      properties: {
+        'zookeeper.session.timeout.ms': 3_000,
+        'zookeeper.connection.timeout.ms': 300_000,
+        'rebalance.drain.timeout.ms': 100,
+        'offsets.channel.socket.timeout.ms': 100,
+      },
+    });
+    cluster.network.blackHole({ server: 'zookeeper' }, 'requests');
+    cluster.addPartitions('t', 2);
+    await waitFor(() => member.eventsOf('rebalance:started').length > 1, { description: 'the rebalance' });
+  });
+
+  afterEach(async () => {
+    cluster.network.heal();
+    await member.stop();
+    await cluster.stop();
+  });
+
+  it('stops delivery at once', async () => {
+    void member.connector.shutdown();
+    cluster.produce('t', ['late']);
+    await delay(500);
+    expect(member.messages).toEqual([]);
+  });
+
+  it('gives up on the servers at its limit, and says so', async () => {
+    void member.connector.shutdown();
+    await waitFor(() => member.connector.state === 'closed', { description: 'the end of the shutdown' });
+    expect(warn.mock.calls.join()).toContain('the shutdown has taken 3200 ms');
+  });
+});
+
+it('shutdown() logs an error if the session is lost before the last commit', async () => {
+  await using cluster = await EmbeddedCluster.start({ topics: { t: 1 } });
+  const error = jest.fn();
+  await using member = await LocalMember.start({
+    zookeeperConnect: cluster.zookeeperConnect,
+    group: 'g',
+    topics: { t: 1 },
+    consume: false,
+    logger: { ...silentLogger, error },
+    properties: { 'rebalance.drain.timeout.ms': 300_000 },
+  });
+  cluster.produce('t', ['a', 'b']);
+  const loop = member.stream('t').messages();
+  await loop.next();
+  await loop.next();
+  const closed = member.connector.shutdown();
+  cluster.expireSession(member.eventsOf('session:connected').at(-1)?.sessionId ?? '');
+  await waitFor(() => member.eventsOf('partitions:lost').length > 0, { description: 'the loss' });
+  await Promise.all([loop.return?.(), closed]);
+  expect(error.mock.calls.join()).toContain('the session was lost before the shutdown could commit t/0');
+});
+
+describe.each(['zookeeper', 'coordinator'] as const)('shutdown() while a %s group drains', (membership) => {
+  it.each([true, false])('calls no listener and logs no error; auto.commit.enable=%s', async (commits) => {
+    await using cluster = await EmbeddedCluster.start({ topics: { t: 1 } });
+    const [error, beforeReleasingPartitions] = [jest.fn(), jest.fn()];
+    await using member = new LocalMember({
+      zookeeperConnect: cluster.zookeeperConnect,
+      group: 'g',
+      topics: { t: 1 },
+      consume: false,
+      logger: { ...silentLogger, error },
+      properties: {
+        'group.membership': membership,
+        'auto.commit.enable': commits,
+        'rebalance.drain.timeout.ms': 200_000,
+        ...(membership === 'zookeeper'
+          ? { 'offsets.storage': 'kafka' }
+          : { 'bootstrap.servers': cluster.bootstrapServers, 'metadata.max.age.ms': 100 }),
+      },
+    });
+    member.connector.setConsumerRebalanceListener({ beforeReleasingPartitions });
+    await member.start();
+    const queued = (): number => member.connector.metrics()['fetch-queue-size'];
+    cluster.produce('t', ['a']);
+    const loop = member.stream('t').messages();
+    await loop.next();
+    cluster.produce('t', ['b']);
+    await waitFor(() => queued() === 1, { description: 'a queued message' });
+    beforeReleasingPartitions.mockClear();
+    cluster.addPartitions('t', 2);
+    // The stream drops its queued message when the rebalance stops it.
+    await waitFor(() => queued() === 0, { description: 'the drain' });
+
+    await Promise.all([member.connector.shutdown(), loop.next()]);
+    expect(beforeReleasingPartitions).not.toHaveBeenCalled();
+    expect(error).not.toHaveBeenCalled();
+    expect(cluster.committedOffsets('g').get('t')?.get(0)?.offset).toBe(commits ? 1 : undefined);
+  });
+});

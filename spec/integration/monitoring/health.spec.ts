@@ -1,0 +1,248 @@
+import { once } from 'node:events';
+import { readFileSync } from 'node:fs';
+import path from 'node:path';
+import { setTimeout as delay } from 'node:timers/promises';
+
+import {
+  decoders,
+  ZookeeperConsumerConnector,
+  type HealthProblem,
+  type HealthProblemCode,
+} from '../../../lib';
+import { ZookeeperAdmin } from '../../support/cluster/ZookeeperAdmin';
+import { monitoredMember, type MonitoredMember } from '../../support/members/MonitoredMember';
+import { BUSY_MS, waitFor } from '../../support/waitFor';
+import { containing } from '../../support/zkconsumer';
+
+const PAGE = readFileSync(path.join(__dirname, '../../../docs/monitoring.md'), 'utf8');
+const KINDS = ['zookeeper', 'coordinator'] as const;
+const SECOND = { topic: 'orders', partition: 1 };
+
+/** Waits for a problem as long as the docs promise. */
+async function reported({ connector }: MonitoredMember, code: HealthProblemCode): Promise<HealthProblem> {
+  const seconds = Number(new RegExp(`^\\| \`${code}\` +\\| (\\d+) s`, 'm').exec(PAGE)?.[1]);
+  expect(seconds).toBeGreaterThan(0);
+  const problem = await waitFor(() => connector.health().problems.find((one) => one.code === code), {
+    timeoutMs: seconds * 1000 + BUSY_MS,
+    intervalMs: 100,
+    description: code,
+    details: () => JSON.stringify(connector.health()),
+  });
+  expect(connector.health().ok).toBe(false);
+  return problem;
+}
+
+async function recovered({ connector }: MonitoredMember): Promise<void> {
+  await waitFor(() => connector.health().ok, {
+    timeoutMs: 60_000,
+    description: 'health',
+    details: () => JSON.stringify(connector.health()),
+  });
+}
+
+// The tests mostly wait, so they run at the same time, the longest first.
+
+it.concurrent.each([
+  ['has no loop', 'has no loop'],
+  ['hangs in for await', 'has not finished its current message'],
+  ['hangs in one call of forEach', 'orders/1 at offset 0'],
+])('reports a stream that %s', async (how, text) => {
+  const gate = new AbortController();
+  const handle = ({ offset }: { offset: number }): unknown => offset === 0 && once(gate.signal, 'abort');
+  await using scene = await monitoredMember('zookeeper', { consume: how.includes('await'), handle });
+  if (how.includes('forEach')) void scene.member.stream().forEach(handle, { concurrency: 5, order: 'none' });
+  const producedMs = Date.now();
+  scene.cluster.produce(
+    'orders',
+    ['stuck', 'next'].map((value) => ({ value, partition: 1 })),
+  );
+  const problem = await reported(scene, 'STREAM_STALLED');
+  expect(problem).toMatchObject({
+    message: containing(text),
+    advice: containing('loop'),
+    partitions: [SECOND],
+  });
+  expect(Date.now() - problem.since.getTime()).toBeGreaterThan(29_000);
+  expect(problem.since.getTime()).toBeGreaterThanOrEqual(producedMs);
+  // A rebalance empties the queue, which ends the problem only if no work is stuck.
+  const atRelease = new Promise<readonly HealthProblem[]>((resolve) =>
+    scene.connector.on('partitions:released', () => resolve(scene.connector.health().problems)),
+  );
+  scene.cluster.addPartitions('orders', 3);
+  expect((await atRelease).some(({ since }) => since === problem.since)).toBe(how !== 'has no loop');
+  gate.abort();
+  await recovered(scene);
+});
+
+it.concurrent('reports no stream that is idle, paused or slow', async () => {
+  await using idle = await monitoredMember('coordinator');
+  await using paused = await monitoredMember('zookeeper');
+  await using slow = await monitoredMember('zookeeper', { handle: () => delay(1000) });
+  paused.member.stream().pause();
+  for (const { cluster } of [paused, slow]) cluster.produce('orders', Array<string>(200).fill('waiting'));
+  await slow.member.untilReceived(34);
+  expect([idle, paused, slow].map(({ connector }) => connector.health())).toEqual(
+    Array(3).fill({ ok: true, problems: [] }),
+  );
+});
+
+it.concurrent.each(['stuck', 'stale'])('reports the partitions of another member that is %s', async (how) => {
+  await using scene = await monitoredMember('zookeeper');
+  await using zookeeper = await ZookeeperAdmin.connect(scene.cluster.zookeeperConnect);
+  const [id, owner] = ['/consumers/billing/ids/zombie', '/consumers/billing/owners/orders/1'];
+  await zookeeper.create(id, '{"pattern":"static","subscription":{"orders":1}}', {
+    ephemeral: how === 'stuck',
+  });
+  await waitFor(() => scene.member.owned.length === 1, { description: 'the rebalance' });
+  if (how === 'stale') await zookeeper.create(owner, 'zombie-0');
+  expect(await reported(scene, 'NO_OWNER')).toMatchObject({
+    partitions: [SECOND],
+    advice: containing('zkconsumer verify'),
+  });
+  if (how === 'stale') await zookeeper.remove(owner);
+  await zookeeper.remove(id);
+  await recovered(scene);
+});
+
+it.concurrent.each(KINDS)(
+  'reports a rebalance that keeps failing in a %s group, and its unread partitions',
+  async (kind) => {
+    await using scene = await monitoredMember(kind, {
+      properties: { 'metadata.max.age.ms': 500, 'offsets.storage': 'kafka', 'rebalance.max.retries': 1000 },
+    });
+    const failure = scene.cluster.failNextRequest({
+      api: 'OffsetFetch',
+      errorCode: 'INVALID_GROUP_ID',
+      times: 10_000,
+    });
+    scene.cluster.addPartitions('orders', 3);
+    expect(await reported(scene, 'REBALANCE_FAILED')).toMatchObject({
+      message: containing('INVALID_GROUP_ID'),
+    });
+    expect((await reported(scene, 'NO_OWNER')).partitions).toContainEqual(SECOND);
+    expect(scene.connector.metrics()['failed-rebalance-total']).toBeGreaterThan(1);
+    failure.cancel();
+    await recovered(scene);
+  },
+);
+
+it.concurrent.each(KINDS)('reports a missing session in a %s group whose server is silent', async (kind) => {
+  await using scene = await monitoredMember(kind);
+  const fault = scene.cluster.network.blackHole({
+    server: kind === 'zookeeper' ? 'zookeeper' : 'broker',
+    number: 1,
+  });
+  expect(await reported(scene, 'NO_SESSION')).toMatchObject({
+    message: containing(kind === 'zookeeper' ? 'ZooKeeper' : 'coordinator'),
+  });
+  expect(scene.connector.metrics()['last-heartbeat-seconds-ago']).toBeGreaterThan(0);
+  fault.heal();
+  await recovered(scene);
+});
+
+it.concurrent.each(['is silent', 'refuses connections'])('reports a broker that %s', async (how) => {
+  await using scene = await monitoredMember('coordinator');
+  const { network, brokers } = scene.cluster;
+  const second = { server: 'broker', number: 2 } as const;
+  const fault = how === 'is silent' ? network.blackHole(second) : network.refuse(second);
+  if (how !== 'is silent') network.drop(second);
+  expect(await reported(scene, 'BROKER_UNREACHABLE')).toMatchObject({
+    message: containing(`:${brokers[1]?.port}`),
+    partitions: [SECOND],
+  });
+  fault.heal();
+  network.drop(second);
+  await recovered(scene);
+});
+
+it.concurrent.each(KINDS)('reports a partition without a leader in a %s group', async (kind) => {
+  await using scene = await monitoredMember(kind);
+  await scene.cluster.stopBroker(2);
+  expect(await reported(scene, 'NO_LEADER')).toMatchObject({
+    message: containing('orders/1 has no leader'),
+    partitions: [SECOND],
+  });
+  await scene.cluster.startBroker(2);
+  await recovered(scene);
+});
+
+it.concurrent.each(KINDS)('reports failed commits in a %s group until one succeeds', async (kind) => {
+  await using scene = await monitoredMember(kind, { properties: { 'auto.commit.interval.ms': 100 } });
+  const { cluster, connector } = scene;
+  cluster.failNextRequest({ api: 'OffsetCommit', errorCode: 'TOPIC_AUTHORIZATION_FAILED', times: 10_000 });
+  cluster.failNextOperation({ operation: 'set', path: /offsets/, code: 'NO_AUTH', times: 10_000 });
+  cluster.produce('orders', [{ value: 'a', partition: 1 }]);
+  expect((await reported(scene, 'COMMIT_FAILED')).partitions).toContainEqual(SECOND);
+  expect(connector.metrics()['failed-commit-total']).toBeGreaterThan(0);
+  cluster.clearFailures();
+  await recovered(scene);
+});
+
+it.concurrent('reports a partition that has stopped at a message, until a seek', async () => {
+  await using scene = await monitoredMember('zookeeper', { streams: { valueDecoder: decoders.json } });
+  scene.cluster.produce('orders', [{ value: 'not JSON', partition: 1 }]);
+  expect(await reported(scene, 'PARTITION_FAILED')).toMatchObject({
+    message: containing('offset 0'),
+    partitions: [SECOND],
+  });
+  await scene.connector.seek({ ...SECOND, nextOffset: 1 });
+  await recovered(scene);
+});
+
+it.concurrent('reports a topic that it may not read, until it may', async () => {
+  await using scene = await monitoredMember('zookeeper');
+  scene.cluster.failNextRequest({ api: 'Fetch', errorCode: 'TOPIC_AUTHORIZATION_FAILED', times: 10_000 });
+  await waitFor(() => scene.member.errors.length > 0, { description: 'the error' });
+  expect(await reported(scene, 'PARTITION_FAILED')).toMatchObject({
+    message: containing('TOPIC_AUTHORIZATION_FAILED'),
+  });
+  scene.cluster.clearFailures();
+  await recovered(scene);
+});
+
+it.concurrent('keeps reporting a silent broker when its connection times out', async () => {
+  await using scene = await monitoredMember('zookeeper', { properties: { 'socket.timeout.ms': 8000 } });
+  scene.cluster.produce('orders', [{ value: 'connected', partition: 1 }]);
+  await scene.member.untilReceived(1);
+  scene.cluster.network.blackHole({ server: 'broker', number: 2 });
+  const { since } = await reported(scene, 'BROKER_UNREACHABLE');
+  await waitFor(() => scene.member.eventsOf('fetch:failed').length > 0, { description: 'the timeout' });
+  expect(scene.connector.health().problems).toMatchObject([{ code: 'BROKER_UNREACHABLE', since }]);
+});
+
+it.concurrent('follows the leader of a partition while the queue is full', async () => {
+  await using scene = await monitoredMember('zookeeper', { properties: { 'queued.max.message.chunks': 1 } });
+  scene.cluster.produce('orders', [{ value: 'connected', partition: 1 }]);
+  await scene.member.untilReceived(1);
+  scene.member.stream().pause();
+  await scene.cluster.stopBroker(2);
+  await waitFor(() => scene.member.eventsOf('fetch:failed').length > 0, { description: 'the failure' });
+  scene.cluster.produce('orders', [{ value: 'fills the queue', partition: 0 }]);
+  expect(await reported(scene, 'NO_LEADER')).toMatchObject({ partitions: [SECOND] });
+  await scene.cluster.startBroker(2);
+  await recovered(scene);
+});
+
+it.concurrent.each(KINDS)('reports a topic that does not exist in a %s group', async (kind) => {
+  await using scene = await monitoredMember(kind, {
+    consume: false,
+    properties: { 'metadata.max.age.ms': 500 },
+  });
+  scene.cluster.deleteTopic('orders');
+  expect(await reported(scene, 'NO_TOPIC')).toMatchObject({ message: containing('"orders"') });
+  scene.cluster.createTopic('orders');
+  await recovered(scene);
+});
+
+it('is not healthy before it has joined, nor after its end', async () => {
+  const connector = new ZookeeperConsumerConnector({ 'zookeeper.connect': 'unused:2181', 'group.id': 'g' });
+  expect(connector.health()).toMatchObject({
+    ok: false,
+    problems: [{ code: 'NOT_RUNNING', message: containing('not joined') }],
+  });
+  await connector.shutdown();
+  expect(connector.health()).toMatchObject({
+    ok: false,
+    problems: [{ code: 'NOT_RUNNING', message: containing('shut down') }],
+  });
+});

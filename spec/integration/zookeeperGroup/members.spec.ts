@@ -1,0 +1,193 @@
+import { performance } from 'node:perf_hooks';
+
+import { cluster, producer, useCluster, zookeeper } from '../../support/cluster/useCluster';
+import { compareDeliveries } from '../../support/deliveries';
+import { timeoutOf } from '../../support/ensemble';
+import { ownersOf } from '../../support/ownership';
+import { SteadyLoad } from '../../support/produce/SteadyLoad';
+import { waitFor } from '../../support/waitFor';
+import { idPath, LIMIT_MS, memberOf, ownerPath, untilOwned } from '../support/members';
+
+/** The JVM connector's defaults. */
+const BACKOFF_MS = 2000;
+const RETRIES = 4;
+
+useCluster({ kafka: '0.8.2.2' });
+
+/** Resolves `ms` milliseconds after the call. */
+async function untilPassed(ms: number): Promise<void> {
+  const endMs = performance.now() + ms;
+  await waitFor(() => performance.now() >= endMs, { timeoutMs: ms + LIMIT_MS, description: `${ms} ms` });
+}
+
+describe('an owner node held by another client', () => {
+  /**
+   * Four partitions and two members. The foreign node occupies partition 0. Partitions 0 and 1 are assigned to the first
+   * member, which therefore gets neither; the second member gets 2 and 3.
+   */
+  async function heldFor(ms: number): Promise<{ attempts: number; more: number; startedMs: number }> {
+    const group = `held-${ms}`;
+    await cluster.createTopic(group, { partitions: 4 });
+    const foreign = await cluster.zookeeper();
+    await zookeeper.mkdirp(ownerPath(group, 0).slice(0, -2));
+    await foreign.create(ownerPath(group, 0), `${group}_foreign-0`, { ephemeral: true });
+    const heldMs = performance.now();
+    const settings = { 'rebalance.backoff.ms': BACKOFF_MS, 'rebalance.max.retries': RETRIES };
+    await using a = memberOf(group, 'a', settings);
+    await using b = memberOf(group, 'b', settings);
+    const starts = Promise.all([a.start(), b.start()]);
+    let startedMs = 0;
+    void starts.then(() => (startedMs = performance.now() - heldMs)).catch(() => undefined);
+    try {
+      await untilOwned(b, group, [2, 3]);
+      for (const partition of [0, 1, 2, 3]) await producer.send(group, partition, [{ value: 'first' }]);
+      await waitFor(() => b.messages.length === 2, {
+        timeoutMs: LIMIT_MS,
+        description: 'messages of the unaffected member',
+      });
+      await untilPassed(heldMs + ms - performance.now());
+      // Claims are all or nothing: the first member does not own its other partition either, but keeps trying.
+      expect(a.owned).toEqual([]);
+      expect(a.messages).toEqual([]);
+      expect(a.connector.state).toMatch(/connecting|rebalancing/);
+      await expect(zookeeper.exists(idPath(group, 'a'))).resolves.toBe(true);
+      // Each attempt claims it for a few milliseconds, and attempts are seconds apart.
+      await waitFor(async () => !(await zookeeper.exists(ownerPath(group, 1))), {
+        description: `rollback of the claim on ${ownerPath(group, 1)}`,
+      });
+      const changes = b.eventsOf('rebalance:finished').filter(({ changed }) => changed).length;
+
+      const attempts = a.eventsOf('rebalance:failed').length;
+      await foreign.close();
+      await untilOwned(a, group, [0, 1]);
+      const more = a.eventsOf('rebalance:failed').length - attempts;
+      await starts;
+      await waitFor(() => a.messages.length === 2, {
+        timeoutMs: LIMIT_MS,
+        description: 'messages of the first member',
+      });
+      await expect(ownersOf(zookeeper, group, [group])).resolves.toEqual(
+        new Map(
+          [0, 1, 2, 3].map((partition) => [
+            `${group}/${partition}`,
+            `${(partition < 2 ? a : b).consumerId}-0`,
+          ]),
+        ),
+      );
+      // The other member was not affected.
+      expect(b.eventsOf('rebalance:finished').filter(({ changed }) => changed)).toHaveLength(changes);
+      expect(b.messages).toHaveLength(2);
+      expect([...a.errors, ...b.errors]).toEqual([]);
+      for (const { error } of a.eventsOf('rebalance:failed')) {
+        expect(error).toMatchObject({ code: 'REBALANCE_FAILED', context: { path: ownerPath(group, 0) } });
+      }
+      return { attempts, more, startedMs };
+    } finally {
+      await foreign.close().catch(() => undefined);
+      await starts.catch(() => undefined);
+    }
+  }
+
+  it('for 7 s or 25 s delays only the member that needs the partition, which claims it within the backoff after the node is gone', async () => {
+    const [short, long] = await Promise.all([heldFor(7000), heldFor(25_000)]);
+    // An attempt that had already started may fail.
+    for (const { more } of [short, long]) expect(more).toBeLessThanOrEqual(1);
+    // One pause may be cut short by the other member's start.
+    expect(short.attempts).toBeGreaterThanOrEqual(RETRIES - 1);
+    expect(short.attempts).toBeLessThanOrEqual(RETRIES + 2);
+    // createMessageStreams resolves after rebalance.max.retries attempts, and further attempts follow.
+    expect(long.attempts).toBeGreaterThan(RETRIES);
+    expect(long.attempts).toBeLessThanOrEqual(RETRIES + 5);
+    expect(long.startedMs).toBeGreaterThan((RETRIES - 2) * BACKOFF_MS - 50);
+    expect(long.startedMs).toBeLessThan(25_000);
+  });
+});
+
+describe('a registration that was deleted by hand', () => {
+  it('is created again with the same id and subscription, and no message is lost or repeated', async () => {
+    const group = 'deleted';
+    await cluster.createTopic(group, { partitions: 4 });
+    await using load = new SteadyLoad(cluster, group, 4);
+    await using a = await memberOf(group, 'a').start();
+    await using b = await memberOf(group, 'b').start();
+    await untilOwned(a, group, [0, 1]);
+    await untilOwned(b, group, [2, 3]);
+    const progress = async (): Promise<void> => {
+      const before = [a, b].map(({ messages }) => messages.length);
+      await waitFor(
+        () =>
+          [a, b].every(({ messages }, n) => {
+            const fresh = messages.slice(before[n]);
+            return new Set(fresh.map(({ partition }) => partition)).size === 2;
+          }),
+        { timeoutMs: LIMIT_MS, description: 'new messages of all partitions' },
+      );
+    };
+    const path = idPath(group, 'a');
+    const read = async (): Promise<{ subscription: string; owner: string }> => {
+      const node = await zookeeper.get(path);
+      const text = node?.data?.toString() ?? '';
+      return { subscription: text.replace(/"timestamp":"\d+"/, ''), owner: node?.ephemeralOwner ?? '' };
+    };
+    const before = await read();
+    expect(before.subscription).toContain('"subscription":{"deleted":1}');
+    for (let times = 1; times <= 3; times += 1) {
+      await progress();
+      await zookeeper.remove(path);
+      await waitFor(() => zookeeper.exists(path), { timeoutMs: LIMIT_MS, description: 'the registration' });
+      await expect(read()).resolves.toEqual(before);
+      await untilOwned(a, group, [0, 1]);
+      await untilOwned(b, group, [2, 3]);
+    }
+    await progress();
+    const produced = await load.stop();
+    await waitFor(() => compareDeliveries(produced, [a, b]).missing.length === 0, {
+      timeoutMs: LIMIT_MS,
+      description: 'all produced messages',
+    });
+    await a.stop();
+    await b.stop();
+    const { missing, repeated } = compareDeliveries(produced, [a, b]);
+    expect({ missing, repeated }).toEqual({ missing: [], repeated: [] });
+    expect([...a.errors, ...b.errors]).toEqual([]);
+    expect(a.eventsOf('session:lost')).toEqual([]);
+  });
+});
+
+describe('a second member with the same consumer.id', () => {
+  it('fails with CONSUMER_ID_IN_USE once a crashed session would have expired, while the first member keeps reading', async () => {
+    const group = 'same';
+    await cluster.createTopic(group, { partitions: 2 });
+    await using load = new SteadyLoad(cluster, group, 2);
+    const settings = { 'zookeeper.session.timeout.ms': 3000 };
+    await using first = await memberOf(group, 'one', settings).start();
+    await using second = memberOf(group, 'one', settings);
+    await waitFor(() => first.messages.length > 0, { timeoutMs: LIMIT_MS, description: 'messages' });
+    const registered = await zookeeper.get(idPath(group, 'one'));
+    const sessionMs = await timeoutOf(cluster, registered?.ephemeralOwner ?? '');
+    const attempts = first.eventsOf('rebalance:started').length;
+    const had = first.messages.length;
+
+    const startedMs = performance.now();
+    await expect(second.connector.createMessageStreams({ [group]: 1 })).rejects.toMatchObject({
+      code: 'CONSUMER_ID_IN_USE',
+      retriable: true,
+      context: { path: idPath(group, 'one') },
+    });
+    const tookMs = performance.now() - startedMs;
+    // A session can outlive its timeout by one and a half ticks of 3 s each.
+    expect(tookMs).toBeGreaterThan(sessionMs + 4500);
+    expect(second.events.filter(({ event }) => event.startsWith('rebalance'))).toEqual([]);
+
+    expect(first.eventsOf('rebalance:started')).toHaveLength(attempts);
+    expect(first.messages.length).toBeGreaterThan(had + 20);
+    const now = await zookeeper.get(idPath(group, 'one'));
+    expect([now?.ephemeralOwner, now?.version]).toEqual([registered?.ephemeralOwner, registered?.version]);
+    const produced = await load.stop();
+    await waitFor(() => compareDeliveries(produced, [first]).missing.length === 0, {
+      timeoutMs: LIMIT_MS,
+      description: 'all produced messages',
+    });
+    expect(compareDeliveries(produced, [first]).repeated).toEqual([]);
+  });
+});

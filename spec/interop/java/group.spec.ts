@@ -1,0 +1,52 @@
+import { LATEST } from '../../real/support/coordinators';
+import { joinJava } from '../../support/clients/joinJava';
+import { FLAWLESS, GroupScene } from '../../support/members/GroupScene';
+import { isFull } from '../support/isFull';
+
+interface Cell {
+  /** The release of Java's consumer. */
+  readonly consumer: string;
+  readonly kafka: string;
+}
+
+const CELLS: readonly Cell[] = [
+  { consumer: '0.9.0.1', kafka: '0.9.0.1' },
+  { consumer: '0.10.2.2', kafka: '0.10.2.2' },
+  { consumer: '1.1.1', kafka: '1.1.1' },
+  { consumer: '3.9.1', kafka: '3.9.1' },
+  { consumer: '4.4.0', kafka: '3.9.1' },
+];
+const ALWAYS = ['0.10.2.2', '4.4.0'];
+
+describe('a group of our members and Java consumers', () => {
+  it.each(CELLS.filter(({ consumer }) => isFull() || ALWAYS.includes(consumer)))(
+    'shares the partitions with Java $consumer on embedded brokers of $kafka, whichever client leads, and loses and repeats nothing',
+    async ({ consumer, kafka }) => {
+      await using scene = await GroupScene.embedded(kafka);
+      await scene.leadInTurn(() => joinJava(scene, consumer));
+      expect(await scene.flaws()).toEqual(FLAWLESS);
+    },
+  );
+
+  it.each(isFull() ? ['4.0.0', '4.4.0'] : ['4.4.0'])(
+    'shares the partitions on Kafka %s while consumers with group.protocol=consumer come and go',
+    async (kafka) => {
+      await using scene = await GroupScene.real(kafka);
+      // The broker has to take over a group that our member leads, which it refuses if an assignment has user data.
+      let ours = await scene.join(LATEST);
+      await scene.untilShared(ours);
+      await scene.countFromNow();
+      for (let turn = 0; turn < (isFull() ? 3 : 1); turn += 1) {
+        const java = scene.add(await joinJava(scene, '4.4.0', { 'group.protocol': 'consumer' }));
+        await scene.untilShared(ours, java);
+        await ours.stop();
+        await scene.untilShared(java);
+        ours = await scene.join(LATEST);
+        await scene.untilShared(ours, java);
+        await java.stop();
+        await scene.untilShared(ours);
+      }
+      expect(await scene.flaws()).toEqual(FLAWLESS);
+    },
+  );
+});

@@ -1,0 +1,165 @@
+// Errors, slow applications and changing topics on real brokers. integration/coordinator* has the details.
+import { setTimeout as delay } from 'node:timers/promises';
+
+import {
+  COORDINATOR_LOAD_IN_PROGRESS,
+  COORDINATOR_NOT_AVAILABLE,
+  ILLEGAL_GENERATION,
+  NOT_COORDINATOR,
+  UNKNOWN_MEMBER_ID,
+} from '../../../lib/kafka/protocol/errorCodes';
+import { usesZookeeper } from '../../support/cluster/kafkaJars';
+import { KraftCluster } from '../../support/cluster/KraftCluster';
+import { RealCluster } from '../../support/cluster/RealCluster';
+import { GroupOffsets } from '../../support/GroupOffsets';
+import { FLAWLESS, GroupScene } from '../../support/members/GroupScene';
+import { waitFor } from '../../support/waitFor';
+import { cluster, COORDINATORS, LATEST, LONG_SESSION, tap, useTappedBroker } from '../support/coordinators';
+
+const TEMPORARY = [COORDINATOR_LOAD_IN_PROGRESS, COORDINATOR_NOT_AVAILABLE, NOT_COORDINATOR];
+const UNKNOWN_SERVER_ERROR = -1;
+const BEYOND_SESSION_MS = 7_000;
+
+describe.each(COORDINATORS)('a member on Kafka %s', (kafka) => {
+  useTappedBroker(kafka);
+
+  it('goes on at the committed offsets after temporary errors of each request', async () => {
+    await using scene = await GroupScene.on(cluster);
+    const first = await scene.join({ ...LONG_SESSION, 'client.id': 'refused' });
+    await scene.untilShared(first);
+    const apis = ['Heartbeat', 'OffsetCommit', 'JoinGroup', 'SyncGroup', 'OffsetFetch'] as const;
+    const refusals = apis.flatMap((api) =>
+      [...TEMPORARY, ...(api === 'Heartbeat' ? [UNKNOWN_SERVER_ERROR] : [])].map((code) => {
+        const held = tap.hold(api, 'refused');
+        held.release(code);
+        return held.arrived;
+      }),
+    );
+    const second = await scene.join(LONG_SESSION);
+    await Promise.all(refusals);
+    await scene.untilShared(first, second);
+    expect(await scene.flaws()).toEqual(FLAWLESS);
+  });
+
+  it('reports a commit that is refused for good, and joins again', async () => {
+    await using scene = await GroupScene.on(cluster);
+    const member = await scene.join({ ...LONG_SESSION, 'client.id': 'removed' });
+    await scene.untilShared(member);
+    for (const code of [ILLEGAL_GENERATION, UNKNOWN_MEMBER_ID]) {
+      tap.hold('OffsetCommit', 'removed').release(code);
+      await expect(member.connector.commitOffsets()).rejects.toMatchObject({ code: 'COMMIT_FAILED' });
+      await scene.untilShared(member);
+    }
+    expect(member.eventsOf('session:lost')).toHaveLength(2);
+    expect(await scene.flaws()).toMatchObject({ missing: [], errors: [] });
+  });
+
+  it('with auto.offset.reset=latest skips nothing in a restart, or in added partitions', async () => {
+    await using scene = await GroupScene.on(cluster);
+    const properties = { ...LONG_SESSION, ...LATEST, 'metadata.max.age.ms': 1_000 };
+    await scene.countFromNow(async () => {
+      await (await scene.join(properties)).stop();
+    });
+    const first = await scene.join(properties);
+    await scene.addPartitions(8);
+    await scene.untilShared(first);
+    await scene.addPartitions(10);
+    await scene.untilShared(first, await scene.join(properties));
+    expect(await scene.flaws()).toEqual(FLAWLESS);
+  });
+
+  it('keeps its place during a slow message, for which a new member waits', async () => {
+    await using scene = await GroupScene.on(cluster);
+    let work: Promise<void> | undefined;
+    const slow = await scene.join({}, { handle: () => (work ??= delay(BEYOND_SESSION_MS)) });
+    await scene.until('the first message', () => work !== undefined);
+    // In a rebalance, these brokers wait only for the session timeout.
+    if (kafka === '0.9.0.1') await work;
+    await scene.untilShared(slow, await scene.join({ ...LONG_SESSION, 'socket.timeout.ms': 3_000 }));
+    expect(slow.eventsOf('session:lost')).toEqual([]);
+    expect(await scene.flaws()).toEqual(FLAWLESS);
+  });
+
+  it('gives up its partitions while a message hangs, and does not commit old offsets afterwards', async () => {
+    await using scene = await GroupScene.on(cluster);
+    let isStuck = true;
+    const hung = await scene.join(
+      { ...LONG_SESSION, 'max.poll.interval.ms': 5_000, 'rebalance.drain.timeout.ms': 500 },
+      { handle: () => scene.until('the end of the pause', () => !isStuck) },
+    );
+    await scene.until('the first message', () => hung.messages.length > 0);
+    const other = await scene.join(LONG_SESSION);
+    await scene.untilShared(other);
+    isStuck = false;
+    await scene.untilShared(hung, other);
+    expect(await scene.flaws()).toMatchObject({ ...FLAWLESS, repeated: [{ offset: 0 }] });
+  });
+
+  it('can be shut down at any moment of its start', async () => {
+    await using scene = await GroupScene.on(cluster);
+    const stays = await scene.join({ ...LONG_SESSION, 'heartbeat.interval.ms': 100 });
+    for (const api of ['JoinGroup', 'SyncGroup', 'OffsetFetch', 'Fetch'] as const) {
+      const held = tap.hold(api, `brief-${api}`);
+      const brief = scene.prepare({ ...LONG_SESSION, 'client.id': `brief-${api}` });
+      const starting = brief.start();
+      await held.arrived;
+      const stopping = brief.stop();
+      held.release();
+      await Promise.all([starting, stopping]);
+      expect(tap.requests('LeaveGroup', `brief-${api}`)).toHaveLength(1);
+      await scene.untilShared(stays);
+    }
+    expect(await scene.flaws()).toEqual(FLAWLESS);
+  });
+});
+
+describe('a join that Kafka 0.9.0.1 has lost', () => {
+  useTappedBroker('0.9.0.1');
+
+  it('is repeated long before max.poll.interval.ms is over', async () => {
+    await using scene = await GroupScene.on(cluster);
+    tap.delay('JoinGroup', 'lost');
+    const member = scene.prepare({ 'client.id': 'lost', 'max.poll.interval.ms': 3_600_000 });
+    await Promise.all([member.start(), scene.untilShared(member)]);
+    expect(await scene.flaws()).toEqual(FLAWLESS);
+  });
+});
+
+describe('a group whose coordinator stops', () => {
+  it.each(COORDINATORS)('commits and rebalances with the next one on Kafka %s', async (kafka) => {
+    const brokerProperties = { 'offsets.topic.replication.factor': '2' };
+    const options = { kafka, brokers: 2, brokerProperties };
+    await using brokers = await (usesZookeeper(kafka) ? RealCluster : KraftCluster).start(options);
+    await using scene = await GroupScene.on(brokers);
+    const group = brokers instanceof KraftCluster ? await groupAwayFromController(brokers) : scene.group;
+    const properties = { ...LONG_SESSION, 'group.id': group };
+    const first = await scene.join(properties);
+    await scene.untilShared(first);
+    await scene.whileQuiet(async () => {
+      await first.connector.commitOffsets();
+      const offsets = new GroupOffsets(brokers.brokers, group);
+      const { id } = await offsets.coordinator();
+      await brokers.stopBroker(id);
+      await waitFor(async () => (await offsets.coordinator()).id !== id, {
+        description: 'the next coordinator',
+      });
+      await brokers.startBroker(id);
+    });
+    await scene.untilShared(first);
+    await scene.untilShared(first, await scene.join(properties));
+    expect(await scene.flaws()).toEqual(FLAWLESS);
+  });
+});
+
+/** A group whose coordinator may stop: broker 1 is the only controller, and has to elect the next one. */
+function groupAwayFromController({ brokers }: KraftCluster): Promise<string> {
+  let tried = 0;
+  return waitFor(
+    async () => {
+      const group = `moving-${++tried}`;
+      const { id } = await new GroupOffsets(brokers, group).coordinator();
+      return id === 1 ? null : group;
+    },
+    { description: 'a group that broker 1 does not coordinate' },
+  );
+}

@@ -1,0 +1,44 @@
+// Brokers before Kafka 2.1 delete an offset some time after its last commit, even while its group is running.
+import { RealCluster } from '../../support/cluster/RealCluster';
+import { GroupOffsets } from '../../support/GroupOffsets';
+import { FLAWLESS, GroupScene } from '../../support/members/GroupScene';
+import { Producer } from '../../support/produce/Producer';
+import { waitFor } from '../../support/waitFor';
+import { LONG_SESSION } from '../support/coordinators';
+
+const brokerProperties = { 'offsets.retention.minutes': '1', 'offsets.retention.check.interval.ms': '1000' };
+
+describe('partitions without new messages', () => {
+  // At the same time, because they mostly wait.
+  it.concurrent.each(['0.9.0.1', '0.10.2.2', '1.1.1'])(
+    'keep their offsets beyond the retention on Kafka %s',
+    async (kafka) => {
+      await using cluster = await RealCluster.start({ kafka, brokerProperties });
+      await using producer = new Producer({ brokers: cluster.brokers });
+      await using scene = await GroupScene.on(cluster, 2);
+      const { group, topic } = scene;
+      const member = await scene.join({ ...LONG_SESSION, 'auto.commit.interval.ms': 5_000 });
+      await scene.untilShared(member);
+      await scene.whileQuiet(async () => {
+        await member.connector.commitOffsets();
+        // This offset is younger, and nobody commits it again.
+        const witness = new GroupOffsets(cluster.brokers, 'witness');
+        await witness.store(topic, 0, 1);
+        expect(await witness.stored(topic, 0)).toBe(1);
+        await waitFor(
+          async () => {
+            await producer.send(topic, 1, [{ value: 'only this partition is busy' }]);
+            return (await witness.stored(topic, 0)) === -1;
+          },
+          { description: 'the end of the retention', timeoutMs: 180_000, intervalMs: 1_000 },
+        );
+        expect(await new GroupOffsets(cluster.brokers, group).stored(topic, 0)).toBe(
+          await producer.offset(topic, 0),
+        );
+        await member.stop();
+      });
+      await scene.untilShared(await scene.join(LONG_SESSION));
+      expect(await scene.flaws()).toEqual(FLAWLESS);
+    },
+  );
+});

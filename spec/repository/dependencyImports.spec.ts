@@ -1,0 +1,45 @@
+import { readdirSync, readFileSync } from 'node:fs';
+import path from 'node:path';
+
+const ROOT = path.resolve(__dirname, '../..');
+const read = (file: string): string => readFileSync(path.join(ROOT, file), 'utf8');
+
+/** Files in lib that import the package. */
+function importersOf(name: string): string[] {
+  const files = readdirSync(path.join(ROOT, 'lib'), { recursive: true, encoding: 'utf8' });
+  return files
+    .map((file) => `lib/${file.replaceAll(path.sep, '/')}`)
+    .filter((file) => file.endsWith('.ts') && read(file).includes(`'${name}'`));
+}
+
+/* Each package has defects that the one file around it avoids; spec/dependencies.md lists them. */
+
+describe('node-zookeeper-client', () => {
+  const wrapper = 'lib/zookeeper/ZookeeperClient.ts';
+
+  it('is imported by one file', () => {
+    expect(importersOf('node-zookeeper-client')).toEqual([wrapper]);
+  });
+
+  it('is used only through methods whose defects can be avoided', () => {
+    const text = read(wrapper);
+    const called = new Set(Array.from(text.matchAll(/#client\s*\.(\w+)/g), ([, name = '']) => name));
+    // No mkdirp, listSubTreeBFS or removeRecursive, and of a transaction only the check without a version.
+    expect([...called].sort()).toEqual(
+      [
+        ...['addAuthInfo', 'connect', 'close', 'getSessionId', 'getSessionTimeout'],
+        ...['exists', 'getData', 'getChildren', 'create', 'setData', 'remove', 'transaction'],
+      ].sort(),
+    );
+    expect(text.match(/\.transaction\(\)/g)).toHaveLength(1);
+    expect(text).toContain('.transaction().check(path, -1).commit(');
+  });
+});
+
+describe('kafka-node', () => {
+  it('is imported by one file, and only for the client that opens sockets', () => {
+    const wrapper = 'lib/kafka/connection/brokerSocket.ts';
+    expect(importersOf('kafka-node')).toEqual([wrapper]);
+    expect(/import (.+) from 'kafka-node'/.exec(read(wrapper))?.[1]).toBe('{ KafkaClient }');
+  });
+});

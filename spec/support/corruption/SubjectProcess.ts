@@ -1,0 +1,157 @@
+import path from 'node:path';
+import { performance } from 'node:perf_hooks';
+
+import { LineProcess } from '../LineProcess';
+import { waitFor } from '../waitFor';
+import type { MutationLog } from './MutationLog';
+import type { SubjectLine, Vitals } from './subject';
+
+/** The heap is limited, so that unlimited growth soon ends the process. */
+const FLAGS = ['--expose-gc', '--max-old-space-size=256', '--import', 'tsx'];
+const MIB = 1024 * 1024;
+/** The process reports five times a second that it is alive. */
+const MAX_SILENCE_MS = 30_000;
+const MAX_WORK_MS = 1000;
+
+/** The limits of a process whose network mutates responses. */
+export interface SubjectLimits {
+  readonly largestBytes: number;
+  readonly growthBytes: number;
+}
+
+/**
+ * The process under test. If anything is wrong with it, the next wait fails with an error that contains the last
+ * responses.
+ */
+export class SubjectProcess implements AsyncDisposable {
+  readonly #process: LineProcess;
+  readonly #logs: readonly MutationLog[];
+  readonly #limits: SubjectLimits;
+  readonly #faults: string[] = [];
+  readonly #results: unknown[] = [];
+  #aliveMs = Infinity;
+  /** The values before the mutations. */
+  #base: Vitals | null = null;
+  #peak: Vitals = { rssBytes: 0, usedBytes: 0, workMs: 0, largestBytes: 0 };
+  #last: Vitals = this.#peak;
+
+  constructor(script: string, options: unknown, logs: readonly MutationLog[], limits: SubjectLimits) {
+    this.#logs = logs;
+    this.#limits = limits;
+    this.#process = new LineProcess({
+      command: process.execPath,
+      args: [...FLAGS, path.join(__dirname, script), JSON.stringify(options)],
+      onLine: (line) => {
+        this.#receive(line);
+        return true;
+      },
+    });
+  }
+
+  /** The highest values, in MiB and milliseconds. */
+  get figures(): Readonly<Record<string, number>> {
+    const mib = (bytes: number): number => Math.round(bytes / MIB);
+    return {
+      rss: mib(this.#peak.rssBytes),
+      rssBefore: mib(this.#base?.rssBytes ?? 0),
+      used: mib(this.#peak.usedBytes),
+      usedBefore: mib(this.#base?.usedBytes ?? 0),
+      usedAfter: mib(this.#last.usedBytes),
+      workMs: Math.round(this.#peak.workMs),
+      largestBytes: this.#peak.largestBytes,
+    };
+  }
+
+  /** Resolves with the result of the command. */
+  async command(name: string, timeoutMs: number): Promise<unknown> {
+    this.#process.writeLine(name);
+    await this.until(() => this.#results.length > 0, `the end of "${name}"`, timeoutMs);
+    return this.#results.shift();
+  }
+
+  /** Compares the memory with its current size from now on. */
+  startCounting(): void {
+    this.#base = this.#last;
+    this.#peak = { ...this.#last, workMs: 0 };
+  }
+
+  async until(condition: () => boolean, description: string, timeoutMs: number): Promise<void> {
+    await waitFor(() => this.#trouble !== null || condition(), {
+      timeoutMs,
+      description,
+      details: () => this.#describe(),
+    });
+    this.check();
+  }
+
+  check(): void {
+    if (this.#trouble !== null) throw new Error(`${this.#trouble}\n${this.#describe()}`);
+  }
+
+  /** Waits for the process to exit. Nothing keeps it alive any more, so it must exit without help. */
+  async end(): Promise<void> {
+    this.check();
+    this.#process.writeLine('end');
+    await waitFor(() => this.#process.hasExited, {
+      description: 'the end of the process',
+      details: () => this.#describe(),
+    });
+    const { end } = this.#process;
+    if (end !== 'exit code 0')
+      throw new Error(`It exited with ${String(end)}
+${this.#describe()}`);
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.#process.kill();
+  }
+
+  /** What is wrong; null if nothing is. */
+  get #trouble(): string | null {
+    const silentMs = performance.now() - this.#aliveMs;
+    if (this.#faults.length > 0)
+      return `The process under test reported: ${this.#faults.slice(0, 5).join('\n')}`;
+    if (this.#process.end !== null) return `The process under test has exited: ${this.#process.end}`;
+    if (silentMs > MAX_SILENCE_MS)
+      return `The process under test hangs: no report for ${Math.round(silentMs)} ms`;
+    const { workMs, largestBytes, rssBytes } = this.#peak;
+    if (this.#base === null) return null;
+    if (workMs > MAX_WORK_MS) return `Its event loop was blocked for ${Math.round(workMs)} ms`;
+    if (largestBytes > this.#limits.largestBytes) return `It has requested a buffer of ${largestBytes} bytes`;
+    const growthBytes = rssBytes - this.#base.rssBytes;
+    if (growthBytes > this.#limits.growthBytes) return `It has grown by ${Math.round(growthBytes / MIB)} MiB`;
+    return null;
+  }
+
+  #describe(): string {
+    const logs = this.#logs.map((log) => log.describe());
+    return [...logs, JSON.stringify(this.figures), this.#process.logTail(60)].join('\n');
+  }
+
+  #receive(text: string): void {
+    const line = JSON.parse(text) as SubjectLine;
+    switch (line.line) {
+      case 'alive': {
+        this.#aliveMs = performance.now();
+        this.#last = line.vitals;
+        const { rssBytes, usedBytes, workMs, largestBytes } = this.#peak;
+        this.#peak = {
+          rssBytes: Math.max(rssBytes, line.vitals.rssBytes),
+          usedBytes: Math.max(usedBytes, line.vitals.usedBytes),
+          workMs: Math.max(workMs, line.vitals.workMs),
+          largestBytes: Math.max(largestBytes, line.vitals.largestBytes),
+        };
+        break;
+      }
+      case 'read':
+        for (const log of this.#logs) log.wasRead(line.port, line.bytes);
+        break;
+      case 'fault':
+        this.#faults.push(line.what);
+        break;
+      case 'done':
+        this.#results.push(line.result);
+        break;
+    }
+  }
+}

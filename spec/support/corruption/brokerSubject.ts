@@ -1,0 +1,169 @@
+import { setTimeout as delay } from 'node:timers/promises';
+
+import { ConnectorError } from '../../../lib';
+import { BrokerConnection, type BrokerEndpoint } from '../../../lib/kafka/connection/BrokerConnection';
+import { fetchRequest, type FetchedPartition } from '../../../lib/kafka/protocol/fetch';
+import { findCoordinatorRequest } from '../../../lib/kafka/protocol/findCoordinator';
+import { listOffsetsRequest } from '../../../lib/kafka/protocol/listOffsets';
+import { metadataRequest } from '../../../lib/kafka/protocol/metadata';
+import { offsetCommitRequest } from '../../../lib/kafka/protocol/offsetCommit';
+import { offsetFetchRequest } from '../../../lib/kafka/protocol/offsetFetch';
+import type { KafkaRequest } from '../../../lib/kafka/protocol/wire';
+import { MessageCursor } from '../../../lib/kafka/records/MessageCursor';
+import { scanMessageSet } from '../../../lib/kafka/records/messageSet';
+import { BUSY_MS } from '../waitFor';
+import { fault, runSubject, settled, type Outcomes } from './subject';
+
+/** The first argument, as JSON. */
+export interface BrokerSubjectOptions {
+  readonly broker: BrokerEndpoint;
+  readonly topic: string;
+  readonly partitions: number;
+  readonly maxFrameBytes: number;
+  /** The number of simultaneous connections. */
+  readonly slots: number;
+}
+
+const TIMEOUT_MS = 250;
+const WAIT_MS = 30;
+const MAX_BYTES = 100_000;
+const ROUNDS = 5;
+const GROUP = 'subject';
+/** More than any response of this size can contain. */
+const MAX_MESSAGES = 100_000;
+
+/** The possible errors of a message. */
+const CURSOR_CODES = ['MESSAGE_CORRUPT', 'MESSAGE_TOO_LARGE', 'CODEC_UNSUPPORTED', 'FORMAT_UNSUPPORTED'];
+
+const options = JSON.parse(process.argv[2] ?? '{}') as BrokerSubjectOptions;
+const outcomes: Outcomes = {};
+let isStopping = false;
+
+/** Reads a response like a fetcher and a stream do. Returns the number of messages. */
+function readAll(
+  { topic, partition, records, abortedTransactions }: FetchedPartition,
+  fromOffset = 0,
+): number {
+  const { validBytes, nextOffset } = scanMessageSet(records);
+  if (validBytes > records.length || !Number.isSafeInteger(nextOffset)) fault('a set was scanned wrongly');
+  const cursor = new MessageCursor(records, fromOffset, topic, partition, { abortedTransactions });
+  let count = 0;
+  try {
+    for (let last = -1; cursor.advance(); last = cursor.offset) {
+      count += 1;
+      if (cursor.offset <= last || !Number.isSafeInteger(cursor.offset)) fault(`offset ${cursor.offset}`);
+      if (count > MAX_MESSAGES) {
+        fault('endless messages');
+        break;
+      }
+    }
+  } catch (error) {
+    if (!ConnectorError.is(error) || !CURSOR_CODES.includes(error.code)) fault('the cursor threw', error);
+    else outcomes[error.code] = (outcomes[error.code] ?? 0) + 1;
+  }
+  return count;
+}
+
+const offsets = (
+  connection: BrokerConnection,
+  time: 'smallest' | 'largest',
+): ReturnType<typeof listOffsetsRequest> =>
+  listOffsetsRequest(
+    connection.versions.listOffsets,
+    Array.from({ length: options.partitions }, (_, partition) => ({ topic: options.topic, partition, time })),
+    'read_committed',
+  );
+
+const fetching = (
+  connection: BrokerConnection,
+  maxWaitMs: number,
+  from: readonly number[] = [],
+): ReturnType<typeof fetchRequest> =>
+  fetchRequest(connection.versions.fetch, {
+    maxWaitMs,
+    minBytes: 1,
+    maxBytes: MAX_BYTES,
+    isolationLevel: 'read_committed',
+    partitions: Array.from({ length: options.partitions }, (_, partition) => ({
+      topic: options.topic,
+      partition,
+      offset: from[partition] ?? 0,
+      maxBytes: MAX_BYTES,
+    })),
+  });
+
+/** The requests of a group to its coordinator that the broker supports. */
+function ofGroup({ versions }: BrokerConnection): KafkaRequest<unknown>[] {
+  const { offsetCommit, offsetFetch } = versions;
+  const positions = [{ topic: options.topic, partition: 0, nextOffset: 5 }];
+  return [
+    findCoordinatorRequest(GROUP),
+    ...(offsetCommit === null ? [] : [offsetCommitRequest(offsetCommit, GROUP, positions)]),
+    ...(offsetFetch === null ? [] : [offsetFetchRequest(offsetFetch, GROUP, positions)]),
+  ];
+}
+
+function open(): Promise<BrokerConnection> {
+  const { broker, maxFrameBytes } = options;
+  return BrokerConnection.connect(broker, { clientId: 'subject', timeoutMs: TIMEOUT_MS, maxFrameBytes });
+}
+
+/** Sends several requests without waiting for the responses in between. */
+async function round(connection: BrokerConnection): Promise<void> {
+  const ask = <T>(request: KafkaRequest<T>): Promise<T | undefined> =>
+    settled(request.name, TIMEOUT_MS + BUSY_MS, () => connection.request(request), { outcomes });
+  const [first, , , second] = await Promise.all([
+    ask(fetching(connection, WAIT_MS)),
+    ask(metadataRequest(connection.versions.metadata, [options.topic])),
+    ask(offsets(connection, 'smallest')),
+    ask(fetching(connection, WAIT_MS)),
+    ask(offsets(connection, 'largest')),
+    ...ofGroup(connection).map((request) => ask(request)),
+  ]);
+  for (const response of [first, second])
+    for (const partition of response?.partitions ?? []) readAll(partition);
+}
+
+async function live(): Promise<void> {
+  while (!isStopping) {
+    // There are at most three waits: for the connection, for the versions, and for the connection to an old broker.
+    const connection = await settled('connect', 3 * TIMEOUT_MS + BUSY_MS, open, { outcomes });
+    // Connections that fail immediately must leave time for the others.
+    if (connection === undefined) await delay(1);
+    for (let n = 0; n < ROUNDS && connection?.closed === false; n += 1) await round(connection);
+    connection?.close();
+  }
+}
+
+async function beSound(): Promise<unknown> {
+  const connection = await open();
+  const { topics } = await connection.request(metadataRequest(connection.versions.metadata, [options.topic]));
+  let count = 0;
+  const nexts = Array.from({ length: options.partitions }, () => 0);
+  // Newer brokers convert only a part of a partition.
+  for (let left = ROUNDS; left > 0; left -= 1) {
+    const { partitions } = await connection.request(fetching(connection, WAIT_MS, nexts));
+    for (const part of partitions) {
+      count += readAll(part, nexts[part.partition]);
+      nexts[part.partition] = Math.max(nexts[part.partition] ?? 0, scanMessageSet(part.records).nextOffset);
+    }
+  }
+  const smallest = await connection.request(offsets(connection, 'smallest'));
+  connection.close();
+  return [topics[0]?.partitions.length, count, smallest.map(({ offset }) => offset)];
+}
+
+let living: Promise<unknown> = Promise.resolve();
+
+runSubject({
+  start: () => {
+    living = Promise.all(Array.from({ length: options.slots }, live));
+    return Promise.resolve();
+  },
+  stop: async () => {
+    isStopping = true;
+    await living;
+    return outcomes;
+  },
+  sound: beSound,
+});

@@ -1,0 +1,117 @@
+import { randomOf } from '../randomOf';
+
+/** A server's original response. */
+export interface Response {
+  /** Includes the length. */
+  readonly frame: Buffer;
+  /** The request, including its length; null if there is none, as for watch events. */
+  readonly request: Buffer | null;
+  /** The previous original response on the same connection. */
+  readonly previous: Buffer | null;
+}
+
+/** The replacement for a response. */
+export interface Mutated {
+  readonly bytes: Buffer;
+  /** What happens next on the connection. `hold`: the next response is sent first, then these bytes. */
+  readonly then: 'go-on' | 'end' | 'silence' | 'hold';
+}
+
+/** One way to damage a response. */
+export interface Mutation {
+  readonly kind: string;
+  /** How often it is used per round; default 1. */
+  readonly weight?: number;
+  /** Whether the changed value may look valid, so that no client can detect it. */
+  readonly isPlausible?: boolean;
+  /** Returns null if it cannot be applied to this response. */
+  apply(response: Response, chance: Chance): Mutated | null;
+}
+
+/** Random choices that are the same in each run with the same seed. */
+export class Chance {
+  readonly #next: () => number;
+
+  constructor(seed: number) {
+    this.#next = randomOf(seed);
+  }
+
+  /** From 0 to `end` - 1. */
+  below(end: number): number {
+    return Math.floor(this.#next() * end);
+  }
+
+  between(from: number, end: number): number {
+    return from + this.below(Math.max(1, end - from));
+  }
+
+  isTrue(share: number): boolean {
+    return this.#next() < share;
+  }
+
+  of<T>(list: readonly T[]): T {
+    const one = list[this.below(list.length)];
+    if (one === undefined) throw new Error('the list is empty');
+    return one;
+  }
+
+  bytes(count: number): Buffer {
+    return Buffer.from(Array.from({ length: count }, () => this.below(256)));
+  }
+
+  shuffled<T>(list: readonly T[]): T[] {
+    return list
+      .map((item) => ({ item, key: this.#next() }))
+      .sort((a, b) => a.key - b.key)
+      .map(({ item }) => item);
+  }
+}
+
+/** Deals the mutations like cards, so that each is used as often as its weight says. */
+export class Deck {
+  readonly #round: readonly Mutation[];
+  readonly #chance: Chance;
+  #cards: Mutation[] = [];
+
+  constructor(mutations: readonly Mutation[], chance: Chance) {
+    this.#round = mutations.flatMap((one) => new Array<Mutation>(one.weight ?? 1).fill(one));
+    this.#chance = chance;
+  }
+
+  /** Uses the first card that can be applied to this response. The cards before it stay for the next ones. */
+  deal(response: Response): { readonly kind: string; readonly mutated: Mutated } | null {
+    for (let round = 0; round < 2; round += 1) {
+      for (const [index, card] of this.#cards.entries()) {
+        const mutated = card.apply(response, this.#chance);
+        if (mutated === null) continue;
+        this.#cards.splice(index, 1);
+        return { kind: card.kind, mutated };
+      }
+      this.#cards.push(...this.#chance.shuffled(this.#round));
+    }
+    return null;
+  }
+}
+
+/** Changes a copy, so that the original response is kept. */
+export function changed(frame: Buffer, change: (copy: Buffer) => void): Buffer {
+  const copy = Buffer.from(frame);
+  change(copy);
+  return copy;
+}
+
+export function ints(...values: readonly number[]): Buffer {
+  const bytes = Buffer.alloc(4 * values.length);
+  values.forEach((value, index) => bytes.writeInt32BE(value | 0, 4 * index));
+  return bytes;
+}
+
+/** Adds the right length. */
+export function framed(...parts: readonly Buffer[]): Buffer {
+  const body = Buffer.concat(parts);
+  return Buffer.concat([ints(body.length), body]);
+}
+
+export function goOn(bytes: Buffer): Mutated {
+  return { bytes, then: 'go-on' };
+}

@@ -1,0 +1,151 @@
+import { EXTREMES, frameMutations } from './frameMutations';
+import { changed, framed, goOn, ints, type Response, type Chance, type Mutation } from './mutation';
+
+/* Places in a response after its length: xid, an 8-byte transaction id, the error code, the body. */
+const XID_AT = 4;
+const ZXID_AT = 8;
+const ERROR_AT = 16;
+const BODY_AT = 20;
+/* In a connect response: version, timeout, session id, length of the password, password. */
+const TIMEOUT_AT = 8;
+const SESSION_AT = 12;
+const PASSWORD_AT = 20;
+/** In a request, after its length and xid. */
+const TYPE_AT = 8;
+
+const CREATE = 1;
+const READ = 4;
+const CHILDREN = [8, 12];
+const MULTI = 14;
+const EVENT_XID = -1;
+const FIXED_XIDS = [-1, -2, -4, -8, 0, 1, 0x7fff_ffff, -0x8000_0000];
+/** Access or credentials were rejected. These errors make a member stop for good. */
+const REFUSALS = [-102, -114, -115, -124];
+const CODES = Array.from({ length: 130 }, (_, n) => -1 - n).filter((code) => !REFUSALS.includes(code));
+
+/** Zero, negative, shorter than requested, and far longer than any server grants. */
+const TIMEOUTS = [0, -1, -0x8000_0000, 1, 5, 100, 900, 2000, 0x4000_0000, 0x7fff_ffff];
+
+const isConnect = ({ previous }: Response): boolean => previous === null;
+
+function typeOf({ request, previous }: Response): number | null {
+  return request === null || previous === null ? null : request.readInt32BE(TYPE_AT);
+}
+
+/** Mutates only connect responses. Puts a number at that place. */
+function ofConnect(kind: string, at: number, values: readonly number[], isPlausible = false): Mutation {
+  return {
+    kind,
+    isPlausible,
+    apply: (response, chance) =>
+      isConnect(response) && response.frame.length >= at + 4
+        ? goOn(changed(response.frame, (copy) => copy.writeInt32BE(chance.of(values), at)))
+        : null,
+  };
+}
+
+/** Mutates successful responses to some requests. They get that body. */
+function ofBody(
+  kind: string,
+  types: readonly number[],
+  body: (chance: Chance) => Buffer,
+  isPlausible = false,
+): Mutation {
+  return {
+    kind,
+    isPlausible,
+    apply(response, chance) {
+      const type = typeOf(response);
+      if (type === null || !types.includes(type)) return null;
+      const header = changed(response.frame.subarray(4, BODY_AT), (copy) =>
+        copy.writeInt32BE(0, ERROR_AT - 4),
+      );
+      return goOn(framed(header, body(chance)));
+    },
+  };
+}
+
+function event(type: number, chance: Chance): Buffer {
+  const path = Buffer.from(chance.of(['', '/', '/kafka', '/kafka/mutated/1', 'constructor', '/other', '//']));
+  const length = chance.isTrue(0.6) ? path.length : chance.of(EXTREMES);
+  return framed(ints(EVENT_XID, 0, 1, 0, type, chance.of([3, 0, -112, 7]), length), path);
+}
+
+/** Uses each of these codes in turn. */
+function errorCodes(kind: string, weight: number, codes: readonly number[], isPlausible = false): Mutation {
+  let turn = 0;
+  return {
+    kind,
+    weight,
+    isPlausible,
+    apply(response, chance) {
+      if (isConnect(response) || response.frame.length < BODY_AT) return null;
+      const code = codes[turn % codes.length] ?? 0;
+      turn += 1;
+      const bytes = changed(response.frame, (copy) => copy.writeInt32BE(code, ERROR_AT));
+      // Servers send no body with an error.
+      return goOn(chance.isTrue(0.8) ? framed(bytes.subarray(4, BODY_AT)) : bytes);
+    },
+  };
+}
+
+/** Mutations of a ZooKeeper server's responses. */
+export function zookeeperMutations(): readonly Mutation[] {
+  return [
+    ...frameMutations,
+    errorCodes('another error code', 6, CODES),
+    errorCodes('a refusal', 1, REFUSALS, true),
+    {
+      kind: 'another xid',
+      apply(response, chance) {
+        if (isConnect(response)) return null;
+        const xid = response.frame.readInt32BE(XID_AT);
+        const other = chance.of([...FIXED_XIDS, xid + 1, xid - 1]);
+        return goOn(changed(response.frame, (copy) => copy.writeInt32BE(other | 0, XID_AT)));
+      },
+    },
+    {
+      kind: 'another transaction id',
+      apply: (response, chance) =>
+        isConnect(response) || response.frame.length < BODY_AT
+          ? null
+          : goOn(changed(response.frame, (copy) => void chance.bytes(8).copy(copy, ZXID_AT))),
+    },
+    {
+      kind: 'an event of an unknown type first',
+      apply: (response, chance) =>
+        isConnect(response)
+          ? null
+          : goOn(
+              Buffer.concat([
+                event(chance.of([0, 5, 6, 7, 99, -1, -2, 0x7fff_ffff]), chance),
+                response.frame,
+              ]),
+            ),
+    },
+    {
+      kind: 'an event first',
+      apply: (response, chance) =>
+        isConnect(response)
+          ? null
+          : goOn(Buffer.concat([event(1 + chance.below(4), chance), response.frame])),
+    },
+    ofConnect('another timeout', TIMEOUT_AT, TIMEOUTS),
+    ofConnect('another session id', SESSION_AT, [0, -1, 1, 0x7fff_ffff], true),
+    ofConnect('another length of the password', PASSWORD_AT, EXTREMES),
+    // Each number is valid, but together they may keep a reader in an endless loop.
+    ofBody('endless children', CHILDREN, (chance) =>
+      ints(0x7fff_ffff, chance.of([-4, -8, 0]), chance.of([-4, 0, 1])),
+    ),
+    ofBody('children without names', CHILDREN, () => Buffer.concat([ints(2, -1, -1), Buffer.alloc(68)])),
+    ofBody('an endless transaction', [MULTI], (chance) =>
+      Buffer.concat([ints(CREATE), Buffer.from([0]), ints(0, chance.of([-13, -4, -17]), 0, 0)]),
+    ),
+    ofBody(
+      'an extreme number before the body',
+      [CREATE, READ, ...CHILDREN, MULTI],
+      (chance) => Buffer.concat([ints(chance.of(EXTREMES)), Buffer.alloc(68)]),
+      true,
+    ),
+  ];
+}

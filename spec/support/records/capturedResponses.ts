@@ -1,0 +1,28 @@
+import { readdirSync, readFileSync } from 'node:fs';
+import path from 'node:path';
+
+import type { CapturedTopic } from '../../tools/capture/captured';
+import { readResponse } from './readResponse';
+import type { Sample } from './sampleResponses';
+
+const FOLDER = path.resolve(__dirname, '../../fixtures/fetch');
+
+/** All files with captured responses. */
+export function capturedTopics(): CapturedTopic[] {
+  return readdirSync(FOLDER)
+    .filter((file) => file.endsWith('.json'))
+    .sort()
+    .map((file) => JSON.parse(readFileSync(path.join(FOLDER, file), 'utf8')) as CapturedTopic);
+}
+
+/** Responses of real brokers, for each version and codec. */
+export function capturedResponses(): Sample[] {
+  return capturedTopics().flatMap(({ kafka, topic, captures }) =>
+    captures.flatMap(({ fetchVersions, offset, body }) =>
+      fetchVersions.map((version): Sample => {
+        const response = readResponse(version, Buffer.from(body, 'base64'));
+        return { name: `Kafka ${kafka}, ${topic}: Fetch v${version} at ${offset}`, response };
+      }),
+    ),
+  );
+}

@@ -1,0 +1,114 @@
+import { Chance } from '../../support/corruption/mutation';
+import {
+  encodeResponse,
+  withRecords,
+  type FetchResponse,
+  type SpecFetchVersion,
+} from '../../support/records/fetchResponse';
+import { readResponse } from '../../support/records/readResponse';
+import type { Sample } from '../../support/records/sampleResponses';
+import { Unreadable } from '../../support/records/SlowReader';
+import { mendChecksums } from './mutations/entries';
+import type { ByteMutation, FuzzMutation, Surroundings } from './mutations/mutation';
+import { FUZZ_MUTATIONS } from './mutations/mutations';
+
+/** How often the checksums are updated after the mutations. */
+const MENDED_SHARE = 0.8;
+const MAX_TRIES = 40;
+
+/** A damaged response, and how to read it. */
+export interface FuzzCase {
+  readonly number: number;
+  readonly version: SpecFetchVersion;
+  readonly body: Buffer;
+  /** The mutations that were applied. */
+  readonly kinds: readonly string[];
+  /** True if the checksums of all entries are valid. */
+  readonly isMended: boolean;
+  /** The responses that its bytes come from. */
+  readonly samples: readonly Sample[];
+  readonly isolationLevel: 'read_committed' | 'read_uncommitted';
+  /** Random source for the remaining choices. */
+  readonly chance: Chance;
+}
+
+/** Mutations, each repeated according to its weight. */
+const DECK = FUZZ_MUTATIONS.flatMap((one) => new Array<FuzzMutation>(one.weight ?? 1).fill(one));
+
+/**
+ * The random source of one case. It depends only on seed and number, so a case is the same alone and in a
+ * run.
+ */
+function chanceOf(seed: number, number: number): Chance {
+  return new Chance(Math.imul(seed ^ 0x5bd1_e995, 0x85eb_ca6b) ^ Math.imul(number + 1, 0x9e37_79b1));
+}
+
+/** Creates a case from its seed and number alone. */
+export function makeCase(samples: readonly Sample[], seed: number, number: number): FuzzCase {
+  const chance = chanceOf(seed, number);
+  const sample = chance.of(samples);
+  const other = chance.of(samples);
+  const surroundings = { chance, otherRecords: recordsOf(other.response, chance) };
+  const kinds: string[] = [];
+  let response = sample.response;
+  let last: ByteMutation | null = null;
+  const wanted = chance.of([1, 1, 1, 1, 1, 1, 2, 2, 3]);
+  for (let tries = 0; kinds.length < wanted && tries < MAX_TRIES; tries += 1) {
+    const mutation = chance.of(DECK);
+    if ('ofBytes' in mutation) {
+      if (last !== null) continue;
+      last = mutation;
+    } else {
+      const damaged = damage(response, mutation, surroundings);
+      if (damaged === null) continue;
+      response = damaged;
+    }
+    kinds.push(mutation.kind);
+  }
+  const encoded = encodeResponse(response);
+  const { version } = response;
+  const damaged = last?.ofBytes(encoded, version, surroundings) ?? { body: encoded.body, version };
+  const isMended = chance.isTrue(MENDED_SHARE) && mend(damaged.version, damaged.body);
+  return {
+    number,
+    kinds,
+    isMended,
+    chance,
+    ...damaged,
+    samples: [sample, other],
+    isolationLevel: chance.of(['read_committed', 'read_uncommitted']),
+  };
+}
+
+function damage(
+  response: FetchResponse,
+  mutation: Exclude<FuzzMutation, ByteMutation>,
+  surroundings: Surroundings,
+): FetchResponse | null {
+  if ('ofFields' in mutation) return mutation.ofFields(response, surroundings);
+  const all = response.topics.flatMap(({ partitions }) => partitions);
+  const those = all.filter(({ records }) => records !== null && records.length > 0);
+  if (those.length === 0) return null;
+  const one = surroundings.chance.of(those);
+  const damaged = one.records && mutation.ofRecords(one.records, surroundings);
+  if (!damaged) return null;
+  return withRecords(response, (records, partition) => (partition === one ? damaged : records));
+}
+
+/** The records of a random partition that has any. */
+function recordsOf(response: FetchResponse, chance: Chance): Buffer {
+  const all = response.topics.flatMap(({ partitions }) => partitions.flatMap(({ records }) => records ?? []));
+  return all.length === 0 ? Buffer.alloc(0) : chance.of(all);
+}
+
+/** Writes valid checksums into the response; false if its layout has none. */
+function mend(version: SpecFetchVersion, body: Buffer): boolean {
+  try {
+    const { topics } = readResponse(version, body);
+    const all = topics.flatMap(({ partitions }) => partitions.flatMap(({ records }) => records ?? []));
+    return all.map((records) => mendChecksums(records)).some((count) => count > 0);
+  } catch (error) {
+    if (error instanceof Unreadable) return false;
+    throw error;
+  }
+}

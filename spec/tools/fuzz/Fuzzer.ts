@@ -1,0 +1,152 @@
+import { performance } from 'node:perf_hooks';
+import vm from 'node:vm';
+
+import { errorCode } from '../../../lib/common/errorText';
+import type { FetchedPartition } from '../../../lib/kafka/protocol/fetch';
+import type { Chance } from '../../support/corruption/mutation';
+import { capturedResponses } from '../../support/records/capturedResponses';
+import type { ReferenceResult } from '../../support/records/referenceDecoder';
+import { sampleResponses, type Sample } from '../../support/records/sampleResponses';
+import { AllocationMeter } from './AllocationMeter';
+import { checkResponse } from './checkResponse';
+import { checkSet } from './checkSet';
+import { makeCase, type FuzzCase } from './FuzzCase';
+import { FuzzFailure, must } from './FuzzFailure';
+import { FuzzReport } from './FuzzReport';
+import { MAX_CASE_MS } from './limits';
+import { entriesIn } from './mutations/entries';
+import { mustBeOriginal } from './originals';
+
+/** Cases share a timer because it costs as much as several of them. */
+const CASES_PER_TIMER = 200;
+/** Measured in wall time, so it must be long enough for a machine that pauses for a while. */
+const PATIENCE_MS = 120_000;
+
+/** A case that the code under test failed. */
+export interface FailedCase {
+  readonly one: FuzzCase;
+  readonly why: string;
+}
+
+/** Runs cases, which are the same for the same seed. */
+export class Fuzzer {
+  readonly report = new FuzzReport();
+  readonly #seed: number;
+  /** How long the cases of one timer may take. */
+  readonly #patienceMs: number;
+  readonly #samples: readonly Sample[];
+  readonly #meter = new AllocationMeter();
+  /** The case that is running. */
+  #running = 0;
+
+  constructor(seed: number, patienceMs = PATIENCE_MS) {
+    this.#seed = seed;
+    this.#patienceMs = patienceMs;
+    // Captured responses are numerous and similar, so the generated ones, which all differ, count three
+    // times.
+    const made = sampleResponses(seed);
+    this.#samples = [...capturedResponses(), ...made, ...made, ...made];
+  }
+
+  caseOf(number: number): FuzzCase {
+    return makeCase(this.#samples, this.#seed, number);
+  }
+
+  /** Runs cases until one fails, all are done or the time is over. Returns the failed case or null. */
+  run(firstCase: number, count: number, maxMs = Infinity): FailedCase | null {
+    const startMs = performance.now();
+    const end = firstCase + count;
+    this.#meter.install();
+    try {
+      let next = firstCase;
+      while (next < end && performance.now() - startMs < maxMs) {
+        const until = Math.min(end, next + CASES_PER_TIMER);
+        const failed = this.#runBounded(next, until);
+        if (failed !== null) return failed;
+        next = until;
+      }
+      return null;
+    } finally {
+      this.#meter.remove();
+      this.report.elapsedMs += performance.now() - startMs;
+    }
+  }
+
+  /** An endless loop can be stopped only from outside: node:vm can interrupt everything that it runs. */
+  #runBounded(from: number, until: number): FailedCase | null {
+    const work = (): FailedCase | null => {
+      for (let number = from; number < until; number += 1) {
+        const failed = this.#runCase(number);
+        if (failed !== null) return failed;
+      }
+      return null;
+    };
+    try {
+      return vm.runInNewContext('work()', { work }, { timeout: this.#patienceMs }) as FailedCase | null;
+    } catch (error) {
+      if (errorCode(error) !== 'ERR_SCRIPT_EXECUTION_TIMEOUT') throw error;
+      const why = `it does not end within ${this.#patienceMs} ms, or the machine paused`;
+      return { one: this.caseOf(this.#running), why };
+    }
+  }
+
+  #runCase(number: number): FailedCase | null {
+    this.#running = number;
+    const one = this.caseOf(number);
+    // Processor time, since other processes may keep the machine busy.
+    const before = process.cpuUsage();
+    try {
+      this.#check(one);
+      const { user } = process.cpuUsage(before);
+      must(user / 1000 < MAX_CASE_MS, () => `it takes ${user / 1000} ms`);
+      return null;
+    } catch (error) {
+      const why = error instanceof FuzzFailure ? error.message : stackOf(error);
+      return { one, why };
+    }
+  }
+
+  #check(one: FuzzCase): void {
+    const { report } = this;
+    report.cases += 1;
+    if (one.isMended) report.mended += 1;
+    for (const kind of one.kinds) report.count(report.kinds, kind);
+    const response = checkResponse(one, this.#meter);
+    if (response === null) {
+      report.count(report.errors, 'BROKER_ERROR');
+      return;
+    }
+    report.rightLayout += 1;
+    const { partitions } = response.ours;
+    if (partitions.length === 0) return;
+    const chosen = one.chance.isTrue(0.5) ? [one.chance.of(partitions)] : partitions;
+    const results = chosen.map((fetched) => this.#checkPartition(one, fetched));
+    if (results.every(({ fault }) => fault?.isChecksum !== true)) report.pastChecksum += 1;
+    if (!one.isMended) for (const { messages } of results) mustBeOriginal(one, messages);
+  }
+
+  #checkPartition({ chance, isolationLevel }: FuzzCase, fetched: FetchedPartition): ReferenceResult {
+    const { report } = this;
+    const from = startIn(fetched.records, chance);
+    const isCommittedOnly = isolationLevel === 'read_committed';
+    const unpinAt = chance.between(-4, 4);
+    const result = checkSet(fetched, from, { isCommittedOnly, unpinAt }, this.#meter);
+    report.sets += 1;
+    report.messages += result.messages.length;
+    if (result.fault !== null) report.count(report.errors, result.fault.code);
+    return result;
+  }
+}
+
+/** The offset to read from: usually the beginning, otherwise at or near one of the entries. */
+function startIn(records: Buffer, chance: Chance): number {
+  const { entries } = entriesIn(records);
+  if (entries.length === 0 || chance.isTrue(0.5)) return 0;
+  const offset = Number(chance.of(entries).readBigInt64BE(0));
+  const start = offset + chance.of([-1, 0, 0, 1, 2, 3]);
+  return Math.min(Math.max(0, start), Number.MAX_SAFE_INTEGER - 1);
+}
+
+function stackOf(error: unknown): string {
+  return error instanceof Error ? (error.stack ?? error.message) : String(error);
+}

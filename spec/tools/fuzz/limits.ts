@@ -1,0 +1,35 @@
+import { builtInCodecs, isTooLarge } from '../../../lib/kafka/compression/codecs';
+import type { ZstdReader } from '../../support/records/openCompressed';
+import { TooLarge } from '../../support/records/TooLarge';
+
+/**
+ * The maximum size of a decompressed set: above that of the samples, below that of their decompression bombs.
+ */
+export const MAX_INFLATED_BYTES = 256 * 1024;
+
+/** Generous: a case takes one or two milliseconds. */
+export const MAX_CASE_MS = 5000;
+
+const FIXED_BYTES = 64 * 1024;
+
+/** The most bytes that may be allocated to read a response. */
+export function maxResponseBytes(body: Buffer): number {
+  return FIXED_BYTES + 4 * body.length;
+}
+
+/** The most bytes that may be allocated to read a set with that many compressed sets. */
+export function maxSetBytes(records: Buffer, setsOpened: number): number {
+  return FIXED_BYTES + 4 * records.length + setsOpened * (FIXED_BYTES + 3 * MAX_INFLATED_BYTES);
+}
+
+/**
+ * Decodes zstd frames with entropy coding for the reference decoder by calling the code under test. For these
+ * frames both results come from the same code.
+ */
+export const zstdOfLib: ZstdReader = (bytes, maxBytes) => {
+  try {
+    return Buffer.from(builtInCodecs.zstd(bytes, maxBytes));
+  } catch (error) {
+    throw isTooLarge(error) ? new TooLarge() : error;
+  }
+};

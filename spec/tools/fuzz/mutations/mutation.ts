@@ -1,0 +1,60 @@
+import type { Chance } from '../../../support/corruption/mutation';
+import type {
+  EncodedResponse,
+  FetchResponse,
+  SpecFetchVersion,
+} from '../../../support/records/fetchResponse';
+
+/** What a mutation may use besides its target. */
+export interface Surroundings {
+  readonly chance: Chance;
+  /** The records of a partition of another response. */
+  readonly otherRecords: Buffer;
+}
+
+/**
+ * Damages the records of one partition, or the set inside a compressed one; null if it does not apply to
+ * them.
+ */
+export type ChangeRecords = (records: Buffer, surroundings: Surroundings) => Buffer | null;
+
+/** Damages one entry; null if it does not apply to it. */
+export type ChangeEntry = (entry: Buffer, surroundings: Surroundings) => Buffer | null;
+
+export interface RecordMutation {
+  readonly kind: string;
+  readonly weight?: number;
+  readonly ofRecords: ChangeRecords;
+}
+
+/** Damages fields of a response, which is then encoded in a valid layout. */
+export interface FieldMutation {
+  readonly kind: string;
+  readonly weight?: number;
+  readonly ofFields: (response: FetchResponse, surroundings: Surroundings) => FetchResponse | null;
+}
+
+/** Damages the bytes of a response. */
+export interface ByteMutation {
+  readonly kind: string;
+  readonly weight?: number;
+  readonly ofBytes: (
+    encoded: EncodedResponse,
+    version: SpecFetchVersion,
+    surroundings: Surroundings,
+  ) => { readonly body: Buffer; readonly version: SpecFetchVersion } | null;
+}
+
+export type FuzzMutation = RecordMutation | FieldMutation | ByteMutation;
+
+/** Changes a copy, so that the samples stay intact. */
+export function changed(bytes: Buffer, change: (copy: Buffer) => void): Buffer {
+  const copy = Buffer.from(bytes);
+  change(copy);
+  return copy;
+}
+
+/** The bytes with a range replaced. */
+export function replaced(bytes: Buffer, from: number, to: number, by: Buffer): Buffer {
+  return Buffer.concat([bytes.subarray(0, from), by, bytes.subarray(to)]);
+}

@@ -1,0 +1,71 @@
+import { readResponse } from '../../support/records/readResponse';
+import { decodeByReference, type ReferenceMessage } from '../../support/records/referenceDecoder';
+import type { Sample } from '../../support/records/sampleResponses';
+import type { FuzzCase } from './FuzzCase';
+import { must } from './FuzzFailure';
+import { MAX_INFLATED_BYTES, zstdOfLib } from './limits';
+import { entriesIn } from './mutations/entries';
+
+/** The content of a response before it is damaged. */
+interface Content {
+  /** Messages without and with their offsets. */
+  readonly messages: ReadonlySet<string>;
+  readonly placed: ReadonlySet<string>;
+  readonly entries: ReadonlySet<string>;
+}
+
+const KNOWN = new WeakMap<Sample, Content>();
+
+function textOf({ key, value, timestamp, timestampType, headers }: ReferenceMessage): string {
+  const latin = (bytes: Buffer | null): string | null => bytes?.toString('latin1') ?? null;
+  const pairs = headers.map((header) => [header.key, latin(header.value)]);
+  return JSON.stringify([latin(key), latin(value), String(timestamp), timestampType, pairs]);
+}
+
+function allRecords(sample: Sample): Buffer[] {
+  return sample.response.topics.flatMap(({ partitions }) =>
+    partitions.flatMap(({ records }) => records ?? []),
+  );
+}
+
+function entryTexts(records: readonly Buffer[]): string[] {
+  return records.flatMap((one) => entriesIn(one).entries.map((entry) => entry.toString('latin1')));
+}
+
+function contentOf(sample: Sample): Content {
+  const known = KNOWN.get(sample);
+  if (known !== undefined) return known;
+  const messages = new Set<string>();
+  const placed = new Set<string>();
+  for (const records of allRecords(sample)) {
+    // Each entry by itself, so that an entry that follows one with a later offset is included.
+    for (const entry of entriesIn(records).entries) {
+      const options = { fromOffset: 0n, maxInflatedBytes: MAX_INFLATED_BYTES, aborted: [], zstd: zstdOfLib };
+      for (const message of decodeByReference(entry, options).messages) {
+        messages.add(textOf(message));
+        placed.add(`${message.offset} ${textOf(message)}`);
+      }
+    }
+  }
+  const content = { messages, placed, entries: new Set(entryTexts(allRecords(sample))) };
+  KNOWN.set(sample, content);
+  return content;
+}
+
+/**
+ * If the checksums were not updated, only original messages may get past them. The offsets of entries have no
+ * checksum, so they are compared only if all entries are unchanged.
+ */
+export function mustBeOriginal(one: FuzzCase, messages: readonly ReferenceMessage[]): void {
+  const contents = one.samples.map(contentOf);
+  const { topics } = readResponse(one.version, one.body);
+  const records = topics.flatMap(({ partitions }) =>
+    partitions.flatMap((partition) => partition.records ?? []),
+  );
+  const isUnchanged = entryTexts(records).every((text) => contents.some(({ entries }) => entries.has(text)));
+  for (const message of messages) {
+    const text = isUnchanged ? `${message.offset} ${textOf(message)}` : textOf(message);
+    const isKnown = contents.some((content) => (isUnchanged ? content.placed : content.messages).has(text));
+    must(isKnown, () => `a message that never existed: ${text}`);
+  }
+}

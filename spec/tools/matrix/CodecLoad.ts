@@ -1,0 +1,126 @@
+import { setTimeout as delay } from 'node:timers/promises';
+
+import type { ServerAddress } from '../../support/cluster/clusterFiles';
+import type { RealCluster } from '../../support/cluster/RealCluster';
+import { JvmProducer } from '../../support/jvm/JvmProducer';
+import { isSince, type Codec } from './releases';
+
+/** Messages per request: when a topic is filled, and later under load. */
+const FILL_MESSAGES = 500;
+const LOAD_MESSAGES = 10;
+const PAUSE_MS = 20;
+const RETRY_PAUSE_MS = 50;
+/** Long enough for a broker to be stopped and restarted. */
+const LIMIT_MS = 90_000;
+/**
+ * After the loss of a follower, brokers of 0.8 and 0.9 may respond only at the end of this timeout, which is
+ * 10 to 30 s by default. The old producer uses one of the names, the new producer the other.
+ */
+const ACK_TIMEOUT = { 'request.timeout.ms': '2500', 'timeout.ms': '2500' };
+/** The first version of the new producer does not support sending immediately. */
+const LINGER = { 'linger.ms': '20' };
+
+/**
+ * A topic whose messages are compressed with one codec, written by the producer of that Kafka release. Failed
+ * requests are retried until the brokers accept them, so the log may contain some values twice.
+ */
+export class CodecLoad implements AsyncDisposable {
+  readonly codec: Codec;
+  readonly topic: string;
+  readonly partitions: readonly number[];
+  /** Why the load ended early. */
+  readonly errors: string[] = [];
+  readonly #producer: JvmProducer;
+  /** The values that the brokers have accepted, in order, by partition. */
+  readonly #values: readonly string[][];
+  readonly #stopping = new AbortController();
+  /** True when nothing more can be sent. */
+  #isClosed = false;
+  /** Resolves when the load has ended. */
+  #running: Promise<void> = Promise.resolve();
+
+  private constructor(codec: Codec, partitions: number, producer: JvmProducer) {
+    this.codec = codec;
+    this.topic = topicOf(codec);
+    this.partitions = Array.from({ length: partitions }, (_, partition) => partition);
+    this.#producer = producer;
+    this.#values = this.partitions.map(() => []);
+  }
+
+  /** Creates the topic on all brokers of the cluster. The producer connects to `brokers`. */
+  static async create(
+    cluster: RealCluster,
+    brokers: readonly ServerAddress[],
+    codec: Codec,
+    partitions: number,
+  ): Promise<CodecLoad> {
+    const { kafka } = cluster;
+    await cluster.createTopic(topicOf(codec), { partitions, replicas: cluster.brokers.length });
+    const properties = {
+      ...(isSince(kafka, '0.10') ? {} : ACK_TIMEOUT),
+      ...(kafka.startsWith('0.8.2.') ? LINGER : {}),
+    };
+    const producer = await JvmProducer.start({ kafka, brokers, codec, properties });
+    return new CodecLoad(codec, partitions, producer);
+  }
+
+  valuesOf(partition: number): readonly string[] {
+    return this.#values[partition] ?? [];
+  }
+
+  /** One large compressed set for each partition. */
+  async fill(): Promise<void> {
+    for (const partition of this.partitions) await this.#send(partition, FILL_MESSAGES);
+  }
+
+  /** Sends a few messages to one partition after the other until `stop`. */
+  start(): void {
+    this.#running = this.#run().catch((error: unknown) => {
+      this.errors.push(`${this.topic} can no longer be written: ${String(error).split('\n')[0] ?? ''}`);
+    });
+  }
+
+  /** Ends the load. All leaders must be available. */
+  async stop(): Promise<void> {
+    this.#stopping.abort();
+    await this.#running;
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    this.#stopping.abort();
+    this.#isClosed = true;
+    await this.#producer.close();
+    await this.#running;
+  }
+
+  async #run(): Promise<void> {
+    for (let round = 0; !this.#stopping.signal.aborted; round += 1) {
+      await this.#send(round % this.partitions.length, LOAD_MESSAGES);
+      await delay(PAUSE_MS);
+    }
+  }
+
+  async #send(partition: number, count: number): Promise<void> {
+    const taken = this.#values[partition] ?? [];
+    const values = Array.from(
+      { length: count },
+      (_, index) => `${this.topic}/${partition}#${taken.length + index} ${'one more word '.repeat(4)}`,
+    );
+    const messages = values.map((value) => ({ value }));
+    const end = performance.now() + LIMIT_MS;
+    for (;;) {
+      try {
+        await this.#producer.send(this.topic, partition, messages);
+        taken.push(...values);
+        return;
+      } catch (error) {
+        if (this.#isClosed || performance.now() > end) throw error;
+        await delay(RETRY_PAUSE_MS);
+      }
+    }
+  }
+}
+
+function topicOf(codec: Codec): string {
+  return `codec-${codec}`;
+}

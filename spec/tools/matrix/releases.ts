@@ -1,0 +1,60 @@
+import type { GroupKind } from '../../support/members/GroupScene';
+
+/** Compression codecs, in the order of their numbers in the protocol. */
+export const CODECS = ['none', 'gzip', 'snappy', 'lz4', 'zstd'] as const;
+
+export type Codec = (typeof CODECS)[number];
+
+/** The Kafka versions that the matrix must cover. */
+export const WANTED_KAFKAS: readonly string[] = [
+  ...['0.8.1.1', '0.8.2.2', '0.9.0.1', '0.10.2.2', '0.11.0.3', '1.1.1', '2.8.2', '3.9.1'],
+];
+
+/** ZooKeeper versions or series that the matrix must cover: one of each entry is enough. */
+export const WANTED_ZOOKEEPERS: readonly (readonly string[])[] = [
+  ...[['3.4.6'], ['3.5'], ['3.6', '3.7'], ['3.8'], ['3.9']],
+];
+
+/** The first release whose producer supports the codec. */
+const SINCE: Readonly<Record<Codec, string>> = {
+  none: '0.8',
+  gzip: '0.8',
+  snappy: '0.8',
+  lz4: '0.8.2',
+  zstd: '2.1',
+};
+
+/**
+ * The versions in the name of a folder of jars: that of Kafka, and that of ZooKeeper if it differs from the
+ * one that Kafka ships with.
+ */
+export function versionsIn(release: string): { readonly kafka: string; readonly zookeeper: string | null } {
+  const [kafka = '', zookeeper = null] = release.split('-zookeeper-');
+  return { kafka, zookeeper };
+}
+
+/** The codecs that the producer of this Kafka version supports. */
+export function codecsOf(kafka: string): readonly Codec[] {
+  return CODECS.filter((codec) => isSince(kafka, SINCE[codec]));
+}
+
+/** The message format that brokers of this Kafka version store, and return without conversion. */
+export function formatOf(kafka: string): 0 | 1 | 2 {
+  if (isSince(kafka, '0.11')) return 2;
+  return isSince(kafka, '0.10') ? 1 : 0;
+}
+
+/**
+ * Which groups of our members alone are run on a release: coordinator groups since 0.9, and groups in ZooKeeper if the brokers do not use
+ * it themselves. For the others, there is a whole matrix cell.
+ */
+export function membershipsOn(release: string): readonly GroupKind[] {
+  const { kafka, zookeeper } = versionsIn(release);
+  if (zookeeper !== null || !isSince(kafka, '0.9')) return [];
+  return isSince(kafka, '4') ? ['coordinator', 'zookeeper'] : ['coordinator'];
+}
+
+/** Whether `version` is `first` or later. */
+export function isSince(version: string, first: string): boolean {
+  return version.localeCompare(first, 'en', { numeric: true }) >= 0;
+}

@@ -1,0 +1,24 @@
+import { existsSync, readFileSync, writeFileSync } from 'node:fs';
+import path from 'node:path';
+
+import { zookeeperVersions } from '../../support/cluster/kafkaJars';
+import { compatibilityMarkdown } from './compatibilityMarkdown';
+import type { MatrixResults } from './results';
+
+const RESULTS = path.join(__dirname, 'results.json');
+const PAGE = path.resolve(__dirname, '../../../docs/compatibility.md');
+
+/** No file means that nothing was run yet. */
+export function readResults(): MatrixResults {
+  if (!existsSync(RESULTS)) return { cells: [] };
+  return JSON.parse(readFileSync(RESULTS, 'utf8')) as MatrixResults;
+}
+
+export function writeResults(results: MatrixResults): void {
+  writeFileSync(RESULTS, `${JSON.stringify(results, null, 2)}\n`);
+}
+
+/** Writes docs/compatibility.md from the results and the releases with available jars. */
+export function writePage(): void {
+  writeFileSync(PAGE, compatibilityMarkdown(readResults(), zookeeperVersions()));
+}

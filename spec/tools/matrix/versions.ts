@@ -1,0 +1,31 @@
+import path from 'node:path';
+
+import type { ServerAddress } from '../../support/cluster/clusterFiles';
+import { kafkaJars } from '../../support/cluster/kafkaJars';
+import { fourLetterWord } from '../../support/fourLetterWord';
+
+/**
+ * The versions of brokers and producer according to the names of the jars, since only some jars contain a
+ * version.
+ */
+export async function jarVersions(
+  release: string,
+): Promise<{ readonly kafka: string; readonly producer: string }> {
+  const names = (await kafkaJars(release)).map((jar) => path.basename(jar, '.jar'));
+  const versionOf = (prefix: RegExp): string =>
+    names.find((name) => prefix.test(name))?.replace(prefix, '') ?? '';
+  const kafka = versionOf(/^kafka_[\d.]+-/);
+  // Kafka 0.8.1 has the producer in the jar of the broker.
+  return { kafka, producer: versionOf(/^kafka-clients-/) || kafka };
+}
+
+/** The version that the running server reports; empty if it reports none. */
+export async function zookeeperVersion(server: ServerAddress | undefined): Promise<string> {
+  if (server === undefined) return '';
+  return versionInResponse(await fourLetterWord(server, 'srvr'));
+}
+
+/** Reads the version from a response to `srvr`, such as "Zookeeper version: 3.4.6-1569965, built on ..." */
+export function versionInResponse(response: string): string {
+  return /^Zookeeper version: (\d+(?:\.\d+)+)/.exec(response)?.[1] ?? '';
+}

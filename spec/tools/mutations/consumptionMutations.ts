@@ -1,0 +1,124 @@
+import type { Mutation } from './mutation';
+import { SPECS } from './specNames';
+
+const FILE = 'lib/consumption/Consumption.ts';
+const DRAIN = 'lib/stream/drainStreams.ts';
+const STORE = 'lib/offsets/ZookeeperOffsetStore.ts';
+
+/** Faults in streams, positions and commits during a rebalance. */
+export const CONSUMPTION_MUTATIONS: readonly Mutation[] = [
+  {
+    fault: 'a rebalance does not wait for the message being processed',
+    edits: [
+      {
+        file: DRAIN,
+        find: 'Promise.all(streams.map((stream) => stream.drained(isStopped))),',
+        replace: 'Promise.resolve(),',
+      },
+    ],
+    spec: SPECS.inFlight,
+  },
+  {
+    fault: 'a rebalance waits without a limit for the message being processed',
+    edits: [
+      {
+        file: DRAIN,
+        find: 'delay(Math.max(0, Math.ceil(limitMs - spentMs)), drained.signal),',
+        replace: 'new Promise<void>(() => undefined),',
+      },
+    ],
+    spec: SPECS.drainTimeout,
+  },
+  {
+    fault: 'streams deliver queued messages during a rebalance',
+    edits: [
+      {
+        file: FILE,
+        find: 'for (const stream of streams) stream.stop(isStopped);\n    this.#running = null;',
+        replace: 'this.#running = null;',
+      },
+      {
+        file: FILE,
+        find: 'for (const stream of streams) stream.stop(isStopped); // the last',
+        replace: '// the last',
+      },
+    ],
+    spec: SPECS.inFlight,
+  },
+  {
+    fault: 'messages that a rebalance discarded are not fetched again',
+    edits: [
+      {
+        file: FILE,
+        find: 'for (const info of stopping) info.discardFetched();',
+        replace: '',
+      },
+    ],
+    spec: SPECS.inFlight,
+  },
+  {
+    fault: 'released partitions can still be committed',
+    edits: [
+      {
+        file: FILE,
+        find: 'const released = this.#disown(partitions);',
+        replace: 'const released = [...partitions];',
+      },
+    ],
+    spec: SPECS.commitDuringRebalance,
+  },
+  {
+    fault: 'partitions of a lost session stay claimed',
+    edits: [{ file: FILE, find: 'this.#disown(this.partitions);', replace: '[...this.partitions];' }],
+    spec: SPECS.expiredSession,
+  },
+  {
+    fault: 'every claim starts at the stored positions',
+    edits: [
+      {
+        file: 'lib/consumption/claimedPartition.ts',
+        find: 'before?.mayHaveStored(position) === true ? before : undefined;',
+        replace: 'Date.now() < 0 ? before : undefined;',
+      },
+    ],
+    spec: SPECS.positionInMemory,
+  },
+  {
+    fault: 'a partition that is claimed again ignores that another member has moved the stored position',
+    edits: [
+      {
+        file: 'lib/consumption/claimedPartition.ts',
+        find: 'before?.mayHaveStored(position) === true ? before : undefined;',
+        replace: 'before;',
+      },
+    ],
+    spec: SPECS.positionStored,
+  },
+  {
+    fault: 'a partition that another member has owned without committing continues from memory',
+    edits: [
+      {
+        file: 'lib/consumption/claimedPartition.ts',
+        find: 'if (before.watched === now.watched) return true;',
+        replace: 'return true;',
+      },
+    ],
+    spec: SPECS.takenOver,
+  },
+  {
+    fault: 'the first position of a partition, from auto.offset.reset, is not committed',
+    edits: [
+      {
+        file: 'lib/fetch/resetPositions.ts',
+        find: 'if (info.processedOffset === from) info.restartAt(to);',
+        replace: 'if (info.processedOffset === from) continue;',
+      },
+    ],
+    spec: SPECS.firstPosition,
+  },
+  {
+    fault: 'offsets are written although the session is not proved alive',
+    edits: [{ file: STORE, find: 'if (!this.#session.isValid) {', replace: 'if (Date.now() < 0) {' }],
+    spec: SPECS.expiredLease,
+  },
+];

@@ -1,0 +1,41 @@
+import type { Mutation, NamedSpec } from './mutation';
+
+const WORK = 'lib/stream/forEach/PartitionWork.ts';
+
+const inRebalance = (test: string): NamedSpec => ({
+  file: 'unit/stream/forEach/rebalances.spec.ts',
+  test: `forEach in a rebalance ${test}`,
+});
+
+/** Faults in concurrent processing. */
+export const FOR_EACH_MUTATIONS: readonly Mutation[] = [
+  {
+    fault: 'forEach commits past unfinished messages',
+    edits: [{ file: WORK, find: ': this.#oldest.offset;', replace: ': this.#reader.nextOffset;' }],
+    spec: {
+      file: 'unit/stream/forEach/order.spec.ts',
+      test: 'forEach keeps the position at the oldest unfinished message, also at the end of a chunk',
+    },
+  },
+  {
+    fault: 'forEach leaves overtaken messages unfinished in a rebalance',
+    edits: [{ file: WORK, find: 'Math.min(this.#startedIndex, this.#unfinishedIndex)', replace: '0' }],
+    spec: inRebalance('finishes running and overtaken messages, so that none is repeated'),
+  },
+  {
+    fault: 'forEach counts the results of interrupted work',
+    edits: [{ file: WORK, find: "= 'stopped';\n    this.#reset();", replace: "= 'stopped';" }],
+    spec: inRebalance('aborts and names work that takes too long, and never commits its result'),
+  },
+  {
+    fault: 'forEach does not abort work when the session is lost',
+    edits: [
+      {
+        file: 'lib/consumption/Consumption.ts',
+        find: "stream.interrupt(ALL, 'the session was lost');",
+        replace: '',
+      },
+    ],
+    spec: inRebalance('aborts at once when the session is lost, and ignores the errors that follow'),
+  },
+];

@@ -1,0 +1,49 @@
+import type { Mutation } from './mutation';
+
+const file = 'unit/zookeeper/sessionRecovery.spec.ts';
+
+/** Faults in the proof that a session is alive, and in the recovery from an outage. */
+export const SESSION_MUTATIONS: readonly Mutation[] = [
+  {
+    fault: 'a session counts as alive after the machine was suspended for longer than its timeout',
+    edits: [
+      {
+        file: 'lib/common/SessionLease.ts',
+        find: 'return !this.isOver && Date.now() < this.endsAtMs;',
+        replace: 'return !this.isOver;',
+      },
+    ],
+    spec: {
+      file,
+      test: 'when the wall clock changes forwards, the session is unproved until a server has accepted it again',
+    },
+  },
+  {
+    fault: 'a session that is lost without a connection is not closed on the server later',
+    edits: [
+      {
+        file: 'lib/zookeeper/ZookeeperSession.ts',
+        find: "this.#enter('lost', sessionLost(this.#id, whyExpired(this.timeoutMs, this.lease)));\n    this.#ending ??= this.#client.closeSession();",
+        replace: "this.#enter('lost', sessionLost(this.#id, whyExpired(this.timeoutMs, this.lease)));",
+      },
+    ],
+    spec: {
+      file,
+      test: 'a session that is lost while no server is available is ended by the first available server, however long that takes',
+    },
+  },
+  {
+    fault: 'a silent server uses up the whole time for a connection attempt',
+    edits: [
+      {
+        file: 'lib/zookeeper/ServerAttempts.ts',
+        find: 'if (!isKnownToServe) this.#searchTimer',
+        replace: 'if (Date.now() < 0) this.#searchTimer',
+      },
+    ],
+    spec: {
+      file,
+      test: 'a server that was silent is found when it is available again, although the running attempt would have had much more time',
+    },
+  },
+];

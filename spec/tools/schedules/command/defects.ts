@@ -1,0 +1,108 @@
+import type { Edit } from '../../mutations/mutation';
+import { MUTATIONS } from '../../mutations/mutations';
+import type { Rule } from '../check/Violation';
+
+/** A bug that is put into the package on purpose, to show that the schedules find it. */
+export interface Defect {
+  readonly name: string;
+  /** The rule that it must break. */
+  readonly rule: Rule;
+  /** The seed that found it last. Starting there only saves time. */
+  readonly searchFrom?: number;
+  readonly edits: readonly Edit[];
+}
+
+const LISTENER = 'lib/group/zookeeper/ZKRebalanceListener.ts';
+
+function editsOf(fault: string): readonly Edit[] {
+  const mutation = MUTATIONS.find((one) => one.fault === fault);
+  if (mutation === undefined) throw new Error(`There is no mutation "${fault}"`);
+  return mutation.edits;
+}
+
+export const DEFECTS: readonly Defect[] = [
+  {
+    name: 'claim not rolled back',
+    rule: 'claims are rolled back',
+    edits: editsOf('a claim that fails because of a conflict is not rolled back'),
+  },
+  {
+    name: 'offsets read before the claim',
+    searchFrom: 9,
+    rule: 'nothing is repeated',
+    edits: editsOf('a rebalance reads the offsets before it claims'),
+  },
+  {
+    name: 'delivery after a lost session',
+    searchFrom: 17,
+    rule: 'one reader at a time',
+    edits: [
+      {
+        file: 'lib/stream/Delivery.ts',
+        find: 'if (nowMs >= this.#lease.endsAtMs) {',
+        replace: 'if (false) {',
+      },
+    ],
+  },
+  {
+    name: 'release before commit',
+    rule: 'only owners commit',
+    edits: editsOf('a rebalance releases before it commits'),
+  },
+  {
+    name: 'commit after release',
+    rule: 'only owners commit',
+    edits: [
+      {
+        file: LISTENER,
+        find: '// 2. Delete',
+        replace:
+          'const last = consumption.view.owned.map((at) => ({ ...at, nextOffset: at.processedOffset ?? 0 })); //',
+      },
+      { file: LISTENER, find: '// 3. Assign', replace: 'await member.offsets.write(last, {}); //' },
+    ],
+  },
+  {
+    name: 'no drain',
+    rule: 'nothing is repeated',
+    edits: editsOf('a rebalance does not wait for the message being processed'),
+  },
+  {
+    name: 'lost trigger',
+    searchFrom: 5,
+    rule: 'settles',
+    edits: [
+      {
+        file: 'lib/group/RebalanceRuns.ts',
+        find: 'this.#isWaiting = false;\n      return this.#run(trigger);',
+        replace: 'return this.#run(trigger).finally(() => (this.#isWaiting = false));',
+      },
+    ],
+  },
+  {
+    name: 'stale chunk',
+    rule: 'one reader at a time',
+    edits: [
+      {
+        file: 'lib/stream/Delivery.ts',
+        find: 'this.putBack();\n    this.#queue.clear(which);',
+        replace: 'this.#queue.clear(which);',
+      },
+    ],
+  },
+  {
+    name: 'unchecked generation',
+    searchFrom: 14,
+    rule: 'one reader at a time',
+    edits: ['Heartbeat', 'OffsetCommit'].map((request) => ({
+      file: 'lib/group/coordinator/reactions.ts',
+      find: `${request}: ALWAYS,`,
+      replace: `${request}: { ...ALWAYS, [ILLEGAL_GENERATION]: 'accept', [UNKNOWN_MEMBER_ID]: 'accept' },`,
+    })),
+  },
+  {
+    name: 'commit past an unfinished message',
+    rule: 'only processed messages are committed',
+    edits: editsOf('forEach commits past unfinished messages'),
+  },
+];

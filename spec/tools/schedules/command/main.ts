@@ -1,0 +1,72 @@
+import path from 'node:path';
+
+import { errorText } from '../../../../lib/common/errorText';
+import { whatJavaLacks } from '../../../support/cluster/javaTools';
+import { scheduleOf } from '../plan/scheduleOf';
+import type { Result } from '../play/serveSeeds';
+import { HELP, readOptions } from './readOptions';
+import { hasFailed, runSeeds, type Run } from './runSeeds';
+
+const PROGRESS_MS = 15_000;
+
+function describe(result: Result, { cluster, defect }: Run): string {
+  const { seed, error, violations, traceFile } = result;
+  const { kafka, group } = scheduleOf(seed, cluster);
+  const options = `--seed ${seed}${cluster === 'real' ? ' --real' : ''}${defect ? ` --defect "${defect.name}"` : ''}`;
+  return [
+    `seed ${seed} ${hasFailed(result) ? 'FAILED' : 'passed'} (${group.membership} group, offsets: ${group.store}, Kafka ${kafka})`,
+    ...(error === null ? [] : [`could not be played: ${error}`]),
+    ...violations.map(({ rule, atMs, text }) => `breaks "${rule}" at ${Math.floor(atMs)} ms: ${text}`),
+    ...(traceFile === null ? [] : [`trace: ${path.relative(process.cwd(), traceFile)}`]),
+    ...(hasFailed(result) ? [`repeat: npm run schedules -- ${options}`] : []),
+  ].join('\n  ');
+}
+
+async function play(run: Run): Promise<number> {
+  const totals = { played: 0, failed: 0, punctual: 0, deliveries: 0 };
+  const progress = (): string =>
+    `${totals.played} of ${run.count} seeds played, ${totals.failed} failed (${Math.round(process.uptime())} s)`;
+  const seeds = run.count === 1 ? `seed ${run.from}` : `seeds ${run.from} to ${run.from + run.count - 1}`;
+  console.log(`Playing ${seeds} on ${run.cluster} servers`);
+  setInterval(() => console.log(`... ${progress()}`), PROGRESS_MS).unref();
+  // Also after Ctrl-C.
+  process.on('exit', () => {
+    console.log(
+      `${progress()}; deliveries: ${totals.deliveries}; settled within two session timeouts: ${totals.punctual}`,
+    );
+  });
+  await runSeeds({
+    ...run,
+    onResult(result) {
+      totals.played += 1;
+      totals.failed += Number(hasFailed(result));
+      totals.punctual += Number(result.isPunctual);
+      totals.deliveries += result.deliveries;
+      if (hasFailed(result) || result.traceFile !== null) console.log(describe(result, run));
+      return 'continue';
+    },
+  });
+  return totals.failed === 0 ? 0 : 1;
+}
+
+async function main(): Promise<number> {
+  let run: Run | 'help';
+  try {
+    run = readOptions(process.argv.slice(2));
+  } catch (error) {
+    console.error(`${errorText(error)}\nOptions follow "--". To list them: npm run schedules -- --help`);
+    return 2;
+  }
+  if (run === 'help') {
+    console.log(HELP);
+    return 0;
+  }
+  const lack = run.cluster === 'real' ? whatJavaLacks(process.env) : null;
+  if (lack === null) return play(run);
+  console.error(lack);
+  return 2;
+}
+
+// The workers end with this process.
+for (const signal of ['SIGINT', 'SIGTERM']) process.on(signal, () => process.exit(1));
+void main().then((code) => (process.exitCode = code));

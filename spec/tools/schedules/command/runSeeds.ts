@@ -1,0 +1,124 @@
+import { fork, type ChildProcess } from 'node:child_process';
+import { once } from 'node:events';
+import { rmSync } from 'node:fs';
+import { mkdir, mkdtemp } from 'node:fs/promises';
+import path from 'node:path';
+
+import type { ClusterKind } from '../../../support/cluster/clusterKinds';
+import { withDeadline } from '../../../support/waitFor';
+import type { Edit } from '../../mutations/mutation';
+import type { Job, Result } from '../play/serveSeeds';
+import { bundle, ROOT } from './bundle';
+
+const FOLDER = path.join(ROOT, 'build', 'schedules');
+/** Only ends a seed that hangs. */
+const SEED_LIMIT_MS = 540_000;
+
+export interface Run {
+  readonly cluster: ClusterKind;
+  readonly from: number;
+  readonly count: number;
+  /** How many seeds are played at once. */
+  readonly parallel: number;
+  /** A deliberate defect. */
+  readonly defect?: { readonly name: string; readonly edits: readonly Edit[] } | undefined;
+  readonly keepsTraces?: boolean;
+  /** Called after each seed. No more seeds start once it has returned 'stop'. */
+  readonly onResult?: (result: Result) => 'continue' | 'stop';
+}
+
+export function hasFailed({ error, violations }: Result): boolean {
+  return error !== null || violations.length > 0;
+}
+
+/** Plays seeds in worker processes. The results are in the order of the seeds. */
+export async function runSeeds({
+  cluster,
+  from,
+  count,
+  parallel,
+  defect,
+  keepsTraces = false,
+  onResult,
+}: Run): Promise<Result[]> {
+  await mkdir(FOLDER, { recursive: true });
+  const folder = await mkdtemp(path.join(FOLDER, 'program-'));
+  const cleanUp = (): void => rmSync(folder, { recursive: true, force: true });
+  const program = path.join(folder, 'main.js');
+  const source = (file: string): string => path.join(__dirname, '..', file);
+  // Faults cause many errors, whose stacks take time. A seed that is repeated alone has them.
+  const stacks = `--stack-trace-limit=${count === 1 ? 10 : 0}`;
+  const startWorker = (): ChildProcess =>
+    cluster === 'real'
+      ? fork(source('real/worker.ts'), [program], {
+          execArgv: ['--import', 'tsx', '--no-deprecation'],
+          cwd: ROOT,
+        })
+      : fork(program, { execArgv: ['--expose-gc', '--no-deprecation', '--max-semi-space-size=64', stacks] });
+
+  const results: Result[] = [];
+  let next = from;
+  const work = async (): Promise<void> => {
+    let worker: ChildProcess | undefined;
+    while (next < from + count) {
+      const seed = next++;
+      const name = [cluster, seed, ...(defect?.name.split(' ') ?? [])].join('-');
+      worker ??= startWorker();
+      const result = await ask(worker, {
+        seed,
+        traceFile: path.join(FOLDER, `${name}.jsonl`),
+        keepsTrace: keepsTraces,
+      });
+      results.push(result);
+      if (onResult?.(result) === 'stop') next = Infinity;
+      if (result.error === null) continue;
+      // Parts of the schedule may still be running.
+      await end(worker);
+      worker = undefined;
+    }
+    if (worker) await end(worker);
+  };
+
+  process.on('exit', cleanUp);
+  try {
+    await bundle(
+      source(cluster === 'real' ? 'real/memberProgram.ts' : 'simulated/worker.ts'),
+      program,
+      defect?.edits ?? [],
+    );
+    await Promise.all(Array.from({ length: parallel }, work));
+    return results.sort((a, b) => a.seed - b.seed);
+  } finally {
+    process.off('exit', cleanUp);
+    cleanUp();
+  }
+}
+
+async function ask(worker: ChildProcess, job: Job): Promise<Result> {
+  const response = new Promise<Result>((resolve, reject) => {
+    worker
+      .once('message', resolve)
+      .once('exit', (code, signal) =>
+        reject(new Error(`the worker has ended with ${String(code ?? signal)}`)),
+      );
+  });
+  worker.send(job);
+  try {
+    return await withDeadline(response, SEED_LIMIT_MS, `seed ${job.seed}`);
+  } catch (error) {
+    return {
+      seed: job.seed,
+      violations: [],
+      error: String(error),
+      deliveries: 0,
+      isPunctual: false,
+      traceFile: null,
+    };
+  } finally {
+    worker.removeAllListeners('exit');
+  }
+}
+
+async function end(worker: ChildProcess): Promise<void> {
+  if (worker.kill()) await once(worker, 'exit');
+}

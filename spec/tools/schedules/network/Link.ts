@@ -1,0 +1,154 @@
+import type { Socket } from 'node:net';
+
+import { resetSocket } from '../../../../lib/testing/network/resetSocket';
+import type { Draw } from '../../../support/Draw';
+import { FrameSplitter, withLength } from '../../../support/proxies/frames';
+import { nowMs, type WireFact } from '../check/History';
+import type { Direction, Latency, NetworkFault } from '../plan/Schedule';
+import { Lane } from './Lane';
+import type { Protocol } from './Protocol';
+
+/** After a silence, held frames arrive within this time. So those of an old connection may follow those of a new one. */
+export const RESEND_MS = 500;
+
+export interface LinkOptions {
+  readonly protocol: Protocol;
+  readonly latency: () => Latency;
+  /** The faults that affect this connection at the moment. */
+  readonly faults: () => readonly NetworkFault[];
+  readonly draw: Draw;
+  readonly record: (fact: WireFact) => void;
+}
+
+interface Pending {
+  readonly id: number;
+  readonly request: Buffer;
+  readonly sentMs: number;
+  readonly arrivedMs: number;
+  /** The response, if the request is not passed on. */
+  readonly refusal: Buffer | null;
+}
+
+/** One connection between a member and a server. Applies the network faults, and records what the member writes. */
+export class Link {
+  readonly #member: Socket;
+  readonly #server: Socket;
+  readonly #options: LinkOptions;
+  readonly #lanes = { requests: this.#newLane('requests'), responses: this.#newLane('responses') };
+  /** Requests without a response, oldest first. */
+  readonly #pending: Pending[] = [];
+  #isHandshake: boolean;
+
+  constructor(member: Socket, server: Socket, options: LinkOptions) {
+    this.#member = member;
+    this.#server = server;
+    this.#options = options;
+    this.#isHandshake = options.protocol.hasHandshake;
+    onFrames(member, (request) => {
+      const sentMs = nowMs();
+      this.#send('requests', () => this.#requestArrives(request, sentMs), options.protocol.isWrite(request));
+    });
+    onFrames(server, (response) => this.#serverResponds(response));
+    // What a member has sent is still on its way when it closes the connection, or dies.
+    member.on('close', () => this.#send('requests', () => server.end()));
+    server.on('close', () => {
+      this.#lanes.requests.clear();
+      for (const pending of this.#pending.splice(0))
+        if (pending.refusal === null) this.#record(pending, null);
+      this.#send('responses', () => member.end());
+    });
+  }
+
+  get isClosed(): boolean {
+    return this.#member.destroyed && this.#server.destroyed;
+  }
+
+  faultIsOver(): void {
+    for (const lane of Object.values(this.#lanes)) lane.resumeIn(this.#options.draw.number(RESEND_MS));
+  }
+
+  reset(): void {
+    for (const lane of Object.values(this.#lanes)) lane.clear();
+    resetSocket(this.#member);
+    this.#server.end();
+  }
+
+  #requestArrives(request: Buffer, sentMs: number): void {
+    if (!this.#server.writable) return;
+    if (this.#happens('break')) {
+      this.reset();
+      return;
+    }
+    const { protocol, draw } = this.#options;
+    const id = this.#isHandshake ? null : protocol.idOf(request);
+    this.#isHandshake = false;
+    const refusal = id !== null && this.#happens('fail requests') ? protocol.refusalOf(request, draw) : null;
+    if (id !== null) this.#pending.push({ id, request, sentMs, arrivedMs: nowMs(), refusal });
+    if (refusal === null) this.#server.write(withLength(request));
+    this.#sendRefusals();
+  }
+
+  #serverResponds(response: Buffer): void {
+    const [oldest] = this.#pending;
+    if (oldest?.id === response.readInt32BE(0)) {
+      this.#pending.shift();
+      this.#record(oldest, response);
+    }
+    this.#respond(response);
+    this.#sendRefusals();
+  }
+
+  /** Responses keep the order of their requests. */
+  #sendRefusals(): void {
+    for (let refusal = this.#pending[0]?.refusal; refusal; refusal = this.#pending[0]?.refusal) {
+      this.#pending.shift();
+      this.#respond(refusal);
+    }
+  }
+
+  #respond(response: Buffer): void {
+    this.#send('responses', () => {
+      if (!this.#member.writable) return;
+      const bytes = withLength(response);
+      const isCut = this.#happens('break');
+      this.#member.write(isCut ? bytes.subarray(0, this.#options.draw.between(1, bytes.length)) : bytes);
+      if (isCut) this.reset();
+    });
+  }
+
+  #record({ request, sentMs, arrivedMs }: Pending, response: Buffer | null): void {
+    const { protocol, record } = this.#options;
+    protocol
+      .factsOf(request, response, { sentMs, arrivedMs, isAbandoned: !this.#member.writable })
+      .forEach(record);
+  }
+
+  #send(direction: Direction, arrive: () => void, isWrite = false): void {
+    const { faults, latency, draw } = this.#options;
+    const latencyMs = latency().frameMs + (isWrite ? latency().writeMs : 0);
+    const longestMs = faults().reduce(
+      (ms, fault) => (fault.kind === 'slow' ? Math.max(ms, fault.delayMs) : ms),
+      latencyMs,
+    );
+    this.#lanes[direction].send(draw.between(0, longestMs), arrive);
+  }
+
+  #happens(kind: 'break' | 'fail requests'): boolean {
+    const { faults, draw } = this.#options;
+    return faults().some((fault) => fault.kind === kind && draw.chance(fault.share));
+  }
+
+  #newLane(direction: Direction): Lane {
+    return new Lane(() =>
+      this.#options
+        .faults()
+        .some((fault) => fault.kind === 'silence' && fault.directions.includes(direction)),
+    );
+  }
+}
+
+function onFrames(socket: Socket, receive: (frame: Buffer) => void): void {
+  const splitter = new FrameSplitter();
+  socket.on('data', (chunk: Buffer) => splitter.push(chunk).forEach(receive));
+  socket.on('error', () => undefined); // 'close' follows
+}

@@ -1,0 +1,18 @@
+import type { Draw } from '../../../support/Draw';
+import type { WireFact } from '../check/History';
+
+export type Journey = Pick<Extract<WireFact, { type: 'commit' }>, 'sentMs' | 'arrivedMs' | 'isAbandoned'>;
+
+/** What a link must understand of its frames, which come without their lengths. */
+export interface Protocol {
+  /** Whether a connection begins with a request and a response that have no id. */
+  readonly hasHandshake: boolean;
+  /** The number at the start of the response to this request; null if that may come out of turn. */
+  idOf(request: Buffer): number | null;
+  /** Whether a server must write this request to its disk. */
+  isWrite(request: Buffer): boolean;
+  /** A response with a temporary error; null if there is none for this request. */
+  refusalOf(request: Buffer, draw: Draw): Buffer | null;
+  /** @param response - null if the server has hung up */
+  factsOf(request: Buffer, response: Buffer | null, journey: Journey): WireFact[];
+}

@@ -1,0 +1,90 @@
+import { readHeader, readRequest, writeResponse } from '../../../../lib/testing/kafka/protocol/Api';
+import { errorCodeOf, type KafkaErrorName } from '../../../../lib/testing/kafka/protocol/errorCodes';
+import { HANDLERS, HANDLERS_BY_KEY } from '../../../../lib/testing/kafka/requests/handlers';
+import type { RequestContext } from '../../../../lib/testing/kafka/requests/RequestHandler';
+import { ByteReader } from '../../../support/produce/bytes';
+import type { Protocol } from './Protocol';
+
+const OF_LEADERS: KafkaErrorName[] = [
+  'NOT_LEADER_OR_FOLLOWER',
+  'UNKNOWN_TOPIC_OR_PARTITION',
+  'UNKNOWN_SERVER_ERROR',
+];
+const OF_COORDINATORS: KafkaErrorName[] = [
+  'NOT_COORDINATOR',
+  'COORDINATOR_NOT_AVAILABLE',
+  'COORDINATOR_LOAD_IN_PROGRESS',
+];
+
+const ERRORS: Readonly<Record<string, readonly KafkaErrorName[]>> = {
+  Fetch: OF_LEADERS,
+  ListOffsets: OF_LEADERS,
+  FindCoordinator: ['COORDINATOR_NOT_AVAILABLE'],
+  OffsetFetch: [...OF_COORDINATORS, 'UNKNOWN_SERVER_ERROR'],
+  OffsetCommit: [...OF_COORDINATORS, 'REQUEST_TIMED_OUT', 'UNKNOWN_SERVER_ERROR'],
+  JoinGroup: [...OF_COORDINATORS, 'UNKNOWN_SERVER_ERROR'],
+  SyncGroup: [...OF_COORDINATORS, 'REBALANCE_IN_PROGRESS'],
+  Heartbeat: [...OF_COORDINATORS, 'REBALANCE_IN_PROGRESS', 'ILLEGAL_GENERATION'],
+  LeaveGroup: OF_COORDINATORS,
+};
+
+/** After other errors, a commit may still be in the log of the next coordinator. */
+const REFUSALS = (['ILLEGAL_GENERATION', 'UNKNOWN_MEMBER_ID', 'REBALANCE_IN_PROGRESS'] as const).map(
+  errorCodeOf,
+);
+
+export const kafkaProtocol: Protocol = {
+  hasHandshake: false,
+
+  idOf: (request) => request.readInt32BE(4),
+
+  isWrite: (request) => request.readInt16BE(0) === HANDLERS.OffsetCommit.api.key,
+
+  refusalOf(request, draw) {
+    const handler = HANDLERS_BY_KEY.get(request.readInt16BE(0));
+    const errors = handler && ERRORS[handler.api.name];
+    if (handler === undefined || errors === undefined) return null;
+    const { api } = handler;
+    const { header, body } = readHeader(request, () => api.flexibleSince);
+    // The errors of these requests do not depend on the state of a cluster.
+    const context = { header } as RequestContext;
+    const fields = readRequest(api, header.version, body);
+    return writeResponse(api, header, handler.fail(fields, errorCodeOf(draw.one(errors)), context));
+  },
+
+  factsOf(request, response, journey) {
+    if (journey.isAbandoned && request.readInt16BE(0) === HANDLERS.JoinGroup.api.key)
+      return [{ type: 'abandoned join' }];
+    const { api } = HANDLERS.OffsetCommit;
+    if (!this.isWrite(request)) return [];
+    const { header, body } = readHeader(request, () => api.flexibleSince);
+    const codes = new Map(response === null ? [] : codesIn(response));
+    return readRequest(api, header.version, body).topics.flatMap(({ name, partitions }) =>
+      partitions.map(({ partitionIndex, committedOffset }) => {
+        const partition = `${name}/${partitionIndex}`;
+        const code = codes.get(partition) ?? -1;
+        const failure = REFUSALS.includes(code) ? 'refused' : 'unknown';
+        const outcome = code === 0 ? 'stored' : failure;
+        return {
+          type: 'commit',
+          store: 'kafka',
+          partition,
+          offset: committedOffset,
+          ...journey,
+          outcome,
+        };
+      }),
+    );
+  },
+};
+
+/** The error code of each partition in the response to OffsetCommit, up to version 2. */
+function codesIn(response: Buffer): (readonly [string, number])[] {
+  const reader = new ByteReader(response.subarray(4));
+  return reader
+    .array(() => {
+      const topic = reader.string();
+      return reader.array(() => [`${topic}/${reader.int32()}`, reader.int16()] as const);
+    })
+    .flat();
+}

@@ -1,0 +1,86 @@
+import type { Generation } from '../../../../lib/testing/kafka/protocol/Generation';
+
+export const GROUP = 'scheduled';
+export const BROKERS = [1, 2, 3];
+
+/** What all members of a group have in common, and what the checker needs to know about it. */
+export interface GroupPlan {
+  readonly membership: 'zookeeper' | 'coordinator';
+  readonly store: 'zookeeper' | 'kafka' | 'dual';
+  readonly sessionMs: number;
+  readonly drainMs: number;
+}
+
+/** The longest delays of a member without a fault. They widen the gaps between its steps, until all is healed. */
+export interface Latency {
+  readonly frameMs: number;
+  /** Added for requests that write. */
+  readonly writeMs: number;
+}
+
+export interface MemberPlan {
+  /** Also its `consumer.id` and `client.id`. */
+  readonly name: string;
+  /** For the durations of its work. */
+  readonly seed: number;
+  readonly subscription: 'names' | 'whitelist' | 'blacklist';
+  /** The topics that it reads. Some may not exist yet. */
+  readonly topics: readonly string[];
+  readonly threads: number;
+  readonly loop: 'for await' | 'batches' | 'forEach' | 'forEachBatch';
+  readonly concurrency: number;
+  readonly order: 'partition' | 'key' | 'none';
+  /** The longest ordinary work for a message or batch. */
+  readonly workMs: number;
+  /** Whether its loops sometimes call `commitOffsets`, in addition to the automatic commits. */
+  readonly commits: boolean;
+  readonly latency: Latency;
+  /** Whether its brokers store timestamps. They remove them for clients that use old requests. */
+  readonly expectsTimestamps: boolean;
+  readonly settings: Readonly<Record<string, string | number | boolean>>;
+}
+
+/** Selects connections of a member: all, those to one kind of server, or those to the broker with this id. */
+export type Target = 'all' | 'zookeeper' | 'brokers' | number;
+export type Direction = 'requests' | 'responses';
+
+export type NetworkFault = { readonly member: string; readonly target: Target } &
+  /** With `sparesNew`, only open connections fall silent, as when a firewall forgets them. */
+  (
+    | { readonly kind: 'silence'; readonly directions: readonly Direction[]; readonly sparesNew: boolean }
+    | { readonly kind: 'slow'; readonly delayMs: number }
+    /** Resets a connection at this share of its frames: before, within or after the frame. */
+    | { readonly kind: 'break'; readonly share: number }
+    /** Responds to this share of the requests with an error. The server does not see them. */
+    | { readonly kind: 'fail requests'; readonly share: number }
+  );
+
+export type Action =
+  | NetworkFault
+  | { readonly kind: 'join'; readonly member: string; readonly plan: MemberPlan }
+  | { readonly kind: 'leave' | 'kill' | 'stall' | 'slow work' | 'expire'; readonly member: string }
+  | { readonly kind: 'restart broker'; readonly broker: number }
+  | { readonly kind: 'restart zookeeper'; readonly servers: readonly number[] }
+  | { readonly kind: 'move leaders'; readonly topic: string }
+  | { readonly kind: 'move coordinator' }
+  | { readonly kind: 'add partitions' | 'add topic'; readonly topic: string; readonly partitions: number };
+
+/** `forMs` matters only for actions that last. */
+export type Fault = Action & { readonly startMs: number; readonly forMs: number };
+
+export interface Schedule {
+  readonly seed: number;
+  readonly kafka: Generation;
+  readonly zookeepers: number;
+  readonly group: GroupPlan;
+  /** The topics at the start, with their numbers of partitions. */
+  readonly topics: Readonly<Record<string, number>>;
+  /** The members at the start. */
+  readonly members: readonly MemberPlan[];
+  readonly faults: readonly Fault[];
+  /** When the faults end that have not ended by themselves. */
+  readonly healMs: number;
+}
+
+/** All topics that a schedule can have. */
+export const TOPICS = ['a', 'b', 'c', 'd', 'e', 'f'];

@@ -1,0 +1,122 @@
+import type { Draw } from '../../../support/Draw';
+import {
+  BROKERS,
+  TOPICS,
+  type Action,
+  type Fault,
+  type MemberPlan,
+  type Schedule,
+  type Target,
+} from './Schedule';
+
+const MIN_MEMBERS = 3;
+const MAX_MEMBERS = 8;
+
+const WEIGHTS: Readonly<Record<Action['kind'], number>> = {
+  join: 5,
+  leave: 3,
+  kill: 1,
+  stall: 2,
+  'slow work': 2,
+  expire: 2,
+  silence: 3,
+  slow: 2,
+  break: 2,
+  'fail requests': 2,
+  'restart broker': 1,
+  'restart zookeeper': 1,
+  'move leaders': 1,
+  'move coordinator': 1,
+  'add partitions': 1,
+  'add topic': 1,
+};
+
+/** Draws 10 to 30 faults, in the order of their start. */
+export function drawFaults(
+  draw: Draw,
+  start: Pick<Schedule, 'group' | 'zookeepers' | 'topics' | 'members'>,
+  nextMember: () => MemberPlan,
+): Fault[] {
+  const { membership, store, sessionMs, drainMs } = start.group;
+  const live = new Set(start.members.map(({ name }) => name));
+  const topics = new Map(Object.entries(start.topics));
+  const faults: Fault[] = [];
+  const targets: Target[] = ['all', 'all', ...BROKERS];
+  if (membership === 'zookeeper') targets.push('zookeeper', 'zookeeper', 'zookeeper', 'brokers');
+
+  /** Null if this kind is not possible at the moment. */
+  const actionOf = (kind: Action['kind']): Action | null => {
+    // Faults often hit the same member, so that it leaves while it is cut off, for example.
+    const last = faults.at(-1);
+    const member =
+      last && 'member' in last && live.has(last.member) && draw.chance(0.4)
+        ? last.member
+        : draw.one([...live]);
+    const target = draw.one(targets);
+    const [topic, count] = draw.one([...topics]);
+    switch (kind) {
+      case 'join': {
+        if (live.size === MAX_MEMBERS) return null;
+        const plan = nextMember();
+        live.add(plan.name);
+        return { kind, member: plan.name, plan };
+      }
+      case 'leave':
+      case 'kill':
+        if (live.size === MIN_MEMBERS) return null;
+        live.delete(member);
+        return { kind, member };
+      case 'stall':
+      case 'slow work':
+      case 'expire':
+        return { kind, member };
+      case 'silence':
+        return {
+          kind,
+          member,
+          target,
+          directions: draw.one([['requests'], ['responses'], ['requests', 'responses']]),
+          sparesNew: draw.chance(0.3),
+        };
+      case 'slow':
+        return { kind, member, target, delayMs: draw.one([100, 500, 2000]) };
+      case 'break':
+      case 'fail requests':
+        return { kind, member, target, share: draw.one([0.03, 0.2, 1]) };
+      case 'restart broker':
+        return { kind, broker: draw.one(BROKERS) };
+      case 'restart zookeeper':
+        return { kind, servers: start.zookeepers === 1 ? [1] : draw.one([[1], [2], [3], [2, 3]]) };
+      case 'move leaders':
+        return { kind, topic };
+      case 'move coordinator':
+        return store === 'zookeeper' ? null : { kind };
+      case 'add partitions':
+      case 'add topic': {
+        const name = kind === 'add topic' ? TOPICS[topics.size] : topic;
+        if (name === undefined) return null;
+        const partitions = (kind === 'add topic' ? 0 : count) + draw.between(1, 3);
+        topics.set(name, partitions);
+        return { kind, topic: name, partitions };
+      }
+    }
+  };
+
+  // Most seeds leave out some kinds. If all seeds had all kinds, the harshest ones would hide the effects of the others.
+  const share = draw.one([0.3, 0.6, 1]);
+  const kinds = (Object.keys(WEIGHTS) as Action['kind'][])
+    .filter((kind) => kind === 'join' || kind === 'leave' || draw.chance(share))
+    .flatMap((kind) => Array<Action['kind']>(WEIGHTS[kind]).fill(kind));
+  const total = draw.between(10, 30);
+  let startMs = draw.number(sessionMs);
+  while (faults.length < total) {
+    const action = actionOf(draw.one(kinds));
+    if (action === null) continue;
+    // After a short gap, a fault hits the rebalance that the previous one has caused.
+    startMs += draw.number(draw.one([30, 300, sessionMs / 3, sessionMs / 3, sessionMs]));
+    const longestMs =
+      action.kind === 'slow work' ? sessionMs / 2 + 2 * drainMs : draw.one([0.3, 1, 2.5]) * sessionMs;
+    faults.push({ ...action, startMs, forMs: draw.between(longestMs / 4, longestMs) });
+  }
+  return faults;
+}

@@ -1,0 +1,92 @@
+import type { Generation } from '../../../../lib/testing/kafka/protocol/Generation';
+import type { ClusterKind } from '../../../support/cluster/clusterKinds';
+import { Draw } from '../../../support/Draw';
+import { drawFaults } from './drawFaults';
+import { GROUP, TOPICS, type GroupPlan, type MemberPlan, type Schedule } from './Schedule';
+
+const RELEASES: Readonly<Record<ClusterKind, readonly Generation[]>> = {
+  embedded: ['0.8', '0.9', '0.10.2', '1.1', '3.9', '4'],
+  real: ['0.8', '0.10.2', '1.1', '3.9'],
+};
+
+/** Odd seeds have a ZooKeeper group, even ones a coordinator group. The same seed gives the same schedule. */
+export function scheduleOf(seed: number, cluster: ClusterKind): Schedule {
+  const draw = new Draw(seed);
+  const drainMs = draw.one([500, 2000]);
+  // The session timeouts are the defaults.
+  const group: GroupPlan =
+    seed % 2 === 1
+      ? {
+          membership: 'zookeeper',
+          store: draw.one(['zookeeper', 'zookeeper', 'kafka', 'dual']),
+          sessionMs: 6000,
+          drainMs,
+        }
+      : { membership: 'coordinator', store: 'kafka', sessionMs: 10_000, drainMs };
+  const kafka = draw.one(
+    RELEASES[cluster].filter((one) => one !== '0.8' || group.membership === 'zookeeper'),
+  );
+  const zookeepers = group.membership === 'zookeeper' ? draw.one([1, 3]) : 1;
+  const names = TOPICS.slice(0, draw.between(2, 4));
+  const topics = Object.fromEntries(names.map((name) => [name, draw.between(1, 5)]));
+  const settings = settingsOf(draw, group, kafka);
+  let count = 0;
+  const nextMember = (): MemberPlan => ({
+    ...drawMember(draw, `m${(count += 1)}`, names, settings),
+    expectsTimestamps: kafka !== '0.8' && kafka !== '0.9',
+  });
+  const members = Array.from({ length: draw.between(3, 8) }, nextMember);
+  const faults = drawFaults(draw, { group, zookeepers, topics, members }, nextMember);
+  const healMs = (faults.at(-1)?.startMs ?? 0) + draw.one([100, 2000, group.sessionMs]);
+  return { seed, kafka, zookeepers, group, topics, members, faults, healMs };
+}
+
+function settingsOf(draw: Draw, group: GroupPlan, kafka: Generation): MemberPlan['settings'] {
+  const hasTopicWatches = group.membership === 'zookeeper' && kafka !== '4';
+  return {
+    'group.id': GROUP,
+    'group.membership': group.membership,
+    'auto.offset.reset': 'smallest',
+    'partition.assignment.strategy': draw.one(['range', 'roundrobin']),
+    'rebalance.drain.timeout.ms': group.drainMs,
+    // By default, new partitions are found after 30 s, which is more than two session timeouts.
+    ...(!hasTopicWatches && { 'metadata.max.age.ms': 5000 }),
+    ...(group.membership === 'zookeeper' && {
+      'offsets.storage': group.store === 'zookeeper' ? 'zookeeper' : 'kafka',
+      'dual.commit.enabled': group.store === 'dual',
+    }),
+  };
+}
+
+function drawMember(
+  draw: Draw,
+  name: string,
+  existing: readonly string[],
+  settings: MemberPlan['settings'],
+): Omit<MemberPlan, 'expectsTimestamps'> {
+  const favourite = draw.one(existing);
+  const loop = draw.one(['for await', 'for await', 'batches', 'forEach', 'forEach', 'forEachBatch'] as const);
+  const seed = draw.number(2 ** 31);
+  return {
+    name,
+    seed,
+    subscription: draw.one(['names', 'names', 'whitelist', 'blacklist']),
+    topics: TOPICS.filter((topic) => topic === favourite || draw.chance(0.6)),
+    threads: draw.between(1, 3),
+    loop,
+    concurrency: draw.between(2, 6),
+    order: loop.startsWith('forEach') ? draw.one(['partition', 'key', 'none']) : 'partition',
+    workMs: draw.one([0, 30, 400, 1000]),
+    commits: draw.chance(0.3),
+    latency: { frameMs: draw.one([0, 0, 0, 5, 50]), writeMs: draw.one([0, 0, 400]) },
+    settings: {
+      ...settings,
+      'consumer.id': name,
+      'client.id': name,
+      ...(seed % 4 === 0 && { 'queued.max.bytes': 4000 }),
+      'auto.commit.interval.ms': draw.one([500, 2000, 5000, 60_000]),
+      'fetch.wait.max.ms': draw.one([500, 2000, 2000]),
+      'fetch.message.max.bytes': draw.one([500, 1_048_576]),
+    },
+  };
+}

@@ -1,0 +1,45 @@
+import { delay } from '../../../../lib/common/delay';
+import type { Draw } from '../../../support/Draw';
+import type { Fact } from '../check/History';
+import type { Servers } from './World';
+
+const MAX_PAUSE_MS = 400;
+
+/** Writes messages with unique values to random partitions. */
+export class Load {
+  /** The number of partitions of each topic that exists. */
+  readonly topics = new Map<string, number>();
+  readonly #servers: Servers;
+  readonly #draw: Draw;
+  readonly #record: (fact: Fact) => void;
+  #count = 0;
+
+  constructor(servers: Servers, draw: Draw, record: (fact: Fact) => void) {
+    this.#servers = servers;
+    this.#draw = draw;
+    this.#record = record;
+  }
+
+  async run(signal: AbortSignal): Promise<void> {
+    const draw = this.#draw;
+    while (!signal.aborted) {
+      const [topic, partitions] = draw.one([...this.topics]);
+      // Large bursts fill the queues. A write may fail while servers are down.
+      await this.write(topic, draw.number(partitions), draw.one([1, 2, 5, 8, 30])).catch(() => undefined);
+      await delay(draw.number(MAX_PAUSE_MS), signal);
+    }
+  }
+
+  /** Resolves with the offset of the first message. */
+  async write(topic: string, partition: number, count: number): Promise<number> {
+    const messages = Array.from({ length: count }, () => ({
+      key: `k${this.#draw.number(4)}`,
+      value: `v${(this.#count += 1)}`,
+    }));
+    const first = await this.#servers.produce(topic, partition, messages, this.#draw.chance(0.2));
+    for (const [index, { value }] of messages.entries()) {
+      this.#record({ type: 'produced', partition: `${topic}/${partition}`, offset: first + index, value });
+    }
+    return first;
+  }
+}

@@ -1,0 +1,228 @@
+import { setMaxListeners } from 'node:events';
+import { setTimeout as sleep } from 'node:timers/promises';
+
+import PQueue from 'p-queue';
+
+import { delay } from '../../../../lib/common/delay';
+import { OFFSETS_TOPIC } from '../../../../lib/testing/kafka/cluster/Topic';
+import { Draw } from '../../../support/Draw';
+import { GroupOffsets } from '../../../support/GroupOffsets';
+import { nowMs, type EntryOf, type Rules } from '../check/History';
+import { shutdownLimitMs } from '../check/memberRules';
+import { partitionHistories } from '../check/partitionHistories';
+import { flawsOf } from '../check/settles';
+import { BROKERS, GROUP, type Fault, type MemberPlan, type Schedule } from '../plan/Schedule';
+import { groupAtCoordinator, groupInZookeeper, removeMember } from './groupOnServers';
+import type { Journal } from './Journal';
+import { Load } from './Load';
+import { Member } from './Member';
+import type { World } from './World';
+
+/** How long a survey waits for its messages to be delivered. */
+const PROBE_MS = 1_000;
+/** A group that has not settled in time gets this much more, so that the trace shows whether it ever does. */
+const OVERTIME_MS = 40_000;
+const POLL_MS = 50;
+
+/** Plays a schedule and records what happens. */
+export class Player {
+  readonly #schedule: Schedule;
+  readonly #world: World;
+  readonly #rules: Rules;
+  readonly #journal: Journal;
+  /** Servers have one fault at a time, so that they lose no messages themselves. */
+  readonly #serverFaults = new PQueue({ concurrency: 1 });
+  readonly #members = new Map<string, Member>();
+  readonly #load: Load;
+  readonly #healing = new AbortController();
+
+  constructor(schedule: Schedule, world: World, journal: Journal) {
+    this.#schedule = schedule;
+    this.#world = world;
+    this.#journal = journal;
+    this.#rules = journal.rules;
+    this.#load = new Load(world.servers, new Draw(schedule.seed), this.#journal.record);
+    setMaxListeners(Infinity, this.#healing.signal);
+  }
+
+  /** Rejects only if the schedule could not be played. The checker judges what the members did. */
+  async play(): Promise<void> {
+    const { topics, members, faults, healMs, group } = this.#schedule;
+    const { servers } = this.#world;
+    try {
+      // 1. Start.
+      for (const [topic, partitions] of Object.entries(topics)) await this.#grow(topic, partitions);
+      if (group.store !== 'zookeeper') await new GroupOffsets(servers.cluster.brokers, GROUP).coordinator();
+      for (const plan of members) this.#join(plan);
+
+      // 2. Play the faults under load, then heal everything.
+      await Promise.all([
+        this.#load.run(this.#healing.signal),
+        ...faults.map((fault, id) => sleep(fault.startMs).then(() => this.#playFault(fault, id))),
+        sleep(healMs).then(() => this.#healing.abort()),
+      ]);
+      for (const member of this.#live) await member.tell('hurry');
+      this.#journal.record({ type: 'healed' });
+
+      // 3. Look at the group after two session timeouts.
+      const lastMs = nowMs() + 2 * group.sessionMs + OVERTIME_MS;
+      await sleep(2 * group.sessionMs - PROBE_MS - POLL_MS);
+      for (let isSettled = false; !isSettled && nowMs() < lastMs;) {
+        const survey = await this.#survey();
+        this.#journal.record(survey, survey.atMs);
+        isSettled = flawsOf(survey, partitionHistories(this.#journal.history)).length === 0;
+      }
+
+      // 4. Shut down.
+      for (const member of this.#live) await member.tell('leave');
+      await Promise.all(Array.from(this.#members.values(), (member) => this.#untilEnded(member)));
+    } finally {
+      this.#healing.abort();
+      for (const member of this.#members.values()) await member.close();
+      await servers.stop();
+    }
+  }
+
+  get #live(): Member[] {
+    return [...this.#members.values()].filter(({ isLive }) => isLive);
+  }
+
+  async #playFault(fault: Fault, id: number): Promise<void> {
+    const play = async (): Promise<void> => {
+      this.#journal.record({ type: 'fault', id, fault });
+      await this.#apply(fault, () => delay(fault.forMs, this.#healing.signal));
+      if (!('member' in fault)) await this.#world.servers.untilRecovered();
+    };
+    await ('member' in fault ? play() : this.#serverFaults.add(play));
+    this.#journal.record({ type: 'fault over', id });
+  }
+
+  async #apply(fault: Fault, untilOver: () => Promise<void>): Promise<void> {
+    const { servers } = this.#world;
+    switch (fault.kind) {
+      case 'join':
+        this.#join(fault.plan);
+        break;
+      case 'leave':
+        await this.#member(fault).tell('leave');
+        await this.#untilEnded(this.#member(fault));
+        break;
+      case 'kill':
+        await this.#member(fault).kill();
+        break;
+      case 'stall':
+        await this.#member(fault).stallUntil(untilOver());
+        break;
+      case 'slow work':
+        await this.#member(fault).tell('hold');
+        await untilOver();
+        await this.#member(fault).tell('continue');
+        break;
+      case 'expire':
+        await this.#expire(this.#member(fault));
+        break;
+      case 'silence':
+      case 'slow':
+      case 'break':
+      case 'fail requests':
+        this.#member(fault).gateway.add(fault);
+        await untilOver();
+        await this.#member(fault).gateway.remove(fault);
+        break;
+      case 'restart broker':
+        await servers.cluster.stopBroker(fault.broker);
+        await untilOver();
+        await servers.cluster.startBroker(fault.broker);
+        break;
+      case 'restart zookeeper':
+        for (const server of fault.servers) await servers.cluster.stopZookeeper(server);
+        await untilOver();
+        await Promise.all(fault.servers.map(async (server) => servers.cluster.startZookeeper(server)));
+        break;
+      case 'move leaders':
+        await servers.moveLeaders(fault.topic);
+        break;
+      case 'move coordinator':
+        await servers.moveLeaders(OFFSETS_TOPIC);
+        break;
+      case 'add partitions':
+      case 'add topic':
+        await this.#grow(fault.topic, fault.partitions);
+    }
+  }
+
+  #member({ member: name }: { readonly member: string }): Member {
+    const member = this.#members.get(name);
+    if (member === undefined) throw new Error(`${name} has not joined`);
+    return member;
+  }
+
+  #join(plan: MemberPlan): void {
+    const { zookeeperConnect, brokers } = this.#world.servers.cluster;
+    const isInZookeeper = this.#rules.membership === 'zookeeper';
+    const settings = {
+      ...plan.settings,
+      ...(isInZookeeper && { 'zookeeper.connect': zookeeperConnect }),
+      ...((!isInZookeeper || this.#schedule.kafka === '4') && {
+        'bootstrap.servers': brokers.map(({ host, port }) => `${host}:${port}`).join(),
+      }),
+    };
+    this.#members.set(plan.name, new Member({ ...plan, settings }, this.#world, this.#journal.record));
+  }
+
+  async #grow(topic: string, partitions: number): Promise<void> {
+    const { cluster } = this.#world.servers;
+    if (this.#load.topics.has(topic)) await cluster.addPartitions(topic, partitions);
+    else await cluster.createTopic(topic, { partitions, replicas: BROKERS.length });
+    this.#load.topics.set(topic, partitions);
+  }
+
+  async #expire({ sessionId, plan }: Member): Promise<void> {
+    const { servers } = this.#world;
+    if (sessionId === null) return;
+    try {
+      if (this.#rules.membership === 'zookeeper') await servers.cluster.expireSession(sessionId);
+      else await removeMember(servers, sessionId);
+    } catch (error) {
+      // The session may be over already, or the server down.
+      this.#journal.record({ type: 'log', member: plan.name, text: `not expired: ${String(error)}` });
+    }
+  }
+
+  async #survey(): Promise<EntryOf<'survey'>> {
+    const plans = this.#live.map(({ plan }) => plan);
+    const read = [...this.#load.topics].filter(([topic]) =>
+      plans.some(({ topics }) => topics.includes(topic)),
+    );
+    const probes = await Promise.all(
+      read.flatMap(([topic, length]) =>
+        Array.from({ length }, async (_, n) => ({
+          partition: `${topic}/${n}`,
+          probe: await this.#load.write(topic, n, 1),
+        })),
+      ),
+    );
+    await sleep(PROBE_MS);
+    const atMs = nowMs();
+    const describe = this.#rules.membership === 'zookeeper' ? groupInZookeeper : groupAtCoordinator;
+    const { registered, owned } = await describe(this.#world.servers);
+    const partitions = probes.map((at) => ({
+      ...at,
+      owners: owned.filter(({ partition }) => partition === at.partition).map(({ member }) => member),
+    }));
+    return { atMs, type: 'survey', live: plans.map(({ name }) => name), registered, partitions };
+  }
+
+  /** Gives up long after the limit, which the checker then reports. */
+  async #untilEnded(member: Member): Promise<void> {
+    const process = await member.process;
+    const lastMs = nowMs() + shutdownLimitMs(this.#rules) + OVERTIME_MS;
+    while (!process.hasEnded && nowMs() < lastMs) await sleep(POLL_MS);
+    if (!process.hasEnded)
+      this.#journal.record({
+        type: 'leftover',
+        member: member.plan.name,
+        what: 'a process that does not end',
+      });
+  }
+}

@@ -1,0 +1,84 @@
+/** Asks the servers about the group, without the code under test. */
+import { ZookeeperAdmin } from '../../../support/cluster/ZookeeperAdmin';
+import { GroupOffsets } from '../../../support/GroupOffsets';
+import { BrokerConnection } from '../../../support/produce/BrokerConnection';
+import { ByteReader, ByteWriter } from '../../../support/produce/bytes';
+import type { Request } from '../../../support/produce/requests';
+import { WAIT_LIMIT_MS } from '../../../support/waitFor';
+import { GROUP } from '../plan/Schedule';
+import type { Servers } from './World';
+
+const [LEAVE_GROUP, DESCRIBE_GROUPS] = [13, 15];
+
+export interface GroupState {
+  readonly registered: readonly string[];
+  readonly owned: readonly { readonly partition: string; readonly member: string }[];
+}
+
+export async function groupInZookeeper({ cluster }: Servers): Promise<GroupState> {
+  await using zookeeper = await ZookeeperAdmin.connect(cluster.zookeeperConnect);
+  const nameIn = (id: string): string => /_(m\d+)/.exec(id)?.[1] ?? id;
+  const registered = (await zookeeper.children(`/consumers/${GROUP}/ids`)).map(nameIn);
+  const owned = [...(await zookeeper.tree(`/consumers/${GROUP}/owners`))].flatMap(([path, thread]) => {
+    const partition = /\w+\/\d+$/.exec(path)?.[0];
+    return partition === undefined ? [] : [{ partition, member: nameIn(thread) }];
+  });
+  return { registered, owned };
+}
+
+export async function groupAtCoordinator(servers: Servers): Promise<GroupState> {
+  const body = new ByteWriter().int32(1).string(GROUP).toBuffer();
+  const members = await askCoordinator(servers, {
+    apiKey: DESCRIBE_GROUPS,
+    apiVersion: 0,
+    body,
+    read: readMembers,
+  });
+  return {
+    registered: members.map(({ member }) => member),
+    owned: members.flatMap(({ member, partitions }) =>
+      partitions.map((partition) => ({ partition, member })),
+    ),
+  };
+}
+
+/** Ends a member's session early, as an operator's tool can. */
+export async function removeMember(servers: Servers, memberId: string): Promise<void> {
+  const body = new ByteWriter().string(GROUP).string(memberId).toBuffer();
+  await askCoordinator(servers, { apiKey: LEAVE_GROUP, apiVersion: 0, body, read: () => null });
+}
+
+async function askCoordinator<T>({ cluster }: Servers, request: Request<T>): Promise<T> {
+  const coordinator = await new GroupOffsets(cluster.brokers, GROUP).coordinator();
+  const connection = new BrokerConnection(coordinator, { timeoutMs: WAIT_LIMIT_MS });
+  try {
+    return await connection.ask(request);
+  } finally {
+    connection.close();
+  }
+}
+
+function readMembers(response: ByteReader): { member: string; partitions: string[] }[] {
+  response.int32(); // one group
+  response.int16(); // after an error, the list is empty
+  for (let skipped = 0; skipped < 4; skipped += 1) response.string(); // name, state, protocol type, protocol
+  return response.array(() => {
+    response.string(); // member id
+    const member = response.string();
+    response.string(); // host
+    response.bytes(); // subscription
+    return { member, partitions: partitionsIn(response.bytes()) };
+  });
+}
+
+function partitionsIn(assignment: Buffer): string[] {
+  if (assignment.length === 0) return [];
+  const reader = new ByteReader(assignment);
+  reader.int16(); // version
+  return reader
+    .array(() => {
+      const topic = reader.string();
+      return reader.array(() => `${topic}/${reader.int32()}`);
+    })
+    .flat();
+}

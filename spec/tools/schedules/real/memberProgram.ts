@@ -1,0 +1,45 @@
+/** A member in a process of its own. Reads commands from stdin, and writes what it sees to stdout. */
+import { writeSync } from 'node:fs';
+import { createInterface } from 'node:readline';
+
+import { errorCode } from '../../../../lib/common/errorText';
+import { nowMs } from '../check/History';
+import { Application, type Command } from '../member/Application';
+import { isRetained, recordCrashes } from '../member/processChecks';
+import type { Recorder } from '../member/recordEvents';
+import { redirect, type Routes } from '../network/redirect';
+import type { MemberPlan } from '../plan/Schedule';
+
+const STDOUT = 1;
+const PAUSE_MS = 5;
+
+/** Synchronous, so that a kill loses nothing. Blocks while the pipe is full. */
+function writeNow(text: string): void {
+  for (let rest = Buffer.from(text); rest.length > 0;) {
+    try {
+      rest = rest.subarray(writeSync(STDOUT, rest));
+    } catch (error) {
+      if (errorCode(error) !== 'EAGAIN') throw error;
+      Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, PAUSE_MS);
+    }
+  }
+}
+
+const { plan, routes } = JSON.parse(process.argv[2] ?? '') as { plan: MemberPlan; routes: Routes };
+const record: Recorder = (fact, atMs = nowMs()) => writeNow(`${JSON.stringify([fact, atMs])}\n`);
+recordCrashes(record);
+// A stalled process gets this signal when the shell of a background run ends.
+process.on('SIGHUP', () => undefined);
+redirect(() => routes);
+
+const application = new Application(plan, record);
+createInterface(process.stdin).on('line', (command) => application.obey(command as Command));
+process.stdin.on('end', () => process.exit(1)); // the parent is gone
+
+void application.run().then((remains) => {
+  // Now the process must end by itself.
+  process.stdin.unref();
+  process.once('beforeExit', () => {
+    if (isRetained(remains)) record({ type: 'leftover', what: 'its connector or a stream in memory' });
+  });
+});

@@ -1,0 +1,113 @@
+import type { Routes } from '../network/redirect';
+
+/** Taken before it is replaced. */
+const realSetImmediate = setImmediate;
+
+/** Each event takes a little time, so that no two have the same. */
+const STEP_MS = 0.002;
+/** Many times what any schedule needs. */
+const MAX_EVENTS = 5_000_000;
+const EVENTS_PER_TURN = 200;
+
+export interface Handle {
+  readonly description: string;
+  close(): void;
+}
+
+/** The timers, sockets and pending events of one member, or of everything else. */
+export class SimulatedProcess {
+  state: 'running' | 'stalled' | 'dead' = 'running';
+  routes: Routes = {};
+  readonly handles = new Set<Handle>();
+  /** Events that became due during a stall. */
+  readonly overdue: SimulatedEvent[] = [];
+}
+
+export interface SimulatedEvent {
+  readonly process: SimulatedProcess;
+  dueMs: number;
+  /** Null if the event is cancelled. */
+  run: (() => void) | null;
+}
+
+/**
+ * An event loop whose clock jumps to the next event. Promises settle between two events, as in Node, so all code that
+ * follows from an event belongs to its process.
+ */
+export class Simulation {
+  nowMs = 1_000;
+  current = new SimulatedProcess();
+  /** The next one is the last. Most new events are due soon, so they are inserted near the end. */
+  #events: SimulatedEvent[] = [];
+  #count = 0;
+
+  /** Events with the same time keep their order. */
+  post(process: SimulatedProcess, delayMs: number, run: () => void): SimulatedEvent {
+    const event = { process, dueMs: this.nowMs + delayMs, run };
+    this.#insert(event);
+    return event;
+  }
+
+  resume(process: SimulatedProcess): void {
+    if (process.state !== 'stalled') return;
+    process.state = 'running';
+    for (const event of process.overdue.splice(0).reverse()) this.#events.push(event);
+  }
+
+  kill(process: SimulatedProcess): void {
+    process.state = 'dead';
+    for (const handle of process.handles) handle.close();
+  }
+
+  /** Runs events until the program has settled. */
+  run(program: () => Promise<void>): Promise<void> {
+    return new Promise((resolve, reject) => {
+      let isOver = false;
+      const step = (): void => {
+        if (isOver) return;
+        realSetImmediate(step);
+        const event = this.#next();
+        if (event !== undefined && this.#count < MAX_EVENTS) {
+          event.run?.();
+          return;
+        }
+        isOver = true;
+        reject(new Error(event ? 'a loop does not back off' : 'everything waits, and no timer runs'));
+      };
+      program()
+        .finally(() => (isOver = true))
+        .then(resolve, reject);
+      for (let n = 0; n < EVENTS_PER_TURN; n += 1) realSetImmediate(step);
+    });
+  }
+
+  #next(): SimulatedEvent | undefined {
+    // Most timeouts are cancelled long before they are due.
+    if ((this.#count += 1) % 500 === 0) this.#events = this.#events.filter(({ run }) => run !== null);
+    for (let event = this.#events.pop(); event !== undefined; event = this.#events.pop()) {
+      const { process, dueMs, run } = event;
+      if (run === null || process.state === 'dead') continue;
+      if (process.state === 'stalled') process.overdue.push(event);
+      else {
+        this.nowMs = Math.max(this.nowMs + STEP_MS, dueMs);
+        this.current = process;
+        return event;
+      }
+    }
+    return undefined;
+  }
+
+  #insert(event: SimulatedEvent): void {
+    const events = this.#events;
+    let index = events.length;
+    for (
+      let other = events.at(-1);
+      other !== undefined && other.dueMs <= event.dueMs;
+      other = events[index - 1]
+    ) {
+      events[index] = other;
+      index -= 1;
+    }
+    events[index] = event;
+  }
+}

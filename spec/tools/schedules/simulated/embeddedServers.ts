@@ -1,0 +1,34 @@
+import { EmbeddedCluster } from '../../../../lib/testing';
+import { BROKERS, type Schedule } from '../plan/Schedule';
+import { OFFSETS_TOPIC_SIZE, type Servers } from '../play/World';
+
+/** With a simulated clock, waiting costs nothing, so the times are the defaults of real servers. */
+export async function embeddedServers({ seed, kafka, zookeepers }: Schedule): Promise<Servers> {
+  const hasInitialDelay = ['1.1', '3.9', '4'].includes(kafka);
+  const cluster = await EmbeddedCluster.start({
+    seed,
+    kafka,
+    zookeepers,
+    brokers: BROKERS.length,
+    zookeeperProperties: { tickTime: 3000 },
+    brokerProperties: {
+      ...OFFSETS_TOPIC_SIZE,
+      ...(hasInitialDelay && { 'group.initial.rebalance.delay.ms': '3000' }),
+    },
+  });
+  return {
+    cluster,
+    untilRecovered: () => undefined,
+    moveLeaders(topic) {
+      for (const [partition, { leader }] of cluster.describeTopic(topic).entries()) {
+        cluster.moveLeader(topic, partition, (leader % BROKERS.length) + 1);
+      }
+    },
+    produce(topic, partition, messages, isCompressed) {
+      const placed = messages.map((message) => ({ ...message, partition }));
+      const [first] = cluster.produce(topic, placed, { compression: isCompressed ? 'snappy' : 'none' });
+      return Promise.resolve(first?.offset ?? 0);
+    },
+    stop: () => cluster.stop(),
+  };
+}

@@ -1,0 +1,59 @@
+/** Plays seeds on embedded servers. Clock, sockets and random numbers are simulated, so a seed always has the same history. */
+import net, { type ServerOpts, type TcpNetConnectOpts } from 'node:net';
+import { setImmediate as nextTurn } from 'node:timers/promises';
+
+import { randomOf } from '../../../support/randomOf';
+import { isRetained, processListeners, recordCrashes } from '../member/processChecks';
+import { redirect } from '../network/redirect';
+import type { Journal } from '../play/Journal';
+import { Player } from '../play/Player';
+import { serveSeeds } from '../play/serveSeeds';
+import type { World } from '../play/World';
+import { embeddedServers } from './embeddedServers';
+import { SimulatedMember } from './SimulatedMember';
+import { SimulatedNetwork } from './SimulatedNetwork';
+import { simulateTime } from './simulateTime';
+import { Simulation } from './Simulation';
+
+/** All members share this process, so some findings cannot name one. */
+const SOMEBODY = 'a member';
+/** A forced garbage collection also discards compiled code. After each seed, it would triple the time of a run. */
+const SEEDS_PER_COLLECTION = 500;
+
+let simulation = new Simulation();
+let network = new SimulatedNetwork(simulation);
+let journal: Journal | undefined;
+
+simulateTime(() => simulation);
+Object.assign(net, {
+  connect: (options: TcpNetConnectOpts) => network.connect(options),
+  createServer: (options: ServerOpts, accept: () => void) => network.createServer(options, accept),
+});
+redirect(() => simulation.current.routes);
+recordCrashes((fact) => journal?.record({ member: SOMEBODY, ...fact }));
+
+serveSeeds('embedded', (schedule, next) => {
+  journal = next;
+  simulation = new Simulation();
+  network = new SimulatedNetwork(simulation);
+  Math.random = randomOf(schedule.seed);
+  const members: SimulatedMember[] = [];
+  const startMember: World['startMember'] = (plan, routes, record) => {
+    const member = new SimulatedMember(simulation, plan, routes, record);
+    members.push(member);
+    return member;
+  };
+  const listeners = processListeners();
+  return simulation.run(async () => {
+    await new Player(schedule, { servers: await embeddedServers(schedule), startMember }, next).play();
+    await nextTurn();
+    if (processListeners() > listeners)
+      next.record({ type: 'leftover', member: SOMEBODY, what: 'a listener on the process' });
+    if (
+      [1, 2].includes(schedule.seed % SEEDS_PER_COLLECTION) &&
+      isRetained(members.flatMap(({ remains }) => remains))
+    ) {
+      next.record({ type: 'leftover', member: SOMEBODY, what: 'its connector or a stream in memory' });
+    }
+  });
+});

@@ -1,0 +1,23 @@
+import type { EmbeddedCluster } from '../../../lib/testing';
+
+export const LARGE = { name: 'large', partitions: 20, bytes: 500_000_000 } as const;
+/** Each partition has one gzip set. */
+export const COMPRESSED = { name: 'compressed', partitions: 30, setBytes: 40_000_000 } as const;
+
+export function createLargeTopic(cluster: EmbeddedCluster): void {
+  const { name, partitions, bytes } = LARGE;
+  cluster.createTopic(name, { partitions, replicas: cluster.brokers.length });
+  const value = Buffer.alloc(1000, 'x');
+  const messages = Array.from({ length: 100 * partitions }, () => ({ value }));
+  for (let sent = 0; sent < bytes; sent += messages.length * value.length) cluster.produce(name, messages);
+}
+
+export function createCompressedTopic(cluster: EmbeddedCluster, setBytes: number): void {
+  const { name, partitions } = COMPRESSED;
+  // `produce` fills a set up to this size before it compresses it.
+  const config = { 'max.message.bytes': String(2 * setBytes) };
+  cluster.createTopic(name, { partitions, replicas: cluster.brokers.length, config });
+  const value = Buffer.alloc(40_000, 'x');
+  const messages = Array.from({ length: (partitions * setBytes) / value.length }, () => ({ value }));
+  cluster.produce(name, messages, { compression: 'gzip' });
+}

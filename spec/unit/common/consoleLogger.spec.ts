@@ -1,0 +1,41 @@
+import { consoleLogger } from '../../../lib/common/consoleLogger';
+import { ConnectorError } from '../../../lib/common/errors';
+
+function written(write: () => void): { warn: unknown[][]; error: unknown[][]; others: unknown[][] } {
+  const levels = ['warn', 'error', 'info', 'log', 'debug'] as const;
+  const spies = levels.map((level) => jest.spyOn(console, level).mockImplementation(() => undefined));
+  write();
+  const [warn = [], error = [], ...others] = spies.map((spy) => spy.mock.calls as unknown[][]);
+  for (const spy of spies) spy.mockRestore();
+  return { warn: [...warn], error: [...error], others: others.flat() };
+}
+
+const PREFIX = '[zookeeper-consumer-connector] group billing:';
+
+it('writes only warnings and errors', () => {
+  const logger = consoleLogger('billing');
+  const { warn, error, others } = written(() => {
+    logger.debug('one');
+    logger.info('two');
+    logger.warn('three');
+    logger.error('four');
+  });
+  expect(warn).toEqual([[`${PREFIX} three`]]);
+  expect(error).toEqual([[`${PREFIX} four`]]);
+  expect(others).toEqual([]);
+});
+
+it('writes the message and the code of an error in the same line, without its stack', () => {
+  const error = new ConnectorError('CONFIG_INVALID', 'two faults:\n- this\n- that');
+  const logger = consoleLogger('billing');
+  const { warn } = written(() => {
+    logger.warn('it fails', { error });
+    logger.warn('it has stopped', { topic: 'orders', partition: 3, error: new Error('why') });
+    logger.warn('it fails, because why not', { error: new Error('why not') });
+  });
+  expect(warn).toEqual([
+    [`${PREFIX} it fails: two faults: - this - that [CONFIG_INVALID]`],
+    [`${PREFIX} it has stopped (topic 'orders', partition 3): why`],
+    [`${PREFIX} it fails, because why not`],
+  ]);
+});

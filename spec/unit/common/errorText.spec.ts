@@ -1,0 +1,15 @@
+import { errorText } from '../../../lib/common/errorText';
+
+describe('errorText', () => {
+  it.each([
+    [new Error('one'), 'one'],
+    [new AggregateError([new Error('one'), new Error('two')], ''), 'one; two'],
+    [new AggregateError([], 'none'), 'none'],
+    ['text', 'text'],
+    [null, 'null'],
+    [undefined, 'undefined'],
+    [{}, 'unknown error'],
+  ])('returns the text of %p', (error, text) => {
+    expect(errorText(error)).toBe(text);
+  });
+});

@@ -1,0 +1,57 @@
+import { brokerWith, gate, range, until } from '../fetch/support/consumption';
+import { MemberUnderTest, Reader } from '../fetch/support/MemberUnderTest';
+import { clusterOf } from '../fetch/support/parts';
+import { isPending } from '../stream/support/parts';
+
+const PATIENT = { 'rebalance.drain.timeout.ms': 3_600_000 };
+
+describe('Consumption, with some of its partitions', () => {
+  it('stops, commits, releases and claims them, while the others are read', async () => {
+    await using broker = await brokerWith(3, 2);
+    await using member = new MemberUnderTest(clusterOf([broker]));
+    const { consumption } = member;
+    const reader = new Reader(member.stream);
+    await member.claim([0, 1]);
+    await reader.until(6);
+
+    const moved = new Set([member.at(1)]);
+    await consumption.stop(moved);
+    for (const partition of [1, 0]) broker.produce('orders', partition, 'new');
+    await reader.until(7);
+    await consumption.commitProcessed(moved, { retryOnFailure: false });
+    await consumption.release(moved);
+    expect(Object.fromEntries(member.store.stored)).toEqual({ 'orders/0': 0, 'orders/1': 3 });
+    expect(member.recorded).toContainEqual(['partitions:released', { partitions: [...moved] }]);
+    expect(consumption.ownedPartitions()).toMatchObject([member.at(0)]);
+    await expect(consumption.commitExactly([{ ...member.at(1), nextOffset: 4 }])).rejects.toMatchObject({
+      code: 'NOT_OWNED',
+    });
+    expect(reader.seen.slice(6)).toEqual(['0@3']);
+
+    await member.claim([1]);
+    broker.produce('orders', 0, 'newer');
+    await reader.until(9);
+    expect(reader.seen.sort()).toEqual([...range(0, 0, 4), ...range(1, 0, 3)]);
+  });
+
+  it('waits only for their messages, and keeps what was fetched for the others', async () => {
+    await using broker = await brokerWith(3, 3);
+    await using member = new MemberUnderTest(clusterOf([broker]), { settings: PATIENT, threads: 2 });
+    const [kept, moved] = member.streams.map((stream) => {
+      const reader = new Reader(stream);
+      const { promise, open } = gate();
+      reader.onMessage = () => promise;
+      return { seen: reader.seen, open };
+    });
+    await member.claim([0], [1]);
+    await until('both streams work', () => kept?.seen.length === 1 && moved?.seen.length === 1);
+
+    const stopped = member.consumption.stop([member.at(1)]);
+    expect(await isPending(stopped)).toBe(true);
+    moved?.open();
+    await stopped;
+    kept?.open();
+    await until('the other partition is read', () => kept?.seen.length === 3);
+    expect([kept?.seen, moved?.seen]).toEqual([range(0, 0, 2), ['1@0']]);
+  });
+});

@@ -1,0 +1,69 @@
+import type { ConnectorConfig, Logger } from '../../../lib';
+import { silentLogger } from '../../../lib/common/logger';
+import { EmbeddedCluster } from '../../../lib/testing';
+import { LocalMember } from '../../support/members/LocalMember';
+import { waitFor } from '../../support/waitFor';
+
+const LIMIT_MS = 20_000;
+
+function memberOf(
+  { zookeeperConnect }: EmbeddedCluster,
+  properties: Partial<ConnectorConfig> = {},
+  logger: Logger = silentLogger,
+): Promise<LocalMember> {
+  return LocalMember.start({
+    zookeeperConnect,
+    group: 'g',
+    topics: { t: 1 },
+    logger,
+    properties: { 'auto.offset.reset': 'largest', ...properties },
+  });
+}
+
+it.each([true, false])(
+  'no message is skipped that is produced after createMessageStreams has resolved, with auto.commit.enable=%s',
+  async (isAutomatic) => {
+    await using cluster = await EmbeddedCluster.start({ kafka: '1.1', topics: { t: 3 } });
+    cluster.produce('t', ['before', 'before', 'before']);
+    await using member = await memberOf(cluster, { 'auto.commit.enable': isAutomatic });
+    const stored = [0, 1, 2].map((p) => cluster.znodes(`/consumers/g/offsets/t/${p}`).size);
+    expect(stored).toEqual(isAutomatic ? [1, 1, 1] : [0, 0, 0]);
+    for (const partition of [0, 1, 2]) cluster.produce('t', [{ value: 'after', partition }]);
+    await waitFor(() => member.messages.length === 3, { timeoutMs: LIMIT_MS, description: 'the messages' });
+    expect(new Set(member.messages.map(({ value }) => value))).toEqual(new Set(['after']));
+  },
+);
+
+it('storing a first position is retried until it succeeds, so that a crash does not skip the next messages', async () => {
+  await using cluster = await EmbeddedCluster.start({ kafka: '1.1', topics: { t: 1 } });
+  const refusal = cluster.failNextRequest({
+    api: 'OffsetCommit',
+    errorCode: 'COORDINATOR_NOT_AVAILABLE',
+    times: 3,
+  });
+  await using member = await memberOf(cluster, { 'offsets.storage': 'kafka' });
+  expect(refusal.timesLeft).toBe(0);
+  expect(cluster.committedOffsets('g').get('t')?.get(0)?.offset).toBe(0);
+  await member.stop();
+});
+
+it('a partition without a leader delays the start by only a few seconds, is logged, and is read when it has one', async () => {
+  await using cluster = await EmbeddedCluster.start({ kafka: '1.1', brokers: 2, topics: { t: 2 } });
+  const leaders = cluster.describeTopic('t').map(({ leader }) => leader);
+  await cluster.stopBroker(leaders[1] ?? 0);
+  const warnings: string[] = [];
+  const logger = { ...silentLogger, warn: (text: string) => void warnings.push(text) };
+  await using member = await memberOf(cluster, {}, logger);
+  expect(warnings.filter((text) => text.includes('the streams are ready'))).toEqual([
+    expect.stringMatching(/except for t\/1: /),
+  ]);
+  cluster.produce('t', [{ value: 'a', partition: 0 }]);
+  await waitFor(() => member.messages.length === 1, { timeoutMs: LIMIT_MS, description: 'one message' });
+  await cluster.startBroker(leaders[1] ?? 0);
+  await waitFor(() => member.connector.ownedPartitions().every(({ nextOffset }) => nextOffset >= 0), {
+    timeoutMs: LIMIT_MS,
+    description: 'the other position',
+  });
+  cluster.produce('t', [{ value: 'b', partition: 1 }]);
+  await waitFor(() => member.messages.length === 2, { timeoutMs: LIMIT_MS, description: 'both messages' });
+});

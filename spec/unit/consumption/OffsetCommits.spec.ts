@@ -1,0 +1,196 @@
+import { ConnectorError } from '../../../lib/common/errors';
+import { OffsetCommits, type WantedCommit } from '../../../lib/consumption/OffsetCommits';
+import { BlockingQueue } from '../../../lib/stream/BlockingQueue';
+import type { PartitionTopicInfo } from '../../../lib/stream/PartitionTopicInfo';
+import { recordedEvents, type RecordedEvent } from '../fetch/support/parts';
+import { MemoryOffsetStore } from '../offsets/support/MemoryOffsetStore';
+import { infoOf, isPending } from '../stream/support/parts';
+
+const ONCE = { retryOnFailure: false };
+
+interface Parts {
+  readonly commits: OffsetCommits;
+  readonly store: MemoryOffsetStore;
+  readonly recorded: RecordedEvent[];
+  readonly owned: Set<PartitionTopicInfo>;
+  readonly infos: readonly PartitionTopicInfo[];
+}
+
+function parts(): Parts {
+  const { events, recorded } = recordedEvents();
+  const queue = new BlockingQueue(2);
+  const infos = [0, 1, 2].map((partition) => infoOf(queue, { partition, stored: 10 }));
+  const owned = new Set(infos);
+  return {
+    commits: new OffsetCommits(events, (info) => owned.has(info)),
+    store: new MemoryOffsetStore(),
+    recorded,
+    owned,
+    infos,
+  };
+}
+
+function wanted(infos: readonly PartitionTopicInfo[], ...offsets: number[]): WantedCommit[] {
+  return infos.flatMap((info, index) => {
+    const nextOffset = offsets[index];
+    return nextOffset === undefined ? [] : [{ info, nextOffset, jumps: info.jumps }];
+  });
+}
+
+describe('OffsetCommits', () => {
+  it('stores new positions, and reports them', async () => {
+    const { commits, store, recorded, infos } = parts();
+    await commits.commit(store, wanted(infos, 11, 10, 9), ONCE);
+    expect(store.writes).toEqual(['orders/0=11']);
+    expect(recorded).toEqual([
+      ['offsets:committed', { offsets: [{ topic: 'orders', partition: 0, nextOffset: 11 }] }],
+    ]);
+    await commits.commit(store, wanted(infos, 11, 10), ONCE);
+    expect([store.writes.length, recorded.length]).toEqual([1, 1]);
+  });
+
+  it('stores one commit after the other, so that they stay in order', async () => {
+    const { commits, store, infos } = parts();
+    const open = store.block();
+    const first = commits.commit(store, wanted(infos, 20), ONCE);
+    const second = commits.commit(store, wanted(infos, 15), ONCE);
+    const third = commits.commit(store, wanted(infos, 25), ONCE);
+    expect(await isPending(Promise.race([first, second, third]))).toBe(true);
+    expect(store.writes).toEqual(['orders/0=20']);
+    open();
+    await Promise.all([first, second, third]);
+    expect(store.writes).toEqual(['orders/0=20', 'orders/0=25']);
+  });
+
+  it('stores all commits that wait in one write, so that they cannot pile up', async () => {
+    const { commits, store, infos } = parts();
+    const open = store.block();
+    const all = [20, 21, 23, 22].map((offset) => commits.commit(store, wanted(infos, offset), ONCE));
+    open();
+    await Promise.all(all);
+    expect(store.writes).toEqual(['orders/0=20', 'orders/0=23']);
+  });
+
+  it('stores the position after a seek, not a larger one that waits from before it', async () => {
+    const { commits, store, infos } = parts();
+    const open = store.block();
+    const before = [20, 30].map((offset) => commits.commit(store, wanted(infos, offset), ONCE));
+    infos[0]?.jump(5);
+    const after = commits.commit(store, wanted(infos, 5), ONCE);
+    open();
+    await Promise.all([...before, after]);
+    expect(store.writes).toEqual(['orders/0=20', 'orders/0=5']);
+  });
+
+  it('rejects a waiting commit only for its own partitions', async () => {
+    const { commits, store, owned, infos } = parts();
+    const open = store.block();
+    const all = infos.map((info) => commits.commit(store, wanted([info], 20), ONCE));
+    for (const info of infos.slice(2)) owned.delete(info);
+    open();
+    const results = await Promise.allSettled(all);
+    expect(results.map(({ status }) => status)).toEqual(['fulfilled', 'fulfilled', 'rejected']);
+  });
+
+  it('rejects without storing anything for partitions that were released before the commit started', async () => {
+    const { commits, store, recorded, owned, infos } = parts();
+    const open = store.block();
+    const first = commits.commit(store, wanted(infos, 20), ONCE);
+    const second = commits.commit(store, wanted(infos, 30, 30), ONCE);
+    expect(await isPending(first)).toBe(true);
+    for (const info of infos) owned.delete(info);
+    open();
+    await first;
+    await expect(second).rejects.toMatchObject({ code: 'COMMIT_FAILED', cause: { code: 'NOT_OWNED' } });
+    expect(store.writes).toEqual(['orders/0=20']);
+    expect(recorded).toHaveLength(1);
+  });
+
+  it('goes back only after a seek, and an earlier commit does not limit the later ones', async () => {
+    const { commits, store, infos } = parts();
+    const [info] = infos as [PartitionTopicInfo];
+    const open = store.block();
+    const slow = commits.commit(store, wanted(infos, 20), ONCE);
+    const queued = commits.commit(store, wanted(infos, 30), ONCE);
+    expect(await isPending(slow)).toBe(true);
+    info.jump(5);
+    open();
+    await Promise.all([slow, queued]);
+    await commits.commit(store, wanted(infos, 6), ONCE);
+    expect(store.writes).toEqual(['orders/0=20', 'orders/0=30', 'orders/0=6']);
+    await commits.commit(store, wanted(infos, 5), ONCE);
+    expect(store.writes).toHaveLength(3);
+  });
+
+  it('rejects with COMMIT_FAILED if one position cannot be stored, stores the others, and retries with the next commit', async () => {
+    const { commits, store, recorded, infos } = parts();
+    store.failing.set('orders/1', new ConnectorError('NO_AUTH', 'not allowed', { path: '/consumers/g' }));
+    await expect(commits.commit(store, wanted(infos, 11, 12, 13), ONCE)).rejects.toMatchObject({
+      code: 'COMMIT_FAILED',
+      retriable: true,
+      message: expect.stringContaining('1 of 3') as string,
+      context: { path: '/consumers/g' },
+      cause: { code: 'NO_AUTH' },
+    });
+    expect(store.stored).toEqual(
+      new Map([
+        ['orders/0', 11],
+        ['orders/2', 13],
+      ]),
+    );
+    expect(recorded).toHaveLength(1);
+    store.failing.clear();
+    await commits.commit(store, wanted(infos, 11, 12, 13), ONCE);
+    expect(store.stored.get('orders/1')).toBe(12);
+  });
+
+  it('continues after a failed commit, even after an unexpected error', async () => {
+    const { commits, store, infos } = parts();
+    store.rejection = new TypeError('unexpected');
+    const failing = commits.commit(store, wanted(infos, 11, 12), ONCE);
+    const open = store.block();
+    const behind = commits.commit(store, wanted(infos.slice(1), 12), ONCE);
+    await expect(failing).rejects.toMatchObject({
+      code: 'COMMIT_FAILED',
+      message: expect.stringMatching(/2 of 2 .*unexpected/) as string,
+    });
+    store.rejection = null;
+    open();
+    await behind;
+    expect(store.stored.get('orders/1')).toBe(12);
+  });
+
+  it('stores a commit with one call, and passes on whether to retry', async () => {
+    const { commits, store, infos } = parts();
+    await commits.commit(store, wanted(infos, 11, 12, 13), { retryOnFailure: true });
+    await commits.commit(store, wanted(infos, 21, 12), ONCE);
+    expect(store.calls).toEqual([{ retryOnFailure: true }, { retryOnFailure: false }]);
+    expect(store.writes).toEqual(['orders/0=11', 'orders/1=12', 'orders/2=13', 'orders/0=21']);
+  });
+
+  describe('in a store that deletes old offsets', () => {
+    it('stores unchanged positions again, but no lower ones', async () => {
+      const { commits, store, recorded, infos } = parts();
+      store.forgets = true;
+      await commits.commit(store, wanted(infos, 11, 10, 9), ONCE);
+      expect(store.writes).toEqual(['orders/0=11', 'orders/1=10']);
+      await commits.commit(store, wanted(infos, 11, 10, 9), ONCE);
+      expect(store.writes.slice(2)).toEqual(['orders/0=11', 'orders/1=10']);
+      await commits.commit(store, wanted(infos, 10), ONCE);
+      expect(store.writes).toHaveLength(4);
+      expect(recorded).toHaveLength(2);
+    });
+
+    it('ignores an unchanged position whose partition was released before the commit started', async () => {
+      const { commits, store, owned, infos } = parts();
+      store.forgets = true;
+      owned.clear();
+      await commits.commit(store, wanted(infos, 10, 10, 10), ONCE);
+      await expect(commits.commit(store, wanted(infos, 10, 11), ONCE)).rejects.toMatchObject({
+        code: 'COMMIT_FAILED',
+        message: expect.stringContaining('1 of 1') as string,
+      });
+      expect(store.calls).toEqual([]);
+    });
+  });
+});

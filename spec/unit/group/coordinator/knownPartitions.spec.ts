@@ -1,0 +1,32 @@
+import { decodeReport, encodeReport, mergeReports } from '../../../../lib/group/coordinator/knownPartitions';
+
+const report = (
+  known: Record<string, number>,
+  isExperienced: boolean,
+): Parameters<typeof encodeReport>[0] => ({
+  known: new Map(Object.entries(known)),
+  isExperienced,
+});
+
+describe('reports about the partitions of a group', () => {
+  it('are read as they were written', () => {
+    const written = report({ t: 3, u: 0 }, true);
+    expect(decodeReport(encodeReport(written))).toEqual(written);
+  });
+
+  it.each(['', 'text', '{', 'null', '[]', '{"knownPartitions":1}'])(
+    'are not found in the user data of other clients: %j',
+    (text) => {
+      expect(decodeReport(Buffer.from(text))).toBeNull();
+    },
+  );
+
+  it('are merged to what the members know that were there before', () => {
+    const merged = mergeReports([
+      report({ t: 4, u: 2 }, false),
+      report({ t: 2 }, true),
+      report({ t: 3 }, true),
+    ]);
+    expect(merged).toEqual(report({ t: 2, u: 2 }, true));
+  });
+});

@@ -1,0 +1,57 @@
+import { failureText } from '../../../tools/fuzz/failureText';
+import { Fuzzer, type FailedCase } from '../../../tools/fuzz/Fuzzer';
+import { FUZZ_MUTATIONS } from '../../../tools/fuzz/mutations/mutations';
+
+const SEED = 6;
+const CASES = 20_000;
+
+describe('the decoders with 20,000 damaged responses', () => {
+  const fuzzer = new Fuzzer(SEED);
+  const { report } = fuzzer;
+  let failed: FailedCase | null = null;
+
+  beforeAll(() => {
+    failed = fuzzer.run(0, CASES);
+  });
+
+  it('read the same messages and the same first fault as the reference decoder', () => {
+    expect(failed === null ? 'nothing failed' : failureText(failed, SEED)).toBe('nothing failed');
+    expect(report.cases).toBe(CASES);
+  });
+
+  it('receive valid checksums in at least half of the responses', () => {
+    expect(report.mended).toBeGreaterThanOrEqual(CASES / 2);
+  });
+
+  it('get past the layout of most responses, and past all checksums in half of them', () => {
+    expect(report.rightLayout).toBeGreaterThan(0.7 * CASES);
+    expect(report.pastChecksum).toBeGreaterThan(0.5 * CASES);
+    expect(report.messages).toBeGreaterThan(CASES);
+  });
+
+  it('reject responses for every possible reason', () => {
+    const often = [...report.errors].filter(([, count]) => count >= 50).map(([code]) => code);
+
+    expect(often.sort()).toEqual([
+      'BROKER_ERROR',
+      'CODEC_UNSUPPORTED',
+      'FORMAT_UNSUPPORTED',
+      'MESSAGE_CORRUPT',
+      'MESSAGE_TOO_LARGE',
+    ]);
+  });
+
+  it('encounter each kind of mutation often', () => {
+    const seldom = FUZZ_MUTATIONS.filter(({ kind }) => (report.kinds.get(kind) ?? 0) < 50);
+
+    expect(seldom.map(({ kind }) => kind)).toEqual([]);
+  });
+
+  it('receive the same case again for the same seed and number', () => {
+    const alone = new Fuzzer(SEED);
+    const [one, other] = [fuzzer, alone].map((each) => each.caseOf(777));
+
+    expect(one?.body.equals(other?.body ?? Buffer.alloc(0))).toBe(true);
+    expect(one?.kinds).toEqual(other?.kinds);
+  });
+});
