@@ -6,7 +6,7 @@ import { PLANTED_BUGS } from './support/plantedBugs';
 const SEED = 6;
 const CASES = 20_000;
 // A busy machine must not look like a hang.
-const ARGUMENTS = ['--seed', String(SEED), '--cases', String(CASES), '--patience', '30'];
+const ARGUMENTS = ['--seed', String(SEED), '--cases', String(CASES), '--timeout', '30'];
 
 describe('npm run fuzz, within 20,000 cases', () => {
   let copy: FuzzedCopy;

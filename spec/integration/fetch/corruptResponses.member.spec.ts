@@ -1,10 +1,10 @@
 import { SHORT_SESSIONS, startCluster } from '../../support/cluster/startCluster';
-import { brokerMutations } from '../../support/corruption/brokerMutations';
+import { brokerCorruptions } from '../../support/corruption/brokerCorruptions';
 import { clientIdOf } from '../../support/corruption/fetchedParts';
 import type { MemberSubjectOptions } from '../../support/corruption/memberSubject';
 import { byCorrelationId, byXid, MutatingProxy } from '../../support/corruption/MutatingProxy';
 import { SubjectProcess } from '../../support/corruption/SubjectProcess';
-import { zookeeperMutations } from '../../support/corruption/zookeeperMutations';
+import { zookeeperCorruptions } from '../../support/corruption/zookeeperCorruptions';
 import { range } from '../../support/members/readOn';
 import { PartitionLoads } from '../../support/produce/PartitionLoads';
 import { advertising } from '../../support/proxies/BrokerProxy';
@@ -55,7 +55,7 @@ describe.each(['0.8.2.2', '3.9.1'])('connectors on Kafka %s', (kafka) => {
         const proxy = await MutatingProxy.start({
           target: broker,
           seed: SEED,
-          mutations: brokerMutations.filter(({ isPlausible }) => isPlausible !== true),
+          mutations: brokerCorruptions.filter(({ isPlausible }) => isPlausible !== true),
           share: ({ request }) => (clientIdOf(request) === CLIENT ? 0.4 : 0),
           isResponse: byCorrelationId,
         });
@@ -70,7 +70,7 @@ describe.each(['0.8.2.2', '3.9.1'])('connectors on Kafka %s', (kafka) => {
     await using zookeeperProxy: MutatingProxy = await MutatingProxy.start({
       target,
       seed: SEED,
-      mutations: zookeeperMutations().filter(({ isPlausible }) => isPlausible !== true),
+      mutations: zookeeperCorruptions().filter(({ isPlausible }) => isPlausible !== true),
       share: () => {
         const brokerPart = brokerProxy.log.deliveredCount / RESPONSES.broker;
         return zookeeperProxy.log.deliveredCount / RESPONSES.zookeeper < brokerPart + MAX_LEAD ? 0.15 : 0;

@@ -1,13 +1,13 @@
 import { SHORT_SESSIONS, startCluster } from '../../support/cluster/startCluster';
 import type { TestCluster } from '../../support/cluster/TestCluster';
-import { brokerMutations, newerBrokerMutations } from '../../support/corruption/brokerMutations';
+import { brokerCorruptions, newerBrokerCorruptions } from '../../support/corruption/brokerCorruptions';
 import type { BrokerSubjectOptions } from '../../support/corruption/brokerSubject';
 import { apiOf } from '../../support/corruption/fetchedParts';
 import { byCorrelationId, byXid, MutatingProxy } from '../../support/corruption/MutatingProxy';
-import { framed, type Mutation } from '../../support/corruption/mutation';
+import { framed, type Corruption } from '../../support/corruption/corruption';
 import type { SessionSubjectOptions } from '../../support/corruption/sessionSubject';
 import { SubjectProcess } from '../../support/corruption/SubjectProcess';
-import { zookeeperMutations } from '../../support/corruption/zookeeperMutations';
+import { zookeeperCorruptions } from '../../support/corruption/zookeeperCorruptions';
 import { range } from '../../support/members/readOn';
 import { Producer } from '../../support/produce/Producer';
 
@@ -26,7 +26,7 @@ const API_VERSIONS = 18;
 const MIN_OF_A_KIND = 10;
 
 /** Kinds of mutations that reached the process too rarely. */
-function rareKinds({ log }: MutatingProxy, mutations: readonly Mutation[]): string[] {
+function rareKinds({ log }: MutatingProxy, mutations: readonly Corruption[]): string[] {
   return mutations.map(({ kind }) => kind).filter((kind) => (log.delivered.get(kind) ?? 0) < MIN_OF_A_KIND);
 }
 
@@ -71,7 +71,7 @@ describe.each(['0.8.2.2', '3.9.1'])(`with Kafka %s, ${RESPONSES} mutated respons
   afterAll(() => cluster.stop());
 
   it('to ZooKeeper sessions do not crash the process, every request settles, and the next session works', async () => {
-    const mutations = zookeeperMutations();
+    const mutations = zookeeperCorruptions();
     const [target] = cluster.zookeeperServers;
     if (target === undefined) throw new Error('no server');
     await using proxy = await MutatingProxy.start({
@@ -116,7 +116,7 @@ describe.each(['0.8.2.2', '3.9.1'])(`with Kafka %s, ${RESPONSES} mutated respons
       await producer.send('mutated', partition, messages, { magic, gzip: partition > 0 });
       await producer.send('mutated', partition, messages, { magic, gzip: partition > 1 });
     }
-    const mutations = isOld ? brokerMutations : [...brokerMutations, ...newerBrokerMutations];
+    const mutations = isOld ? brokerCorruptions : [...brokerCorruptions, ...newerBrokerCorruptions];
     await using proxy = await MutatingProxy.start({
       target,
       seed: SEED,

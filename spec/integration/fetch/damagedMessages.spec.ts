@@ -1,7 +1,7 @@
 import { randomBytes } from 'node:crypto';
 
 import { producer, zookeeper } from '../../support/cluster/useCluster';
-import { changed } from '../../support/corruption/mutation';
+import { changed } from '../../support/corruption/corruption';
 import { flipped } from '../../support/flipped';
 import { offsetsIn, range, readOn } from '../../support/members/readOn';
 import { craftedSet, craftedWrapper, GZIP, SNAPPY } from '../../support/produce/craftedSets';

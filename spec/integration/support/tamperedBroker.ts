@@ -1,6 +1,6 @@
 import type { TopicOptions } from '../../support/cluster/TestCluster';
 import { cluster, producer, useCluster } from '../../support/cluster/useCluster';
-import { changed } from '../../support/corruption/mutation';
+import { changed } from '../../support/corruption/corruption';
 import { attributesAt, entriesOf, withChecksum } from '../../support/corruption/recordEntries';
 import { offsetsIn, range, type ReadOn } from '../../support/members/readOn';
 import type { ProducedMessage } from '../../support/produce/Producer';

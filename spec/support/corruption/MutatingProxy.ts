@@ -1,8 +1,8 @@
 import type { ServerAddress } from '../cluster/clusterFiles';
 import { FrameSplitter, withLength } from '../proxies/frames';
 import { TcpProxy, type Link } from '../proxies/TcpProxy';
-import { Chance, Deck, type Response, type Mutation } from './mutation';
-import { MutationLog, type LoggedLink } from './MutationLog';
+import { Chance, Deck, type Response, type Corruption } from './corruption';
+import { CorruptionLog, type LoggedLink } from './CorruptionLog';
 
 const XID_AT = 4;
 const CORRELATION_AT = { request: 8, response: 4 };
@@ -10,7 +10,7 @@ const CORRELATION_AT = { request: 8, response: 4 };
 export interface MutatingProxyOptions {
   readonly target: ServerAddress;
   readonly seed: number;
-  readonly mutations: readonly Mutation[];
+  readonly mutations: readonly Corruption[];
   /** The share of such responses that is mutated. */
   readonly share: (response: Response) => number;
   /** Whether a response belongs to a request. Both include their lengths. */
@@ -46,7 +46,7 @@ export class MutatingProxy extends TcpProxy {
   isMutating = false;
   /** The number of responses so far. */
   passedCount = 0;
-  readonly log: MutationLog;
+  readonly log: CorruptionLog;
   readonly #options: MutatingProxyOptions;
   readonly #chance: Chance;
   readonly #deck: Deck;
@@ -54,7 +54,7 @@ export class MutatingProxy extends TcpProxy {
   private constructor(options: MutatingProxyOptions) {
     super(options.target);
     this.#options = options;
-    this.log = new MutationLog(options.seed);
+    this.log = new CorruptionLog(options.seed);
     this.#chance = new Chance(options.seed);
     this.#deck = new Deck(options.mutations, this.#chance);
   }
@@ -103,11 +103,11 @@ export class MutatingProxy extends TcpProxy {
     const isChosen = this.isMutating && this.#chance.isTrue(this.#options.share(response));
     const dealt = isChosen ? this.#deck.deal(response) : null;
     if (dealt === null) this.#write(carried, frame);
-    else if (dealt.mutated.then === 'hold') carried.held = { kind: dealt.kind, bytes: dealt.mutated.bytes };
-    else this.#send(carried, dealt.kind, dealt.mutated);
+    else if (dealt.corrupted.then === 'hold') carried.held = { kind: dealt.kind, bytes: dealt.corrupted.bytes };
+    else this.#send(carried, dealt.kind, dealt.corrupted);
   }
 
-  #send(carried: Carried, kind: string, mutated: Parameters<MutationLog['sent']>[2]): void {
+  #send(carried: Carried, kind: string, mutated: Parameters<CorruptionLog['sent']>[2]): void {
     const { link, logged } = carried;
     if (!link.near.writable) return;
     this.log.sent(logged, kind, mutated);

@@ -3,7 +3,7 @@ import { performance } from 'node:perf_hooks';
 
 import { LineProcess } from '../LineProcess';
 import { waitFor } from '../waitFor';
-import type { MutationLog } from './MutationLog';
+import type { CorruptionLog } from './CorruptionLog';
 import type { SubjectLine, Vitals } from './subject';
 
 /** The heap is limited, so that unlimited growth soon ends the process. */
@@ -13,7 +13,7 @@ const MIB = 1024 * 1024;
 const MAX_SILENCE_MS = 30_000;
 const MAX_WORK_MS = 1000;
 
-/** The limits of a process whose network mutates responses. */
+/** The limits of a process whose network corrupts responses. */
 export interface SubjectLimits {
   readonly largestBytes: number;
   readonly growthBytes: number;
@@ -25,17 +25,17 @@ export interface SubjectLimits {
  */
 export class SubjectProcess implements AsyncDisposable {
   readonly #process: LineProcess;
-  readonly #logs: readonly MutationLog[];
+  readonly #logs: readonly CorruptionLog[];
   readonly #limits: SubjectLimits;
   readonly #faults: string[] = [];
   readonly #results: unknown[] = [];
   #aliveMs = Infinity;
-  /** The values before the mutations. */
+  /** The values before the corruptions. */
   #base: Vitals | null = null;
   #peak: Vitals = { rssBytes: 0, usedBytes: 0, workMs: 0, largestBytes: 0 };
   #last: Vitals = this.#peak;
 
-  constructor(script: string, options: unknown, logs: readonly MutationLog[], limits: SubjectLimits) {
+  constructor(script: string, options: unknown, logs: readonly CorruptionLog[], limits: SubjectLimits) {
     this.#logs = logs;
     this.#limits = limits;
     this.#process = new LineProcess({

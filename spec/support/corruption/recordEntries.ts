@@ -1,7 +1,7 @@
 import { crc32, gunzipSync, gzipSync } from 'node:zlib';
 
 import { crc32c } from '../records/checksums';
-import { changed, ints } from './mutation';
+import { changed, ints } from './corruption';
 
 /*
  * Places in an entry of any format: the offset, then the size, then that many bytes. All formats have the magic

@@ -52,7 +52,7 @@ async function round(session: ZookeeperSession, slot: number): Promise<void> {
   const { timeoutMs } = session;
   if (timeoutMs > MAX_GRANTED_MS) fault(`a session timeout of ${timeoutMs} ms was accepted`);
   const limitMs = timeoutMs + BUSY_MS;
-  const home = `/mutated/${slot}`;
+  const home = `/corrupted/${slot}`;
   const ask = <T>(what: string, work: () => Promise<T>, isRight?: (result: T) => boolean): Promise<unknown> =>
     settled(what, limitMs, work, { outcomes, ...(isRight && { isRight }) });
   const isStat = (stat: { version: number; ephemeralOwner: string } | null): boolean =>
@@ -72,7 +72,7 @@ async function round(session: ZookeeperSession, slot: number): Promise<void> {
     ),
     ask(
       'children of the parent',
-      () => session.children('/mutated'),
+      () => session.children('/corrupted'),
       (names) => names === null || names.every(isText),
     ),
     ask('create', () => session.createWithParents(`${home}/e`, Buffer.from('1'), 'ephemeral'), isText),
@@ -102,13 +102,13 @@ async function live(slot: number): Promise<void> {
 /** Opens a new session on an undisturbed connection. */
 async function beSound(): Promise<unknown> {
   const session = await ZookeeperSession.open(sessionOptions());
-  const path = '/mutated/sound';
+  const path = '/corrupted/sound';
   const results = [
     await session.createWithParents(path, Buffer.from('1'), 'ephemeral'),
     await session.write(path, Buffer.from('2')),
     (await session.read(path))?.data.toString(),
     (await session.exists(path))?.ephemeralOwner === session.id,
-    (await session.children('/mutated'))?.includes('sound'),
+    (await session.children('/corrupted'))?.includes('sound'),
     await session.remove(path),
     session.timeoutMs,
   ];

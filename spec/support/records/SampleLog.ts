@@ -1,5 +1,5 @@
 import { entry } from '../../unit/kafka/support/encodeMessageSet';
-import type { Chance } from '../corruption/mutation';
+import type { Chance } from '../corruption/corruption';
 import { compress, LZ4 } from './compress';
 import { controlBatch, encodeBatch, type SpecBatch, type SpecHeader, type SpecRecord } from './encodeBatch';
 import type { AbortedTransaction } from './fetchResponse';

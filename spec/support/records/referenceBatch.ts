@@ -1,5 +1,5 @@
 import { crc32c } from './checksums';
-import { FoundFault } from './FoundFault';
+import { DecodingError } from './DecodingError';
 import type { ReferenceHeader, ReferenceMessage } from './referenceDecoder';
 import type { ReferenceTransactions } from './ReferenceTransactions';
 import { SlowReader, Unreadable } from './SlowReader';
@@ -106,11 +106,11 @@ function checkEntry(entry: Buffer, context: BatchContext): void {
   const firstOffset = entry.readBigInt64BE(0);
   const lastOffset = lastOffsetOf(entry);
   if (lastOffset === null) {
-    throw new FoundFault('MESSAGE_CORRUPT', 'an invalid header', { firstOffset });
+    throw new DecodingError('MESSAGE_CORRUPT', 'an invalid header', { firstOffset });
   }
   if (hasRightChecksum(entry)) return;
   const lost = { firstOffset, lastOffset: believedLastOffset(entry, lastOffset, context) };
-  throw new FoundFault('MESSAGE_CORRUPT', 'a wrong checksum', { ...lost, isChecksum: true });
+  throw new DecodingError('MESSAGE_CORRUPT', 'a wrong checksum', { ...lost, isChecksum: true });
 }
 
 /**
@@ -140,8 +140,8 @@ function* readRecords(header: BatchHeader, payload: Buffer): Generator<PlacedRec
   const { firstOffset, lastOffset, count } = header;
   let before = firstOffset - 1n;
   /** The following records cannot be separated any more. */
-  const lost = (why: string): FoundFault =>
-    new FoundFault('MESSAGE_CORRUPT', why, { firstOffset: before + 1n, lastOffset });
+  const lost = (why: string): DecodingError =>
+    new DecodingError('MESSAGE_CORRUPT', why, { firstOffset: before + 1n, lastOffset });
   if (count < 0n || (count === 0n && payload.length > 0)) {
     throw lost(`${count} records in ${payload.length} bytes`);
   }
@@ -177,7 +177,7 @@ function placeRecord(header: BatchHeader, bytes: Buffer): PlacedRecord {
       return { offset, key, value, ...timeOf(header, delta), headers };
     } catch (error) {
       if (!(error instanceof Unreadable)) throw error;
-      throw new FoundFault('MESSAGE_CORRUPT', error.message, { firstOffset: offset, lastOffset: offset });
+      throw new DecodingError('MESSAGE_CORRUPT', error.message, { firstOffset: offset, lastOffset: offset });
     }
   };
   return { offset, content };

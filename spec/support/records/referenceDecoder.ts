@@ -1,5 +1,5 @@
 import type { AbortedTransaction } from './fetchResponse';
-import { FoundFault } from './FoundFault';
+import { DecodingError } from './DecodingError';
 import { openCompressed, type ZstdReader } from './openCompressed';
 import { isOldDamage, lastOffsetOf, readBatch } from './referenceBatch';
 import { readEntry, readInnerSet, type TimeOfWrapper } from './referenceMessage';
@@ -97,7 +97,7 @@ export class ReferenceDecoder {
     try {
       read();
     } catch (error) {
-      if (!(error instanceof FoundFault)) throw error;
+      if (!(error instanceof DecodingError)) throw error;
       const { code, message: why, isChecksum } = error;
       // Offsets that were already delivered are not lost.
       const offset = max(error.firstOffset ?? this.#nextOffset, this.#nextOffset);
@@ -111,10 +111,10 @@ export class ReferenceDecoder {
     let at = 0;
     while (bytes.length - at >= ENTRY_HEADER_BYTES) {
       const size = bytes.readInt32BE(at + 8);
-      if (size < MIN_ENTRY_BYTES) throw new FoundFault('MESSAGE_CORRUPT', `an entry of ${size} bytes`);
+      if (size < MIN_ENTRY_BYTES) throw new DecodingError('MESSAGE_CORRUPT', `an entry of ${size} bytes`);
       if (size > bytes.length - at - ENTRY_HEADER_BYTES) return; // cut off by the size of the fetch
       const offset = bytes.readBigInt64BE(at);
-      if (offset < 0n || offset > MAX_OFFSET) throw new FoundFault('MESSAGE_CORRUPT', `offset ${offset}`);
+      if (offset < 0n || offset > MAX_OFFSET) throw new DecodingError('MESSAGE_CORRUPT', `offset ${offset}`);
       const entry = bytes.subarray(at, at + ENTRY_HEADER_BYTES + size);
       at += entry.length;
       if (entry.readInt8(MAGIC_AT) === 2) this.#batch(entry, offset, offsetAt(bytes, at));
@@ -131,7 +131,7 @@ export class ReferenceDecoder {
   #batch(entry: Buffer, firstOffset: bigint, nextEntryOffset: bigint | null): void {
     const lastOffset = lastOffsetOf(entry);
     // The checksum of a batch does not cover its offset.
-    if (firstOffset <= this.#largest) throw new FoundFault('MESSAGE_CORRUPT', `offset ${firstOffset} again`);
+    if (firstOffset <= this.#largest) throw new DecodingError('MESSAGE_CORRUPT', `offset ${firstOffset} again`);
     const inflate = (codec: number, payload: Buffer): Buffer =>
       this.#inflated({ codec, magic: 2, payload }, firstOffset, lastOffset ?? firstOffset);
     const context = { nextEntryOffset, from: this.#nextOffset, transactions: this.#transactions, inflate };
@@ -160,8 +160,8 @@ export class ReferenceDecoder {
     }
     const lost = { firstOffset: null, lastOffset: offset };
     if (message.value === null)
-      throw new FoundFault('MESSAGE_CORRUPT', 'a compressed set without a value', lost);
-    if (depth === MAX_NESTED) throw new FoundFault('MESSAGE_CORRUPT', 'too many nested sets', lost);
+      throw new DecodingError('MESSAGE_CORRUPT', 'a compressed set without a value', lost);
+    if (depth === MAX_NESTED) throw new DecodingError('MESSAGE_CORRUPT', 'too many nested sets', lost);
     const inner = this.#inflated({ codec, magic, payload: message.value }, null, offset);
     for (const one of readInnerSet(inner, magic, offset)) {
       if (one.offset < this.#nextOffset) continue;
@@ -174,7 +174,7 @@ export class ReferenceDecoder {
     const { maxInflatedBytes, zstd } = this.#options;
     const opened = openCompressed(codec, magic, payload, maxInflatedBytes, zstd);
     if (Buffer.isBuffer(opened)) return opened;
-    throw new FoundFault(opened.code, opened.why, { firstOffset, lastOffset });
+    throw new DecodingError(opened.code, opened.why, { firstOffset, lastOffset });
   }
 }
 

@@ -1,5 +1,5 @@
 import { crc32 } from './checksums';
-import { FoundFault } from './FoundFault';
+import { DecodingError } from './DecodingError';
 import type { ReferenceMessage } from './referenceDecoder';
 import { SlowReader, Unreadable } from './SlowReader';
 
@@ -24,10 +24,10 @@ export function readEntry(entry: Buffer, offset: bigint, wrapper: TimeOfWrapper 
   const reader = new SlowReader(entry.subarray(12));
   const checksum = BigInt.asUintN(32, reader.int(4));
   if (checksum !== BigInt(crc32(reader.bytes.subarray(4)))) {
-    throw new FoundFault('MESSAGE_CORRUPT', 'a wrong checksum', { ...lost, isChecksum: true });
+    throw new DecodingError('MESSAGE_CORRUPT', 'a wrong checksum', { ...lost, isChecksum: true });
   }
   const magic = Number(reader.int(1));
-  if (magic !== 0 && magic !== 1) throw new FoundFault('FORMAT_UNSUPPORTED', `format ${magic}`, lost);
+  if (magic !== 0 && magic !== 1) throw new DecodingError('FORMAT_UNSUPPORTED', `format ${magic}`, lost);
   try {
     const attributes = reader.int(1);
     const own = magic === 1 ? reader.int(8) : null;
@@ -37,7 +37,7 @@ export function readEntry(entry: Buffer, offset: bigint, wrapper: TimeOfWrapper 
     const time = timeOf(own, (attributes & 8n) !== 0n, wrapper);
     return { codec: Number(attributes & 7n), magic, message: { offset, key, value, ...time, headers: [] } };
   } catch (error) {
-    if (error instanceof Unreadable) throw new FoundFault('MESSAGE_CORRUPT', error.message, lost);
+    if (error instanceof Unreadable) throw new DecodingError('MESSAGE_CORRUPT', error.message, lost);
     throw error;
   }
 }
@@ -66,8 +66,8 @@ export function readInnerSet(
   wrapperMagic: 0 | 1,
   wrapperOffset: bigint,
 ): { readonly entry: Buffer; readonly offset: bigint }[] {
-  const damaged = (why: string): FoundFault =>
-    new FoundFault('MESSAGE_CORRUPT', why, { firstOffset: null, lastOffset: wrapperOffset });
+  const damaged = (why: string): DecodingError =>
+    new DecodingError('MESSAGE_CORRUPT', why, { firstOffset: null, lastOffset: wrapperOffset });
   const reader = new SlowReader(bytes);
   const entries: { entry: Buffer; offset: bigint }[] = [];
   let last = -1n;

@@ -1,4 +1,4 @@
-import { Chance } from '../corruption/mutation';
+import { Chance } from '../corruption/corruption';
 import { CODECS } from './compress';
 import {
   FETCH_VERSIONS,

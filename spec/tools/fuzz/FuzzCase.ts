@@ -1,4 +1,4 @@
-import { Chance } from '../../support/corruption/mutation';
+import { Chance } from '../../support/corruption/corruption';
 import {
   encodeResponse,
   withRecords,
@@ -8,11 +8,11 @@ import {
 import { readResponse } from '../../support/records/readResponse';
 import type { Sample } from '../../support/records/sampleResponses';
 import { Unreadable } from '../../support/records/SlowReader';
-import { mendChecksums } from './mutations/entries';
-import type { ByteMutation, FuzzMutation, Surroundings } from './mutations/mutation';
-import { FUZZ_MUTATIONS } from './mutations/mutations';
+import { mendChecksums } from './corruptions/entries';
+import type { ByteCorruption, FuzzCorruption, Surroundings } from './corruptions/corruption';
+import { FUZZ_CORRUPTIONS } from './corruptions/corruptions';
 
-/** How often the checksums are updated after the mutations. */
+/** How often the checksums are updated after the corruptions. */
 const MENDED_SHARE = 0.8;
 const MAX_TRIES = 40;
 
@@ -21,7 +21,7 @@ export interface FuzzCase {
   readonly number: number;
   readonly version: SpecFetchVersion;
   readonly body: Buffer;
-  /** The mutations that were applied. */
+  /** The corruptions that were applied. */
   readonly kinds: readonly string[];
   /** True if the checksums of all entries are valid. */
   readonly isMended: boolean;
@@ -32,8 +32,8 @@ export interface FuzzCase {
   readonly chance: Chance;
 }
 
-/** Mutations, each repeated according to its weight. */
-const DECK = FUZZ_MUTATIONS.flatMap((one) => new Array<FuzzMutation>(one.weight ?? 1).fill(one));
+/** Corruptions, each repeated according to its weight. */
+const DECK = FUZZ_CORRUPTIONS.flatMap((one) => new Array<FuzzCorruption>(one.weight ?? 1).fill(one));
 
 /**
  * The random source of one case. It depends only on seed and number, so a case is the same alone and in a
@@ -51,19 +51,19 @@ export function makeCase(samples: readonly Sample[], seed: number, number: numbe
   const surroundings = { chance, otherRecords: recordsOf(other.response, chance) };
   const kinds: string[] = [];
   let response = sample.response;
-  let last: ByteMutation | null = null;
+  let last: ByteCorruption | null = null;
   const wanted = chance.of([1, 1, 1, 1, 1, 1, 2, 2, 3]);
   for (let tries = 0; kinds.length < wanted && tries < MAX_TRIES; tries += 1) {
-    const mutation = chance.of(DECK);
-    if ('ofBytes' in mutation) {
+    const corruption = chance.of(DECK);
+    if ('ofBytes' in corruption) {
       if (last !== null) continue;
-      last = mutation;
+      last = corruption;
     } else {
-      const damaged = damage(response, mutation, surroundings);
+      const damaged = damage(response, corruption, surroundings);
       if (damaged === null) continue;
       response = damaged;
     }
-    kinds.push(mutation.kind);
+    kinds.push(corruption.kind);
   }
   const encoded = encodeResponse(response);
   const { version } = response;
@@ -82,15 +82,15 @@ export function makeCase(samples: readonly Sample[], seed: number, number: numbe
 
 function damage(
   response: FetchResponse,
-  mutation: Exclude<FuzzMutation, ByteMutation>,
+  corruption: Exclude<FuzzCorruption, ByteCorruption>,
   surroundings: Surroundings,
 ): FetchResponse | null {
-  if ('ofFields' in mutation) return mutation.ofFields(response, surroundings);
+  if ('ofFields' in corruption) return corruption.ofFields(response, surroundings);
   const all = response.topics.flatMap(({ partitions }) => partitions);
   const those = all.filter(({ records }) => records !== null && records.length > 0);
   if (those.length === 0) return null;
   const one = surroundings.chance.of(those);
-  const damaged = one.records && mutation.ofRecords(one.records, surroundings);
+  const damaged = one.records && corruption.ofRecords(one.records, surroundings);
   if (!damaged) return null;
   return withRecords(response, (records, partition) => (partition === one ? damaged : records));
 }

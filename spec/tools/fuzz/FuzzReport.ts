@@ -1,7 +1,7 @@
 /** The results of the cases in a run. */
 export class FuzzReport {
   cases = 0;
-  /** Cases whose checksums were updated after the mutations. */
+  /** Cases whose checksums were updated after the corruptions. */
   mended = 0;
   /** Cases whose response has a valid layout for its version. */
   rightLayout = 0;
@@ -12,7 +12,7 @@ export class FuzzReport {
   messages = 0;
   /** By code, including errors in the layout of responses. */
   readonly errors = new Map<string, number>();
-  /** How often each mutation was used. */
+  /** How often each corruption was used. */
   readonly kinds = new Map<string, number>();
   elapsedMs = 0;
 
@@ -35,7 +35,7 @@ export class FuzzReport {
       `and valid checksums:      ${share(this.pastChecksum)}\n` +
       `sets read: ${this.sets}, messages delivered: ${this.messages}\n` +
       `errors by code:\n${table(this.errors)}` +
-      `mutations:\n${table(this.kinds)}`
+      `corruptions:\n${table(this.kinds)}`
     );
   }
 }

@@ -3,7 +3,7 @@ import vm from 'node:vm';
 
 import { errorCode } from '../../../lib/common/errorText';
 import type { FetchedPartition } from '../../../lib/kafka/protocol/fetch';
-import type { Chance } from '../../support/corruption/mutation';
+import type { Chance } from '../../support/corruption/corruption';
 import { capturedResponses } from '../../support/records/capturedResponses';
 import type { ReferenceResult } from '../../support/records/referenceDecoder';
 import { sampleResponses, type Sample } from '../../support/records/sampleResponses';
@@ -14,13 +14,13 @@ import { makeCase, type FuzzCase } from './FuzzCase';
 import { FuzzFailure, must } from './FuzzFailure';
 import { FuzzReport } from './FuzzReport';
 import { MAX_CASE_MS } from './limits';
-import { entriesIn } from './mutations/entries';
+import { entriesIn } from './corruptions/entries';
 import { mustBeOriginal } from './originals';
 
 /** Cases share a timer because it costs as much as several of them. */
 const CASES_PER_TIMER = 200;
 /** Measured in wall time, so it must be long enough for a machine that pauses for a while. */
-const PATIENCE_MS = 120_000;
+const CASE_TIMEOUT_MS = 120_000;
 
 /** A case that the code under test failed. */
 export interface FailedCase {
@@ -33,15 +33,15 @@ export class Fuzzer {
   readonly report = new FuzzReport();
   readonly #seed: number;
   /** How long the cases of one timer may take. */
-  readonly #patienceMs: number;
+  readonly #timeoutMs: number;
   readonly #samples: readonly Sample[];
   readonly #meter = new AllocationMeter();
   /** The case that is running. */
   #running = 0;
 
-  constructor(seed: number, patienceMs = PATIENCE_MS) {
+  constructor(seed: number, timeoutMs = CASE_TIMEOUT_MS) {
     this.#seed = seed;
-    this.#patienceMs = patienceMs;
+    this.#timeoutMs = timeoutMs;
     // Captured responses are numerous and similar, so the generated ones, which all differ, count three
     // times.
     const made = sampleResponses(seed);
@@ -82,10 +82,10 @@ export class Fuzzer {
       return null;
     };
     try {
-      return vm.runInNewContext('work()', { work }, { timeout: this.#patienceMs }) as FailedCase | null;
+      return vm.runInNewContext('work()', { work }, { timeout: this.#timeoutMs }) as FailedCase | null;
     } catch (error) {
       if (errorCode(error) !== 'ERR_SCRIPT_EXECUTION_TIMEOUT') throw error;
-      const why = `it does not end within ${this.#patienceMs} ms, or the machine paused`;
+      const why = `it does not end within ${this.#timeoutMs} ms, or the machine paused`;
       return { one: this.caseOf(this.#running), why };
     }
   }

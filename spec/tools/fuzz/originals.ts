@@ -4,7 +4,7 @@ import type { Sample } from '../../support/records/sampleResponses';
 import type { FuzzCase } from './FuzzCase';
 import { must } from './FuzzFailure';
 import { MAX_INFLATED_BYTES, zstdOfLib } from './limits';
-import { entriesIn } from './mutations/entries';
+import { entriesIn } from './corruptions/entries';
 
 /** The content of a response before it is damaged. */
 interface Content {

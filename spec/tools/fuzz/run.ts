@@ -13,7 +13,7 @@ const HELP = `Damages responses of all versions of Fetch, and compares what the 
   --seconds N    stops after this time
   --seed N       repeats a run: each run prints its seed
   --case N       runs only this case
-  --patience N   seconds after which a case counts as a hang (default 120)
+  --timeout N    seconds after which a case counts as a hang (default 120)
   --help         prints this text
 `;
 
@@ -33,7 +33,7 @@ function run(): number {
       seconds: { type: 'string' },
       seed: { type: 'string' },
       case: { type: 'string' },
-      patience: { type: 'string' },
+      timeout: { type: 'string' },
     },
   });
   if (values.help === true) {
@@ -46,8 +46,8 @@ function run(): number {
   // A new seed for each run finds more faults over time; it is printed, so that each run can be repeated.
   const seed = number(values.seed, 'seed') ?? Date.now() % 1_000_000;
   process.stdout.write(`seed ${seed}\n`);
-  const patience = number(values.patience, 'patience');
-  const fuzzer = new Fuzzer(seed, patience === undefined ? undefined : patience * 1000);
+  const timeout = number(values.timeout, 'timeout');
+  const fuzzer = new Fuzzer(seed, timeout === undefined ? undefined : timeout * 1000);
   const maxMs = seconds === undefined ? undefined : seconds * 1000;
   const failed = only === undefined ? fuzzer.run(0, cases, maxMs) : fuzzer.run(only, 1);
   process.stdout.write(fuzzer.report.toString());

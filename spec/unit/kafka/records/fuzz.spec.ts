@@ -1,6 +1,6 @@
 import { failureText } from '../../../tools/fuzz/failureText';
 import { Fuzzer, type FailedCase } from '../../../tools/fuzz/Fuzzer';
-import { FUZZ_MUTATIONS } from '../../../tools/fuzz/mutations/mutations';
+import { FUZZ_CORRUPTIONS } from '../../../tools/fuzz/corruptions/corruptions';
 
 const SEED = 6;
 const CASES = 20_000;
@@ -41,8 +41,8 @@ describe('the decoders with 20,000 damaged responses', () => {
     ]);
   });
 
-  it('encounter each kind of mutation often', () => {
-    const seldom = FUZZ_MUTATIONS.filter(({ kind }) => (report.kinds.get(kind) ?? 0) < 50);
+  it('encounter each kind of corruption often', () => {
+    const seldom = FUZZ_CORRUPTIONS.filter(({ kind }) => (report.kinds.get(kind) ?? 0) < 50);
 
     expect(seldom.map(({ kind }) => kind)).toEqual([]);
   });

@@ -1,7 +1,7 @@
 import type { MessageFormat } from '../../../../../lib/testing/kafka/log/PartitionLog';
 import { encodeRecords } from '../../../../../lib/testing/kafka/log/writeEntries';
 import type { Generation } from '../../../../../lib/testing/kafka/protocol/Generation';
-import { Chance } from '../../../../support/corruption/mutation';
+import { Chance } from '../../../../support/corruption/corruption';
 import { crc32, crc32c } from '../../../../support/records/checksums';
 import { newLog, NOW_MS } from './support/logs';
 

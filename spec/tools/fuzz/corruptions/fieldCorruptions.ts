@@ -1,10 +1,10 @@
-import type { Chance } from '../../../support/corruption/mutation';
+import type { Chance } from '../../../support/corruption/corruption';
 import type {
   AbortedTransaction,
   FetchResponse,
   PartitionResponse,
 } from '../../../support/records/fetchResponse';
-import type { FieldMutation } from './mutation';
+import type { FieldCorruption } from './corruption';
 import { wrongInt64 } from './wrongNumbers';
 
 /** Changes one partition; null if there is none. */
@@ -39,8 +39,8 @@ function damagedList(list: readonly AbortedTransaction[], chance: Chance): Abort
   ])();
 }
 
-/** Mutations of the fields around the records. */
-export const fieldMutations: readonly FieldMutation[] = [
+/** Corruptions of the fields around the records. */
+export const fieldCorruptions: readonly FieldCorruption[] = [
   {
     kind: 'other aborted transactions',
     weight: 3,

@@ -1,11 +1,11 @@
-import type { Chance } from '../../../support/corruption/mutation';
+import type { Chance } from '../../../support/corruption/corruption';
 import type {
   EncodedResponse,
   FetchResponse,
   SpecFetchVersion,
 } from '../../../support/records/fetchResponse';
 
-/** What a mutation may use besides its target. */
+/** What a corruption may use besides its target. */
 export interface Surroundings {
   readonly chance: Chance;
   /** The records of a partition of another response. */
@@ -21,21 +21,21 @@ export type ChangeRecords = (records: Buffer, surroundings: Surroundings) => Buf
 /** Damages one entry; null if it does not apply to it. */
 export type ChangeEntry = (entry: Buffer, surroundings: Surroundings) => Buffer | null;
 
-export interface RecordMutation {
+export interface RecordCorruption {
   readonly kind: string;
   readonly weight?: number;
   readonly ofRecords: ChangeRecords;
 }
 
 /** Damages fields of a response, which is then encoded in a valid layout. */
-export interface FieldMutation {
+export interface FieldCorruption {
   readonly kind: string;
   readonly weight?: number;
   readonly ofFields: (response: FetchResponse, surroundings: Surroundings) => FetchResponse | null;
 }
 
 /** Damages the bytes of a response. */
-export interface ByteMutation {
+export interface ByteCorruption {
   readonly kind: string;
   readonly weight?: number;
   readonly ofBytes: (
@@ -45,7 +45,7 @@ export interface ByteMutation {
   ) => { readonly body: Buffer; readonly version: SpecFetchVersion } | null;
 }
 
-export type FuzzMutation = RecordMutation | FieldMutation | ByteMutation;
+export type FuzzCorruption = RecordCorruption | FieldCorruption | ByteCorruption;
 
 /** Changes a copy, so that the samples stay intact. */
 export function changed(bytes: Buffer, change: (copy: Buffer) => void): Buffer {

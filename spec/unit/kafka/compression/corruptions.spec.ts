@@ -6,7 +6,7 @@ import { inflate } from './support/inflate';
 import { vectors } from './support/vectors';
 
 /** A change to the bytes of a vector; places are fractions of its length. */
-type Mutation =
+type Corruption =
   | { readonly set: number; readonly place: number }
   | { readonly flip: number; readonly place: number }
   | { readonly cut: 'front' | 'end'; readonly place: number }
@@ -18,7 +18,7 @@ const place = fc.oneof(
   fc.double({ min: 0, max: 1, noNaN: true, maxExcluded: true }),
   fc.double({ min: 0, max: 1, noNaN: true, maxExcluded: true }).map((share) => share ** 6),
 );
-const mutation: fc.Arbitrary<Mutation> = fc.oneof(
+const corruption: fc.Arbitrary<Corruption> = fc.oneof(
   fc.record({ set: fc.oneof(fc.nat(255), fc.constantFrom(0, 255)), place }),
   fc.record({ flip: fc.nat(7), place }),
   fc.record({ cut: fc.constantFrom<'front' | 'end'>('front', 'end'), place }),
@@ -26,7 +26,7 @@ const mutation: fc.Arbitrary<Mutation> = fc.oneof(
   fc.record({ repeat: fc.integer({ min: 1, max: 40 }), place }),
 );
 
-function mutated(bytes: Buffer, one: Mutation): Buffer {
+function corrupted(bytes: Buffer, one: Corruption): Buffer {
   const at = Math.floor(one.place * bytes.length);
   if ('insert' in one) return Buffer.concat([bytes.subarray(0, at), one.insert, bytes.subarray(at)]);
   if ('repeat' in one) {
@@ -43,8 +43,8 @@ function mutated(bytes: Buffer, one: Mutation): Buffer {
 const SCRATCH_BYTES = 256 * 1024;
 /** A hang takes minutes; a set takes milliseconds, or many times that on a busy machine. */
 const MAX_MS = 20_000;
-/** For more runs: `MUTATIONS=100000`. */
-const RUNS = Number(process.env['MUTATIONS'] ?? 1_000);
+/** For more runs: `CORRUPTIONS=100000`. */
+const RUNS = Number(process.env['CORRUPTIONS'] ?? 1_000);
 
 describe('damaged sets', () => {
   let maxAllocatedBytes = 0;
@@ -96,15 +96,15 @@ describe('damaged sets', () => {
       fc.assert(
         fc.property(
           fc.constantFrom(...vectors.filter((vector) => vector.codec === codec)),
-          fc.array(mutation, { minLength: 1, maxLength: 4 }),
+          fc.array(corruption, { minLength: 1, maxLength: 4 }),
           fc.constantFrom(1, 100, 20_000, 1_000_000),
-          ({ magic, compressed }, mutations, maxBytes) => {
+          ({ magic, compressed }, corruptions, maxBytes) => {
             const inflateOne =
               name === 'zstd in JavaScript'
                 ? zstdByScript
                 : (bytes: Buffer, limit: number) => inflate(codec, bytes, { magic, maxBytes: limit });
 
-            expect(faultsOf(inflateOne, mutations.reduce(mutated, compressed), maxBytes)).toEqual([]);
+            expect(faultsOf(inflateOne, corruptions.reduce(corrupted, compressed), maxBytes)).toEqual([]);
           },
         ),
         { numRuns: RUNS },

@@ -1,8 +1,8 @@
-import type { Chance } from '../../../support/corruption/mutation';
+import type { Chance } from '../../../support/corruption/corruption';
 import { crc32, crc32c } from '../../../support/records/checksums';
 import { BATCH_RECORDS_AT } from '../../../support/records/encodeBatch';
 import { openCompressed } from '../../../support/records/openCompressed';
-import { changed, replaced } from './mutation';
+import { changed, replaced } from './corruption';
 
 /* Positions in an entry, which is a message of format 0 or 1, or a batch. */
 export const SIZE_AT = 8;

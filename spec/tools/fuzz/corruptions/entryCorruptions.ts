@@ -9,11 +9,11 @@ import {
   SIZE_AT,
   sized,
 } from './entries';
-import { changed, replaced, type ChangeEntry, type RecordMutation } from './mutation';
+import { changed, replaced, type ChangeEntry, type RecordCorruption } from './corruption';
 import { flipBit, putWrongInt32, putWrongInt64 } from './wrongNumbers';
 
 /** Changes one entry: any that the change applies to. */
-export function ofEntry(kind: string, change: ChangeEntry, weight = 1): RecordMutation {
+export function ofEntry(kind: string, change: ChangeEntry, weight = 1): RecordCorruption {
   return {
     kind,
     weight,
@@ -26,7 +26,7 @@ export function ofEntry(kind: string, change: ChangeEntry, weight = 1): RecordMu
 function ofEntries(
   kind: string,
   change: (entries: Buffer[], at: number, other: Buffer | null) => readonly Buffer[] | null,
-): RecordMutation {
+): RecordCorruption {
   return {
     kind,
     ofRecords: (records, { chance, otherRecords }) => {
@@ -40,8 +40,8 @@ function ofEntries(
   };
 }
 
-/** Mutations of the sequence of entries. */
-export const rowMutations: readonly RecordMutation[] = [
+/** Corruptions of the sequence of entries. */
+export const rowCorruptions: readonly RecordCorruption[] = [
   ofEntries('a missing entry', (entries, at) => entries.toSpliced(at, 1)),
   ofEntries('a repeated entry', (entries, at) => entries.toSpliced(at, 0, ...entries.slice(at, at + 1))),
   ofEntries('swapped entries', (entries, at) => {
@@ -59,8 +59,8 @@ export const rowMutations: readonly RecordMutation[] = [
   ),
 ];
 
-/** Mutations of fields that all entries have. */
-export const headerMutations: readonly RecordMutation[] = [
+/** Corruptions of fields that all entries have. */
+export const headerCorruptions: readonly RecordCorruption[] = [
   ofEntry('the size of an entry', (entry, { chance }) =>
     changed(entry, (copy) => putWrongInt32(copy, SIZE_AT, chance)),
   ),
@@ -92,8 +92,8 @@ export const headerMutations: readonly RecordMutation[] = [
   }),
 ];
 
-/** Mutations of key length, value length and timestamp in formats 0 and 1. */
-export const messageMutations: readonly RecordMutation[] = [
+/** Corruptions of key length, value length and timestamp in formats 0 and 1. */
+export const messageCorruptions: readonly RecordCorruption[] = [
   ofEntry(
     'the length of a key',
     (entry, { chance }) => {

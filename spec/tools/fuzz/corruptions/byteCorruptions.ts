@@ -1,8 +1,8 @@
-import type { Chance } from '../../../support/corruption/mutation';
+import type { Chance } from '../../../support/corruption/corruption';
 import type { Field, FieldKind } from '../../../support/records/fetchResponse';
 import { FETCH_VERSIONS } from '../../../support/records/fetchResponse';
-import type { ByteMutation, ChangeRecords, RecordMutation } from './mutation';
-import { changed, replaced } from './mutation';
+import type { ByteCorruption, ChangeRecords, RecordCorruption } from './corruption';
+import { changed, replaced } from './corruption';
 import { flipBit, putWrongInt32 } from './wrongNumbers';
 
 const EXTREME_BYTES = [0, 1, 0x7f, 0x80, 0xfe, 0xff];
@@ -41,8 +41,8 @@ const leftOut: ChangeRecords = (bytes, { chance }) => {
 /** Changes that need no knowledge of the bytes. */
 export const BLIND_CHANGES: readonly ChangeRecords[] = [flipped, set, numbered, cut, putIn, leftOut];
 
-/** Mutations of the records of one partition; the response around them stays valid. */
-export const blindRecordMutations: readonly RecordMutation[] = [
+/** Corruptions of the records of one partition; the response around them stays valid. */
+export const blindRecordCorruptions: readonly RecordCorruption[] = [
   { kind: 'a flipped bit in the records', ofRecords: flipped },
   { kind: 'overwritten bytes in the records', ofRecords: set },
   { kind: 'a changed number in the records', ofRecords: numbered },
@@ -56,7 +56,7 @@ function pick(fields: readonly Field[], kinds: readonly FieldKind[], chance: Cha
   return those.length === 0 ? null : chance.of(those);
 }
 
-function blind(kind: string, change: ChangeRecords): ByteMutation {
+function blind(kind: string, change: ChangeRecords): ByteCorruption {
   return {
     kind,
     ofBytes: ({ body }, version, surroundings) => {
@@ -67,7 +67,7 @@ function blind(kind: string, change: ChangeRecords): ByteMutation {
 }
 
 /** Replaces the value of a field in the layout; everything else stays in place. */
-function field(kind: string, kinds: readonly FieldKind[], weight: number): ByteMutation {
+function field(kind: string, kinds: readonly FieldKind[], weight: number): ByteCorruption {
   return {
     kind,
     weight,
@@ -85,8 +85,8 @@ function field(kind: string, kinds: readonly FieldKind[], weight: number): ByteM
   };
 }
 
-/** Mutations of the layout of a response. */
-export const responseMutations: readonly ByteMutation[] = [
+/** Corruptions of the layout of a response. */
+export const responseCorruptions: readonly ByteCorruption[] = [
   blind('a flipped bit in the response', flipped),
   blind('overwritten bytes in the response', set),
   blind('a truncated response', cut),

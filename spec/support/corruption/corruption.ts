@@ -11,21 +11,21 @@ export interface Response {
 }
 
 /** The replacement for a response. */
-export interface Mutated {
+export interface Corrupted {
   readonly bytes: Buffer;
   /** What happens next on the connection. `hold`: the next response is sent first, then these bytes. */
   readonly then: 'go-on' | 'end' | 'silence' | 'hold';
 }
 
 /** One way to damage a response. */
-export interface Mutation {
+export interface Corruption {
   readonly kind: string;
   /** How often it is used per round; default 1. */
   readonly weight?: number;
   /** Whether the changed value may look valid, so that no client can detect it. */
   readonly isPlausible?: boolean;
   /** Returns null if it cannot be applied to this response. */
-  apply(response: Response, chance: Chance): Mutated | null;
+  apply(response: Response, chance: Chance): Corrupted | null;
 }
 
 /** Random choices that are the same in each run with the same seed. */
@@ -67,25 +67,25 @@ export class Chance {
   }
 }
 
-/** Deals the mutations like cards, so that each is used as often as its weight says. */
+/** Deals the corruptions like cards, so that each is used as often as its weight says. */
 export class Deck {
-  readonly #round: readonly Mutation[];
+  readonly #round: readonly Corruption[];
   readonly #chance: Chance;
-  #cards: Mutation[] = [];
+  #cards: Corruption[] = [];
 
-  constructor(mutations: readonly Mutation[], chance: Chance) {
-    this.#round = mutations.flatMap((one) => new Array<Mutation>(one.weight ?? 1).fill(one));
+  constructor(corruptions: readonly Corruption[], chance: Chance) {
+    this.#round = corruptions.flatMap((one) => new Array<Corruption>(one.weight ?? 1).fill(one));
     this.#chance = chance;
   }
 
   /** Uses the first card that can be applied to this response. The cards before it stay for the next ones. */
-  deal(response: Response): { readonly kind: string; readonly mutated: Mutated } | null {
+  deal(response: Response): { readonly kind: string; readonly corrupted: Corrupted } | null {
     for (let round = 0; round < 2; round += 1) {
       for (const [index, card] of this.#cards.entries()) {
-        const mutated = card.apply(response, this.#chance);
-        if (mutated === null) continue;
+        const corrupted = card.apply(response, this.#chance);
+        if (corrupted === null) continue;
         this.#cards.splice(index, 1);
-        return { kind: card.kind, mutated };
+        return { kind: card.kind, corrupted };
       }
       this.#cards.push(...this.#chance.shuffled(this.#round));
     }
@@ -112,6 +112,6 @@ export function framed(...parts: readonly Buffer[]): Buffer {
   return Buffer.concat([ints(body.length), body]);
 }
 
-export function goOn(bytes: Buffer): Mutated {
+export function goOn(bytes: Buffer): Corrupted {
   return { bytes, then: 'go-on' };
 }

@@ -1,4 +1,4 @@
-import { changed, framed, goOn, ints, type Chance, type Mutation } from './mutation';
+import { changed, framed, goOn, ints, type Chance, type Corruption } from './corruption';
 
 /** Numbers that may break the handling of lengths and counts. */
 export const EXTREMES: readonly number[] = [
@@ -37,10 +37,10 @@ function withInts(frame: Buffer, count: number, chance: Chance): Buffer | null {
   });
 }
 
-const orNull = (bytes: Buffer | null): ReturnType<Mutation['apply']> => (bytes === null ? null : goOn(bytes));
+const orNull = (bytes: Buffer | null): ReturnType<Corruption['apply']> => (bytes === null ? null : goOn(bytes));
 
-/** Mutations that work for any response with a length, whatever its content. */
-export const frameMutations: readonly Mutation[] = [
+/** Corruptions that work for any response with a length, whatever its content. */
+export const frameCorruptions: readonly Corruption[] = [
   {
     kind: 'a flipped bit',
     weight: 3,

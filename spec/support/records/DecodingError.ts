@@ -7,8 +7,8 @@ interface Lost {
 }
 
 /** Thrown at the fault that ends the decoding. */
-export class FoundFault extends Error {
-  override readonly name = 'FoundFault';
+export class DecodingError extends Error {
+  override readonly name = 'DecodingError';
   readonly code: string;
   readonly firstOffset: bigint | null;
   readonly lastOffset: bigint | null;

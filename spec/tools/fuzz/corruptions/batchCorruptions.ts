@@ -1,4 +1,4 @@
-import type { Chance } from '../../../support/corruption/mutation';
+import type { Chance } from '../../../support/corruption/corruption';
 import { compress } from '../../../support/records/compress';
 import {
   BATCH_BASE_TIMESTAMP_AT,
@@ -10,8 +10,8 @@ import {
 } from '../../../support/records/encodeBatch';
 import { SlowReader } from '../../../support/records/SlowReader';
 import { isBatch, openedPayload, payloadOf } from './entries';
-import { ofEntry } from './entryMutations';
-import { changed, replaced, type RecordMutation } from './mutation';
+import { ofEntry } from './entryCorruptions';
+import { changed, replaced, type RecordCorruption } from './corruption';
 import { putWrongInt32, putWrongInt64, wrongInt32, wrongInt64 } from './wrongNumbers';
 
 /** The position and value of a varint. */
@@ -71,7 +71,7 @@ function ofPayload(
   kind: string,
   change: (payload: Buffer, chance: Chance) => Buffer | null,
   weight = 1,
-): RecordMutation {
+): RecordCorruption {
   return ofEntry(
     kind,
     (entry, { chance }) => {
@@ -93,7 +93,7 @@ function ofNumber(
   kind: string,
   write: (number: Varint, chance: Chance) => Buffer,
   weight = 1,
-): RecordMutation {
+): RecordCorruption {
   return ofPayload(
     kind,
     (payload, chance) => {
@@ -125,13 +125,13 @@ function longer(value: bigint, byteCount: number): Buffer {
   return Buffer.from(bytes);
 }
 
-const ofBatch = (kind: string, change: (copy: Buffer, chance: Chance) => void): RecordMutation =>
+const ofBatch = (kind: string, change: (copy: Buffer, chance: Chance) => void): RecordCorruption =>
   ofEntry(kind, (entry, { chance }) =>
     isBatch(entry) ? changed(entry, (copy) => change(copy, chance)) : null,
   );
 
-/** Mutations of headers and records of format 2. */
-export const batchMutations: readonly RecordMutation[] = [
+/** Corruptions of headers and records of format 2. */
+export const batchCorruptions: readonly RecordCorruption[] = [
   ofBatch('the number of records', (copy, chance) => putWrongInt32(copy, BATCH_COUNT_AT, chance)),
   ofBatch('the last offset of a batch', (copy, chance) => putWrongInt32(copy, BATCH_LAST_DELTA_AT, chance)),
   ofBatch('the timestamps of a batch', (copy, chance) =>

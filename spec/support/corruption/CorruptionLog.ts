@@ -1,4 +1,4 @@
-import type { Mutated } from './mutation';
+import type { Corrupted } from './corruption';
 
 const SHOWN_BYTES = 96;
 const SHOWN = 12;
@@ -8,7 +8,7 @@ interface Entry {
   readonly link: LoggedLink;
   /** The position of its first byte in the data sent on the connection. */
   readonly atByte: number;
-  readonly mutated: Mutated;
+  readonly corrupted: Corrupted;
   isRead: boolean;
 }
 
@@ -21,10 +21,10 @@ export interface LoggedLink {
 }
 
 /**
- * The mutated responses that were sent. A response counts as delivered only if the process under test has read at
+ * The corrupted responses that were sent. A response counts as delivered only if the process under test has read at
  * least its first byte. It reports how many bytes it has read from each connection.
  */
-export class MutationLog {
+export class CorruptionLog {
   /** The number of delivered responses, by kind. */
   readonly delivered = new Map<string, number>();
   deliveredCount = 0;
@@ -44,8 +44,8 @@ export class MutationLog {
     return link;
   }
 
-  sent(link: LoggedLink, kind: string, mutated: Mutated): void {
-    this.#entries.push({ kind, link, atByte: link.sentBytes, mutated, isRead: false });
+  sent(link: LoggedLink, kind: string, corrupted: Corrupted): void {
+    this.#entries.push({ kind, link, atByte: link.sentBytes, corrupted, isRead: false });
   }
 
   /** The process under test has closed its connection from that port after reading this many bytes. */
@@ -61,12 +61,12 @@ export class MutationLog {
 
   /** For error messages: the seed to repeat the run, and the last responses. */
   describe(): string {
-    const last = this.#entries.slice(-SHOWN).map(({ kind, link, mutated: { bytes, then } }) => {
+    const last = this.#entries.slice(-SHOWN).map(({ kind, link, corrupted: { bytes, then } }) => {
       const hex = bytes.subarray(0, SHOWN_BYTES).toString('hex') + (bytes.length > SHOWN_BYTES ? '…' : '');
       return `  connection ${link.number}: ${kind}, ${bytes.length} bytes, then ${then}: ${hex}`;
     });
     return [
-      `Seed ${this.#seed}; ${this.#entries.length} mutated responses sent, ${this.deliveredCount} delivered. The last ones:`,
+      `Seed ${this.#seed}; ${this.#entries.length} corrupted responses sent, ${this.deliveredCount} delivered. The last ones:`,
       ...last,
     ].join('\n');
   }

@@ -1,5 +1,5 @@
-import { EXTREMES, frameMutations } from './frameMutations';
-import { changed, framed, goOn, ints, type Response, type Chance, type Mutation } from './mutation';
+import { EXTREMES, frameCorruptions } from './frameCorruptions';
+import { changed, framed, goOn, ints, type Response, type Chance, type Corruption } from './corruption';
 
 /* Places in a response after its length: xid, an 8-byte transaction id, the error code, the body. */
 const XID_AT = 4;
@@ -32,8 +32,8 @@ function typeOf({ request, previous }: Response): number | null {
   return request === null || previous === null ? null : request.readInt32BE(TYPE_AT);
 }
 
-/** Mutates only connect responses. Puts a number at that place. */
-function ofConnect(kind: string, at: number, values: readonly number[], isPlausible = false): Mutation {
+/** Corrupts only connect responses. Puts a number at that place. */
+function ofConnect(kind: string, at: number, values: readonly number[], isPlausible = false): Corruption {
   return {
     kind,
     isPlausible,
@@ -44,13 +44,13 @@ function ofConnect(kind: string, at: number, values: readonly number[], isPlausi
   };
 }
 
-/** Mutates successful responses to some requests. They get that body. */
+/** Corrupts successful responses to some requests. They get that body. */
 function ofBody(
   kind: string,
   types: readonly number[],
   body: (chance: Chance) => Buffer,
   isPlausible = false,
-): Mutation {
+): Corruption {
   return {
     kind,
     isPlausible,
@@ -66,13 +66,13 @@ function ofBody(
 }
 
 function event(type: number, chance: Chance): Buffer {
-  const path = Buffer.from(chance.of(['', '/', '/kafka', '/kafka/mutated/1', 'constructor', '/other', '//']));
+  const path = Buffer.from(chance.of(['', '/', '/kafka', '/kafka/corrupted/1', 'constructor', '/other', '//']));
   const length = chance.isTrue(0.6) ? path.length : chance.of(EXTREMES);
   return framed(ints(EVENT_XID, 0, 1, 0, type, chance.of([3, 0, -112, 7]), length), path);
 }
 
 /** Uses each of these codes in turn. */
-function errorCodes(kind: string, weight: number, codes: readonly number[], isPlausible = false): Mutation {
+function errorCodes(kind: string, weight: number, codes: readonly number[], isPlausible = false): Corruption {
   let turn = 0;
   return {
     kind,
@@ -89,10 +89,10 @@ function errorCodes(kind: string, weight: number, codes: readonly number[], isPl
   };
 }
 
-/** Mutations of a ZooKeeper server's responses. */
-export function zookeeperMutations(): readonly Mutation[] {
+/** Corruptions of a ZooKeeper server's responses. */
+export function zookeeperCorruptions(): readonly Corruption[] {
   return [
-    ...frameMutations,
+    ...frameCorruptions,
     errorCodes('another error code', 6, CODES),
     errorCodes('a refusal', 1, REFUSALS, true),
     {

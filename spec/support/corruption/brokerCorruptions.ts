@@ -1,7 +1,7 @@
 import { apiOf, fetchedParts } from './fetchedParts';
-import { EXTREMES, frameMutations } from './frameMutations';
-import { changed, goOn, ints, framed, type Mutation } from './mutation';
-import { recordMutations } from './recordMutations';
+import { EXTREMES, frameCorruptions } from './frameCorruptions';
+import { changed, goOn, ints, framed, type Corruption } from './corruption';
+import { recordCorruptions } from './recordCorruptions';
 
 const API_VERSIONS = 18;
 const FETCH = 1;
@@ -14,10 +14,10 @@ const ID_AT = 4;
 const BODY_AT = 8;
 const CODES = Array.from({ length: 110 }, (_, n) => n - 1).filter((code) => code !== 0);
 
-/** Mutations of a broker's responses. */
-export const brokerMutations: readonly Mutation[] = [
-  ...frameMutations,
-  ...recordMutations,
+/** Corruptions of a broker's responses. */
+export const brokerCorruptions: readonly Corruption[] = [
+  ...frameCorruptions,
+  ...recordCorruptions,
   {
     kind: 'another correlation id',
     apply({ frame }, chance) {
@@ -38,8 +38,8 @@ export const brokerMutations: readonly Mutation[] = [
   },
 ];
 
-/** Additional mutations for brokers from 0.11 on. */
-export const newerBrokerMutations: readonly Mutation[] = [
+/** Additional corruptions for brokers from 0.11 on. */
+export const newerBrokerCorruptions: readonly Corruption[] = [
   {
     kind: 'other versions',
     isPlausible: true,

@@ -1,9 +1,9 @@
 import { CODECS, compress, GZIP, LZ4, SNAPPY, ZSTD } from '../../../support/records/compress';
 import { lz4HeaderChecksum } from '../../../support/records/writeLz4';
-import { BLIND_CHANGES } from './byteMutations';
+import { BLIND_CHANGES } from './byteCorruptions';
 import { isBatch, mendChecksums, openedPayload, payloadOf, type Payload } from './entries';
-import { ofEntry } from './entryMutations';
-import { changed, type RecordMutation, type Surroundings } from './mutation';
+import { ofEntry } from './entryCorruptions';
+import { changed, type RecordCorruption, type Surroundings } from './corruption';
 import { flipBit, wrongInt32 } from './wrongNumbers';
 
 const XERIAL_HEADER_BYTES = 16;
@@ -31,7 +31,7 @@ function ofCompressed(
   kind: string,
   change: (payload: Payload, surroundings: Surroundings) => Buffer | null,
   weight = 1,
-): RecordMutation {
+): RecordCorruption {
   return ofEntry(
     kind,
     (entry, surroundings) => {
@@ -90,8 +90,8 @@ function damagedLength({ codec, bytes }: Payload, surroundings: Surroundings): B
   return null;
 }
 
-/** Mutations of compressed bytes and their content. */
-export const compressedMutations: readonly RecordMutation[] = [
+/** Corruptions of compressed bytes and their content. */
+export const compressedCorruptions: readonly RecordCorruption[] = [
   ofCompressed(
     'compressed bytes',
     ({ bytes }, surroundings) => surroundings.chance.of(BLIND_CHANGES)(bytes, surroundings),
@@ -115,10 +115,10 @@ export const compressedMutations: readonly RecordMutation[] = [
 ];
 
 /**
- * Applies one of the given mutations to a set inside a compressed set, usually updates the checksums, and
+ * Applies one of the given corruptions to a set inside a compressed set, usually updates the checksums, and
  * compresses it again.
  */
-export function insideMutation(inner: readonly RecordMutation[]): RecordMutation {
+export function insideCorruption(inner: readonly RecordCorruption[]): RecordCorruption {
   return ofCompressed(
     'damage inside a compressed set',
     (payload, surroundings) => {
@@ -135,7 +135,7 @@ export function insideMutation(inner: readonly RecordMutation[]): RecordMutation
 }
 
 /** Wraps a set of format 0 or 1 in one to five sets of the same kind. */
-export const nestedMutation: RecordMutation = ofEntry('nested sets', (entry, { chance }) => {
+export const nestedCorruption: RecordCorruption = ofEntry('nested sets', (entry, { chance }) => {
   const payload = isBatch(entry) ? null : payloadOf(entry);
   if (payload === null || !isCompressed(payload)) return null;
   let nested = entry;

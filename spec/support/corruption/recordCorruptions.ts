@@ -1,6 +1,6 @@
 import { fetchedParts, type FetchedPart } from './fetchedParts';
-import { EXTREMES } from './frameMutations';
-import { changed, framed, goOn, ints, type Chance, type Mutation } from './mutation';
+import { EXTREMES } from './frameCorruptions';
+import { changed, framed, goOn, ints, type Chance, type Corruption } from './corruption';
 import {
   attributesAt,
   checkedFrom,
@@ -40,7 +40,7 @@ function ofRecords(
   kind: string,
   isPlausible: boolean,
   change: (entries: Entries, chance: Chance) => Buffer | null,
-): Mutation {
+): Corruption {
   return {
     kind,
     isPlausible,
@@ -58,7 +58,7 @@ function ofRecords(
 }
 
 /** Changes the content of a compressed set and updates its checksum. */
-function ofInside(kind: string, change: (inside: Buffer, chance: Chance) => Buffer): Mutation {
+function ofInside(kind: string, change: (inside: Buffer, chance: Chance) => Buffer): Corruption {
   return ofRecords(kind, true, (entries, chance) => {
     const wrapped = entries.flatMap((entry) => {
       const inside = insideOf(entry);
@@ -70,8 +70,8 @@ function ofInside(kind: string, change: (inside: Buffer, chance: Chance) => Buff
   });
 }
 
-/** Mutations of the messages in a response to Fetch. */
-export const recordMutations: readonly Mutation[] = [
+/** Corruptions of the messages in a response to Fetch. */
+export const recordCorruptions: readonly Corruption[] = [
   ofRecords('a flipped bit under the checksum', false, (entries, chance) =>
     one(entries, chance, (entry) => flippedAfter(entry, checksumAt(entry), chance)),
   ),

@@ -1,0 +1,24 @@
+import { batchCorruptions } from './batchCorruptions';
+import { responseCorruptions, blindRecordCorruptions } from './byteCorruptions';
+import { compressedCorruptions, insideCorruption, nestedCorruption } from './compressedCorruptions';
+import { headerCorruptions, messageCorruptions, rowCorruptions } from './entryCorruptions';
+import { fieldCorruptions } from './fieldCorruptions';
+import type { FuzzCorruption, RecordCorruption } from './corruption';
+
+const recordCorruptions: readonly RecordCorruption[] = [
+  ...blindRecordCorruptions,
+  ...rowCorruptions,
+  ...headerCorruptions,
+  ...messageCorruptions,
+  ...batchCorruptions,
+  ...compressedCorruptions,
+  nestedCorruption,
+];
+
+/** All corruptions of a response. */
+export const FUZZ_CORRUPTIONS: readonly FuzzCorruption[] = [
+  ...recordCorruptions,
+  insideCorruption(recordCorruptions),
+  ...fieldCorruptions,
+  ...responseCorruptions,
+];
