@@ -1,7 +1,7 @@
 import type { Logger } from './common/logger';
 import { faultsOfNames, wrongArguments } from './common/wrongArguments';
-import { faultsOfLogin } from './config/security/loginOptions';
-import { faultsOfCodecs, type Codecs } from './kafka/compression/codecs';
+import { loginProblems } from './config/security/loginOptions';
+import { codecProblems, type Codecs } from './kafka/compression/codecs';
 import type { SaslLogin } from './security/sasl/SaslExchange';
 import { faultOfSignal } from './stream/streamOptions';
 
@@ -43,6 +43,6 @@ export function assertConnectorOptions(options: ConnectorOptions): void {
   const faults = faultsOfNames(options, OPTION_NAMES, 'the options of the connector');
   const signalFault = faultOfSignal(options.signal);
   if (signalFault !== null) faults.push(signalFault);
-  faults.push(...faultsOfCodecs(options.codecs), ...faultsOfLogin(options.sasl));
+  faults.push(...codecProblems(options.codecs), ...loginProblems(options.sasl));
   if (faults.length > 0) throw wrongArguments(faults);
 }

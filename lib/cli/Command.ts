@@ -14,7 +14,7 @@ export const EXIT = {
 
 export interface Invocation {
   readonly values: Values;
-  /** Those of `--command-config`, and those that options stand for. Not checked yet. */
+  /** From `--command-config` and from options. Not validated yet. */
   readonly settings: Readonly<Record<string, unknown>>;
   readonly admin: () => GroupAdmin;
   readonly terminal: Terminal;
@@ -24,7 +24,7 @@ export interface Invocation {
 
 export interface Command {
   readonly summary: string;
-  /** Besides those that all commands have. */
+  /** In addition to the common options. */
   readonly options: readonly OptionName[];
   /** The arguments after the command's name. */
   readonly examples: readonly [string, ...string[]];

@@ -43,7 +43,7 @@ export class Terminal {
     return this.#stdout.isTTY === true;
   }
 
-  /** Writes data as it is. Resolves when the system has taken it. */
+  /** Writes data as it is. Resolves when it has been flushed. */
   write(data: Buffer | string): Promise<void> {
     this.endProgress();
     return new Promise((resolve, reject) =>

@@ -3,7 +3,7 @@ import { COMMON_OPTIONS, OPTIONS, type Option, type OptionName } from './options
 
 const EXIT_CODES = [
   'Exit codes:',
-  '  0  all is well',
+  '  0  success',
   '  1  the command failed or was refused, or verify found a problem',
   '  2  wrong arguments, settings or file',
   '  3  the output is incomplete; standard error says why',

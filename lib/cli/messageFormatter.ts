@@ -6,7 +6,7 @@ import { usageError, type Values } from './options';
 type Part = (message: Message) => Buffer;
 
 const NULL = Buffer.from('NULL');
-const NOTHING = Buffer.alloc(0);
+const EMPTY = Buffer.alloc(0);
 const ESCAPES = new Map([
   ['\\n', '\n'],
   ['\\r', '\r'],
@@ -26,8 +26,8 @@ export function messageFormatter(values: Values, isForTerminal: boolean): (messa
     return (message) => [Buffer.from(printable(JSON.stringify(envelopeOf(message)))), end];
   }
   const tokens = tokensFor(
-    values['print-null'] ? NULL : NOTHING,
-    isForTerminal ? harmless : (bytes) => bytes,
+    values['print-null'] ? NULL : EMPTY,
+    isForTerminal ? escapeControls : (bytes) => bytes,
   );
   const parts = (values.format ?? defaultFormat(values))
     .split(/(%.?)/su)
@@ -110,7 +110,7 @@ function unescaped(text: string): Buffer {
   return Buffer.concat(pieces);
 }
 
-function harmless(bytes: Buffer): Buffer {
+function escapeControls(bytes: Buffer): Buffer {
   return Buffer.from(bytes.toString().replace(/[^\n\t]+/g, printable));
 }
 

@@ -8,20 +8,20 @@ const ISO_DURATION = /^P(?=.)(?:(\d+)D)?(?:T(?=.)(?:(\d+)H)?(?:(\d+)M)?(?:(\d+(?
 const SHORT_DURATION = /^(?=.)(?:(\d+)d ?)?(?:(\d+)h ?)?(?:(\d+)m(?:in)? ?)?(?:(\d+(?:\.\d+)?)s)?$/;
 const UNITS_MS = [86_400_000, 3_600_000, 60_000, 1_000];
 
-function wrong(name: OptionName, text: string, expected: string): Error {
+function invalidValue(name: OptionName, text: string, expected: string): Error {
   return usageError(`--${name}: got ${excerpt(text)}; expected ${expected}`);
 }
 
-export function wholeNumber(name: OptionName, text: string, least?: number): number {
+export function wholeNumber(name: OptionName, text: string, min?: number): number {
   const number = /^[+-]?\d+$/.test(text.trim()) ? Number(text) : Number.NaN;
-  if (Number.isSafeInteger(number) && number >= (least ?? number)) return number;
-  throw wrong(name, text, least === undefined ? 'a whole number' : `a whole number from ${least}`);
+  if (Number.isSafeInteger(number) && number >= (min ?? number)) return number;
+  throw invalidValue(name, text, min === undefined ? 'a whole number' : `a whole number from ${min}`);
 }
 
 export function intervalMs(text: string): number {
   const seconds = Number(text.replace(/s$/, ''));
   if (seconds >= 0.1 && seconds <= 86_400) return seconds * 1000;
-  throw wrong('interval', text, 'seconds from 0.1 to 86400');
+  throw invalidValue('interval', text, 'seconds from 0.1 to 86400');
 }
 
 /** Without a zone it is UTC, as in kafka-consumer-groups.sh. */
@@ -31,12 +31,12 @@ export function dateTime(text: string): Date {
   const date = new Date(`${day}T${time}${zoneHours}:${zoneMinutes}`);
   // Date would turn 30 February into 2 March.
   if (day !== '' && !Number.isNaN(date.getTime()) && new Date(day).toISOString().startsWith(day)) return date;
-  throw wrong('to-datetime', text, 'a time such as 2026-03-01T08:00:00.000 (UTC) or 2026-03-01T09:00+01:00');
+  throw invalidValue('to-datetime', text, 'a time such as 2026-03-01T08:00:00.000 (UTC) or 2026-03-01T09:00+01:00');
 }
 
 export function durationMs(text: string): number {
   const match = ISO_DURATION.exec(text.trim()) ?? SHORT_DURATION.exec(text.trim());
-  if (match === null) throw wrong('by-duration', text, 'a duration such as PT1H30M, P2D or 1h30m');
+  if (match === null) throw invalidValue('by-duration', text, 'a duration such as PT1H30M, P2D or 1h30m');
   return UNITS_MS.reduce((sum, unitMs, n) => sum + unitMs * Number(match[n + 1] ?? 0), 0);
 }
 
@@ -45,7 +45,7 @@ export function topicSelection(text: string): (string | TopicPartition)[] {
   if (!text.includes(':')) return topicNames(text);
   const [, topic, partitions] = /^([^:,]+):(\d{1,9}(?:, ?\d{1,9})*)$/.exec(text.trim()) ?? [];
   if (topic === undefined || partitions === undefined)
-    throw wrong('topic', text, 'a topic, or one with partitions, such as orders:0,1');
+    throw invalidValue('topic', text, 'a topic, or one with partitions, such as orders:0,1');
   return partitions.split(',').map((partition) => ({ topic, partition: Number(partition) }));
 }
 

@@ -50,7 +50,7 @@ export async function runCommandLine(
   try {
     return await run(args, terminal, signal);
   } catch (error) {
-    // The reader has seen enough, as `head` does.
+    // The reader has closed the pipe, as `head` does.
     if (errorCode(error) === 'EPIPE') return EXIT.ok;
     if (signal.aborted && error === signal.reason) return EXIT.interrupted;
     if (ConnectorError.is(error) && error.code === 'CONFIG_INVALID') {
@@ -71,7 +71,7 @@ async function run(args: readonly string[], terminal: Terminal, signal: AbortSig
       throw usageError(`${option} is a command here: zkconsumer ${name} [option]...`);
   }
   const {
-    words: [name, surplus],
+    words: [name, extra],
     values,
   } = parseCommandLine(args);
   if (name === undefined || name === 'help') {
@@ -87,13 +87,13 @@ async function run(args: readonly string[], terminal: Terminal, signal: AbortSig
     await terminal.print(commandHelp(name, command));
     return EXIT.ok;
   }
-  if (surplus !== undefined)
+  if (extra !== undefined)
     throw usageError(
-      `${excerpt(surplus)} belongs to no option. Example: zkconsumer ${name} ${command.examples[0]}`,
+      `${excerpt(extra)} belongs to no option. Example: zkconsumer ${name} ${command.examples[0]}`,
     );
   const known: readonly string[] = [...COMMON_OPTIONS, ...command.options];
-  const foreign = Object.keys(values).find((option) => !known.includes(option));
-  if (foreign !== undefined) throw usageError(`${name} has no option --${foreign}`);
+  const unsupported = Object.keys(values).find((option) => !known.includes(option));
+  if (unsupported !== undefined) throw usageError(`${name} has no option --${unsupported}`);
 
   const settings = await settingsOf(values);
   const limit = values.timeout !== undefined && { timeoutMs: wholeNumber('timeout', values.timeout, 100) };

@@ -8,13 +8,13 @@ export interface Column<Row> {
 }
 
 /** A longer name shifts only its own row. */
-const WIDEST = 100;
+const MAX_WIDTH = 100;
 
 export function tableLines<Row>(columns: readonly Column<Row>[], rows: readonly Row[]): string[] {
   const padded = columns.map(({ title, isNumber, cell }) => {
     const texts = [title, ...rows.map((row) => printable(String(cell(row) ?? '')) || '-')];
     const width = texts.reduce(
-      (widest, { length }) => (length > WIDEST ? widest : Math.max(widest, length)),
+      (max, { length }) => (length > MAX_WIDTH ? max : Math.max(max, length)),
       0,
     );
     return texts.map((text) => (isNumber ? text.padStart(width) : text.padEnd(width)));

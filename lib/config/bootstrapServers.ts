@@ -1,8 +1,8 @@
 import { isIPv6 } from 'node:net';
 
 import { excerpt } from '../common/excerpt';
-import { hostFault, portFault } from '../common/hosts';
-import { refuseText } from '../common/parseFault';
+import { hostProblem, portProblem } from '../common/hosts';
+import { refuseText } from '../common/parseProblem';
 
 export interface BootstrapServer {
   /** An IPv6 address has no brackets here. */
@@ -39,8 +39,8 @@ function parseServer(server: string): BootstrapServer {
   const colon = server.lastIndexOf(':');
   if (colon === -1 || server.endsWith(']')) refuse(`the server ${shown} has no port`);
   const port = server.slice(colon + 1);
-  const fault = portFault(port, server);
-  if (fault !== undefined) refuse(fault);
+  const problem = portProblem(port, server);
+  if (problem !== undefined) refuse(problem);
   return { host: parseHost(server.slice(0, colon), shown), port: Number(port) };
 }
 
@@ -52,8 +52,8 @@ function parseHost(host: string, shown: string): string {
   }
   if (host === '') refuse(`the server ${shown} has no host name`);
   if (host.includes(':')) refuse(`the server ${shown} needs brackets around its IPv6 address`);
-  const fault = hostFault(host);
-  if (fault !== undefined) refuse(fault);
+  const problem = hostProblem(host);
+  if (problem !== undefined) refuse(problem);
   return host;
 }
 

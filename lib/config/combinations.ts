@@ -6,40 +6,40 @@ import { noEffectText } from './settingText';
 import type { IntSetting, Setting } from './settingTypes';
 import { readSettingValue, type ConfigValue } from './settingValue';
 
-/** Faults of values that are valid by themselves, but not together. */
-export function combinationFaults(
+/** Problems of values that are valid by themselves, but not together. */
+export function combinationProblems(
   settings: ReadonlyMap<string, Setting>,
   { given, nameOf }: GivenSettings,
   values: ReadonlyMap<string, ConfigValue | undefined>,
 ): string[] {
-  const faults: string[] = [];
+  const problems: string[] = [];
   for (const [name, setting] of settings) {
     const value = values.get(name);
     if (setting.type !== 'int' || typeof value !== 'number') continue;
-    const limit = brokenLimit(setting, value, values);
+    const limit = violatedLimit(setting, value, values);
     if (limit === undefined) continue;
     const got = given.has(name) ? `got ${shownValue(given.get(name))}` : `the default is ${value}`;
-    faults.push(`${nameOf(name)}: ${got}; expected ${limit.text}, the value of ${nameOf(limit.from)}`);
+    problems.push(`${nameOf(name)}: ${got}; expected ${limit.text}, the value of ${nameOf(limit.from)}`);
   }
   const protocol = values.get('security.protocol');
   const servers = values.get('bootstrap.servers');
   const isPlaintext = typeof protocol === 'string' && !protocol.endsWith('SSL');
   if (isPlaintext && typeof servers === 'string' && namesEncryption(servers)) {
     const wrong = `is ${protocol}, but bootstrap.servers contains an address with SSL`;
-    faults.push(`security.protocol: ${wrong}; expected SSL or SASL_SSL`);
+    problems.push(`security.protocol: ${wrong}; expected SSL or SASL_SSL`);
   }
-  return faults;
+  return problems;
 }
 
-/** The other setting that a number does not fit to. */
-function brokenLimit(
+/** The limit, set by another setting, that a number violates. */
+function violatedLimit(
   { notBelow, below }: IntSetting,
   value: number,
   values: ReadonlyMap<string, ConfigValue | undefined>,
 ): { readonly text: string; readonly from: string } | undefined {
-  const lowest = values.get(notBelow ?? '');
-  if (notBelow !== undefined && typeof lowest === 'number' && value < lowest) {
-    return { text: `at least ${lowest}`, from: notBelow };
+  const min = values.get(notBelow ?? '');
+  if (notBelow !== undefined && typeof min === 'number' && value < min) {
+    return { text: `at least ${min}`, from: notBelow };
   }
   const limit = values.get(below ?? '');
   if (below !== undefined && typeof limit === 'number' && value >= limit) {
@@ -54,7 +54,7 @@ export function combinationWarnings(
   config: ResolvedConfig,
 ): readonly string[] {
   if (config['group.membership'] === 'coordinator') {
-    return OFFSET_STORAGE.filter((name) => isOtherwise(ignored, config, name)).map(
+    return OFFSET_STORAGE.filter((name) => isOverridden(ignored, config, name)).map(
       (name) => `${name} has no effect: a coordinator group stores its offsets in Kafka, and nowhere else.`,
     );
   }
@@ -71,8 +71,8 @@ export function combinationWarnings(
 
 const OFFSET_STORAGE = ['offsets.storage', 'dual.commit.enabled'] as const;
 
-/** Whether a setting without effect asks for something else than what happens. */
-function isOtherwise(
+/** Whether an ignored setting differs from the value in effect. */
+function isOverridden(
   ignored: ReadonlyMap<string, unknown>,
   config: ResolvedConfig,
   name: (typeof OFFSET_STORAGE)[number],

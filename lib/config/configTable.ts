@@ -3,7 +3,7 @@ import { GROUP_SETTINGS } from './settings/groupSettings';
 import { OFFSET_SETTINGS } from './settings/offsetSettings';
 import { REBALANCE_SETTINGS } from './settings/rebalanceSettings';
 import { SASL_SETTINGS } from './settings/saslSettings';
-import { TLS_SETTINGS } from './settings/securitySettings';
+import { TLS_SETTINGS } from './settings/tlsSettings';
 import { ZOOKEEPER_SETTINGS } from './settings/zookeeperSettings';
 import type { GroupKind, Setting, Settings, ValueOf } from './settingTypes';
 

@@ -3,7 +3,7 @@ import { noEffectText } from './settingText';
 import type { GroupKind, Setting } from './settingTypes';
 import { readSettingValue } from './settingValue';
 
-/** What an application has given, for one kind of group. */
+/** The application's settings, sorted for one kind of group. */
 export interface GivenSettings {
   /** Settings under their names in the table, whichever of their names was used, and all properties that are not settings. */
   readonly given: ReadonlyMap<string, unknown>;
@@ -22,7 +22,7 @@ export function membershipIn(properties: ReadonlyMap<string, unknown>): GroupKin
   return setting.choices.find((choice) => 'value' in read && read.value === choice);
 }
 
-/** Recognises settings by both of their names, and sorts out those of the other kind of group. */
+/** Recognises settings by both of their names, and sets aside those of the other kind of group. */
 export function givenSettings(
   properties: ReadonlyMap<string, unknown>,
   membership: GroupKind | undefined,

@@ -9,7 +9,7 @@ import { shownValue } from '../common/shownValue';
 import { CONFIG_TABLE, type ConfigKey } from './configTable';
 import type { ConnectorConfig } from './ConnectorConfig';
 import { isSecretProperty } from './misplacedSecrets';
-import { decodePropertiesFile, parsePropertiesText, PropertiesTextFault } from './propertiesText';
+import { decodePropertiesFile, parsePropertiesText, PropertiesSyntaxError } from './propertiesText';
 import { readProblem } from './readProblem';
 
 const MAX_FILE_BYTES = 1 << 20;
@@ -45,7 +45,7 @@ export async function loadConsumerProperties(file: string): Promise<ConnectorCon
     Object.defineProperty(settings, inspect.custom, { value: () => withoutSecrets(settings, strays) });
     return settings as unknown as ConnectorConfig;
   } catch (error) {
-    if (error instanceof PropertiesTextFault) throw invalid(subjectOf(file), error.message, error);
+    if (error instanceof PropertiesSyntaxError) throw invalid(subjectOf(file), error.message, error);
     throw error;
   }
 }
@@ -89,8 +89,8 @@ async function contentOf(file: string): Promise<string> {
   const subject = subjectOf(file);
   try {
     // Checked before opening it, because opening a pipe would wait until somebody writes to it.
-    const fault = faultOf(await stat(file));
-    if (fault !== undefined) throw invalid(subject, fault);
+    const problem = fileProblem(await stat(file));
+    if (problem !== undefined) throw invalid(subject, problem);
     const text = decodePropertiesFile(await readFile(file));
     if (text === undefined) {
       throw invalid(subject, 'it is encoded in UTF-16; save it in another encoding, such as UTF-8');
@@ -102,7 +102,7 @@ async function contentOf(file: string): Promise<string> {
   }
 }
 
-function faultOf(stats: Stats): string | undefined {
+function fileProblem(stats: Stats): string | undefined {
   if (stats.isDirectory()) return 'it is a directory';
   if (!stats.isFile()) return 'it is a device, pipe or socket';
   return stats.size > MAX_FILE_BYTES ? `it is larger than the limit of ${MAX_FILE_BYTES} bytes` : undefined;
@@ -112,6 +112,6 @@ function subjectOf(file: string): string {
   return `Properties file ${excerpt(resolve(file))}`;
 }
 
-function invalid(subject: string, fault: string, cause?: unknown): ConnectorError {
-  return new ConnectorError('CONFIG_INVALID', `${subject}: ${fault}`, { faults: [fault], cause });
+function invalid(subject: string, problem: string, cause?: unknown): ConnectorError {
+  return new ConnectorError('CONFIG_INVALID', `${subject}: ${problem}`, { faults: [problem], cause });
 }

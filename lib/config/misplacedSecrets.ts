@@ -22,7 +22,7 @@ const NUMBER_WITH_UNIT = /^[-+\d.,_ *]+[a-z]{0,3}$/i;
 const DOTTED_NAME = /^[a-z]+(\.[a-z]+)+$/;
 const CLASS_NAME = /^([a-z]+\.){2,}[A-Z]\w+$/;
 /** keytool accepts no shorter one. */
-const MIN_PASSWORD = 6;
+const MIN_PASSWORD_LENGTH = 6;
 
 /** Whether a property is secret, judging by its name or by the syntax of its value. It need not be a setting. */
 export function isSecretProperty(name: string, value: unknown): boolean {
@@ -39,12 +39,12 @@ export function mayBeSecret(name: string, setting: Setting, given: ReadonlyMap<s
   // Names and addresses are free text, which cannot be told from a password.
   if (typeof value !== 'string' || setting.type === 'string') return false;
   return (
-    text.length >= MIN_PASSWORD && !text.split(',').every((word) => resemblesValue(word.trim(), setting))
+    text.length >= MIN_PASSWORD_LENGTH && !text.split(',').every((word) => resemblesValue(word.trim(), setting))
   );
 }
 
 function isPasswordIn(given: ReadonlyMap<string, unknown>, text: string): boolean {
-  if (text.length < MIN_PASSWORD) return false;
+  if (text.length < MIN_PASSWORD_LENGTH) return false;
   return [...given].some(
     ([name, value]) =>
       typeof value === 'string' &&

@@ -1,8 +1,8 @@
 /**
- * Properties of Java's ConsumerConfig (Kafka 0.9 to 4.4) that are not settings here and need nothing: the reason. They get no
- * warning. A name that ends in `*` stands for all names that start like it.
+ * Properties of Java's ConsumerConfig (Kafka 0.9 to 4.4) that this client does not need, each with the reason. They get
+ * no warning. A name that ends in `*` stands for all names that start like it.
  */
-export const NEEDS_NOTHING: ReadonlyMap<string, string> = new Map([
+export const NOT_NEEDED: ReadonlyMap<string, string> = new Map([
   ['key.deserializer', 'Pass a `keyDecoder` to `createMessageStreams`.'],
   ['value.deserializer', 'Pass a `valueDecoder` to `createMessageStreams`.'],
   ['group.protocol', 'Members with `classic` and `consumer` can share a group. This client uses `classic`.'],
@@ -10,7 +10,7 @@ export const NEEDS_NOTHING: ReadonlyMap<string, string> = new Map([
   ['max.poll.records', 'Messages are delivered one by one, and `max.poll.interval.ms` applies to each.'],
   ['allow.auto.create.topics', 'This client never creates topics.'],
   ['check.crcs', 'Checksums are always checked.'],
-  ['client.dns.lookup', 'Node chooses among the addresses of a host.'],
+  ['client.dns.lookup', 'The client tries all addresses of a host, and uses the first that connects.'],
   ['bootstrap.resolve.timeout.ms', '`request.timeout.ms` includes looking up the host.'],
   ['socket.connection.setup.timeout.ms', '`request.timeout.ms` applies to connecting, too.'],
   ['socket.connection.setup.timeout.max.ms', '`request.timeout.ms` applies to connecting, too.'],
@@ -20,7 +20,7 @@ export const NEEDS_NOTHING: ReadonlyMap<string, string> = new Map([
   ],
   ['reconnect.backoff.ms', '`retry.backoff.ms` applies to connecting, too.'],
   ['reconnect.backoff.max.ms', '`retry.backoff.ms` applies to connecting, too.'],
-  ['retry.backoff.max.ms', 'The pauses have a fixed limit.'],
+  ['retry.backoff.max.ms', 'The maximum backoff is fixed.'],
   ['send.buffer.bytes', 'Requests of a consumer are small.'],
   ['metadata.cluster.check.enable', 'The client finds brokers again by itself.'],
   [
@@ -29,8 +29,8 @@ export const NEEDS_NOTHING: ReadonlyMap<string, string> = new Map([
   ],
   ['auto.include.jmx.reporter', 'There is no JMX in Node.'],
   ['enable.metrics.push', 'This client sends no metrics to brokers.'],
-  ['metric.reporters', 'Metrics come from events.'],
-  ['metrics.*', 'Metrics come from events.'],
+  ['metric.reporters', 'Read metrics with `metrics()`, or export them with `registerMetrics`.'],
+  ['metrics.*', 'Read metrics with `metrics()`, or export them with `registerMetrics`.'],
   ['share.*', 'Only for share groups.'],
   ['internal.throw.on.fetch.stable.offset.unsupported', 'Only for Kafka Streams.'],
   ['sasl.kerberos.kinit.cmd', 'This client does not run kinit; with a keytab, it needs none.'],
@@ -43,7 +43,10 @@ export const NEEDS_NOTHING: ReadonlyMap<string, string> = new Map([
   ['sasl.oauthbearer.*', 'Tokens come from the function that you pass to `oauthBearer`.'],
 ]);
 
-/** Properties of the JVM connector and of the Java clients that are not supported: what follows from that, if it is not clear. */
+/**
+ * Properties of the JVM connector and of the Java clients that are not supported, each with the consequence unless it
+ * is obvious.
+ */
 export const NOT_SUPPORTED: ReadonlyMap<string, string> = new Map([
   [
     'config.providers',

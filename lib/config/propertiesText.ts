@@ -2,7 +2,7 @@ import { isUtf8 } from 'node:buffer';
 import { Properties } from 'properties-file/parser';
 import { isSecretProperty, looksStray, shownName } from './misplacedSecrets';
 import { isKnownName } from './propertyNames';
-import { writingAdvice } from './settingText';
+import { syntaxAdvice } from './settingText';
 
 const UTF8_MARK = Buffer.from([0xef, 0xbb, 0xbf]);
 const UTF16_MARKS = [Buffer.from([0xff, 0xfe]), Buffer.from([0xfe, 0xff])];
@@ -10,7 +10,7 @@ const UTF16_MARKS = [Buffer.from([0xff, 0xfe]), Buffer.from([0xfe, 0xff])];
 const MALFORMED_ESCAPE = '"\\u" must be followed by four hexadecimal digits; write "\\\\" for a backslash';
 
 /** What is wrong in the text of a properties file. The reason shows none of the text, which may contain passwords. */
-export class PropertiesTextFault extends Error {
+export class PropertiesSyntaxError extends Error {
   constructor(lineNumber: number, reason: string) {
     super(`line ${lineNumber}: ${reason}`);
   }
@@ -42,20 +42,20 @@ function isUtf16(bytes: Buffer): boolean {
 export function parsePropertiesText(text: string): PropertiesText {
   const zero = text.indexOf('\0');
   if (zero !== -1) {
-    throw new PropertiesTextFault(linesOf(text.slice(0, zero)).length, 'it contains the character U+0000');
+    throw new PropertiesSyntaxError(linesOf(text.slice(0, zero)).length, 'it contains the character U+0000');
   }
   const properties = new Map<string, string>();
   const lineNumbers = new Map<string, number>();
   const warnings: string[] = [];
   const strays = new Set<string>();
-  let isSecretDue = false;
-  for (const { key, value, rawLines, startingLineNumber } of propertiesOrFault(text)) {
+  let expectsSecret = false;
+  for (const { key, value, rawLines, startingLineNumber } of parseOrThrow(text)) {
     // The parser differs from Java here: in Java, a "#" at the start of the next line begins a comment.
     if (/^[ \t\f]*\\$/.test(rawLines[0] ?? '')) {
-      throw new PropertiesTextFault(startingLineNumber, 'there is nothing before the "\\" at its end');
+      throw new PropertiesSyntaxError(startingLineNumber, 'there is nothing before the "\\" at its end');
     }
-    if ((isSecretDue || looksStray(key, value)) && !isKnownName(key)) strays.add(key);
-    isSecretDue = value === '' && isSecretProperty(key, value);
+    if ((expectsSecret || looksStray(key, value)) && !isKnownName(key)) strays.add(key);
+    expectsSecret = value === '' && isSecretProperty(key, value);
     const shown = shownName(key, strays.has(key));
     const before = lineNumbers.get(key);
     if (before !== undefined) {
@@ -63,7 +63,7 @@ export function parsePropertiesText(text: string): PropertiesText {
         `${shown} is in line ${before} and again in line ${startingLineNumber}; the last value is used`,
       );
     }
-    const advice = writingAdvice(value) ?? encodingAdvice(value);
+    const advice = syntaxAdvice(value) ?? encodingAdvice(value);
     if (advice !== undefined) warnings.push(`${shown} in line ${startingLineNumber}: ${advice}`);
     properties.set(key, value);
     lineNumbers.set(key, startingLineNumber);
@@ -77,13 +77,13 @@ function encodingAdvice(value: string): string | undefined {
   return 'it looks like UTF-8, but is read as ISO-8859-1, as in Java; write escapes such as \\u00e9';
 }
 
-function propertiesOrFault(text: string): ReturnType<typeof propertiesOf> {
+function parseOrThrow(text: string): ReturnType<typeof propertiesOf> {
   try {
     return propertiesOf(text);
   } catch (error) {
     const line = lineWithMalformedEscape(text);
     if (line === undefined) throw error;
-    throw new PropertiesTextFault(line, MALFORMED_ESCAPE);
+    throw new PropertiesSyntaxError(line, MALFORMED_ESCAPE);
   }
 }
 

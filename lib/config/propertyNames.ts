@@ -1,12 +1,12 @@
 import { nearestName } from '../common/unknownNames';
 import { CONFIG_TABLE, type ConfigKey } from './configTable';
 import { looksStray, shownName } from './misplacedSecrets';
-import { NEEDS_NOTHING, NOT_SUPPORTED } from './otherProperties';
+import { NOT_NEEDED, NOT_SUPPORTED } from './otherProperties';
 import { expectedText } from './settingText';
 import type { Setting } from './settingTypes';
 
 /** The settings by all of their names. */
-const SETTING_CALLED: ReadonlyMap<string, ConfigKey> = new Map(
+const SETTINGS_BY_NAME: ReadonlyMap<string, ConfigKey> = new Map(
   Object.entries<Setting>(CONFIG_TABLE).flatMap(([name, { javaName = name }]) => [
     [name, name as ConfigKey],
     [javaName, name as ConfigKey],
@@ -37,7 +37,7 @@ export const KAFKA_NODE_PROPERTIES: ReadonlyMap<string, ConfigKey> = new Map([
 ]);
 
 /** Options of kafka-node's consumers that are not settings here, and what to do instead. */
-export const KAFKA_NODE_WAYS: ReadonlyMap<string, string> = new Map([
+export const KAFKA_NODE_ADVICE: ReadonlyMap<string, string> = new Map([
   ['encoding', 'Pass { valueDecoder: decoders.utf8 } to createMessageStreams to get strings, not Buffers.'],
   ['keyEncoding', 'Pass { keyDecoder: decoders.utf8 } to createMessageStreams to get strings, not Buffers.'],
   [
@@ -55,7 +55,7 @@ export function isExternalName(name: string): boolean {
 
 /** Whether a name is that of a setting, or of a property of the Java clients or of the application. */
 export function isKnownName(name: string): boolean {
-  return SETTING_CALLED.has(name) || NOT_SUPPORTED.has(name) || needsNothing(name) || isExternalName(name);
+  return SETTINGS_BY_NAME.has(name) || NOT_SUPPORTED.has(name) || isNotNeeded(name) || isExternalName(name);
 }
 
 /** More warnings about names would only hide the other warnings. */
@@ -67,26 +67,26 @@ export function unknownNameWarnings(
   given: ReadonlyMap<string, unknown>,
   strays: ReadonlySet<string>,
 ): string[] {
-  const worthIt = names.filter((name) => !needsNothing(name));
-  const warnings = worthIt
+  const reportable = names.filter((name) => !isNotNeeded(name));
+  const warnings = reportable
     .slice(0, MAX_WARNINGS)
     .map((name) => unknownNameWarning(name, strays.has(name) || looksStray(name, given.get(name))));
-  const more = worthIt.length - warnings.length;
+  const more = reportable.length - warnings.length;
   return more === 0 ? warnings : [...warnings, `${more} more unknown properties have no effect.`];
 }
 
 /** The setting that an unknown name probably means. */
 export function similarName(name: string): ConfigKey | undefined {
-  return SETTING_CALLED.get(meantName(name) ?? '');
+  return SETTINGS_BY_NAME.get(suggestedName(name) ?? '');
 }
 
-function meantName(name: string): string | undefined {
-  return KAFKA_NODE_PROPERTIES.get(name) ?? nearestName(name, [...SETTING_CALLED.keys()]);
+function suggestedName(name: string): string | undefined {
+  return KAFKA_NODE_PROPERTIES.get(name) ?? nearestName(name, [...SETTINGS_BY_NAME.keys()]);
 }
 
-function needsNothing(name: string): boolean {
-  if (NEEDS_NOTHING.has(name)) return true;
-  return [...NEEDS_NOTHING.keys()].some((key) => key.endsWith('*') && name.startsWith(key.slice(0, -1)));
+function isNotNeeded(name: string): boolean {
+  if (NOT_NEEDED.has(name)) return true;
+  return [...NOT_NEEDED.keys()].some((key) => key.endsWith('*') && name.startsWith(key.slice(0, -1)));
 }
 
 /** Not an error, because properties files are shared with other clients. The JVM connector only warns, too. */
@@ -100,10 +100,10 @@ function unknownNameWarning(name: string, isStray: boolean): string {
 }
 
 function adviceAbout(name: string): string | undefined {
-  const way = KAFKA_NODE_WAYS.get(name);
-  const meant = way === undefined ? meantName(name) : undefined;
-  const setting = SETTING_CALLED.get(meant ?? '');
+  const instead = KAFKA_NODE_ADVICE.get(name);
+  const suggested = instead === undefined ? suggestedName(name) : undefined;
+  const setting = SETTINGS_BY_NAME.get(suggested ?? '');
   return setting === undefined
-    ? way
-    : `Did you mean "${meant}"? It takes ${expectedText(CONFIG_TABLE[setting])}.`;
+    ? instead
+    : `Did you mean "${suggested}"? It takes ${expectedText(CONFIG_TABLE[setting])}.`;
 }

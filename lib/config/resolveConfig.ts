@@ -5,7 +5,7 @@ import { ConnectorError } from '../common/errors';
 import { excerpt } from '../common/excerpt';
 import { hiddenValue } from '../common/shownValue';
 import type { BrokerSecurity } from '../security/connectionSecurity';
-import { combinationFaults, combinationWarnings } from './combinations';
+import { combinationProblems, combinationWarnings } from './combinations';
 import { CONFIG_TABLE, settingIn, type ConfigKey, type ResolvedConfig } from './configTable';
 import { givenSettings, membershipIn, type GivenSettings } from './givenSettings';
 import { readingWarnings, strayNames } from './loadConsumerProperties';
@@ -40,7 +40,7 @@ type Values = Map<string, ConfigValue | undefined>;
 
 /**
  * Checks the settings of a connector, adds the defaults and reads the files of certificates and keys. If anything is wrong,
- * it throws CONFIG_INVALID with all faults.
+ * it throws CONFIG_INVALID with all problems.
  */
 export function resolveConfig(input: unknown, logins: LoginOptions = {}): ConfigResult {
   const properties = givenProperties(input);
@@ -52,7 +52,7 @@ export function resolveConfig(input: unknown, logins: LoginOptions = {}): Config
   const { given } = givenParts;
   const unknown = [...given.keys()].filter((name) => !settings.has(name) && !isExternalName(name));
 
-  const faults: string[] = [];
+  const problems: string[] = [];
   const warnings = [
     ...readingWarnings(input as object),
     ...unknownNameWarnings(unknown, given, strayNames(input as object)),
@@ -62,22 +62,22 @@ export function resolveConfig(input: unknown, logins: LoginOptions = {}): Config
   for (const [name, setting] of settings) {
     if (given.has(name)) {
       const read = readSettingValue(setting, given.get(name), () => mayBeSecret(name, setting, given));
-      if ('fault' in read) faults.push(`${givenParts.nameOf(name)}: ${read.fault}`);
+      if ('problem' in read) problems.push(`${givenParts.nameOf(name)}: ${read.problem}`);
       else values.set(name, read.value);
-      if ('missed' in read) warnings.push(missedWarning(name, read.missed));
+      if ('dropped' in read) warnings.push(droppedWarning(name, read.dropped));
     } else if (setting.default === 'required' && (setting.only ?? membership) === membership) {
-      faults.push(missingFault(name, setting, givenParts, unknown));
+      problems.push(missingProblem(name, setting, givenParts, unknown));
     }
   }
   fillDefaults(settings, given, values);
   lowerOthers(settings, values);
-  faults.push(...combinationFaults(settings, givenParts, values));
-  const checked = securityInput({ given, unknown, values, faults, warnings });
+  problems.push(...combinationProblems(settings, givenParts, values));
+  const checked = securityInput({ given, unknown, values, problems, warnings });
   const security = brokerSecurity(checked, logins);
   const zookeeper = zookeeperSecurity(checked);
   const unknownValues = new Map(unknown.map((name) => [name, given.get(name)]));
-  faults.push(...insecureIgnoredSettings(checked, unknownValues, security, zookeeper));
-  if (faults.length > 0) throw configError(faults);
+  problems.push(...insecureIgnoredSettings(checked, unknownValues, security, zookeeper));
+  if (problems.length > 0) throw configError(problems);
   // The loops have set a checked value for each name in the table.
   const config = Object.freeze(Object.fromEntries(values)) as unknown as ResolvedConfig;
   return { config, security, zookeeper, warnings: [...warnings, ...combinationWarnings(givenParts, config)] };
@@ -87,23 +87,23 @@ function securityInput(parts: {
   readonly given: ReadonlyMap<string, unknown>;
   readonly unknown: readonly string[];
   readonly values: Values;
-  readonly faults: string[];
+  readonly problems: string[];
   readonly warnings: string[];
 }): SecurityInput {
-  const { given, unknown, values, faults, warnings } = parts;
+  const { given, unknown, values, problems, warnings } = parts;
   return {
     isGiven: (name) => given.has(name) && !unknown.includes(name),
     valueOf: <K extends ConfigKey>(name: K) => values.get(name) as ResolvedConfig[K] | undefined,
     nameOf: (name) => name,
-    hintFor: (name) => meantHint(name, unknown),
-    faults,
+    hintFor: (name) => misspellingHint(name, unknown),
+    problems,
     warnings,
   };
 }
 
-function configError(faults: readonly string[]): ConnectorError {
-  const lines = ['The configuration is invalid:', ...faults.map((fault) => `- ${fault}`)];
-  return new ConnectorError('CONFIG_INVALID', lines.join('\n'), { faults });
+function configError(problems: readonly string[]): ConnectorError {
+  const lines = ['The configuration is invalid:', ...problems.map((problem) => `- ${problem}`)];
+  return new ConnectorError('CONFIG_INVALID', lines.join('\n'), { faults: problems });
 }
 
 /** The object's own properties. Those that are undefined count as not given, which helps with environment variables. */
@@ -128,19 +128,19 @@ function isPlainObject(value: unknown): value is Readonly<Record<string, unknown
   return prototype === null || Object.getPrototypeOf(prototype) === null;
 }
 
-function missingFault(
+function missingProblem(
   name: string,
   setting: Setting,
   { given }: GivenSettings,
   unknown: readonly string[],
 ): string {
   const isForBrokers = name === 'zookeeper.connect' && given.has('bootstrap.servers');
-  const otherWay = isForBrokers ? '; or group.membership=coordinator, for a group without ZooKeeper' : '';
-  return `${name}: is missing${meantHint(name, unknown)}; expected ${expectedText(setting)}${otherWay}`;
+  const alternative = isForBrokers ? '; or group.membership=coordinator, for a group without ZooKeeper' : '';
+  return `${name}: is missing${misspellingHint(name, unknown)}; expected ${expectedText(setting)}${alternative}`;
 }
 
-function missedWarning(name: string, missed: readonly string[] = []): string {
-  const words = missed.map((word) => excerpt(word)).join(', ');
+function droppedWarning(name: string, dropped: readonly string[] = []): string {
+  const words = dropped.map((word) => excerpt(word)).join(', ');
   return `${name}: ${words} is not supported, so this member offers only the others.`;
 }
 
@@ -181,7 +181,7 @@ function lowerOthers(settings: SettingsByName, values: Values): void {
 }
 
 /** Points to an unknown property that is probably the missing setting. */
-function meantHint(name: string, unknown: readonly string[]): string {
-  const meant = unknown.find((other) => similarName(other) === name);
-  return meant === undefined ? '' : ` (found ${excerpt(meant)} instead)`;
+function misspellingHint(name: string, unknown: readonly string[]): string {
+  const suggested = unknown.find((other) => similarName(other) === name);
+  return suggested === undefined ? '' : ` (found ${excerpt(suggested)} instead)`;
 }

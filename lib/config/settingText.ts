@@ -63,7 +63,7 @@ function alternatives(words: readonly string[]): string {
  * A hint about a value that may have been copied from a properties file with a comment or quotes. A `#` inside quotes is
  * not a comment: a password in `sasl.jaas.config` may contain it.
  */
-export function writingAdvice(value: string): string | undefined {
+export function syntaxAdvice(value: string): string | undefined {
   if (/\s#[^"]*$/.test(value)) {
     return 'put the comment on a separate line, because after a value it is part of the value';
   }

@@ -78,12 +78,12 @@ interface StringRules {
   /** Describes valid values, for messages and documentation. */
   readonly expected: string;
   /** What is wrong with the text; undefined if it is valid. */
-  readonly fault: (text: string) => string | undefined;
+  readonly problem: (text: string) => string | undefined;
 }
 
 export interface StringSetting extends SettingBase, StringRules {
   readonly type: 'string';
-  /** No message may show any part of the value, so `fault` must not quote it. */
+  /** No message may show any part of the value, so `problem` must not quote it. */
   readonly secret?: true;
   /** The value is a secret if it contains an "@", because some users write `user:password@` as in a URL. */
   readonly secretWithAt?: true;

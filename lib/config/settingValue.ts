@@ -1,24 +1,24 @@
 import { MAX_INT } from '../common/delay';
 import { javaTrim } from '../common/javaString';
 import { hiddenValue, shownValue, wholeText } from '../common/shownValue';
-import { expectedText, writingAdvice } from './settingText';
+import { expectedText, syntaxAdvice } from './settingText';
 import type { ChoiceSetting, IntSetting, ListSetting, Setting, StringSetting } from './settingTypes';
 
 export type ConfigValue = string | number | boolean | readonly string[];
 
-interface GoodValue {
+interface ValidValue {
   readonly value: ConfigValue;
-  /** Words of a list that are not supported, if someone may count on them. */
-  readonly missed?: readonly string[];
+  /** Unsupported items of a list that deserve a warning. */
+  readonly dropped?: readonly string[];
 }
 
 /** A checked value, or what is wrong with the given one. */
-export type ReadValue = GoodValue | { readonly fault: string };
+export type ReadValue = ValidValue | { readonly problem: string };
 
 /** A checked value, or why it is wrong, if there is more to say than what is expected. */
-type Checked = GoodValue | { readonly why: string | undefined };
+type Checked = ValidValue | { readonly why: string | undefined };
 
-const REFUSED: Checked = { why: undefined };
+const INVALID: Checked = { why: undefined };
 
 /**
  * Checks one value, which can be typed or the text from a properties file. Spaces around a text are ignored, as in JVM
@@ -31,7 +31,7 @@ export function readSettingValue(
 ): ReadValue {
   const isText = typeof raw === 'string' && !(setting.type === 'string' && setting.secret === true);
   const checked = check(setting, isText ? javaTrim(raw) : raw);
-  return 'value' in checked ? checked : { fault: faultText(setting, raw, checked.why, mayBeSecret()) };
+  return 'value' in checked ? checked : { problem: problemText(setting, raw, checked.why, mayBeSecret()) };
 }
 
 function check(setting: Setting, given: unknown): Checked {
@@ -51,8 +51,8 @@ function check(setting: Setting, given: unknown): Checked {
 
 function checkInt(setting: IntSetting, given: unknown): Checked {
   const number = typeof given === 'string' ? numberOfText(given) : given;
-  if (typeof number !== 'number' || !Number.isInteger(number)) return REFUSED;
-  if (number < setting.min || number > MAX_INT) return REFUSED;
+  if (typeof number !== 'number' || !Number.isInteger(number)) return INVALID;
+  if (number < setting.min || number > MAX_INT) return INVALID;
   // Adding 0 turns -0 into 0.
   return { value: Math.max(number, setting.raisedTo ?? number) + 0 };
 }
@@ -65,43 +65,43 @@ function numberOfText(text: string): number {
 function checkBoolean(given: unknown): Checked {
   if (typeof given === 'boolean') return { value: given };
   const word = typeof given === 'string' ? given.toLowerCase() : undefined;
-  return word === 'true' || word === 'false' ? { value: word === 'true' } : REFUSED;
+  return word === 'true' || word === 'false' ? { value: word === 'true' } : INVALID;
 }
 
 function checkChoice(setting: ChoiceSetting, given: unknown): Checked {
-  if (typeof given !== 'string') return REFUSED;
-  const choice = choiceCalled(given, setting);
+  if (typeof given !== 'string') return INVALID;
+  const choice = choiceNamed(given, setting);
   return choice === undefined ? { why: hintAbout(setting, given) } : { value: choice };
 }
 
 /** Java takes a list as text with commas, and programs may also give an array. */
 function checkList(setting: ListSetting, given: unknown): Checked {
   const words: unknown = typeof given === 'string' ? given.split(',').map(javaTrim) : given;
-  if (!isListOfWords(words)) return REFUSED;
-  const choices = words.map((word) => choiceCalled(word, setting));
+  if (!isListOfWords(words)) return INVALID;
+  const choices = words.map((word) => choiceNamed(word, setting));
   const first = choices.findIndex((choice) => choice !== undefined);
   const unsupported = words.filter((_word, index) => choices[index] === undefined);
   if (first === -1 || (setting.isSingle && words.length > 1)) {
     return { why: unsupported.map((word) => hintAbout(setting, word)).find((hint) => hint !== undefined) };
   }
-  // Known alternatives that are less preferred are not missed.
-  const missed = unsupported.filter(
+  // Known alternatives that are less preferred need no warning.
+  const dropped = unsupported.filter(
     (word) => words.indexOf(word) < first || hintAbout(setting, word) === undefined,
   );
   const value = [...new Set(choices)].filter((choice) => choice !== undefined);
-  return { value, ...(missed.length > 0 && { missed }) };
+  return { value, ...(dropped.length > 0 && { dropped }) };
 }
 
 function isListOfWords(value: unknown): value is readonly string[] {
   return Array.isArray(value) && value.every((word) => typeof word === 'string');
 }
 
-function choiceCalled(word: string, setting: ChoiceSetting | ListSetting): string | undefined {
+function choiceNamed(word: string, setting: ChoiceSetting | ListSetting): string | undefined {
   const ignoreCase = setting.type === 'choice' && setting.ignoreCase === true;
   const normalized = (text: string): string => (ignoreCase ? text.toLowerCase() : text);
-  const isMeant = (other: string): boolean => normalized(other) === normalized(word);
-  const synonym = Object.entries(setting.synonyms ?? {}).find(([other]) => isMeant(other));
-  return synonym === undefined ? setting.choices.find(isMeant) : synonym[1];
+  const matches = (other: string): boolean => normalized(other) === normalized(word);
+  const synonym = Object.entries(setting.synonyms ?? {}).find(([other]) => matches(other));
+  return synonym === undefined ? setting.choices.find(matches) : synonym[1];
 }
 
 function hintAbout(
@@ -109,26 +109,26 @@ function hintAbout(
   given: string,
 ): string | undefined {
   const [beforeColon = given] = given.split(':');
-  const isMeant = (other: string): boolean => other.toLowerCase() === beforeColon.toLowerCase();
-  const hint = Object.entries(hints).find(([wrong]) => isMeant(wrong));
+  const matches = (other: string): boolean => other.toLowerCase() === beforeColon.toLowerCase();
+  const hint = Object.entries(hints).find(([wrong]) => matches(wrong));
   if (hint !== undefined) return hint[1];
-  const choice = [...choices, ...Object.keys(synonyms)].find(isMeant);
+  const choice = [...choices, ...Object.keys(synonyms)].find(matches);
   return choice && `write "${choice}", because upper and lower case matter here`;
 }
 
 function checkString(setting: StringSetting, given: unknown): Checked {
   if (typeof given !== 'string') return { why: 'it is not a string' };
-  const wrong = setting.fault(given);
+  const wrong = setting.problem(given);
   return wrong === undefined ? { value: given } : { why: wrong };
 }
 
-function faultText(setting: Setting, raw: unknown, why: string | undefined, mayBeSecret: boolean): string {
+function problemText(setting: Setting, raw: unknown, why: string | undefined, mayBeSecret: boolean): string {
   // Only the checks of free text quote parts of it, and not if they know that it is secret.
   const revealsValue =
     mayBeSecret && setting.type === 'string' && !isSecret(setting, raw) && why?.includes('"');
   const reason = why === undefined || revealsValue ? '' : `: ${why}`;
   const got = mayBeSecret || isSecret(setting, raw) ? hiddenValue(raw) : shownValue(raw);
-  const advice = typeof raw === 'string' ? writingAdvice(raw) : undefined;
+  const advice = typeof raw === 'string' ? syntaxAdvice(raw) : undefined;
   return `got ${got}${reason}; expected ${expectedText(setting)}${advice === undefined ? '' : `; ${advice}`}`;
 }
 

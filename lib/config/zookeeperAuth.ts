@@ -1,4 +1,4 @@
-import { refuseText } from '../common/parseFault';
+import { refuseText } from '../common/parseProblem';
 import type { Credentials } from '../zookeeper/sessionTypes';
 
 /** Reads `digest:user:password`. Messages show no part of the text: if the scheme is missing, it starts with the user. */

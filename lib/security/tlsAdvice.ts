@@ -8,7 +8,7 @@ const UNTRUSTED = new Set([
   ...['PATH_LENGTH_EXCEEDED', 'UNABLE_TO_DECODE_ISSUER_PUBLIC_KEY', 'UNABLE_TO_DECRYPT_CERT_SIGNATURE'],
 ]);
 
-const OUT_OF_TIME = new Set(['CERT_HAS_EXPIRED', 'CERT_NOT_YET_VALID']);
+const OUTSIDE_VALIDITY = new Set(['CERT_HAS_EXPIRED', 'CERT_NOT_YET_VALID']);
 
 /** Codes for a server that does not speak TLS. */
 const NOT_TLS = new Set([
@@ -39,11 +39,11 @@ export function tlsAdvice(error: unknown, peer: keyof typeof WORDS = 'broker'): 
   const { server, ssl, trust, hosts, tlsSwitch } = WORDS[peer];
   const code = opensslCode(error);
   if (UNTRUSTED.has(code)) return `${server}'s certificate is not trusted; check ${trust}`;
-  if (OUT_OF_TIME.has(code)) {
+  if (OUTSIDE_VALIDITY.has(code)) {
     return `a certificate in ${server}'s chain has expired, or this machine's clock is wrong; renew it on ${server}, or in ${trust}`;
   }
   if (code === 'ERR_TLS_CERT_ALTNAME_INVALID') {
-    return `${server}'s certificate is for another host; check ${hosts}, or set ${ssl}.endpoint.identification.algorithm to an empty text`;
+    return `${server}'s certificate is for another host; check ${hosts}, or set ${ssl}.endpoint.identification.algorithm to an empty string`;
   }
   if (NOT_TLS.has(code)) return `the server does not use TLS; check ${tlsSwitch}`;
   if (/ALERT_PROTOCOL_VERSION|UNSUPPORTED_PROTOCOL|NO_PROTOCOLS_AVAILABLE/.test(code))

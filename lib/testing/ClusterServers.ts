@@ -1,4 +1,4 @@
-import { type BrokerChanges, refuseWrongStart } from './clusterArguments';
+import { type BrokerChanges, validateStart } from './clusterArguments';
 import type {
   EmbeddedBrokerAddress,
   EmbeddedBrokerProperties,
@@ -8,7 +8,7 @@ import type {
 import { EmbeddedKafka } from './kafka/EmbeddedKafka';
 import { isSince } from './kafka/protocol/Generation';
 import { EmbeddedNetwork } from './network/EmbeddedNetwork';
-import { ArgumentFaults } from './util/ArgumentFaults';
+import { ArgumentProblems } from './util/ArgumentProblems';
 import { stoppedError } from './util/stoppedError';
 import type { RecordedOperation } from './zookeeper/database/OperationLog';
 import { ZookeeperEnsemble } from './zookeeper/ZookeeperEnsemble';
@@ -27,7 +27,7 @@ export class ClusterServers {
   /** Brokers that are starting, with their new properties. */
   readonly #starting = new Map<number, EmbeddedBrokerProperties | undefined>();
   /** Starts and stops of single servers that are in progress. */
-  readonly #underWay = new Set<Promise<void>>();
+  readonly #inProgress = new Set<Promise<void>>();
   /** Rejects when the cluster is stopped. */
   readonly #over: Promise<never>;
   #declareOver: () => void = () => undefined;
@@ -63,13 +63,13 @@ export class ClusterServers {
 
   /** @throws Error if the cluster has been stopped */
   get kafka(): EmbeddedKafka {
-    this.#mustRun();
+    this.#assertRunning();
     return this.#kafka;
   }
 
   /** @throws Error if the cluster has been stopped */
   get zookeeper(): ZookeeperEnsemble {
-    this.#mustRun();
+    this.#assertRunning();
     return this.#zookeeper;
   }
 
@@ -100,13 +100,13 @@ export class ClusterServers {
   }
 
   async stopBroker(id: number): Promise<void> {
-    new ArgumentFaults('stopBroker').wholeNumber('id', id, 1).refuse();
+    new ArgumentProblems('stopBroker').wholeNumber('id', id, 1).refuse();
     this.mustHaveBroker(id);
     await this.#during(this.kafka.stopBroker(id));
   }
 
   async startBroker(id: number, changes: BrokerChanges): Promise<void> {
-    refuseWrongStart(id, changes, this.#options.kafka);
+    validateStart(id, changes, this.#options.kafka);
     this.mustHaveBroker(id);
     if (this.#starting.has(id)) throw new Error(`Broker ${id} is already starting`);
     const { port, properties } = changes;
@@ -120,12 +120,12 @@ export class ClusterServers {
   }
 
   async stopZookeeper(server: number): Promise<void> {
-    new ArgumentFaults('stopZookeeper').wholeNumber('server', server, 1).refuse();
+    new ArgumentProblems('stopZookeeper').wholeNumber('server', server, 1).refuse();
     await this.#during(this.zookeeper.stopServer(server));
   }
 
   async startZookeeper(server: number): Promise<void> {
-    new ArgumentFaults('startZookeeper').wholeNumber('server', server, 1).refuse();
+    new ArgumentProblems('startZookeeper').wholeNumber('server', server, 1).refuse();
     await this.#during(this.zookeeper.startServer(server));
   }
 
@@ -139,7 +139,7 @@ export class ClusterServers {
   async #end(): Promise<void> {
     this.network.end();
     this.#declareOver();
-    await Promise.allSettled(this.#underWay);
+    await Promise.allSettled(this.#inProgress);
     try {
       await this.#kafka.stop();
     } finally {
@@ -148,11 +148,11 @@ export class ClusterServers {
   }
 
   async #during(work: Promise<void>): Promise<void> {
-    this.#underWay.add(work);
+    this.#inProgress.add(work);
     try {
       await work;
     } finally {
-      this.#underWay.delete(work);
+      this.#inProgress.delete(work);
     }
   }
 
@@ -169,11 +169,11 @@ export class ClusterServers {
    */
   #propertiesOf(broker: EmbeddedBrokerAddress): Promise<EmbeddedBrokerProperties> {
     const given = this.#starting.get(broker.id) ?? this.#changedProperties.get(broker.id);
-    const asked = given === undefined ? this.#options.brokerProperties(broker) : Promise.resolve(given);
-    return Promise.race([this.#over, asked]);
+    const pending = given === undefined ? this.#options.brokerProperties(broker) : Promise.resolve(given);
+    return Promise.race([this.#over, pending]);
   }
 
-  #mustRun(): void {
+  #assertRunning(): void {
     if (this.#stopped !== null) throw stoppedError();
   }
 }

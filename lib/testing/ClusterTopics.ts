@@ -3,8 +3,8 @@ import type { EmbeddedTopicOptions, ResolvedClusterOptions } from './EmbeddedClu
 import type { TopicState } from './kafka/cluster/KafkaState';
 import { checkedMessages, type EmbeddedMessage, type ProduceOptions } from './produceArguments';
 import { type EmbeddedMessagePlace, partitionOf, produceInto } from './produceInto';
-import { assignmentOf, inTurn, MAX_PARTITIONS, refuseWrongTopic } from './topicArguments';
-import { ArgumentFaults } from './util/ArgumentFaults';
+import { assignmentOf, inTurn, MAX_PARTITIONS, validateTopic } from './topicArguments';
+import { ArgumentProblems } from './util/ArgumentProblems';
 
 /** The state of a partition. */
 export interface EmbeddedPartition {
@@ -33,14 +33,14 @@ export class ClusterTopics {
   }
 
   create(name: string, options: EmbeddedTopicOptions): void {
-    refuseWrongTopic(name, options, this.#options);
+    validateTopic(name, options, this.#options);
     const { kafka } = this.#servers;
     kafka.createTopic(name, assignmentOf(options, this.#options.brokers), options.config);
   }
 
   addPartitions(name: string, total: number): void {
-    const faults = new ArgumentFaults('addPartitions').text('name', name);
-    faults.wholeNumber('total', total, 1, MAX_PARTITIONS).refuse();
+    const problems = new ArgumentProblems('addPartitions').text('name', name);
+    problems.wholeNumber('total', total, 1, MAX_PARTITIONS).refuse();
     const existing = this.#topic(name).partitions;
     if (total <= existing.length) {
       throw new RangeError(`Topic ${name} already has ${existing.length} partitions, so ${total} adds none`);
@@ -51,12 +51,12 @@ export class ClusterTopics {
   }
 
   delete(name: string): void {
-    new ArgumentFaults('deleteTopic').text('name', name).refuse();
+    new ArgumentProblems('deleteTopic').text('name', name).refuse();
     this.#servers.kafka.deleteTopic(this.#topic(name).name);
   }
 
   describe(name: string): readonly EmbeddedPartition[] {
-    new ArgumentFaults('describeTopic').text('name', name).refuse();
+    new ArgumentProblems('describeTopic').text('name', name).refuse();
     return this.#topic(name).partitions.map(({ partition, leader, replicas, isr, log }) => ({
       partition,
       leader,
@@ -68,8 +68,8 @@ export class ClusterTopics {
   }
 
   moveLeader(topic: string, partition: number, brokerId: number): void {
-    const faults = new ArgumentFaults('moveLeader').text('topic', topic);
-    faults.wholeNumber('partition', partition, 0).wholeNumber('brokerId', brokerId, 1).refuse();
+    const problems = new ArgumentProblems('moveLeader').text('topic', topic);
+    problems.wholeNumber('partition', partition, 0).wholeNumber('brokerId', brokerId, 1).refuse();
     partitionOf(this.#topic(topic), partition);
     this.#servers.mustHaveBroker(brokerId);
     this.#servers.kafka.moveLeader(topic, partition, brokerId);
@@ -85,8 +85,8 @@ export class ClusterTopics {
   }
 
   deleteRecords(topic: string, partition: number, beforeOffset: number): void {
-    const faults = new ArgumentFaults('deleteRecords').text('topic', topic);
-    faults.wholeNumber('partition', partition, 0).wholeNumber('beforeOffset', beforeOffset, 0).refuse();
+    const problems = new ArgumentProblems('deleteRecords').text('topic', topic);
+    problems.wholeNumber('partition', partition, 0).wholeNumber('beforeOffset', beforeOffset, 0).refuse();
     const { log } = partitionOf(this.#topic(topic), partition);
     if (beforeOffset > log.endOffset) {
       throw new RangeError(

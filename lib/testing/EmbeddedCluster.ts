@@ -1,4 +1,4 @@
-import { type BrokerChanges, refuseWrongPath, sessionOf } from './clusterArguments';
+import { type BrokerChanges, validatePath, sessionOf } from './clusterArguments';
 import { ClusterServers } from './ClusterServers';
 import { ClusterTopics, type EmbeddedPartition } from './ClusterTopics';
 import {
@@ -16,7 +16,7 @@ import type { RequestFailure } from './kafka/RequestFailures';
 import type { EmbeddedNetwork } from './network/EmbeddedNetwork';
 import type { EmbeddedMessage, ProduceOptions } from './produceArguments';
 import type { EmbeddedMessagePlace } from './produceInto';
-import { ArgumentFaults } from './util/ArgumentFaults';
+import { ArgumentProblems } from './util/ArgumentProblems';
 import type { PlannedFailure } from './util/PlannedFailures';
 import type { RecordedOperation } from './zookeeper/database/OperationLog';
 import type { OperationFailure } from './zookeeper/requests/FailurePlan';
@@ -243,7 +243,7 @@ export class EmbeddedCluster implements AsyncDisposable {
    * @throws TypeError for an invalid path
    */
   znodes(path = '/'): ReadonlyMap<string, string> {
-    refuseWrongPath('znodes', path);
+    validatePath('znodes', path);
     return this.#servers.zookeeper.tree(path);
   }
 
@@ -263,7 +263,7 @@ export class EmbeddedCluster implements AsyncDisposable {
    * @throws TypeError for an invalid name
    */
   describeGroup(group: string): DescribedGroup {
-    new ArgumentFaults('describeGroup').text('group', group).refuse();
+    new ArgumentProblems('describeGroup').text('group', group).refuse();
     return this.#servers.kafka.groups.describeGroup(group);
   }
 
@@ -273,7 +273,7 @@ export class EmbeddedCluster implements AsyncDisposable {
    * @throws TypeError for an invalid name
    */
   committedOffsets(group: string): ReadonlyMap<string, ReadonlyMap<number, StoredOffset>> {
-    new ArgumentFaults('committedOffsets').text('group', group).refuse();
+    new ArgumentProblems('committedOffsets').text('group', group).refuse();
     return this.#servers.kafka.groups.committedOffsets(group);
   }
 

@@ -1,6 +1,6 @@
-import { areBrokerProperties, refuseWrongOptions, zookeeperTimes } from './clusterArguments';
+import { areBrokerProperties, validateOptions, zookeeperTimes } from './clusterArguments';
 import type { Generation } from './kafka/protocol/Generation';
-import { ArgumentFaults } from './util/ArgumentFaults';
+import { ArgumentProblems } from './util/ArgumentProblems';
 
 /** Address of a broker or a ZooKeeper server. The host is always 127.0.0.1. */
 export interface EmbeddedServerAddress {
@@ -87,7 +87,7 @@ export interface ResolvedClusterOptions {
 
 /** @throws TypeError with all errors, and the valid values */
 export function resolveClusterOptions(options: EmbeddedClusterOptions): ResolvedClusterOptions {
-  refuseWrongOptions(options);
+  validateOptions(options);
   const { kafka = '3.9', brokers = 1, zookeepers = 1, chroot = '', topics = {}, seed = 1 } = options;
   return {
     kafka,
@@ -112,7 +112,7 @@ async function propertiesOf(
 ): Promise<EmbeddedBrokerProperties> {
   if (typeof given !== 'function') return given;
   const properties: unknown = await given(broker);
-  const faults = new ArgumentFaults('EmbeddedCluster.start');
-  if (areBrokerProperties(faults, `brokerProperties of broker ${broker.id}`, properties)) return properties;
-  throw faults.asError();
+  const problems = new ArgumentProblems('EmbeddedCluster.start');
+  if (areBrokerProperties(problems, `brokerProperties of broker ${broker.id}`, properties)) return properties;
+  throw problems.asError();
 }

@@ -3,7 +3,7 @@ import type { EmbeddedBrokerProperties } from './EmbeddedClusterOptions';
 import { BrokerProperties } from './kafka/cluster/BrokerProperties';
 import { type Generation, GENERATIONS } from './kafka/protocol/Generation';
 import { checkTopicName, checkTopicOptions } from './topicArguments';
-import { ArgumentFaults } from './util/ArgumentFaults';
+import { ArgumentProblems } from './util/ArgumentProblems';
 import type { EmbeddedSession } from './zookeeper/ZookeeperEnsemble';
 
 /** Milliseconds, from valid options. */
@@ -31,13 +31,13 @@ const MAX_SEED = 0xffff_ffff;
 const MAX_MS = 0x7fff_ffff;
 
 /** @throws TypeError with all errors in the options of a cluster */
-export function refuseWrongOptions(given: unknown): void {
-  const faults = new ArgumentFaults('EmbeddedCluster.start');
-  const options = faults.fields('options', given, OPTIONS, EXPECTED);
+export function validateOptions(given: unknown): void {
+  const problems = new ArgumentProblems('EmbeddedCluster.start');
+  const options = problems.fields('options', given, OPTIONS, EXPECTED);
   if (options !== null) {
     const { kafka = '3.9', brokers = 1, zookeepers = 1, chroot = '', seed = 1 } = options;
     const { topics = {}, brokerProperties = {}, zookeeperProperties = {} } = options;
-    faults
+    problems
       .oneOf('kafka', kafka, GENERATIONS)
       .wholeNumber('brokers', brokers, 0, MAX_SERVERS)
       .wholeNumber('zookeepers', zookeepers, 1, MAX_SERVERS)
@@ -45,49 +45,49 @@ export function refuseWrongOptions(given: unknown): void {
       .wholeNumber('seed', seed, 0, MAX_SEED);
     // Topics are checked even if the release is invalid.
     const generation = GENERATIONS.find((one) => one === kafka) ?? '3.9';
-    checkTopics(faults, topics, generation, typeof brokers === 'number' ? brokers : MAX_SERVERS);
+    checkTopics(problems, topics, generation, typeof brokers === 'number' ? brokers : MAX_SERVERS);
     if (typeof brokerProperties !== 'function') {
-      checkBrokerProperties(faults, 'brokerProperties', brokerProperties, generation);
+      checkBrokerProperties(problems, 'brokerProperties', brokerProperties, generation);
     }
-    checkTimes(faults, zookeeperProperties);
+    checkTimes(problems, zookeeperProperties);
   }
-  faults.refuse();
+  problems.refuse();
 }
 
-function checkTopics(faults: ArgumentFaults, given: unknown, kafka: Generation, brokers: number): void {
+function checkTopics(problems: ArgumentProblems, given: unknown, kafka: Generation, brokers: number): void {
   const topics =
-    faults.entries('topics', given, 'an object such as { orders: 4, payments: { partitions: 2 } }') ?? [];
+    problems.entries('topics', given, 'an object such as { orders: 4, payments: { partitions: 2 } }') ?? [];
   for (const [name, topic] of topics) {
-    if (!checkTopicName(faults, name, kafka)) continue;
+    if (!checkTopicName(problems, name, kafka)) continue;
     const options = typeof topic === 'number' ? { partitions: topic } : topic;
-    checkTopicOptions(faults, options, { kafka, brokers }, `topics.${name}.`);
+    checkTopicOptions(problems, options, { kafka, brokers }, `topics.${name}.`);
   }
 }
 
 /** Adds all errors in broker properties that are known before the broker starts. */
 function checkBrokerProperties(
-  faults: ArgumentFaults,
+  problems: ArgumentProblems,
   name: string,
   given: unknown,
   kafka: Generation,
 ): void {
-  if (!areBrokerProperties(faults, name, given)) return;
+  if (!areBrokerProperties(problems, name, given)) return;
   try {
     new BrokerProperties(kafka, given);
   } catch (error) {
     if (!(error instanceof RangeError)) throw error;
-    faults.add(`${name}: ${error.message}`);
+    problems.add(`${name}: ${error.message}`);
   }
 }
 
 /** Checks only that names have strings as values. BrokerProperties checks the rest. */
 export function areBrokerProperties(
-  faults: ArgumentFaults,
+  problems: ArgumentProblems,
   name: string,
   given: unknown,
 ): given is Readonly<Record<string, string>> {
-  const entries = faults.entries(name, given, EXPECTED_PROPERTIES);
-  for (const [property, value] of entries ?? []) faults.text(`${name}[${JSON.stringify(property)}]`, value);
+  const entries = problems.entries(name, given, EXPECTED_PROPERTIES);
+  for (const [property, value] of entries ?? []) problems.text(`${name}[${JSON.stringify(property)}]`, value);
   return entries?.every(([, value]) => typeof value === 'string') === true;
 }
 
@@ -95,19 +95,19 @@ function isChroot(given: unknown): boolean {
   return typeof given === 'string' && /^(\/|(\/[^/\s,]+)*)$/.test(given);
 }
 
-function checkTimes(faults: ArgumentFaults, given: unknown): void {
-  const times = faults.fields('zookeeperProperties', given, TIMES, 'an object such as { tickTime: 100 }');
+function checkTimes(problems: ArgumentProblems, given: unknown): void {
+  const times = problems.fields('zookeeperProperties', given, TIMES, 'an object such as { tickTime: 100 }');
   if (times === null) return;
   const wrong = TIMES.filter((name) => times[name] !== undefined && !isTime(times[name]));
   for (const name of wrong) {
     const expected = `a whole number from 1 to ${MAX_MS} (milliseconds)`;
-    faults.check(false, `zookeeperProperties.${name}`, expected, times[name]);
+    problems.check(false, `zookeeperProperties.${name}`, expected, times[name]);
   }
   if (wrong.length > 0) return;
   const { minSessionTimeoutMs, maxSessionTimeoutMs } = zookeeperTimes(times);
   if (minSessionTimeoutMs <= maxSessionTimeoutMs) return;
   const expected = `minSessionTimeout (${minSessionTimeoutMs}) or more`;
-  faults.add(
+  problems.add(
     `zookeeperProperties.maxSessionTimeout must be ${expected}, not ${shownValue(maxSessionTimeoutMs)}`,
   );
 }
@@ -147,13 +147,13 @@ export interface BrokerChanges {
 const MAX_PORT = 65_535;
 
 /** @throws TypeError with all errors in the arguments of `startBroker` */
-export function refuseWrongStart(id: unknown, changes: unknown, kafka: Generation): void {
-  const faults = new ArgumentFaults('startBroker').wholeNumber('id', id, 1);
+export function validateStart(id: unknown, changes: unknown, kafka: Generation): void {
+  const problems = new ArgumentProblems('startBroker').wholeNumber('id', id, 1);
   const { port, properties } =
-    faults.fields('changes', changes, ['port', 'properties'], 'an object such as { port: 9092 }') ?? {};
-  if (port !== undefined) faults.wholeNumber('port', port, 1, MAX_PORT);
-  if (properties !== undefined) checkBrokerProperties(faults, 'properties', properties, kafka);
-  faults.refuse();
+    problems.fields('changes', changes, ['port', 'properties'], 'an object such as { port: 9092 }') ?? {};
+  if (port !== undefined) problems.wholeNumber('port', port, 1, MAX_PORT);
+  if (properties !== undefined) checkBrokerProperties(problems, 'properties', properties, kafka);
+  problems.refuse();
 }
 
 /**
@@ -164,15 +164,15 @@ export function refuseWrongStart(id: unknown, changes: unknown, kafka: Generatio
 export function sessionOf(call: string, id: string, sessions: readonly EmbeddedSession[]): string {
   const isId = typeof id === 'string' && /^0x[0-9a-f]{1,16}$/i.test(id);
   const expected = 'a session id as in sessions(), such as "0x15c0ffee"';
-  new ArgumentFaults(call).check(isId, 'id', expected, id).refuse();
+  new ArgumentProblems(call).check(isId, 'id', expected, id).refuse();
   const known = sessions.map((session) => session.id);
   if (known.some((one) => BigInt(one) === BigInt(id))) return id;
   throw new RangeError(`Unknown session ${id}. Sessions: ${known.join(', ') || 'none'}`);
 }
 
 /** @throws TypeError for an invalid path */
-export function refuseWrongPath(call: string, path: unknown): void {
+export function validatePath(call: string, path: unknown): void {
   const isPath = typeof path === 'string' && /^(\/|(\/[^/]+)+)$/.test(path);
   const expected = 'a full path without a slash at the end, such as "/consumers"';
-  new ArgumentFaults(call).check(isPath, 'path', expected, path).refuse();
+  new ArgumentProblems(call).check(isPath, 'path', expected, path).refuse();
 }

@@ -28,7 +28,7 @@ export type { EmbeddedMessage, EmbeddedMessageHeader, ProduceOptions } from './p
 export type { EmbeddedMessagePlace } from './produceInto';
 export type { PlannedFailure } from './util/PlannedFailures';
 export type { RecordedOperation, RecordedPart } from './zookeeper/database/OperationLog';
-export type { ZookeeperCode } from './zookeeper/protocol/ZookeeperFault';
+export type { ZookeeperCode } from './zookeeper/protocol/ZookeeperError';
 export type { OperationFailure, OperationName } from './zookeeper/requests/FailurePlan';
 export type { WriteType } from './zookeeper/tree/Transaction';
 export type { EmbeddedSession } from './zookeeper/ZookeeperEnsemble';

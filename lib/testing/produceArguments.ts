@@ -3,7 +3,7 @@ import { types } from 'node:util';
 import { CODEC_NAMES, type LogCodec } from './kafka/log/codecs';
 import { isExactTime } from './kafka/log/entryLayout';
 import { type Generation, isSince } from './kafka/protocol/Generation';
-import { ArgumentFaults } from './util/ArgumentFaults';
+import { ArgumentProblems } from './util/ArgumentProblems';
 
 /** A message for `produce`. A string stands for `{ value: string }`. */
 export interface EmbeddedMessage {
@@ -47,14 +47,14 @@ export function checkedMessages(
   options: ProduceOptions,
   kafka: Generation,
 ): readonly EmbeddedMessage[] {
-  const faults = new ArgumentFaults('produce').text('topic', topic);
+  const problems = new ArgumentProblems('produce').text('topic', topic);
   const isList = isListOfMessages(messages);
-  faults.check(isList, 'messages', `a list such as ['text', ${EXPECTED_FIELDS}]`, messages);
+  problems.check(isList, 'messages', `a list such as ['text', ${EXPECTED_FIELDS}]`, messages);
   const list = isList ? [...messages] : [];
   for (const [index, message] of list.entries()) {
-    if (typeof message !== 'string') checkMessage(faults, `messages[${index}]`, message);
+    if (typeof message !== 'string') checkMessage(problems, `messages[${index}]`, message);
   }
-  const fields = faults.fields(
+  const fields = problems.fields(
     'options',
     options,
     ['compression'],
@@ -62,9 +62,9 @@ export function checkedMessages(
   );
   if (fields?.compression !== undefined) {
     const known = CODEC_NAMES.filter((name) => name !== 'zstd' || isSince(kafka, '3.9'));
-    faults.oneOf(`compression with Kafka ${kafka}`, fields.compression, known);
+    problems.oneOf(`compression with Kafka ${kafka}`, fields.compression, known);
   }
-  faults.refuse();
+  problems.refuse();
   return list.map((message) => (typeof message === 'string' ? { value: message } : message));
 }
 
@@ -74,35 +74,35 @@ function isListOfMessages(given: unknown): boolean {
   return Symbol.iterator in given;
 }
 
-function checkMessage(faults: ArgumentFaults, name: string, message: unknown): void {
+function checkMessage(problems: ArgumentProblems, name: string, message: unknown): void {
   const expected = `a string or an object such as ${message === null ? '{ value: null }' : EXPECTED_FIELDS}`;
-  const fields = faults.fields(name, message, MESSAGE, expected);
+  const fields = problems.fields(name, message, MESSAGE, expected);
   if (fields === null) return;
   const { key, value, partition, timestampMs, headers } = fields;
-  if (key !== undefined) faults.check(isBytes(key), `${name}.key`, BYTES, key);
-  checkValue(faults, name, value, 'use null for a tombstone');
-  if (partition !== undefined) faults.wholeNumber(`${name}.partition`, partition, 0);
+  if (key !== undefined) problems.check(isBytes(key), `${name}.key`, BYTES, key);
+  checkValue(problems, name, value, 'use null for a tombstone');
+  if (partition !== undefined) problems.wholeNumber(`${name}.partition`, partition, 0);
   if (timestampMs !== undefined) {
-    faults.check(isTime(timestampMs), `${name}.timestampMs`, TIME, timestampMs);
+    problems.check(isTime(timestampMs), `${name}.timestampMs`, TIME, timestampMs);
   }
-  if (headers !== undefined) checkHeaders(faults, `${name}.headers`, headers);
+  if (headers !== undefined) checkHeaders(problems, `${name}.headers`, headers);
 }
 
-function checkHeaders(faults: ArgumentFaults, name: string, headers: unknown): void {
-  faults.check(Array.isArray(headers), name, `a list such as [${EXPECTED_FIELDS}]`, headers);
+function checkHeaders(problems: ArgumentProblems, name: string, headers: unknown): void {
+  problems.check(Array.isArray(headers), name, `a list such as [${EXPECTED_FIELDS}]`, headers);
   if (!Array.isArray(headers)) return;
   for (const [index, header] of headers.entries()) {
     const where = `${name}[${index}]`;
-    const fields = faults.fields(where, header, ['key', 'value'], `an object such as ${EXPECTED_FIELDS}`);
+    const fields = problems.fields(where, header, ['key', 'value'], `an object such as ${EXPECTED_FIELDS}`);
     if (fields === null) continue;
-    faults.text(`${where}.key`, fields.key);
-    checkValue(faults, where, fields.value, 'use null for a header without a value');
+    problems.text(`${where}.key`, fields.key);
+    checkValue(problems, where, fields.value, 'use null for a header without a value');
   }
 }
 
-function checkValue(faults: ArgumentFaults, name: string, value: unknown, ofNull: string): void {
-  if (value === undefined) faults.add(`${name}.value is missing; ${ofNull}`);
-  else faults.check(isBytes(value), `${name}.value`, BYTES, value);
+function checkValue(problems: ArgumentProblems, name: string, value: unknown, ofNull: string): void {
+  if (value === undefined) problems.add(`${name}.value is missing; ${ofNull}`);
+  else problems.check(isBytes(value), `${name}.value`, BYTES, value);
 }
 
 function isTime(value: unknown): boolean {

@@ -121,7 +121,7 @@ function refusalOfTime(
   { partition: { partition, log }, indexes }: Load,
   messages: readonly EmbeddedMessage[],
 ): readonly string[] {
-  const latest = indexes.reduce((most, index) => Math.max(most, messages[index]?.timestampMs ?? 0), 0);
+  const latest = indexes.reduce((max, index) => Math.max(max, messages[index]?.timestampMs ?? 0), 0);
   if (latest <= log.latestTimestampMs) return [];
   return [
     `Partition ${topic}/${partition} refuses the messages: INVALID_TIMESTAMP, ` +
@@ -132,7 +132,7 @@ function refusalOfTime(
 /** Says why the log would refuse a large set. */
 function refusalOfSize(topic: string, { partition: { partition, log }, records }: Load): readonly string[] {
   const { maxMessageBytes } = log.options;
-  const largest = splitEntries(records).reduce((most, { length }) => Math.max(most, length), 0);
+  const largest = splitEntries(records).reduce((max, { length }) => Math.max(max, length), 0);
   if (largest <= maxMessageBytes) return [];
   return [
     `Partition ${topic}/${partition} refuses the messages: MESSAGE_TOO_LARGE, ` +

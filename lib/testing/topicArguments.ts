@@ -3,10 +3,10 @@ import type { EmbeddedTopicOptions } from './EmbeddedClusterOptions';
 import { isTopicName } from './kafka/cluster/Topic';
 import type { Generation } from './kafka/protocol/Generation';
 import { checkTopicConfig } from './topicProperties';
-import { ArgumentFaults } from './util/ArgumentFaults';
+import { ArgumentProblems } from './util/ArgumentProblems';
 
 /** The cluster in which a topic is created. */
-interface TopicSurroundings {
+interface TopicContext {
   readonly kafka: Generation;
   /** Number of brokers, with ids from 1. */
   readonly brokers: number;
@@ -19,17 +19,17 @@ const OPTIONS = ['partitions', 'replicas', 'assignment', 'config'] as const;
 const EXPECTED = 'an object such as { partitions: 4, replicas: 2 }';
 
 /** @throws TypeError with all errors */
-export function refuseWrongTopic(name: unknown, options: unknown, surroundings: TopicSurroundings): void {
-  const faults = new ArgumentFaults('createTopic').text('name', name);
-  if (typeof name === 'string') checkTopicName(faults, name, surroundings.kafka);
-  checkTopicOptions(faults, options, surroundings);
-  faults.refuse();
+export function validateTopic(name: unknown, options: unknown, context: TopicContext): void {
+  const problems = new ArgumentProblems('createTopic').text('name', name);
+  if (typeof name === 'string') checkTopicName(problems, name, context.kafka);
+  checkTopicOptions(problems, options, context);
+  problems.refuse();
 }
 
-export function checkTopicName(faults: ArgumentFaults, name: string, kafka: Generation): boolean {
+export function checkTopicName(problems: ArgumentProblems, name: string, kafka: Generation): boolean {
   const isValid = isTopicName(name, kafka);
   if (!isValid) {
-    faults.add(
+    problems.add(
       `${excerpt(name)} is not a valid topic name. Valid are 1 to 249 letters, digits, ".", "_" and "-", except "." and ".."`,
     );
   }
@@ -38,29 +38,29 @@ export function checkTopicName(faults: ArgumentFaults, name: string, kafka: Gene
 
 /** @param where - prefix for the names of options, such as `topics.orders.` */
 export function checkTopicOptions(
-  faults: ArgumentFaults,
+  problems: ArgumentProblems,
   given: unknown,
-  { kafka, brokers }: TopicSurroundings,
+  { kafka, brokers }: TopicContext,
   where = '',
 ): void {
   const subject = where === '' ? 'options' : where.slice(0, -1);
-  const options = faults.fields(subject, given, OPTIONS, EXPECTED);
-  if (brokers === 0) faults.add(`${subject}: a topic needs a broker, but the cluster has none`);
+  const options = problems.fields(subject, given, OPTIONS, EXPECTED);
+  if (brokers === 0) problems.add(`${subject}: a topic needs a broker, but the cluster has none`);
   if (options === null || brokers === 0) return;
   const { partitions, replicas, assignment, config } = options;
-  if (partitions !== undefined) faults.wholeNumber(`${where}partitions`, partitions, 1, MAX_PARTITIONS);
+  if (partitions !== undefined) problems.wholeNumber(`${where}partitions`, partitions, 1, MAX_PARTITIONS);
   if (replicas !== undefined) {
     const expected = `a whole number from 1 to ${brokers}, the number of brokers`;
-    faults.check(isWithin(replicas, brokers), `${where}replicas`, expected, replicas);
+    problems.check(isWithin(replicas, brokers), `${where}replicas`, expected, replicas);
   }
   if (assignment !== undefined) {
     const isList = isAssignment(assignment, brokers);
     const expected = `a list with the broker ids of each partition, such as [[1, 2], [2, 1]] (ids 1 to ${brokers}, each once per partition)`;
-    faults.check(isList, `${where}assignment`, expected, assignment);
-    if (isList) checkSizes(faults, assignment, { partitions, replicas }, where);
+    problems.check(isList, `${where}assignment`, expected, assignment);
+    if (isList) checkSizes(problems, assignment, { partitions, replicas }, where);
     if (isList && kafka === '4') {
       const isEven = new Set(assignment.map(({ length }) => length)).size === 1;
-      faults.check(
+      problems.check(
         isEven,
         `${where}assignment`,
         'a list with equally many replicas for each partition in Kafka 4',
@@ -68,7 +68,7 @@ export function checkTopicOptions(
       );
     }
   }
-  if (config !== undefined) checkTopicConfig(faults, `${where}config`, config, kafka);
+  if (config !== undefined) checkTopicConfig(problems, `${where}config`, config, kafka);
 }
 
 /** Broker ids per partition. The options must be valid. */
@@ -84,8 +84,8 @@ export function inTurn(from: number, to: number, brokers: number, replicas: numb
   );
 }
 
-function isWithin(value: unknown, most: number): boolean {
-  return typeof value === 'number' && Number.isInteger(value) && value >= 1 && value <= most;
+function isWithin(value: unknown, max: number): boolean {
+  return typeof value === 'number' && Number.isInteger(value) && value >= 1 && value <= max;
 }
 
 function isAssignment(given: unknown, brokers: number): given is readonly (readonly number[])[] {
@@ -100,24 +100,24 @@ function isReplicas(given: unknown, brokers: number): boolean {
   );
 }
 
-function isFilledList(given: unknown, most: number): given is readonly unknown[] {
-  return Array.isArray(given) && given.length >= 1 && given.length <= most;
+function isFilledList(given: unknown, max: number): given is readonly unknown[] {
+  return Array.isArray(given) && given.length >= 1 && given.length <= max;
 }
 
 /** An assignment determines both numbers, so a different number is an error. */
 function checkSizes(
-  faults: ArgumentFaults,
+  problems: ArgumentProblems,
   assignment: readonly (readonly number[])[],
   { partitions, replicas }: { readonly partitions: unknown; readonly replicas: unknown },
   where: string,
 ): void {
   if (partitions !== undefined && partitions !== assignment.length) {
     const expected = `${assignment.length}, as in ${where}assignment, or left out`;
-    faults.check(false, `${where}partitions`, expected, partitions);
+    problems.check(false, `${where}partitions`, expected, partitions);
   }
   const other = assignment.find(({ length }) => replicas !== undefined && length !== replicas);
   if (other !== undefined) {
     const expected = `${other.length}, as in ${where}assignment, or left out`;
-    faults.check(false, `${where}replicas`, expected, replicas);
+    problems.check(false, `${where}replicas`, expected, replicas);
   }
 }

@@ -1,5 +1,5 @@
 import { type Generation, GENERATIONS } from './kafka/protocol/Generation';
-import type { ArgumentFaults } from './util/ArgumentFaults';
+import type { ArgumentProblems } from './util/ArgumentProblems';
 
 /** Valid values of a property: a pattern and its description. */
 interface Kind {
@@ -39,7 +39,7 @@ const VERSION: Kind = { pattern: /^\d+(\.\d+)+(-IV\d+)?$/, expected: 'a Kafka ve
  * min.insync.replicas and unclean.leader.election.enable. The others are only stored: nothing is flushed, compacted or
  * deleted automatically.
  */
-const BROUGHT_BY: Partial<Record<Generation, Readonly<Record<string, Kind>>>> = {
+const ADDED_IN: Partial<Record<Generation, Readonly<Record<string, Kind>>>> = {
   '0.8': {
     'cleanup.policy': CLEANUP,
     'delete.retention.ms': NUMBER,
@@ -83,7 +83,7 @@ const BROUGHT_BY: Partial<Record<Generation, Readonly<Record<string, Kind>>>> = 
   },
 };
 
-const REMOVED_BY_4: readonly string[] = [
+const REMOVED_IN_4: readonly string[] = [
   'message.downconversion.enable',
   'message.format.version',
   'message.timestamp.difference.max.ms',
@@ -91,13 +91,13 @@ const REMOVED_BY_4: readonly string[] = [
 
 /** Adds all errors in the configuration of a topic. */
 export function checkTopicConfig(
-  faults: ArgumentFaults,
+  problems: ArgumentProblems,
   name: string,
   config: unknown,
   generation: Generation,
 ): void {
   const kinds = kindsOf(generation);
-  const given = faults.fields(
+  const given = problems.fields(
     name,
     config,
     Object.keys(kinds),
@@ -107,12 +107,12 @@ export function checkTopicConfig(
     const kind = Object.hasOwn(kinds, property) ? kinds[property] : undefined;
     if (kind === undefined) continue;
     const isValid = typeof value === 'string' && kind.pattern.test(value);
-    faults.check(isValid, `${name}[${JSON.stringify(property)}]`, kind.expected, value);
+    problems.check(isValid, `${name}[${JSON.stringify(property)}]`, kind.expected, value);
   }
 }
 
 function kindsOf(generation: Generation): Readonly<Record<string, Kind>> {
   const upTo = GENERATIONS.slice(0, GENERATIONS.indexOf(generation) + 1);
-  const brought = upTo.flatMap((one) => Object.entries(BROUGHT_BY[one] ?? {}));
-  return Object.fromEntries(brought.filter(([name]) => generation !== '4' || !REMOVED_BY_4.includes(name)));
+  const brought = upTo.flatMap((one) => Object.entries(ADDED_IN[one] ?? {}));
+  return Object.fromEntries(brought.filter(([name]) => generation !== '4' || !REMOVED_IN_4.includes(name)));
 }

@@ -33,8 +33,8 @@ const patterns = new Map<string, JavaPattern>();
 export function topicPattern(subscribed: string, path?: string): TopicPattern {
   // JVM members also clean up the text that they read from a registration.
   const text = filterText(subscribed);
-  const pattern = orRefused(subscribed, path, () => patternOf(text));
-  return { test: (topic) => orRefused(subscribed, path, () => pattern.matches(topic)) };
+  const pattern = withRegexErrors(subscribed, path, () => patternOf(text));
+  return { test: (topic) => withRegexErrors(subscribed, path, () => pattern.matches(topic)) };
 }
 
 /**
@@ -69,7 +69,7 @@ function patternOf(text: string): JavaPattern {
   return pattern;
 }
 
-function orRefused<T>(subscribed: string, path: string | undefined, work: () => T): T {
+function withRegexErrors<T>(subscribed: string, path: string | undefined, work: () => T): T {
   try {
     return work();
   } catch (error) {

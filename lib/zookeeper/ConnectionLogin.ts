@@ -58,7 +58,7 @@ export class ConnectionLogin {
       throw new Error('a response during the login belongs to no request');
     if (error !== 0) this.#fail(this.#rejection(error));
     else if (this.#exchange?.isComplete) this.#succeed();
-    // The server has no SASL, or would let us continue without the identity that was asked for.
+    // The server has no SASL, or would let us continue without the requested identity.
     else if (token === null) this.#fail(this.#rejection(error));
     else if (this.#sentCount === MAX_TOKENS) throw new Error(`the login takes more than ${MAX_TOKENS} steps`);
     else void this.#respond(token);

@@ -9,7 +9,7 @@ export type Callback<T> = (error: unknown, value?: T) => void;
  */
 export class PendingRequests {
   /** Functions that each fail one request. */
-  readonly #unanswered = new Set<(failure: ZookeeperFailure) => void>();
+  readonly #inFlight = new Set<(failure: ZookeeperFailure) => void>();
   /** Called for each error response, after its request has been rejected. */
   readonly #onFailure: (code: FailureCode) => void;
 
@@ -18,11 +18,11 @@ export class PendingRequests {
   }
 
   /** `start` sends the request, and the callback receives the response. */
-  ask<T>(deadlineMs: number, start: (callback: Callback<T>) => void): Promise<T> {
+  send<T>(deadlineMs: number, start: (callback: Callback<T>) => void): Promise<T> {
     return new Promise((resolve, reject) => {
       const finish = (): boolean => {
         clearTimeout(timer);
-        return this.#unanswered.delete(fail);
+        return this.#inFlight.delete(fail);
       };
       const fail = (failure: ZookeeperFailure): void => {
         if (finish()) reject(failure);
@@ -32,7 +32,7 @@ export class PendingRequests {
         () => setImmediate(() => fail(new ZookeeperFailure('DEADLINE', 'ZooKeeper did not respond in time'))),
         Math.max(0, deadlineMs - performance.now()),
       );
-      this.#unanswered.add(fail);
+      this.#inFlight.add(fail);
       try {
         start((error, value) => {
           if (!error) {
@@ -50,7 +50,7 @@ export class PendingRequests {
   }
 
   failAll(failure: ZookeeperFailure): void {
-    for (const fail of [...this.#unanswered]) fail(failure);
+    for (const fail of [...this.#inFlight]) fail(failure);
   }
 }
 

@@ -3,7 +3,7 @@ import { setMaxListeners } from 'node:events';
 import { addressShares, type AddressShares } from '../common/hosts';
 import { thisMoment, type Moment } from '../common/lease';
 import type { Logger } from '../common/logger';
-import { askIfServing } from './askIfServing';
+import { probeServer } from './probeServer';
 import { ConnectionLogin } from './ConnectionLogin';
 import {
   HANG_UPS,
@@ -16,11 +16,11 @@ import { openServerSocket, type ServerAddress } from './serverSocket';
 import { attachSocket, replaceConnect, type ConnectionManager } from './sessionGuards';
 import type { ZookeeperSecurity } from './sessionTypes';
 
-/** While an attempt is unanswered, all servers are asked this often whether they serve clients. */
-const SEARCH_INTERVAL_MS = 700;
+/** How often all servers are probed while an attempt has no response. */
+const PROBE_INTERVAL_MS = 700;
 
 /** The number of logins that are tried only to close a session. */
-const LOGINS_TO_CLOSE = 2;
+const MAX_LOGINS_TO_CLOSE = 2;
 
 export interface ServerAttemptsOptions {
   readonly connections: ConnectionManager;
@@ -39,9 +39,9 @@ export interface ServerAttemptsOptions {
  * connections but is silent, and does not report failures.
  *
  * There is one attempt at a time, and it may take a while: a busy server may need seconds to open a session, and each
- * additional attempt would open another one. But a server that was down when the attempt started may never answer it,
- * even when it is available again. So meanwhile all servers are asked whether they serve clients, which costs them
- * nothing. The first one that does gets a new attempt, which replaces the hanging one.
+ * additional attempt would open another one. But a server that was down when the attempt started may never respond to
+ * it, even when it is available again. So meanwhile all servers are probed, which costs them nothing. The first one
+ * that serves clients gets a new attempt, which replaces the hanging one.
  */
 export class ServerAttempts {
   /** When the current attempt started, or the one that led to the current connection. */
@@ -63,10 +63,10 @@ export class ServerAttempts {
   /** Starts the next attempt at once. Set while there is no socket: in a pause, or while a host name is looked up. */
   #beginNext: (() => void) | undefined;
   /** Probes the servers while a connection attempt is pending. */
-  #searchTimer: NodeJS.Timeout | undefined;
-  #search = new AbortController();
+  #probeTimer: NodeJS.Timeout | undefined;
+  #probes = new AbortController();
   /** Whether the current attempt has failed or led to a connection. */
-  #isDecided = true;
+  #isSettled = true;
   #step: AttemptStep = 'plain response';
   /** The login of the current attempt. */
   #login: ConnectionLogin | undefined;
@@ -89,7 +89,7 @@ export class ServerAttempts {
     const { socket } = connections;
     if (!security.sasl || this.#loginsLeft === 0) proceed();
     else if (socket && this.server) {
-      // The search is over, and the login has its own deadlines.
+      // Probing is over, and the login has its own deadlines.
       this.#endAttempt();
       this.#loginsLeft -= 1;
       this.#step = 'login';
@@ -119,13 +119,13 @@ export class ServerAttempts {
    * the request and lets the session expire.
    */
   limitLogins(): void {
-    this.#loginsLeft = LOGINS_TO_CLOSE;
+    this.#loginsLeft = MAX_LOGINS_TO_CLOSE;
   }
 
   /** The current attempt has led to a connection. */
   succeeded(): void {
     this.#endAttempt();
-    this.#isDecided = true;
+    this.#isSettled = true;
     this.#lastLogin?.end();
     this.#lastLogin = this.#login;
     this.#login = undefined;
@@ -135,8 +135,8 @@ export class ServerAttempts {
 
   /** Records why the current attempt failed. The first reason counts. */
   failed(failure: ServerFailure): void {
-    if (this.#isDecided || this.server === undefined) return;
-    this.#isDecided = true;
+    if (this.#isSettled || this.server === undefined) return;
+    this.#isSettled = true;
     this.failures.add(this.server, failure);
   }
 
@@ -145,7 +145,7 @@ export class ServerAttempts {
     this.#endAttempt();
     this.#endLogin();
     this.failed(HANG_UPS[this.#step]);
-    // A server that accepts a session only to close it at once must not be asked again without a pause.
+    // A server that accepts a session only to close it at once must not be retried without a pause.
     if (wasConnected && performance.now() - this.#connectedAtMs > this.#options.pauseMs) this.#count = 0;
   }
 
@@ -155,7 +155,7 @@ export class ServerAttempts {
    */
   prefer(server: ServerAddress): void {
     this.#serving = server;
-    if (this.#beginNext || !this.#isDecided) this.#giveUpAttempt();
+    if (this.#beginNext || !this.#isSettled) this.#giveUpAttempt();
   }
 
   /** Ends everything except the current connection. */
@@ -187,13 +187,13 @@ export class ServerAttempts {
     this.#count += 1;
     const started = (this.started = thisMoment());
     this.server = server;
-    this.#isDecided = false;
+    this.#isSettled = false;
     this.#timer = setTimeout(() => {
       logger.warn('ZooKeeper server does not respond', { ...server, attemptTimeoutMs });
       this.#giveUpAttempt();
     }, attemptTimeoutMs);
     // If the server serves clients and still does not respond, it is slow, and another attempt would not be faster.
-    if (!isKnownToServe) this.#searchTimer = setInterval(() => this.#askAll(), SEARCH_INTERVAL_MS);
+    if (!isKnownToServe) this.#probeTimer = setInterval(() => this.#probeAll(), PROBE_INTERVAL_MS);
     const { host, address } = server;
     const shares = address === undefined ? await addressShares(host, attemptTimeoutMs) : {};
     if (this.#stopped || started !== this.started) return;
@@ -224,12 +224,12 @@ export class ServerAttempts {
     else this.#options.connections.socket?.destroy();
   }
 
-  #askAll(): void {
-    this.#search.abort();
-    const { signal } = (this.#search = new AbortController());
+  #probeAll(): void {
+    this.#probes.abort();
+    const { signal } = (this.#probes = new AbortController());
     setMaxListeners(Infinity, signal); // one per server, which is not a leak
     for (const server of this.#servers) {
-      void askIfServing(server, this.#options.security.tls, signal).then((serving) => {
+      void probeServer(server, this.#options.security.tls, signal).then((serving) => {
         if (serving && !signal.aborted) this.prefer(serving);
       });
     }
@@ -237,8 +237,8 @@ export class ServerAttempts {
 
   #endAttempt(): void {
     clearTimeout(this.#timer);
-    clearInterval(this.#searchTimer);
-    this.#search.abort();
+    clearInterval(this.#probeTimer);
+    this.#probes.abort();
   }
 
   #endLogin(): void {

@@ -33,7 +33,7 @@ export const HANG_UPS: Readonly<Record<AttemptStep, ServerFailure>> = {
 };
 
 /** After this many possible refusals in a row, the network is no longer a likely cause. */
-const REPEATS_OF_REFUSAL = 3;
+const REFUSAL_THRESHOLD = 3;
 
 export function socketFailure(error: unknown, step: AttemptStep): ServerFailure {
   if (isHangUp(error)) return HANG_UPS[step];
@@ -85,7 +85,7 @@ export class ServerFailures {
   #refuses(server: string): boolean {
     const last = this.#last.get(server);
     return (
-      last?.refusal === 'certain' || (last?.refusal === 'possible' && last.repeats >= REPEATS_OF_REFUSAL)
+      last?.refusal === 'certain' || (last?.refusal === 'possible' && last.repeats >= REFUSAL_THRESHOLD)
     );
   }
 }

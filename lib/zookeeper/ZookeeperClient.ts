@@ -19,10 +19,10 @@ import type { ServerFailures } from './ServerFailures';
 import type { ServerAddress } from './serverSocket';
 import {
   clearUnsent,
-  forgetSeen,
+  resetZxidAndWatches,
   guardSocketData,
   guardWatchEvents,
-  takeSurplusWatches,
+  takeExcessWatches,
   tolerateUnknownCodes,
   type ConnectionManager,
 } from './sessionGuards';
@@ -43,7 +43,7 @@ import {
 /** The values of the connection manager's `state` event that matter here. */
 const STATE = { disconnected: 0, connected: 2, closed: -2, expired: -3, authenticationFailed: -4 } as const;
 
-const NOTHING = Buffer.alloc(0);
+const EMPTY = Buffer.alloc(0);
 
 /**
  * The pause between two rounds of attempts at all servers. With its random spread, each server is tried more than once
@@ -127,21 +127,21 @@ export class ZookeeperClient {
       pauseMs: Math.min(MAX_PAUSE_MS, sessionTimeoutMs / 20),
     });
     this.#forgetConnection = guardSocketData(this.#connections, {
-      askedTimeoutMs: sessionTimeoutMs,
+      requestedTimeoutMs: sessionTimeoutMs,
       accepted: (timeoutMs, proceed) => this.#attempts.logIn(timeoutMs, proceed),
       frameRead: (error) => {
         this.#noteCloseResponse();
         // Checked here, because it may be the response to a request that the package has made by itself.
         if (codeOfResponse(error) === 'LOGIN_REQUIRED') options.events.loginRequired();
       },
-      isNotUnderstood: (error) => {
+      invalidResponse: (error) => {
         logger.warn('invalid response from the ZooKeeper server', { error });
         this.#attempts.failed({
           why: `its response does not follow ZooKeeper's protocol (${errorText(error)})`,
         });
         this.dropConnection();
       },
-      isDoubted: (timeoutMs) => {
+      suspiciousTimeout: (timeoutMs) => {
         this.#attempts.failed({ why: `it grants a session timeout of ${timeoutMs} ms` });
         this.dropConnection();
       },
@@ -210,10 +210,10 @@ export class ZookeeperClient {
 
   read(path: string, watch: boolean, deadlineMs: number): Promise<Znode> {
     return this.#request<Znode>(deadlineMs, (callback) => {
-      const response = (error: unknown, data: Buffer | undefined, stat: Stat): void =>
-        error ? callback(error) : callback(null, { data: data ?? NOTHING, ...statOf(stat) });
-      if (watch) this.#client.getData(path, this.#watcher, response);
-      else this.#client.getData(path, response);
+      const onData = (error: unknown, data: Buffer | undefined, stat: Stat): void =>
+        error ? callback(error) : callback(null, { data: data ?? EMPTY, ...statOf(stat) });
+      if (watch) this.#client.getData(path, this.#watcher, onData);
+      else this.#client.getData(path, onData);
     });
   }
 
@@ -249,7 +249,7 @@ export class ZookeeperClient {
     return this.#request(deadlineMs, (callback) => this.#client.remove(path, version, callback));
   }
 
-  /** A transaction that only checks a node. The leader of the ensemble must answer it. */
+  /** A transaction that only checks a node. The leader of the ensemble must process it. */
   check(path: string, deadlineMs: number): Promise<unknown> {
     return this.#request(deadlineMs, (callback) =>
       this.#client.transaction().check(path, -1).commit(callback),
@@ -261,7 +261,7 @@ export class ZookeeperClient {
     this.#connections.socket?.destroy();
   }
 
-  /** Fails all unanswered requests and ends all waits for a connection. The client continues. */
+  /** Fails all pending requests and ends all waits for a connection. The client continues. */
   failRequests(): void {
     const failure = new ZookeeperFailure('CONNECTION_LOSS', 'the connection to ZooKeeper is lost');
     this.#pending.failAll(failure);
@@ -276,7 +276,7 @@ export class ZookeeperClient {
   async closeSession(): Promise<void> {
     this.#attempts.limitLogins();
     for (;;) {
-      if (!this.#connected) forgetSeen(this.#connections);
+      if (!this.#connected) resetZxidAndWatches(this.#connections);
       if (!(await this.untilConnected())) break;
       if (await this.#closeOnce()) break;
       // The package does not reconnect by itself after an interrupted close.
@@ -301,7 +301,7 @@ export class ZookeeperClient {
   }
 
   #request<T>(deadlineMs: number, start: (callback: Callback<T>) => void): Promise<T> {
-    if (this.#connected) return this.#pending.ask(deadlineMs, start);
+    if (this.#connected) return this.#pending.send(deadlineMs, start);
     return Promise.reject(new ZookeeperFailure('NOT_CONNECTED', 'not connected to ZooKeeper'));
   }
 
@@ -325,7 +325,7 @@ export class ZookeeperClient {
     return this.#hasCloseResponse || this.#givenUp;
   }
 
-  /** The close request is the last one, so its response leaves no unanswered request. */
+  /** The close request is the last one, so its response leaves no pending request. */
   #noteCloseResponse(): void {
     const { packetQueue, pendingQueue } = this.#connections;
     if (this.#closed && packetQueue.queue.length === 0 && pendingQueue.length === 0)
@@ -349,7 +349,7 @@ export class ZookeeperClient {
         this.#forgetConnection();
         clearUnsent(this.#connections);
         this.#droppedWatches = this.#droppedWatches.concat(
-          takeSurplusWatches(this.#connections, this.#options.chroot),
+          takeExcessWatches(this.#connections, this.#options.chroot),
         );
         if (this.failures.isRefusedByAll) events.refused();
         if (!wasConnected) break;

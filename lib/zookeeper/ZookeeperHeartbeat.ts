@@ -3,7 +3,7 @@ import type { Logger } from '../common/logger';
 import { failureCode, type FailureCode } from './sessionTypes';
 import type { ZookeeperClient } from './ZookeeperClient';
 
-/** Failures that only the leader of the ensemble can decide, so they prove as much as a success. */
+/** Failures that only the leader of the ensemble can decide, so they renew the lease as a success does. */
 const LEADER_RESPONSES: ReadonlySet<FailureCode | undefined> = new Set(['NO_NODE', 'NO_AUTH', 'BAD_VERSION']);
 
 /** A node that is never created. A write to it fails at the leader and changes nothing. */
@@ -12,21 +12,21 @@ const ABSENT_PATH = '/proof-of-life';
 /** No node reaches this version. So the write fails even if somebody creates the node. */
 const IMPOSSIBLE_VERSION = 2_147_483_647;
 
-/** The number of heartbeats per session timeout. Each must be answered before the next is due. */
+/** The number of heartbeats per session timeout. Each must have its response before the next is due. */
 const BEATS_PER_TIMEOUT = 4;
 
 export interface HeartbeatOptions {
   readonly client: ZookeeperClient;
   readonly logger: Logger;
-  /** Called when the session is proved alive: the leader started its timeout at this moment or later. */
-  readonly proved: (from: Moment) => void;
+  /** Renews the lease: the leader started its timeout at this moment or later. */
+  readonly renew: (from: Moment) => void;
 }
 
 /**
- * While there is a connection, asks the leader whether the session is alive. If a heartbeat is not answered, the
+ * While there is a connection, asks the leader whether the session is alive. If a heartbeat gets no response, the
  * connection is cut, because a socket may look open forever.
  *
- * An answered heartbeat proves the session only from the time of an earlier heartbeat, a quarter of the timeout before.
+ * A response renews the lease only from the time of an earlier heartbeat, a quarter of the timeout before.
  * If the client is connected to a follower, its requests do not reach the session clock of the leader. The follower
  * reports activity twice a tick, so a follower that is cut off just after a heartbeat has not reported that one. But it
  * has reported the earlier one, because it sends reports and requests in order, and a quarter of the timeout is at
@@ -47,11 +47,13 @@ export class ZookeeperHeartbeat {
   #timer: NodeJS.Timeout | undefined;
   /** Counts starts and stops, so that the response to a heartbeat of an earlier run does not continue that run. */
   #run = 0;
-  /** When the answered heartbeats of this run were sent, oldest first, as long as they may still prove something. */
+  /**
+   * When the acknowledged heartbeats of this run were sent, oldest first, as long as they can still renew the lease.
+   */
   #sent: Moment[] = [];
-  #question: 'transaction' | 'write' = 'transaction';
+  #kind: 'transaction' | 'write' = 'transaction';
   /** Set after the first response. Then the kind of heartbeat never changes. */
-  #isQuestionKnown = false;
+  #isKindKnown = false;
 
   constructor(options: HeartbeatOptions) {
     this.#options = options;
@@ -73,10 +75,10 @@ export class ZookeeperHeartbeat {
     const { client, logger } = this.#options;
     const sent = thisMoment();
     const nextMs = sent.ms + client.timeoutMs / BEATS_PER_TIMEOUT;
-    void this.#ask(nextMs).then((hasResponse) => {
-      if (hasResponse) this.#isQuestionKnown = true;
-      else if (!this.#isQuestionKnown)
-        this.#question = this.#question === 'transaction' ? 'write' : 'transaction';
+    void this.#send(nextMs).then((hasResponse) => {
+      if (hasResponse) this.#isKindKnown = true;
+      else if (!this.#isKindKnown)
+        this.#kind = this.#kind === 'transaction' ? 'write' : 'transaction';
       if (run !== this.#run) return;
       if (!hasResponse) {
         logger.warn('ZooKeeper does not respond to heartbeats: switching to another server', {
@@ -85,7 +87,7 @@ export class ZookeeperHeartbeat {
         client.dropConnection();
         return;
       }
-      this.#answered(sent);
+      this.#acknowledged(sent);
       const nowMs = performance.now();
       const waitMs = nextMs - nowMs;
       if (waitMs <= nowMs - sent.ms) this.#beat(run);
@@ -104,19 +106,19 @@ export class ZookeeperHeartbeat {
     }, wakeMs - performance.now());
   }
 
-  #answered(sent: Moment): void {
+  #acknowledged(sent: Moment): void {
     const reportedMs = sent.ms - this.#options.client.timeoutMs / BEATS_PER_TIMEOUT;
-    const proving = this.#sent.findLastIndex((earlier) => earlier.ms <= reportedMs);
-    const from = this.#sent[proving];
-    if (from !== undefined) this.#options.proved(from);
-    this.#sent = [...this.#sent.slice(Math.max(0, proving)), sent];
+    const reported = this.#sent.findLastIndex((earlier) => earlier.ms <= reportedMs);
+    const from = this.#sent[reported];
+    if (from !== undefined) this.#options.renew(from);
+    this.#sent = [...this.#sent.slice(Math.max(0, reported)), sent];
   }
 
   /** Returns true if the leader responded. */
-  async #ask(deadlineMs: number): Promise<boolean> {
+  async #send(deadlineMs: number): Promise<boolean> {
     const { client } = this.#options;
     try {
-      if (this.#question === 'transaction') await client.check(this.heartbeatPath, deadlineMs);
+      if (this.#kind === 'transaction') await client.check(this.heartbeatPath, deadlineMs);
       else await client.write(ABSENT_PATH, Buffer.alloc(0), IMPOSSIBLE_VERSION, deadlineMs);
       return true;
     } catch (error) {

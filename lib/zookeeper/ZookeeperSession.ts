@@ -21,7 +21,7 @@ export type { SessionOptions, WatchOption, Znode, ZnodeKind, ZnodeStat } from '.
  * The minimum time for trying all servers, even if a shorter session timeout is requested: servers grant a longer
  * one.
  */
-const MIN_ATTEMPTS_MS = 1_000;
+const MIN_ROUND_MS = 1_000;
 
 /** `close` stops trying to reach the server after this time. */
 const CLOSE_TIMEOUT_MS = 2_000;
@@ -32,9 +32,9 @@ const ABANDON_TIMEOUT_MS = 500;
 /**
  * One ZooKeeper session, from its opening to its end. A new session is a new object.
  *
- * The session counts as alive only while this is proved. The proof is a response of the ensemble's leader. The
+ * The session counts as alive only while its lease is valid. Responses of the ensemble's leader renew the lease. The
  * negotiated timeout is counted from a moment before which the leader cannot have started its own clock for the
- * session. Without a new proof in that time the session is lost here, whatever servers say later.
+ * session. Without a renewal in that time the session is lost here, whatever servers say later.
  *
  * On the server, a lost session may still be alive, or become alive again when the server restarts, and its nodes would
  * block the next session. So its client continues until a server has ended the session, `close` is called, or the next
@@ -44,7 +44,8 @@ export class ZookeeperSession {
   /** Must be checked before anything that only the owner of the session may do. */
   readonly lease = new SessionLease({
     over: () => this.#loseIfLeaseOver(),
-    // If a server accepts the session on a new connection, this proves it at once. A heartbeat would prove less.
+    // If a server accepts the session on a new connection, the lease is renewed from that moment. A heartbeat would
+    // renew it only from an earlier one.
     doubted: () => {
       this.#options.logger.info(
         'the clock has changed: asking ZooKeeper whether the session is still alive',
@@ -84,7 +85,7 @@ export class ZookeeperSession {
       logger,
       // Every server is tried before the time is over.
       attemptTimeoutMs:
-        Math.min(Math.max(sessionTimeoutMs, MIN_ATTEMPTS_MS), connectionTimeoutMs) /
+        Math.min(Math.max(sessionTimeoutMs, MIN_ROUND_MS), connectionTimeoutMs) /
         (servers.split(',').length + 1),
       events: {
         connected: (sentAfter) => this.#connected(sentAfter),
@@ -105,7 +106,7 @@ export class ZookeeperSession {
     this.#heartbeat = new ZookeeperHeartbeat({
       client: this.#client,
       logger,
-      proved: (from) => this.#proved(from),
+      renew: (from) => this.#renewLease(from),
     });
     this.#requests = new SessionRequests({
       client: this.#client,
@@ -153,7 +154,7 @@ export class ZookeeperSession {
   }
 
   /**
-   * How long the session is proved alive, by `performance.now()` and unless the wall clock says less; 0 if it is over.
+   * When the lease expires, by `performance.now()` and unless the wall clock says less; 0 if it is over.
    */
   get validUntilMs(): number {
     return this.lease.validUntilMs;
@@ -296,7 +297,7 @@ export class ZookeeperSession {
     this.#enter('connected');
   }
 
-  #proved(from: Moment): void {
+  #renewLease(from: Moment): void {
     if (!isFinal(this.#state) && !this.#loseIfLeaseOver()) this.lease.extend(from, this.timeoutMs);
   }
 

@@ -1,8 +1,8 @@
 import { isIPv6 } from 'node:net';
 
 import { excerpt } from '../common/excerpt';
-import { hostFault, portFault } from '../common/hosts';
-import { refuseText } from '../common/parseFault';
+import { hostProblem, portProblem } from '../common/hosts';
+import { refuseText } from '../common/parseProblem';
 import { illegalPathCharacter } from './paths';
 
 export interface ZooKeeperServer {
@@ -73,16 +73,16 @@ function parseServer(server: string): ZooKeeperServer {
   if (server === '') refuse('a server is missing before, between or after the commas');
   const [host, port] = /[[\]]|:.*:/.test(server) ? splitIPv6Server(server) : splitServer(server);
   if (port === undefined) return { host, port: DEFAULT_PORT };
-  const fault = portFault(port, server);
-  if (fault !== undefined) refuse(fault);
+  const problem = portProblem(port, server);
+  if (problem !== undefined) refuse(problem);
   return { host, port: Number(port) };
 }
 
 function splitServer(server: string): [host: string, port: string | undefined] {
   const [host = '', port] = server.split(':').map((part) => part.trim());
   if (host === '') refuse(`the server ${excerpt(server)} has no host name`);
-  const fault = hostFault(host);
-  if (fault !== undefined) refuse(fault);
+  const problem = hostProblem(host);
+  if (problem !== undefined) refuse(problem);
   return [host, port];
 }
 

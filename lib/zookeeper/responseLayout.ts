@@ -27,11 +27,11 @@ const STAT_BYTES = 68;
  * @returns the granted session timeout
  */
 export function checkConnectResponse(frame: Buffer): number {
-  const walk = new Walk(frame);
-  walk.int(); // version of the protocol
-  const timeoutMs = walk.int();
-  walk.skip(8); // session id
-  walk.bytes(); // password
+  const cursor = new FrameCursor(frame);
+  cursor.int(); // version of the protocol
+  const timeoutMs = cursor.int();
+  cursor.skip(8); // session id
+  cursor.bytes(); // password
   return timeoutMs;
 }
 
@@ -43,12 +43,12 @@ export function checkConnectResponse(frame: Buffer): number {
  * @returns its error code
  */
 export function checkResponse(frame: Buffer, kind: number | undefined): number {
-  const walk = new Walk(frame);
-  const { xid, error } = readHeader(walk);
+  const cursor = new FrameCursor(frame);
+  const { xid, error } = readHeader(cursor);
   if (xid === NOTIFICATION_XID) {
-    walk.skip(8); // event type, session state
-    walk.bytes(); // path
-  } else if (xid !== PING_XID && xid !== AUTHENTICATION_XID && error === 0) checkBody(walk, kind);
+    cursor.skip(8); // event type, session state
+    cursor.bytes(); // path
+  } else if (xid !== PING_XID && xid !== AUTHENTICATION_XID && error === 0) checkBody(cursor, kind);
   return error;
 }
 
@@ -58,11 +58,11 @@ export function checkResponse(frame: Buffer, kind: number | undefined): number {
  * @param frame - including its length field
  */
 export function readSaslResponse(frame: Buffer): Header & { readonly token: Buffer | null } {
-  const walk = new Walk(frame);
-  const header = readHeader(walk);
-  const length = header.error === 0 ? walk.length({ mayBeNull: true }) : null;
+  const cursor = new FrameCursor(frame);
+  const header = readHeader(cursor);
+  const length = header.error === 0 ? cursor.length({ mayBeNull: true }) : null;
   if (length === null) return { ...header, token: null };
-  const start = walk.skip(length);
+  const start = cursor.skip(length);
   return { ...header, token: frame.subarray(start, start + length) };
 }
 
@@ -71,52 +71,52 @@ interface Header {
   readonly error: number;
 }
 
-function readHeader(walk: Walk): Header {
-  const xid = walk.int();
-  walk.skip(8); // transaction id
-  return { xid, error: walk.int() };
+function readHeader(cursor: FrameCursor): Header {
+  const xid = cursor.int();
+  cursor.skip(8); // transaction id
+  return { xid, error: cursor.int() };
 }
 
-function checkBody(walk: Walk, kind: number | undefined): void {
+function checkBody(cursor: FrameCursor, kind: number | undefined): void {
   switch (kind) {
     case CREATE:
-      walk.bytes(); // path
+      cursor.bytes(); // path
       break;
     case EXISTS:
     case SET_DATA:
-      walk.skip(STAT_BYTES);
+      cursor.skip(STAT_BYTES);
       break;
     case GET_DATA:
-      walk.bytes({ mayBeNull: true });
-      walk.skip(STAT_BYTES);
+      cursor.bytes({ mayBeNull: true });
+      cursor.skip(STAT_BYTES);
       break;
     case GET_CHILDREN: {
-      const count = walk.int();
+      const count = cursor.int();
       // A null list counts as empty.
-      for (let child = 0; child < count; child += 1) walk.bytes();
-      walk.skip(STAT_BYTES);
+      for (let child = 0; child < count; child += 1) cursor.bytes();
+      cursor.skip(STAT_BYTES);
       break;
     }
     case MULTI:
-      while (checkResult(walk));
+      while (checkResult(cursor));
       break;
   }
 }
 
 /** Reads one result of a transaction. Returns false for the marker after the last one. */
-function checkResult(walk: Walk): boolean {
-  const kind = walk.int();
-  const isEnd = walk.byte() !== 0;
-  walk.int(); // error code
+function checkResult(cursor: FrameCursor): boolean {
+  const kind = cursor.int();
+  const isEnd = cursor.byte() !== 0;
+  cursor.int(); // error code
   if (isEnd) return false;
-  if (kind === CREATE) walk.bytes();
-  else if (kind === SET_DATA) walk.skip(STAT_BYTES);
-  else if (kind === ERROR) walk.int();
+  if (kind === CREATE) cursor.bytes();
+  else if (kind === SET_DATA) cursor.skip(STAT_BYTES);
+  else if (kind === ERROR) cursor.int();
   return true;
 }
 
 /** Reads through a frame. Throws if it ends too early. */
-class Walk {
+class FrameCursor {
   readonly #frame: Buffer;
   #at = LENGTH_BYTES;
 

@@ -60,7 +60,7 @@ export function sessionLost(sessionId: string, why: string, cause?: ConnectorErr
 export function whyExpired(timeoutMs: number, lease: SessionLease): string {
   // The heartbeat copes with shorter blocks, however many there are.
   const busyMs = lease.blockedMs(timeoutMs / 6);
-  const why = `it could not be proved alive within its timeout of ${timeoutMs} ms`;
+  const why = `it could not be renewed within its timeout of ${timeoutMs} ms`;
   if (busyMs < timeoutMs / 2) return why;
   return (
     `${why}, because this process was busy for ${(busyMs / 1000).toFixed(1)} s and could not respond: divide long work into ` +

@@ -16,7 +16,7 @@ export interface ConnectionManager extends EventEmitter {
   socket: Socket | undefined;
   /** Requests that were not sent yet. */
   readonly packetQueue: { readonly queue: unknown[] };
-  /** Requests that were sent and not answered yet. */
+  /** Requests that were sent and have no response yet. */
   readonly pendingQueue: readonly { readonly request: { readonly header: { readonly type: number } } }[];
   readonly watcherManager: {
     dataWatchers: Record<string, unknown>;
@@ -67,7 +67,7 @@ interface Receiver {
 
 export interface SocketDataGuard {
   /** The requested session timeout. */
-  readonly askedTimeoutMs: number;
+  readonly requestedTimeoutMs: number;
   /**
    * Called when the server has accepted the session. The package learns of it only through `proceed`, and sends nothing
    * until then, so a login can come first.
@@ -78,12 +78,11 @@ export interface SocketDataGuard {
   /** Called after each response to a request, with its error code. */
   frameRead(error: number): void;
   /** Called when a response is invalid, so that the connection is useless. */
-  isNotUnderstood(error: unknown): void;
+  invalidResponse(error: unknown): void;
   /**
-   * Called when the server has granted a suspiciously long session timeout. It must be asked again, over a new
-   * connection.
+   * Called when the server has granted a suspiciously long session timeout. It must confirm it on a new connection.
    */
-  isDoubted(timeoutMs: number): void;
+  suspiciousTimeout(timeoutMs: number): void;
 }
 
 /**
@@ -96,19 +95,19 @@ export interface SocketDataGuard {
 export function guardSocketData(connections: ConnectionManager, guard: SocketDataGuard): () => void {
   const readFrame = connections.onSocketData.bind(connections);
   const frames = new ResponseFrames();
-  const timeouts = new GrantedTimeouts(guard.askedTimeoutMs);
+  const timeouts = new GrantedTimeouts(guard.requestedTimeoutMs);
   let login: Receiver | undefined;
   const guarded = (read: () => void): void => {
     try {
       read();
     } catch (error) {
-      guard.isNotUnderstood(error);
+      guard.invalidResponse(error);
     }
   };
   const readConnectResponse = (frame: Buffer): void => {
     const timeoutMs = checkConnectResponse(frame);
     const isExpired = timeoutMs <= 0;
-    if (!timeouts.accepts(timeoutMs)) guard.isDoubted(timeoutMs);
+    if (!timeouts.accepts(timeoutMs)) guard.suspiciousTimeout(timeoutMs);
     else if (isExpired) readFrame(frame);
     else login = guard.accepted(timeoutMs, () => guarded(() => readFrame(frame)));
   };
@@ -175,7 +174,7 @@ export function clearUnsent(connections: ConnectionManager): void {
  * Must be called between two connections. Forgets what the session has seen and watched. Otherwise a server with new,
  * empty data would reject the connection forever.
  */
-export function forgetSeen(connections: ConnectionManager): void {
+export function resetZxidAndWatches(connections: ConnectionManager): void {
   connections.zxid = Buffer.alloc(8);
   forgetWatches(connections);
 }
@@ -184,7 +183,7 @@ export function forgetSeen(connections: ConnectionManager): void {
  * Must be called between two connections. If there are too many watches to send again, forgets all of them and returns
  * their paths.
  */
-export function takeSurplusWatches(connections: ConnectionManager, chroot: string): string[] {
+export function takeExcessWatches(connections: ConnectionManager, chroot: string): string[] {
   const watchers = connections.watcherManager;
   const kinds = [watchers.dataWatchers, watchers.existenceWatchers, watchers.childWatchers];
   const paths = kinds.flatMap((watched) => Object.keys(watched));
@@ -201,9 +200,9 @@ function forgetWatches({ watcherManager }: ConnectionManager): void {
 }
 
 /** ZooKeeper's default for the longest session timeout. Up to this, every granted timeout is accepted. */
-const USUAL_MS = 60_000;
+const DEFAULT_MAX_TIMEOUT_MS = 60_000;
 /** No server has a minimum session timeout above this. */
-const MAX_MS = 3_600_000;
+const MAX_TIMEOUT_MS = 3_600_000;
 
 /**
  * Decides which granted session timeouts are accepted. A server may grant more than requested, if its minimum is
@@ -211,19 +210,19 @@ const MAX_MS = 3_600_000;
  * So it is accepted only if it is granted twice in a row.
  */
 export class GrantedTimeouts {
-  readonly #askedMs: number;
+  readonly #requestedMs: number;
   /** The last long timeout that was granted. */
   #longMs: number | undefined;
 
-  constructor(askedMs: number) {
-    this.#askedMs = askedMs;
+  constructor(requestedMs: number) {
+    this.#requestedMs = requestedMs;
   }
 
-  /** Returns false if the server must be asked again. */
+  /** Returns false if the server must confirm the timeout on a new connection. */
   accepts(grantedMs: number): boolean {
-    const isLong = grantedMs > Math.max(USUAL_MS, this.#askedMs);
-    const isBelieved = !isLong || (grantedMs === this.#longMs && grantedMs <= MAX_MS);
+    const isLong = grantedMs > Math.max(DEFAULT_MAX_TIMEOUT_MS, this.#requestedMs);
+    const isAccepted = !isLong || (grantedMs === this.#longMs && grantedMs <= MAX_TIMEOUT_MS);
     this.#longMs = isLong ? grantedMs : undefined;
-    return isBelieved;
+    return isAccepted;
   }
 }

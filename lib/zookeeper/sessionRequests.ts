@@ -35,7 +35,7 @@ interface Change<Result> {
   attempt(): Promise<unknown>;
   readonly done: Result;
   /** Failures that are regular results. */
-  readonly responses: { readonly [Code in FailureCode]?: Result };
+  readonly results: { readonly [Code in FailureCode]?: Result };
   /** Finds out whether the change was made before the connection broke. */
   settle(): Promise<Result | 'repeat' | 'unknown'>;
 }
@@ -53,7 +53,7 @@ export class SessionRequests {
   }
 
   exists(path: string, watch: boolean, deadlineMs = this.#deadlineMs()): Promise<ZnodeStat | null> {
-    return this.#ask(path, deadlineMs, () => this.#gate.client.exists(path, watch, deadlineMs));
+    return this.#retryRead(path, deadlineMs, () => this.#gate.client.exists(path, watch, deadlineMs));
   }
 
   read(path: string, watch: boolean, deadlineMs = this.#deadlineMs()): Promise<Znode | null> {
@@ -78,7 +78,7 @@ export class SessionRequests {
       deadlineMs,
       attempt: () => client.create(path, data, kind, access, deadlineMs),
       done: 'created',
-      responses: { NODE_EXISTS: 'exists', NO_NODE: 'no-parent' },
+      results: { NODE_EXISTS: 'exists', NO_NODE: 'no-parent' },
       settle: async () => {
         const node = await this.read(path, false, deadlineMs);
         if (node === null) return 'repeat';
@@ -115,7 +115,7 @@ export class SessionRequests {
       deadlineMs,
       attempt: () => this.#gate.client.write(path, data, -1, deadlineMs),
       done: 'written',
-      responses: { NO_NODE: 'absent' },
+      results: { NO_NODE: 'absent' },
       settle: () => Promise.resolve('repeat'),
     });
   }
@@ -129,7 +129,7 @@ export class SessionRequests {
       deadlineMs,
       attempt: () => client.remove(path, version, deadlineMs),
       done: 'removed',
-      responses: { NO_NODE: 'absent', BAD_VERSION: 'changed' },
+      results: { NO_NODE: 'absent', BAD_VERSION: 'changed' },
       settle: async () => {
         const node = await this.exists(path, false, deadlineMs);
         if (node === null) return 'removed';
@@ -147,13 +147,13 @@ export class SessionRequests {
   }
 
   /** A read can be repeated on the next connection. */
-  async #ask<T>(path: string, deadlineMs: number, attempt: () => Promise<T>): Promise<T> {
+  async #retryRead<T>(path: string, deadlineMs: number, attempt: () => Promise<T>): Promise<T> {
     for (;;) {
       await this.#gate.ready(path, deadlineMs);
       try {
         return await attempt();
       } catch (error) {
-        if (!isLoss(error)) throw this.#toError(error, path);
+        if (!isConnectionLoss(error)) throw this.#toError(error, path);
       }
     }
   }
@@ -166,7 +166,7 @@ export class SessionRequests {
     attempt: () => Promise<T>,
   ): Promise<T | null> {
     for (;;) {
-      const result = await this.#ask(path, deadlineMs, () =>
+      const result = await this.#retryRead(path, deadlineMs, () =>
         attempt().catch((error: unknown) => {
           if (failureCode(error) === 'NO_NODE') return null;
           throw error;
@@ -191,9 +191,9 @@ export class SessionRequests {
         return change.done;
       } catch (error) {
         const code = failureCode(error);
-        const response = code && change.responses[code];
-        if (response !== undefined) return response;
-        if (!isLoss(error)) throw this.#toError(error, path);
+        const result = code && change.results[code];
+        if (result !== undefined) return result;
+        if (!isConnectionLoss(error)) throw this.#toError(error, path);
         if (code === 'NOT_CONNECTED') continue;
       }
       const outcome = await change.settle();
@@ -210,7 +210,7 @@ export class SessionRequests {
   }
 }
 
-function isLoss(error: unknown): boolean {
+function isConnectionLoss(error: unknown): boolean {
   const code = failureCode(error);
   return code === 'CONNECTION_LOSS' || code === 'NOT_CONNECTED' || code === 'SESSION_MOVED';
 }

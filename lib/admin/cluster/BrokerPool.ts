@@ -4,7 +4,7 @@ import { withinTime } from '../../common/withinTime';
 import type { BrokerConnection } from '../../kafka/connection/BrokerConnection';
 import {
   brokerAddress,
-  mustRespond,
+  supportsApiVersions,
   type BrokerEndpoint,
   type BrokerVersions,
 } from '../../kafka/connection/brokerVersions';
@@ -50,7 +50,7 @@ export class BrokerPool {
   }
 
   #connectionTo(broker: BrokerEndpoint): Promise<BrokerConnection> {
-    const limitMs = Math.max(this.#patienceMs, mustRespond(broker) ? 0 : MIN_OLD_BROKER_MS);
+    const limitMs = Math.max(this.#patienceMs, supportsApiVersions(broker) ? 0 : MIN_OLD_BROKER_MS);
     const key = `${brokerAddress(broker)} ${limitMs}`;
     const connection = this.#connections.get(key) ?? this.#open(broker, limitMs);
     this.#connections.set(key, connection);

@@ -16,7 +16,7 @@ const TARGETS = [
   'by-duration',
   'from-file',
 ] as const;
-const OF_A_GROUP = '--zookeeper zk1:2181/kafka --group billing';
+const GROUP_ARGS = '--zookeeper zk1:2181/kafka --group billing';
 
 const PLAN: readonly Column<OffsetChange>[] = [
   ...OFFSET_COLUMNS,
@@ -28,8 +28,8 @@ export const resetOffsets: Command = {
   summary: 'plan new offsets for a stopped group, and write them with --execute',
   options: ['group', 'topic', 'all-topics', ...TARGETS, 'execute', 'dry-run', 'offsets-storage', 'timeout'],
   examples: [
-    `${OF_A_GROUP} --topic orders --to-earliest`,
-    `${OF_A_GROUP} --topic orders:0,1 --topic payments --shift-by -100 --execute`,
+    `${GROUP_ARGS} --topic orders --to-earliest`,
+    `${GROUP_ARGS} --topic orders:0,1 --topic payments --shift-by -100 --execute`,
     '--bootstrap-server kafka1:9092 --group billing --all-topics --by-duration 2h --execute',
   ],
   async run(invocation) {
@@ -41,7 +41,7 @@ export const resetOffsets: Command = {
     const topics = topicsOf(values);
     const file = values['from-file'];
     if (file !== undefined) {
-      const offsets = among(await loadOffsets(file, group), topics ?? 'all');
+      const offsets = selectOffsets(await loadOffsets(file, group), topics ?? 'all');
       return printPlan(await admin().importOffsets(group, offsets, { execute }), invocation);
     }
     if (topics === undefined) throw usageError('Give --topic or --all-topics');
@@ -55,7 +55,7 @@ export const resetOffsets: Command = {
 export const exportOffsets: Command = {
   summary: 'print the committed offsets as lines of topic,partition,offset',
   options: ['group', 'offsets-storage', 'timeout'],
-  examples: [`${OF_A_GROUP} > billing.csv`],
+  examples: [`${GROUP_ARGS} > billing.csv`],
   async run({ values, admin, terminal }) {
     const offsets = await admin().exportOffsets(required('group', values.group));
     await (values.json
@@ -69,8 +69,8 @@ export const importOffsets: Command = {
   summary: 'write exported offsets to a stopped group, unless --dry-run is given',
   options: ['group', 'from-file', 'execute', 'dry-run', 'offsets-storage', 'timeout'],
   examples: [
-    `${OF_A_GROUP} --from-file billing.csv`,
-    `${OF_A_GROUP} --from-file billing.csv --offsets-storage kafka`,
+    `${GROUP_ARGS} --from-file billing.csv`,
+    `${GROUP_ARGS} --from-file billing.csv --offsets-storage kafka`,
   ],
   async run(invocation) {
     const { values, admin } = invocation;
@@ -86,7 +86,7 @@ export const importOffsets: Command = {
 export const deleteGroup: Command = {
   summary: 'delete a stopped group with its offsets, at once',
   options: ['group', 'offsets-storage', 'timeout'],
-  examples: [OF_A_GROUP, `${OF_A_GROUP} --offsets-storage zookeeper    # keeps the offsets in Kafka`],
+  examples: [GROUP_ARGS, `${GROUP_ARGS} --offsets-storage zookeeper    # keeps the offsets in Kafka`],
   async run({ values, admin, terminal }) {
     const deleted = await admin().deleteGroup(required('group', values.group));
     await (values.json
@@ -117,7 +117,7 @@ function targetOf(values: Values): ResetTarget {
   return values['to-earliest'] ? 'earliest' : 'latest';
 }
 
-function among(offsets: readonly NextOffset[], topics: ResetOptions['topics']): readonly NextOffset[] {
+function selectOffsets(offsets: readonly NextOffset[], topics: ResetOptions['topics']): readonly NextOffset[] {
   if (topics === 'all') return offsets;
   return topics.flatMap((one) => {
     const { topic, partition } = typeof one === 'string' ? { topic: one, partition: undefined } : one;

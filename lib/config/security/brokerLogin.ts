@@ -3,18 +3,18 @@ import { kerberosLogin } from '../../security/sasl/kerberosLogin';
 import type { SaslLogin } from '../../security/sasl/SaslExchange';
 import { brokerEntry, passwordSettings, type BrokerEntry } from './jaasConfig';
 import { JAAS_FILE } from './jaasFile';
-import { kerberosCredentials, warnOfNoRenewal } from './kerberosCredentials';
-import { addFault, isRefused, warnOfNoEffect, type SecurityInput } from './securityInput';
+import { kerberosCredentials, warnNoRenewal } from './kerberosCredentials';
+import { addProblem, isRefused, warnNoEffect, type SecurityInput } from './securityInput';
 
 const SERVICE_NAME = 'sasl.kerberos.service.name';
 
-/** The login for a protocol with SASL. If it reports faults, its result must not be used. */
-export function brokerLogin(input: SecurityInput, own: SaslLogin | undefined): SaslSettings | undefined {
-  if (own !== undefined) return ownLogin(input, own);
+/** The login for a protocol with SASL. If it reports problems, its result must not be used. */
+export function brokerLogin(input: SecurityInput, custom: SaslLogin | undefined): SaslSettings | undefined {
+  if (custom !== undefined) return customLogin(input, custom);
   if (isRefused(input, 'sasl.mechanism')) return undefined;
   const mechanism = input.valueOf('sasl.mechanism') ?? 'GSSAPI';
   if (mechanism === 'OAUTHBEARER') {
-    addFault(
+    addProblem(
       input,
       'sasl.mechanism',
       'is OAUTHBEARER, but there is no source of tokens',
@@ -23,7 +23,7 @@ export function brokerLogin(input: SecurityInput, own: SaslLogin | undefined): S
     return undefined;
   }
   if (mechanism === 'GSSAPI' && !input.isGiven('sasl.jaas.config') && !input.isGiven(JAAS_FILE)) {
-    warnOfNoRenewal(input);
+    warnNoRenewal(input);
     return withKerberos(input);
   }
   const entry = brokerEntry(input, mechanism);
@@ -31,11 +31,11 @@ export function brokerLogin(input: SecurityInput, own: SaslLogin | undefined): S
   return mechanism === 'GSSAPI' ? withKerberos(input, entry) : passwordSettings(input, mechanism, entry);
 }
 
-function ownLogin(input: SecurityInput, own: SaslLogin): DescribedLogin {
-  const { mechanism } = own;
+function customLogin(input: SecurityInput, custom: SaslLogin): DescribedLogin {
+  const { mechanism } = custom;
   const configured = input.valueOf('sasl.mechanism') ?? mechanism;
   if (configured !== mechanism) {
-    addFault(
+    addProblem(
       input,
       'sasl.mechanism',
       `is ${configured}, but the option sasl is for ${mechanism}`,
@@ -43,10 +43,10 @@ function ownLogin(input: SecurityInput, own: SaslLogin): DescribedLogin {
     );
   }
   if (input.isGiven('sasl.jaas.config'))
-    warnOfNoEffect(input, ['sasl.jaas.config'], 'the option sasl replaces it');
+    warnNoEffect(input, ['sasl.jaas.config'], 'the option sasl replaces it');
   return {
     mechanism,
-    exchange: (context) => own.exchange(context),
+    exchange: (context) => custom.exchange(context),
     who: 'the login',
     source: 'the option sasl',
   };
@@ -77,11 +77,11 @@ function serviceNameOf(input: SecurityInput, inEntry: string | undefined): strin
       ? ''
       : `, and is used because sasl.mechanism is missing${input.hintFor('sasl.mechanism')}`;
     const wrong = `is missing${input.hintFor(SERVICE_NAME)}, but Kerberos requires it${why}`;
-    addFault(input, SERVICE_NAME, wrong, expected);
+    addProblem(input, SERVICE_NAME, wrong, expected);
   } else if (!/^[^\s/@]+$/.test(name)) {
-    addFault(input, SERVICE_NAME, 'is empty, or contains a space, a host or a realm', expected);
+    addProblem(input, SERVICE_NAME, 'is empty, or contains a space, a host or a realm', expected);
   } else if (inEntry !== undefined && inEntry !== name) {
-    addFault(input, SERVICE_NAME, 'differs from serviceName in Krb5LoginModule', 'only one of them');
+    addProblem(input, SERVICE_NAME, 'differs from serviceName in Krb5LoginModule', 'only one of them');
   }
   return name;
 }

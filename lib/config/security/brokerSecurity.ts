@@ -1,28 +1,28 @@
 import { PLAINTEXT, type BrokerSecurity } from '../../security/connectionSecurity';
 import type { ConfigKey } from '../configTable';
 import { SASL_SETTINGS } from '../settings/saslSettings';
-import { TLS_SETTINGS } from '../settings/securitySettings';
+import { TLS_SETTINGS } from '../settings/tlsSettings';
 import { brokerLogin } from './brokerLogin';
 import { JAAS_FILE } from './jaasFile';
 import type { LoginOptions } from './loginOptions';
-import { addFault, warnOfNoEffect, type SecurityInput } from './securityInput';
+import { addProblem, warnNoEffect, type SecurityInput } from './securityInput';
 import { tlsSettings } from './tlsContext';
 
 const TLS_KEYS = keysOf(TLS_SETTINGS).filter((name) => name !== 'security.protocol');
 /** The JAAS file may be meant for ZooKeeper. */
 const SASL_KEYS = keysOf(SASL_SETTINGS).filter((name) => name !== JAAS_FILE);
 
-/** How to connect to brokers. Reads the store files. If it reports faults, its result must not be used. */
+/** How to connect to brokers. Reads the store files. If it reports problems, its result must not be used. */
 export function brokerSecurity(input: SecurityInput, logins: LoginOptions): BrokerSecurity {
   const protocol = input.valueOf('security.protocol');
   // The value was refused, so it is not known which of the other settings matter.
   if (protocol === undefined) return PLAINTEXT;
   const hasTls = protocol === 'SSL' || protocol === 'SASL_SSL';
   const hasSasl = protocol === 'SASL_PLAINTEXT' || protocol === 'SASL_SSL';
-  if (!hasTls) warnOfUnused(input, TLS_KEYS, `security.protocol is ${protocol}, which does not use TLS`);
-  if (!hasSasl) warnOfUnused(input, SASL_KEYS, `security.protocol is ${protocol}, which does not use SASL`);
+  if (!hasTls) warnUnused(input, TLS_KEYS, `security.protocol is ${protocol}, which does not use TLS`);
+  if (!hasSasl) warnUnused(input, SASL_KEYS, `security.protocol is ${protocol}, which does not use SASL`);
   if (!hasSasl && logins.sasl !== undefined) {
-    addFault(
+    addProblem(
       input,
       'security.protocol',
       `is ${protocol}, so the option sasl would not be used`,
@@ -34,9 +34,9 @@ export function brokerSecurity(input: SecurityInput, logins: LoginOptions): Brok
   return { protocol, ...(tls && { tls }), ...(sasl && { sasl }) };
 }
 
-function warnOfUnused(input: SecurityInput, names: readonly ConfigKey[], why: string): void {
+function warnUnused(input: SecurityInput, names: readonly ConfigKey[], why: string): void {
   const given = names.filter((name) => input.isGiven(name));
-  if (given.length > 0) warnOfNoEffect(input, given, why);
+  if (given.length > 0) warnNoEffect(input, given, why);
 }
 
 function keysOf<T extends object>(settings: T): (keyof T)[] {

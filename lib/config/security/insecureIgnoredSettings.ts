@@ -20,33 +20,33 @@ const CONSEQUENCES = {
 
 type Situation = keyof typeof CONSEQUENCES;
 
-/** An unsupported property that asks for a more secure connection than there would be without it. */
+/** An unsupported property that would make a connection more secure, so ignoring it is unsafe. */
 interface InsecureSetting {
   readonly about: Situation;
-  /** Values that ask for nothing, besides empty and false ones. */
+  /** Values that are safe to ignore, besides empty and false ones. */
   readonly harmless?: RegExp | undefined;
-  /** If the value is an object with options of Node's TLS: those that make the request. */
+  /** If the value is an object with options of Node's TLS: those that must not be ignored. */
   readonly options?: readonly string[];
-  /** Settings that do what is asked for, if one of them is given. */
-  readonly metBy?: readonly ConfigKey[];
+  /** Supported settings with the same effect. One of them is enough. */
+  readonly replacedBy?: readonly ConfigKey[];
   readonly expected: string;
 }
 
 const TRUST: InsecureSetting = {
   about: 'brokers with TLS',
-  metBy: ['ssl.truststore.location', 'ssl.truststore.certificates'],
+  replacedBy: ['ssl.truststore.location', 'ssl.truststore.certificates'],
   expected: 'the trusted certificates in ssl.truststore.location',
 };
 
 const IDENTITY: InsecureSetting = {
   about: 'brokers with TLS',
-  metBy: ['ssl.keystore.location', 'ssl.keystore.key'],
+  replacedBy: ['ssl.keystore.location', 'ssl.keystore.key'],
   expected: "this client's key and certificate in ssl.keystore.location",
 };
 
 const SUITES: InsecureSetting = {
   about: 'brokers with TLS',
-  metBy: ['ssl.cipher.suites'],
+  replacedBy: ['ssl.cipher.suites'],
   expected: 'the cipher suites in ssl.cipher.suites',
 };
 
@@ -56,7 +56,7 @@ const TLS_OPTIONS = /^(ssl|tls)(Options)?$/;
 const PREFIX = /^(spring[._])?(kafka[._])?(consumer[._])?(override[._]|properties[._])?/i;
 
 /** Properties of the Java clients of Kafka and ZooKeeper, of kafka-node, librdkafka and kafka-python, and likely guesses. */
-const FOREIGN: readonly (readonly [name: RegExp, request: InsecureSetting])[] = [
+const FOREIGN: readonly (readonly [name: RegExp, rule: InsecureSetting])[] = [
   [
     /^(ssl|tls)(Options|\.enabled?)?$/,
     { about: 'brokers without TLS', expected: 'SSL or SASL_SSL in security.protocol' },
@@ -110,7 +110,7 @@ const FOREIGN: readonly (readonly [name: RegExp, request: InsecureSetting])[] = 
     /^zookeeper\.ssl\.(context\.supplier\.class|trust\.?store(\.file|\.path)?)$/i,
     {
       about: 'zookeeper with TLS',
-      metBy: ['zookeeper.ssl.truststore.location'],
+      replacedBy: ['zookeeper.ssl.truststore.location'],
       expected: 'the trusted certificates in zookeeper.ssl.truststore.location',
     },
   ],
@@ -120,7 +120,7 @@ const FOREIGN: readonly (readonly [name: RegExp, request: InsecureSetting])[] = 
     {
       about: 'zookeeper with TLS',
       harmless: /^TLS(v1(\.[12])?)?$/i,
-      metBy: ['zookeeper.ssl.enabled.protocols'],
+      replacedBy: ['zookeeper.ssl.enabled.protocols'],
       expected: 'the version in zookeeper.ssl.enabled.protocols',
     },
   ],
@@ -152,8 +152,8 @@ const OWN: readonly (readonly [name: ConfigKey, about: Situation, harmless?: Reg
 ];
 
 /**
- * Faults of unknown properties that must not be ignored, because a connection would be less secure than intended. Other
- * unknown properties only cause a warning.
+ * Problems of unknown properties that must not be ignored, because a connection would be less secure than intended.
+ * Other unknown properties only cause a warning.
  */
 export function insecureIgnoredSettings(
   input: SecurityInput,
@@ -164,17 +164,17 @@ export function insecureIgnoredSettings(
   const situations = situationsOf(input, brokers, zookeeper);
   return [...unknown].flatMap(([name, value]) => {
     const bare = name.replace(PREFIX, '');
-    const foreign = FOREIGN.filter(([pattern]) => pattern.test(bare)).map(([, request]) => request);
-    const request = (foreign.length > 0 ? foreign : misspelt(bare)).find(
-      ({ about, harmless, options, metBy = [] }) =>
+    const foreign = FOREIGN.filter(([pattern]) => pattern.test(bare)).map(([, rule]) => rule);
+    const rule = (foreign.length > 0 ? foreign : misspelt(bare)).find(
+      ({ about, harmless, options, replacedBy = [] }) =>
         situations.includes(about) &&
-        (options ? hasOption(value, options) : isMade(value, harmless)) &&
-        !metBy.some((other) => input.isGiven(other)),
+        (options ? hasOption(value, options) : isEnabled(value, harmless)) &&
+        !replacedBy.some((other) => input.isGiven(other)),
     );
-    // The fault of a missing setting may already point to this name.
-    if (!request || input.faults.some((fault) => fault.includes(`(found ${excerpt(name)}`))) return [];
+    // The problem of a missing setting may already point to this name.
+    if (!rule || input.problems.some((problem) => problem.includes(`(found ${excerpt(name)}`))) return [];
     const subject = foreign.length > 0 ? `${name}: it is not supported` : `${excerpt(name)}: it is unknown`;
-    return [`${subject}, so ${CONSEQUENCES[request.about]}; expected ${request.expected}`];
+    return [`${subject}, so ${CONSEQUENCES[rule.about]}; expected ${rule.expected}`];
   });
 }
 
@@ -201,12 +201,12 @@ function misspelt(name: string): InsecureSetting[] {
   return OWN.filter(([meant]) => meant === similar).map(([meant, about, harmless]) => ({
     about,
     harmless,
-    metBy: [meant],
+    replacedBy: [meant],
     expected: `${meant}, if that is what you mean`,
   }));
 }
 
-function isMade(value: unknown, harmless: RegExp | undefined): boolean {
+function isEnabled(value: unknown, harmless: RegExp | undefined): boolean {
   if (typeof value !== 'string') return Boolean(value);
   const text = value.trim();
   return text !== '' && text.toLowerCase() !== 'false' && harmless?.test(text) !== true;

@@ -3,7 +3,7 @@ import type { PasswordSettings, SaslMechanism } from '../../security/connectionS
 import { JAAS_FILE, jaasSection, type JaasKey } from './jaasFile';
 import { parseJaasEntry, type JaasEntry } from './jaasSyntax';
 import { KERBEROS_LOGIN_MODULE } from './kerberosCredentials';
-import { addFault, type SecurityInput } from './securityInput';
+import { addProblem, type SecurityInput } from './securityInput';
 
 const SCRAM_LOGIN_MODULE = 'org.apache.kafka.common.security.scram.ScramLoginModule';
 
@@ -23,23 +23,23 @@ export interface BrokerEntry extends JaasEntry {
 
 /**
  * The JAAS entry for brokers: `sasl.jaas.config`, or else from the section KafkaClient of the JAAS file. Undefined if a
- * fault was reported, here or before.
+ * problem was reported, here or before.
  */
 export function brokerEntry(input: SecurityInput, mechanism: keyof typeof MODULES): BrokerEntry | undefined {
-  const right = MODULES[mechanism];
+  const expectedModule = MODULES[mechanism];
   const setting = (['sasl.jaas.config', JAAS_FILE] as const).find((name) => input.isGiven(name));
   if (setting === undefined) {
     const wrong = `is missing${input.hintFor('sasl.jaas.config')}, but security.protocol requires it`;
-    addFault(input, 'sasl.jaas.config', wrong, `${right} required username="…" password="…";`);
+    addProblem(input, 'sasl.jaas.config', wrong, `${expectedModule} required username="…" password="…";`);
     return undefined;
   }
   const entries = entriesIn(input, setting);
   if (entries === undefined) return undefined;
-  const entry = entries.find(({ module }) => module === right);
+  const entry = entries.find(({ module }) => module === expectedModule);
   if (entry !== undefined) return { ...entry, setting };
   const [other] = entries;
   const wrong = other ? wrongModule(input, other.module) : 'the file has no login in a section KafkaClient';
-  addFault(input, setting, wrong, expectedInstead(input, other) ?? right);
+  addProblem(input, setting, wrong, expectedInstead(input, other) ?? expectedModule);
   return undefined;
 }
 
@@ -67,15 +67,15 @@ function wrongModule(input: SecurityInput, module: string): string {
   return `the login module${shown} is not supported, but the option sasl can replace it`;
 }
 
-/** Reads an entry of PlainLoginModule or ScramLoginModule. If it reports faults, its result must not be used. */
+/** Reads an entry of PlainLoginModule or ScramLoginModule. If it reports problems, its result must not be used. */
 export function passwordSettings(
   input: SecurityInput,
   mechanism: SaslMechanism,
   entry: BrokerEntry,
 ): PasswordSettings {
   const { setting, options } = entry;
-  const wrong = passwordFault(entry);
-  if (wrong !== undefined) addFault(input, setting, wrong, 'username="…" password="…"');
+  const wrong = passwordProblem(entry);
+  if (wrong !== undefined) addProblem(input, setting, wrong, 'username="…" password="…"');
   const others = options.size - LOGIN_OPTIONS.length;
   if (others > 0) {
     input.warnings.push(
@@ -96,7 +96,7 @@ export function passwordSettings(
   };
 }
 
-function passwordFault({ module, options }: JaasEntry): string | undefined {
+function passwordProblem({ module, options }: JaasEntry): string | undefined {
   if (module === SCRAM_LOGIN_MODULE && options.get('tokenauth')?.toLowerCase() === 'true') {
     return 'it uses a delegation token (tokenauth), which is not supported';
   }

@@ -5,7 +5,7 @@ import { fileURLToPath } from 'node:url';
 
 import { ConnectorError } from '../../common/errors';
 import { errorCode } from '../../common/errorText';
-import { refuseText } from '../../common/parseFault';
+import { refuseText } from '../../common/parseProblem';
 import { parseJaasFile, type JaasEntry } from './jaasSyntax';
 import type { SecurityInput } from './securityInput';
 
@@ -25,11 +25,11 @@ const SYSTEM_PROPERTIES: ReadonlyMap<string, () => string> = new Map([
   ['/', () => sep],
 ]);
 
-/** The entries of a section of the JAAS file, or none. Undefined if no file is given, or if a fault was reported. */
+/** The entries of a section of the JAAS file, or none. Undefined if no file is given, or if a problem was reported. */
 export function jaasSection(
   input: SecurityInput,
   section: string,
-  otherWay = '',
+  alternative = '',
 ): readonly JaasEntry[] | undefined {
   const location = input.valueOf(JAAS_FILE);
   if (location === undefined) return undefined;
@@ -42,9 +42,9 @@ export function jaasSection(
     const wrong = ConnectorError.is(error)
       ? error.context.faults?.[0]
       : `cannot read the file (${String(errorCode(error))})`;
-    const fault = `${JAAS_FILE}: ${String(wrong)}; expected the path of a JAAS file with sections such as KafkaClient { … };`;
+    const problem = `${JAAS_FILE}: ${String(wrong)}; expected the path of a JAAS file with sections such as KafkaClient { … };`;
     // Brokers and ZooKeeper use the same file.
-    if (!input.faults.includes(fault)) input.faults.push(fault + otherWay);
+    if (!input.problems.includes(problem)) input.problems.push(problem + alternative);
     return undefined;
   }
 }

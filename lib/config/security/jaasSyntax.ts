@@ -1,4 +1,4 @@
-import { refuseText } from '../../common/parseFault';
+import { refuseText } from '../../common/parseProblem';
 
 export interface JaasEntry {
   /** Class name of the login module. */

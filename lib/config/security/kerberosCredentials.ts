@@ -4,7 +4,7 @@ import { resolve } from 'node:path';
 import { errorCode } from '../../common/errorText';
 import type { KerberosCredentials } from '../../security/sasl/kerberosLogin';
 import type { JaasKey } from './jaasFile';
-import { addFault, type SecurityInput } from './securityInput';
+import { addProblem, type SecurityInput } from './securityInput';
 
 export const KERBEROS_LOGIN_MODULE = 'com.sun.security.auth.module.Krb5LoginModule';
 
@@ -13,7 +13,7 @@ const EXPECTED = 'useKeyTab=true with keyTab="…" and principal="…", or useTi
 const KEYTAB_VARIABLE = 'KRB5_CLIENT_KTNAME';
 const FILE_PREFIX = /^(wr)?file:/i;
 
-/** Reads the options of a Krb5LoginModule. If it reports faults, its result must not be used. */
+/** Reads the options of a Krb5LoginModule. If it reports problems, its result must not be used. */
 export function kerberosCredentials(
   input: SecurityInput,
   setting: JaasKey,
@@ -26,13 +26,13 @@ export function kerberosCredentials(
     ? keytabProblem(keytab, options.has('keyTab') ? 'keyTab' : KEYTAB_VARIABLE)
     : 'it has no source of tickets, and cannot ask for a password';
   if (keytab !== undefined && problem === undefined) return { principal, keytab: resolve(keytab) };
-  if (isOn('useTicketCache')) warnOfNoRenewal(input, isOn('useKeyTab') ? problem : undefined);
-  else addFault(input, setting, `Krb5LoginModule: ${String(problem)}`, EXPECTED);
+  if (isOn('useTicketCache')) warnNoRenewal(input, isOn('useKeyTab') ? problem : undefined);
+  else addProblem(input, setting, `Krb5LoginModule: ${String(problem)}`, EXPECTED);
   return { principal, ticketCache: options.get('ticketCache') };
 }
 
 /** For a login from a ticket cache, which the Kerberos library renews only if the environment names a keytab. */
-export function warnOfNoRenewal({ warnings }: SecurityInput, problemInEntry?: string): void {
+export function warnNoRenewal({ warnings }: SecurityInput, problemInEntry?: string): void {
   const fallback = process.env[KEYTAB_VARIABLE]?.replace(FILE_PREFIX, '');
   const fallbackProblem = fallback ? keytabProblem(fallback, KEYTAB_VARIABLE) : undefined;
   if (fallback && fallbackProblem === undefined) return;

@@ -9,7 +9,7 @@ export interface LoginOptions {
 const MECHANISM_NAME = /^[\w-]{1,100}$/;
 
 /** The value is not shown, because other clients take a user name and password in an option of this name. */
-export function faultsOfLogin(sasl: unknown): string[] {
+export function loginProblems(sasl: unknown): string[] {
   if (sasl === undefined) return [];
   const { mechanism, exchange } = (sasl ?? {}) as Partial<Record<keyof SaslLogin, unknown>>;
   if (typeof mechanism === 'string' && MECHANISM_NAME.test(mechanism) && typeof exchange === 'function')

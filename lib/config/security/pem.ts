@@ -58,8 +58,8 @@ export function isPem(text: string): boolean {
 
 export function certificatesOf(text: string): Certificates {
   const parts = pemParts(text);
-  const found = parts.filter(isOfCertificate);
-  if (found.length === 0) return { wrong: whyNone(parts.length, 'certificate') };
+  const found = parts.filter(isCertificate);
+  if (found.length === 0) return { wrong: whyMissing(parts.length, 'certificate') };
   const certificates: X509Certificate[] = [];
   const texts: string[] = [];
   for (const part of found) {
@@ -76,7 +76,7 @@ export function certificatesOf(text: string): Certificates {
 }
 
 /** Why a PEM text does not contain what is needed, without showing the text. */
-export function whyNone(partCount: number, what: 'certificate' | 'private key'): string {
+export function whyMissing(partCount: number, what: 'certificate' | 'private key'): string {
   if (partCount > 0) return `it contains no ${what}`;
   return `it is not PEM: there is no line -----BEGIN ${what.toUpperCase()}-----`;
 }
@@ -88,7 +88,7 @@ export function opensslReason(error: unknown): string {
 }
 
 /** A line that was cut off may contain only the start of the label. */
-function isOfCertificate({ isComplete, label }: PemPart): boolean {
+function isCertificate({ isComplete, label }: PemPart): boolean {
   return label.endsWith('CERTIFICATE') || (!isComplete && 'CERTIFICATE'.startsWith(label));
 }
 

@@ -2,8 +2,8 @@ import { createPrivateKey, type KeyObject } from 'node:crypto';
 
 import { hiddenValue } from '../../common/shownValue';
 import type { ConfigKey } from '../configTable';
-import { certificatesOf, opensslReason, pemParts, whyNone } from './pem';
-import { addFault, isRefused, warnOfNoEffect, type SecurityInput } from './securityInput';
+import { certificatesOf, opensslReason, pemParts, whyMissing } from './pem';
+import { addProblem, isRefused, warnNoEffect, type SecurityInput } from './securityInput';
 import { STORE_ROLES, type KeyPair, type StoreFile } from './storeFile';
 
 /** A PEM text, and how messages refer to it. */
@@ -15,21 +15,23 @@ interface Source {
   readonly expected: string;
 }
 
-/** Key and certificate from PEM, in one file or in two texts; undefined if there are none, or if a fault was reported. */
+/**
+ * Key and certificate from PEM, in one file or in two texts; undefined if there are none, or if a problem was reported.
+ */
 export function pemKeyPair(input: SecurityInput, file: StoreFile | undefined): KeyPair | undefined {
   const sources = file ? sourcesInFile(file) : sourcesInText(input);
   if (!sources) return undefined;
   const key = privateKey(input, sources.key);
   const found = certificatesOf(sources.chain.text);
   if ('wrong' in found) {
-    addSourceFault(input, sources.chain, found.wrong);
+    addSourceProblem(input, sources.chain, found.wrong);
     return undefined;
   }
   if (!key) return undefined;
   const fitting = found.certificates.findIndex((certificate) => certificate.checkPrivateKey(key));
   if (fitting !== 0) {
     const which = fitting === -1 ? 'no certificate' : 'a certificate other than the first';
-    addSourceFault(input, sources.chain, `${which} belongs to the private key`);
+    addSourceProblem(input, sources.chain, `${which} belongs to the private key`);
     return undefined;
   }
   return {
@@ -71,15 +73,15 @@ function privateKey(input: SecurityInput, source: Source): KeyObject | undefined
   const parts = pemParts(source.text);
   const [block, ...others] = parts.filter(({ label }) => label.endsWith('PRIVATE KEY'));
   if (!block) {
-    addSourceFault(input, source, whyNone(parts.length, 'private key'));
+    addSourceProblem(input, source, whyMissing(parts.length, 'private key'));
     return undefined;
   }
   if (!block.isComplete) {
-    addSourceFault(input, source, `the private key ${block.wrong}`);
+    addSourceProblem(input, source, `the private key ${block.wrong}`);
     return undefined;
   }
   if (others.length > 0) {
-    addSourceFault(input, source, `it contains ${others.length + 1} private keys`);
+    addSourceProblem(input, source, `it contains ${others.length + 1} private keys`);
     return undefined;
   }
   if (isRefused(input, 'ssl.key.password')) return undefined;
@@ -87,11 +89,11 @@ function privateKey(input: SecurityInput, source: Source): KeyObject | undefined
   const password = input.valueOf('ssl.key.password');
   if (block.isEncrypted && password === undefined) {
     const wrong = `is missing${input.hintFor('ssl.key.password')}`;
-    addFault(input, 'ssl.key.password', wrong, `the password of the encrypted key in ${place}`);
+    addProblem(input, 'ssl.key.password', wrong, `the password of the encrypted key in ${place}`);
     return undefined;
   }
   if (!block.isEncrypted && password !== undefined) {
-    warnOfNoEffect(input, ['ssl.key.password'], `the key in ${place} is not encrypted`);
+    warnNoEffect(input, ['ssl.key.password'], `the key in ${place} is not encrypted`);
   }
   try {
     return createPrivateKey({ key: block.text, passphrase: password ?? '' });
@@ -99,14 +101,14 @@ function privateKey(input: SecurityInput, source: Source): KeyObject | undefined
     const reason = opensslReason(error);
     if (block.isEncrypted && /decrypt/.test(reason)) {
       const wrong = `does not open the key in ${place} (${reason})`;
-      addFault(input, 'ssl.key.password', wrong, 'the password of that key');
+      addProblem(input, 'ssl.key.password', wrong, 'the password of that key');
     } else {
-      addSourceFault(input, source, `the private key cannot be read (${reason})`);
+      addSourceProblem(input, source, `the private key cannot be read (${reason})`);
     }
     return undefined;
   }
 }
 
-function addSourceFault(input: SecurityInput, { name, subject, expected }: Source, wrong: string): void {
-  addFault(input, name, `${subject}: ${wrong}`, expected);
+function addSourceProblem(input: SecurityInput, { name, subject, expected }: Source, wrong: string): void {
+  addProblem(input, name, `${subject}: ${wrong}`, expected);
 }

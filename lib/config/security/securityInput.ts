@@ -11,17 +11,17 @@ export interface SecurityInput {
   hintFor(name: ConfigKey): string;
   /** The name for messages. */
   nameOf(name: ConfigKey): string;
-  readonly faults: string[];
+  readonly problems: string[];
   readonly warnings: string[];
 }
 
 /** Reports what is wrong with a setting. Neither text may contain any part of a secret. */
-export function addFault(input: SecurityInput, name: ConfigKey, wrong: string, expected: string): void {
-  input.faults.push(`${input.nameOf(name)}: ${wrong}; expected ${expected}`);
+export function addProblem(input: SecurityInput, name: ConfigKey, wrong: string, expected: string): void {
+  input.problems.push(`${input.nameOf(name)}: ${wrong}; expected ${expected}`);
 }
 
 /** Warns about settings that have no effect. */
-export function warnOfNoEffect(input: SecurityInput, names: readonly ConfigKey[], why: string): void {
+export function warnNoEffect(input: SecurityInput, names: readonly ConfigKey[], why: string): void {
   input.warnings.push(
     noEffectText(
       names.map((name) => input.nameOf(name)),

@@ -5,7 +5,7 @@ import { hiddenValue } from '../../common/shownValue';
 import { looksLikePath } from '../misplacedSecrets';
 import { readProblem } from '../readProblem';
 import { isPem } from './pem';
-import { addFault, isForBrokers, type SecurityInput } from './securityInput';
+import { addProblem, isForBrokers, type SecurityInput } from './securityInput';
 
 const MAX_FILE_BYTES = 4 << 20;
 
@@ -37,7 +37,7 @@ export interface StoreFile {
   readonly kind: 'JKS' | 'PKCS12' | 'PEM';
 }
 
-/** Reads the file of a store; undefined if there is none, or if a fault was reported. */
+/** Reads the file of a store; undefined if there is none, or if a problem was reported. */
 export function readStoreFile(input: SecurityInput, role: StoreFile['role']): StoreFile | undefined {
   const name = `ssl.${role}.location` as const;
   const { expected, inline } = STORE_ROLES[role];
@@ -45,7 +45,7 @@ export function readStoreFile(input: SecurityInput, role: StoreFile['role']): St
   if (location === undefined) return undefined;
   if (isPem(location)) {
     // Not shown, because it may be a key.
-    addFault(
+    addProblem(
       input,
       name,
       `got PEM text (hidden), which belongs in ${isForBrokers(input) ? inline : 'a file'}`,
@@ -58,26 +58,26 @@ export function readStoreFile(input: SecurityInput, role: StoreFile['role']): St
     const content = firstBytes(location, MAX_FILE_BYTES + 1);
     const kind = kindOf(content);
     if (typeof kind === 'string') return { role, path, content, kind };
-    addFileFault(input, { role, path }, kind.wrong);
+    addFileProblem(input, { role, path }, kind.wrong);
   } catch (error) {
     // The system's message contains the path, so it is hidden with it.
     const wrong = looksLikePath(location)
       ? `cannot read ${path}: ${readProblem(error)}`
       : `got ${hiddenValue(location)}, which is not the path of a readable file`;
-    addFault(input, name, wrong, expected);
+    addProblem(input, name, wrong, expected);
   }
   return undefined;
 }
 
-export function addFileFault(
+export function addFileProblem(
   input: SecurityInput,
   { role, path }: Pick<StoreFile, 'role' | 'path'>,
   wrong: string,
 ): void {
-  addFault(input, `ssl.${role}.location`, `${path} cannot be used: ${wrong}`, STORE_ROLES[role].expected);
+  addProblem(input, `ssl.${role}.location`, `${path} cannot be used: ${wrong}`, STORE_ROLES[role].expected);
 }
 
-/** Does not go by the size of the file, because a pipe has none. */
+/** Does not rely on the size of the file, because a pipe has none. */
 function firstBytes(path: string, limit: number): Buffer {
   const file = openSync(path, 'r');
   try {

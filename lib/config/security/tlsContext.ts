@@ -1,23 +1,23 @@
 import { createSecureContext, type SecureContextOptions, type SecureVersion } from 'node:tls';
 
 import type { TlsSettings } from '../../security/connectionSecurity';
-import { TLS_SETTINGS } from '../settings/securitySettings';
+import { TLS_SETTINGS } from '../settings/tlsSettings';
 import { expectedText } from '../settingText';
 import { keyPair } from './keyStore';
 import { opensslReason } from './pem';
-import { addFault, isForBrokers, type SecurityInput } from './securityInput';
+import { addProblem, isForBrokers, type SecurityInput } from './securityInput';
 import type { KeyPair } from './storeFile';
-import { isOfTls13, parseCipherSuites, parseTlsVersions } from './tlsProtocol';
+import { isTls13Suite, parseCipherSuites, parseTlsVersions } from './tlsProtocol';
 import { trustedCertificates } from './trustStore';
 
-/** The TLS settings for a protocol that uses TLS; undefined if a fault was reported, here or before. */
+/** The TLS settings for a protocol that uses TLS; undefined if a problem was reported, here or before. */
 export function tlsSettings(input: SecurityInput): TlsSettings | undefined {
-  const before = input.faults.length;
+  const before = input.problems.length;
   const trusted = trustedCertificates(input);
   const { others = [], ...own }: Partial<KeyPair> = keyPair(input) ?? {};
   const protocol = versionsAndCiphers(input);
   const identification = input.valueOf('ssl.endpoint.identification.algorithm');
-  if (input.faults.length > before || !protocol || identification === undefined) return undefined;
+  if (input.problems.length > before || !protocol || identification === undefined) return undefined;
   const context = secureContext(input, own, { ...protocol, ...(trusted && trustOnly(trusted)) });
   if (!context) return undefined;
   if (!trusted && isForBrokers(input) && input.valueOf('ssl.keystore.type') === 'PKCS12')
@@ -53,7 +53,7 @@ function secureContext(
       ? (['ssl.truststore.location', 'ssl.truststore.certificates', 'trust store', 'certificates'] as const)
       : (['ssl.keystore.location', 'ssl.keystore.key', 'key store', 'a key and a certificate'] as const);
     const subject = input.isGiven(inline) ? inline : file;
-    addFault(
+    addProblem(
       input,
       subject,
       `OpenSSL refused the ${store} (${opensslReason(error)})`,
@@ -75,12 +75,12 @@ function versionsAndCiphers(input: SecurityInput): SecureContextOptions | undefi
   const [minVersion, maxVersion] = [versions[0], versions.at(-1)];
   if (minVersion === undefined || maxVersion === undefined) {
     const wrong = `it contains no suite for the versions in ${input.nameOf('ssl.enabled.protocols')}, ${enabled.join(', ')}`;
-    addFault(input, 'ssl.cipher.suites', wrong, expectedText(TLS_SETTINGS['ssl.cipher.suites']));
+    addProblem(input, 'ssl.cipher.suites', wrong, expectedText(TLS_SETTINGS['ssl.cipher.suites']));
     return undefined;
   }
   return { minVersion, maxVersion, ...(suites && { ciphers: suites.join(':') }) };
 }
 
 function fits(suite: string, version: SecureVersion): boolean {
-  return isOfTls13(suite) === (version === 'TLSv1.3');
+  return isTls13Suite(suite) === (version === 'TLSv1.3');
 }

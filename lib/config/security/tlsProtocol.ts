@@ -1,7 +1,7 @@
 import { getCiphers, type SecureVersion } from 'node:tls';
 
 import { excerpt } from '../../common/excerpt';
-import { refuseText } from '../../common/parseFault';
+import { refuseText } from '../../common/parseProblem';
 
 const VERSIONS: readonly SecureVersion[] = ['TLSv1', 'TLSv1.1', 'TLSv1.2', 'TLSv1.3'];
 const EMPTY_NAME = 'a name is missing; check the commas';
@@ -49,7 +49,7 @@ export function parseCipherSuites(text: string): readonly string[] {
 }
 
 /** TLS 1.3 has its own suites, which no other version uses. */
-export function isOfTls13(suite: string): boolean {
+export function isTls13Suite(suite: string): boolean {
   return suite.startsWith('TLS_');
 }
 

@@ -7,7 +7,7 @@ import { expectedText } from '../settingText';
 import { JAAS_FILE, jaasSection } from './jaasFile';
 import type { JaasEntry } from './jaasSyntax';
 import { KERBEROS_LOGIN_MODULE, kerberosCredentials } from './kerberosCredentials';
-import { addFault, isRefused, warnOfNoEffect, zookeeperTlsInput, type SecurityInput } from './securityInput';
+import { addProblem, isRefused, warnNoEffect, zookeeperTlsInput, type SecurityInput } from './securityInput';
 import { tlsSettings } from './tlsContext';
 
 export type { ZookeeperSecurity };
@@ -17,7 +17,7 @@ const DIGEST_LOGIN_MODULE = 'org.apache.zookeeper.server.auth.DigestLoginModule'
 /** ZooKeeper's Java client also takes the password from Kafka's modules, and many JAAS files rely on that. */
 const PASSWORD_MODULE = /^org\.apache\.[\w.]+\.(Digest|Plain|Scram)LoginModule$/;
 
-/** How to connect to ZooKeeper. If it reports faults, its result must not be used. */
+/** How to connect to ZooKeeper. If it reports problems, its result must not be used. */
 export function zookeeperSecurity(input: SecurityInput): ZookeeperSecurity {
   if (input.valueOf('group.membership') !== 'zookeeper') return {};
   const tls = input.valueOf('zookeeper.ssl.client.enable')
@@ -28,7 +28,7 @@ export function zookeeperSecurity(input: SecurityInput): ZookeeperSecurity {
   return { tls, sasl: entries?.length ? loginOf(input, entries) : undefined };
 }
 
-/** Empty if there is no login; undefined if a fault was reported, here or before. */
+/** Empty if there is no login; undefined if a problem was reported, here or before. */
 function loginEntries(input: SecurityInput): readonly JaasEntry[] | undefined {
   if (!input.isGiven(JAAS_FILE)) {
     const names = [
@@ -37,17 +37,17 @@ function loginEntries(input: SecurityInput): readonly JaasEntry[] | undefined {
       'zookeeper.sasl.client.username',
     ] as const;
     const unused = names.filter((name) => input.isGiven(name) && input.valueOf(name));
-    if (unused.length > 0) warnOfNoEffect(input, unused, `${JAAS_FILE} is missing`);
+    if (unused.length > 0) warnNoEffect(input, unused, `${JAAS_FILE} is missing`);
     return [];
   }
   if (input.valueOf('zookeeper.sasl.client') === false) return [];
   const section = input.valueOf('zookeeper.sasl.clientconfig');
   const hasBrokerLogin = input.valueOf('security.protocol')?.startsWith('SASL');
-  const otherWay = ', or zookeeper.sasl.client=false if ZooKeeper needs no login';
-  const entries = section === undefined ? undefined : jaasSection(input, section, otherWay);
+  const alternative = ', or zookeeper.sasl.client=false if ZooKeeper needs no login';
+  const entries = section === undefined ? undefined : jaasSection(input, section, alternative);
   if (entries?.length !== 0) return entries;
   if (input.isGiven('zookeeper.sasl.clientconfig')) {
-    addFault(
+    addProblem(
       input,
       'zookeeper.sasl.clientconfig',
       'the JAAS file has no login in this section',
@@ -56,7 +56,7 @@ function loginEntries(input: SecurityInput): readonly JaasEntry[] | undefined {
     return undefined;
   }
   if (input.isGiven('zookeeper.sasl.client') && input.valueOf('zookeeper.sasl.client')) {
-    addFault(
+    addProblem(
       input,
       'zookeeper.sasl.client',
       'is true, but the JAAS file has no login in a section Client',
@@ -65,7 +65,7 @@ function loginEntries(input: SecurityInput): readonly JaasEntry[] | undefined {
     return undefined;
   }
   if (hasBrokerLogin === false)
-    warnOfNoEffect(
+    warnNoEffect(
       input,
       [JAAS_FILE],
       'the file has no section Client, and security.protocol does not use SASL',
@@ -84,7 +84,7 @@ function loginOf(input: SecurityInput, entries: readonly JaasEntry[]): SaslLogin
   const [username, password] = [options?.get('username'), options?.get('password')];
   if (username && password) return digestMd5Login(username, password);
   const lacking = username ? 'password' : 'username';
-  addFault(
+  addProblem(
     input,
     JAAS_FILE,
     `the section for ZooKeeper has no ${options ? lacking : 'supported login module'}`,
@@ -97,7 +97,7 @@ function loginOf(input: SecurityInput, entries: readonly JaasEntry[]): SaslLogin
 function checkOtherIdentity(input: SecurityInput): void {
   if (!input.valueOf('zookeeper.set.acl') || isRefused(input, 'zookeeper.ssl.client.enable')) return;
   if (input.isGiven('zookeeper.auth') || input.isGiven('zookeeper.ssl.keystore.location')) return;
-  addFault(
+  addProblem(
     input,
     'zookeeper.set.acl',
     'is true, but zookeeper.auth is missing',

@@ -1,4 +1,4 @@
-import { faultOf } from '../../common/parseFault';
+import { problemOf } from '../../common/parseProblem';
 import { parseBootstrapServers } from '../bootstrapServers';
 import type { Settings } from '../settingTypes';
 
@@ -9,7 +9,7 @@ export const FETCH_SETTINGS = {
     default: 'none',
     secretWithAt: true,
     expected: 'host1:port1,host2:port2 (IPv6 addresses in brackets)',
-    fault: faultOf(parseBootstrapServers),
+    problem: problemOf(parseBootstrapServers),
     inCoordinatorGroups: { default: 'required' },
     doc: 'Brokers from which the client learns the advertised addresses of the others. In a ZooKeeper group, set it if no brokers are registered in ZooKeeper, because the cluster has moved to KRaft, or if the registered addresses cannot be reached.',
     source: 'org.apache.kafka.clients.CommonClientConfigs',
@@ -65,7 +65,7 @@ export const FETCH_SETTINGS = {
     unit: 'bytes',
     default: 1,
     min: 0,
-    doc: 'How much data a broker collects before it responds to a fetch. It responds with less after `fetch.wait.max.ms`. Larger values mean fewer requests but later messages. With 0, brokers respond immediately even if there is no data, which keeps both sides busy.',
+    doc: 'How much data a broker collects before it responds to a fetch. It responds with less after `fetch.wait.max.ms`. Larger values mean fewer requests but higher latency. With 0, brokers respond immediately even if there is no data, which keeps both sides busy.',
     source: 'kafka.consumer.ConsumerConfig',
   },
   'fetch.wait.max.ms': {
@@ -89,7 +89,7 @@ export const FETCH_SETTINGS = {
     type: 'string',
     default: 'none',
     expected: 'any text',
-    fault: () => undefined,
+    problem: () => undefined,
     doc: "The rack or availability zone of this client, named as in the brokers' `broker.rack`. Partitions are then read from a replica in the same rack (Kafka 2.4 and later, if the brokers set `replica.selector.class`). Without it, they are read from their leaders.",
     source: 'org.apache.kafka.clients.CommonClientConfigs',
   },
@@ -115,14 +115,14 @@ export const FETCH_SETTINGS = {
     min: 0,
     raisedTo: 1,
     only: 'coordinator',
-    doc: 'How long to wait before repeating something that has failed. It is the default of `refresh.leader.backoff.ms`, `offsets.channel.backoff.ms` and `rebalance.backoff.ms`.',
+    doc: 'How long to wait before retrying a failed operation. It is the default of `refresh.leader.backoff.ms`, `offsets.channel.backoff.ms` and `rebalance.backoff.ms`.',
     source: 'org.apache.kafka.clients.CommonClientConfigs',
   },
   'refresh.leader.backoff.ms': {
     type: 'int',
     unit: 'ms',
     default: 200,
-    // With 0, the leader of a partition that has none would be looked up without a pause.
+    // With 0, the leader of a partition that has none would be looked up in a busy loop.
     min: 1,
     inCoordinatorGroups: { default: { from: 'retry.backoff.ms' } },
     doc: 'How long to wait before looking up the leaders of partitions again, for example after a broker has failed.',

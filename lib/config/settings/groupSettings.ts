@@ -7,10 +7,10 @@ export const GROUP_SETTINGS = {
     type: 'string',
     default: 'required',
     expected: 'one or more of the characters a-z A-Z 0-9 . _ -, but not "." or ".."',
-    fault: (text) => nameFault(text, { mayBeEmpty: false }),
+    problem: (text) => nameProblem(text, { mayBeEmpty: false }),
     inCoordinatorGroups: {
       expected: 'any text that is not empty',
-      fault: (text) => (text === '' ? 'it is empty' : textFault(text)),
+      problem: (text) => (text === '' ? 'it is empty' : textProblem(text)),
     },
     doc: 'The consumer group that this member joins. The members of a group share the partitions of their topics.',
     source: 'kafka.consumer.ConsumerConfig',
@@ -26,7 +26,7 @@ export const GROUP_SETTINGS = {
     type: 'string',
     default: 'none',
     expected: 'one or more of the characters a-z A-Z 0-9 . _ -, but not "." or ".."',
-    fault: (text) => nameFault(text, { mayBeEmpty: false }),
+    problem: (text) => nameProblem(text, { mayBeEmpty: false }),
     only: 'coordinator',
     doc: 'Makes this a static member with this name, which must be unique in the group (Kafka 2.3 and later). If it restarts within `session.timeout.ms`, it gets the same partitions again without a rebalance.',
     source: 'org.apache.kafka.clients.consumer.ConsumerConfig',
@@ -64,7 +64,7 @@ export const GROUP_SETTINGS = {
     type: 'string',
     default: 'generated',
     expected: 'text that is allowed in the name of a ZooKeeper node',
-    fault: idFault,
+    problem: idProblem,
     doc: 'Name of this member, unique in its group. The default consists of the host name, the time and a random number. In a ZooKeeper group, a member with a fixed name that restarts after a crash has to wait until ZooKeeper has ended its old session.',
     source: 'kafka.consumer.ConsumerConfig',
   },
@@ -72,8 +72,8 @@ export const GROUP_SETTINGS = {
     type: 'string',
     default: { from: 'group.id' },
     expected: 'any of the characters a-z A-Z 0-9 . _ -',
-    fault: (text) => nameFault(text, { mayBeEmpty: true }),
-    inCoordinatorGroups: { expected: 'any text', fault: textFault },
+    problem: (text) => nameProblem(text, { mayBeEmpty: true }),
+    inCoordinatorGroups: { expected: 'any text', problem: textProblem },
     doc: 'Name that this client sends with its requests. Brokers show it in logs and metrics, and apply quotas to it.',
     source: 'kafka.consumer.ConsumerConfig',
   },
@@ -92,9 +92,9 @@ const MAX_NAME_LENGTH = 32_767;
  * What is wrong with a name for requests and metrics: Kafka's brokers and JVM consumers allow only these characters. The
  * name of a group is also the name of a ZooKeeper node, so it must not be empty or a relative path.
  */
-function nameFault(text: string, options: { readonly mayBeEmpty: boolean }): string | undefined {
-  const fault = lengthFault(text);
-  if (fault !== undefined) return fault;
+function nameProblem(text: string, options: { readonly mayBeEmpty: boolean }): string | undefined {
+  const problem = lengthProblem(text);
+  if (problem !== undefined) return problem;
   if (!options.mayBeEmpty) {
     if (text === '') return 'it is empty';
     if (text === '.' || text === '..') return 'it cannot be the name of a ZooKeeper node';
@@ -107,10 +107,10 @@ function nameFault(text: string, options: { readonly mayBeEmpty: boolean }): str
  * What is wrong with the name of a member. The JVM allows any text. The name becomes the end of a ZooKeeper node's name,
  * so only what a node's name cannot contain is refused, and spaces at the ends, which make different names look the same.
  */
-function idFault(text: string): string | undefined {
+function idProblem(text: string): string | undefined {
   if (text === '') return 'it is empty, which would give all members the same name';
-  const fault = lengthFault(text);
-  if (fault !== undefined) return fault;
+  const problem = lengthProblem(text);
+  if (problem !== undefined) return problem;
   if (text !== text.trim()) return 'it starts or ends with whitespace';
   const bad = text.includes('/') ? '/' : illegalPathCharacter(text);
   return bad === undefined
@@ -119,12 +119,12 @@ function idFault(text: string): string | undefined {
 }
 
 /** What is wrong with a name that only brokers read: they accept any text, but a line break would break log messages. */
-function textFault(text: string): string | undefined {
+function textProblem(text: string): string | undefined {
   const [control] = /\p{Cc}/u.exec(text) ?? [];
-  return control === undefined ? lengthFault(text) : `it contains the character ${shown(control)}`;
+  return control === undefined ? lengthProblem(text) : `it contains the character ${shown(control)}`;
 }
 
-function lengthFault(text: string): string | undefined {
+function lengthProblem(text: string): string | undefined {
   const bytes = Buffer.byteLength(text);
   return bytes > MAX_NAME_LENGTH ? `it has ${bytes} bytes, the limit is ${MAX_NAME_LENGTH}` : undefined;
 }

@@ -16,7 +16,7 @@ export const OFFSET_SETTINGS = {
     default: 60_000,
     min: 1,
     inCoordinatorGroups: { default: 5000, min: 0, raisedTo: 1 },
-    doc: 'Time between two automatic commits. Messages processed after the last commit are delivered again after a crash, so a shorter interval means fewer repeated messages.',
+    doc: 'Time between two automatic commits. Messages processed after the last commit are delivered again after a crash, so a shorter interval means fewer duplicates.',
     source: 'kafka.consumer.ConsumerConfig',
   },
   'auto.offset.reset': {
@@ -54,7 +54,7 @@ export const OFFSET_SETTINGS = {
     type: 'int',
     unit: 'ms',
     default: 1000,
-    // With 0, a coordinator that responds with errors would be asked again without a pause.
+    // With 0, a coordinator that responds with errors would be retried without a backoff.
     min: 1,
     inCoordinatorGroups: { default: { from: 'retry.backoff.ms' } },
     doc: 'How long to wait before trying again to find the group coordinator, to commit offsets or to read them.',

@@ -1,8 +1,8 @@
 import type { Settings } from '../settingTypes';
 
-const OTHER_WAY = 'if the other members also offer RangeAssignor, this one can join them with it';
-const COOPERATIVE = `cooperative rebalancing is not supported yet; ${OTHER_WAY}`;
-const STICKY = `sticky assignment is not supported; ${OTHER_WAY}`;
+const ALTERNATIVE = 'if the other members also offer RangeAssignor, this one can join them with it';
+const COOPERATIVE = `cooperative rebalancing is not supported yet; ${ALTERNATIVE}`;
+const STICKY = `sticky assignment is not supported; ${ALTERNATIVE}`;
 
 /** How the group distributes its partitions. */
 export const REBALANCE_SETTINGS = {
@@ -11,17 +11,17 @@ export const REBALANCE_SETTINGS = {
     default: 4,
     min: 1,
     inCoordinatorGroups: { default: 50 },
-    doc: 'How many times to attempt a rebalance at intervals of `rebalance.backoff.ms`. If all attempts fail, the connector keeps trying, but doubles the pause each time, up to 30 seconds. `createMessageStreams` resolves after the first successful rebalance, or after this many attempts. In a coordinator group, the default is higher because the pauses are shorter, and because the coordinator of a new cluster takes a few seconds to become available.',
+    doc: 'How many times to attempt a rebalance at intervals of `rebalance.backoff.ms`. If all attempts fail, the connector keeps trying, but doubles the backoff each time, up to 30 seconds. `createMessageStreams` resolves after the first successful rebalance, or after this many attempts. In a coordinator group, the default is higher because the backoff is shorter, and because the coordinator of a new cluster takes a few seconds to become available.',
     source: 'kafka.consumer.ConsumerConfig',
   },
   'rebalance.backoff.ms': {
     type: 'int',
     unit: 'ms',
-    // With 0, a failed rebalance would be tried again without a pause.
+    // With 0, a failed rebalance would be retried without a backoff.
     default: { from: 'zookeeper.sync.time.ms', atLeast: 1 },
     min: 1,
     inCoordinatorGroups: { default: { from: 'retry.backoff.ms' } },
-    doc: 'How long to wait before trying a failed rebalance again. The next attempt starts earlier if the group changes, or if another member releases the partition that was missing. While servers are unavailable, the pause is at most 500 ms.',
+    doc: 'How long to wait before trying a failed rebalance again. The next attempt starts earlier if the group changes, or if another member releases the partition that was missing. While servers are unavailable, the backoff is at most 500 ms.',
     source: 'kafka.consumer.ConsumerConfig',
   },
   'metadata.max.age.ms': {
@@ -70,7 +70,7 @@ export const REBALANCE_SETTINGS = {
       default: { from: 'max.poll.interval.ms', dividedBy: 3, atMost: 25_000 },
       below: 'max.poll.interval.ms',
     },
-    doc: 'How long a rebalance or shutdown waits for the application to finish the messages that it is processing. After this time their partitions are released, and the next owner processes these messages again. The same limit applies to the rebalance listener of the application. Increase it if a message takes longer to process. In a ZooKeeper group with JVM members, keep it well below 8 seconds: by default they give up a rebalance after that time. In a coordinator group, the other members wait for up to `max.poll.interval.ms`, so the default is longer there: nearly all messages are finished in 25 seconds, and a process that is told to end usually has 30, as in Kubernetes. A third of `max.poll.interval.ms` leaves time for the listener and the commit.',
+    doc: 'How long a rebalance or shutdown waits for the application to finish the messages that it is processing. After this time their partitions are released, and the next owner processes these messages again. The same limit applies to the rebalance listener of the application. Increase it if a message takes longer to process. In a ZooKeeper group with JVM members, keep it well below 8 seconds: by default they give up a rebalance after that time. In a coordinator group, the other members wait for up to `max.poll.interval.ms`, so the default is longer there: nearly all messages are finished in 25 seconds, and the usual grace period of a process is 30, as in Kubernetes. A third of `max.poll.interval.ms` leaves time for the listener and the commit.',
     source: 'this package',
   },
 } as const satisfies Settings;

@@ -1,4 +1,4 @@
-import { faultOf } from '../../common/parseFault';
+import { problemOf } from '../../common/parseProblem';
 import { parseJaasEntry } from '../security/jaasSyntax';
 import type { Settings } from '../settingTypes';
 
@@ -12,7 +12,7 @@ export const SASL_SETTINGS = {
       AWS_MSK_IAM: 'MSK accepts the same identities with OAUTHBEARER and the option sasl',
       kerberos: 'its mechanism is called GSSAPI',
     },
-    doc: 'How to log in if `security.protocol` is `SASL_PLAINTEXT` or `SASL_SSL`. Without it, the mechanism is that of the constructor option `sasl`, or else GSSAPI (Kerberos), as in Java. GSSAPI needs the npm package `kerberos`, and OAUTHBEARER needs the option `sasl`. Leave it out for a mechanism of your own.',
+    doc: 'How to log in if `security.protocol` is `SASL_PLAINTEXT` or `SASL_SSL`. Without it, the mechanism is that of the constructor option `sasl`, or else GSSAPI (Kerberos), as in Java. GSSAPI needs the npm package `kerberos`, and OAUTHBEARER needs the option `sasl`. Omit it for a custom mechanism.',
     source: 'org.apache.kafka.common.config.SaslConfigs',
   },
   'sasl.jaas.config': {
@@ -21,7 +21,7 @@ export const SASL_SETTINGS = {
     secret: true,
     expected:
       'a login module with its options, such as org.apache.kafka.common.security.plain.PlainLoginModule required username="…" password="…";',
-    fault: faultOf(parseJaasEntry),
+    problem: problemOf(parseJaasEntry),
     doc: 'The login to brokers, in the syntax of the JVM. Use PlainLoginModule for PLAIN, ScramLoginModule for the SCRAM mechanisms, and Krb5LoginModule for GSSAPI.',
     source: 'org.apache.kafka.common.config.SaslConfigs',
   },
@@ -30,7 +30,7 @@ export const SASL_SETTINGS = {
     default: 'none',
     emptyIsUnset: true,
     expected: 'the path of a JAAS file',
-    fault: checkedWhenUsed,
+    problem: checkedWhenUsed,
     doc: 'The JAAS file that a JVM gets in the system property of this name. Its section `KafkaClient` is the login to brokers, unless `sasl.jaas.config` is set, and its section `Client` is the login to ZooKeeper. It is read when the connector is created.',
     source: 'this package',
   },
@@ -39,7 +39,7 @@ export const SASL_SETTINGS = {
     default: 'none',
     emptyIsUnset: true,
     expected: 'a name such as "kafka"',
-    fault: checkedWhenUsed,
+    problem: checkedWhenUsed,
     doc: "The first part of the brokers' Kerberos principals: `kafka` for `kafka/broker1.example.com@EXAMPLE.COM`. Required for GSSAPI, unless Krb5LoginModule has the option `serviceName`.",
     source: 'org.apache.kafka.common.config.SaslConfigs',
   },

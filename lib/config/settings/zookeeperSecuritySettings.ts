@@ -1,10 +1,10 @@
 import type { Settings } from '../settingTypes';
-import { TLS_SETTINGS } from './securitySettings';
+import { TLS_SETTINGS } from './tlsSettings';
 
-const OF_KAFKA = { only: 'zookeeper', source: 'kafka.server.KafkaConfig' } as const;
-const WITH_TLS = { ...OF_KAFKA, needs: 'zookeeper.ssl.client.enable' } as const;
+const KAFKA_SETTING = { only: 'zookeeper', source: 'kafka.server.KafkaConfig' } as const;
+const WITH_TLS = { ...KAFKA_SETTING, needs: 'zookeeper.ssl.client.enable' } as const;
 /** System properties in the JVM. */
-const OF_ZOOKEEPER = {
+const ZOOKEEPER_PROPERTY = {
   only: 'zookeeper',
   emptyIsUnset: true,
   source: 'org.apache.zookeeper.client.ZKClientConfig',
@@ -13,18 +13,18 @@ const OF_ZOOKEEPER = {
 /** TLS and SASL for connections to ZooKeeper. */
 export const ZOOKEEPER_SECURITY_SETTINGS = {
   'zookeeper.ssl.client.enable': {
-    ...OF_KAFKA,
+    ...KAFKA_SETTING,
     type: 'boolean',
     default: false,
     emptyIsUnset: true,
     doc: 'Whether connections to ZooKeeper use TLS. `zookeeper.connect` must then name the `secureClientPort` of each server. The `ssl.*` settings for brokers do not apply to ZooKeeper.',
   },
   'zookeeper.clientCnxnSocket': {
-    ...OF_KAFKA,
+    ...KAFKA_SETTING,
     type: 'string',
     default: 'none',
     expected: 'any text',
-    fault: () => undefined,
+    problem: () => undefined,
     emptyIsUnset: true,
     doc: 'Has no effect. It is accepted because the JVM needs it for TLS.',
   },
@@ -74,25 +74,25 @@ export const ZOOKEEPER_SECURITY_SETTINGS = {
     doc: 'With `https`, the certificate of a server must match its host in `zookeeper.connect`. An empty value turns off this check, but not the check of the issuer.',
   },
   'zookeeper.sasl.client': {
-    ...OF_ZOOKEEPER,
+    ...ZOOKEEPER_PROPERTY,
     type: 'boolean',
     default: true,
     doc: 'Whether to log in to ZooKeeper if the JAAS file in `java.security.auth.login.config` has a section for it. `DigestLoginModule` logs in with DIGEST-MD5, and `Krb5LoginModule` with Kerberos.',
   },
   'zookeeper.sasl.clientconfig': {
-    ...OF_ZOOKEEPER,
+    ...ZOOKEEPER_PROPERTY,
     type: 'string',
     default: { text: 'Client' },
     expected: 'the name of a section',
-    fault: () => undefined,
+    problem: () => undefined,
     doc: 'The section of the JAAS file with the login for ZooKeeper.',
   },
   'zookeeper.sasl.client.username': {
-    ...OF_ZOOKEEPER,
+    ...ZOOKEEPER_PROPERTY,
     type: 'string',
     default: { text: 'zookeeper' },
     expected: 'the name of a Kerberos service',
-    fault: () => undefined,
+    problem: () => undefined,
     doc: "The first part of the servers' Kerberos principals: `zookeeper` for `zookeeper/zk1.example.com@EXAMPLE.COM`.",
   },
 } as const satisfies Settings;

@@ -1,4 +1,4 @@
-import { faultOf } from '../../common/parseFault';
+import { problemOf } from '../../common/parseProblem';
 import { parseConnectString } from '../../zookeeper/connectString';
 import type { Settings } from '../settingTypes';
 import { parseZookeeperAuth } from '../zookeeperAuth';
@@ -12,8 +12,8 @@ export const ZOOKEEPER_SETTINGS = {
     secretWithAt: true,
     expected: 'host1:port1,host2:port2/chroot',
     // ZooKeeper would treat a comment after the value as part of the chroot.
-    fault: (text) =>
-      faultOf(parseConnectString)(text) ??
+    problem: (text) =>
+      problemOf(parseConnectString)(text) ??
       (/\s#/.test(text) ? 'its chroot contains a "#" after a space' : undefined),
     only: 'zookeeper',
     // It is not used there.
@@ -53,7 +53,7 @@ export const ZOOKEEPER_SETTINGS = {
     default: 'none',
     secret: true,
     expected: 'digest:user:password',
-    fault: faultOf(parseZookeeperAuth),
+    problem: problemOf(parseZookeeperAuth),
     only: 'zookeeper',
     doc: 'Credentials for ZooKeeper nodes that are protected by ACLs. The only supported scheme is `digest`. The password may contain colons. The credentials are sent unencrypted unless `zookeeper.ssl.client.enable` is true.',
     source: 'this package',

@@ -1,8 +1,8 @@
 import { shownValue } from '../../common/shownValue';
 import { gunzip } from './gzip';
 import { lz4Frame } from './lz4';
-import { withRightHeader } from './lz4Header';
-import { checkedCodec } from './ownCodec';
+import { withValidHeader } from './lz4Header';
+import { checkedCodec } from './customCodec';
 import { snappyBlock } from './snappy';
 import { inflateSnappy, inflateSnappyWith } from './xerial';
 import { zstd } from './zstd';
@@ -39,30 +39,30 @@ export const builtInCodecs: Codecs = Object.freeze({
 });
 
 /** The built-in codecs, with those of the application in their place. */
-export function codecsWith(own: Partial<Codecs>): Codecs {
+export function codecsWith(custom: Partial<Codecs>): Codecs {
   return {
-    gzip: own.gzip ?? builtInCodecs.gzip,
-    snappy: own.snappy ?? builtInCodecs.snappy,
-    lz4: own.lz4 ?? builtInCodecs.lz4,
-    zstd: own.zstd ?? builtInCodecs.zstd,
+    gzip: custom.gzip ?? builtInCodecs.gzip,
+    snappy: custom.snappy ?? builtInCodecs.snappy,
+    lz4: custom.lz4 ?? builtInCodecs.lz4,
+    zstd: custom.zstd ?? builtInCodecs.zstd,
   };
 }
 
-/** Returns the faults in the application's codecs, if it passed any. */
-export function faultsOfCodecs(given: unknown): string[] {
+/** Returns the problems in the application's codecs, if it passed any. */
+export function codecProblems(given: unknown): string[] {
   if (given === undefined) return [];
   if (typeof given !== 'object' || given === null || Array.isArray(given)) {
     return [`codecs must be an object such as { snappy: decompress }, not ${shownValue(given)}`];
   }
-  const faults: string[] = [];
+  const problems: string[] = [];
   for (const [name, codec] of Object.entries(given)) {
     if (!Object.hasOwn(builtInCodecs, name)) {
-      faults.push(`codecs must be among ${Object.keys(builtInCodecs).join(', ')}, not ${shownValue(name)}`);
+      problems.push(`codecs must be among ${Object.keys(builtInCodecs).join(', ')}, not ${shownValue(name)}`);
     } else if (codec !== undefined && typeof codec !== 'function') {
-      faults.push(`codecs.${name} must be a function that decompresses, not ${shownValue(codec)}`);
+      problems.push(`codecs.${name} must be a function that decompresses, not ${shownValue(codec)}`);
     }
   }
-  return faults;
+  return problems;
 }
 
 export function codecName(codec: number): string {
@@ -88,7 +88,7 @@ export function inflaterOf(codecs: Codecs, codec: number, magic: 0 | 1 | 2): Inf
     }
     case 'lz4': {
       const inflateFrame = codecs.lz4 === lz4Frame ? lz4Frame : checkedCodec(name, codecs.lz4);
-      return (compressed, maxBytes) => inflateFrame(withRightHeader(compressed, magic), maxBytes);
+      return (compressed, maxBytes) => inflateFrame(withValidHeader(compressed, magic), maxBytes);
     }
   }
 }

@@ -12,7 +12,7 @@ const MAX_BYTES_PER_BYTE = 1032;
  */
 export function gunzip(compressed: Buffer, maxBytes: number): Buffer {
   const hintBytes = compressed.length >= 4 ? compressed.readUInt32LE(compressed.length - 4) + 1 : 0;
-  const believableBytes = Math.min(hintBytes, maxBytes + 1, compressed.length * MAX_BYTES_PER_BYTE);
-  const chunkSize = Math.min(Math.max(believableBytes, MIN_CHUNK_BYTES), MAX_CHUNK_BYTES);
+  const plausibleBytes = Math.min(hintBytes, maxBytes + 1, compressed.length * MAX_BYTES_PER_BYTE);
+  const chunkSize = Math.min(Math.max(plausibleBytes, MIN_CHUNK_BYTES), MAX_CHUNK_BYTES);
   return gunzipSync(compressed, { maxOutputLength: maxBytes, chunkSize });
 }

@@ -85,14 +85,14 @@ function decodeBlocks(compressed: Buffer, header: Lz4Header, output: Buffer, max
     const room = Math.min(output.length, maxBytes) - out;
     const boundBytes = Math.min(room, header.maxBlockBytes);
     if (size >= STORED) {
-      if (end - at > room) throw outOfRoom(header, maxBytes, sizeAt);
+      if (end - at > room) throw overflowError(header, maxBytes, sizeAt);
       compressed.copy(output, out, at, end);
       out += end - at;
     } else {
       const windowStart = header.linkedBlocks ? 0 : out;
       const outEnd = decodeLz4Block(compressed, at, end, output, out, out + boundBytes, windowStart);
       if (outEnd < 0) {
-        if (boundBytes < header.maxBlockBytes) throw outOfRoom(header, maxBytes, sizeAt);
+        if (boundBytes < header.maxBlockBytes) throw overflowError(header, maxBytes, sizeAt);
         throw new DamagedError(`an lz4 block decompresses to more than ${boundBytes} bytes`, sizeAt);
       }
       out = outEnd;
@@ -102,7 +102,7 @@ function decodeBlocks(compressed: Buffer, header: Lz4Header, output: Buffer, max
 }
 
 /** The output buffer fits everything allowed, so either the limit or the size in the header was exceeded. */
-function outOfRoom({ contentBytes }: Lz4Header, maxBytes: number, at: number): Error {
+function overflowError({ contentBytes }: Lz4Header, maxBytes: number, at: number): Error {
   return contentBytes === null
     ? new TooLargeError(maxBytes)
     : new DamagedError(`an lz4 frame contains more than its ${contentBytes} bytes`, at);

@@ -31,8 +31,8 @@ const DICTIONARY = 0x01;
 
 /** Reads the header and checks its checksum. */
 export function readLz4Header(frame: Buffer): Lz4Header {
-  const checksumAt = checksumPlace(frame);
-  if (frame[checksumAt] !== rightChecksum(frame, checksumAt)) throw wrongChecksum(checksumAt);
+  const checksumAt = checksumPosition(frame);
+  if (frame[checksumAt] !== expectedChecksum(frame, checksumAt)) throw wrongChecksum(checksumAt);
   const flags = frame.readUInt8(FLAGS_AT);
   const blockSize = frame.readUInt8(BLOCK_SIZE_AT);
   if ((flags & VERSION_BITS) !== VERSION_1 || (flags & RESERVED) !== 0) {
@@ -57,17 +57,17 @@ export function readLz4Header(frame: Buffer): Lz4Header {
  * Returns the frame with a correct header checksum. Up to 0.9, Kafka included the magic number in the checksum. Brokers still do
  * so for sets of format 0, even when they convert newer ones down (KAFKA-3160). In other formats it is an error.
  */
-export function withRightHeader(frame: Buffer, magic: number): Buffer {
-  const checksumAt = checksumPlace(frame);
-  const right = rightChecksum(frame, checksumAt);
-  if (frame[checksumAt] === right) return frame;
+export function withValidHeader(frame: Buffer, magic: number): Buffer {
+  const checksumAt = checksumPosition(frame);
+  const expected = expectedChecksum(frame, checksumAt);
+  if (frame[checksumAt] === expected) return frame;
   if (magic !== 0 || frame[checksumAt] !== checksum(frame, 0, checksumAt)) throw wrongChecksum(checksumAt);
   const corrected = Buffer.from(frame);
-  corrected[checksumAt] = right;
+  corrected[checksumAt] = expected;
   return corrected;
 }
 
-function checksumPlace(frame: Buffer): number {
+function checksumPosition(frame: Buffer): number {
   if (frame.length < MIN_HEADER_BYTES)
     throw new DamagedError('an lz4 frame ends inside its header', frame.length);
   if (frame.readUInt32LE(0) !== MAGIC) throw new DamagedError('not the magic number of an lz4 frame', 0);
@@ -80,7 +80,7 @@ function checksumPlace(frame: Buffer): number {
   return at;
 }
 
-function rightChecksum(frame: Buffer, checksumAt: number): number {
+function expectedChecksum(frame: Buffer, checksumAt: number): number {
   return checksum(frame, FLAGS_AT, checksumAt);
 }
 

@@ -17,17 +17,17 @@ const MAX_CHUNK_BYTES = 1024 * 1024;
  * Decompresses all frames of a set. Node's zstd ignores truncated frames and stops after the first one, so it gets one complete
  * frame at a time.
  */
-export const zstd = native === undefined ? zstdByScript : zstdByNode(native);
+export const zstd = native === undefined ? zstdInJs : zstdNative(native);
 
 /** Exported for its spec. Always used before Node 22.15. */
-export function zstdByScript(compressed: Buffer, maxBytes: number): Buffer {
+export function zstdInJs(compressed: Buffer, maxBytes: number): Buffer {
   const frames = zstdFramesOf(compressed);
   const output = outputFor(boundOf(frames, maxBytes));
   const to = Math.min(output.length, maxBytes);
   let out = 0;
   for (const frame of frames) {
     const outEnd = decodeZstdFrame(compressed, frame, output, out, to);
-    if (outEnd < 0) throw outOfRoom(frame, maxBytes);
+    if (outEnd < 0) throw overflowError(frame, maxBytes);
     assertContentSize(frame, outEnd - out);
     out = outEnd;
   }
@@ -35,7 +35,7 @@ export function zstdByScript(compressed: Buffer, maxBytes: number): Buffer {
 }
 
 /** Exported for its spec. */
-export function zstdByNode(decompress: NativeZstd): (compressed: Buffer, maxBytes: number) => Buffer {
+export function zstdNative(decompress: NativeZstd): (compressed: Buffer, maxBytes: number) => Buffer {
   return (compressed, maxBytes) => {
     const frames = zstdFramesOf(compressed);
     boundOf(frames, maxBytes);
@@ -59,13 +59,13 @@ export function zstdByNode(decompress: NativeZstd): (compressed: Buffer, maxByte
 
 /** The maximum size to expect. Compares the limit with sizes stated in headers. */
 function boundOf(frames: readonly ZstdFrame[], maxBytes: number): number {
-  let certainBytes = 0;
+  let declaredBytes = 0;
   let boundBytes = 0;
   for (const frame of frames) {
-    certainBytes += frame.contentBytes ?? 0;
+    declaredBytes += frame.contentBytes ?? 0;
     boundBytes += frame.boundBytes;
   }
-  if (certainBytes > maxBytes) throw new TooLargeError(maxBytes);
+  if (declaredBytes > maxBytes) throw new TooLargeError(maxBytes);
   return Math.min(boundBytes, maxBytes);
 }
 
@@ -75,7 +75,7 @@ function assertContentSize({ contentBytes, start }: ZstdFrame, sizeBytes: number
 }
 
 /** The output buffer fits everything allowed, so either the limit or the size in the header was exceeded. */
-function outOfRoom({ contentBytes, start }: ZstdFrame, maxBytes: number): Error {
+function overflowError({ contentBytes, start }: ZstdFrame, maxBytes: number): Error {
   return contentBytes === null
     ? new TooLargeError(maxBytes)
     : new DamagedError(`a zstd frame contains more than its ${contentBytes} bytes`, start);

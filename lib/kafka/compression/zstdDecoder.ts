@@ -1,5 +1,5 @@
 import { DamagedError } from './damage';
-import { BLOCK_HEADER_BYTES, ONE_BYTE_BLOCK, STORED_BLOCK, type ZstdFrame } from './zstdFrames';
+import { BLOCK_HEADER_BYTES, RLE_BLOCK, RAW_BLOCK, type ZstdFrame } from './zstdFrames';
 import { ZstdLiterals } from './zstdLiterals';
 import { ZstdSequences } from './zstdSequences';
 
@@ -24,10 +24,10 @@ export function decodeZstdFrame(
     const kind = (header >>> 1) & 3;
     const size = header >>> 3;
     const start = at + BLOCK_HEADER_BYTES;
-    const end = start + (kind === ONE_BYTE_BLOCK ? 1 : size);
-    if (kind === STORED_BLOCK || kind === ONE_BYTE_BLOCK) {
+    const end = start + (kind === RLE_BLOCK ? 1 : size);
+    if (kind === RAW_BLOCK || kind === RLE_BLOCK) {
       if (size > to - out) return -1;
-      if (kind === STORED_BLOCK) input.copy(output, out, start, end);
+      if (kind === RAW_BLOCK) input.copy(output, out, start, end);
       else output.fill(input.readUInt8(start), out, out + size);
       out += size;
     } else {

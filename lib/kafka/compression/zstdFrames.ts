@@ -15,8 +15,8 @@ export interface ZstdFrame {
 }
 
 export const BLOCK_HEADER_BYTES = 3;
-export const STORED_BLOCK = 0;
-export const ONE_BYTE_BLOCK = 1;
+export const RAW_BLOCK = 0;
+export const RLE_BLOCK = 1;
 const UNKNOWN_BLOCK = 3;
 
 const MAGIC = 0xfd2fb528;
@@ -41,7 +41,7 @@ export function zstdFramesOf(bytes: Buffer): ZstdFrame[] {
   const frames: ZstdFrame[] = [];
   if (bytes.length === 0) throw new DamagedError('no zstd frame', 0);
   for (let at = 0; at < bytes.length;) {
-    if (bytes.length - at < MAGIC_BYTES + SIZE_BYTES) throw endsEarly(at);
+    if (bytes.length - at < MAGIC_BYTES + SIZE_BYTES) throw truncated(at);
     const magic = bytes.readUInt32LE(at);
     if (magic === MAGIC) {
       const frame = frameAt(bytes, at);
@@ -49,7 +49,7 @@ export function zstdFramesOf(bytes: Buffer): ZstdFrame[] {
       at = frame.end;
     } else if ((magic & ~0x0f) === SKIPPABLE_MAGIC) {
       const next = at + MAGIC_BYTES + SIZE_BYTES + bytes.readUInt32LE(at + MAGIC_BYTES);
-      if (next > bytes.length) throw endsEarly(at);
+      if (next > bytes.length) throw truncated(at);
       at = next;
     } else {
       throw new DamagedError('not the magic number of a zstd frame', at);
@@ -70,7 +70,7 @@ function frameAt(bytes: Buffer, start: number): ZstdFrame {
   const sizeAt = idAt + idBytes;
   const contentSizeBytes = sizeBytes === 0 && singleSegment ? 1 : sizeBytes;
   const blocksAt = sizeAt + contentSizeBytes;
-  if (blocksAt > bytes.length) throw endsEarly(start);
+  if (blocksAt > bytes.length) throw truncated(start);
   if (idBytes > 0 && bytes.readUIntLE(idAt, idBytes) !== 0) {
     throw new DamagedError('a zstd frame requires a dictionary', idAt);
   }
@@ -83,7 +83,7 @@ function frameAt(bytes: Buffer, start: number): ZstdFrame {
   const checksumBytes = (flags & CHECKSUM) === 0 ? 0 : CHECKSUM_BYTES;
   const walked = walkBlocks(bytes, start, blocksAt, maxBlockBytes);
   const end = walked.end + checksumBytes;
-  if (end > bytes.length) throw endsEarly(start);
+  if (end > bytes.length) throw truncated(start);
   if (contentBytes !== null && contentBytes > walked.boundBytes) {
     throw new DamagedError(`a zstd frame of ${end - start} bytes claims to hold ${contentBytes}`, sizeAt);
   }
@@ -99,7 +99,7 @@ function walkBlocks(
   let at = blocksAt;
   let boundBytes = 0;
   for (let last = false; !last;) {
-    if (bytes.length - at < BLOCK_HEADER_BYTES) throw endsEarly(start);
+    if (bytes.length - at < BLOCK_HEADER_BYTES) throw truncated(start);
     const header = bytes.readUIntLE(at, BLOCK_HEADER_BYTES);
     const kind = (header >>> 1) & 3;
     const size = header >>> 3;
@@ -107,9 +107,9 @@ function walkBlocks(
     if (size > maxBlockBytes) {
       throw new DamagedError(`a zstd block of ${size} bytes exceeds the maximum of ${maxBlockBytes}`, at);
     }
-    boundBytes += kind === STORED_BLOCK || kind === ONE_BYTE_BLOCK ? size : maxBlockBytes;
-    at += BLOCK_HEADER_BYTES + (kind === ONE_BYTE_BLOCK ? 1 : size);
-    if (at > bytes.length) throw endsEarly(start);
+    boundBytes += kind === RAW_BLOCK || kind === RLE_BLOCK ? size : maxBlockBytes;
+    at += BLOCK_HEADER_BYTES + (kind === RLE_BLOCK ? 1 : size);
+    if (at > bytes.length) throw truncated(start);
     last = (header & 1) === 1;
   }
   return { end: at, boundBytes };
@@ -127,6 +127,6 @@ function windowSize(descriptor: number): number {
   return base + (base / 8) * (descriptor & 7);
 }
 
-function endsEarly(at: number): DamagedError {
+function truncated(at: number): DamagedError {
   return new DamagedError('zstd data ends in the middle of the frame', at);
 }

@@ -5,10 +5,10 @@ const MAX_LITERALS = 128 * 1024;
 /** Extra bytes, because whole words are read at the end. */
 const ROOM_FOR_WORDS = 16;
 const STORED = 0;
-const ONE_BYTE = 1;
+const RLE = 1;
 const WITH_TABLE = 2;
 /** The four streams are preceded by three sizes of two bytes. */
-const JUMPS_BYTES = 6;
+const JUMP_TABLE_BYTES = 6;
 
 /** Reused for every block; its contents are never returned to callers. */
 let scratch: Buffer | null = null;
@@ -36,7 +36,7 @@ export class ZstdLiterals {
   read(start: number, blockEnd: number, maxBytes: number): number {
     const kind = this.#byte(start, blockEnd) & 3;
     const sizeFormat = (this.#byte(start, blockEnd) >>> 2) & 3;
-    return kind === STORED || kind === ONE_BYTE
+    return kind === STORED || kind === RLE
       ? this.#readPlain(kind, sizeFormat, start, blockEnd, maxBytes)
       : this.#readCompressed(kind, sizeFormat, start, blockEnd, maxBytes);
   }
@@ -88,9 +88,9 @@ export class ZstdLiterals {
 
   #decodeFourStreams(start: number, end: number, output: Buffer, size: number, table: HuffmanTable): void {
     const partBytes = (size + 3) >>> 2;
-    if (end - start < JUMPS_BYTES)
+    if (end - start < JUMP_TABLE_BYTES)
       throw new DamagedError('a zstd block is too short for four streams', start);
-    let at = start + JUMPS_BYTES;
+    let at = start + JUMP_TABLE_BYTES;
     for (let stream = 0; stream < 4; stream++) {
       const streamEnd = stream === 3 ? end : at + this.#view.getUint16(start + 2 * stream, true);
       if (streamEnd > end) throw new DamagedError('a zstd literal stream ends outside its block', start);
@@ -111,21 +111,21 @@ export class ZstdLiterals {
   }
 
   #header(start: number, headerBytes: number, blockEnd: number): number {
-    if (headerBytes > blockEnd - start) throw endsEarly(start);
+    if (headerBytes > blockEnd - start) throw truncated(start);
     return this.#input.readUIntLE(start, headerBytes);
   }
 
   #byte(at: number, blockEnd: number): number {
-    if (at >= blockEnd) throw endsEarly(at);
+    if (at >= blockEnd) throw truncated(at);
     return this.#input.readUInt8(at);
   }
 }
 
 function checkSizes(size: number, maxBytes: number, nextAt: number, blockEnd: number, at: number): void {
   if (size > maxBytes) throw new DamagedError(`a zstd block has ${size} literals`, at);
-  if (nextAt > blockEnd) throw endsEarly(at);
+  if (nextAt > blockEnd) throw truncated(at);
 }
 
-function endsEarly(at: number): DamagedError {
+function truncated(at: number): DamagedError {
   return new DamagedError('a zstd block ends inside its literals', at);
 }

@@ -18,8 +18,8 @@ import type { ZstdLiterals } from './zstdLiterals';
 const MAX_OFFSET_CODE = 27;
 
 const PREDEFINED = 0;
-const ONE_SYMBOL = 1;
-const OWN_TABLE = 2;
+const RLE = 1;
+const FSE_COMPRESSED = 2;
 
 /** The number of bits that can be read from one word at any bit position. */
 const WORD_BITS = 25;
@@ -67,7 +67,7 @@ export class ZstdSequences {
         throw new DamagedError('a zstd block without sequences has extra bytes', this.#at);
       return this.#appendLiterals(literals.bytes, literals.start, literals.end, from, to);
     }
-    if (this.#at >= end) throw endsEarly(end);
+    if (this.#at >= end) throw truncated(end);
     const modes = this.#input[this.#at++]!;
     if ((modes & 3) !== 0) throw new DamagedError('a zstd block with unknown tables', this.#at - 1);
     this.#literalLengths = this.#table(modes >>> 6, LITERAL_LENGTH, this.#literalLengths, end);
@@ -108,7 +108,7 @@ export class ZstdSequences {
       const offsetCode = offsetEntry & 0xff;
       const literalCode = literalEntry & 0xff;
       const matchCode = matchEntry & 0xff;
-      if (offsetCode > MAX_OFFSET_CODE) throw fromOutside(base);
+      if (offsetCode > MAX_OFFSET_CODE) throw invalidDistance(base);
       const matchBits = MATCH_LENGTH_BITS[matchCode]!;
       const literalBits = LITERAL_LENGTH_BITS[literalCode]!;
       let offset = 1 << offsetCode;
@@ -161,7 +161,7 @@ export class ZstdSequences {
       copyLiterals(literalBytes, literalView, literalAt, literalLength, output, target, out);
       literalAt += literalLength;
       out += literalLength;
-      if (distance <= 0 || distance > out - frameStart) throw fromOutside(base);
+      if (distance <= 0 || distance > out - frameStart) throw invalidDistance(base);
       copyMatch(output, target, out, distance, matchLength);
       out += matchLength;
 
@@ -191,10 +191,10 @@ export class ZstdSequences {
 
   /** Reads the number of sequences. */
   #readCount(start: number, end: number): number {
-    if (start >= end) throw endsEarly(start);
+    if (start >= end) throw truncated(start);
     const byte = this.#input[start]!;
     const bytes = byte < 128 ? 1 : byte < 255 ? 2 : 3;
-    if (bytes > end - start) throw endsEarly(start);
+    if (bytes > end - start) throw truncated(start);
     this.#at = start + bytes;
     if (bytes === 1) return byte;
     if (bytes === 2) return ((byte - 128) << 8) + this.#input[start + 1]!;
@@ -211,12 +211,12 @@ export class ZstdSequences {
     switch (mode) {
       case PREDEFINED:
         return predefined;
-      case ONE_SYMBOL: {
+      case RLE: {
         const symbol = at < end ? this.#input[this.#at++]! : MAX_OFFSET_CODE * 10;
         if (symbol > maxSymbol) throw new DamagedError('a zstd block with an unknown code', at);
         return fseTableOfOne(symbol);
       }
-      case OWN_TABLE: {
+      case FSE_COMPRESSED: {
         const table = readFseTable(this.#input, at, end, maxLog, maxSymbol);
         this.#at = endOfFseTable();
         return table;
@@ -235,10 +235,10 @@ function bitsBefore(view: DataView, start: number, bitsLeft: number, count: numb
   return (word >>> (bitsLeft - wordEnd * 8 + 32 - count)) & ((1 << count) - 1);
 }
 
-function fromOutside(at: number): DamagedError {
+function invalidDistance(at: number): DamagedError {
   return new DamagedError('a zstd match starts before its frame', at);
 }
 
-function endsEarly(at: number): DamagedError {
+function truncated(at: number): DamagedError {
   return new DamagedError('a zstd block ends in the middle of its sequences', at);
 }

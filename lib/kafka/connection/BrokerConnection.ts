@@ -7,10 +7,10 @@ import { openBrokerSocket } from './brokerSocket';
 import {
   brokerAddress,
   chooseVersions,
-  isOld,
-  mustRespond,
+  isLegacy,
+  supportsApiVersions,
   saslVersions,
-  versionsWithoutResponse,
+  legacyVersions,
   type BrokerEndpoint,
   type BrokerVersions,
   type SaslVersions,
@@ -61,14 +61,14 @@ export class BrokerConnection {
 
   /**
    * Connects, negotiates versions, and authenticates. If the broker does not respond to ApiVersions, this connects again and
-   * assumes 0.8 or 0.9. If its registration proves that it is newer, the missing response is an error instead: with the old
-   * versions, the broker would have to convert every message, and messages would lose their timestamps.
+   * assumes 0.8 or 0.9. If its registration shows that it is newer, the missing response is an error instead: with the
+   * old versions, the broker would have to convert every message, and messages would lose their timestamps.
    */
   static async connect(broker: BrokerEndpoint, options: BrokerConnectionOptions): Promise<BrokerConnection> {
     const { memory, signal, timeoutMs, security = PLAINTEXT } = options;
     const isKerberos = security.sasl?.mechanism === 'GSSAPI';
     // Brokers that do not respond to ApiVersions have no other mechanism.
-    const strict = mustRespond(broker) || (security.sasl !== undefined && !isKerberos);
+    const strict = supportsApiVersions(broker) || (security.sasl !== undefined && !isKerberos);
     if (strict || !memory?.lacksApiVersions(broker)) {
       if (broker.kafka09 !== undefined && security.sasl === undefined)
         return BrokerConnection.#connectSince09(broker, options);
@@ -89,14 +89,14 @@ export class BrokerConnection {
         if (!isSilent || signal?.aborted) throw error;
         // A SASL listener of 0.9 takes the request for an invalid Kerberos token, and closes the connection.
         const isKerberosOf09 = isKerberos && !strict && requests.isHungUp;
-        if (security.sasl && !isKerberosOf09) throw isOld(broker) ? noLogin(requests.address, error) : error;
+        if (security.sasl && !isKerberosOf09) throw isLegacy(broker) ? saslUnsupported(requests.address, error) : error;
         // Without SASL, only 0.8 closes the connection on ApiVersions, and 0.8 does not support TLS.
         if (strict || (security.protocol === 'SSL' && requests.isHungUp)) throw error;
       }
     }
     const connection = new BrokerConnection(
       broker,
-      versionsWithoutResponse(broker),
+      legacyVersions(broker),
       await open(broker, options),
     );
     try {
@@ -109,7 +109,9 @@ export class BrokerConnection {
     return connection;
   }
 
-  /** Recognises 0.9 by proof, so that a network fault cannot make a newer broker look like it. */
+  /**
+   * Detects 0.9 with a probe instead of a timeout, so that a network problem cannot make a newer broker look like it.
+   */
   static async #connectSince09(
     broker: BrokerEndpoint,
     options: BrokerConnectionOptions,
@@ -118,9 +120,9 @@ export class BrokerConnection {
     try {
       const response = await versionsSince09(requests, {
         ...options,
-        is09Likely: broker.kafka09 === 'likely' || options.memory?.hasSeenOldBroker === true,
+        is09Likely: broker.kafka09 === 'likely' || options.memory?.hasSeenLegacyBroker === true,
       });
-      const versions = response === null ? versionsWithoutResponse(broker) : chooseVersions(broker, response);
+      const versions = response === null ? legacyVersions(broker) : chooseVersions(broker, response);
       if (requests.isClosed) requests = await open(broker, options);
       if (response === null) options.memory?.markNoApiVersions(broker);
       requests.open(options.maxFrameBytes);
@@ -136,7 +138,7 @@ export class BrokerConnection {
     const { timeoutMs, maxFrameBytes, security: { sasl } = PLAINTEXT } = options;
     const requests = this.#requests;
     if (sasl !== undefined) {
-      if (versions === null) throw noLogin(requests.address);
+      if (versions === null) throw saslUnsupported(requests.address);
       const plan = { broker: this.broker, sasl, versions, timeoutMs };
       const validity = await logIn(requests, plan, options.signal);
       if (validity.lifetimeMs !== Infinity) this.#login = new ExpiringLogin(requests, plan, validity);
@@ -183,7 +185,7 @@ async function open(broker: BrokerEndpoint, options: BrokerConnectionOptions): P
   }
 }
 
-function noLogin(broker: string, cause?: unknown): ConnectorError {
+function saslUnsupported(broker: string, cause?: unknown): ConnectorError {
   const text =
     `broker ${broker} does not support SaslHandshake, which Kafka has since 0.10; ` +
     'check security.protocol';

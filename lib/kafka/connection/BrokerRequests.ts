@@ -188,17 +188,17 @@ export class BrokerRequests implements LoginConnection {
       let isSettled = false;
       const expire = async (): Promise<void> => {
         // A long response on a slow link is fine as long as bytes keep arriving (like SO_TIMEOUT in the JVM).
-        const isComing = this.#receivedBytes !== seenBytes || (await isHeldBack?.());
+        const isAlive = this.#receivedBytes !== seenBytes || (await isHeldBack?.());
         if (isSettled) return;
-        if (isComing) startClock();
+        if (isAlive) startTimer();
         else this.#lose(`no response to ${name} within ${timeoutMs} ms`);
       };
-      const startClock = (): void => {
+      const startTimer = (): void => {
         seenBytes = this.#receivedBytes;
         // After a blocked event loop, timers run before I/O, so the response may already be in the socket.
         timer = setTimeout(() => (grace = setImmediate(() => void expire())), timeoutMs);
       };
-      startClock();
+      startTimer();
       const onAbort = (): void => {
         this.#end(this.#unreachable(`${name} was aborted`, signal?.reason));
       };

@@ -4,7 +4,9 @@ import type { OnReadOpts } from 'node:net';
 export interface BytesSink {
   /** The buffer for the next bytes. */
   room(): Buffer;
-  /** `sizeBytes` bytes have arrived at the start of `buffer`: the last result of `room`, or another buffer. Never throws. */
+  /**
+   * `bytes` bytes have arrived at the start of `buffer`: the last result of `room`, or another buffer. Never throws.
+   */
   filled(buffer: Buffer, bytes: number): void;
 }
 

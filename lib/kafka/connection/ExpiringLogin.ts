@@ -6,8 +6,8 @@ import type { KafkaRequest } from '../protocol/wire';
 import type { BrokerRequests, RequestOptions } from './BrokerRequests';
 import { logIn, type LoginPlan, type LoginValidity } from './logIn';
 
-/** The part of its lifetime after which a login is renewed. */
-const USED_PART = 0.85;
+/** The fraction of its lifetime after which a login is renewed. */
+const RENEW_AT_FRACTION = 0.85;
 /** Brokers refuse to renew a login twice within a second. */
 const MIN_INTERVAL_MS = 1000;
 
@@ -75,5 +75,5 @@ export class ExpiringLogin {
 }
 
 function renewalTime({ fromMs, lifetimeMs }: LoginValidity): number {
-  return fromMs + lifetimeMs * USED_PART;
+  return fromMs + lifetimeMs * RENEW_AT_FRACTION;
 }

@@ -8,7 +8,7 @@ const TLS_RECORD_TYPES = [0x15, 0x16];
 const SCRATCH_BYTES = 64 * 1024;
 
 /** The response that must come next. */
-export interface DueResponse {
+export interface ExpectedResponse {
   /** Correlation id of the request; null for a raw SASL token (SaslHandshake v0), which has only a length. */
   readonly id: number | null;
   /** The longest frame accepted, not counting the length field. */
@@ -31,7 +31,7 @@ export class FrameReader {
   /** Receives headers and whatever arrives with them. */
   readonly #scratch = Buffer.allocUnsafeSlow(SCRATCH_BYTES);
   /** Returns the response that is expected next, or undefined. */
-  readonly #due: () => DueResponse | undefined;
+  readonly #expected: () => ExpectedResponse | undefined;
   /** Receives the body of a response, without length and id. `isCut` means that it is only the start of one that is too long. */
   readonly #deliver: (body: Buffer, isCut: boolean) => void;
   /** The header of the frame being read. */
@@ -43,12 +43,12 @@ export class FrameReader {
   /** How many bytes of it have arrived. */
   #bodyBytes = 0;
   /** Thrown after the start of a frame that is too long has been delivered. */
-  #refusal: FrameError | null = null;
+  #tooLong: FrameError | null = null;
   /** True once nothing more may be delivered. */
   #stopped = false;
 
-  constructor(due: () => DueResponse | undefined, deliver: (body: Buffer, isCut: boolean) => void) {
-    this.#due = due;
+  constructor(expected: () => ExpectedResponse | undefined, deliver: (body: Buffer, isCut: boolean) => void) {
+    this.#expected = expected;
     this.#deliver = deliver;
   }
 
@@ -62,7 +62,7 @@ export class FrameReader {
     return this.#body === null ? this.#scratch : this.#body.subarray(this.#bodyBytes);
   }
 
-  /** `sizeBytes` bytes have arrived at the start of the last `room`, or of any other buffer. Throws FrameError. */
+  /** `bytes` bytes have arrived at the start of the last `room`, or of any other buffer. Throws FrameError. */
   filled(buffer: Buffer, bytes: number): void {
     if (this.#body === null || buffer.buffer !== this.#body.buffer) {
       this.push(buffer.subarray(0, bytes));
@@ -87,19 +87,19 @@ export class FrameReader {
   }
 
   #readHeader(chunk: Buffer, from: number): number {
-    const due = this.#due();
-    const idBytes = due?.id === null ? 0 : CORRELATION_BYTES;
+    const expected = this.#expected();
+    const idBytes = expected?.id === null ? 0 : CORRELATION_BYTES;
     const before = this.#headerBytes;
     const end = Math.min(chunk.length, from + LENGTH_BYTES + idBytes - before);
     chunk.copy(this.#header, before, from, end);
     this.#headerBytes = before + end - from;
-    const came = chunk.subarray(from);
-    if (before < LENGTH_BYTES && this.#headerBytes >= LENGTH_BYTES) this.#checkLength(due, idBytes, came);
+    const received = chunk.subarray(from);
+    if (before < LENGTH_BYTES && this.#headerBytes >= LENGTH_BYTES) this.#checkLength(expected, idBytes, received);
     if (this.#headerBytes === LENGTH_BYTES + idBytes) {
-      if (idBytes > 0) this.#checkId(due, came);
+      if (idBytes > 0) this.#checkId(expected, received);
       const wholeBytes = this.#header.readInt32BE(0) - idBytes;
       const sizeBytes =
-        this.#refusal === null || due === undefined ? wholeBytes : Math.min(due.headBytes, due.maxBytes);
+        this.#tooLong === null || expected === undefined ? wholeBytes : Math.min(expected.headBytes, expected.maxBytes);
       this.#body = Buffer.allocUnsafeSlow(sizeBytes);
       this.#bodyBytes = 0;
       if (sizeBytes === 0) this.#complete(this.#body);
@@ -117,36 +117,35 @@ export class FrameReader {
   #complete(body: Buffer): void {
     this.#body = null;
     this.#headerBytes = 0;
-    this.#deliver(body, this.#refusal !== null);
-    if (this.#refusal !== null) throw this.#refusal;
+    this.#deliver(body, this.#tooLong !== null);
+    if (this.#tooLong !== null) throw this.#tooLong;
   }
 
-  #checkLength(due: DueResponse | undefined, idBytes: number, came: Buffer): void {
-    if (due === undefined) throw new FrameError(`received bytes without a pending request: ${show(came)}`);
+  #checkLength(expected: ExpectedResponse | undefined, idBytes: number, received: Buffer): void {
+    if (expected === undefined) throw new FrameError(`received bytes without a pending request: ${show(received)}`);
     const length = this.#header.readInt32BE(0);
-    if (length >= idBytes && length <= due.maxBytes) return;
-    const announced = `the response has ${length} bytes, but at most ${due.maxBytes} are accepted`;
-    if (length > due.maxBytes && due.headBytes > 0) this.#refusal = new FrameError(announced);
-    else throw new FrameError(`${announced}; ${this.#describe(came)}`);
+    if (length >= idBytes && length <= expected.maxBytes) return;
+    const announced = `the response has ${length} bytes, but at most ${expected.maxBytes} are accepted`;
+    if (length > expected.maxBytes && expected.headBytes > 0) this.#tooLong = new FrameError(announced);
+    else throw new FrameError(`${announced}; ${this.#describe(received)}`);
   }
 
-  #checkId(due: DueResponse | undefined, came: Buffer): void {
+  #checkId(expected: ExpectedResponse | undefined, received: Buffer): void {
     const id = this.#header.readInt32BE(LENGTH_BYTES);
-    const expected = due?.id;
-    if (id !== expected) {
+    if (id !== expected?.id) {
       throw new FrameError(
-        `received correlation id ${id} instead of ${expected ?? 'none'}; ${this.#describe(came)}`,
+        `received correlation id ${id} instead of ${expected?.id ?? 'none'}; ${this.#describe(received)}`,
       );
     }
   }
 
   /** Guesses which protocol the bytes belong to, for users who configured the wrong port. */
-  #describe(came: Buffer): string {
+  #describe(received: Buffer): string {
     const first = this.#header.readInt32BE(0);
     const isTls = TLS_RECORD_TYPES.includes(first >>> 24) && ((first >>> 16) & 0xff) === 3;
     const what =
       first === HTTP ? 'it is HTTP' : isTls ? 'it is TLS' : 'it is not a response of a Kafka broker';
-    const printable = this.#headerBytes > came.length ? this.#header.subarray(0, this.#headerBytes) : came;
+    const printable = this.#headerBytes > received.length ? this.#header.subarray(0, this.#headerBytes) : received;
     const advice = isTls
       ? 'set security.protocol to SSL or SASL_SSL'
       : 'the address probably does not belong to a Kafka broker';

@@ -80,7 +80,7 @@ export function knownBroker(
  * The versions for a broker that does not respond to ApiVersions. 0.8 responds to Fetch v1 and v2 in the format of v0, and
  * closes the connection on OffsetCommit v2.
  */
-export function versionsWithoutResponse({ registrationVersion = 1 }: BrokerEndpoint): BrokerVersions {
+export function legacyVersions({ registrationVersion = 1 }: BrokerEndpoint): BrokerVersions {
   const is09 = registrationVersion >= 2;
   const membership = is09 ? 0 : null;
   return {
@@ -99,13 +99,13 @@ export function versionsWithoutResponse({ registrationVersion = 1 }: BrokerEndpo
   };
 }
 
-/** True if the registration proves that the broker supports ApiVersions (0.10.0 and later). */
-export function mustRespond({ registrationVersion = 1 }: BrokerEndpoint): boolean {
+/** True if the registration shows that the broker supports ApiVersions (0.10.0 and later). */
+export function supportsApiVersions({ registrationVersion = 1 }: BrokerEndpoint): boolean {
   return registrationVersion >= 3;
 }
 
 /** True if the registration says 0.8 or 0.9, which do not respond to ApiVersions. */
-export function isOld({ registrationVersion }: BrokerEndpoint): boolean {
+export function isLegacy({ registrationVersion }: BrokerEndpoint): boolean {
   return registrationVersion !== undefined && registrationVersion < 3;
 }
 

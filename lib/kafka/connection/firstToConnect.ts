@@ -54,8 +54,8 @@ export async function firstToConnect<A, T>(race: Race<A, T>): Promise<T> {
 /** Combines the errors of all addresses. A permanent refusal takes precedence over an unreachable address. */
 function joined(errors: readonly unknown[]): unknown {
   const known = errors.filter((error) => ConnectorError.is(error));
-  const telling = known.find(({ code }) => code === 'BROKER_ERROR') ?? known[0];
-  if (telling === undefined || known.length < 2) return telling ?? errors[0];
+  const primary = known.find(({ code }) => code === 'BROKER_ERROR') ?? known[0];
+  if (primary === undefined || known.length < 2) return primary ?? errors[0];
   const text = [...new Set(known.map(({ message }) => message))].join('; ');
-  return new ConnectorError(telling.code, text, { ...telling.context, cause: telling.cause });
+  return new ConnectorError(primary.code, text, { ...primary.context, cause: primary.cause });
 }

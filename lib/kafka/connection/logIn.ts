@@ -78,13 +78,13 @@ class LoginAttempt {
 
   async run(): Promise<LoginValidity> {
     const { handshake, authenticate } = this.#plan.versions;
-    if (handshake !== null) await this.#shakeHands(handshake);
+    if (handshake !== null) await this.#handshake(handshake);
     await (authenticate === null ? this.#sendRawTokens() : this.#sendRequests(authenticate));
     if (authenticate !== null && this.#login.mechanism === 'GSSAPI') await this.#confirmPrincipal();
     return this.#validity;
   }
 
-  async #shakeHands(version: 0 | 1): Promise<void> {
+  async #handshake(version: 0 | 1): Promise<void> {
     const response = await this.#connection.request(
       saslHandshakeRequest(version, this.#login.mechanism),
       this.#options,
@@ -117,13 +117,13 @@ class LoginAttempt {
       }
       if (token === null) return;
       connection.sendToken(token);
-      // Only the next response shows that the broker has accepted it. This request asks for nothing.
+      // Only the next response shows that the broker has accepted it. This request is empty.
       await connection.request(listOffsetsRequest(0, [], 'read_uncommitted'), this.#options);
     } catch (cause) {
       if (!connection.isHungUp) throw cause;
-      const doubt =
+      const hint =
         this.#plan.versions.handshake === null ? ', as it also does if security.protocol is wrong' : '';
-      throw loginRefused(connection.address, this.#login, `it closed the connection${doubt}`, { cause });
+      throw loginRefused(connection.address, this.#login, `it closed the connection${hint}`, { cause });
     }
   }
 
@@ -147,7 +147,7 @@ class LoginAttempt {
     const late = (): Error => new Error(`the mechanism returned no token within ${limitMs} ms`);
     try {
       return await untilAnyAborted([signal, closeSignal], (either) =>
-        withinTime({ limitMs, late, signal: either }, () => this.#askMechanism(challenge)),
+        withinTime({ limitMs, late, signal: either }, () => this.#callMechanism(challenge)),
       );
     } catch (error) {
       closeSignal.throwIfAborted();
@@ -157,7 +157,7 @@ class LoginAttempt {
     }
   }
 
-  async #askMechanism(challenge: Buffer | null): Promise<Buffer | null> {
+  async #callMechanism(challenge: Buffer | null): Promise<Buffer | null> {
     const { host, port } = this.#plan.broker;
     this.#exchange ??= this.#login.exchange({ host, port, signal: this.#connection.closeSignal });
     const token: unknown = await this.#exchange.next(challenge);

@@ -12,11 +12,11 @@ const PROBE = heartbeatRequest(0, { group: '', generationId: -1, memberId: '', i
 const PROBE_RESPONSE_BYTES = 2;
 
 /**
- * Asks a broker of 0.9 or later for its versions. Returns null for 0.9, which ignores the request. Silence alone does
- * not prove that, since the network may be slow. But responses keep their order, so a broker that responds to a later
+ * Asks a broker of 0.9 or later for its versions. Returns null for 0.9, which ignores the request. A timeout alone
+ * cannot tell, since the network may be slow. But responses keep their order, so a broker that responds to a later
  * request first has ignored this one.
  *
- * Closes the connection if it has needed that proof, or has failed.
+ * Closes the connection if it has sent a probe, or has failed.
  */
 export async function versionsSince09(
   requests: BrokerRequests,

@@ -79,7 +79,7 @@ const ABORTED_TRANSACTION_BYTES = 16;
  * so a response can have any length. If it exceeds the connection's limit, it is read up to its first records, which show
  * which partition has the large batch and where the batch ends. A repeated request would only get the same response.
  */
-export function fetchRequest(version: FetchVersion, asked: FetchArguments): KafkaRequest<FetchResponse> {
+export function fetchRequest(version: FetchVersion, args: FetchArguments): KafkaRequest<FetchResponse> {
   return {
     apiKey: FETCH_API_KEY,
     apiVersion: version,
@@ -87,17 +87,17 @@ export function fetchRequest(version: FetchVersion, asked: FetchArguments): Kafk
     headBytes: HEAD_BYTES,
     write(writer) {
       writer.int32(CONSUMER);
-      writer.int32(asked.maxWaitMs);
-      writer.int32(asked.minBytes);
-      if (version >= 3) writer.int32(asked.maxBytes);
-      if (version >= 4) writer.int8(ISOLATION_LEVELS[asked.isolationLevel]);
+      writer.int32(args.maxWaitMs);
+      writer.int32(args.minBytes);
+      if (version >= 3) writer.int32(args.maxBytes);
+      if (version >= 4) writer.int8(ISOLATION_LEVELS[args.isolationLevel]);
       if (version >= 7) {
         writer.int32(NO_SESSION.id);
         writer.int32(NO_SESSION.epoch);
       }
-      writeByTopic(writer, asked.partitions, (position) => writePosition(writer, version, position));
+      writeByTopic(writer, args.partitions, (position) => writePosition(writer, version, position));
       if (version >= 7) writer.int32(0); // partitions to remove from the fetch session
-      if (version >= 11) writer.string(asked.rack ?? '');
+      if (version >= 11) writer.string(args.rack ?? '');
     },
     read(reader) {
       const throttleMs = version >= 1 ? reader.int32() : 0;

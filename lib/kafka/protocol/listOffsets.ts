@@ -26,8 +26,8 @@ const MIN_PARTITION_BYTES = 10;
 /**
  * Version 0 returns a list of offsets, of which we request one. Version 1 (0.10.1) returns one offset with its timestamp.
  * Version 2 (0.11) has the isolation level: with read_committed, the largest offset is the start of the first open transaction.
- * Request each partition at most once: of two entries for one partition, 0.8 answers only one, and version 1 rejects both with
- * INVALID_REQUEST.
+ * Request each partition at most once: of two entries for one partition, 0.8 responds to only one, and version 1
+ * rejects both with INVALID_REQUEST.
  */
 export function listOffsetsRequest(
   version: ListOffsetsVersion,

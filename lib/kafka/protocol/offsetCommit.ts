@@ -11,7 +11,7 @@ export const OFFSET_COMMIT_API_KEY = 8;
 const UNMANAGED = { generationId: -1, memberId: '' };
 /** Use the broker's clock and its offsets.retention.minutes. */
 const NOW = -1;
-const RETENTION_OF_BROKER = -1;
+const DEFAULT_RETENTION = -1;
 const NO_METADATA = '';
 const PARTITION_BYTES = 6;
 
@@ -30,7 +30,7 @@ export function offsetCommitRequest(
       writer.string(group);
       writer.int32(member.generationId);
       writer.string(member.memberId);
-      if (version === 2) writer.int64(RETENTION_OF_BROKER);
+      if (version === 2) writer.int64(DEFAULT_RETENTION);
       writeByTopic(writer, positions, ({ partition, nextOffset }) => {
         writer.int32(partition);
         writer.int64(nextOffset);

@@ -39,12 +39,12 @@ export function offsetFetchRequest(
     },
     read(reader) {
       const stored = readByTopic(reader, MIN_PARTITION_BYTES, (topic) => readPartition(reader, topic));
-      const errorOfGroup = version === 2 ? reader.int16() : NONE;
-      if (errorOfGroup === NONE) return stored;
+      const groupError = version === 2 ? reader.int16() : NONE;
+      if (groupError === NONE) return stored;
       return partitions.map(({ topic, partition }) => ({
         topic,
         partition,
-        errorCode: errorOfGroup,
+        errorCode: groupError,
         offset: NOTHING_STORED,
       }));
     },

@@ -28,11 +28,11 @@ export function writeByTopic<P extends { readonly topic: string }>(
 }
 
 /** Reads partitions from the protocol's nested arrays. */
-export function readByTopic<A extends PartitionResponse>(
+export function readByTopic<R extends PartitionResponse>(
   reader: ByteReader,
   minPartitionBytes: number,
-  readPartition: (topic: string) => A,
-): A[] {
+  readPartition: (topic: string) => R,
+): R[] {
   const topics = reader.array(MIN_TOPIC_BYTES, () => {
     const topic = reader.string();
     return reader.array(minPartitionBytes, () => readPartition(topic));

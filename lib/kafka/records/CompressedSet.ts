@@ -2,12 +2,12 @@ import { errorText } from '../../common/errorText';
 import { InflatedSet } from './InflatedSet';
 import type { Inflating } from './inflateSet';
 import { innerOffsetBase } from './innerSet';
-import { MessageFault } from './MessageFault';
+import { MessageReadError } from './MessageReadError';
 import type { MessageFields, MessageRun, TimestampType } from './MessageFields';
 import { ENTRY_HEADER_BYTES, readInt64, SIZE_AT, viewOf } from './messageFormat';
 import { readMessage } from './readMessage';
 
-/** Correct producers nest sets once. Faulty ones have nested them twice. */
+/** Correct producers nest sets once. Buggy ones have nested them twice. */
 const MAX_DEPTH = 3;
 
 /** The message whose value is a compressed set. */
@@ -37,11 +37,11 @@ export class CompressedSet implements MessageRun {
   /** The nested set being read, if any. */
   #inner: CompressedSet | null = null;
 
-  /** Decompresses the set. Throws MessageFault if that fails or if its contents are malformed. */
+  /** Decompresses the set. Throws MessageReadError if that fails or if its contents are malformed. */
   constructor(wrapper: Wrapper, inflating: Inflating, depth = 1) {
     const { codec, magic, offset, value, timestamp, timestampType } = wrapper;
-    const damaged = (why: string, cause?: unknown): MessageFault =>
-      new MessageFault('MESSAGE_CORRUPT', why, null, offset, cause);
+    const damaged = (why: string, cause?: unknown): MessageReadError =>
+      new MessageReadError('MESSAGE_CORRUPT', why, null, offset, cause);
     if (value === null) throw damaged('a compressed set without a value');
     if (depth > MAX_DEPTH) throw damaged(`compressed sets are nested more than ${MAX_DEPTH} deep`);
     this.#wrapper = { timestamp, timestampType };

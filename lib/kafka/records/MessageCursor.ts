@@ -4,7 +4,7 @@ import { AbortedTransactions, type AbortedTransaction } from './AbortedTransacti
 import { checkedLastOffset } from './checkRecordBatch';
 import { CompressedSet } from './CompressedSet';
 import type { Inflating, SetMemory } from './inflateSet';
-import { MessageFault } from './MessageFault';
+import { MessageReadError } from './MessageReadError';
 import {
   detach,
   NO_HEADERS,
@@ -133,7 +133,7 @@ export class MessageCursor implements MessageFields {
     try {
       return this.#advance();
     } catch (error) {
-      throw error instanceof MessageFault ? this.#fail(error) : error;
+      throw error instanceof MessageReadError ? this.#fail(error) : error;
     }
   }
 
@@ -161,10 +161,10 @@ export class MessageCursor implements MessageFields {
       if (leftBytes < 0) return false;
       const sizeBytes = view.getInt32(at + SIZE_AT);
       if (sizeBytes < MIN_MESSAGE_BYTES)
-        throw this.#unbelievable(`an entry has an impossible size of ${sizeBytes} bytes`);
+        throw this.#invalidEntry(`an entry has an impossible size of ${sizeBytes} bytes`);
       if (sizeBytes > leftBytes) return false;
       const offset = readInt64(view, at);
-      if (offset < 0 || offset > MAX_OFFSET) throw this.#unbelievable('an entry has an invalid offset');
+      if (offset < 0 || offset > MAX_OFFSET) throw this.#invalidEntry('an entry has an invalid offset');
       this.#entryAt = at;
       this.#lastOffsetBefore = this.#lastOffset;
       this.#at = at + ENTRY_HEADER_BYTES + sizeBytes;
@@ -205,7 +205,7 @@ export class MessageCursor implements MessageFields {
 
   #openBatch(at: number, offset: number): void {
     if (offset <= this.#lastOffset) {
-      throw this.#unbelievable(`a batch that starts at offset ${offset} follows offset ${this.#lastOffset}`);
+      throw this.#invalidEntry(`a batch that starts at offset ${offset} follows offset ${this.#lastOffset}`);
     }
     const view = this.#view;
     const end = this.#at;
@@ -217,23 +217,23 @@ export class MessageCursor implements MessageFields {
   }
 
   /** The error for an entry whose offset is unusable: it names the expected offset, and nextOffset is one further. */
-  #unbelievable(what: string): MessageFault {
-    return new MessageFault('MESSAGE_CORRUPT', `found ${what}`, this.#nextOffset, this.#nextOffset);
+  #invalidEntry(what: string): MessageReadError {
+    return new MessageReadError('MESSAGE_CORRUPT', `found ${what}`, this.#nextOffset, this.#nextOffset);
   }
 
   /** Never names an offset below the next one, because a seek there would lead back to the damage. */
-  #fail(fault: MessageFault): ConnectorError {
+  #fail(error: MessageReadError): ConnectorError {
     const topic = this.#topic;
     const partition = this.#partition;
-    const offset = Math.max(fault.firstOffset ?? 0, this.#nextOffset);
-    const nextOffset = Math.max(fault.lastOffset, offset) + 1;
+    const offset = Math.max(error.firstOffset ?? 0, this.#nextOffset);
+    const nextOffset = Math.max(error.lastOffset, offset) + 1;
     const messages =
       nextOffset - offset === 1 ? `message ${offset}` : `messages ${offset} to ${nextOffset - 1}`;
     this.#failure = new ConnectorError(
-      fault.code,
-      `${messages} of ${topic} partition ${partition} cannot be read: ${fault.message}; ` +
+      error.code,
+      `${messages} of ${topic} partition ${partition} cannot be read: ${error.message}; ` +
         `seek to nextOffset ${nextOffset} to skip`,
-      { topic, partition, offset, nextOffset, cause: fault.cause },
+      { topic, partition, offset, nextOffset, cause: error.cause },
     );
     return this.#failure;
   }

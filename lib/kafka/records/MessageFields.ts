@@ -30,7 +30,7 @@ export interface MessageRun {
   readonly set: InflatedSet | null;
   /**
    * Fills in the next message at or after offset `from`. Returns false after the last one.
-   * Messages below `from` are skipped without a check. Throws {@link MessageFault}.
+   * Messages below `from` are skipped without a check. Throws {@link MessageReadError}.
    */
   next(into: MessageFields, from: number): boolean;
 }

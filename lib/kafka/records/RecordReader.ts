@@ -1,5 +1,5 @@
 import type { InflatedSet } from './InflatedSet';
-import { MessageFault } from './MessageFault';
+import { MessageReadError } from './MessageReadError';
 import { NO_HEADERS, type MessageFields, type MessageHeader, type MessageRun } from './MessageFields';
 
 /** The fields of a batch that apply to all of its records. */
@@ -181,18 +181,18 @@ export class RecordReader implements MessageRun {
     throw this.#brokenNumber(at, end);
   }
 
-  #brokenNumber(at: number, end: number): MessageFault {
+  #brokenNumber(at: number, end: number): MessageReadError {
     const why = at >= end ? 'a record ends in the middle of a number' : 'a number has too many bits';
     return this.#isInside ? this.#brokenRecord(why) : this.#brokenBatch(why);
   }
 
   /** Only this record is lost. */
-  #brokenRecord(why: string): MessageFault {
-    return new MessageFault('MESSAGE_CORRUPT', why, this.#offset, this.#offset);
+  #brokenRecord(why: string): MessageReadError {
+    return new MessageReadError('MESSAGE_CORRUPT', why, this.#offset, this.#offset);
   }
 
   /** This record and all later ones are lost. */
-  #brokenBatch(why: string): MessageFault {
-    return new MessageFault('MESSAGE_CORRUPT', why, this.#offset + 1, this.#base.lastOffset);
+  #brokenBatch(why: string): MessageReadError {
+    return new MessageReadError('MESSAGE_CORRUPT', why, this.#offset + 1, this.#base.lastOffset);
   }
 }

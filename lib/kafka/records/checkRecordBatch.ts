@@ -1,5 +1,5 @@
 import { crc32c } from './crc32c';
-import { MessageFault } from './MessageFault';
+import { MessageReadError } from './MessageReadError';
 import { MAX_OFFSET, readInt64 } from './messageFormat';
 import {
   CHECKED_FROM,
@@ -7,43 +7,43 @@ import {
   lastOffsetOfBatch,
   RECORD_COUNT_AT,
   RECORDS_AT,
-} from './recordBatchFormat';
+} from './recordBatch';
 
 const OFFSET_BYTES = 8;
 
 /** Whether the record batch in the complete entry at `view[at..end)` has a correct checksum. */
-export function hasRightChecksum(view: DataView, at: number, end: number): boolean {
+export function hasValidChecksum(view: DataView, at: number, end: number): boolean {
   return crc32c(view, at + CHECKED_FROM, end) === view.getInt32(at + CHECKSUM_AT);
 }
 
 /** Offset of the entry at `at`, or Infinity if no entry fits there. */
-export function offsetBehind(view: DataView, at: number): number {
+export function nextEntryOffset(view: DataView, at: number): number {
   const offset = at + OFFSET_BYTES <= view.byteLength ? readInt64(view, at) : -1;
   return offset > 0 && offset <= MAX_OFFSET ? offset : Infinity;
 }
 
 /**
  * Returns the last offset of the record batch in the complete entry at `view[at..end)` after checking its checksum. Throws
- * MessageFault for a damaged batch. Returns null if the whole batch is below `from`; for a damaged batch the next entry must
- * prove that, because its own header may be wrong.
+ * MessageReadError for a damaged batch. Returns null if the whole batch is below `from`; for a damaged batch the next
+ * entry must confirm that, because its own header may be wrong.
  */
 export function checkedLastOffset(view: DataView, at: number, end: number, from: number): number | null {
   const firstOffset = readInt64(view, at);
   const lastOffset = lastOffsetOfBatch(view, at);
-  if (lastOffset >= 0 && hasRightChecksum(view, at, end)) return lastOffset;
-  if (offsetBehind(view, end) <= from) return null;
+  if (lastOffset >= 0 && hasValidChecksum(view, at, end)) return lastOffset;
+  if (nextEntryOffset(view, end) <= from) return null;
   const why = lastOffset < 0 ? 'the header of its batch is malformed' : 'its checksum is wrong';
-  throw new MessageFault('MESSAGE_CORRUPT', why, firstOffset, lastOffsetOfDamaged(view, at, end, from));
+  throw new MessageReadError('MESSAGE_CORRUPT', why, firstOffset, lastOffsetOfDamaged(view, at, end, from));
 }
 
 /**
  * Returns the last offset that is lost with a damaged batch. The last offset in its header is only trusted up to the start of the
- * next batch and up to its number of records, unless `from` proves that its offsets have gaps (compaction).
+ * next batch and up to its number of records, unless `from` shows that its offsets have gaps (compaction).
  */
 function lastOffsetOfDamaged(view: DataView, at: number, end: number, from: number): number {
   const firstOffset = readInt64(view, at);
   if (end - at < RECORDS_AT) return firstOffset;
-  const told = Math.min(lastOffsetOfBatch(view, at), offsetBehind(view, end) - 1);
+  const declared = Math.min(lastOffsetOfBatch(view, at), nextEntryOffset(view, end) - 1);
   const counted = firstOffset + view.getInt32(at + RECORD_COUNT_AT) - 1;
-  return Math.max(firstOffset, counted >= from ? Math.min(told, counted) : told);
+  return Math.max(firstOffset, counted >= from ? Math.min(declared, counted) : declared);
 }

@@ -1,7 +1,7 @@
 import { errorText } from '../../common/errorText';
 import { codecName, inflaterOf, isTooLarge, type Codecs } from '../compression/codecs';
-import { OwnCodecError } from '../compression/ownCodec';
-import { MessageFault } from './MessageFault';
+import { CustomCodecError } from '../compression/customCodec';
+import { MessageReadError } from './MessageReadError';
 
 /** The memory for the set that one cursor is reading. */
 export interface SetMemory {
@@ -34,17 +34,17 @@ export function inflateSet(
   compressed: Buffer,
 ): Buffer {
   const inflate = inflaterOf(codecs, codec, magic);
-  const fault = (code: MessageFault['code'], why: string, cause?: unknown): MessageFault =>
-    new MessageFault(code, why, firstOffset, lastOffset, cause);
-  if (inflate === null) throw fault('CODEC_UNSUPPORTED', `unknown compression codec ${codecName(codec)}`);
+  const readError = (code: MessageReadError['code'], why: string, cause?: unknown): MessageReadError =>
+    new MessageReadError(code, why, firstOffset, lastOffset, cause);
+  if (inflate === null) throw readError('CODEC_UNSUPPORTED', `unknown compression codec ${codecName(codec)}`);
   try {
     return inflate(compressed, maxBytes);
   } catch (error) {
     if (isTooLarge(error)) {
       const why = `the decompressed set exceeds the limit of ${maxBytes} bytes`;
-      throw fault('MESSAGE_TOO_LARGE', why, error);
+      throw readError('MESSAGE_TOO_LARGE', why, error);
     }
-    if (error instanceof OwnCodecError) throw fault('DECODE_FAILED', error.message, error.cause ?? error);
-    throw fault('MESSAGE_CORRUPT', `invalid ${codecName(codec)} data: ${errorText(error)}`, error);
+    if (error instanceof CustomCodecError) throw readError('DECODE_FAILED', error.message, error.cause ?? error);
+    throw readError('MESSAGE_CORRUPT', `invalid ${codecName(codec)} data: ${errorText(error)}`, error);
   }
 }

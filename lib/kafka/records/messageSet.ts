@@ -1,4 +1,4 @@
-import { hasRightChecksum, offsetBehind } from './checkRecordBatch';
+import { hasValidChecksum, nextEntryOffset } from './checkRecordBatch';
 import {
   ENTRY_HEADER_BYTES,
   MIN_MESSAGE_BYTES,
@@ -9,7 +9,7 @@ import {
   SIZE_AT,
   viewOf,
 } from './messageFormat';
-import { lastOffsetOfBatch, RECORDS_AT } from './recordBatchFormat';
+import { lastOffsetOfBatch, RECORDS_AT } from './recordBatch';
 
 /** The result of scanning the entries of a message set without reading the messages. */
 export interface MessageSetScan {
@@ -86,9 +86,9 @@ export function scanMessageSet(records: Buffer, highWatermark = Infinity): Messa
  */
 function lastOffsetOf(view: DataView, at: number, end: number, highWatermark: number): number {
   const last = lastOffsetOfBatch(view, at);
-  const next = offsetBehind(view, end);
+  const next = nextEntryOffset(view, end);
   if (last >= 0 && last < highWatermark && last < next) return last;
-  if (hasRightChecksum(view, at, end)) return last;
+  if (hasValidChecksum(view, at, end)) return last;
   return next === Infinity ? -1 : next - 1;
 }
 

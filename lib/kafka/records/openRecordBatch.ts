@@ -13,7 +13,7 @@ import {
   RECORD_COUNT_AT,
   RECORDS_AT,
   TRANSACTIONAL_BIT,
-} from './recordBatchFormat';
+} from './recordBatch';
 import { RecordReader } from './RecordReader';
 
 /* A control batch has one record. Its key is a version (int16) and a type (int16). */

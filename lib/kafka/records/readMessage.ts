@@ -1,5 +1,5 @@
 import { crc32 } from './crc32';
-import { MessageFault } from './MessageFault';
+import { MessageReadError } from './MessageReadError';
 import { NO_HEADERS, type MessageFields } from './MessageFields';
 import { APPEND_TIME_BIT, ATTRIBUTES_AT, CODEC_BITS, MAGIC_AT, readInt64 } from './messageFormat';
 
@@ -25,12 +25,12 @@ export function readMessage(
   // For a compressed set, only the last offset is known.
   const firstOffset = codec === 0 ? offset : null;
   if (crc32(bytes, view, at + MAGIC_AT, end) !== view.getInt32(at + CRC_AT)) {
-    throw new MessageFault('MESSAGE_CORRUPT', 'its checksum is wrong', firstOffset, offset);
+    throw new MessageReadError('MESSAGE_CORRUPT', 'its checksum is wrong', firstOffset, offset);
   }
   const magic = view.getInt8(at + MAGIC_AT);
   if (magic !== 0 && magic !== 1) {
     const why = `its message format ${magic} is unknown`;
-    throw new MessageFault('FORMAT_UNSUPPORTED', why, firstOffset, offset);
+    throw new MessageReadError('FORMAT_UNSUPPORTED', why, firstOffset, offset);
   }
   const keyLengthAt = magic === 0 ? at + BODY_AT : at + BODY_AT + TIMESTAMP_BYTES;
   if (keyLengthAt + 8 > end) throw wrongLengths(firstOffset, offset);
@@ -58,7 +58,7 @@ export function readMessage(
   return codec;
 }
 
-function wrongLengths(firstOffset: number | null, offset: number): MessageFault {
+function wrongLengths(firstOffset: number | null, offset: number): MessageReadError {
   const why = 'its lengths do not match its size';
-  return new MessageFault('MESSAGE_CORRUPT', why, firstOffset, offset);
+  return new MessageReadError('MESSAGE_CORRUPT', why, firstOffset, offset);
 }

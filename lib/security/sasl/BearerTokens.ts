@@ -1,15 +1,15 @@
 import { checkedToken, type OAuthToken } from './OAuthToken';
 
-/** Less than the part after which connections renew their logins, so that they get a new token then. */
-const USED_PART = 0.8;
+/** Less than the fraction after which connections renew their logins, so that they get a new token then. */
+const RENEW_AT_FRACTION = 0.8;
 
 /** How long a login waits for a new token while the old one is valid. */
-const PATIENCE_MS = 1000;
+const MAX_RENEWAL_WAIT_MS = 1000;
 
 /** Keeps an application's token for all connections. Only a login needs a valid token, so only a login renews it. */
 export class BearerTokens {
   readonly #getToken: () => unknown;
-  #kept: { readonly token: OAuthToken; readonly renewAt: number; readonly expiresAt: number } | null = null;
+  #cached: { readonly token: OAuthToken; readonly renewAt: number; readonly expiresAt: number } | null = null;
   /** The call that parallel logins share. */
   #renewal: Promise<OAuthToken> | null = null;
 
@@ -17,16 +17,16 @@ export class BearerTokens {
     this.#getToken = getToken;
   }
 
-  /** @param signal - aborted if the login is given up. The call may hang, so later logins then make their own. */
+  /** @param signal - aborted if the login is abandoned. The call may hang, so later logins then make their own. */
   async get(signal: AbortSignal): Promise<OAuthToken> {
-    if (this.#kept !== null && Date.now() < this.#kept.renewAt) return this.#kept.token;
+    if (this.#cached !== null && Date.now() < this.#cached.renewAt) return this.#cached.token;
     const renewal = (this.#renewal ??= this.#renew());
     const stopSharing = (): void => {
       if (this.#renewal === renewal) this.#renewal = null;
     };
     signal.addEventListener('abort', stopSharing);
     try {
-      return await this.#newOrKept(renewal);
+      return await this.#renewedOrCached(renewal);
     } finally {
       signal.removeEventListener('abort', stopSharing);
       stopSharing();
@@ -35,30 +35,30 @@ export class BearerTokens {
 
   /** For a token that a broker has refused. */
   forget(token: OAuthToken): void {
-    if (this.#kept?.token === token) this.#kept = null;
+    if (this.#cached?.token === token) this.#cached = null;
   }
 
   /** A token that arrives too late for this login is kept for the next. */
-  #newOrKept(renewal: Promise<OAuthToken>): Promise<OAuthToken> {
-    const timeLeft = (this.#kept?.expiresAt ?? 0) - Date.now();
+  #renewedOrCached(renewal: Promise<OAuthToken>): Promise<OAuthToken> {
+    const timeLeft = (this.#cached?.expiresAt ?? 0) - Date.now();
     if (timeLeft <= 0) return renewal;
     let timer: NodeJS.Timeout | undefined;
-    const kept = new Promise<OAuthToken>((resolve) => {
+    const cached = new Promise<OAuthToken>((resolve) => {
       timer = setTimeout(
         () => {
           const token = this.#validToken();
           if (token) resolve(token);
         },
-        Math.min(PATIENCE_MS, timeLeft / 2),
+        Math.min(MAX_RENEWAL_WAIT_MS, timeLeft / 2),
       ).unref();
     });
-    return Promise.race([renewal, kept]).finally(() => {
+    return Promise.race([renewal, cached]).finally(() => {
       clearTimeout(timer);
     });
   }
 
   #validToken(): OAuthToken | undefined {
-    return this.#kept !== null && Date.now() < this.#kept.expiresAt ? this.#kept.token : undefined;
+    return this.#cached !== null && Date.now() < this.#cached.expiresAt ? this.#cached.token : undefined;
   }
 
   async #renew(): Promise<OAuthToken> {
@@ -66,7 +66,7 @@ export class BearerTokens {
       const token = checkedToken(await this.#getToken());
       const now = Date.now();
       const { expiresAt = now } = token;
-      this.#kept = { token, expiresAt, renewAt: now + (expiresAt - now) * USED_PART };
+      this.#cached = { token, expiresAt, renewAt: now + (expiresAt - now) * RENEW_AT_FRACTION };
       return token;
     } catch (error) {
       const token = this.#validToken();

@@ -41,7 +41,7 @@ export class ScramExchange implements SaslExchange {
 
   async next(challenge: Buffer | null): Promise<Buffer | null> {
     if (challenge === null) return Buffer.from(GS2_HEADER + this.#firstBare, 'utf8');
-    if (this.#serverSignature === null) return this.#prove(challenge.toString('utf8'));
+    if (this.#serverSignature === null) return this.#clientFinal(challenge.toString('utf8'));
     this.#verify(challenge.toString('utf8'), this.#serverSignature);
     return null;
   }
@@ -52,7 +52,7 @@ export class ScramExchange implements SaslExchange {
   }
 
   /** Computes the client's proof from the broker's nonce, salt and iteration count. */
-  async #prove(serverFirst: string): Promise<Buffer> {
+  async #clientFinal(serverFirst: string): Promise<Buffer> {
     const { nonce, salt, iterations } = this.#readServerFirst(serverFirst);
     const hash = this.#hash;
     const length = hash === 'sha256' ? 32 : 64;

@@ -19,8 +19,8 @@ export function digestMd5Login(username: string, password: string): SaslLogin {
 class DigestMd5Exchange implements SaslExchange {
   readonly #username: string;
   readonly #password: string;
-  /** How the server must prove that it knows the password, too. Set once our own proof is sent. */
-  #serverProof: string | undefined;
+  /** The `rspauth` that shows that the server knows the password, too. Set once our response is sent. */
+  #expectedRspauth: string | undefined;
 
   constructor(username: string, password: string) {
     this.#username = username;
@@ -35,8 +35,8 @@ class DigestMd5Exchange implements SaslExchange {
     // An empty token asks the server for its challenge.
     if (challenge === null) return Buffer.alloc(0);
     const directives = parseDirectives(challenge);
-    if (this.#serverProof === undefined) return this.#respond(directives);
-    if (directives.get('rspauth') === this.#serverProof) return null;
+    if (this.#expectedRspauth === undefined) return this.#respond(directives);
+    if (directives.get('rspauth') === this.#expectedRspauth) return null;
     throw new SaslError('the server could not prove that it knows the password');
   }
 
@@ -52,15 +52,15 @@ class DigestMd5Exchange implements SaslExchange {
     const clientNonce = randomBytes(24).toString('base64');
     const secret = md5(hashable(this.#username), ':', hashable(realm), ':', hashable(this.#password));
     const key = md5(secret, `:${nonce}:${clientNonce}`).toString('hex');
-    const proof = (method: string): string => {
+    const digest = (method: string): string => {
       const request = md5(`${method}:${DIGEST_URI}`).toString('hex');
       return md5([key, nonce, NONCE_COUNT, clientNonce, 'auth', request].join(':')).toString('hex');
     };
-    this.#serverProof = proof('');
+    this.#expectedRspauth = digest('');
     const texts = { username: this.#username, realm, nonce, cnonce: clientNonce, 'digest-uri': DIGEST_URI };
     const quoted = Object.entries(texts).map(([name, text]) => `${name}="${text.replace(/["\\]/g, '\\$&')}"`);
     return Buffer.from(
-      `charset=utf-8,${quoted.join(',')},nc=${NONCE_COUNT},qop=auth,response=${proof('AUTHENTICATE')}`,
+      `charset=utf-8,${quoted.join(',')},nc=${NONCE_COUNT},qop=auth,response=${digest('AUTHENTICATE')}`,
     );
   }
 }

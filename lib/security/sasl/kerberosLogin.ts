@@ -45,11 +45,11 @@ function environmentFor({ keytab, ticketCache }: KerberosCredentials): Record<st
   return ticketCache === undefined ? {} : { KRB5CCNAME: ticketCache };
 }
 
-/** SASL GSSAPI (RFC 4752): both sides prove who they are, then they agree on a security layer. */
+/** SASL GSSAPI (RFC 4752): both sides authenticate, then they agree on a security layer. */
 class GssapiExchange implements SaslExchange {
   readonly #start: KerberosCall;
   readonly #call: (call: KerberosCall) => Promise<KerberosResult>;
-  #state: 'new' | 'proving' | 'choosing layer' | 'complete' = 'new';
+  #state: 'new' | 'authenticating' | 'choosing layer' | 'complete' = 'new';
 
   constructor(start: KerberosCall, call: (call: KerberosCall) => Promise<KerberosResult>) {
     this.#start = start;
@@ -63,9 +63,9 @@ class GssapiExchange implements SaslExchange {
   async next(challenge: Buffer | null): Promise<Buffer | null> {
     switch (this.#state) {
       case 'new':
-        return this.#prove(await this.#call(this.#start));
-      case 'proving':
-        return this.#prove(await this.#verify('step', challenge));
+        return this.#advance(await this.#call(this.#start));
+      case 'authenticating':
+        return this.#advance(await this.#verify('step', challenge));
       case 'choosing layer':
         return this.#chooseLayer(tokenOf(await this.#verify('unwrap', challenge)));
       case 'complete':
@@ -73,8 +73,8 @@ class GssapiExchange implements SaslExchange {
     }
   }
 
-  #prove(result: KerberosResult): Buffer {
-    this.#state = result.isEstablished ? 'choosing layer' : 'proving';
+  #advance(result: KerberosResult): Buffer {
+    this.#state = result.isEstablished ? 'choosing layer' : 'authenticating';
     return tokenOf(result);
   }
 

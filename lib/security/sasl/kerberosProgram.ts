@@ -5,7 +5,7 @@ export type KerberosCall =
 
 export interface KerberosResult {
   readonly token: string;
-  /** Both sides have proved who they are. */
+  /** Both sides are authenticated. */
   readonly isEstablished: boolean;
 }
 

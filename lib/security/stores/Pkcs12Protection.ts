@@ -2,7 +2,7 @@ import { createHash, createHmac, pbkdf2Sync } from 'node:crypto';
 
 import { cipherWith, decipher, hashWith, SHA1, type Hash } from './algorithms';
 import { Asn1 } from './Asn1';
-import { damaged, StoreFault, unsupported, utf16be, WrongPassword } from './javaStore';
+import { damaged, StoreError, unsupported, utf16be, WrongPassword } from './javaStore';
 import { derive, type Derivation } from './pkcs12Derivation';
 
 const PBKDF2 = '1.2.840.113549.1.5.12';
@@ -99,7 +99,7 @@ export class Pkcs12Protection {
     if (iterations === 0) damaged('a number of iterations is 0');
     this.#iterations += iterations;
     if (this.#iterations > MAX_ITERATIONS) {
-      throw new StoreFault(`it exceeds the limit of ${MAX_ITERATIONS} iterations of password hashing`);
+      throw new StoreError(`it exceeds the limit of ${MAX_ITERATIONS} iterations of password hashing`);
     }
     return iterations;
   }
@@ -111,7 +111,7 @@ function wholeElement(bytes: Buffer): Asn1 | undefined {
     const element = Asn1.read(bytes);
     return element.isConstructed && element.encoded.length === bytes.length ? element : undefined;
   } catch (error) {
-    if (error instanceof StoreFault) return undefined;
+    if (error instanceof StoreError) return undefined;
     throw error;
   }
 }

@@ -26,23 +26,23 @@ export interface Identity {
 }
 
 /** Why a store cannot be used, in words that can follow a colon. */
-export class StoreFault extends Error {}
+export class StoreError extends Error {}
 
 /** The password is wrong or missing. Neither format can tell this from a change to the bytes that it protects. */
 export class WrongPassword extends Error {}
 
 export function damaged(how: string): never {
-  throw new StoreFault(`it is damaged (${how})`);
+  throw new StoreError(`it is damaged (${how})`);
 }
 
 export function unsupported(what: string): never {
-  throw new StoreFault(
+  throw new StoreError(
     `it uses ${what}, which is not supported (convert it with "keytool -importkeystore -deststoretype PKCS12")`,
   );
 }
 
 export function checkEntryCount(count: number): void {
-  if (count > MAX_ENTRIES) throw new StoreFault(`it exceeds the limit of ${MAX_ENTRIES} entries`);
+  if (count > MAX_ENTRIES) throw new StoreError(`it exceeds the limit of ${MAX_ENTRIES} entries`);
 }
 
 export function readCertificate(der: Buffer): X509Certificate {
@@ -64,7 +64,7 @@ export function readPrivateKey(der: Buffer): KeyObject {
 /** The first of the certificates that belongs to the key. */
 export function certificateOf(key: KeyObject, candidates: readonly X509Certificate[]): X509Certificate {
   const found = candidates.find((certificate) => certificate.checkPrivateKey(key));
-  if (!found) throw new StoreFault('no certificate belongs to the private key');
+  if (!found) throw new StoreError('no certificate belongs to the private key');
   return found;
 }
 

@@ -15,7 +15,7 @@ import {
 const MAX_FRAME_BYTES = 100 * 1024 * 1024;
 
 /** What a broker needs from the cluster. */
-export interface BrokerSurroundings extends Omit<RespondingBroker, 'id'> {
+export interface BrokerContext extends Omit<RespondingBroker, 'id'> {
   readonly network: EmbeddedNetwork;
   readonly openSession: () => LocalSession;
   /** Lines of server.properties, read at each start. */
@@ -29,7 +29,7 @@ export interface BrokerSurroundings extends Omit<RespondingBroker, 'id'> {
 /** One broker: a port for clients, and a ZooKeeper session that holds the registration. */
 export class Broker {
   readonly id: number;
-  readonly #surroundings: BrokerSurroundings;
+  readonly #context: BrokerContext;
   #listener: Listener;
   #properties: BrokerProperties;
   /** Null while the broker is stopped. */
@@ -41,11 +41,11 @@ export class Broker {
   /** Makes the current start fail. */
   #cancelStart: () => void = () => undefined;
 
-  constructor(id: number, surroundings: BrokerSurroundings) {
+  constructor(id: number, context: BrokerContext) {
     this.id = id;
-    this.#surroundings = surroundings;
+    this.#context = context;
     this.#listener = this.#makeListener(0);
-    this.#properties = new BrokerProperties(surroundings.cluster.generation);
+    this.#properties = new BrokerProperties(context.cluster.generation);
   }
 
   /** A stopped broker keeps its port. The port is 0 before the first start. */
@@ -89,7 +89,7 @@ export class Broker {
    */
   register(): void {
     if (!this.#listener.isListening) throw this.#stoppedMeanwhile();
-    const { cluster, openSession } = this.#surroundings;
+    const { cluster, openSession } = this.#context;
     const session = openSession();
     this.#session = session;
     makePersistentNodes(session, cluster.generation);
@@ -97,7 +97,7 @@ export class Broker {
     this.#writeRegistration(session);
     this.#unsubscribe = [
       session.onChange(({ type, path }) => {
-        if (type === 'deleted' && path === '/controller') this.#surroundings.controllerMayBeGone();
+        if (type === 'deleted' && path === '/controller') this.#context.controllerMayBeGone();
       }),
       session.onExpired(() => this.#registerAgain()),
     ];
@@ -164,14 +164,14 @@ export class Broker {
   }
 
   async #readProperties(): Promise<BrokerProperties> {
-    const { cluster, propertiesOf } = this.#surroundings;
+    const { cluster, propertiesOf } = this.#context;
     const properties = new BrokerProperties(cluster.generation, await propertiesOf(this.address));
     advertisedAddress(this.address, cluster.generation, properties);
     return properties;
   }
 
   #writeRegistration(session: LocalSession): void {
-    const { generation } = this.#surroundings.cluster;
+    const { generation } = this.#context.cluster;
     const path = `/brokers/ids/${this.id}`;
     const address = advertisedAddress(this.address, generation, this.#properties);
     const rack = this.#properties.get('broker.rack');
@@ -183,14 +183,14 @@ export class Broker {
 
   /** The session has expired: the cluster first processes the loss of the broker, then the broker registers again. */
   #registerAgain(): void {
-    const { settle, onFault } = this.#surroundings;
+    const { settle, onInternalError } = this.#context;
     this.#endSubscriptions();
     try {
       settle();
       this.register();
       settle();
     } catch (error) {
-      onFault(error);
+      onInternalError(error);
     }
   }
 
@@ -200,8 +200,8 @@ export class Broker {
   }
 
   #makeListener(port: number): Listener {
-    const { network, cluster, groups, failures, onFault } = this.#surroundings;
-    const broker: RespondingBroker = { id: this.id, cluster, groups, failures, onFault };
+    const { network, cluster, groups, failures, onInternalError } = this.#context;
+    const broker: RespondingBroker = { id: this.id, cluster, groups, failures, onInternalError };
     return new Listener(
       network,
       { server: 'broker', number: this.id, maxFrameBytes: MAX_FRAME_BYTES },

@@ -15,7 +15,7 @@ export interface RespondingBroker {
   readonly groups: GroupCoordinator;
   readonly failures: RequestFailures;
   /** Receives errors that are bugs of the embedded broker. */
-  readonly onFault: (error: unknown) => void;
+  readonly onInternalError: (error: unknown) => void;
 }
 
 const API_KEY_BYTES = 2;
@@ -37,8 +37,8 @@ export class BrokerConversation implements Conversation {
     try {
       await this.#respond(frame);
     } catch (error) {
-      // A RangeError is a fault of the client for which real brokers close the connection.
-      if (!(error instanceof RangeError)) this.#broker.onFault(error);
+      // A RangeError means a malformed request, for which real brokers close the connection.
+      if (!(error instanceof RangeError)) this.#broker.onInternalError(error);
       this.#hangUp();
     }
   }

@@ -31,7 +31,7 @@ export interface EmbeddedKafkaOptions {
   readonly properties: (broker: LiveBroker) => Promise<Readonly<Record<string, string>>>;
   readonly seed: number;
   /** Receives bugs of the embedded brokers; the connection in question is closed. Default: a process warning. */
-  readonly onFault?: (error: unknown) => void;
+  readonly onInternalError?: (error: unknown) => void;
 }
 
 /** Number of producer ids that a broker reserves at a time. */
@@ -48,7 +48,7 @@ export class EmbeddedKafka implements KafkaState {
   readonly #failures = new RequestFailures();
   readonly #admin: TopicAdmin;
   readonly #election: ControllerElection;
-  readonly #onFault: (error: unknown) => void;
+  readonly #onInternalError: (error: unknown) => void;
   #isStopped = false;
   #clusterId: string;
   #liveBrokers: readonly LiveBroker[] = [];
@@ -59,7 +59,7 @@ export class EmbeddedKafka implements KafkaState {
 
   constructor(options: EmbeddedKafkaOptions) {
     this.#options = options;
-    this.#onFault = options.onFault ?? warnOfFault;
+    this.#onInternalError = options.onInternalError ?? warnOfInternalError;
     this.generation = options.generation;
     this.#random = new RandomNumbers(options.seed);
     this.#clusterId = this.#random.id().toString('base64url');
@@ -222,7 +222,7 @@ export class EmbeddedKafka implements KafkaState {
       propertiesOf: properties,
       controllerMayBeGone: () => this.#election.settleSoon(),
       settle: () => this.#election.settle(),
-      onFault: this.#onFault,
+      onInternalError: this.#onInternalError,
     });
   }
 
@@ -233,7 +233,7 @@ export class EmbeddedKafka implements KafkaState {
       generation,
       topics,
       property,
-      onFault: this.#onFault,
+      onInternalError: this.#onInternalError,
       makeTopic: (name, topicId, config) => {
         const id = topicId ?? this.#random.id().toString('hex');
         return new Topic(name, id, config, (changed) => logOptionsOf(generation, changed, property));
@@ -260,7 +260,7 @@ function metadataStoreOf({ generation, zookeeper, network }: EmbeddedKafkaOption
 }
 
 /** Reports a bug of the embedded brokers, which must not go unnoticed. */
-function warnOfFault(error: unknown): void {
+function warnOfInternalError(error: unknown): void {
   const message = error instanceof Error ? error.message : String(error);
   process.emitWarning(`An embedded broker failed: ${message}`, {
     type: 'EmbeddedClusterWarning',

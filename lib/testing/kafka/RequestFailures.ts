@@ -1,7 +1,7 @@
 import { shownValue } from '../../common/shownValue';
 import { didYouMean } from '../../common/unknownNames';
 import { ERROR_NAMES, errorName, UNKNOWN_SERVER_ERROR } from '../../kafka/protocol/errorNames';
-import { ArgumentFaults } from '../util/ArgumentFaults';
+import { ArgumentProblems } from '../util/ArgumentProblems';
 import { type PlannedFailure, PlannedFailures } from '../util/PlannedFailures';
 import { errorCodeOf, type KafkaErrorName, NONE } from './protocol/errorCodes';
 import type { Generation } from './protocol/Generation';
@@ -45,7 +45,7 @@ export class RequestFailures {
 
   /** @throws TypeError for an invalid failure, RangeError for an unknown broker */
   add(failure: RequestFailure, { generation, brokers }: FailingCluster): PlannedFailure {
-    refuseInvalid(failure, generation);
+    validateFailure(failure, generation);
     const { api, errorCode, brokerId, topic, times = 1 } = failure;
     const ids = brokers.map(({ id }) => id);
     if (brokerId !== undefined && !ids.includes(brokerId)) {
@@ -77,18 +77,18 @@ function matches(
   return topic === undefined || handler.topicsOf(request, context).includes(topic);
 }
 
-function refuseInvalid(failure: unknown, generation: Generation): void {
-  const faults = new ArgumentFaults('failNextRequest');
-  const fields = faults.fields('failure', failure, FIELDS, EXPECTED);
+function validateFailure(failure: unknown, generation: Generation): void {
+  const problems = new ArgumentProblems('failNextRequest');
+  const fields = problems.fields('failure', failure, FIELDS, EXPECTED);
   if (fields !== null) {
     const { api, errorCode, brokerId, topic, times } = fields;
-    faults.oneOf(`api with Kafka ${generation}`, api, apisOf(generation));
-    checkErrorCode(faults, errorCode);
-    if (brokerId !== undefined) faults.wholeNumber('brokerId', brokerId, 1);
-    if (topic !== undefined) faults.text('topic', topic);
-    if (times !== undefined) faults.wholeNumber('times', times, 1);
+    problems.oneOf(`api with Kafka ${generation}`, api, apisOf(generation));
+    checkErrorCode(problems, errorCode);
+    if (brokerId !== undefined) problems.wholeNumber('brokerId', brokerId, 1);
+    if (topic !== undefined) problems.text('topic', topic);
+    if (times !== undefined) problems.wholeNumber('times', times, 1);
   }
-  faults.refuse();
+  problems.refuse();
 }
 
 /** The requests that the release knows: a failure of any other request would never happen. */
@@ -99,14 +99,14 @@ function apisOf(generation: Generation): readonly string[] {
     .map(([name]) => name);
 }
 
-function checkErrorCode(faults: ArgumentFaults, given: unknown): void {
+function checkErrorCode(problems: ArgumentProblems, given: unknown): void {
   const isKnown =
     typeof given === 'number'
       ? given !== NONE && (given === UNKNOWN_SERVER_ERROR || ERROR_NAMES[given] !== undefined)
       : typeof given === 'string' && ERRORS.includes(given);
   if (isKnown) return;
   const hint = typeof given === 'string' ? didYouMean(given, ERRORS) : undefined;
-  faults.add(
+  problems.add(
     'errorCode must be the name of a Kafka error, such as "NOT_LEADER_OR_FOLLOWER", or its code, ' +
       `${UNKNOWN_SERVER_ERROR} or 1 to ${ERROR_NAMES.length - 1}, not ${shownValue(given)}` +
       (hint === undefined ? '' : `. ${hint}`),

@@ -70,7 +70,7 @@ export class EmbeddedNetwork {
    */
   drop(filter: ConnectionFilter = {}): void {
     this.#arguments('drop').filter(filter).refuse();
-    this.#mustRun();
+    this.#assertRunning();
     for (const connection of this.connections(filter)) connection.drop();
   }
 
@@ -132,7 +132,7 @@ export class EmbeddedNetwork {
    * @throws Error if the cluster has been stopped
    */
   heal(): void {
-    this.#mustRun();
+    this.#assertRunning();
     this.#rules = [];
     this.#changed();
   }
@@ -200,12 +200,12 @@ export class EmbeddedNetwork {
     return new NetworkArguments(`network.${call}`, this.#servers);
   }
 
-  #mustRun(): void {
+  #assertRunning(): void {
     if (this.#isEnded) throw stoppedError();
   }
 
   #place(rule: FaultRule, filter: ConnectionFilter): NetworkFault {
-    this.#mustRun();
+    this.#assertRunning();
     const placed = { rule, filter: { ...filter } };
     this.#rules.push(placed);
     this.#changed();

@@ -1,4 +1,4 @@
-import { ArgumentFaults } from '../util/ArgumentFaults';
+import { ArgumentProblems } from '../util/ArgumentProblems';
 
 /** Number of servers of each kind. Their numbers start at 1. */
 export interface ServerCounts {
@@ -14,73 +14,73 @@ const EXPECTED_RANGE = 'a number or an object such as { minMs: 5, maxMs: 50 }';
 
 /** Checks the arguments of a fault, and collects all errors. */
 export class NetworkArguments {
-  readonly #faults: ArgumentFaults;
+  readonly #problems: ArgumentProblems;
   readonly #servers: ServerCounts;
 
   constructor(call: string, servers: ServerCounts) {
-    this.#faults = new ArgumentFaults(call);
+    this.#problems = new ArgumentProblems(call);
     this.#servers = servers;
   }
 
   filter(given: unknown): this {
     const filter = this.#fieldsOf(given);
-    if (filter?.client !== undefined) this.#faults.textOrPattern('filter.client', filter.client);
+    if (filter?.client !== undefined) this.#problems.textOrPattern('filter.client', filter.client);
     return this;
   }
 
   /** Checks a filter that cannot select a client. */
   filterOfServers(given: unknown): this {
     if (this.#fieldsOf(given)?.client !== undefined) {
-      this.#faults.add('filter.client must be left out: a new connection has not sent its name yet');
+      this.#problems.add('filter.client must be left out: a new connection has not sent its name yet');
     }
     return this;
   }
 
   direction(given: unknown): this {
-    this.#faults.oneOf('direction', given, ['requests', 'answers', 'both']);
+    this.#problems.oneOf('direction', given, ['requests', 'answers', 'both']);
     return this;
   }
 
   range(given: unknown): this {
     if (typeof given === 'number') return this.#delay('range', given);
-    const range = this.#faults.fields('range', given, ['minMs', 'maxMs'], EXPECTED_RANGE);
+    const range = this.#problems.fields('range', given, ['minMs', 'maxMs'], EXPECTED_RANGE);
     if (range === null) return this;
     const { minMs, maxMs } = range;
     if (typeof minMs === 'number' && typeof maxMs === 'number' && minMs > maxMs) {
-      this.#faults.check(false, 'range.maxMs', `minMs (${minMs}) or more`, maxMs);
+      this.#problems.check(false, 'range.maxMs', `minMs (${minMs}) or more`, maxMs);
     }
     return this.#delay('range.minMs', minMs).#delay('range.maxMs', maxMs);
   }
 
   cut(afterBytes: unknown, times: unknown): this {
-    this.#faults.wholeNumber('afterBytes', afterBytes, 0).wholeNumber('times', times, 1);
+    this.#problems.wholeNumber('afterBytes', afterBytes, 0).wholeNumber('times', times, 1);
     return this;
   }
 
   /** @throws TypeError with all errors */
   refuse(): void {
-    this.#faults.refuse();
+    this.#problems.refuse();
   }
 
   #delay(name: string, ms: unknown): this {
     const isValid = typeof ms === 'number' && ms >= 0 && ms <= MAX_DELAY_MS;
-    this.#faults.check(isValid, name, `milliseconds from 0 to ${MAX_DELAY_MS}`, ms);
+    this.#problems.check(isValid, name, `milliseconds from 0 to ${MAX_DELAY_MS}`, ms);
     return this;
   }
 
   #fieldsOf(given: unknown): { readonly client?: unknown } | null {
-    const filter = this.#faults.fields('filter', given, ['server', 'number', 'client'], EXPECTED_FILTER);
+    const filter = this.#problems.fields('filter', given, ['server', 'number', 'client'], EXPECTED_FILTER);
     if (filter === null) return null;
     const { server, number } = filter;
-    if (server !== undefined) this.#faults.oneOf('filter.server', server, ['broker', 'zookeeper']);
-    if (number !== undefined) this.#faults.wholeNumber('filter.number', number, 1, this.#maxOf(server));
+    if (server !== undefined) this.#problems.oneOf('filter.server', server, ['broker', 'zookeeper']);
+    if (number !== undefined) this.#problems.wholeNumber('filter.number', number, 1, this.#maxOf(server));
     return filter;
   }
 
   #maxOf(server: unknown): number {
     const { broker, zookeeper } = this.#servers;
-    const most =
+    const max =
       server === 'broker' ? broker : server === 'zookeeper' ? zookeeper : Math.max(broker, zookeeper);
-    return Math.max(1, most);
+    return Math.max(1, max);
   }
 }

@@ -2,7 +2,7 @@ import { SUPER } from './acl/access';
 import { OPEN } from './acl/AccessEntry';
 import type { TreeChange } from './database/ChangeFeed';
 import type { Database } from './database/Database';
-import { ZookeeperFault } from './protocol/ZookeeperFault';
+import { ZookeeperError } from './protocol/ZookeeperError';
 import { createRequest, FLAGS } from './requests/createRequest';
 import { deleteRequest } from './requests/deleteRequest';
 import { setDataRequest } from './requests/setDataRequest';
@@ -21,7 +21,7 @@ export interface LocalNode {
 
 /**
  * A session of this process, for the embedded brokers. It has no connection and no timeout, and access lists do not apply
- * to it. All changes are made immediately; a refusal is a ZookeeperFault. Paths are below the chroot of the session.
+ * to it. All changes are made immediately; a refusal is a ZookeeperError. Paths are below the chroot of the session.
  */
 export class LocalSession {
   readonly #database: Database;
@@ -121,7 +121,7 @@ export class LocalSession {
   }
 
   #requireOpen(): void {
-    if (!this.#isOpen) throw new ZookeeperFault('SESSION_EXPIRED', this.id);
+    if (!this.#isOpen) throw new ZookeeperError('SESSION_EXPIRED', this.id);
   }
 
   #full(path: string): string {

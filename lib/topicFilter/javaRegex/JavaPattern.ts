@@ -4,17 +4,17 @@ import { parseJavaRegex } from './parseJavaRegex';
 import { UnsupportedRegex } from './RegexReader';
 import type { RegexNode } from './regexTree';
 import { toJavaScript } from './toJavaScript';
-import { MAX_TOPIC } from './topicChars';
+import { MAX_TOPIC_LENGTH } from './topicChars';
 
 /** Matching needs no time limit if it takes at most this many steps per topic, which is about a millisecond. */
-const STEPS_UNWATCHED = 100_000;
+const MAX_UNTIMED_STEPS = 100_000;
 
-/** The processor time that a regex may use in each period, so that the rest of the process can continue. */
+/** The CPU time that a regex may use in each period, so that the rest of the process can continue. */
 const LIMIT_MS = 500;
 const PERIOD_MS = 10_000;
 
 /** What the time limit itself may cost per topic. Not counted. */
-const WATCH_MS = 0.2;
+const TIMER_OVERHEAD_MS = 0.2;
 
 /** How many results are cached. */
 const MAX_RESULTS = 50_000;
@@ -23,7 +23,7 @@ const MAX_RESULTS = 50_000;
 export class JavaPattern {
   readonly #regexp: RegExp;
   /** Longer topics need a time limit. */
-  readonly #unwatchedLength: number;
+  readonly #maxUntimedLength: number;
   /** The results for longer topics, by topic. */
   readonly #results = new Map<string, boolean>();
   /** The start of the current period, by performance.now(), and the time that the regex has used in it. */
@@ -33,8 +33,8 @@ export class JavaPattern {
   /** @throws UnsupportedRegex if Java rejects the regex, or if it cannot be evaluated exactly as in Java */
   constructor(regex: string) {
     const tree = parseJavaRegex(regex);
-    this.#unwatchedLength = unwatchedLength(tree);
-    this.#regexp = byEngine(() => new RegExp(`^(?:${toJavaScript(tree)})$`));
+    this.#maxUntimedLength = maxUntimedLength(tree);
+    this.#regexp = withEngineErrors(() => new RegExp(`^(?:${toJavaScript(tree)})$`));
   }
 
   /**
@@ -43,7 +43,7 @@ export class JavaPattern {
    * @throws UnsupportedRegex if the regex takes too long
    */
   matches(topic: string): boolean {
-    if (topic.length <= this.#unwatchedLength) return byEngine(() => this.#regexp.test(topic));
+    if (topic.length <= this.#maxUntimedLength) return withEngineErrors(() => this.#regexp.test(topic));
     const known = this.#results.get(topic);
     if (known !== undefined) return known;
     const isMatch = this.#matchInTime(topic);
@@ -60,12 +60,12 @@ export class JavaPattern {
     }
     let isMatch = false;
     const match = (): void => {
-      isMatch = byEngine(() => this.#regexp.test(topic));
+      isMatch = withEngineErrors(() => this.#regexp.test(topic));
     };
     do {
       const before = timesNow();
       const isDone = finishesWithin(LIMIT_MS - this.#takenMs, match);
-      this.#takenMs += Math.max(0, workedSince(before) - WATCH_MS);
+      this.#takenMs += Math.max(0, cpuTimeSince(before) - TIMER_OVERHEAD_MS);
       if (isDone) return isMatch;
       // The limit uses the clock. If other processes used the processor in the meantime, the regex has some time left.
     } while (this.#takenMs < 0.9 * LIMIT_MS);
@@ -79,28 +79,28 @@ export class JavaPattern {
 interface Times {
   readonly clock: number;
   /** Of all threads of the process. */
-  readonly processor: number;
+  readonly cpu: number;
 }
 
 function timesNow(): Times {
   const { user, system } = process.cpuUsage();
-  return { clock: performance.now(), processor: (user + system) / 1000 };
+  return { clock: performance.now(), cpu: (user + system) / 1000 };
 }
 
-/** The most that this thread can have worked since then. Other threads of the process may have worked, too. */
-function workedSince({ clock, processor }: Times): number {
+/** An upper bound for this thread's CPU time since then. Other threads of the process may have worked, too. */
+function cpuTimeSince({ clock, cpu }: Times): number {
   const now = timesNow();
-  return Math.min(now.clock - clock, now.processor - processor);
+  return Math.min(now.clock - clock, now.cpu - cpu);
 }
 
 /** The longest of these topic lengths that certainly takes few steps. */
-function unwatchedLength(tree: RegexNode): number {
-  const lengths = [MAX_TOPIC, 128, 64, 32, 16];
-  return lengths.find((length) => matchingSteps(tree, length) <= STEPS_UNWATCHED) ?? 0;
+function maxUntimedLength(tree: RegexNode): number {
+  const lengths = [MAX_TOPIC_LENGTH, 128, 64, 32, 16];
+  return lengths.find((length) => matchingSteps(tree, length) <= MAX_UNTIMED_STEPS) ?? 0;
 }
 
 /** The engine rejects regexes that are too large, either when they are created or at the first match. */
-function byEngine<T>(work: () => T): T {
+function withEngineErrors<T>(work: () => T): T {
   try {
     return work();
   } catch (error) {

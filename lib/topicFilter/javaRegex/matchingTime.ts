@@ -69,24 +69,24 @@ function effortOf(node: RegexNode, topicLength: number): Effort {
     case 'group':
       return within(node.body);
     case 'sequence':
-      return node.parts.map(within).reduce(oneBehindTheOther, { ways: 1, steps: 1 });
+      return node.parts.map(within).reduce(ofSequence, { ways: 1, steps: 1 });
     case 'choice':
-      return node.options.map(within).reduce(oneOrTheOther);
+      return node.options.map(within).reduce(ofChoice);
     case 'repeat':
       break;
   }
   const body = within(node.body);
   const each = node.mode === 'possessive' ? { ways: 1, steps: body.steps } : body;
-  const most = Math.min(node.max, topicLength + 1);
+  const maxRepeats = Math.min(node.max, topicLength + 1);
   // If each repetition matches in one way, there is one way for each number of repetitions.
-  const ways = each.ways === 1 ? most - node.min + 1 : (each.ways + 1) ** most;
-  return { ways: node.mode === 'possessive' ? 1 : ways, steps: Math.max(ways, most, 1) * each.steps };
+  const ways = each.ways === 1 ? maxRepeats - node.min + 1 : (each.ways + 1) ** maxRepeats;
+  return { ways: node.mode === 'possessive' ? 1 : ways, steps: Math.max(ways, maxRepeats, 1) * each.steps };
 }
 
-function oneBehindTheOther(first: Effort, second: Effort): Effort {
+function ofSequence(first: Effort, second: Effort): Effort {
   return { ways: first.ways * second.ways, steps: first.steps + first.ways * second.steps };
 }
 
-function oneOrTheOther(one: Effort, other: Effort): Effort {
+function ofChoice(one: Effort, other: Effort): Effort {
   return { ways: one.ways + other.ways, steps: one.steps + other.steps };
 }

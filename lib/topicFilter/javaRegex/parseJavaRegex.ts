@@ -2,7 +2,7 @@ import { readClass } from './readClass';
 import { readEscape } from './readEscape';
 import { UnsupportedRegex, RegexFlags, RegexReader } from './RegexReader';
 import type { AnchorNode, LookNode, RegexNode, RepeatNode } from './regexTree';
-import { ALL_TOPIC_CHARS, charsBetween, MAX_TOPIC } from './topicChars';
+import { ALL_TOPIC_CHARS, charsBetween, MAX_TOPIC_LENGTH } from './topicChars';
 
 /**
  * The longest regex, in characters. A list of hundreds of topics fits, and a longer one would take the engine seconds.
@@ -112,8 +112,8 @@ class RegexParser {
     }
     const [sign, digits] = quantifier;
     const count = Number(digits ?? 0);
-    if (count > MAX_TOPIC) {
-      reader.refuse(`no topic name is longer than ${MAX_TOPIC} characters`, start);
+    if (count > MAX_TOPIC_LENGTH) {
+      reader.refuse(`no topic name is longer than ${MAX_TOPIC_LENGTH} characters`, start);
     }
     const [min, max] =
       digits === undefined ? [sign === '+' ? 1 : 0, sign === '?' ? 1 : Infinity] : [count, count];

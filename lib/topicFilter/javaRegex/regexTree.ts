@@ -1,6 +1,6 @@
 import { excerpt } from '../../common/excerpt';
 import { UnsupportedRegex } from './RegexReader';
-import { MAX_TOPIC, type TopicChars } from './topicChars';
+import { MAX_TOPIC_LENGTH, type TopicChars } from './topicChars';
 
 /** A parsed Java regex, as far as it matters for whole topic names. */
 export type RegexNode =
@@ -112,7 +112,7 @@ export function lengthBehind(node: RegexNode): number {
   }
   if (
     node.max === Infinity ||
-    (!isOptional(node) && node.body.kind === 'group' && !hasOneLength(node.body))
+    (!isOptional(node) && node.body.kind === 'group' && !hasFixedLength(node.body))
   ) {
     throw new UnsupportedRegex(
       `${excerpt(node.text)}: Java may not be able to determine the length of a look-behind with this`,
@@ -122,9 +122,9 @@ export function lengthBehind(node: RegexNode): number {
 }
 
 function checked(length: number): number {
-  if (length <= MAX_TOPIC) return length;
+  if (length <= MAX_TOPIC_LENGTH) return length;
   throw new UnsupportedRegex(
-    `a look-behind of more than ${MAX_TOPIC} characters is longer than any topic name`,
+    `a look-behind of more than ${MAX_TOPIC_LENGTH} characters is longer than any topic name`,
   );
 }
 
@@ -132,20 +132,20 @@ function checked(length: number): number {
  * Whether all matches have the same length, as Java sees it: it assumes different lengths for alternatives and optional
  * parts, even if they are equal.
  */
-function hasOneLength(node: RegexNode): boolean {
+function hasFixedLength(node: RegexNode): boolean {
   switch (node.kind) {
     case 'chars':
     case 'anchor':
     case 'look':
       return true;
     case 'sequence':
-      return node.parts.every(hasOneLength);
+      return node.parts.every(hasFixedLength);
     case 'choice':
       return false;
     case 'group':
     case 'atomic':
-      return hasOneLength(node.body);
+      return hasFixedLength(node.body);
     case 'repeat':
-      return node.min === node.max && hasOneLength(node.body);
+      return node.min === node.max && hasFixedLength(node.body);
   }
 }

@@ -9,7 +9,7 @@ export const ALL_TOPIC_CHARS: TopicChars =
   '-.0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZ_abcdefghijklmnopqrstuvwxyz';
 
 /** The length of the longest topic name. */
-export const MAX_TOPIC = 255;
+export const MAX_TOPIC_LENGTH = 255;
 
 export function topicChars(isIn: (char: string) => boolean): TopicChars {
   return Array.from(ALL_TOPIC_CHARS).filter(isIn).join('');
@@ -61,7 +61,7 @@ const CATEGORIES: Readonly<Record<string, TopicChars>> = {
   Po: '.',
 };
 
-const CATEGORIES_WITHOUT_ANY = new Set(
+const EMPTY_CATEGORIES = new Set(
   'Lt Lm Lo M Mn Me Mc Nl No Ps Pe Pi Pf S Sm Sc Sk So Z Zs Zl Zp C Cc Cf Co Cs Cn'.split(' '),
 );
 
@@ -86,6 +86,6 @@ const POSIX: Readonly<Record<string, TopicChars>> = {
 export function unicodeProperty(name: string): TopicChars | undefined {
   if (Object.hasOwn(POSIX, name)) return POSIX[name];
   const category = name.replace(/^Is/, '');
-  if (CATEGORIES_WITHOUT_ANY.has(category)) return '';
+  if (EMPTY_CATEGORIES.has(category)) return '';
   return Object.hasOwn(CATEGORIES, category) ? CATEGORIES[category] : undefined;
 }

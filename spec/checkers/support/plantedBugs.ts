@@ -1,6 +1,6 @@
 import type { Edit } from '../../tools/mutations/mutation';
 
-/** A realistic fault in a decoder. */
+/** A realistic bug in a decoder. */
 export interface PlantedBug {
   readonly fault: string;
   readonly edits: readonly Edit[];
@@ -50,7 +50,7 @@ export const PLANTED_BUGS: readonly PlantedBug[] = [
     fault: 'an lz4 match may start before its block',
     edits: [
       {
-        file: `${COMPRESSION}lz4Block.ts`,
+        file: `${COMPRESSION}lz4.ts`,
         find: 'distance === 0 || distance > out - windowStart',
         replace: 'distance === 0',
       },

@@ -52,8 +52,8 @@ export function unseenBytes(recorded: readonly Recorded[], isLeftOut: IsLeftOut)
     kinds.add(kind);
     const { raw, read } = source;
     const unseen = [...raw.keys()].filter((at) => isSame(response, read(altered(raw, at)), isLeftOut));
-    const most = typeof response === 'string' ? 0 : sizeOf(response.filter(({ field }) => isLeftOut(field)));
-    return unseen.length <= most ? [] : [{ request, what: `bytes ${unseen.join(', ')}` }];
+    const max = typeof response === 'string' ? 0 : sizeOf(response.filter(({ field }) => isLeftOut(field)));
+    return unseen.length <= max ? [] : [{ request, what: `bytes ${unseen.join(', ')}` }];
   });
 }
 

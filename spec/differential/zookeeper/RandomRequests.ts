@@ -90,8 +90,8 @@ export class RandomRequests {
    * Requests to send without waiting for responses. None changes an ACL, because real servers check later requests
    * against the old ACL until the change is written.
    */
-  nextTogether(most: number): readonly ZookeeperRequest[] {
-    return this.#several(most, () => this.one(this.#kinds)());
+  nextTogether(max: number): readonly ZookeeperRequest[] {
+    return this.#several(max, () => this.one(this.#kinds)());
   }
 
   /** The request with which a client restores its watches after it has reconnected. */
@@ -121,9 +121,9 @@ export class RandomRequests {
     return setAcl(this.#path(), this.one(SOME_ACLS), this.#version());
   }
 
-  /** Between 1 and `most` items. */
-  #several<T>(most: number, make: () => T): T[] {
-    return Array.from({ length: 1 + this.number(most) }, make);
+  /** Between 1 and `max` items. */
+  #several<T>(max: number, make: () => T): T[] {
+    return Array.from({ length: 1 + this.number(max) }, make);
   }
 
   #path(): string {

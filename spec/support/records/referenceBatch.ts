@@ -94,11 +94,11 @@ export function* readBatch(entry: Buffer, context: BatchContext): Generator<Plac
  * batch's own numbers may be damaged.
  */
 export function isOldDamage(entry: Buffer, { nextEntryOffset, from }: BatchContext): boolean {
-  const isWhole = lastOffsetOf(entry) !== null && hasRightChecksum(entry);
+  const isWhole = lastOffsetOf(entry) !== null && hasValidChecksum(entry);
   return !isWhole && nextEntryOffset !== null && nextEntryOffset <= from;
 }
 
-export function hasRightChecksum(entry: Buffer): boolean {
+export function hasValidChecksum(entry: Buffer): boolean {
   return entry.readUInt32BE(17) === crc32c(entry.subarray(CHECKED_FROM));
 }
 
@@ -108,7 +108,7 @@ function checkEntry(entry: Buffer, context: BatchContext): void {
   if (lastOffset === null) {
     throw new DecodingError('MESSAGE_CORRUPT', 'an invalid header', { firstOffset });
   }
-  if (hasRightChecksum(entry)) return;
+  if (hasValidChecksum(entry)) return;
   const lost = { firstOffset, lastOffset: believedLastOffset(entry, lastOffset, context) };
   throw new DecodingError('MESSAGE_CORRUPT', 'a wrong checksum', { ...lost, isChecksum: true });
 }
@@ -124,8 +124,8 @@ function believedLastOffset(entry: Buffer, stated: bigint, { nextEntryOffset, fr
   const limits = [stated];
   if (nextEntryOffset !== null) limits.push(nextEntryOffset - 1n);
   if (counted >= from) limits.push(counted);
-  const least = limits.reduce((one, other) => (one < other ? one : other));
-  return least < firstOffset ? firstOffset : least;
+  const min = limits.reduce((one, other) => (one < other ? one : other));
+  return min < firstOffset ? firstOffset : min;
 }
 
 /** The key of a marker contains a version and a type with two bytes each. */

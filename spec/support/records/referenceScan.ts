@@ -1,4 +1,4 @@
-import { hasRightChecksum, lastOffsetOf } from './referenceBatch';
+import { hasValidChecksum, lastOffsetOf } from './referenceBatch';
 
 const MAX_OFFSET = BigInt(Number.MAX_SAFE_INTEGER) - 1n;
 
@@ -41,7 +41,7 @@ function believedLast(batch: Buffer, rest: Buffer): bigint | null {
   const nextEntryOffset = rest.length >= 8 ? rest.readBigInt64BE(0) : -1n;
   const next = nextEntryOffset > 0n && nextEntryOffset <= MAX_OFFSET ? nextEntryOffset : null;
   if (stated !== null && (next === null || stated < next)) return stated;
-  if (hasRightChecksum(batch)) return stated;
+  if (hasValidChecksum(batch)) return stated;
   return next === null ? null : next - 1n;
 }
 

@@ -1,6 +1,6 @@
 import { CONFIG_SUBJECTS, CONFIG_TABLE } from '../../../lib/config/configTable';
-import { NEEDS_NOTHING, NOT_SUPPORTED } from '../../../lib/config/otherProperties';
-import { KAFKA_NODE_PROPERTIES, KAFKA_NODE_WAYS } from '../../../lib/config/propertyNames';
+import { NOT_NEEDED, NOT_SUPPORTED } from '../../../lib/config/otherProperties';
+import { KAFKA_NODE_PROPERTIES, KAFKA_NODE_ADVICE } from '../../../lib/config/propertyNames';
 import type { Setting, Settings } from '../../../lib/config/settingTypes';
 import { settingFacts } from './settingFacts';
 
@@ -19,7 +19,7 @@ const inZookeeper = new ZookeeperConsumerConnector({
   'auto.offset.reset': 'smallest',
 });
 
-const atTheCoordinator = new ZookeeperConsumerConnector({
+const withCoordinator = new ZookeeperConsumerConnector({
   'group.membership': 'coordinator',
   'group.id': 'billing',
   'bootstrap.servers': 'kafka1:9092,kafka2:9092',
@@ -32,7 +32,7 @@ The properties file of a JVM connector or a Java consumer works as it is:
 \`\`\`ts
 const inZookeeper = new ZookeeperConsumerConnector(await loadConsumerProperties('consumer.properties'));
 
-const atTheCoordinator = new ZookeeperConsumerConnector({
+const withCoordinator = new ZookeeperConsumerConnector({
   ...(await loadConsumerProperties('consumer.properties')),
   'group.membership': 'coordinator',
 });
@@ -96,11 +96,11 @@ These are logged as warnings, because a setting has no effect:
 ## Other properties
 
 Unknown properties are ignored with a warning, so a properties file can be shared with other clients. There is no warning
-for names that start with \`external\`, nor for these properties of the Java consumer, which need nothing here:
+for names that start with \`external\`, nor for these properties of the Java consumer, which this client does not need:
 
 ${table(
   ['Property', 'Why'],
-  [...NEEDS_NOTHING].map(([name, why]) => [`\`${name}\``, why]),
+  [...NOT_NEEDED].map(([name, why]) => [`\`${name}\``, why]),
 )}
 
 These properties of the JVM connector and the Java consumer are not supported, and cause a warning:
@@ -139,7 +139,7 @@ ${[...settingFacts(setting), `Defined in: ${setting.source}`].map((fact) => `- $
 /** Links to the sections of the settings. */
 function links(settings: Settings): string {
   return Object.keys(settings)
-    .map((name) => `[${name}](#${name.replaceAll('.', '')})`)
+    .map((name) => `[${name}](#${name.replaceAll('.', '').toLowerCase()})`)
     .join(', ');
 }
 
@@ -183,7 +183,7 @@ function kafkaNodeTable(): string {
     ['kafka-node', 'Here'],
     [
       ...[...KAFKA_NODE_PROPERTIES].map(([option, name]) => [`\`${option}\``, `\`${name}\``]),
-      ...[...KAFKA_NODE_WAYS].map(([option, way]) => [`\`${option}\``, way]),
+      ...[...KAFKA_NODE_ADVICE].map(([option, instead]) => [`\`${option}\``, instead]),
     ],
   );
 }

@@ -134,7 +134,7 @@ export function checkSet(
     mustHaveSameFault(read(WITHOUT_LIMIT), theirs.fault, fetched, fromOffset);
   } else mustHaveSameFault(ours, theirs.fault, fetched, fromOffset);
   // A compressed set that is copied while it is being read is decompressed once more.
-  const most = maxSetBytes(records, theirs.setsOpened + 1);
-  must(bytes <= most, () => `allocates ${bytes} bytes, above the maximum of ${most}`);
+  const max = maxSetBytes(records, theirs.setsOpened + 1);
+  must(bytes <= max, () => `allocates ${bytes} bytes, above the maximum of ${max}`);
   return theirs;
 }

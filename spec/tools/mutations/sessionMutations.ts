@@ -37,8 +37,8 @@ export const SESSION_MUTATIONS: readonly Mutation[] = [
     edits: [
       {
         file: 'lib/zookeeper/ServerAttempts.ts',
-        find: 'if (!isKnownToServe) this.#searchTimer',
-        replace: 'if (Date.now() < 0) this.#searchTimer',
+        find: 'if (!isKnownToServe) this.#probeTimer',
+        replace: 'if (Date.now() < 0) this.#probeTimer',
       },
     ],
     spec: {

@@ -11,7 +11,7 @@ const COORDINATOR = { 'group.id': 'g', 'bootstrap.servers': 'h1:9092', 'group.me
 const resolve = (settings: object): ResolvedConfig => resolveConfig({ ...COORDINATOR, ...settings }).config;
 const warnings = (settings: object): readonly string[] =>
   resolveConfig({ ...COORDINATOR, ...settings }).warnings;
-const faultsOf = (input: unknown): readonly string[] =>
+const problemsOf = (input: unknown): readonly string[] =>
   connectorErrorOf(() => resolveConfig(input)).context.faults ?? [];
 
 /** The values that differ from those of a group in ZooKeeper with the same settings. */
@@ -45,20 +45,20 @@ describe('A coordinator group', () => {
   });
 
   it('requires bootstrap.servers, and not zookeeper.connect', () => {
-    expect(faultsOf({ 'group.id': 'g', 'group.membership': 'coordinator' })).toEqual([
+    expect(problemsOf({ 'group.id': 'g', 'group.membership': 'coordinator' })).toEqual([
       'bootstrap.servers: is missing; expected host1:port1,host2:port2 (IPv6 addresses in brackets)',
     ]);
   });
 
   it('is the way out if only the brokers are given', () => {
-    expect(faultsOf({ 'group.id': 'g', 'bootstrap.servers': 'h:9092' })).toEqual([
+    expect(problemsOf({ 'group.id': 'g', 'bootstrap.servers': 'h:9092' })).toEqual([
       'zookeeper.connect: is missing; expected host1:port1,host2:port2/chroot; ' +
         'or group.membership=coordinator, for a group without ZooKeeper',
     ]);
   });
 
-  it('causes one fault if its name is wrong', () => {
-    expect(faultsOf({ 'group.id': 'g', 'group.membership': 'kafka' })).toEqual([
+  it('causes one problem if its name is wrong', () => {
+    expect(problemsOf({ 'group.id': 'g', 'group.membership': 'kafka' })).toEqual([
       'group.membership: got "kafka" (string); expected "zookeeper" or "coordinator"',
     ]);
   });
@@ -87,19 +87,19 @@ describe('A coordinator group', () => {
   it('can have any name, as in Java', () => {
     const name = 'orders: größe/2';
     expect(resolve({ 'group.id': name })).toMatchObject({ 'group.id': name, 'client.id': name });
-    expect(faultsOf({ ...COORDINATOR, 'group.id': ' ' })).toEqual([
+    expect(problemsOf({ ...COORDINATOR, 'group.id': ' ' })).toEqual([
       'group.id: got " " (string): it is empty; expected any text that is not empty',
     ]);
-    expect(faultsOf({ ...COORDINATOR, 'group.id': 'a\nb' })).toEqual([
+    expect(problemsOf({ ...COORDINATOR, 'group.id': 'a\nb' })).toEqual([
       expect.stringContaining('it contains the character U+000A'),
     ]);
-    expect(faultsOf({ ...COORDINATOR, 'group.id': 'ö'.repeat(16_384) })).toEqual([
+    expect(problemsOf({ ...COORDINATOR, 'group.id': 'ö'.repeat(16_384) })).toEqual([
       expect.stringContaining('the limit is 32767'),
     ]);
   });
 
   it('requires a heartbeat interval below the session timeout, and has a suitable default', () => {
-    expect(faultsOf({ ...COORDINATOR, 'heartbeat.interval.ms': 10_000 })).toEqual([
+    expect(problemsOf({ ...COORDINATOR, 'heartbeat.interval.ms': 10_000 })).toEqual([
       'heartbeat.interval.ms: got 10000 (number); expected less than 10000, the value of session.timeout.ms',
     ]);
     expect(resolve({ 'session.timeout.ms': 6000 })['heartbeat.interval.ms']).toBe(2000);
@@ -109,7 +109,7 @@ describe('A coordinator group', () => {
   it('leaves time to join after the last messages are finished', () => {
     expect(resolve({ 'max.poll.interval.ms': 6000 })['rebalance.drain.timeout.ms']).toBe(2000);
     expect(resolve({ 'rebalance.drain.timeout.ms': 60_000 })['rebalance.drain.timeout.ms']).toBe(60_000);
-    expect(faultsOf({ ...COORDINATOR, 'rebalance.drain.timeout.ms': 300_000 })).toEqual([
+    expect(problemsOf({ ...COORDINATOR, 'rebalance.drain.timeout.ms': 300_000 })).toEqual([
       'rebalance.drain.timeout.ms: got 300000 (number); expected less than 300000, the value of max.poll.interval.ms',
     ]);
   });
@@ -185,20 +185,20 @@ describe("The properties of Java's consumer", () => {
   it('may name the protocol of a server, if security.protocol does not contradict it', () => {
     const servers = { 'bootstrap.servers': 'SSL://h1:9093' };
     expect(resolve({ ...servers, 'security.protocol': 'SSL' })).toMatchObject(servers);
-    expect(faultsOf({ ...COORDINATOR, ...servers })).toEqual([
+    expect(problemsOf({ ...COORDINATOR, ...servers })).toEqual([
       'security.protocol: is PLAINTEXT, but bootstrap.servers contains an address with SSL; expected SSL or SASL_SSL',
     ]);
-    expect(faultsOf({ ...ZOOKEEPER, ...servers })).toHaveLength(1);
+    expect(problemsOf({ ...ZOOKEEPER, ...servers })).toHaveLength(1);
   });
 
   it('are named in messages as they were given', () => {
-    expect(faultsOf({ ...COORDINATOR, 'enable.auto.commit': 'yes' })).toEqual([
+    expect(problemsOf({ ...COORDINATOR, 'enable.auto.commit': 'yes' })).toEqual([
       'enable.auto.commit: got "yes" (string); expected true or false',
     ]);
-    expect(faultsOf({ ...COORDINATOR, 'request.timeout.ms': 400 })).toEqual([
+    expect(problemsOf({ ...COORDINATOR, 'request.timeout.ms': 400 })).toEqual([
       'request.timeout.ms: got 400 (number); expected at least 500, the value of fetch.max.wait.ms',
     ]);
-    expect(faultsOf({ ...ZOOKEEPER, 'request.timeout.ms': 50 })).toEqual([
+    expect(problemsOf({ ...ZOOKEEPER, 'request.timeout.ms': 50 })).toEqual([
       'request.timeout.ms: got 50 (number); expected at least 100, the value of fetch.wait.max.ms',
     ]);
   });
@@ -306,13 +306,13 @@ describe('partition.assignment.strategy', () => {
     [[], 'expected "range" or "roundrobin"'],
     [['range', 5], 'expected "range" or "roundrobin"'],
   ])('cannot be %j, which has none that is supported', (given, why) => {
-    expect(faultsOf({ ...COORDINATOR, 'partition.assignment.strategy': given })).toEqual([
+    expect(problemsOf({ ...COORDINATOR, 'partition.assignment.strategy': given })).toEqual([
       expect.stringContaining(why),
     ]);
   });
 
   it('is a single one in a ZooKeeper group', () => {
-    expect(faultsOf({ ...ZOOKEEPER, 'partition.assignment.strategy': 'range,roundrobin' })).toEqual([
+    expect(problemsOf({ ...ZOOKEEPER, 'partition.assignment.strategy': 'range,roundrobin' })).toEqual([
       'partition.assignment.strategy: got "range,roundrobin" (string); expected "range" or "roundrobin"',
     ]);
   });

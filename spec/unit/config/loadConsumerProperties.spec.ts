@@ -34,11 +34,11 @@ async function errorOf(loading: Promise<unknown>): Promise<ConnectorError> {
 }
 
 /** What is wrong with a file with this content. */
-async function faultOf(content: string | Buffer): Promise<string> {
+async function problemOf(content: string | Buffer): Promise<string> {
   const { message, context } = await errorOf(load(content));
-  const [fault = ''] = context.faults ?? [];
-  expect(message).toBe(`Properties file ${JSON.stringify(file)}: ${fault}`);
-  return fault;
+  const [problem = ''] = context.faults ?? [];
+  expect(message).toBe(`Properties file ${JSON.stringify(file)}: ${problem}`);
+  return problem;
 }
 
 describe('loadConsumerProperties', () => {
@@ -97,7 +97,7 @@ describe('loadConsumerProperties', () => {
   it('reads a file of 1 MiB, but no larger one', async () => {
     const comment = `#${'x'.repeat((1 << 20) - 5)}\na=1`;
     expect(await load(comment)).toEqual({ a: '1' });
-    expect(await faultOf(`${comment} `)).toBe('it is larger than the limit of 1048576 bytes');
+    expect(await problemOf(`${comment} `)).toBe('it is larger than the limit of 1048576 bytes');
   });
 
   it.each([
@@ -107,7 +107,7 @@ describe('loadConsumerProperties', () => {
     ['in a name', '\\u12x4=1', 1],
     ['a continued line', 'a=1\nb=2,\\\n  \\uxxxx,\\\n 3\nc=\\u', 2],
   ])('reports the line of a malformed escape: %s', async (_what, content, line) => {
-    expect(await faultOf(content)).toBe(
+    expect(await problemOf(content)).toBe(
       `line ${line}: "\\u" must be followed by four hexadecimal digits; write "\\\\" for a backslash`,
     );
   });
@@ -116,14 +116,14 @@ describe('loadConsumerProperties', () => {
     ['a\0=1', 1],
     ['# comment\r\na=1\rb=2\n\0', 4],
   ])('reports the line of a zero byte: %j', async (content, line) => {
-    expect(await faultOf(content)).toBe(`line ${line}: it contains the character U+0000`);
+    expect(await problemOf(content)).toBe(`line ${line}: it contains the character U+0000`);
   });
 
   it.each([
     ['a=1\n\\\n#b=2', 2],
     [' \t\\', 1],
   ])('refuses a line with nothing but the backslash that continues it: %j', async (content, line) => {
-    expect(await faultOf(content)).toBe(`line ${line}: there is nothing before the "\\" at its end`);
+    expect(await problemOf(content)).toBe(`line ${line}: there is nothing before the "\\" at its end`);
   });
 
   it('reads a file with a UTF-8 byte order mark as UTF-8', async () => {
@@ -137,7 +137,7 @@ describe('loadConsumerProperties', () => {
     ['without a byte order mark', Buffer.from('a=1\n', 'utf16le')],
     ['without a byte order mark, big-endian', Buffer.from('a=1\n', 'utf16le').swap16()],
   ])('recognises a UTF-16 file: %s', async (_what, content) => {
-    expect(await faultOf(content)).toBe(
+    expect(await problemOf(content)).toBe(
       'it is encoded in UTF-16; save it in another encoding, such as UTF-8',
     );
   });
@@ -190,12 +190,12 @@ describe('A properties file that cannot be read', () => {
     ['is below another file', (): string => join(file, 'x'), 'cannot read it: the file does not exist'],
     ['is a directory', (): string => folder, 'it is a directory'],
     ['is a device', (): string => '/dev/null', 'it is a device, pipe or socket'],
-  ])('causes an error with its path if it %s', async (_what, pathOf, fault) => {
+  ])('causes an error with its path if it %s', async (_what, pathOf, problem) => {
     await writeFile(file, 'a=1');
     const path = pathOf();
     const { message, context } = await errorOf(loadConsumerProperties(path));
-    expect(context.faults).toEqual([fault]);
-    expect(message).toBe(`Properties file ${JSON.stringify(path)}: ${fault}`);
+    expect(context.faults).toEqual([problem]);
+    expect(message).toBe(`Properties file ${JSON.stringify(path)}: ${problem}`);
   });
 
   it('causes an error immediately if it is a pipe', async () => {

@@ -3,7 +3,7 @@ import { CONFIG_TABLE } from '../../../lib/config/configTable';
 import { loadConsumerProperties } from '../../../lib/config/loadConsumerProperties';
 import { resolveConfig } from '../../../lib/config/resolveConfig';
 import type { Setting } from '../../../lib/config/settingTypes';
-import { faultsOf, PLAIN_LOGIN } from './support/securitySettings';
+import { problemsOf, PLAIN_LOGIN } from './support/securitySettings';
 import { fixture, StoreFiles } from './support/tlsFixtures';
 
 const files = new StoreFiles();
@@ -69,7 +69,7 @@ describe('A secret in the wrong setting', () => {
     ['auto.offset.reset', 'earlyest'],
     ['socket.timeout.ms', '30000 ms'],
   ])('is not suspected in an ordinary mistake: %s=%s', (name, value) => {
-    expect(faultsOf({ [name]: value })).toEqual([expect.stringContaining(`got "${value}"`)]);
+    expect(problemsOf({ [name]: value })).toEqual([expect.stringContaining(`got "${value}"`)]);
   });
 });
 

@@ -8,7 +8,7 @@ import { connectorErrorOf } from '../../support/connectorErrorOf';
 const REQUIRED: ConnectorConfig = { 'group.id': 'g', 'zookeeper.connect': 'h1:2181/kafka' };
 const resolve = (settings: object): ResolvedConfig => resolveConfig({ ...REQUIRED, ...settings }).config;
 const warnings = (settings: object): string[] => resolveConfig({ ...REQUIRED, ...settings }).warnings;
-const faultsOf = (input: unknown): readonly string[] =>
+const problemsOf = (input: unknown): readonly string[] =>
   connectorErrorOf(() => resolveConfig(input)).context.faults ?? [];
 
 describe('resolveConfig', () => {
@@ -128,16 +128,16 @@ describe('resolveConfig', () => {
   it('raises the default of fetch.max.bytes with fetch.message.max.bytes', () => {
     expect(resolve({ 'fetch.message.max.bytes': 60_000_000 })['fetch.max.bytes']).toBe(60_000_000);
     expect(resolve({ 'fetch.message.max.bytes': 1000 })['fetch.max.bytes']).toBe(52_428_800);
-    expect(faultsOf({ ...REQUIRED, 'fetch.max.bytes': 1000 })).toEqual([
+    expect(problemsOf({ ...REQUIRED, 'fetch.max.bytes': 1000 })).toEqual([
       'fetch.max.bytes: got 1000 (number); expected at least 1048576, the value of fetch.message.max.bytes',
     ]);
   });
 
   it('refuses a given or default socket.timeout.ms below fetch.wait.max.ms', () => {
-    expect(faultsOf({ ...REQUIRED, 'socket.timeout.ms': '99' })).toEqual([
+    expect(problemsOf({ ...REQUIRED, 'socket.timeout.ms': '99' })).toEqual([
       'socket.timeout.ms: got "99" (string); expected at least 100, the value of fetch.wait.max.ms',
     ]);
-    expect(faultsOf({ ...REQUIRED, 'fetch.wait.max.ms': 30_001 })).toEqual([
+    expect(problemsOf({ ...REQUIRED, 'fetch.wait.max.ms': 30_001 })).toEqual([
       'socket.timeout.ms: the default is 30000; expected at least 30001, the value of fetch.wait.max.ms',
     ]);
     expect(resolve({ 'socket.timeout.ms': 100 })['socket.timeout.ms']).toBe(100);
@@ -147,12 +147,12 @@ describe('resolveConfig', () => {
     expect(resolve({ 'consumer.id': undefined, 'socket.timeout.ms': undefined })['socket.timeout.ms']).toBe(
       30_000,
     );
-    expect(faultsOf({ ...REQUIRED, 'group.id': undefined })).toEqual([
+    expect(problemsOf({ ...REQUIRED, 'group.id': undefined })).toEqual([
       expect.stringContaining('group.id: is missing'),
     ]);
   });
 
-  it('reports all faults at once, each on a separate line', () => {
+  it('reports all problems at once, each on a separate line', () => {
     const error = connectorErrorOf(() =>
       resolveConfig({
         'group.id': 'a b',
@@ -165,9 +165,9 @@ describe('resolveConfig', () => {
     expect(error.retriable).toBe(false);
     expect(error.message.split('\n')).toEqual([
       'The configuration is invalid:',
-      ...(error.context.faults ?? []).map((fault) => `- ${fault}`),
+      ...(error.context.faults ?? []).map((problem) => `- ${problem}`),
     ]);
-    expect(error.context.faults?.map((fault) => fault.split(':', 1)[0])).toEqual([
+    expect(error.context.faults?.map((problem) => problem.split(':', 1)[0])).toEqual([
       'group.id',
       'zookeeper.connect',
       'num.consumer.fetchers',
@@ -176,11 +176,11 @@ describe('resolveConfig', () => {
   });
 
   it('shows the correct form of a connect string with a repeated chroot', () => {
-    expect(faultsOf({ ...REQUIRED, 'zookeeper.connect': 'h1:1/a,h2:1/a' })[0]).toContain('"h1:1,h2:1/a"');
+    expect(problemsOf({ ...REQUIRED, 'zookeeper.connect': 'h1:1/a,h2:1/a' })[0]).toContain('"h1:1,h2:1/a"');
   });
 
   it('points to a misspelt name if a required setting is missing', () => {
-    expect(faultsOf({ groupId: 'g', 'zookeeper.conect': 'h' })).toEqual([
+    expect(problemsOf({ groupId: 'g', 'zookeeper.conect': 'h' })).toEqual([
       expect.stringContaining('group.id: is missing (found "groupId" instead)'),
       expect.stringContaining('zookeeper.connect: is missing (found "zookeeper.conect" instead)'),
     ]);
@@ -220,7 +220,7 @@ describe('An input that is not a plain object', () => {
       },
     ],
   ])('is refused: %s', (_what, input) => {
-    expect(faultsOf(input)).toEqual([expect.stringMatching(/^The settings(: got | cannot be read: )/)]);
+    expect(problemsOf(input)).toEqual([expect.stringMatching(/^The settings(: got | cannot be read: )/)]);
   });
 
   it.each([
@@ -229,7 +229,7 @@ describe('An input that is not a plain object', () => {
     ['an instance of a class', new Map(Object.entries({ 'sasl.jaas.config': 'secret' }))],
     ['an instance with fields', Object.assign(new Date(0), { password: 'secret', toJSON: undefined })],
   ])('is not shown, because it may contain passwords: %s', (_what, input) => {
-    expect(faultsOf(input).join()).not.toContain('secret');
+    expect(problemsOf(input).join()).not.toContain('secret');
   });
 
   it('can have no prototype, or one from another realm', () => {
@@ -241,13 +241,13 @@ describe('An input that is not a plain object', () => {
 
   it('does not provide settings through its prototype', () => {
     const parsed: unknown = JSON.parse('{"__proto__":{"group.id":"g"},"zookeeper.connect":"h"}');
-    expect(faultsOf(parsed)).toEqual([expect.stringContaining('group.id: is missing')]);
+    expect(problemsOf(parsed)).toEqual([expect.stringContaining('group.id: is missing')]);
   });
 });
 
 describe('zookeeper.set.acl', () => {
   it('requires zookeeper.auth', () => {
-    expect(faultsOf({ ...REQUIRED, 'zookeeper.set.acl': 'true' })).toEqual([
+    expect(problemsOf({ ...REQUIRED, 'zookeeper.set.acl': 'true' })).toEqual([
       expect.stringMatching(/^zookeeper\.set\.acl: is true, but zookeeper\.auth is missing/),
     ]);
     const config = resolve({ 'zookeeper.set.acl': true, 'zookeeper.auth': 'digest:u:p:q' });
@@ -255,8 +255,8 @@ describe('zookeeper.set.acl', () => {
     expect(config['zookeeper.auth']).toBe('digest:u:p:q');
   });
 
-  it('causes no second fault if zookeeper.auth is wrong', () => {
-    expect(faultsOf({ ...REQUIRED, 'zookeeper.set.acl': true, 'zookeeper.auth': 'u:p' })).toEqual([
+  it('causes no second problem if zookeeper.auth is wrong', () => {
+    expect(problemsOf({ ...REQUIRED, 'zookeeper.set.acl': true, 'zookeeper.auth': 'u:p' })).toEqual([
       'zookeeper.auth: got a string of 3 characters (hidden): it does not start with "digest:", the only supported ' +
         'scheme; expected digest:user:password',
     ]);
@@ -304,7 +304,7 @@ describe('Warnings', () => {
       'Set session.timeout.ms or, in a ZooKeeper group, zookeeper.session.timeout.ms.',
       expect.stringContaining('valueDecoder: decoders.utf8'),
     ]);
-    expect(faultsOf({ host: 'h', groupId: 'g' })).toEqual([
+    expect(problemsOf({ host: 'h', groupId: 'g' })).toEqual([
       expect.stringContaining('group.id: is missing (found "groupId" instead)'),
       expect.stringContaining('zookeeper.connect: is missing (found "host" instead)'),
     ]);

@@ -17,12 +17,12 @@ function requiredFor(name: string): object {
     : REQUIRED;
 }
 
-function onlyFaultOf(name: string, value: unknown): string {
+function onlyProblemOf(name: string, value: unknown): string {
   const error = connectorErrorOf(() => resolveConfig({ ...requiredFor(name), [name]: value }));
-  // A password without its store is a second fault, which is not about the value.
-  const faults = error.context.faults?.filter((fault) => !fault.includes('is given without'));
-  expect(faults).toHaveLength(1);
-  return faults?.[0] ?? '';
+  // A password without its store is a second problem, which is not about the value.
+  const problems = error.context.faults?.filter((problem) => !problem.includes('is given without'));
+  expect(problems).toHaveLength(1);
+  return problems?.[0] ?? '';
 }
 
 const circular: unknown[] = [];
@@ -51,13 +51,13 @@ const values = TABLE.filter(([name]) => !SECRETS.includes(name)).flatMap(([name]
 
 describe('A value of the wrong type', () => {
   it.each(values)('is refused for $name: $got', ({ name, got, value }) => {
-    const fault = onlyFaultOf(name, value);
-    expect(fault.startsWith(`${name}: got ${got}`)).toBe(true);
-    expect(fault).toContain('expected ');
+    const problem = onlyProblemOf(name, value);
+    expect(problem.startsWith(`${name}: got ${got}`)).toBe(true);
+    expect(problem).toContain('expected ');
   });
 
   it.each(SECRETS)('is not shown for %s', (name) => {
-    const got = ALWAYS_WRONG.map(([, value]) => onlyFaultOf(name, value).split(/: it is not|; expected/)[0]);
+    const got = ALWAYS_WRONG.map(([, value]) => onlyProblemOf(name, value).split(/: it is not|; expected/)[0]);
     expect(got).toEqual(
       [
         'a symbol (hidden)',
@@ -85,7 +85,7 @@ describe('null', () => {
   });
 
   it.each(names.filter((name) => !optional.includes(name)))('is refused for %s', (name) => {
-    expect(onlyFaultOf(name, null)).toContain(`${name}: got null`);
+    expect(onlyProblemOf(name, null)).toContain(`${name}: got null`);
   });
 });
 
@@ -128,7 +128,7 @@ const wrongInts = ints.flatMap(({ name, min, unit }) =>
 describe('A number', () => {
   it.each(wrongInts)('of $name cannot be $value', ({ name, value, min, unit }) => {
     const shown = typeof value === 'string' ? JSON.stringify(value) : String(value);
-    expect(onlyFaultOf(name, value)).toBe(
+    expect(onlyProblemOf(name, value)).toBe(
       `${name}: got ${shown} (${typeof value}); expected a whole number from ${min} to 2147483647${unit}`,
     );
   });
@@ -148,7 +148,7 @@ describe('A number', () => {
 
 describe('A boolean', () => {
   it.each(['yes', 'on', '1', '', ' ', '\u00a0true'])('cannot be the text %j', (value) => {
-    expect(onlyFaultOf('auto.commit.enable', value)).toBe(
+    expect(onlyProblemOf('auto.commit.enable', value)).toBe(
       `auto.commit.enable: got ${JSON.stringify(value)} (string); expected true or false`,
     );
   });
@@ -163,7 +163,7 @@ describe('A boolean', () => {
   });
 
   it.each([0, 1])('cannot be the number %d', (value) => {
-    expect(onlyFaultOf('auto.commit.enable', value)).toContain(
+    expect(onlyProblemOf('auto.commit.enable', value)).toContain(
       `got ${value} (number); expected true or false`,
     );
   });
@@ -200,7 +200,7 @@ describe('A choice', () => {
     ['sasl.mechanism', 'Scram-Sha-256', 'write "SCRAM-SHA-256", because'],
     ['sasl.mechanism', 'SCRAM', 'got "SCRAM" (string); expected "PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512"'],
   ])('of %s cannot be %j', (name, value, why) => {
-    expect(onlyFaultOf(name, value)).toContain(why);
+    expect(onlyProblemOf(name, value)).toContain(why);
   });
 });
 
@@ -227,10 +227,10 @@ describe('A list of servers', () => {
   });
 
   it('is shown if it contains no "@"', () => {
-    expect(onlyFaultOf('bootstrap.servers', ['host:9092'])).toContain(
+    expect(onlyProblemOf('bootstrap.servers', ['host:9092'])).toContain(
       'got ["host:9092"] (array): it is not a string',
     );
-    expect(onlyFaultOf('zookeeper.connect', 'h1:x')).toContain(
+    expect(onlyProblemOf('zookeeper.connect', 'h1:x')).toContain(
       'got "h1:x" (string): the server "h1:x" has the port "x"',
     );
   });
@@ -287,7 +287,7 @@ describe('A name', () => {
     ['zookeeper.auth', 'x', '"digest:"'],
     ['sasl.jaas.config', '', 'it is empty'],
   ])('of %s cannot be %j', (name, value, why) => {
-    expect(onlyFaultOf(name, value)).toContain(why);
+    expect(onlyProblemOf(name, value)).toContain(why);
   });
 
   it.each([
@@ -306,7 +306,7 @@ describe('A name', () => {
   });
 
   it('is shortened in the message', () => {
-    expect(onlyFaultOf('group.id', ':'.repeat(5000)).length).toBeLessThan(400);
+    expect(onlyProblemOf('group.id', ':'.repeat(5000)).length).toBeLessThan(400);
   });
 });
 
@@ -342,7 +342,7 @@ describe('A comment after a value', () => {
     ['auto.commit.enable', 'false\t# by hand'],
     ['auto.offset.reset', 'smallest # all'],
   ])('is named as the mistake in %s=%s', (name, value) => {
-    expect(onlyFaultOf(name, value)).toMatch(/; put the comment on a separate line, because after a value/);
+    expect(onlyProblemOf(name, value)).toMatch(/; put the comment on a separate line, because after a value/);
   });
 
   it('starts only after a space, and not in a password', () => {
@@ -353,6 +353,6 @@ describe('A comment after a value', () => {
 
 describe('Quotes around a value', () => {
   it.each(['"PLAIN"', "'PLAIN'"])('are named as the mistake: %s', (value) => {
-    expect(onlyFaultOf('sasl.mechanism', value)).toMatch(/; remove the quotes, because they are part/);
+    expect(onlyProblemOf('sasl.mechanism', value)).toMatch(/; remove the quotes, because they are part/);
   });
 });

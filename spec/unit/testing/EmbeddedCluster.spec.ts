@@ -154,8 +154,8 @@ describe('connections to an embedded cluster', () => {
     for (const [index, fault] of faults.entries()) {
       fault();
       cluster.produce('t', values(8 * index, 8 * index + 8));
-      const least = index === 3 ? 8 * index + 4 : 8 * index + 8;
-      await received(member, least);
+      const min = index === 3 ? 8 * index + 4 : 8 * index + 8;
+      await received(member, min);
     }
     await expect(received(member, 40)).resolves.toEqual(values(0, 40));
   });

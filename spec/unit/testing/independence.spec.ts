@@ -11,9 +11,9 @@ const SHARED = [
   // Verified with captured bytes of real brokers: spec/unit/kafka/compression, spec/unit/kafka/records.
   /^kafka\/compression\/\w+\.ts$/,
   /^kafka\/records\/crc\w+\.ts$/,
-  /^kafka\/errorNames\.ts$/,
+  /^kafka\/protocol\/errorNames\.ts$/,
   // Text for error messages.
-  /^util\/(excerpt|shownValue|unknownNames|wrongArguments)\.ts$/,
+  /^common\/(excerpt|shownValue|unknownNames|wrongArguments)\.ts$/,
 ];
 
 /** All imports between files of lib, by path. */

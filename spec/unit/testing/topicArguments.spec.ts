@@ -1,4 +1,4 @@
-import { refuseWrongTopic } from '../../../lib/testing/topicArguments';
+import { validateTopic } from '../../../lib/testing/topicArguments';
 
 const BROKERS = 3;
 
@@ -31,7 +31,7 @@ describe('a new topic', () => {
       },
     ],
   ])('may have %s', (_, options) => {
-    expect(() => refuseWrongTopic('a.B_c-1', options, { kafka: '3.9', brokers: BROKERS })).not.toThrow();
+    expect(() => validateTopic('a.B_c-1', options, { kafka: '3.9', brokers: BROKERS })).not.toThrow();
   });
 
   it.each<[string, unknown, string]>([
@@ -149,7 +149,7 @@ describe('a new topic', () => {
       'must be a Kafka version, such as "0.10.2"',
     ],
   ])('is refused with the valid values: %s', (_, options, message) => {
-    const act = (): void => refuseWrongTopic('t', options, { kafka: '3.9', brokers: BROKERS });
+    const act = (): void => validateTopic('t', options, { kafka: '3.9', brokers: BROKERS });
     expect(act).toThrow(TypeError);
     expect(act).toThrow(message);
   });
@@ -159,7 +159,7 @@ describe('a new topic', () => {
     ['compression.type', '0.8', 'gzip'],
     ['message.downconversion.enable', '1.1', 'true'],
   ] as const)('may have %s only from the release on that introduced it: %s', (property, kafka, value) => {
-    const act = (): void => refuseWrongTopic('t', { config: { [property]: value } }, { kafka, brokers: 1 });
+    const act = (): void => validateTopic('t', { config: { [property]: value } }, { kafka, brokers: 1 });
     expect(act).toThrow(`unknown name "${property}" in config. Valid names: cleanup.policy, `);
   });
 
@@ -169,18 +169,18 @@ describe('a new topic', () => {
     ['one with a slash', 'a/b', `"a/b" is not a valid topic name`],
     ['a path', '..', `".." is not a valid topic name`],
   ])('cannot have the name %s', (_, name, message) => {
-    expect(() => refuseWrongTopic(name, {}, { kafka: '1.1', brokers: 1 })).toThrow(message);
+    expect(() => validateTopic(name, {}, { kafka: '1.1', brokers: 1 })).toThrow(message);
   });
 
   it('is refused with one line per error', () => {
-    const act = (): void => refuseWrongTopic('', { partitions: 0, replica: 1 }, { kafka: '1.1', brokers: 1 });
+    const act = (): void => validateTopic('', { partitions: 0, replica: 1 }, { kafka: '1.1', brokers: 1 });
     expect(act).toThrow(
       /^createTopic: "" is not .*\ncreateTopic: unknown name "replica" .* "replicas"\?\ncreateTopic: partitions must be .*$/,
     );
   });
 
   it('needs a broker', () => {
-    const act = (): void => refuseWrongTopic('t', { replicas: 1 }, { kafka: '1.1', brokers: 0 });
+    const act = (): void => validateTopic('t', { replicas: 1 }, { kafka: '1.1', brokers: 0 });
     expect(act).toThrow('createTopic: options: a topic needs a broker, but the cluster has none');
   });
 });

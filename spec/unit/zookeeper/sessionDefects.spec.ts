@@ -177,29 +177,29 @@ describe('many responses', () => {
     }) as unknown as ConnectionManager;
     let told = 0;
     guardSocketData(connections, {
-      askedTimeoutMs: 1_000,
+      requestedTimeoutMs: 1_000,
       accepted: () => undefined,
       frameRead: () => (told += 1),
-      isNotUnderstood: (error) => {
+      invalidResponse: (error) => {
         throw error;
       },
-      isDoubted: () => undefined,
+      suspiciousTimeout: () => undefined,
     });
     connections.onSocketData(Buffer.concat(Array.from({ length: 1_000 }, () => response)));
     expect({ read, told, deepest }).toEqual({ read: 1_000, told: 1_000, deepest: 1 });
   });
 
   it('are not requested at once: at most 200 requests run at the same time', async () => {
-    let [underWay, most] = [0, 0];
+    let [underWay, max] = [0, 0];
     const items = Array.from({ length: 1_000 }, (_, index) => index);
     const results = await inParallel(items, async (item) => {
       underWay += 1;
-      most = Math.max(most, underWay);
+      max = Math.max(max, underWay);
       await delay(1);
       underWay -= 1;
       return item;
     });
     expect(results).toEqual(items);
-    expect(most).toBe(200);
+    expect(max).toBe(200);
   });
 });

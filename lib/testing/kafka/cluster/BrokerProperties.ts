@@ -108,10 +108,10 @@ export class BrokerProperties {
     const unknown = names.filter((name) => !Object.hasOwn(KNOWN, name) && !WITHOUT_EFFECT.includes(name));
     if (unknown.length > 0) {
       const known = [...Object.keys(KNOWN), ...WITHOUT_EFFECT].sort();
-      const faults = unknown.map(
+      const problems = unknown.map(
         (name) => `embedded brokers do not know ${name} in server.properties${rightNames(name, known)}`,
       );
-      throw new RangeError(faults.join('\n'));
+      throw new RangeError(problems.join('\n'));
     }
     for (const name of names) if (Object.hasOwn(KNOWN, name)) this.#check(name);
   }

@@ -7,9 +7,9 @@ import { Partition } from './Partition';
 export const OFFSETS_TOPIC = '__consumer_offsets';
 
 const INTERNAL: readonly string[] = [OFFSETS_TOPIC, '__transaction_state'];
-const MAX_NAME = 249;
+const MAX_NAME_LENGTH = 249;
 /** In Kafka 0.8 and 0.9. */
-const MAX_OLD_NAME = 255;
+const MAX_OLD_NAME_LENGTH = 255;
 
 const NEWEST_FORMAT: Readonly<Record<Generation, MessageFormat>> = {
   '0.8': 0,
@@ -75,8 +75,8 @@ export class Topic implements TopicState {
 
 /** True for names that Kafka allows. */
 export function isTopicName(name: string, generation: Generation): boolean {
-  const longest = generation === '0.8' || generation === '0.9' ? MAX_OLD_NAME : MAX_NAME;
-  return /^[a-zA-Z0-9._-]+$/.test(name) && name !== '.' && name !== '..' && name.length <= longest;
+  const maxLength = generation === '0.8' || generation === '0.9' ? MAX_OLD_NAME_LENGTH : MAX_NAME_LENGTH;
+  return /^[a-zA-Z0-9._-]+$/.test(name) && name !== '.' && name !== '..' && name.length <= maxLength;
 }
 
 /** True for topics that brokers create for themselves. */

@@ -27,7 +27,7 @@ export interface ControlledCluster {
   dropTopic(name: string): void;
   setLiveBrokers(brokers: readonly LiveBroker[]): void;
   /** Receives the errors of single topics; the controller continues with the others. */
-  onFault(error: unknown): void;
+  onInternalError(error: unknown): void;
 }
 
 interface Registered {
@@ -118,7 +118,7 @@ export class Controller {
     try {
       act();
     } catch (error) {
-      this.#cluster.onFault(error);
+      this.#cluster.onInternalError(error);
     }
   }
 

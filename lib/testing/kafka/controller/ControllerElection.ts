@@ -54,7 +54,7 @@ export class ControllerElection {
       try {
         this.settle();
       } catch (error) {
-        this.#cluster.onFault(error);
+        this.#cluster.onInternalError(error);
       }
     });
   }

@@ -16,7 +16,7 @@ import { OffsetStore, type StoredOffset } from './OffsetStore';
 
 const NO_LEADER = -1;
 const NO_LEADER_EPOCH = -1;
-const SMALLEST_INT = -0x8000_0000;
+const MIN_INT32 = -0x8000_0000;
 
 /**
  * The group coordinators of all brokers. The leader of a group's partition of the offsets topic coordinates the group;
@@ -143,6 +143,6 @@ export function coordinatorPartition(
   const { partitions = [] } = topics.get(OFFSETS_TOPIC) ?? {};
   const hash = javaHash(groupId);
   // The smallest int has no positive counterpart; Kafka uses 0 instead.
-  const distance = hash === SMALLEST_INT ? 0 : Math.abs(hash);
+  const distance = hash === MIN_INT32 ? 0 : Math.abs(hash);
   return partitions[distance % partitions.length];
 }

@@ -53,7 +53,7 @@ function pathOf(group: string, topic: string): string {
   return `/consumers/${group}/offsets/${topic}`;
 }
 
-/** @throws RangeError for a group that cannot be a path, ZookeeperFault if ZooKeeper refuses */
+/** @throws RangeError for a group that cannot be a path, ZookeeperError if ZooKeeper refuses */
 export function storeInZookeeper(
   { zookeeper }: Pick<KafkaState, 'zookeeper'>,
   group: string,
@@ -74,7 +74,7 @@ export function storeInZookeeper(
 /**
  * Null if nothing is stored.
  *
- * @throws RangeError for a node without an offset and for a group that cannot be a path, ZookeeperFault if ZooKeeper
+ * @throws RangeError for a node without an offset and for a group that cannot be a path, ZookeeperError if ZooKeeper
  * refuses
  */
 export function readFromZookeeper(

@@ -121,8 +121,8 @@ export class Roster {
       const favourite = protocols.find(({ name }) => this.#isSupportedByAll(name))?.name ?? '';
       votes.set(favourite, (votes.get(favourite) ?? 0) + 1);
     }
-    const most = Math.max(...votes.values());
-    return [...votes].find(([, count]) => count === most)?.[0] ?? '';
+    const maxVotes = Math.max(...votes.values());
+    return [...votes].find(([, count]) => count === maxVotes)?.[0] ?? '';
   }
 
   end(): void {

@@ -1,7 +1,7 @@
 import type { ProtocolReader } from './ProtocolReader';
 import type { ProtocolWriter } from './ProtocolWriter';
 
-const GREATEST_INT64 = 2n ** 63n - 1n;
+const MAX_INT64 = 2n ** 63n - 1n;
 
 export interface Readable<T> {
   read(reader: ProtocolReader): T;
@@ -44,7 +44,7 @@ export const int32 = fixed(
 export const int64 = fixed(
   0,
   (reader) => Number(reader.int64()),
-  (writer, value) => writer.int64(value >= 2 ** 63 ? GREATEST_INT64 : BigInt(value)),
+  (writer, value) => writer.int64(value >= 2 ** 63 ? MAX_INT64 : BigInt(value)),
 );
 export const bool = fixed(
   false,

@@ -168,18 +168,18 @@ const READ_COMMITTED = 1;
 const NOTHING = Buffer.alloc(0);
 
 export const fetchHandler = requestHandler(fetch, {
-  async respond(asked, context) {
-    const { sessionId, sessionEpoch, maxWaitMs } = asked;
+  async respond(body, context) {
+    const { sessionId, sessionEpoch, maxWaitMs } = body;
     const isOfSession = sessionEpoch > 0 || (sessionId !== 0 && sessionEpoch !== CLOSE_SESSION);
     if (isOfSession) return { errorCode: FETCH_SESSION_ID_NOT_FOUND };
-    const wanted = wantedPartitions(asked, context);
+    const wanted = wantedPartitions(body, context);
     // While the request waits, sizes are measured but nothing is read: otherwise each append would copy all the data.
-    const isEnough = (): boolean => hasEnough(wanted, asked, context);
+    const isEnough = (): boolean => hasEnough(wanted, body, context);
     if (wanted.length > 0 && maxWaitMs > 0 && !isEnough()) {
       const partitions = wanted.map((one) => partitionOf(one, context)).filter((one) => one !== undefined);
       await waitForData(partitions, maxWaitMs, context.signal, isEnough);
     }
-    return responseOf(read(wanted, asked, context), context);
+    return responseOf(read(wanted, body, context), context);
   },
 
   fail: ({ topics }, errorCode) => ({
@@ -222,11 +222,11 @@ function partitionOf({ topic, partition }: Wanted, { cluster }: RequestContext):
 }
 
 /** True if the response would have at least `minBytes`, or an error. */
-function hasEnough(wanted: readonly Wanted[], asked: Request, context: RequestContext): boolean {
-  let leftBytes = limitOf(asked, context);
+function hasEnough(wanted: readonly Wanted[], body: Request, context: RequestContext): boolean {
+  let leftBytes = limitOf(body, context);
   let bytes = 0;
   for (const one of wanted) {
-    const { partition } = access(one, asked, context);
+    const { partition } = access(one, body, context);
     if (partition === null) return true;
     const limits = limitsOf(one, context, { leftBytes, isFirst: bytes === 0 });
     const found = partition.log.measure(one.partition.fetchOffset, limits);
@@ -235,15 +235,15 @@ function hasEnough(wanted: readonly Wanted[], asked: Request, context: RequestCo
     bytes += sizeBytes;
     leftBytes = Math.max(0, leftBytes - sizeBytes);
   }
-  return bytes >= asked.minBytes;
+  return bytes >= body.minBytes;
 }
 
-function read(wanted: readonly Wanted[], asked: Request, context: RequestContext): PartitionResponses {
+function read(wanted: readonly Wanted[], body: Request, context: RequestContext): PartitionResponses {
   const responses = new Map<Wanted, PartitionResponse>();
-  let leftBytes = limitOf(asked, context);
+  let leftBytes = limitOf(body, context);
   let bytes = 0;
   for (const one of wanted) {
-    const found = readPartition(one, asked, context, { leftBytes, isFirst: bytes === 0 });
+    const found = readPartition(one, body, context, { leftBytes, isFirst: bytes === 0 });
     responses.set(one, found);
     const sizeBytes = found.records?.length ?? 0;
     bytes += sizeBytes;
@@ -258,7 +258,7 @@ function limitOf({ maxBytes }: Request, { generation, cluster }: RequestContext)
     : maxBytes;
 }
 
-function access({ topic, partition: wanted }: Wanted, asked: Request, context: RequestContext): Access {
+function access({ topic, partition: wanted }: Wanted, body: Request, context: RequestContext): Access {
   const { version } = context.header;
   const { partition: index, currentLeaderEpoch, lastFetchedEpoch, fetchOffset } = wanted;
   const refuse = (refusal: PartitionResponse): Access => ({ partition: null, refusal });
@@ -275,9 +275,9 @@ function access({ topic, partition: wanted }: Wanted, asked: Request, context: R
   if (lastFetchedEpoch > partition.leaderEpoch) return refuse(failed(index, OFFSET_OUT_OF_RANGE));
   const { log } = partition;
   const isInRange = fetchOffset >= log.startOffset && fetchOffset <= log.endOffset;
-  const nearest = isInRange ? nearestReplica(partition, asked, context) : null;
+  const nearest = isInRange ? nearestReplica(partition, body, context) : null;
   if (nearest === null) return { partition, refusal: null };
-  return refuse({ ...emptyResponse(index, partition, asked, context), preferredReadReplica: nearest });
+  return refuse({ ...emptyResponse(index, partition, body, context), preferredReadReplica: nearest });
 }
 
 /** Null if the client reads from this broker. */
@@ -300,8 +300,8 @@ function limitsOf({ partition }: Wanted, context: RequestContext, { leftBytes, i
   return { maxBytes, isFirstWhole: hasResponseLimit(context) && isFirst };
 }
 
-function readPartition(one: Wanted, asked: Request, context: RequestContext, room: Room): PartitionResponse {
-  const { partition, refusal } = access(one, asked, context);
+function readPartition(one: Wanted, body: Request, context: RequestContext, room: Room): PartitionResponse {
+  const { partition, refusal } = access(one, body, context);
   if (partition === null) return refusal;
   const { partition: index, fetchOffset } = one.partition;
   const { log } = partition;
@@ -311,7 +311,7 @@ function readPartition(one: Wanted, asked: Request, context: RequestContext, roo
   }
   if (found.errorCode !== NONE) return failed(index, found.errorCode);
   const records = hasResponseLimit(context) && found.isFirstCut ? NOTHING : found.records;
-  return { ...emptyResponse(index, partition, asked, context), records };
+  return { ...emptyResponse(index, partition, body, context), records };
 }
 
 function emptyResponse(

@@ -31,24 +31,24 @@ export const heartbeat = {
 } satisfies Api<unknown, never>;
 
 export const heartbeatHandler = requestHandler(heartbeat, {
-  respond(asked, { brokerId, groups }) {
-    const refusal = groups.refusalOfMembers(asked.groupId, brokerId);
+  respond(body, { brokerId, groups }) {
+    const refusal = groups.refusalOfMembers(body.groupId, brokerId);
     if (refusal !== null) return { errorCode: refusal };
-    const group = groups.find(asked.groupId);
-    return { errorCode: group === undefined ? UNKNOWN_MEMBER_ID : errorCodeOf(asked, group) };
+    const group = groups.find(body.groupId);
+    return { errorCode: group === undefined ? UNKNOWN_MEMBER_ID : errorCodeOf(body, group) };
   },
 
   fail: (_request, errorCode) => ({ errorCode }),
 });
 
-function errorCodeOf(asked: RequestOf<typeof heartbeat>, group: Group): number {
+function errorCodeOf(body: RequestOf<typeof heartbeat>, group: Group): number {
   const { state, traits, roster } = group;
   if (traits.hidesUnknownMembers && state !== 'Stable') return REBALANCE_IN_PROGRESS;
-  const refusal = roster.refusal(asked);
-  const member = roster.get(asked.memberId);
+  const refusal = roster.refusal(body);
+  const member = roster.get(body.memberId);
   if (refusal !== null || member === undefined) return refusal ?? UNKNOWN_MEMBER_ID;
   if (state === 'CompletingRebalance' && !traits.awaitsSync) return REBALANCE_IN_PROGRESS;
-  if (asked.generationId !== group.generationId) return ILLEGAL_GENERATION;
+  if (body.generationId !== group.generationId) return ILLEGAL_GENERATION;
   group.keepAlive(member);
   return state === 'PreparingRebalance' ? REBALANCE_IN_PROGRESS : NONE;
 }

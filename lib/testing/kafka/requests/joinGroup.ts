@@ -78,9 +78,9 @@ const FIRST_WITH_SKIPPED_ASSIGNMENT = 9;
 
 /** The response comes when all members have joined. */
 export const joinGroupHandler = requestHandler(joinGroup, {
-  respond(asked, context) {
+  respond(body, context) {
     const { groups, cluster, brokerId } = context;
-    const { groupId, memberId, sessionTimeoutMs } = asked;
+    const { groupId, memberId, sessionTimeoutMs } = body;
     const refusal = groupId === '' ? INVALID_GROUP_ID : groups.refusal(groupId, brokerId);
     if (refusal !== null) return refusedJoin(groups.traits, memberId, refusal);
     const isTooShort = sessionTimeoutMs < Number(cluster.property('group.min.session.timeout.ms'));
@@ -88,7 +88,7 @@ export const joinGroupHandler = requestHandler(joinGroup, {
     if (isTooShort || isTooLong) return refusedJoin(groups.traits, memberId, INVALID_SESSION_TIMEOUT);
     const group = groups.find(groupId) ?? (memberId === '' ? groups.create(groupId) : undefined);
     if (group === undefined) return refusedJoin(groups.traits, memberId, UNKNOWN_MEMBER_ID);
-    const result = join(group, joinRequestOf(asked, context));
+    const result = join(group, joinRequestOf(body, context));
     // This may be the member that the others have been waiting for.
     group.checkJoin();
     return result;
@@ -98,54 +98,54 @@ export const joinGroupHandler = requestHandler(joinGroup, {
 });
 
 function joinRequestOf(
-  asked: RequestOf<typeof joinGroup>,
+  body: RequestOf<typeof joinGroup>,
   { header, clientHost }: RequestContext,
 ): JoinRequest {
   const { version, clientId } = header;
   const hasRebalanceTimeout = version >= FIRST_WITH_REBALANCE_TIMEOUT;
   return {
-    ...asked,
-    rebalanceTimeoutMs: hasRebalanceTimeout ? asked.rebalanceTimeoutMs : asked.sessionTimeoutMs,
+    ...body,
+    rebalanceTimeoutMs: hasRebalanceTimeout ? body.rebalanceTimeoutMs : body.sessionTimeoutMs,
     clientId,
     clientHost,
-    mustKnowMemberId: version >= FIRST_WITH_REQUIRED_MEMBER_ID && asked.groupInstanceId === null,
+    mustKnowMemberId: version >= FIRST_WITH_REQUIRED_MEMBER_ID && body.groupInstanceId === null,
     canSkipAssignment: version >= FIRST_WITH_SKIPPED_ASSIGNMENT,
   };
 }
 
-function join(group: Group, asked: JoinRequest): Result {
-  const { memberId, groupInstanceId, protocols } = asked;
+function join(group: Group, body: JoinRequest): Result {
+  const { memberId, groupInstanceId, protocols } = body;
   if (group.state === 'Empty' && !group.traits.checksFirstMember && protocols.length === 0) {
     return { ...refusedJoin(group.traits, '', UNKNOWN_SERVER_ERROR), generationId: -1 };
   }
-  if (!isSupported(group, asked)) return refusedJoin(group.traits, memberId, INCONSISTENT_GROUP_PROTOCOL);
-  if (memberId === '') return joinAsNew(group, asked);
-  if (group.roster.isPending(memberId) && groupInstanceId === null) return add(group, memberId, asked);
-  const refusal = group.roster.refusal(asked);
+  if (!isSupported(group, body)) return refusedJoin(group.traits, memberId, INCONSISTENT_GROUP_PROTOCOL);
+  if (memberId === '') return joinAsNew(group, body);
+  if (group.roster.isPending(memberId) && groupInstanceId === null) return add(group, memberId, body);
+  const refusal = group.roster.refusal(body);
   const member = group.roster.get(memberId);
   if (refusal !== null || member === undefined) {
     return refusedJoin(group.traits, memberId, refusal ?? UNKNOWN_MEMBER_ID);
   }
-  return rejoin(group, member, asked);
+  return rejoin(group, member, body);
 }
 
 /** True if the group can work with the protocols of the member. */
-function isSupported({ state, traits, protocolType, roster }: Group, asked: JoinRequest): boolean {
+function isSupported({ state, traits, protocolType, roster }: Group, body: JoinRequest): boolean {
   if (state === 'Empty') {
-    return !traits.checksFirstMember || (asked.protocolType !== '' && asked.protocols.length > 0);
+    return !traits.checksFirstMember || (body.protocolType !== '' && body.protocols.length > 0);
   }
-  return asked.protocolType === protocolType && roster.supportsAny(asked.protocols);
+  return body.protocolType === protocolType && roster.supportsAny(body.protocols);
 }
 
-function joinAsNew(group: Group, asked: JoinRequest): Result {
-  const { clientId, groupInstanceId, mustKnowMemberId } = asked;
+function joinAsNew(group: Group, body: JoinRequest): Result {
+  const { clientId, groupInstanceId, mustKnowMemberId } = body;
   const id = newMemberId(groupInstanceId ?? String(clientId), group.random);
   if (groupInstanceId !== null) {
     const member = group.roster.get(group.roster.idOfStatic(groupInstanceId) ?? '');
-    return member === undefined ? add(group, id, asked) : restart(group, member, id, asked);
+    return member === undefined ? add(group, id, body) : restart(group, member, id, body);
   }
-  if (!mustKnowMemberId) return add(group, id, asked);
-  group.roster.addPending(id, asked.sessionTimeoutMs, () => group.checkJoin());
+  if (!mustKnowMemberId) return add(group, id, body);
+  group.roster.addPending(id, body.sessionTimeoutMs, () => group.checkJoin());
   return refusedJoin(group.traits, id, MEMBER_ID_REQUIRED);
 }
 
@@ -158,28 +158,28 @@ function newMemberId(name: string, random: RandomNumbers): string {
   return [name, ...parts].join('-');
 }
 
-function add(group: Group, id: string, asked: JoinRequest): Result {
-  const member = new GroupMember(id, asked);
+function add(group: Group, id: string, body: JoinRequest): Result {
+  const member = new GroupMember(id, body);
   const result = member.awaitJoin();
   group.add(member);
   return result;
 }
 
-function rejoin(group: Group, member: GroupMember, asked: JoinRequest): Result {
-  const isSame = member.hasSameProtocols(asked.protocols);
+function rejoin(group: Group, member: GroupMember, body: JoinRequest): Result {
+  const isSame = member.hasSameProtocols(body.protocols);
   const isLeader = member.id === group.roster.leader;
   // If the leader joins a stable group again, it wants a rebalance, for example because the topics have changed.
   const isRepeated =
     group.state === 'CompletingRebalance' ? isSame : group.state === 'Stable' && isSame && !isLeader;
   if (isRepeated) return joined(group, member.id);
-  member.update(asked);
+  member.update(body);
   const result = member.awaitJoin();
   group.rebalance();
   return result;
 }
 
 /** A static member joins again without its id: it gets a new one, and requests with the former id are fenced. */
-function restart(group: Group, member: GroupMember, id: string, asked: JoinRequest): Result {
+function restart(group: Group, member: GroupMember, id: string, body: JoinRequest): Result {
   const { roster } = group;
   const formerId = member.id;
   const formerLeader = roster.leader;
@@ -187,11 +187,11 @@ function restart(group: Group, member: GroupMember, id: string, asked: JoinReque
   member.respondToSync(refusedSync(FENCED_INSTANCE_ID));
   roster.rename(member, id);
   group.keepAlive(member);
-  member.update(asked);
+  member.update(body);
   if (group.state === 'Stable' && roster.electProtocol() === group.protocolName) {
     group.store();
     const isLeader = id === roster.leader;
-    if (asked.canSkipAssignment) return { ...joined(group, id), skipAssignment: isLeader };
+    if (body.canSkipAssignment) return { ...joined(group, id), skipAssignment: isLeader };
     // The response names the leader's former id, so that the member does not act as the leader and assigns nothing.
     return { ...joined(group, id), leader: formerLeader ?? '', members: [] };
   }

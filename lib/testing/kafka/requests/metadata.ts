@@ -105,30 +105,30 @@ const TOPIC_OPERATIONS = 0x0df8;
 const CLUSTER_OPERATIONS = 0x1fa0;
 
 export const metadataHandler = requestHandler(metadata, {
-  respond(asked, context) {
+  respond(body, context) {
     const { header, generation, cluster } = context;
-    const refusal = refusalOf(asked, header.version);
-    if (refusal !== NONE) return refused(asked, refusal);
-    const names = wantedNames(asked, context);
+    const refusal = refusalOf(body, header.version);
+    if (refusal !== NONE) return refused(body, refusal);
+    const names = wantedNames(body, context);
     const known: TopicResponse[] = [];
     const unknown: TopicResponse[] = [];
     for (const name of names ?? cluster.topics.keys()) {
       const topic = cluster.topics.get(name);
-      if (topic === undefined) unknown.push(failedTopic(name, createMissing(name, asked, context)));
-      else known.push(describeTopic(topic, asked, context));
+      if (topic === undefined) unknown.push(failedTopic(name, createMissing(name, body, context)));
+      else known.push(describeTopic(topic, body, context));
     }
     // In 0.8, one invalid name makes the whole request fail.
     if (generation === '0.8' && unknown.some(({ errorCode }) => errorCode === INVALID_TOPIC_EXCEPTION)) {
       return { topics: [...(names ?? [])].map((name) => failedTopic(name, INVALID_TOPIC_EXCEPTION)) };
     }
-    const byId = header.version >= FIRST_BY_TOPIC_ID ? topicsById(asked, context) : [];
-    return describeCluster([...known, ...byId, ...unknown], asked, context);
+    const byId = header.version >= FIRST_BY_TOPIC_ID ? topicsById(body, context) : [];
+    return describeCluster([...known, ...byId, ...unknown], body, context);
   },
 
-  fail(asked, errorCode, context) {
-    const names = wantedNames(asked, context) ?? context.cluster.topics.keys();
+  fail(body, errorCode, context) {
+    const names = wantedNames(body, context) ?? context.cluster.topics.keys();
     const topics = [...names].map((name) => failedTopic(name, errorCode));
-    return describeCluster(topics, asked, context);
+    return describeCluster(topics, body, context);
   },
 
   topicsOf: ({ topics }) => namesOf(topics),
@@ -136,7 +136,7 @@ export const metadataHandler = requestHandler(metadata, {
 
 function describeCluster(
   topics: readonly TopicResponse[],
-  asked: Request,
+  body: Request,
   { cluster }: RequestContext,
 ): Response {
   return {
@@ -144,7 +144,7 @@ function describeCluster(
     clusterId: cluster.clusterId,
     controllerId: cluster.controllerId,
     topics,
-    ...(asked.includeClusterAuthorizedOperations && { clusterAuthorizedOperations: CLUSTER_OPERATIONS }),
+    ...(body.includeClusterAuthorizedOperations && { clusterAuthorizedOperations: CLUSTER_OPERATIONS }),
   };
 }
 
@@ -176,19 +176,19 @@ function refused({ topics }: Request, errorCode: number): Response {
   return { brokers: [], clusterId: null, controllerId: -1, topics: named, errorCode };
 }
 
-function topicsById(asked: Request, context: RequestContext): readonly TopicResponse[] {
-  const ids = (asked.topics ?? []).map(({ topicId }) => topicId).filter((id) => id !== NO_TOPIC_ID);
+function topicsById(body: Request, context: RequestContext): readonly TopicResponse[] {
+  const ids = (body.topics ?? []).map(({ topicId }) => topicId).filter((id) => id !== NO_TOPIC_ID);
   const topics = [...context.cluster.topics.values()];
   return ids.map((topicId) => {
     const topic = topics.find((one) => one.topicId === topicId);
     if (topic === undefined) return { errorCode: UNKNOWN_TOPIC_ID, name: null, topicId };
-    return describeTopic(topic, asked, context);
+    return describeTopic(topic, body, context);
   });
 }
 
 /** Creates a missing topic if client and brokers allow it. Returns the error code for this request. */
-function createMissing(name: string, asked: Request, { cluster, generation }: RequestContext): number {
-  const isAllowed = cluster.property('auto.create.topics.enable') === 'true' && asked.allowAutoTopicCreation;
+function createMissing(name: string, body: Request, { cluster, generation }: RequestContext): number {
+  const isAllowed = cluster.property('auto.create.topics.enable') === 'true' && body.allowAutoTopicCreation;
   // Brokers of 1.1 check the name only when they create the topic.
   if (generation === '1.1' && !isAllowed && !isInternal(name)) return UNKNOWN_TOPIC_OR_PARTITION;
   if (!isTopicName(name, generation)) return INVALID_TOPIC_EXCEPTION;
@@ -199,7 +199,7 @@ function failedTopic(name: string, errorCode: number): TopicResponse {
   return { errorCode, name, isInternal: isInternal(name) };
 }
 
-function describeTopic(topic: TopicState, asked: Request, context: RequestContext): TopicResponse {
+function describeTopic(topic: TopicState, body: Request, context: RequestContext): TopicResponse {
   const live = new Set(context.cluster.liveBrokers.map(({ id }) => id));
   return {
     errorCode: NONE,
@@ -207,7 +207,7 @@ function describeTopic(topic: TopicState, asked: Request, context: RequestContex
     topicId: topic.topicId,
     isInternal: isInternal(topic.name),
     partitions: topic.partitions.map((partition) => describePartition(partition, live, context)),
-    ...(asked.includeTopicAuthorizedOperations && { topicAuthorizedOperations: TOPIC_OPERATIONS }),
+    ...(body.includeTopicAuthorizedOperations && { topicAuthorizedOperations: TOPIC_OPERATIONS }),
   };
 }
 

@@ -66,10 +66,10 @@ type Commit = (topic: string, partition: Committed) => number;
 const FIRST_WITH_UNKNOWN_GROUP = 9;
 
 export const offsetCommitHandler = requestHandler(offsetCommit, {
-  respond(asked, context) {
-    const commit = commitOf(asked, context);
+  respond(body, context) {
+    const commit = commitOf(body, context);
     return {
-      topics: asked.topics.map(({ name, partitions }) => ({
+      topics: body.topics.map(({ name, partitions }) => ({
         name,
         partitions: partitions.map((partition) => ({
           partitionIndex: partition.partitionIndex,
@@ -89,9 +89,9 @@ export const offsetCommitHandler = requestHandler(offsetCommit, {
   topicsOf: ({ topics }) => namesOf(topics),
 });
 
-function commitOf(asked: Request, context: RequestContext): Commit {
-  if (context.header.version === 0) return commitInZookeeper(asked, context);
-  return context.generation === '0.8' ? commitAsMessages(asked, context) : commitInGroup(asked, context);
+function commitOf(body: Request, context: RequestContext): Commit {
+  if (context.header.version === 0) return commitInZookeeper(body, context);
+  return context.generation === '0.8' ? commitAsMessages(body, context) : commitInGroup(body, context);
 }
 
 function commitInZookeeper({ groupId }: Request, context: RequestContext): Commit {
@@ -124,13 +124,13 @@ function commitAsMessages({ groupId }: Request, context: RequestContext): Commit
   };
 }
 
-function commitInGroup(asked: Request, context: RequestContext): Commit {
-  const { groupId, topics } = asked;
+function commitInGroup(body: Request, context: RequestContext): Commit {
+  const { groupId, topics } = body;
   const isAnyKnown = topics.some(({ name, partitions }) =>
     partitions.some((partition) => refusalOfPartition(name, partition, context) === null),
   );
   // If all partitions are unknown, the group is neither checked nor created.
-  const refusalOfGroup = isAnyKnown ? refusalInGroup(asked, context) : null;
+  const refusalOfGroup = isAnyKnown ? refusalInGroup(body, context) : null;
   return (topic, partition) => {
     const refusal =
       refusalOfPartition(topic, partition, context) ??
@@ -144,27 +144,27 @@ function commitInGroup(asked: Request, context: RequestContext): Commit {
 
 /** The error code if the whole commit is rejected, otherwise null. A commit without a generation creates a missing group. */
 function refusalInGroup(
-  asked: Request,
+  body: Request,
   { groups, brokerId, generation, header }: RequestContext,
 ): number | null {
-  const { groupId, generationIdOrMemberEpoch: generationId } = asked;
+  const { groupId, generationIdOrMemberEpoch: generationId } = body;
   const refusal = groups.refusal(groupId, brokerId);
   if (refusal !== null) return refusal;
   const group = groups.find(groupId);
-  if (group !== undefined) return refusalOfMember(asked, group);
+  if (group !== undefined) return refusalOfMember(body, group);
   const namesGroup = generation === '4' && header.version >= FIRST_WITH_UNKNOWN_GROUP;
   if (generationId >= 0) return namesGroup ? GROUP_ID_NOT_FOUND : ILLEGAL_GENERATION;
   if (groups.traits.keepsEmptyGroups) groups.create(groupId);
   return null;
 }
 
-function refusalOfMember(asked: Request, group: Group): number | null {
-  const { memberId, generationIdOrMemberEpoch: generationId } = asked;
+function refusalOfMember(body: Request, group: Group): number | null {
+  const { memberId, generationIdOrMemberEpoch: generationId } = body;
   const { state, roster, traits } = group;
   // Clients that are not members commit with generation -1, which needs a group without members.
   if (generationId < 0 && state === 'Empty') return null;
   const ofState = state === 'CompletingRebalance' ? REBALANCE_IN_PROGRESS : null;
-  const ofMember = roster.refusal(asked) ?? (generationId === group.generationId ? null : ILLEGAL_GENERATION);
+  const ofMember = roster.refusal(body) ?? (generationId === group.generationId ? null : ILLEGAL_GENERATION);
   const refusal = traits.checksMemberFirst ? (ofMember ?? ofState) : (ofState ?? ofMember);
   const member = roster.get(memberId);
   if (refusal === null && member !== undefined) group.keepAlive(member);

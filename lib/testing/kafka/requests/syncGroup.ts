@@ -48,23 +48,23 @@ const FIRST_WITH_PROTOCOL = 5;
 
 /** The leader sends the assignment; the responses to the other members wait for it. */
 export const syncGroupHandler = requestHandler(syncGroup, {
-  respond(asked, { header, brokerId, groups }) {
-    const lacksProtocol = asked.protocolType === null || asked.protocolName === null;
+  respond(body, { header, brokerId, groups }) {
+    const lacksProtocol = body.protocolType === null || body.protocolName === null;
     if (header.version >= FIRST_WITH_PROTOCOL && lacksProtocol) {
       return refusedSync(INCONSISTENT_GROUP_PROTOCOL);
     }
-    const refusal = groups.refusalOfMembers(asked.groupId, brokerId);
+    const refusal = groups.refusalOfMembers(body.groupId, brokerId);
     if (refusal !== null) return refusedSync(refusal);
-    const group = groups.find(asked.groupId);
-    return group === undefined ? refusedSync(UNKNOWN_MEMBER_ID) : sync(group, asked);
+    const group = groups.find(body.groupId);
+    return group === undefined ? refusedSync(UNKNOWN_MEMBER_ID) : sync(group, body);
   },
 
   fail: (_request, errorCode) => ({ errorCode }),
 });
 
-function sync(group: Group, asked: Request): SyncResult | Promise<SyncResult | null> {
-  const refusal = group.roster.refusal(asked) ?? refusalOf(asked, group);
-  const member = group.roster.get(asked.memberId);
+function sync(group: Group, body: Request): SyncResult | Promise<SyncResult | null> {
+  const refusal = group.roster.refusal(body) ?? refusalOf(body, group);
+  const member = group.roster.get(body.memberId);
   if (refusal !== null || member === undefined) return refusedSync(refusal ?? UNKNOWN_MEMBER_ID);
   if (group.state === 'PreparingRebalance') return refusedSync(REBALANCE_IN_PROGRESS);
   group.synced(member);
@@ -73,7 +73,7 @@ function sync(group: Group, asked: Request): SyncResult | Promise<SyncResult | n
     return synced(group, member);
   }
   const result = member.awaitSync();
-  if (member.id === group.roster.leader) group.stabilize(asked.assignments);
+  if (member.id === group.roster.leader) group.stabilize(body.assignments);
   return result;
 }
 

@@ -4,7 +4,7 @@ import type { JuteWriter } from '../protocol/JuteWriter';
 /** Bits of `perms`. */
 export const PERMISSION = { read: 1, write: 2, create: 4, delete: 8, admin: 16 } as const;
 
-/** An identity that a client has proved, or that an entry of an access list names. */
+/** An identity that a client has authenticated as, or that an entry of an access list names. */
 export interface AccessId {
   readonly scheme: string;
   readonly id: string;
@@ -16,7 +16,7 @@ export interface AccessEntry extends AccessId {
 }
 
 /** An entry as clients send it. */
-export interface AskedEntry {
+export interface RequestedEntry {
   readonly perms: number;
   readonly scheme: string | null;
   readonly id: string | null;
@@ -25,7 +25,7 @@ export interface AskedEntry {
 export const OPEN: readonly AccessEntry[] = [{ perms: 31, scheme: 'world', id: 'anyone' }];
 export const READ_ONLY: readonly AccessEntry[] = [{ perms: PERMISSION.read, scheme: 'world', id: 'anyone' }];
 
-export function readAccessList(request: JuteReader): readonly AskedEntry[] | null {
+export function readAccessList(request: JuteReader): readonly RequestedEntry[] | null {
   return request.listOrNull(() => ({
     perms: request.int32(),
     scheme: request.textOrNull(),

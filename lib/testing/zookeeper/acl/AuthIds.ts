@@ -8,7 +8,7 @@ import type { AccessId } from './AccessEntry';
 const CAPACITY = 16;
 const SEPARATOR = '\0';
 
-/** The identities that a client has proved on its connection. The first one is its IP address. */
+/** The identities that a client has authenticated as on its connection. The first one is its IP address. */
 export class AuthIds {
   readonly #release: ZookeeperRelease;
   readonly #ids = new Map<string, AccessId>();

@@ -1,6 +1,6 @@
-import { ZookeeperFault } from '../protocol/ZookeeperFault';
+import { ZookeeperError } from '../protocol/ZookeeperError';
 import type { ZookeeperRelease } from '../protocol/ZookeeperRelease';
-import type { AccessEntry, AccessId, AskedEntry } from './AccessEntry';
+import type { AccessEntry, AccessId, RequestedEntry } from './AccessEntry';
 import { isDigestId } from './AuthIds';
 
 /** This identity may do everything, whatever the access lists say. */
@@ -13,7 +13,7 @@ export function requireAccess(
   ids: readonly AccessId[],
   path: string,
 ): void {
-  if (!isAllowed(acl, permission, ids)) throw new ZookeeperFault('NO_AUTH', path);
+  if (!isAllowed(acl, permission, ids)) throw new ZookeeperError('NO_AUTH', path);
 }
 
 export function isAllowed(
@@ -34,21 +34,21 @@ export function isAllowed(
  * @throws INVALID_ACL
  */
 export function fixAccessList(
-  asked: readonly AskedEntry[] | null,
+  requested: readonly RequestedEntry[] | null,
   ids: readonly AccessId[],
   release: ZookeeperRelease,
   path: string,
 ): readonly AccessEntry[] {
-  if (asked === null && release === '3.4') {
-    throw new ZookeeperFault('MARSHALLING_ERROR', `no access list for ${path}`);
+  if (requested === null && release === '3.4') {
+    throw new ZookeeperError('MARSHALLING_ERROR', `no access list for ${path}`);
   }
-  const entries = withoutDuplicates(asked ?? []).map((entry) => complete(entry, release, path));
+  const entries = withoutDuplicates(requested ?? []).map((entry) => complete(entry, release, path));
   const own = ids.filter(({ scheme }) => scheme === 'digest');
   const fixed = inOrder(entries, release).flatMap((entry) => {
     if (entry.scheme !== 'auth') return isUsable(entry, release) ? [entry] : [null];
     return own.length === 0 ? [null] : own.map((id) => ({ ...id, perms: entry.perms }));
   });
-  if (fixed.length === 0 || fixed.includes(null)) throw new ZookeeperFault('INVALID_ACL', path);
+  if (fixed.length === 0 || fixed.includes(null)) throw new ZookeeperError('INVALID_ACL', path);
   return fixed.filter((entry) => entry !== null);
 }
 
@@ -75,17 +75,17 @@ function inOrder(entries: readonly AccessEntry[], release: ZookeeperRelease): re
   return [...entries.filter((entry) => !isOwn(entry)), ...entries.filter(isOwn)];
 }
 
-function withoutDuplicates(asked: readonly AskedEntry[]): readonly AskedEntry[] {
-  const isEqual = (one: AskedEntry, other: AskedEntry): boolean =>
+function withoutDuplicates(requested: readonly RequestedEntry[]): readonly RequestedEntry[] {
+  const isEqual = (one: RequestedEntry, other: RequestedEntry): boolean =>
     one.perms === other.perms && one.scheme === other.scheme && one.id === other.id;
-  return asked.filter((entry, index) => asked.findIndex((other) => isEqual(entry, other)) === index);
+  return requested.filter((entry, index) => requested.findIndex((other) => isEqual(entry, other)) === index);
 }
 
-function complete({ perms, scheme, id }: AskedEntry, release: ZookeeperRelease, path: string): AccessEntry {
-  if (scheme === null && release === '3.8') throw new ZookeeperFault('INVALID_ACL', path);
+function complete({ perms, scheme, id }: RequestedEntry, release: ZookeeperRelease, path: string): AccessEntry {
+  if (scheme === null && release === '3.8') throw new ZookeeperError('INVALID_ACL', path);
   if (scheme === 'auth') return { perms, scheme, id: id ?? '' };
   if (scheme === null || id === null) {
-    throw new ZookeeperFault('MARSHALLING_ERROR', `an incomplete access list for ${path}`);
+    throw new ZookeeperError('MARSHALLING_ERROR', `an incomplete access list for ${path}`);
   }
   return { perms, scheme, id };
 }

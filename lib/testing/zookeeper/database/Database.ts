@@ -1,6 +1,6 @@
 import { performance } from 'node:perf_hooks';
 
-import { type ZookeeperCode, ZookeeperFault } from '../protocol/ZookeeperFault';
+import { type ZookeeperCode, ZookeeperError } from '../protocol/ZookeeperError';
 import type { ZookeeperRelease } from '../protocol/ZookeeperRelease';
 import { Session, type SessionConnection } from '../sessions/Session';
 import { sessionIdText } from '../sessions/SessionIds';
@@ -74,9 +74,9 @@ export class Database {
   /**
    * Ends a session, deletes its ephemeral nodes and closes its connections.
    *
-   * @param asking - the connection on which the client requested it; it stays open for the response
+   * @param requester - the connection on which the client requested it; it stays open for the response
    */
-  closeSession(session: Session, asking: SessionConnection | null = null): void {
+  closeSession(session: Session, requester: SessionConnection | null = null): void {
     const zxid = this.takeZxid();
     this.sessions.remove(session);
     const ephemerals = this.tree.ephemerals.get(session.id);
@@ -85,21 +85,21 @@ export class Database {
     const paths = this.release === '3.8' ? ephemerals?.clone() : ephemerals;
     for (const path of paths?.values() ?? []) this.#announce(this.tree.delete(path, zxid), zxid);
     for (const connection of [...session.connections]) {
-      if (connection !== asking) connection.close();
+      if (connection !== requester) connection.close();
     }
-    if (asking === null) session.onExpired?.();
+    if (requester === null) session.onExpired?.();
   }
 
   /** @param refusal - the error code of a planned failure, or null */
   write(author: Author, request: WriteRequest, refusal: ZookeeperCode | null): TxnResult {
     const zxid = this.takeZxid();
     try {
-      if (refusal !== null) throw new ZookeeperFault(refusal, 'planned failure');
+      if (refusal !== null) throw new ZookeeperError(refusal, 'planned failure');
       const txn = prepare(request, new Transaction(this.release, this.tree, author));
       this.#record(author, zxid, partOf(request, 'ok', txn.path));
       return this.#apply(txn, zxid, Date.now());
     } catch (error) {
-      if (error instanceof ZookeeperFault) this.#record(author, zxid, partOf(request, error.code));
+      if (error instanceof ZookeeperError) this.#record(author, zxid, partOf(request, error.code));
       throw error;
     }
   }
@@ -110,10 +110,10 @@ export class Database {
     const transaction = new Transaction(this.release, this.tree, author);
     const txns: Txn[] = [];
     try {
-      if (refusal !== null) throw new ZookeeperFault(refusal, 'planned failure');
+      if (refusal !== null) throw new ZookeeperError(refusal, 'planned failure');
       for (const request of requests) txns.push(prepare(request, transaction));
     } catch (error) {
-      if (!(error instanceof ZookeeperFault)) throw error;
+      if (!(error instanceof ZookeeperError)) throw error;
       const { code } = error;
       const parts = requests.map((request, index) =>
         partOf(request, index === txns.length ? code : 'RUNTIME_INCONSISTENCY'),
@@ -159,7 +159,7 @@ export class Database {
 
 /** A client that has moved to another server cannot change anything on this one. */
 function prepare(request: WriteRequest, transaction: Transaction): Txn {
-  if (transaction.author.hasMoved) throw new ZookeeperFault('SESSION_MOVED', request.path);
+  if (transaction.author.hasMoved) throw new ZookeeperError('SESSION_MOVED', request.path);
   return request.prepare(transaction);
 }
 

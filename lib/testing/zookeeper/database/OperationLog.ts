@@ -1,4 +1,4 @@
-import type { ZookeeperCode } from '../protocol/ZookeeperFault';
+import type { ZookeeperCode } from '../protocol/ZookeeperError';
 import type { WriteType } from '../tree/Transaction';
 
 /** One of the operations of a transaction. */

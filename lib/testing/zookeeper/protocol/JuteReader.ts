@@ -1,4 +1,4 @@
-import { ZookeeperFault } from './ZookeeperFault';
+import { ZookeeperError } from './ZookeeperError';
 
 /**
  * Reads a record that a client sent. Invalid bytes are a MARSHALLING_ERROR, and so is a null where the server needs a
@@ -45,7 +45,7 @@ export class JuteReader {
 
   text(): string {
     const text = this.textOrNull();
-    if (text === null) throw new ZookeeperFault('MARSHALLING_ERROR', 'null instead of a string');
+    if (text === null) throw new ZookeeperError('MARSHALLING_ERROR', 'null instead of a string');
     return text;
   }
 
@@ -61,7 +61,7 @@ export class JuteReader {
 
   list<T>(item: () => T): T[] {
     const items = this.listOrNull(item);
-    if (items === null) throw new ZookeeperFault('MARSHALLING_ERROR', 'null instead of a list');
+    if (items === null) throw new ZookeeperError('MARSHALLING_ERROR', 'null instead of a list');
     return items;
   }
 
@@ -69,7 +69,7 @@ export class JuteReader {
   #take(length: number): number {
     const from = this.#at;
     if (length < 0 || from + length > this.#bytes.length) {
-      throw new ZookeeperFault(
+      throw new ZookeeperError(
         'MARSHALLING_ERROR',
         `cannot read ${length} bytes at ${from} of ${this.#bytes.length}`,
       );

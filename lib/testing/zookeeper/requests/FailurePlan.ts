@@ -1,7 +1,7 @@
 import { shownValue } from '../../../common/shownValue';
-import { ArgumentFaults } from '../../util/ArgumentFaults';
+import { ArgumentProblems } from '../../util/ArgumentProblems';
 import { type PlannedFailure, PlannedFailures } from '../../util/PlannedFailures';
-import { FAULT_NUMBERS, type ZookeeperCode } from '../protocol/ZookeeperFault';
+import { ERROR_NUMBERS, type ZookeeperCode } from '../protocol/ZookeeperError';
 
 const OPERATIONS = [
   'create',
@@ -59,7 +59,7 @@ export class FailurePlan {
 
   /** @throws TypeError for an invalid failure */
   add(failure: OperationFailure): PlannedFailure {
-    refuseWrong(failure);
+    validateFailure(failure);
     return this.#planned.add({ ...failure }, failure.times ?? 1);
   }
 
@@ -81,27 +81,27 @@ function isMeant(failure: OperationFailure, operation: OperationName, paths: rea
   return paths.some((one) => (typeof path === 'string' ? one === path : one.search(path) >= 0));
 }
 
-function refuseWrong(failure: unknown): void {
-  const faults = new ArgumentFaults('failNextOperation');
-  const fields = faults.fields('failure', failure, FIELDS, EXPECTED);
+function validateFailure(failure: unknown): void {
+  const problems = new ArgumentProblems('failNextOperation');
+  const fields = problems.fields('failure', failure, FIELDS, EXPECTED);
   if (fields !== null) {
     const { operation, path, code, times } = fields;
-    if (operation !== undefined) faults.oneOf('operation', operation, OPERATIONS);
-    if (path !== undefined) checkPath(faults, path);
-    checkCode(faults, code);
-    if (times !== undefined) faults.wholeNumber('times', times, 1);
+    if (operation !== undefined) problems.oneOf('operation', operation, OPERATIONS);
+    if (path !== undefined) checkPath(problems, path);
+    checkCode(problems, code);
+    if (times !== undefined) problems.wholeNumber('times', times, 1);
   }
-  faults.refuse();
+  problems.refuse();
 }
 
-function checkPath(faults: ArgumentFaults, path: unknown): void {
-  faults.textOrPattern('path', path);
+function checkPath(problems: ArgumentProblems, path: unknown): void {
+  problems.textOrPattern('path', path);
   if (typeof path !== 'string') return;
-  faults.check(path.startsWith('/'), 'path', 'a full path, such as "/consumers"', path);
+  problems.check(path.startsWith('/'), 'path', 'a full path, such as "/consumers"', path);
 }
 
-function checkCode(faults: ArgumentFaults, code: unknown): void {
-  const [named] = Object.entries(FAULT_NUMBERS).find(([, number]) => number === code) ?? [];
-  if (named === undefined) faults.oneOf('code', code, Object.keys(FAULT_NUMBERS));
-  else faults.add(`code must be the error's name, "${named}", not ${shownValue(code)}`);
+function checkCode(problems: ArgumentProblems, code: unknown): void {
+  const [named] = Object.entries(ERROR_NUMBERS).find(([, number]) => number === code) ?? [];
+  if (named === undefined) problems.oneOf('code', code, Object.keys(ERROR_NUMBERS));
+  else problems.add(`code must be the error's name, "${named}", not ${shownValue(code)}`);
 }

@@ -2,7 +2,7 @@ import type { AuthIds } from '../acl/AuthIds';
 import type { Database, MultiOutcome } from '../database/Database';
 import type { JuteReader } from '../protocol/JuteReader';
 import type { JuteWriter } from '../protocol/JuteWriter';
-import { ZookeeperFault } from '../protocol/ZookeeperFault';
+import { ZookeeperError } from '../protocol/ZookeeperError';
 import type { Session, SessionConnection } from '../sessions/Session';
 import type { TxnResult } from '../tree/DataTree';
 import type { Author, WriteRequest } from '../tree/Transaction';
@@ -53,11 +53,11 @@ export class RequestContext {
     return { sessionId: this.session.id, ids: this.#authIds.list(), hasMoved: this.hasMoved };
   }
 
-  /** @throws ZookeeperFault if this request is planned to fail */
+  /** @throws ZookeeperError if this request is planned to fail */
   mayFail(operation: OperationName, ...paths: readonly string[]): void {
     if (this.#failures.isEmpty) return;
     const code = this.#failures.take(operation, paths);
-    if (code !== null) throw new ZookeeperFault(code, 'planned failure');
+    if (code !== null) throw new ZookeeperError(code, 'planned failure');
   }
 
   /** A write that cannot be read still uses up a transaction id. */

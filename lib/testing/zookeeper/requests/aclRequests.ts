@@ -1,7 +1,7 @@
 import { fixAccessList, isAllowed, requireAccess } from '../acl/access';
 import {
   type AccessEntry,
-  type AskedEntry,
+  type RequestedEntry,
   PERMISSION,
   readAccessList,
   writeAccessList,
@@ -38,14 +38,14 @@ const SET_ACL = 7;
 
 export function readSetAcl(request: JuteReader): WriteRequest {
   const path = request.textOrNull();
-  const asked = readAccessList(request);
+  const requested = readAccessList(request);
   const version = request.int32();
   return {
     type: 'setAcl',
     path: path ?? '',
     data: null,
     resultType: SET_ACL,
-    prepare: (transaction) => prepareSetAcl(path, asked, version, transaction),
+    prepare: (transaction) => prepareSetAcl(path, requested, version, transaction),
     writeResult: ({ stat }, response) => {
       if (stat !== null) writeStat(stat, response);
     },
@@ -53,14 +53,14 @@ export function readSetAcl(request: JuteReader): WriteRequest {
 }
 
 function prepareSetAcl(
-  askedPath: string | null,
-  asked: readonly AskedEntry[] | null,
+  requestedPath: string | null,
+  requested: readonly RequestedEntry[] | null,
   version: number,
   transaction: Transaction,
 ): Txn {
   const { release, author } = transaction;
-  const path = requireChangeable(askedPath, release);
-  const acl = fixAccessList(asked, author.ids, release, path);
+  const path = requireChangeable(requestedPath, release);
+  const acl = fixAccessList(requested, author.ids, release, path);
   const node = transaction.node(path);
   transaction.requireAccess(node, PERMISSION.admin, path);
   const next = nextVersion(node.aversion, version, path);

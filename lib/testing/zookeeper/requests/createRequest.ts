@@ -1,7 +1,7 @@
 import { fixAccessList } from '../acl/access';
-import { type AskedEntry, PERMISSION, readAccessList } from '../acl/AccessEntry';
+import { type RequestedEntry, PERMISSION, readAccessList } from '../acl/AccessEntry';
 import type { JuteReader } from '../protocol/JuteReader';
-import { ZookeeperFault } from '../protocol/ZookeeperFault';
+import { ZookeeperError } from '../protocol/ZookeeperError';
 import type { ZookeeperRelease } from '../protocol/ZookeeperRelease';
 import type { Txn } from '../tree/DataTree';
 import { requireParent, requireValid } from '../tree/paths';
@@ -25,35 +25,35 @@ const CREATED_WITH_STAT = 15;
 
 const SEQUENCE_DIGITS = 10;
 
-export interface CreateQuestion {
+export interface CreateArguments {
   readonly path: string;
   readonly data: Buffer | null;
-  readonly acl: readonly AskedEntry[] | null;
+  readonly acl: readonly RequestedEntry[] | null;
   readonly flags: number;
 }
 
 type CreateKind = 'plain' | 'container';
 
 /** The response has only the path. */
-export function createRequest(question: CreateQuestion): WriteRequest {
+export function createRequest(args: CreateArguments): WriteRequest {
   return {
     type: 'create',
-    path: question.path,
-    data: question.data,
+    path: args.path,
+    data: args.data,
     resultType: CREATED,
-    prepare: (transaction) => prepareCreate(question, 'plain', transaction),
+    prepare: (transaction) => prepareCreate(args, 'plain', transaction),
     writeResult: ({ path }, response) => response.text(path),
   };
 }
 
 /** The response has the path and the stat of the new node. */
-export function createWithStatRequest(question: CreateQuestion, kind: CreateKind): WriteRequest {
+export function createWithStatRequest(args: CreateArguments, kind: CreateKind): WriteRequest {
   return {
     type: 'create',
-    path: question.path,
-    data: question.data,
+    path: args.path,
+    data: args.data,
     resultType: CREATED_WITH_STAT,
-    prepare: (transaction) => prepareCreate(question, kind, transaction),
+    prepare: (transaction) => prepareCreate(args, kind, transaction),
     writeResult: ({ path, stat }, response) => {
       response.text(path);
       if (stat !== null) writeStat(stat, response);
@@ -61,7 +61,7 @@ export function createWithStatRequest(question: CreateQuestion, kind: CreateKind
   };
 }
 
-export function readCreate(request: JuteReader): CreateQuestion {
+export function readCreate(request: JuteReader): CreateArguments {
   return {
     path: request.text(),
     data: request.bytesOrNull(),
@@ -87,7 +87,7 @@ export function readCreateTtl(request: JuteReader): WriteRequest {
     resultType: CREATED_WITH_STAT,
     prepare: ({ release }) => {
       requireFlags({ path, flags }, release);
-      throw new ZookeeperFault('BAD_ARGUMENTS', `a time to live with flags ${flags} for ${path}`);
+      throw new ZookeeperError('BAD_ARGUMENTS', `a time to live with flags ${flags} for ${path}`);
     },
     writeResult: () => undefined,
   };
@@ -97,38 +97,38 @@ function isKnownFlag(flags: number, release: ZookeeperRelease): boolean {
   return flags >= 0 && flags <= (release === '3.4' ? FLAGS.ephemeralSequential : FLAGS.ttlSequential);
 }
 
-function prepareCreate(question: CreateQuestion, kind: CreateKind, transaction: Transaction): Txn {
+function prepareCreate(args: CreateArguments, kind: CreateKind, transaction: Transaction): Txn {
   const { release, author } = transaction;
-  if (release === '3.8') requireFlags(question, release);
-  const parentPath = requireParent(question.path);
-  const acl = fixAccessList(question.acl, author.ids, release, question.path);
+  if (release === '3.8') requireFlags(args, release);
+  const parentPath = requireParent(args.path);
+  const acl = fixAccessList(args.acl, author.ids, release, args.path);
   const parent = transaction.node(parentPath);
-  transaction.requireAccess(parent, PERMISSION.create, question.path);
-  if (release === '3.4') requireFlags(question, release);
-  const path = isSequential(question.flags)
-    ? `${question.path}${sequenceOf(parent.createdChildren)}`
-    : question.path;
+  transaction.requireAccess(parent, PERMISSION.create, args.path);
+  if (release === '3.4') requireFlags(args, release);
+  const path = isSequential(args.flags)
+    ? `${args.path}${sequenceOf(parent.createdChildren)}`
+    : args.path;
   requireValid(path, release);
-  if (transaction.find(path) !== undefined) throw new ZookeeperFault('NODE_EXISTS', path);
+  if (transaction.find(path) !== undefined) throw new ZookeeperError('NODE_EXISTS', path);
   if (parent.owner !== 0n && parent.owner !== CONTAINER_OWNER) {
-    throw new ZookeeperFault('NO_CHILDREN_FOR_EPHEMERALS', path);
+    throw new ZookeeperError('NO_CHILDREN_FOR_EPHEMERALS', path);
   }
-  const owner = ownerOf(question.flags, kind, author.sessionId);
+  const owner = ownerOf(args.flags, kind, author.sessionId);
   transaction.prepare(parentPath, parent, {
     createdChildren: parent.createdChildren + 1,
     childCount: parent.childCount + 1,
   });
   transaction.prepare(path, { version: 0, aversion: 0, createdChildren: 0, childCount: 0, acl, owner });
-  return { kind: 'create', path, data: question.data, acl, owner };
+  return { kind: 'create', path, data: args.data, acl, owner };
 }
 
 function requireFlags(
-  { flags, path }: Pick<CreateQuestion, 'flags' | 'path'>,
+  { flags, path }: Pick<CreateArguments, 'flags' | 'path'>,
   release: ZookeeperRelease,
 ): void {
   if (!isKnownFlag(flags, release))
-    throw new ZookeeperFault('BAD_ARGUMENTS', `unknown flags ${flags} for ${path}`);
-  if (flags >= FLAGS.ttl) throw new ZookeeperFault('UNIMPLEMENTED', `a time to live for ${path}`);
+    throw new ZookeeperError('BAD_ARGUMENTS', `unknown flags ${flags} for ${path}`);
+  if (flags >= FLAGS.ttl) throw new ZookeeperError('UNIMPLEMENTED', `a time to live for ${path}`);
 }
 
 function isSequential(flags: number): boolean {

@@ -1,6 +1,6 @@
 import { PERMISSION } from '../acl/AccessEntry';
 import type { JuteReader } from '../protocol/JuteReader';
-import { ZookeeperFault } from '../protocol/ZookeeperFault';
+import { ZookeeperError } from '../protocol/ZookeeperError';
 import type { ZookeeperRelease } from '../protocol/ZookeeperRelease';
 import type { Txn } from '../tree/DataTree';
 import { requireParent } from '../tree/paths';
@@ -41,7 +41,7 @@ export function readDeleteContainer(): WriteRequest {
     data: null,
     resultType: DELETED,
     prepare: () => {
-      throw new ZookeeperFault('BAD_ARGUMENTS', 'the deletion of a container');
+      throw new ZookeeperError('BAD_ARGUMENTS', 'the deletion of a container');
     },
     writeResult: () => undefined,
   };
@@ -50,14 +50,14 @@ export function readDeleteContainer(): WriteRequest {
 function prepareDelete(path: string, version: number, transaction: Transaction): Txn {
   const { release } = transaction;
   const parentPath = requireParent(path);
-  if (SPECIAL[release].includes(path)) throw new ZookeeperFault('BAD_ARGUMENTS', path);
+  if (SPECIAL[release].includes(path)) throw new ZookeeperError('BAD_ARGUMENTS', path);
   const parent = transaction.node(parentPath);
   // Without permission to delete, a client of 3.8 does not learn whether the node exists.
   if (release === '3.4') transaction.node(path);
   transaction.requireAccess(parent, PERMISSION.delete, path);
   const node = transaction.node(path);
   nextVersion(node.version, version, path);
-  if (node.childCount > 0) throw new ZookeeperFault('NOT_EMPTY', path);
+  if (node.childCount > 0) throw new ZookeeperError('NOT_EMPTY', path);
   transaction.prepare(parentPath, parent, { childCount: parent.childCount - 1 });
   transaction.prepareDeletion(path);
   return { kind: 'delete', path };

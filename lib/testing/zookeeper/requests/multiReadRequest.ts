@@ -1,7 +1,7 @@
 import type { JuteReader } from '../protocol/JuteReader';
 import { JuteWriter } from '../protocol/JuteWriter';
 import { OP } from '../protocol/opCodes';
-import { ZookeeperFault } from '../protocol/ZookeeperFault';
+import { ZookeeperError } from '../protocol/ZookeeperError';
 import { readParts, readWritePart, writePartError, writePartHeader, writePartsEnd } from './multiRequest';
 import { writeChildren, writeData } from './readRequests';
 import type { Handler, RequestContext } from './RequestContext';
@@ -17,7 +17,7 @@ export const handleMultiRead: Handler = (request, context, response) => {
   const parts = readParts(request, (type) => readPart(type, request));
   const reads = parts.filter(({ type }) => isRead(type));
   if (reads.length > 0 && reads.length < parts.length) {
-    throw new ZookeeperFault('MARSHALLING_ERROR', 'reads and writes in one multi');
+    throw new ZookeeperError('MARSHALLING_ERROR', 'reads and writes in one multi');
   }
   context.mayFail('multiRead', ...parts.flatMap(({ path }) => path ?? []));
   for (const { type, path } of parts) {
@@ -32,7 +32,7 @@ export const handleMultiRead: Handler = (request, context, response) => {
       writePartHeader(type, response);
       response.raw(result.written);
     } catch (error) {
-      if (!(error instanceof ZookeeperFault)) throw error;
+      if (!(error instanceof ZookeeperError)) throw error;
       writePartError(error.number, response);
     }
   }

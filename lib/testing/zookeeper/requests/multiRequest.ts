@@ -2,7 +2,7 @@ import { PERMISSION } from '../acl/AccessEntry';
 import type { JuteReader } from '../protocol/JuteReader';
 import type { JuteWriter } from '../protocol/JuteWriter';
 import { OP } from '../protocol/opCodes';
-import { FAULT_NUMBERS, ZookeeperFault } from '../protocol/ZookeeperFault';
+import { ERROR_NUMBERS, ZookeeperError } from '../protocol/ZookeeperError';
 import type { ZookeeperRelease } from '../protocol/ZookeeperRelease';
 import { requireChangeable } from '../tree/paths';
 import { nextVersion, type WriteRequest } from '../tree/Transaction';
@@ -21,7 +21,7 @@ export const handleMulti: Handler = (request, context, response) => {
   const outcome = context.writeAll(parts);
   for (const [index, part] of parts.entries()) {
     if ('failedAt' in outcome) {
-      writePartError(errorAt(index, outcome.failedAt, FAULT_NUMBERS[outcome.code]), response);
+      writePartError(errorAt(index, outcome.failedAt, ERROR_NUMBERS[outcome.code]), response);
       continue;
     }
     writePartHeader(part.resultType, response);
@@ -60,7 +60,7 @@ export function writePartsEnd(response: JuteWriter): void {
 /** Changes before the failed one have no error, although they were not made; changes after it were not checked. */
 function errorAt(index: number, failedAt: number, error: number): number {
   if (index < failedAt) return 0;
-  return index === failedAt ? error : FAULT_NUMBERS.RUNTIME_INCONSISTENCY;
+  return index === failedAt ? error : ERROR_NUMBERS.RUNTIME_INCONSISTENCY;
 }
 
 /** Reads a part that changes something. */
@@ -79,36 +79,36 @@ export function readWritePart(type: number, request: JuteReader, release: Zookee
     case OP.createTtl:
       if (release === '3.8') return readNewerCreate(type, request);
   }
-  throw new ZookeeperFault('MARSHALLING_ERROR', `type ${type} in a multi`);
+  throw new ZookeeperError('MARSHALLING_ERROR', `type ${type} in a multi`);
 }
 
 /** In 3.8, the flags say what to create. The type matters only if they leave it open. */
 function readNewerCreate(type: number, request: JuteReader): WriteRequest {
-  const question = readCreate(request);
+  const args = readCreate(request);
   if (type === OP.createTtl) request.int64();
-  else if (question.flags < 0 || question.flags >= FLAGS.ttl) {
+  else if (args.flags < 0 || args.flags >= FLAGS.ttl) {
     // Real servers cannot read a multi with other flags, or whose flags promise a time to live that is missing.
-    throw new ZookeeperFault('MARSHALLING_ERROR', `flags ${question.flags} in a multi`);
+    throw new ZookeeperError('MARSHALLING_ERROR', `flags ${args.flags} in a multi`);
   }
-  if (type === OP.createContainer || question.flags === FLAGS.container) {
-    return createWithStatRequest(question, 'container');
+  if (type === OP.createContainer || args.flags === FLAGS.container) {
+    return createWithStatRequest(args, 'container');
   }
-  return type === OP.create2 ? createWithStatRequest(question, 'plain') : createRequest(question);
+  return type === OP.create2 ? createWithStatRequest(args, 'plain') : createRequest(args);
 }
 
 const CHECKED = 13;
 
 /** Changes nothing, but is a transaction. */
 export function readCheck(request: JuteReader): WriteRequest {
-  const asked = request.textOrNull();
+  const requestedPath = request.textOrNull();
   const version = request.int32();
   return {
     type: 'check',
-    path: asked ?? '',
+    path: requestedPath ?? '',
     data: null,
     resultType: CHECKED,
     prepare: (transaction) => {
-      const path = requireChangeable(asked, transaction.release);
+      const path = requireChangeable(requestedPath, transaction.release);
       const node = transaction.node(path);
       transaction.requireAccess(node, PERMISSION.read, path);
       nextVersion(node.version, version, path);

@@ -2,7 +2,7 @@ import { requireAccess } from '../acl/access';
 import { PERMISSION } from '../acl/AccessEntry';
 import type { JuteReader } from '../protocol/JuteReader';
 import type { JuteWriter } from '../protocol/JuteWriter';
-import { ZookeeperFault } from '../protocol/ZookeeperFault';
+import { ZookeeperError } from '../protocol/ZookeeperError';
 import { type TreeNode, writeStat } from '../tree/TreeNode';
 import type { Handler, RequestContext } from './RequestContext';
 
@@ -11,7 +11,7 @@ export const handleExists: Handler = (request, context, response) => {
   const path = request.text();
   const isWatched = request.boolean();
   context.mayFail('exists', path);
-  if (path.includes('\0')) throw new ZookeeperFault('BAD_ARGUMENTS', path);
+  if (path.includes('\0')) throw new ZookeeperError('BAD_ARGUMENTS', path);
   const { database, watches, connection } = context;
   const node = database.tree.find(path);
   if (node !== undefined && database.release === '3.8') {

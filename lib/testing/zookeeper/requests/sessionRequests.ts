@@ -2,7 +2,7 @@ import { requireAccess } from '../acl/access';
 import { PERMISSION } from '../acl/AccessEntry';
 import { type AuthIds, digestOf } from '../acl/AuthIds';
 import type { JuteReader } from '../protocol/JuteReader';
-import { ZookeeperFault } from '../protocol/ZookeeperFault';
+import { ZookeeperError } from '../protocol/ZookeeperError';
 import type { Handler } from './RequestContext';
 
 export const handlePing: Handler = (_request, context) => {
@@ -58,21 +58,21 @@ export const handleReconfig: Handler = (request, context) => {
   request.int64();
   context.mayFail('reconfig');
   context.database.takeZxid();
-  throw new ZookeeperFault('RECONFIG_DISABLED', 'reconfiguration is disabled');
+  throw new ZookeeperError('RECONFIG_DISABLED', 'reconfiguration is disabled');
 };
 
 /**
- * Adds the identity that a client proves to its ids.
+ * Adds the identity in a client's credentials to its ids.
  *
- * @returns whether the proof was accepted
+ * @returns whether the credentials were accepted
  */
 export function authenticate(request: JuteReader, ids: AuthIds): boolean {
   request.int32();
   const scheme = request.textOrNull();
-  const proof = request.bytesOrNull();
+  const credentials = request.bytesOrNull();
   // The address is already known from the connection.
   if (scheme === 'ip') return true;
-  if (scheme !== 'digest' || proof === null) return false;
-  ids.add({ scheme, id: digestOf(proof.toString()) });
+  if (scheme !== 'digest' || credentials === null) return false;
+  ids.add({ scheme, id: digestOf(credentials.toString()) });
   return true;
 }

@@ -26,12 +26,12 @@ export function setDataRequest(path: string | null, data: Buffer | null, version
 }
 
 function prepareSetData(
-  asked: string | null,
+  requestedPath: string | null,
   data: Buffer | null,
   version: number,
   transaction: Transaction,
 ): Txn {
-  const path = requireChangeable(asked, transaction.release);
+  const path = requireChangeable(requestedPath, transaction.release);
   const node = transaction.node(path);
   transaction.requireAccess(node, PERMISSION.write, path);
   const next = nextVersion(node.version, version, path);

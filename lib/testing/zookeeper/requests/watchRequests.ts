@@ -1,5 +1,5 @@
 import type { JuteReader } from '../protocol/JuteReader';
-import { ZookeeperFault } from '../protocol/ZookeeperFault';
+import { ZookeeperError } from '../protocol/ZookeeperError';
 import type { WatchTable } from '../watches/WatchTable';
 import type { Handler, RequestContext } from './RequestContext';
 
@@ -23,7 +23,7 @@ export const handleAddWatch: Handler = (request, context, response) => {
   const path = request.text();
   const mode = MODES[request.int32()];
   context.mayFail('addWatch', path);
-  if (mode === undefined) throw new ZookeeperFault('MARSHALLING_ERROR', 'unknown mode of a watch');
+  if (mode === undefined) throw new ZookeeperError('MARSHALLING_ERROR', 'unknown mode of a watch');
   context.watches.addBoth(path, context.connection, mode);
   response.int32(0);
   return 'complete';
@@ -31,22 +31,22 @@ export const handleAddWatch: Handler = (request, context, response) => {
 
 export const handleCheckWatches: Handler = (request, context) => {
   const { path, tables } = readWatch(request, context);
-  if (path === null) throw new ZookeeperFault('MARSHALLING_ERROR', 'no path');
+  if (path === null) throw new ZookeeperError('MARSHALLING_ERROR', 'no path');
   context.mayFail('checkWatches', path);
   // Real servers look for the parents of such a path, and fail.
-  if (path !== '' && !path.includes('/')) throw new ZookeeperFault('MARSHALLING_ERROR', path);
+  if (path !== '' && !path.includes('/')) throw new ZookeeperError('MARSHALLING_ERROR', path);
   if (!tables.some((table) => table.contains(path, context.connection))) {
-    throw new ZookeeperFault('NO_WATCHER', path);
+    throw new ZookeeperError('NO_WATCHER', path);
   }
   return 'complete';
 };
 
 export const handleRemoveWatches: Handler = (request, context) => {
   const { path, tables } = readWatch(request, context);
-  if (path === null) throw new ZookeeperFault('NO_WATCHER', 'no path');
+  if (path === null) throw new ZookeeperError('NO_WATCHER', 'no path');
   context.mayFail('removeWatches', path);
   const removed = tables.map((table) => table.remove(path, context.connection));
-  if (!removed.includes(true)) throw new ZookeeperFault('NO_WATCHER', path);
+  if (!removed.includes(true)) throw new ZookeeperError('NO_WATCHER', path);
   return 'complete';
 };
 
@@ -78,6 +78,6 @@ function readWatch(
     case 3:
       return { path, tables: [watches.children, watches.data] };
     default:
-      throw new ZookeeperFault('MARSHALLING_ERROR', `unknown type of watches ${type}`);
+      throw new ZookeeperError('MARSHALLING_ERROR', `unknown type of watches ${type}`);
   }
 }

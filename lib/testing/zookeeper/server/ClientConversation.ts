@@ -7,7 +7,7 @@ import { type AccessEntry, PERMISSION } from '../acl/AccessEntry';
 import { AuthIds } from '../acl/AuthIds';
 import { JuteReader } from '../protocol/JuteReader';
 import { OP, operationLabel } from '../protocol/opCodes';
-import { FAULT_NUMBERS, ZookeeperFault } from '../protocol/ZookeeperFault';
+import { ERROR_NUMBERS, ZookeeperError } from '../protocol/ZookeeperError';
 import { HANDLERS, TRANSACTIONS } from '../requests/handlers';
 import { type Handler, RequestContext } from '../requests/RequestContext';
 import { authenticate } from '../requests/sessionRequests';
@@ -79,7 +79,7 @@ export class ClientConversation implements Conversation, Watcher, SessionConnect
       else this.#respond(new JuteReader(frame), this.#context);
     } catch (error) {
       // A request that cannot be read ends the connection.
-      if (!(error instanceof ZookeeperFault)) throw error;
+      if (!(error instanceof ZookeeperError)) throw error;
       this.close();
     }
     this.#core.database.changes.notify();
@@ -144,7 +144,7 @@ export class ClientConversation implements Conversation, Watcher, SessionConnect
       // The embedded servers do not support SASL.
       this.#send(finishResponse(beginResponse().bytes(null), { xid, zxid: 0n, error: 0 }));
     } else if (handler === undefined) {
-      this.#sendHeader({ xid, zxid: NO_ZXID, error: FAULT_NUMBERS.UNIMPLEMENTED });
+      this.#sendHeader({ xid, zxid: NO_ZXID, error: ERROR_NUMBERS.UNIMPLEMENTED });
       this.close();
     } else if (context.hasMoved && this.#core.isLeader && !TRANSACTIONS.has(op)) {
       // Followers let a client read even if its session has moved; only the leader checks it.
@@ -167,11 +167,11 @@ export class ClientConversation implements Conversation, Watcher, SessionConnect
     try {
       const outcome = handler(request, context, response);
       if (outcome === 'none') return false;
-      if (outcome === 'cutOff') error = FAULT_NUMBERS.MARSHALLING_ERROR;
-    } catch (fault) {
-      if (!(fault instanceof ZookeeperFault)) throw fault;
-      if (this.#endedBy(fault)) return false;
-      error = fault.number;
+      if (outcome === 'cutOff') error = ERROR_NUMBERS.MARSHALLING_ERROR;
+    } catch (failure) {
+      if (!(failure instanceof ZookeeperError)) throw failure;
+      if (this.#endedBy(failure)) return false;
+      error = failure.number;
       response = beginResponse();
     }
     const { lastZxid } = context.database;
@@ -179,7 +179,7 @@ export class ClientConversation implements Conversation, Watcher, SessionConnect
     return true;
   }
 
-  #endedBy({ code }: ZookeeperFault): boolean {
+  #endedBy({ code }: ZookeeperError): boolean {
     if (code === 'CONNECTION_LOSS') this.reset();
     else if (code === 'SESSION_MOVED') this.close();
     else return false;
@@ -188,7 +188,7 @@ export class ClientConversation implements Conversation, Watcher, SessionConnect
 
   #authenticate(request: JuteReader, xid: number): void {
     const isAccepted = authenticate(request, this.#authIds);
-    this.#sendHeader({ xid, zxid: 0n, error: isAccepted ? 0 : FAULT_NUMBERS.AUTH_FAILED });
+    this.#sendHeader({ xid, zxid: 0n, error: isAccepted ? 0 : ERROR_NUMBERS.AUTH_FAILED });
     if (!isAccepted) this.close();
   }
 

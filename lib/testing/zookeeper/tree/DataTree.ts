@@ -1,6 +1,6 @@
 import { HashOrder } from '../../util/HashOrder';
 import { type AccessEntry, OPEN, READ_ONLY } from '../acl/AccessEntry';
-import { ZookeeperFault } from '../protocol/ZookeeperFault';
+import { ZookeeperError } from '../protocol/ZookeeperError';
 import type { ZookeeperRelease } from '../protocol/ZookeeperRelease';
 import { nameOf, parentOf } from './paths';
 import { CONTAINER_OWNER, type NodeStat, TreeNode } from './TreeNode';
@@ -88,7 +88,7 @@ export class DataTree {
   /** @throws NO_NODE */
   node(path: string): TreeNode {
     const node = this.find(path);
-    if (node === undefined) throw new ZookeeperFault('NO_NODE', path);
+    if (node === undefined) throw new ZookeeperError('NO_NODE', path);
     return node;
   }
 

@@ -1,7 +1,7 @@
 import { requireAccess } from '../acl/access';
 import type { AccessEntry, AccessId } from '../acl/AccessEntry';
 import type { JuteWriter } from '../protocol/JuteWriter';
-import { ZookeeperFault } from '../protocol/ZookeeperFault';
+import { ZookeeperError } from '../protocol/ZookeeperError';
 import type { ZookeeperRelease } from '../protocol/ZookeeperRelease';
 import type { DataTree, Txn, TxnResult } from './DataTree';
 
@@ -16,7 +16,7 @@ export interface WriteRequest {
   readonly data: Buffer | null;
   /** Type of the result in the response to a multi. */
   readonly resultType: number;
-  /** @throws ZookeeperFault if the change is refused */
+  /** @throws ZookeeperError if the change is refused */
   prepare(transaction: Transaction): Txn;
   writeResult(result: TxnResult, response: JuteWriter): void;
 }
@@ -61,7 +61,7 @@ export class Transaction {
   /** @throws NO_NODE */
   node(path: string): PreparedNode {
     const node = this.find(path);
-    if (node === undefined) throw new ZookeeperFault('NO_NODE', path);
+    if (node === undefined) throw new ZookeeperError('NO_NODE', path);
     return node;
   }
 
@@ -89,6 +89,6 @@ export class Transaction {
  * @throws BAD_VERSION
  */
 export function nextVersion(current: number, expected: number, path: string): number {
-  if (expected !== -1 && expected !== current) throw new ZookeeperFault('BAD_VERSION', path);
+  if (expected !== -1 && expected !== current) throw new ZookeeperError('BAD_VERSION', path);
   return (current + 1) | 0;
 }

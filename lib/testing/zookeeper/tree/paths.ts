@@ -1,4 +1,4 @@
-import { ZookeeperFault } from '../protocol/ZookeeperFault';
+import { ZookeeperError } from '../protocol/ZookeeperError';
 import type { ZookeeperRelease } from '../protocol/ZookeeperRelease';
 
 /** "" for children of the root, as in real servers. */
@@ -12,23 +12,23 @@ export function nameOf(path: string): string {
 
 /** Checks a path before its parent is known, and returns the parent's path. */
 export function requireParent(path: string): string {
-  if (!path.includes('/') || path.includes('\0')) throw new ZookeeperFault('BAD_ARGUMENTS', path);
+  if (!path.includes('/') || path.includes('\0')) throw new ZookeeperError('BAD_ARGUMENTS', path);
   return parentOf(path);
 }
 
 /** Checks the path of a node that a request changes. 3.8 checks it first; 3.4 accepts any path, but fails for null. */
 export function requireChangeable(path: string | null, release: ZookeeperRelease): string {
   if (release === '3.8') {
-    if (path === null) throw new ZookeeperFault('BAD_ARGUMENTS', 'no path');
+    if (path === null) throw new ZookeeperError('BAD_ARGUMENTS', 'no path');
     requireValid(path, release);
   }
-  if (path === null) throw new ZookeeperFault('MARSHALLING_ERROR', 'no path');
+  if (path === null) throw new ZookeeperError('MARSHALLING_ERROR', 'no path');
   return path;
 }
 
 /** @throws BAD_ARGUMENTS */
 export function requireValid(path: string, release: ZookeeperRelease): void {
-  if (!isValid(path, release)) throw new ZookeeperFault('BAD_ARGUMENTS', path);
+  if (!isValid(path, release)) throw new ZookeeperError('BAD_ARGUMENTS', path);
 }
 
 function isValid(path: string, release: ZookeeperRelease): boolean {

@@ -8,7 +8,7 @@ import { createTopic } from '../topics';
 const TOPIC = 'list-offsets';
 const LATEST = -1;
 const EARLIEST = -2;
-const OF_MOST_TIME = -3;
+const MAX_TIMESTAMP = -3;
 const EARLIEST_LOCAL = -4;
 const LATEST_TIERED = -5;
 
@@ -31,7 +31,7 @@ async function run(stage: Stage): Promise<void> {
         { note },
       );
     };
-    const times = [LATEST, EARLIEST, OF_MOST_TIME, EARLIEST_LOCAL, LATEST_TIERED, -6];
+    const times = [LATEST, EARLIEST, MAX_TIMESTAMP, EARLIEST_LOCAL, LATEST_TIERED, -6];
     const between = [0, 2500, 5000, 11_000, 11_001].map((later) => FIRST_TIME + later);
     for (const time of [...times, 0, ...between, 4e12]) {
       // Version 0 uses the modification time of the log files, which is the broker's time.

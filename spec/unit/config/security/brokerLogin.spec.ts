@@ -7,7 +7,7 @@ import { resolveConfig, type ConfigResult } from '../../../../lib/config/resolve
 import { assertConnectorOptions } from '../../../../lib/ConnectorOptions';
 import { oauthBearer } from '../../../../lib/security/sasl/oauthBearer';
 import { connectorErrorOf } from '../../../support/connectorErrorOf';
-import { faultsOf, PLAIN_LOGIN, resolve, SCRAM_LOGIN, type GivenSettings } from '../support/securitySettings';
+import { problemsOf, PLAIN_LOGIN, resolve, SCRAM_LOGIN, type GivenSettings } from '../support/securitySettings';
 
 const FILE = 'java.security.auth.login.config';
 const SERVICE = 'sasl.kerberos.service.name';
@@ -60,7 +60,7 @@ describe('Kerberos', () => {
     ['sasl.mechanism is missing, which means GSSAPI', { ...SASL, 'sasl.jaas.config': PLAIN_LOGIN }],
     ['expected sasl.mechanism=SCRAM-SHA-256 or', { ...SASL, 'sasl.jaas.config': SCRAM_LOGIN }],
   ])('reports: %s', (why, settings) => {
-    expect(faultsOf(settings)).toEqual([expect.stringContaining(why)]);
+    expect(problemsOf(settings)).toEqual([expect.stringContaining(why)]);
   });
 });
 
@@ -112,9 +112,9 @@ describe('A JAAS file', () => {
     ['it is not a file', '', folder],
     ['cannot read the file (ENOENT)', '', PLAIN_LOGIN],
   ])('reports, without a password: %s', (why, text, location) => {
-    const faults = faultsOf(withFile(text, location));
-    expect(faults).toEqual([expect.stringContaining(why)]);
-    expect(faults[0]).not.toContain('pass-word');
+    const problems = problemsOf(withFile(text, location));
+    expect(problems).toEqual([expect.stringContaining(why)]);
+    expect(problems[0]).not.toContain('pass-word');
   });
 });
 
@@ -136,7 +136,7 @@ describe('The option sasl', () => {
 
   it('is required for OAUTHBEARER', () => {
     const settings = { ...SASL, 'sasl.mechanism': 'OAUTHBEARER' };
-    expect(faultsOf(settings)).toEqual([expect.stringContaining('oauthBearer(getToken)')]);
+    expect(problemsOf(settings)).toEqual([expect.stringContaining('oauthBearer(getToken)')]);
     expect(withOption(settings).warnings).toEqual([]);
   });
 

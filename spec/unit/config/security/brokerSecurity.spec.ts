@@ -1,10 +1,10 @@
 import {
-  faultsOf,
+  problemsOf,
   PLAIN_LOGIN,
   resolve,
   resolveTls,
   SCRAM_LOGIN,
-  tlsFaultsOf,
+  tlsProblemsOf,
 } from '../support/securitySettings';
 import { fixture } from '../support/tlsFixtures';
 
@@ -53,8 +53,8 @@ describe('security.protocol', () => {
     ]);
   });
 
-  it('is the only fault reported if its value is wrong and others depend on it', () => {
-    expect(faultsOf({ 'security.protocol': 'TLS', 'ssl.truststore.location': '/nonexistent' })).toEqual([
+  it('is the only problem reported if its value is wrong and others depend on it', () => {
+    expect(problemsOf({ 'security.protocol': 'TLS', 'ssl.truststore.location': '/nonexistent' })).toEqual([
       'security.protocol: got "TLS" (string); expected "PLAINTEXT", "SSL", "SASL_PLAINTEXT" or "SASL_SSL"',
     ]);
   });
@@ -62,7 +62,7 @@ describe('security.protocol', () => {
 
 describe('A login', () => {
   it('with a password requires sasl.jaas.config', () => {
-    expect(faultsOf({ 'security.protocol': 'SASL_SSL', 'sasl.mechanism': 'PLAIN' })).toEqual([
+    expect(problemsOf({ 'security.protocol': 'SASL_SSL', 'sasl.mechanism': 'PLAIN' })).toEqual([
       expect.stringMatching(
         /^sasl\.jaas\.config: is missing, but security.protocol requires it; expected org\.apache/,
       ),
@@ -70,7 +70,7 @@ describe('A login', () => {
   });
 
   it('points to a misspelt setting', () => {
-    expect(faultsOf({ 'security.protocol': 'SASL_SSL', 'sasl.mechanisms': 'PLAIN' })[0]).toContain(
+    expect(problemsOf({ 'security.protocol': 'SASL_SSL', 'sasl.mechanisms': 'PLAIN' })[0]).toContain(
       'sasl.mechanism is missing (found "sasl.mechanisms" instead)',
     );
   });
@@ -84,7 +84,7 @@ describe('A login', () => {
     ['SCRAM-SHA-256', PLAIN_LOGIN, /PlainLoginModule, but sasl\.mechanism is SCRAM-SHA-256; .*ScramLogin/],
   ])('with %s requires the login module for it', (mechanism, login, why) => {
     const settings = { 'sasl.mechanism': mechanism, 'sasl.jaas.config': login };
-    expect(faultsOf({ 'security.protocol': 'SASL_PLAINTEXT', ...settings })).toEqual([
+    expect(problemsOf({ 'security.protocol': 'SASL_PLAINTEXT', ...settings })).toEqual([
       expect.stringMatching(why),
     ]);
   });
@@ -117,9 +117,9 @@ describe('A repeated password', () => {
   });
 });
 
-describe('All faults', () => {
+describe('All problems', () => {
   it('of TLS and SASL settings are reported together', () => {
-    const faults = faultsOf({
+    const problems = problemsOf({
       'security.protocol': 'SASL_SSL',
       'ssl.truststore.location': '/nonexistent/ca.pem',
       'ssl.keystore.key': fixture('client.key'),
@@ -128,7 +128,7 @@ describe('All faults', () => {
       'sasl.jaas.config': 'x',
       'rebalance.backoff.ms': 'y',
     });
-    expect(faults.map((fault) => fault.split(':', 1)[0])).toEqual([
+    expect(problems.map((problem) => problem.split(':', 1)[0])).toEqual([
       'rebalance.backoff.ms',
       'ssl.enabled.protocols',
       'sasl.mechanism',
@@ -149,9 +149,9 @@ describe('All faults', () => {
       'ssl.key.password': 'pass-word-3',
       'zookeeper.auth': 'pass-word-4',
     };
-    const shown = [...faultsOf({ 'security.protocol': 'SASL_SSL', ...secrets })];
+    const shown = [...problemsOf({ 'security.protocol': 'SASL_SSL', ...secrets })];
     expect(shown).toHaveLength(4);
-    shown.push(...tlsFaultsOf({ 'ssl.keystore.key': key, 'ssl.keystore.certificate.chain': key }));
+    shown.push(...tlsProblemsOf({ 'ssl.keystore.key': key, 'ssl.keystore.certificate.chain': key }));
     shown.push(
       ...resolve({ ...secrets, 'sasl.jaas.config': PLAIN_LOGIN, 'zookeeper.auth': undefined }).warnings,
     );
@@ -174,7 +174,7 @@ describe('The host name check', () => {
 describe('ssl.enabled.protocols', () => {
   it('requires a matching suite in ssl.cipher.suites', () => {
     const settings = { 'ssl.enabled.protocols': 'TLSv1.2', 'ssl.cipher.suites': 'TLS_AES_128_GCM_SHA256' };
-    expect(tlsFaultsOf(settings)).toEqual([
+    expect(tlsProblemsOf(settings)).toEqual([
       expect.stringMatching(
         /^ssl\.cipher\.suites: it contains no suite for the versions in ssl\.enabled\.protocols, TLSv1\.2;/,
       ),

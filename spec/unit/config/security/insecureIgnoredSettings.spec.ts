@@ -6,7 +6,7 @@ const TLS = { 'security.protocol': 'SSL' };
 const KERBEROS = { 'security.protocol': 'SASL_PLAINTEXT', 'sasl.kerberos.service.name': 'kafka' };
 const ZOOKEEPER_TLS = { 'zookeeper.ssl.client.enable': true };
 
-function faultsOf(settings: object): readonly string[] {
+function problemsOf(settings: object): readonly string[] {
   return connectorErrorOf(() => resolveConfig({ ...REQUIRED, ...settings })).context.faults ?? [];
 }
 
@@ -57,7 +57,7 @@ describe('An unsupported property', () => {
     ['zookeeper.auht', 'digest:a:b', {}],
     ['zookeeper.sasl.jaas.config', 'x', {}],
   ])('is refused if a connection would be less secure than intended: %s', (name, value, others) => {
-    expect(faultsOf({ ...others, [name]: value })).toEqual([expect.stringContaining(name)]);
+    expect(problemsOf({ ...others, [name]: value })).toEqual([expect.stringContaining(name)]);
   });
 
   it.each([

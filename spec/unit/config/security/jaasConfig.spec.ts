@@ -3,7 +3,7 @@ import { join } from 'node:path';
 
 import { parseJaasEntry } from '../../../../lib/config/security/jaasSyntax';
 import { connectorErrorOf } from '../../../support/connectorErrorOf';
-import { faultsOf, resolve, type GivenSettings } from '../support/securitySettings';
+import { problemsOf, resolve, type GivenSettings } from '../support/securitySettings';
 
 const PLAIN = 'org.apache.kafka.common.security.plain.PlainLoginModule';
 const SCRAM = 'org.apache.kafka.common.security.scram.ScramLoginModule';
@@ -79,7 +79,7 @@ describe('sasl.jaas.config', () => {
     [`${SCRAM} required username="a" password="b" tokenauth="TRUE";`, 'delegation token'],
     ['com.example.OwnLoginModule required;', 'OwnLoginModule" is not supported'],
   ])('refuses %j', (text, why) => {
-    expect(faultsOf(settingsWith(text))).toEqual([expect.stringContaining(why)]);
+    expect(problemsOf(settingsWith(text))).toEqual([expect.stringContaining(why)]);
   });
 
   it.each([

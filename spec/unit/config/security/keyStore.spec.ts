@@ -1,4 +1,4 @@
-import { resolveTls, tlsFaultsOf, type GivenSettings } from '../support/securitySettings';
+import { resolveTls, tlsProblemsOf, type GivenSettings } from '../support/securitySettings';
 import { fixture, StoreFiles } from '../support/tlsFixtures';
 
 const KEY = fixture('client.key');
@@ -172,12 +172,12 @@ describe('A key store', () => {
       'ssl.keystore.type: got "BCFKS"',
     ],
   ])('cannot be %s', (_what, settings, why) => {
-    expect(tlsFaultsOf(settings)).toEqual([expect.stringContaining(why)]);
+    expect(tlsProblemsOf(settings)).toEqual([expect.stringContaining(why)]);
   });
 
   it('in a file appears in messages with its path', () => {
     const path = files.text(CERTIFICATE);
-    expect(tlsFaultsOf(location(path))[0]).toBe(
+    expect(tlsProblemsOf(location(path))[0]).toBe(
       `ssl.keystore.location: ${JSON.stringify(path)} cannot be used: it contains no private key; ` +
         'expected a JKS, PKCS12 or PEM file with a private key and its certificate',
     );

@@ -1,5 +1,5 @@
 import { tmpdir } from 'node:os';
-import { resolveTls, tlsFaultsOf } from '../support/securitySettings';
+import { resolveTls, tlsProblemsOf } from '../support/securitySettings';
 import { fixture, fixturePath, StoreFiles } from '../support/tlsFixtures';
 
 const CA = fixture('ca.pem');
@@ -88,9 +88,9 @@ describe('A trust store', () => {
       '"openssl x509 -in ca.der',
     ],
   ])('cannot be a file %s', (_what, path, why) => {
-    const faults = tlsFaultsOf({ 'ssl.truststore.location': path });
-    expect(faults).toEqual([expect.stringContaining(why)]);
-    expect(faults[0]).toMatch(
+    const problems = tlsProblemsOf({ 'ssl.truststore.location': path });
+    expect(problems).toEqual([expect.stringContaining(why)]);
+    expect(problems[0]).toMatch(
       /^ssl\.truststore\.location: .*; expected a JKS, PKCS12 or PEM file with certificates/,
     );
   });
@@ -101,7 +101,7 @@ describe('A trust store', () => {
     ['trust.jks', { 'ssl.truststore.password': 'x' }, 'does not open "'],
     ['trust.jks', { 'ssl.truststore.pasword': 'x' }, 'is missing (found "ssl.truststore.pasword" instead)'],
   ])('in %s is not opened with %j', (name, settings, why) => {
-    expect(tlsFaultsOf({ 'ssl.truststore.location': files.binary(name), ...settings })).toEqual([
+    expect(tlsProblemsOf({ 'ssl.truststore.location': files.binary(name), ...settings })).toEqual([
       expect.stringContaining(`ssl.truststore.password: ${why}`),
     ]);
   });
@@ -113,18 +113,18 @@ describe('A trust store', () => {
     [CA + CA.slice(0, 200), 'certificate 2 is incomplete'],
     [oneLine(CA + CA.slice(0, 200)), 'certificate 2 is incomplete'],
   ])('cannot be the text %j', (text, why) => {
-    expect(tlsFaultsOf({ 'ssl.truststore.certificates': text })).toEqual([
+    expect(tlsProblemsOf({ 'ssl.truststore.certificates': text })).toEqual([
       expect.stringMatching(/^ssl\.truststore\.certificates: got a string of \d+ characters \(hidden\): /),
     ]);
-    expect(tlsFaultsOf({ 'ssl.truststore.certificates': text })[0]).toContain(why);
+    expect(tlsProblemsOf({ 'ssl.truststore.certificates': text })[0]).toContain(why);
   });
 
   it('is either a file or a text', () => {
     const settings = { 'ssl.truststore.location': '/nonexistent', 'ssl.truststore.certificates': CA };
-    expect(tlsFaultsOf(settings)).toEqual([
+    expect(tlsProblemsOf(settings)).toEqual([
       'ssl.truststore.certificates: ssl.truststore.location is given, too; expected only one of them',
     ]);
-    expect(tlsFaultsOf({ 'ssl.truststore.location': CA })).toEqual([
+    expect(tlsProblemsOf({ 'ssl.truststore.location': CA })).toEqual([
       'ssl.truststore.location: got PEM text (hidden), which belongs in ssl.truststore.certificates; ' +
         'expected a JKS, PKCS12 or PEM file with certificates',
     ]);
@@ -132,7 +132,7 @@ describe('A trust store', () => {
 
   it('is not shown if its text, without the first line, is given instead of its path', () => {
     const text = fixture('client.key').split('\n').slice(1, -2).join('\n');
-    expect(tlsFaultsOf({ 'ssl.truststore.location': text })).toEqual([
+    expect(tlsProblemsOf({ 'ssl.truststore.location': text })).toEqual([
       `ssl.truststore.location: got a string of ${text.length} characters (hidden), which is not the path of a readable file; ` +
         'expected a JKS, PKCS12 or PEM file with certificates',
     ]);
@@ -145,8 +145,8 @@ describe('A trust store', () => {
     ]);
   });
 
-  it('of a wrong type is a single fault, whatever the file contains', () => {
+  it('of a wrong type is a single problem, whatever the file contains', () => {
     const settings = { 'ssl.truststore.type': 'BCFKS', 'ssl.truststore.location': files.binary('trust.jks') };
-    expect(tlsFaultsOf(settings)).toEqual([expect.stringMatching(/^ssl\.truststore\.type: got "BCFKS"/)]);
+    expect(tlsProblemsOf(settings)).toEqual([expect.stringMatching(/^ssl\.truststore\.type: got "BCFKS"/)]);
   });
 });

@@ -22,7 +22,7 @@ function jaas(entry: string, section = 'Client'): object {
 
 const resolve = (settings: object): ConfigResult =>
   resolveConfig({ 'zookeeper.connect': 'zk', 'group.id': 'g', ...settings });
-const faultsOf = (settings: object): unknown => connectorErrorOf(() => resolve(settings)).context.faults;
+const problemsOf = (settings: object): unknown => connectorErrorOf(() => resolve(settings)).context.faults;
 
 describe('TLS to ZooKeeper', () => {
   it('checks host names, whatever is set for brokers', () => {
@@ -43,7 +43,7 @@ describe('TLS to ZooKeeper', () => {
   it.each(['zookeeper.ssl.truststore.location', 'zookeeper.ssl.keystore.location'])(
     'names %s if its file is missing',
     (name) => {
-      expect(faultsOf({ ...TLS, [name]: path.join(folder, 'missing') })).toEqual([
+      expect(problemsOf({ ...TLS, [name]: path.join(folder, 'missing') })).toEqual([
         expect.stringMatching(`^${name}: `),
       ]);
     },
@@ -66,26 +66,26 @@ describe('the login for ZooKeeper', () => {
     [`${DIGEST} user_app="SECRET"`, 'username'],
     [`com.example.OwnLoginModule required ${USER}`, 'supported login module'],
   ])('with %s has no %s', (entry, lacking) => {
-    expect(faultsOf({ ...jaas(entry), ...SET_ACL })).toEqual([expect.stringContaining(`has no ${lacking};`)]);
+    expect(problemsOf({ ...jaas(entry), ...SET_ACL })).toEqual([expect.stringContaining(`has no ${lacking};`)]);
   });
 
   it('may be in another section, which must exist', () => {
     const file = jaas(`${DIGEST} ${USER}`, 'Other');
     expect(resolve(file).warnings).toEqual([expect.stringContaining('no section Client')]);
     expect(resolve({ ...file, 'zookeeper.sasl.clientconfig': 'Other' }).zookeeper.sasl).toBeDefined();
-    expect(faultsOf({ ...file, 'zookeeper.sasl.clientconfig': 'Third' })).toEqual([
+    expect(problemsOf({ ...file, 'zookeeper.sasl.clientconfig': 'Third' })).toEqual([
       expect.stringMatching(/^zookeeper.sasl.clientconfig: /),
     ]);
   });
 
   it('needs its section if it is turned on explicitly', () => {
-    expect(faultsOf({ ...jaas(DIGEST, 'Other'), 'zookeeper.sasl.client': true })).toEqual([
+    expect(problemsOf({ ...jaas(DIGEST, 'Other'), 'zookeeper.sasl.client': true })).toEqual([
       expect.stringMatching(/^zookeeper.sasl.client: is true/),
     ]);
   });
 
   it('names its switch if the file is missing', () => {
-    expect(faultsOf({ 'java.security.auth.login.config': path.join(folder, 'missing') })).toEqual([
+    expect(problemsOf({ 'java.security.auth.login.config': path.join(folder, 'missing') })).toEqual([
       expect.stringContaining('zookeeper.sasl.client=false'),
     ]);
   });
@@ -101,7 +101,7 @@ describe('the login for ZooKeeper', () => {
 });
 
 it('does not count a key store as an identity for zookeeper.set.acl while TLS is off', () => {
-  expect(faultsOf({ ...SET_ACL, 'zookeeper.ssl.keystore.location': 'client.p12' })).toEqual([
+  expect(problemsOf({ ...SET_ACL, 'zookeeper.ssl.keystore.location': 'client.p12' })).toEqual([
     expect.stringMatching(/^zookeeper.set.acl: /),
   ]);
 });

@@ -1,5 +1,5 @@
 import { certificateBag, keyBag, pkcs12File } from '../support/pkcs12Files';
-import { faultsOf, resolve, type GivenSettings } from '../support/securitySettings';
+import { problemsOf, resolve, type GivenSettings } from '../support/securitySettings';
 import { fixture, StoreFiles } from '../support/tlsFixtures';
 
 const files = new StoreFiles();
@@ -23,9 +23,9 @@ describe.each([
   });
 
   it('names no setting for brokers if the password is wrong', () => {
-    const faults = faultsOf(withPassword('key-secret-2'));
-    expect(faults).toEqual([expect.stringContaining(`zookeeper.ssl.${store}.password: does not open`)]);
-    expect(faults[0]).not.toContain(' ssl.');
+    const problems = problemsOf(withPassword('key-secret-2'));
+    expect(problems).toEqual([expect.stringContaining(`zookeeper.ssl.${store}.password: does not open`)]);
+    expect(problems[0]).not.toContain(' ssl.');
   });
 });
 
@@ -36,12 +36,12 @@ describe('A key that the password of a store without a MAC does not open', () =>
     ['zookeeper.', 'keytool -keypasswd'],
     ['', 'ssl.key.password: is missing, or ssl.keystore.password is wrong'],
   ])('in %sssl.keystore.location causes the advice: %s', (prefix, advice) => {
-    const faults = faultsOf({
+    const problems = problemsOf({
       'security.protocol': 'SSL',
       'zookeeper.ssl.client.enable': 'true',
       [`${prefix}ssl.keystore.location`]: path,
       [`${prefix}ssl.keystore.password`]: 'other',
     });
-    expect(faults).toEqual([expect.stringContaining(advice)]);
+    expect(problems).toEqual([expect.stringContaining(advice)]);
   });
 });

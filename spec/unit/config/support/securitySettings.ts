@@ -14,13 +14,13 @@ export function resolve(settings: GivenSettings): ConfigResult {
   return resolveConfig({ ...REQUIRED, ...settings });
 }
 
-export function faultsOf(settings: GivenSettings): readonly string[] {
+export function problemsOf(settings: GivenSettings): readonly string[] {
   return connectorErrorOf(() => resolve(settings)).context.faults ?? [];
 }
 
-/** The faults in these settings if TLS is enabled. */
-export function tlsFaultsOf(settings: GivenSettings): readonly string[] {
-  return faultsOf({ 'security.protocol': 'SSL', ...settings });
+/** The problems in these settings if TLS is enabled. */
+export function tlsProblemsOf(settings: GivenSettings): readonly string[] {
+  return problemsOf({ 'security.protocol': 'SSL', ...settings });
 }
 
 export function resolveTls(settings: GivenSettings): ConfigResult {

@@ -54,7 +54,7 @@ it('a process that was stopped for longer than its session, without a network, j
     details: () => JSON.stringify(member.events.slice(-8)),
   });
   const message = expect.stringMatching(
-    /could not be proved alive.*this process was busy for 1\.\d s/,
+    /could not be renewed.*this process was busy for 1\.\d s/,
   ) as string;
   expect(member.eventsOf('session:lost')).toMatchObject([{ sessionId: session, error: { message } }]);
 });

@@ -5,7 +5,7 @@ import {
   type Codecs,
   codecsWith,
   type Decompressor,
-  faultsOfCodecs,
+  codecProblems,
   inflaterOf,
   isTooLarge,
 } from '../../../../lib/kafka/compression/codecs';
@@ -60,18 +60,18 @@ describe('codecs', () => {
 
   it('are valid if they are functions with known names', () => {
     for (const right of [undefined, {}, builtInCodecs, { lz4: () => 1 }, { lz4: undefined }]) {
-      expect(faultsOfCodecs(right)).toEqual([]);
+      expect(codecProblems(right)).toEqual([]);
     }
   });
 
   it.each([null, 5, 'snappy', true, [], () => 1])('must be an object, not %p', (given) => {
-    expect(faultsOfCodecs(given)).toEqual([
+    expect(codecProblems(given)).toEqual([
       expect.stringMatching(/^codecs must be an object such as .*, not /),
     ]);
   });
 
   it('are rejected with all of their errors', () => {
-    expect(faultsOfCodecs({ snapy: () => 1, lz4: 'lz4', zstd: null, gzip: () => 1 })).toEqual([
+    expect(codecProblems({ snapy: () => 1, lz4: 'lz4', zstd: null, gzip: () => 1 })).toEqual([
       'codecs must be among gzip, snappy, lz4, zstd, not "snapy" (string)',
       'codecs.lz4 must be a function that decompresses, not "lz4" (string)',
       'codecs.zstd must be a function that decompresses, not null',

@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 
 import { isTooLarge } from '../../../../lib/kafka/compression/codecs';
-import { zstdByScript } from '../../../../lib/kafka/compression/zstd';
+import { zstdInJs } from '../../../../lib/kafka/compression/zstd';
 import { inflate } from './support/inflate';
 import { vectors } from './support/vectors';
 
@@ -101,7 +101,7 @@ describe('damaged sets', () => {
           ({ magic, compressed }, corruptions, maxBytes) => {
             const inflateOne =
               name === 'zstd in JavaScript'
-                ? zstdByScript
+                ? zstdInJs
                 : (bytes: Buffer, limit: number) => inflate(codec, bytes, { magic, maxBytes: limit });
 
             expect(faultsOf(inflateOne, corruptions.reduce(corrupted, compressed), maxBytes)).toEqual([]);

@@ -1,4 +1,4 @@
-import { zstdByScript } from '../../../../lib/kafka/compression/zstd';
+import { zstdInJs } from '../../../../lib/kafka/compression/zstd';
 import { isTooLarge } from '../../../../lib/kafka/compression/codecs';
 import { errorOf, inflate } from './support/inflate';
 import { vectors, vectorsOf } from './support/vectors';
@@ -60,7 +60,7 @@ describe.each(vectors)('$codec: $name', ({ codec, magic, compressed, plain }) =>
 
 describe('zstd in JavaScript', () => {
   it.each(vectorsOf('zstd'))('decompresses $name', ({ compressed, plain }) => {
-    expect(zstdByScript(compressed, plain.length).equals(plain)).toBe(true);
+    expect(zstdInJs(compressed, plain.length).equals(plain)).toBe(true);
   });
 });
 

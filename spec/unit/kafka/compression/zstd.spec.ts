@@ -1,18 +1,18 @@
 import * as zlib from 'node:zlib';
 import fc from 'fast-check';
 import { isTooLarge } from '../../../../lib/kafka/compression/codecs';
-import { zstd, zstdByNode, zstdByScript } from '../../../../lib/kafka/compression/zstd';
+import { zstd, zstdNative, zstdInJs } from '../../../../lib/kafka/compression/zstd';
 import { errorOf } from './support/inflate';
 import { noise, plainTexts } from './support/plainTexts';
 import { vectorsOf } from './support/vectors';
 import { zstdFrameOf, zstdFrames, zstdFramesOfFarMatches } from './support/zstdWriter';
 
-type NativeZstd = Parameters<typeof zstdByNode>[0];
+type NativeZstd = Parameters<typeof zstdNative>[0];
 
 const native = (zlib as { readonly zstdDecompressSync?: NativeZstd }).zstdDecompressSync;
-const implementations: [string, typeof zstdByScript][] = [
-  ['in JavaScript', zstdByScript],
-  ...(native === undefined ? [] : [['in Node', zstdByNode(native)] as [string, typeof zstdByScript]]),
+const implementations: [string, typeof zstdInJs][] = [
+  ['in JavaScript', zstdInJs],
+  ...(native === undefined ? [] : [['in Node', zstdNative(native)] as [string, typeof zstdInJs]]),
 ];
 const STORED_ABC = { kind: 0, size: 3, body: [...Buffer.from('abc')] };
 const ABC = zstdFrameOf([STORED_ABC]);
@@ -21,7 +21,7 @@ const AMPLE_BYTES = 1 << 20;
 const MIXED = vectorsOf('zstd').filter(({ plain }) => plain === plainTexts.mixed);
 
 it("Node's decoder is used as soon as it is available", () => {
-  expect(zstd === zstdByScript).toBe(native === undefined);
+  expect(zstd === zstdInJs).toBe(native === undefined);
 });
 
 describe.each(implementations)('zstd %s', (_name, inflate) => {

@@ -1,4 +1,4 @@
-import { zstdByScript } from '../../../../lib/kafka/compression/zstd';
+import { zstdInJs } from '../../../../lib/kafka/compression/zstd';
 import { errorOf } from './support/inflate';
 import { zstdFrameOf } from './support/zstdWriter';
 
@@ -32,7 +32,7 @@ describe('compressed blocks of zstd', () => {
       [[...huffman(2, 3, [...HUFFMAN_TABLE, 0b1101]), 0], 'abc\u0001\u0000\u0001'],
     ];
     for (const [body, text] of cases) {
-      expect(zstdByScript(frame(body), AMPLE_BYTES).toString()).toBe(text);
+      expect(zstdInJs(frame(body), AMPLE_BYTES).toString()).toBe(text);
     }
   });
 
@@ -193,7 +193,7 @@ describe('compressed blocks of zstd', () => {
       5,
     ],
   ])('are rejected with %s', (_what, body, message, at) => {
-    expect(errorOf(() => zstdByScript(frame(body), AMPLE_BYTES)).message).toBe(
+    expect(errorOf(() => zstdInJs(frame(body), AMPLE_BYTES)).message).toBe(
       `${message} at byte ${BODY_AT + at}`,
     );
   });
@@ -203,8 +203,8 @@ describe('compressed blocks of zstd', () => {
     const body = [...ONE_LITERAL, 9, ONE_SYMBOLS, 0, 2, 43, ...new Array<number>(10).fill(0), 1];
     const matches = zstdFrameOf([STORED_ABC, { kind: 2, size: body.length, body }], 0);
 
-    expect(() => zstdByScript(literals, AMPLE_BYTES)).toThrow('a zstd block has 1040 literals at byte 9');
-    expect(() => zstdByScript(matches, AMPLE_BYTES)).toThrow(
+    expect(() => zstdInJs(literals, AMPLE_BYTES)).toThrow('a zstd block has 1040 literals at byte 9');
+    expect(() => zstdInJs(matches, AMPLE_BYTES)).toThrow(
       'a zstd block decompresses to more than 1024 bytes at byte 12',
     );
   });
@@ -212,7 +212,7 @@ describe('compressed blocks of zstd', () => {
   it('return separate buffers, also when they are decoded in a reused one', () => {
     const filled = (byte: number): Buffer => {
       const block = { kind: 1, size: 125_000, body: [byte] };
-      return zstdByScript(zstdFrameOf([block, block]), AMPLE_BYTES);
+      return zstdInJs(zstdFrameOf([block, block]), AMPLE_BYTES);
     };
     const first = filled(1);
     filled(2);

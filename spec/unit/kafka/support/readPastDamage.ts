@@ -56,12 +56,12 @@ function endOf({ producerId, firstOffset }: AbortedTransaction, entries: readonl
 }
 
 function readToFault(cursor: MessageCursor, from: number, messages: DecodedMessage[]): Fault | null {
-  let least = from;
+  let min = from;
   try {
     while (cursor.advance()) {
-      if (cursor.offset < least)
-        throw new Error(`offset ${cursor.offset} is below the expected minimum ${least}`);
-      least = cursor.offset + 1;
+      if (cursor.offset < min)
+        throw new Error(`offset ${cursor.offset} is below the expected minimum ${min}`);
+      min = cursor.offset + 1;
       messages.push(messageAt(cursor));
     }
     return null;
@@ -72,7 +72,7 @@ function readToFault(cursor: MessageCursor, from: number, messages: DecodedMessa
       topic !== 'orders' ||
       partition !== 3 ||
       !(offset >= from) ||
-      !(nextOffset > offset && nextOffset >= least)
+      !(nextOffset > offset && nextOffset >= min)
     ) {
       throw new Error(`a wrong context: ${JSON.stringify(error.context)}`, { cause: error });
     }

@@ -1,6 +1,6 @@
 import { createHmac, pbkdf2Sync } from 'node:crypto';
 
-import { StoreFault, WrongPassword } from '../../../../lib/security/stores/javaStore';
+import { StoreError, WrongPassword } from '../../../../lib/security/stores/javaStore';
 import { readJks } from '../../../../lib/security/stores/jks';
 import { readPkcs12 } from '../../../../lib/security/stores/pkcs12';
 import {
@@ -13,7 +13,7 @@ import {
   pkcs12File,
   sequence,
 } from '../../config/support/pkcs12Files';
-import { resolveTls, tlsFaultsOf } from '../../config/support/securitySettings';
+import { resolveTls, tlsProblemsOf } from '../../config/support/securitySettings';
 import { fixture, StoreFiles } from '../../config/support/tlsFixtures';
 
 const files = new StoreFiles();
@@ -53,7 +53,7 @@ describe('A PKCS12 file', () => {
     const file = pkcs12File([CLIENT, keyBag('client.key', password, cipher)]);
     const store = { 'ssl.keystore.location': files.bytes(file), 'ssl.keystore.password': 'store-secret' };
     expect(resolveTls({ ...store, 'ssl.key.password': password }).warnings).toEqual([]);
-    expect(tlsFaultsOf(store)).toEqual([expect.stringMatching(/^ssl\.key\.password: is missing/)]);
+    expect(tlsProblemsOf(store)).toEqual([expect.stringMatching(/^ssl\.key\.password: is missing/)]);
   });
 
   it('never mistakes a wrong password for damage, even if the padding happens to fit', () => {
@@ -91,7 +91,7 @@ describe('A PKCS12 file', () => {
   });
 
   it("without certificates is no trust store, and does not fall back to Node's", () => {
-    expect(tlsFaultsOf({ 'ssl.truststore.location': files.bytes(pkcs12File([])) })).toEqual([
+    expect(tlsProblemsOf({ 'ssl.truststore.location': files.bytes(pkcs12File([])) })).toEqual([
       expect.stringContaining('it contains no trusted certificate'),
     ]);
   });
@@ -108,12 +108,12 @@ describe('A damaged store', () => {
     ['too many elements', pkcs12File([Buffer.alloc(200_002, '0500', 'hex')])],
     ['it ends too early', JKS.subarray(0, -1)],
     ['no certificate belongs to the private key', pkcs12File([keyBag('other.key'), CLIENT])],
-  ])('is refused as a fault of the file: %s', (why, content) => {
+  ])('is refused as a problem of the file: %s', (why, content) => {
     const settings = {
       'ssl.keystore.location': files.bytes(content),
       'ssl.keystore.password': 'store-secret',
     };
-    expect(tlsFaultsOf(settings)).toEqual([expect.stringMatching(`^ssl.keystore.location: .*${why}`)]);
+    expect(tlsProblemsOf(settings)).toEqual([expect.stringMatching(`^ssl.keystore.location: .*${why}`)]);
   });
 
   it('cannot spread its iterations over several steps', () => {
@@ -128,7 +128,7 @@ describe('A damaged store', () => {
   ])('in %s', (_name, content, read) => {
     it('is recognised wherever it is cut off', () => {
       for (const at of content.keys())
-        expect(() => read(content.subarray(0, at), 'store-secret')).toThrow(StoreFault);
+        expect(() => read(content.subarray(0, at), 'store-secret')).toThrow(StoreError);
     });
 
     it('causes no unexpected error, whichever byte is changed', () => {
@@ -138,7 +138,7 @@ describe('A damaged store', () => {
         try {
           for (const key of read(changed, undefined).keys) key.open('store-secret');
         } catch (error) {
-          if (!(error instanceof StoreFault || error instanceof WrongPassword))
+          if (!(error instanceof StoreError || error instanceof WrongPassword))
             unexpected.push({ at, error });
         }
       }

@@ -25,7 +25,7 @@ describe('an error inside the brokers', () => {
       expect(warnings.mock.calls).toEqual([
         [
           expect.stringMatching(/^An embedded broker failed: .*NO_CHILDREN_FOR_EPHEMERALS/),
-          { type: 'EmbeddedClusterWarning', detail: expect.stringContaining('ZookeeperFault') as string },
+          { type: 'EmbeddedClusterWarning', detail: expect.stringContaining('ZookeeperError') as string },
         ],
       ]);
     } finally {

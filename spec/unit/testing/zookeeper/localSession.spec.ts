@@ -1,6 +1,6 @@
 import type { TreeChange } from '../../../../lib/testing/zookeeper/database/ChangeFeed';
 import type { LocalSession } from '../../../../lib/testing/zookeeper/LocalSession';
-import { ZookeeperFault } from '../../../../lib/testing/zookeeper/protocol/ZookeeperFault';
+import { ZookeeperError } from '../../../../lib/testing/zookeeper/protocol/ZookeeperError';
 import { create, EPHEMERAL, OP, remove, set } from './support/operations';
 import { TestEnsemble } from './support/TestEnsemble';
 
@@ -50,7 +50,7 @@ describe('a session of this process', () => {
     expect(() => local.delete('/a', 3)).toThrow('BAD_VERSION');
     local.set('/a', 'y', 0);
     local.delete('/a', 1);
-    expect(() => local.delete('/a')).toThrow(new ZookeeperFault('NO_NODE', '/kafka/a'));
+    expect(() => local.delete('/a')).toThrow(new ZookeeperError('NO_NODE', '/kafka/a'));
   });
 
   it('owns its ephemeral nodes until it is closed', () => {

@@ -43,9 +43,9 @@ export class Copies {
 
   #lengthOf(before: number, at: number): number {
     const block = this.#block;
-    const most = block.length - LAST_LITERALS_BYTES - at;
+    const max = block.length - LAST_LITERALS_BYTES - at;
     let length = MIN_COPY_BYTES;
-    while (length < most && block[before + length] === block[at + length]) length++;
+    while (length < max && block[before + length] === block[at + length]) length++;
     return length;
   }
 }

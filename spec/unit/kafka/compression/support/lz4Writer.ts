@@ -113,8 +113,8 @@ function sized(body: Buffer, flag: number, { blockChecksums }: FrameOptions): Bu
 function writeBlock({ sequences, last }: BlockPlan, plain: number[], windowStart: number): Buffer {
   const body: number[] = [];
   for (const { literals, length, place } of sequences) {
-    const most = Math.min(plain.length + literals.length - windowStart, 65_535);
-    if (most === 0) continue;
+    const max = Math.min(plain.length + literals.length - windowStart, 65_535);
+    if (max === 0) continue;
     const distance = 1 + Math.floor(place * most);
     body.push((Math.min(literals.length, 15) << 4) | Math.min(length - 4, 15));
     body.push(...restOf(literals.length), ...literals, distance & 0xff, distance >> 8, ...restOf(length - 4));

@@ -35,7 +35,7 @@ function writeBlock(elements: readonly Element[]): Written {
       writeLiteral(body, one.literal);
       plain.push(...one.literal);
     } else if (plain.length > 0) {
-      const most = Math.min(plain.length, one.copy === 1 ? 2047 : 65_535);
+      const max = Math.min(plain.length, one.copy === 1 ? 2047 : 65_535);
       const distance = 1 + Math.floor(one.place * most);
       const length = one.copy === 1 ? 4 + (one.length % 8) : one.length;
       writeCopy(body, one.copy, distance, length);

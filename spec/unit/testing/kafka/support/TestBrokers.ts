@@ -38,7 +38,7 @@ export class TestBrokers implements AsyncDisposable {
       chroot: '/kafka',
       seed: 1,
       properties: () => this.heldUp.then(() => this.properties),
-      onFault: (error) => this.faults.push(error),
+      onInternalError: (error) => this.faults.push(error),
     });
   }
 

@@ -8,19 +8,19 @@ import { didYouMean } from '../../common/unknownNames';
 const MAX_REPORTED = 20;
 
 /** Collects all errors in the arguments of a call, so that it can report them together. */
-export class ArgumentFaults {
+export class ArgumentProblems {
   /** Name of the call, such as "createTopic". */
   readonly #call: string;
-  readonly #faults: string[] = [];
+  readonly #problems: string[] = [];
   #count = 0;
 
   constructor(call: string) {
     this.#call = call;
   }
 
-  add(fault: string): this {
+  add(problem: string): this {
     this.#count += 1;
-    if (this.#count <= MAX_REPORTED) this.#faults.push(`${this.#call}: ${fault}`);
+    if (this.#count <= MAX_REPORTED) this.#problems.push(`${this.#call}: ${problem}`);
     return this;
   }
 
@@ -33,10 +33,10 @@ export class ArgumentFaults {
     return this.check(typeof value === 'string', name, 'a string', value);
   }
 
-  wholeNumber(name: string, value: unknown, least: number, most = Number.MAX_SAFE_INTEGER): this {
+  wholeNumber(name: string, value: unknown, min: number, max = Number.MAX_SAFE_INTEGER): this {
     const isValid =
-      typeof value === 'number' && Number.isSafeInteger(value) && value >= least && value <= most;
-    const range = most >= Number.MAX_SAFE_INTEGER ? `of at least ${least}` : `from ${least} to ${most}`;
+      typeof value === 'number' && Number.isSafeInteger(value) && value >= min && value <= max;
+    const range = max >= Number.MAX_SAFE_INTEGER ? `of at least ${min}` : `from ${min} to ${max}`;
     return this.check(isValid, name, `a whole number ${range}`, value);
   }
 
@@ -89,9 +89,9 @@ export class ArgumentFaults {
 
   /** One line per error. */
   asError(): TypeError {
-    const unreported = this.#count - this.#faults.length;
+    const unreported = this.#count - this.#problems.length;
     const more = unreported === 0 ? [] : [`${this.#call}: and ${unreported} more`];
-    return new TypeError([...this.#faults, ...more].join('\n'));
+    return new TypeError([...this.#problems, ...more].join('\n'));
   }
 }
 

@@ -8,22 +8,22 @@ import { openServerSocket, type ServerAddress } from './serverSocket';
  * session 1, a password of 16 zeros. Every server that serves clients rejects this by itself, without asking another
  * server or storing anything.
  */
-const QUESTION = Buffer.alloc(48);
-QUESTION.writeInt32BE(44, 0);
-QUESTION.writeBigInt64BE(1n, 20);
-QUESTION.writeInt32BE(16, 28);
+const PROBE = Buffer.alloc(48);
+PROBE.writeInt32BE(44, 0);
+PROBE.writeBigInt64BE(1n, 20);
+PROBE.writeInt32BE(16, 28);
 
 /**
  * Returns the server with its address if it serves clients; null if it does not, or if the signal is aborted before it
  * has responded.
  */
-export function askIfServing(
+export function probeServer(
   server: ServerAddress,
   tls: TlsSettings | undefined,
   signal: AbortSignal,
 ): Promise<ServerAddress | null> {
   return new Promise((resolve) => {
-    const socket = openServerSocket(server, { tls }, () => socket.write(QUESTION));
+    const socket = openServerSocket(server, { tls }, () => socket.write(PROBE));
     const frames = new ResponseFrames();
     const settle = (serving: ServerAddress | null): void => {
       signal.removeEventListener('abort', onAbort);

@@ -8,7 +8,7 @@ export function refuseText(property: string, reason: string): never {
 }
 
 /** Turns a parser that throws CONFIG_INVALID into a check that returns what is wrong. */
-export function faultOf(parse: (text: string) => unknown): (text: string) => string | undefined {
+export function problemOf(parse: (text: string) => unknown): (text: string) => string | undefined {
   return (text) => {
     try {
       parse(text);

@@ -1,8 +1,8 @@
 import type { ConnectorErrorCode } from '../../common/errors';
 
 /** Why messages cannot be read. The cursor adds the topic and partition. */
-export class MessageFault extends Error {
-  override readonly name = 'MessageFault';
+export class MessageReadError extends Error {
+  override readonly name = 'MessageReadError';
   readonly code: ConnectorErrorCode;
   /** Offset of the last lost message; reading can continue after it. */
   readonly lastOffset: number;

@@ -1,5 +1,5 @@
 /** ZooKeeper's error codes by name, as in the header of a response. */
-export const FAULT_NUMBERS = {
+export const ERROR_NUMBERS = {
   SYSTEM_ERROR: -1,
   RUNTIME_INCONSISTENCY: -2,
   DATA_INCONSISTENCY: -3,
@@ -26,11 +26,11 @@ export const FAULT_NUMBERS = {
 } as const;
 
 /** Name of a ZooKeeper error. */
-export type ZookeeperCode = keyof typeof FAULT_NUMBERS;
+export type ZookeeperCode = keyof typeof ERROR_NUMBERS;
 
 /** An error with which the embedded ZooKeeper refuses a request. */
-export class ZookeeperFault extends Error {
-  override readonly name = 'ZookeeperFault';
+export class ZookeeperError extends Error {
+  override readonly name = 'ZookeeperError';
   readonly code: ZookeeperCode;
 
   constructor(code: ZookeeperCode, detail: string) {
@@ -40,6 +40,6 @@ export class ZookeeperFault extends Error {
 
   /** The error code in the protocol. */
   get number(): number {
-    return FAULT_NUMBERS[this.code];
+    return ERROR_NUMBERS[this.code];
   }
 }

@@ -1,4 +1,4 @@
-import { faultOf } from '../../common/parseFault';
+import { problemOf } from '../../common/parseProblem';
 import { parseCipherSuites, parseTlsVersions } from '../security/tlsProtocol';
 import type { Settings } from '../settingTypes';
 
@@ -24,7 +24,7 @@ export const TLS_SETTINGS = {
     type: 'string',
     default: 'none',
     expected: 'the path of a JKS, PKCS12 or PEM file',
-    fault: pathFault,
+    problem: pathProblem,
     doc: 'File with the trusted certificates. It is read once, when the connector is created. As in Java, the certificate of an intermediate issuer is enough, except with Node before 20.18 or 22.9, which needs the root certificate. Without this file and without `ssl.truststore.certificates`, the certificates that come with Node are trusted.',
     source: 'org.apache.kafka.common.config.SslConfigs',
   },
@@ -34,7 +34,7 @@ export const TLS_SETTINGS = {
     // A secret, as in the JVM, because a private key may be put here by mistake.
     secret: true,
     expected: 'PEM text with certificates',
-    fault: emptyFault,
+    problem: emptyProblem,
     doc: 'The trusted certificates as PEM text, instead of `ssl.truststore.location`.',
     source: 'org.apache.kafka.common.config.SslConfigs',
   },
@@ -43,7 +43,7 @@ export const TLS_SETTINGS = {
     default: 'none',
     secret: true,
     expected: 'any text',
-    fault: noFault,
+    problem: noProblem,
     doc: 'Password of a JKS or PKCS12 trust store. Without it, the file is not checked for changes, and a PKCS12 file can be read only if it is not encrypted.',
     source: 'org.apache.kafka.common.config.SslConfigs',
   },
@@ -59,7 +59,7 @@ export const TLS_SETTINGS = {
     type: 'string',
     default: 'none',
     expected: 'the path of a JKS, PKCS12 or PEM file',
-    fault: pathFault,
+    problem: pathProblem,
     doc: "File with this client's private key and certificate, for brokers that require client certificates. In a PEM file, the certificates of its issuers follow the client's own. The file is read once, when the connector is created.",
     source: 'org.apache.kafka.common.config.SslConfigs',
   },
@@ -68,7 +68,7 @@ export const TLS_SETTINGS = {
     default: 'none',
     secret: true,
     expected: 'any text',
-    fault: noFault,
+    problem: noProblem,
     doc: 'Password of a JKS or PKCS12 key store. Not allowed for PEM.',
     source: 'org.apache.kafka.common.config.SslConfigs',
   },
@@ -77,7 +77,7 @@ export const TLS_SETTINGS = {
     default: 'none',
     secret: true,
     expected: 'PEM text with a private key',
-    fault: emptyFault,
+    problem: emptyProblem,
     doc: "This client's private key as PEM text, instead of `ssl.keystore.location`. Requires `ssl.keystore.certificate.chain`.",
     source: 'org.apache.kafka.common.config.SslConfigs',
   },
@@ -87,7 +87,7 @@ export const TLS_SETTINGS = {
     // A secret, as in the JVM, because the private key may be put here by mistake.
     secret: true,
     expected: "PEM text with the client's certificate, then those of its issuers",
-    fault: emptyFault,
+    problem: emptyProblem,
     doc: 'The certificate that belongs to `ssl.keystore.key`, as PEM text, followed by the certificates of its issuers.',
     source: 'org.apache.kafka.common.config.SslConfigs',
   },
@@ -96,7 +96,7 @@ export const TLS_SETTINGS = {
     default: 'none',
     secret: true,
     expected: 'any text',
-    fault: noFault,
+    problem: noProblem,
     doc: 'Password of the private key, if it differs from the password of the key store, or if the key is an encrypted PEM key.',
     source: 'org.apache.kafka.common.config.SslConfigs',
   },
@@ -104,7 +104,7 @@ export const TLS_SETTINGS = {
     type: 'string',
     default: { text: 'TLSv1.2,TLSv1.3' },
     expected: 'TLS versions separated by commas, such as "TLSv1.2,TLSv1.3"',
-    fault: faultOf(parseTlsVersions),
+    problem: problemOf(parseTlsVersions),
     doc: 'TLS versions that may be used. They must include TLSv1.2 or TLSv1.3, and must not skip a version in between.',
     source: 'org.apache.kafka.common.config.SslConfigs',
   },
@@ -112,7 +112,7 @@ export const TLS_SETTINGS = {
     type: 'string',
     default: 'none',
     expected: 'names of cipher suites, from Java or OpenSSL, separated by commas',
-    fault: faultOf(parseCipherSuites),
+    problem: problemOf(parseCipherSuites),
     doc: "Cipher suites that may be used, in order of preference. The default is Node's own list. A TLS version without a suite in this list is not used.",
     source: 'org.apache.kafka.common.config.SslConfigs',
   },
@@ -126,15 +126,15 @@ export const TLS_SETTINGS = {
   },
 } as const satisfies Settings;
 
-function pathFault(text: string): string | undefined {
+function pathProblem(text: string): string | undefined {
   if (text.includes('\0')) return 'a path cannot contain the character U+0000';
-  return emptyFault(text);
+  return emptyProblem(text);
 }
 
-function emptyFault(text: string): string | undefined {
+function emptyProblem(text: string): string | undefined {
   return text.trim() === '' ? 'it is empty' : undefined;
 }
 
-function noFault(): undefined {
+function noProblem(): undefined {
   return undefined;
 }

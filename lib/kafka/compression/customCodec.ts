@@ -1,0 +1,44 @@
+import { isUint8Array } from 'node:util/types';
+
+import { errorText } from '../../common/errorText';
+import { shownValue } from '../../common/shownValue';
+import type { CodecName, Decompressor, Inflate } from './codecs';
+import { isTooLarge, TooLargeError } from './damage';
+
+/** An error in the application's codec. The compressed data may be fine. */
+export class CustomCodecError extends Error {
+  override readonly name = 'CustomCodecError';
+}
+
+/** Wraps an application's codec, with a clear error if it throws or returns anything but bytes. */
+export function checkedCodec(name: CodecName, codec: Decompressor): Inflate {
+  return (compressed, maxBytes) => {
+    const result = callCodec(name, codec, compressed, maxBytes);
+    if (!isUint8Array(result)) throw invalidResult(name, result);
+    if (result.length > maxBytes) throw new TooLargeError(maxBytes);
+    return Buffer.isBuffer(result) ? result : Buffer.from(result.buffer, result.byteOffset, result.length);
+  };
+}
+
+function callCodec(name: CodecName, codec: Decompressor, compressed: Buffer, maxBytes: number): unknown {
+  try {
+    return codec(compressed, maxBytes);
+  } catch (error) {
+    if (isTooLarge(error)) throw error;
+    throw new CustomCodecError(`the application's ${name} codec threw: ${errorText(error)}`, { cause: error });
+  }
+}
+
+function invalidResult(name: CodecName, result: unknown): CustomCodecError {
+  const { then } = Object(result) as { then?: unknown };
+  if (typeof then !== 'function') {
+    return new CustomCodecError(
+      `the application's ${name} codec returned ${shownValue(result)} instead of a Uint8Array`,
+    );
+  }
+  // An unhandled rejection would end the process.
+  Promise.resolve(result).catch(() => undefined);
+  return new CustomCodecError(
+    `the application's ${name} codec returned a Promise; it must return a Uint8Array synchronously`,
+  );
+}
