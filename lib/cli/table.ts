@@ -1,3 +1,4 @@
+import type { OffsetChange, PartitionDescription } from '../admin/types';
 import { printable } from '../common/printable';
 
 export interface Column<Row> {
@@ -31,3 +32,11 @@ export function tableLines<Row>(columns: readonly Column<Row>[], rows: readonly 
 export function counted(count: number, noun: string): string {
   return `${count} ${noun}${count === 1 ? '' : 's'}`;
 }
+
+/** The first columns of each table that has a row per partition. */
+export const OFFSET_COLUMNS: readonly Column<OffsetChange | PartitionDescription>[] = [
+  { title: 'GROUP', cell: ({ group }) => group },
+  { title: 'TOPIC', cell: ({ topic }) => topic },
+  { title: 'PARTITION', isNumber: true, cell: ({ partition }) => partition },
+  { title: 'CURRENT-OFFSET', isNumber: true, cell: ({ currentOffset }) => currentOffset },
+];

@@ -1,6 +1,6 @@
 import { ConnectorError } from '../common/errors';
 import type { BrokerEndpoint } from '../kafka/connection/brokerVersions';
-import { MechanismInterrupted } from '../kafka/connection/loginErrors';
+import { MechanismInterrupted } from '../kafka/connection/logIn';
 import { inOrderToAsk, type Connect } from './metadataFromAnyOf';
 
 /** Enough brokers to tell wrong settings from a faulty broker. */

@@ -14,7 +14,7 @@ const SETTINGS_BY_NAME: ReadonlyMap<string, ConfigKey> = new Map(
 );
 
 /** Options of kafka-node's consumers, and the settings that replace them. */
-export const KAFKA_NODE_PROPERTIES: ReadonlyMap<string, ConfigKey> = new Map([
+const KAFKA_NODE_PROPERTIES: ReadonlyMap<string, ConfigKey> = new Map([
   ['host', 'zookeeper.connect'],
   ['kafkaHost', 'bootstrap.servers'],
   ['groupId', 'group.id'],
@@ -37,7 +37,7 @@ export const KAFKA_NODE_PROPERTIES: ReadonlyMap<string, ConfigKey> = new Map([
 ]);
 
 /** Options of kafka-node's consumers that are not settings here, and what to do instead. */
-export const KAFKA_NODE_ADVICE: ReadonlyMap<string, string> = new Map([
+const KAFKA_NODE_ADVICE: ReadonlyMap<string, string> = new Map([
   ['encoding', 'Pass { valueDecoder: decoders.utf8 } to createMessageStreams to get strings, not Buffers.'],
   ['keyEncoding', 'Pass { keyDecoder: decoders.utf8 } to createMessageStreams to get strings, not Buffers.'],
   [

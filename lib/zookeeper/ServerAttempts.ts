@@ -1,5 +1,6 @@
 import { setMaxListeners } from 'node:events';
 
+import { backoff } from '../common/backoff';
 import { addressShares, type AddressShares } from '../common/hosts';
 import { thisMoment, type Moment } from '../common/lease';
 import type { Logger } from '../common/logger';
@@ -175,7 +176,9 @@ export class ServerAttempts {
       this.#endAttempt();
       void this.#begin();
     };
-    this.#timer = setTimeout(this.#beginNext, isPauseDue ? pauseMs * (0.5 + Math.random()) : 0);
+    // The pause does not grow, so that a member resumes soon after an outage of any length.
+    const limits = { firstMs: pauseMs, maxMs: pauseMs };
+    this.#timer = setTimeout(this.#beginNext, isPauseDue ? backoff(this.#count / length, limits) : 0);
   }
 
   async #begin(): Promise<void> {

@@ -46,8 +46,7 @@ const STATE = { disconnected: 0, connected: 2, closed: -2, expired: -3, authenti
 const EMPTY = Buffer.alloc(0);
 
 /**
- * The pause between two rounds of attempts at all servers. With its random spread, each server is tried more than once
- * a second.
+ * The pause between two rounds of attempts at all servers, so that each is tried more than once a second.
  */
 const MAX_PAUSE_MS = 400;
 

@@ -98,7 +98,7 @@ describe('the reference decoder', () => {
           });
           const produced = producedFor(capture, messages);
 
-          expect(result.fault).toBeNull();
+          expect(result.failure).toBeNull();
           expect(result.messages.map(inShort)).toEqual(
             produced.map(({ offset, key, value }) => [offset, key, value]),
           );
@@ -115,7 +115,7 @@ describe('the reference decoder', () => {
     },
   );
 
-  it('finds no fault in the samples', () => {
+  it('finds no failure in the samples', () => {
     for (const { name, response } of sampleResponses(1)) {
       for (const { records, aborted } of response.topics.flatMap(({ partitions }) => partitions)) {
         const result = decodeByReference(records ?? Buffer.alloc(0), {
@@ -125,7 +125,7 @@ describe('the reference decoder', () => {
           zstd: noZstd,
         });
 
-        expect([name, result.fault]).toEqual([name, null]);
+        expect([name, result.failure]).toEqual([name, null]);
       }
     }
   });

@@ -1,9 +1,8 @@
 import type { GroupDescription, GroupList, GroupSummary, PartitionDescription } from '../../admin/types';
 import { EXIT, type Command, type Invocation } from '../Command';
-import { OFFSET_COLUMNS } from '../offsetColumns';
 import { required, usageError, type Values } from '../options';
 import { intervalMs } from '../optionValues';
-import { counted, tableLines, type Column } from '../table';
+import { OFFSET_COLUMNS, counted, tableLines, type Column } from '../table';
 
 const CHOOSE_STORE =
   'Say where the members commit, with --offsets-storage zookeeper or --offsets-storage kafka.';

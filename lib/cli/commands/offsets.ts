@@ -2,10 +2,9 @@ import { formatOffsets, loadOffsets } from '../../admin/offsetsFile';
 import type { OffsetChange, OffsetReset, OffsetsStorage, ResetOptions, ResetTarget } from '../../admin/types';
 import type { NextOffset } from '../../common/types';
 import { EXIT, type Command, type Invocation } from '../Command';
-import { OFFSET_COLUMNS } from '../offsetColumns';
 import { required, usageError, type Values } from '../options';
 import { dateTime, durationMs, topicSelection, wholeNumber } from '../optionValues';
-import { counted, tableLines, type Column } from '../table';
+import { OFFSET_COLUMNS, counted, tableLines, type Column } from '../table';
 
 const TARGETS = [
   'to-earliest',

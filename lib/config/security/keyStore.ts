@@ -1,8 +1,13 @@
+import { type X509Certificate, createPrivateKey, type KeyObject } from 'node:crypto';
+
+import { excerpt } from '../../common/excerpt';
+import { hiddenValue } from '../../common/shownValue';
+import type { Identity, JavaStore, StoredKey } from '../../security/stores/javaStore';
 import type { ConfigKey } from '../configTable';
-import { javaKeyPair } from './javaKeyPair';
-import { pemKeyPair } from './pemKeyPair';
+import { openStore, passwordVariants, tryPasswords } from './openStore';
+import { certificatesOf, opensslReason, pemParts, whyMissing } from './pem';
 import { addProblem, isForBrokers, isRefused, warnNoEffect, type SecurityInput } from './securityInput';
-import { readStoreFile, type KeyPair } from './storeFile';
+import { readStoreFile, type KeyPair, addFileProblem, type StoreFile, STORE_ROLES } from './storeFile';
 
 /** The client's key and certificate; undefined if there are none, or if a problem was reported. */
 export function keyPair(input: SecurityInput): KeyPair | undefined {
@@ -53,4 +58,187 @@ function checkCombination(input: SecurityInput, type = 'PEM'): void {
     );
   }
   if (has('ssl.key.password') && isEmpty) warnNoEffect(input, ['ssl.key.password'], 'there is no key');
+}
+
+const CLIENT_AUTHENTICATION = '1.3.6.1.5.5.7.3.2';
+
+/** Key and certificate from a JKS or PKCS12 file; undefined if a problem was reported. */
+function javaKeyPair(input: SecurityInput, file: StoreFile): KeyPair | undefined {
+  const store = openStore(input, file);
+  if (!store || isRefused(input, 'ssl.key.password')) return undefined;
+  // Java chooses during the handshake, by the issuers that the server accepts. Node needs the key before.
+  const stored =
+    store.keys.find(({ certificate }) => !certificate || isForClientAuth(certificate)) ?? store.keys[0];
+  if (!stored) {
+    addFileProblem(input, file, 'it contains no private key');
+    return undefined;
+  }
+  const identity = openKey(input, file, store, stored);
+  if (!identity) return undefined;
+  const { key, chain } = identity;
+  if (store.keys.length > 1) {
+    // A certificate that has only alternative names has no subject.
+    const subject = (chain[0].subject as string | undefined) ?? '';
+    input.warnings.push(
+      `${input.nameOf('ssl.keystore.location')} contains ${store.keys.length} private keys; the one for ${excerpt(subject.replaceAll('\n', ', '))} is used.`,
+    );
+  }
+  return {
+    key: key.export({ type: 'pkcs8', format: 'pem' }),
+    cert: chain.map(String).join(''),
+    others: store.certificates.filter((certificate) => certificate !== chain[0]).map(String),
+  };
+}
+
+function isForClientAuth(certificate: X509Certificate): boolean {
+  // A certificate that lists no purposes is valid for any purpose.
+  const purposes = (certificate.keyUsage as string[] | undefined) ?? [CLIENT_AUTHENTICATION];
+  return purposes.includes(CLIENT_AUTHENTICATION) && Date.parse(certificate.validTo) > Date.now();
+}
+
+function openKey(
+  input: SecurityInput,
+  file: StoreFile,
+  store: JavaStore,
+  stored: StoredKey,
+): Identity | undefined {
+  const name = 'ssl.key.password';
+  const keyPassword = input.valueOf(name);
+  const own = passwordVariants(keyPassword);
+  // keytool ignores -keypass for PKCS12, so settings often contain a key password that was never applied.
+  const mayShare = keyPassword === undefined || file.kind === 'PKCS12';
+  const shared = mayShare ? passwordVariants(input.valueOf('ssl.keystore.password') ?? '') : [];
+  const opened = tryPasswords(input, file, new Set([...own, ...shared]), (password) => ({
+    ...stored.open(password),
+    password,
+  }));
+  if (opened !== 'locked') {
+    if (opened && keyPassword !== undefined && !own.includes(opened.password)) {
+      warnNoEffect(input, [name], 'the key has the password of the store');
+    }
+    return opened;
+  }
+  if (keyPassword === undefined) {
+    const missing = input.isGiven('ssl.keystore.password') ? name : 'ssl.keystore.password';
+    const orWrong = missing === name && store.lacksMac ? ', or ssl.keystore.password is wrong' : '';
+    addProblem(
+      input,
+      missing,
+      `is missing${input.hintFor(missing)}${orWrong}`,
+      `the password of the key in ${file.path}`,
+    );
+  } else {
+    const expected = isForBrokers(input)
+      ? 'the password of that key'
+      : 'one password for both the key and the store (change that of the key with "keytool -keypasswd")';
+    addProblem(input, name, `does not open the key in ${file.path}`, expected);
+  }
+  return undefined;
+}
+
+/** A PEM text, and how messages refer to it. */
+interface Source {
+  readonly name: ConfigKey;
+  readonly text: string;
+  /** How a message about the text starts. */
+  readonly subject: string;
+  readonly expected: string;
+}
+
+/**
+ * Key and certificate from PEM, in one file or in two texts; undefined if there are none, or if a problem was reported.
+ */
+function pemKeyPair(input: SecurityInput, file: StoreFile | undefined): KeyPair | undefined {
+  const sources = file ? sourcesInFile(file) : sourcesInText(input);
+  if (!sources) return undefined;
+  const key = privateKey(input, sources.key);
+  const found = certificatesOf(sources.chain.text);
+  if ('wrong' in found) {
+    addSourceProblem(input, sources.chain, found.wrong);
+    return undefined;
+  }
+  if (!key) return undefined;
+  const fitting = found.certificates.findIndex((certificate) => certificate.checkPrivateKey(key));
+  if (fitting !== 0) {
+    const which = fitting === -1 ? 'no certificate' : 'a certificate other than the first';
+    addSourceProblem(input, sources.chain, `${which} belongs to the private key`);
+    return undefined;
+  }
+  return {
+    cert: found.texts.join(''),
+    key: key.export({ type: 'pkcs8', format: 'pem' }),
+  };
+}
+
+function sourcesInFile({ path, content }: StoreFile): Record<'key' | 'chain', Source> {
+  const source: Source = {
+    name: 'ssl.keystore.location',
+    text: content.toString('utf8'),
+    subject: `${path} cannot be used`,
+    expected: STORE_ROLES.keystore.expected,
+  };
+  return { key: source, chain: source };
+}
+
+function sourcesInText(input: SecurityInput): Record<'key' | 'chain', Source> | undefined {
+  const key = sourceInText(input, 'ssl.keystore.key', 'PEM text with one private key');
+  const chain = sourceInText(
+    input,
+    'ssl.keystore.certificate.chain',
+    'PEM text that starts with the certificate of the key',
+  );
+  return key && chain && { key, chain };
+}
+
+function sourceInText(
+  input: SecurityInput,
+  name: 'ssl.keystore.key' | 'ssl.keystore.certificate.chain',
+  expected: string,
+): Source | undefined {
+  const text = input.valueOf(name);
+  return text === undefined ? undefined : { name, text, subject: `got ${hiddenValue(text)}`, expected };
+}
+
+function privateKey(input: SecurityInput, source: Source): KeyObject | undefined {
+  const parts = pemParts(source.text);
+  const [block, ...others] = parts.filter(({ label }) => label.endsWith('PRIVATE KEY'));
+  if (!block) {
+    addSourceProblem(input, source, whyMissing(parts.length, 'private key'));
+    return undefined;
+  }
+  if (!block.isComplete) {
+    addSourceProblem(input, source, `the private key ${block.wrong}`);
+    return undefined;
+  }
+  if (others.length > 0) {
+    addSourceProblem(input, source, `it contains ${others.length + 1} private keys`);
+    return undefined;
+  }
+  if (isRefused(input, 'ssl.key.password')) return undefined;
+  const place = input.nameOf(source.name);
+  const password = input.valueOf('ssl.key.password');
+  if (block.isEncrypted && password === undefined) {
+    const wrong = `is missing${input.hintFor('ssl.key.password')}`;
+    addProblem(input, 'ssl.key.password', wrong, `the password of the encrypted key in ${place}`);
+    return undefined;
+  }
+  if (!block.isEncrypted && password !== undefined) {
+    warnNoEffect(input, ['ssl.key.password'], `the key in ${place} is not encrypted`);
+  }
+  try {
+    return createPrivateKey({ key: block.text, passphrase: password ?? '' });
+  } catch (error) {
+    const reason = opensslReason(error);
+    if (block.isEncrypted && /decrypt/.test(reason)) {
+      const wrong = `does not open the key in ${place} (${reason})`;
+      addProblem(input, 'ssl.key.password', wrong, 'the password of that key');
+    } else {
+      addSourceProblem(input, source, `the private key cannot be read (${reason})`);
+    }
+    return undefined;
+  }
+}
+
+function addSourceProblem(input: SecurityInput, { name, subject, expected }: Source, wrong: string): void {
+  addProblem(input, name, `${subject}: ${wrong}`, expected);
 }

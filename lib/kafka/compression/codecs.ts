@@ -1,8 +1,7 @@
 import { shownValue } from '../../common/shownValue';
-import { gunzip } from './gzip';
-import { lz4Frame } from './lz4';
-import { withValidHeader } from './lz4Header';
 import { checkedCodec } from './customCodec';
+import { gunzip } from './gzip';
+import { lz4Frame, withValidHeader } from './lz4';
 import { snappyBlock } from './snappy';
 import { inflateSnappy, inflateSnappyWith } from './xerial';
 import { zstd } from './zstd';

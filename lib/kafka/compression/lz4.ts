@@ -1,6 +1,5 @@
+import { copyLiterals, copyMatch } from './copies';
 import { DamagedError, TooLargeError } from './damage';
-import { decodeLz4Block } from './lz4Block';
-import { type Lz4Header, readLz4Header } from './lz4Header';
 import { finishedOutput, outputFor } from './outputBuffer';
 import { xxHash32 } from './xxHash32';
 
@@ -106,4 +105,160 @@ function overflowError({ contentBytes }: Lz4Header, maxBytes: number, at: number
   return contentBytes === null
     ? new TooLargeError(maxBytes)
     : new DamagedError(`an lz4 frame contains more than its ${contentBytes} bytes`, at);
+}
+
+/** The header of an lz4 frame. */
+interface Lz4Header {
+  readonly linkedBlocks: boolean;
+  readonly blockChecksums: boolean;
+  readonly contentChecksum: boolean;
+  /** Decompressed size; null if the header does not contain it. */
+  readonly contentBytes: number | null;
+  readonly maxBlockBytes: number;
+  /** Position of the first block. */
+  readonly endAt: number;
+}
+
+const MAGIC = 0x184d2204;
+const FLAGS_AT = 4;
+const BLOCK_SIZE_AT = 5;
+const CONTENT_SIZE_AT = 6;
+const CONTENT_SIZE_BYTES = 8;
+const MIN_HEADER_BYTES = 7;
+
+const VERSION_BITS = 0xc0;
+const VERSION_1 = 0x40;
+const INDEPENDENT = 0x20;
+const BLOCK_CHECKSUM = 0x10;
+const CONTENT_SIZE = 0x08;
+const CONTENT_CHECKSUM = 0x04;
+const RESERVED = 0x02;
+const DICTIONARY = 0x01;
+
+/** Reads the header and checks its checksum. */
+function readLz4Header(frame: Buffer): Lz4Header {
+  const checksumAt = checksumPosition(frame);
+  if (frame[checksumAt] !== expectedChecksum(frame, checksumAt)) throw wrongChecksum(checksumAt);
+  const flags = frame.readUInt8(FLAGS_AT);
+  const blockSize = frame.readUInt8(BLOCK_SIZE_AT);
+  if ((flags & VERSION_BITS) !== VERSION_1 || (flags & RESERVED) !== 0) {
+    throw new DamagedError('an lz4 frame of an unknown version', FLAGS_AT);
+  }
+  if ((flags & DICTIONARY) !== 0) throw new DamagedError('an lz4 frame requires a dictionary', FLAGS_AT);
+  if ((blockSize & 0x8f) !== 0 || blockSize < 0x40) {
+    throw new DamagedError('an lz4 frame has an unknown block size', BLOCK_SIZE_AT);
+  }
+  return {
+    linkedBlocks: (flags & INDEPENDENT) === 0,
+    blockChecksums: (flags & BLOCK_CHECKSUM) !== 0,
+    contentChecksum: (flags & CONTENT_CHECKSUM) !== 0,
+    contentBytes: (flags & CONTENT_SIZE) === 0 ? null : Number(frame.readBigUInt64LE(CONTENT_SIZE_AT)),
+    // 4 to 7 stand for 64 KiB, 256 KiB, 1 MiB and 4 MiB.
+    maxBlockBytes: 2 ** (2 * (blockSize >>> 4) + 8),
+    endAt: checksumAt + 1,
+  };
+}
+
+/**
+ * Returns the frame with a correct header checksum. Up to 0.9, Kafka included the magic number in the checksum. Brokers still do
+ * so for sets of format 0, even when they convert newer ones down (KAFKA-3160). In other formats it is an error.
+ */
+export function withValidHeader(frame: Buffer, magic: number): Buffer {
+  const checksumAt = checksumPosition(frame);
+  const expected = expectedChecksum(frame, checksumAt);
+  if (frame[checksumAt] === expected) return frame;
+  if (magic !== 0 || frame[checksumAt] !== checksum(frame, 0, checksumAt)) throw wrongChecksum(checksumAt);
+  const corrected = Buffer.from(frame);
+  corrected[checksumAt] = expected;
+  return corrected;
+}
+
+function checksumPosition(frame: Buffer): number {
+  if (frame.length < MIN_HEADER_BYTES)
+    throw new DamagedError('an lz4 frame ends inside its header', frame.length);
+  if (frame.readUInt32LE(0) !== MAGIC) throw new DamagedError('not the magic number of an lz4 frame', 0);
+  const flags = frame.readUInt8(FLAGS_AT);
+  const at =
+    CONTENT_SIZE_AT +
+    ((flags & CONTENT_SIZE) === 0 ? 0 : CONTENT_SIZE_BYTES) +
+    ((flags & DICTIONARY) === 0 ? 0 : 4);
+  if (at >= frame.length) throw new DamagedError('an lz4 frame ends inside its header', frame.length);
+  return at;
+}
+
+function expectedChecksum(frame: Buffer, checksumAt: number): number {
+  return checksum(frame, FLAGS_AT, checksumAt);
+}
+
+/** The checksum is the second byte of the hash. */
+function checksum(frame: Buffer, start: number, end: number): number {
+  return (xxHash32(frame, start, end) >>> 8) & 0xff;
+}
+
+function wrongChecksum(at: number): DamagedError {
+  return new DamagedError('an lz4 frame has a wrong header checksum', at);
+}
+
+const MIN_MATCH_BYTES = 4;
+const RUN_MASK = 15;
+
+/* Positions are compared with the ends before bytes are read or written. */
+/* eslint-disable @typescript-eslint/no-non-null-assertion */
+
+/**
+ * Decompresses the block in `input[start..end)` to `output[from..to)`. Returns the end of its output, or -1 if it does not fit.
+ * Matches may start anywhere from `output[windowStart]` on. May overwrite bytes after the end, but only inside `output`.
+ */
+function decodeLz4Block(
+  input: Buffer,
+  start: number,
+  end: number,
+  output: Buffer,
+  from: number,
+  to: number,
+  windowStart: number,
+): number {
+  const source = new DataView(input.buffer, input.byteOffset, input.length);
+  const target = new DataView(output.buffer, output.byteOffset, output.length);
+  let at = start;
+  let out = from;
+  for (;;) {
+    if (at >= end) throw new DamagedError('an lz4 block ends without its last literals', at);
+    const tokenAt = at;
+    const token = input[at++]!;
+    let length = token >>> 4;
+    if (length === RUN_MASK) {
+      let byte: number;
+      do {
+        if (at === end) throw new DamagedError('an lz4 block ends inside a length', tokenAt);
+        byte = input[at++]!;
+        length += byte;
+      } while (byte === 255);
+    }
+    if (length > end - at) throw new DamagedError('an lz4 block ends in the middle of its literals', tokenAt);
+    if (length > to - out) return -1;
+    copyLiterals(input, source, at, length, output, target, out);
+    at += length;
+    out += length;
+    if (at === end) return out;
+
+    if (end - at < 2) throw new DamagedError('an lz4 block ends in the middle of a distance', at);
+    const distance = input[at]! | (input[at + 1]! << 8);
+    at += 2;
+    if (distance === 0 || distance > out - windowStart) {
+      throw new DamagedError('an lz4 match starts before its window', at - 2);
+    }
+    length = (token & RUN_MASK) + MIN_MATCH_BYTES;
+    if (length === RUN_MASK + MIN_MATCH_BYTES) {
+      let byte: number;
+      do {
+        if (at === end) throw new DamagedError('an lz4 block ends inside a length', tokenAt);
+        byte = input[at++]!;
+        length += byte;
+      } while (byte === 255);
+    }
+    if (length > to - out) return -1;
+    copyMatch(output, target, out, distance, length);
+    out += length;
+  }
 }

@@ -1,16 +1,6 @@
 import { copyLiterals, copyMatch } from './copies';
 import { DamagedError } from './damage';
-import {
-  LITERAL_LENGTH,
-  LITERAL_LENGTH_BASES,
-  LITERAL_LENGTH_BITS,
-  MATCH_LENGTH,
-  MATCH_LENGTH_BASES,
-  MATCH_LENGTH_BITS,
-  OFFSET,
-  type SequenceCode,
-} from './zstdCodes';
-import { endOfFseTable, type FseTable, fseTableOfOne, readFseTable } from './zstdFse';
+import { endOfFseTable, type FseTable, fseTableOfOne, readFseTable, fseTable } from './zstdFse';
 import { bitsBelowMark } from './zstdHuffman';
 import type { ZstdLiterals } from './zstdLiterals';
 
@@ -241,4 +231,65 @@ function invalidDistance(at: number): DamagedError {
 
 function truncated(at: number): DamagedError {
   return new DamagedError('a zstd block ends in the middle of its sequences', at);
+}
+
+/** Describes one of the three codes of a sequence. */
+interface SequenceCode {
+  readonly maxLog: number;
+  readonly maxSymbol: number;
+  /** The default table, for blocks without one. */
+  readonly predefined: FseTable;
+}
+
+const LITERAL_LENGTH: SequenceCode = {
+  maxLog: 9,
+  maxSymbol: 35,
+  predefined: fseTable(
+    [
+      4, 3, 2, 2, 2, 2, 2, 2, 2, 2, 2, 2, 2, 1, 1, 1, 2, 2, 2, 2, 2, 2, 2, 2, 2, 3, 2, 1, 1, 1, 1, 1, -1, -1,
+      -1, -1,
+    ],
+    6,
+  ),
+};
+const OFFSET: SequenceCode = {
+  maxLog: 8,
+  maxSymbol: 31,
+  predefined: fseTable(
+    [1, 1, 1, 1, 1, 1, 2, 2, 2, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, -1, -1, -1, -1, -1],
+    5,
+  ),
+};
+const MATCH_LENGTH: SequenceCode = {
+  maxLog: 9,
+  maxSymbol: 52,
+  predefined: fseTable(
+    [
+      1, 4, 3, 2, 2, 2, 2, 2, 2, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1,
+      1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, -1, -1, -1, -1, -1, -1, -1,
+    ],
+    6,
+  ),
+};
+
+/** For each length code, the number of extra bits and the base length. */
+const LITERAL_LENGTH_BITS = Uint8Array.of(
+  ...new Array<number>(16).fill(0),
+  ...[1, 1, 1, 1, 2, 2, 3, 3, 4, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16],
+);
+const LITERAL_LENGTH_BASES = basesOf(LITERAL_LENGTH_BITS, 0);
+const MATCH_LENGTH_BITS = Uint8Array.of(
+  ...new Array<number>(32).fill(0),
+  ...[1, 1, 1, 1, 2, 2, 3, 3, 4, 4, 5, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16],
+);
+const MATCH_LENGTH_BASES = basesOf(MATCH_LENGTH_BITS, 3);
+
+function basesOf(bits: Uint8Array, first: number): Uint32Array {
+  const bases = new Uint32Array(bits.length);
+  let base = first;
+  for (const [code, count] of bits.entries()) {
+    bases[code] = base;
+    base += 1 << count;
+  }
+  return bases;
 }

@@ -1,17 +1,18 @@
 import { performance } from 'node:perf_hooks';
 
+import { ConnectorError } from '../../common/errors';
+import { errorText } from '../../common/errorText';
 import { untilAnyAborted, withinTime } from '../../common/withinTime';
 import type { DescribedLogin, SaslSettings } from '../../security/connectionSecurity';
 import { passwordLogin } from '../../security/sasl/passwordLogin';
 import { SaslError, type SaslExchange } from '../../security/sasl/SaslExchange';
 import { apiVersionsRequest } from '../protocol/apiVersions';
-import { NONE } from '../protocol/errorCodes';
+import { NONE, ILLEGAL_SASL_STATE, UNSUPPORTED_SASL_MECHANISM } from '../protocol/errorCodes';
 import { errorName } from '../protocol/errorNames';
 import { listOffsetsRequest } from '../protocol/listOffsets';
 import { saslAuthenticateRequest, saslHandshakeRequest } from '../protocol/saslRequests';
 import type { KafkaRequest } from '../protocol/wire';
 import type { BrokerEndpoint, SaslVersions } from './brokerVersions';
-import { handshakeRefused, loginAborted, loginRefused, mechanismFailed, shown } from './loginErrors';
 
 /** A short timeout for brokers must not fail a mechanism that derives a key or starts a process on a busy machine. */
 const MIN_MECHANISM_LIMIT_MS = 10_000;
@@ -164,4 +165,66 @@ class LoginAttempt {
     if (Buffer.isBuffer(token) || (token === null && challenge !== null)) return token;
     throw new TypeError('next() must return a Buffer, or null after at least one token');
   }
+}
+
+const MAX_SHOWN_CHARACTERS = 300;
+
+/** The cause of a login that was aborted while it waited for its mechanism, not for the broker. */
+export class MechanismInterrupted extends Error {
+  override readonly name = 'MechanismInterrupted';
+}
+
+function loginAborted(broker: string, reason: unknown): ConnectorError {
+  const cause = new MechanismInterrupted('the SASL mechanism had not returned its token yet', {
+    cause: reason,
+  });
+  return new ConnectorError('BROKER_UNREACHABLE', `broker ${broker}: authentication was aborted`, {
+    broker,
+    cause,
+  });
+}
+
+function handshakeRefused(
+  broker: string,
+  { mechanism }: DescribedLogin,
+  { errorCode, mechanisms }: { readonly errorCode: number; readonly mechanisms: readonly string[] },
+): ConnectorError {
+  const start = `broker ${broker} rejects the SASL mechanism ${mechanism} (${errorName(errorCode)})`;
+  const context = { broker, brokerCode: errorCode };
+  if (errorCode === UNSUPPORTED_SASL_MECHANISM) {
+    const theirs = mechanisms.length === 0 ? 'none' : shown(mechanisms.join(', '));
+    return new ConnectorError(
+      'BROKER_ERROR',
+      `${start}: it supports ${theirs}; check sasl.mechanism`,
+      context,
+    );
+  }
+  const advice =
+    errorCode === ILLEGAL_SASL_STATE ? ': this listener does not use SASL; check security.protocol' : '';
+  return new ConnectorError('BROKER_ERROR', `${start}${advice}`, context);
+}
+
+function loginRefused(
+  broker: string,
+  { mechanism, who, source }: DescribedLogin,
+  why: string,
+  details: { readonly brokerCode?: number; readonly cause?: unknown } = {},
+): ConnectorError {
+  const text = `broker ${broker} rejects ${who} with ${mechanism}: ${why}; check ${source}`;
+  return new ConnectorError('BROKER_ERROR', text, { broker, ...details });
+}
+
+/** The error is not kept as the cause: those of HTTP clients, for example, contain the request with its secrets. */
+function mechanismFailed(
+  broker: string,
+  { mechanism, source }: DescribedLogin,
+  error: unknown,
+): ConnectorError {
+  const text = `cannot log in to broker ${broker} with ${mechanism}: ${shown(errorText(error))}; check ${source}`;
+  return new ConnectorError('BROKER_ERROR', text, { broker });
+}
+
+/** Shortens text from an unauthenticated server and removes control characters. */
+function shown(text: string): string {
+  return text.slice(0, MAX_SHOWN_CHARACTERS).replace(/\p{C}+/gu, ' ');
 }

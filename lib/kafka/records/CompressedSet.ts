@@ -1,10 +1,9 @@
 import { errorText } from '../../common/errorText';
 import { InflatedSet } from './InflatedSet';
 import type { Inflating } from './inflateSet';
-import { innerOffsetBase } from './innerSet';
-import { MessageReadError } from './MessageReadError';
 import type { MessageFields, MessageRun, TimestampType } from './MessageFields';
-import { ENTRY_HEADER_BYTES, readInt64, SIZE_AT, viewOf } from './messageFormat';
+import { ENTRY_HEADER_BYTES, readInt64, SIZE_AT, viewOf, MIN_MESSAGE_BYTES, MAX_OFFSET } from './messageFormat';
+import { MessageReadError } from './MessageReadError';
 import { readMessage } from './readMessage';
 
 /** Correct producers nest sets once. Buggy ones have nested them twice. */
@@ -95,4 +94,50 @@ export class CompressedSet implements MessageRun {
     into.timestampType = timestampType;
     if (timestampType === 'append') into.timestamp = timestamp;
   }
+}
+
+/** Thrown for a compressed set with malformed contents. The cursor adds topic, partition and offset. */
+class InnerSetError extends Error {
+  override readonly name = 'InnerSetError';
+}
+
+/**
+ * Returns what to add to the offsets inside a compressed set.
+ *
+ * In format 1, inner offsets start at 0 and the wrapper has the offset of the last message, also in compacted sets with gaps.
+ * The base is the difference. Messages of format 0 have absolute offsets, even inside a format 1 wrapper if an old log cleaner
+ * left them there; the last one then equals the wrapper's offset, and the difference is 0. Some old producers set the wrapper's
+ * offset to 0; inner offsets are then absolute.
+ *
+ * This reads the whole set before its first message is delivered, because it needs the last offset. Unlike a fetched set, a
+ * compressed set must be complete: its wrapper's checksum was correct, so the producer already sent it truncated or unordered.
+ */
+function innerOffsetBase(view: DataView, wrapperMagic: number, wrapperOffset: number): number {
+  const last = lastOffsetInside(view);
+  if (wrapperOffset === 0) return 0;
+  if (last > wrapperOffset) {
+    throw new InnerSetError(`its last offset ${last} is greater than its wrapper's offset`);
+  }
+  return wrapperMagic === 0 ? 0 : wrapperOffset - last;
+}
+
+function lastOffsetInside(view: DataView): number {
+  const length = view.byteLength;
+  let lastOffset = -1;
+  let at = 0;
+  while (at < length) {
+    const leftBytes = length - at - ENTRY_HEADER_BYTES;
+    const sizeBytes = leftBytes >= 0 ? view.getInt32(at + SIZE_AT) : 0;
+    if (sizeBytes < MIN_MESSAGE_BYTES || sizeBytes > leftBytes) {
+      throw new InnerSetError(`its contents are malformed at byte ${at} of ${length}`);
+    }
+    const offset = readInt64(view, at);
+    if (offset <= lastOffset || offset > MAX_OFFSET) {
+      throw new InnerSetError(`inside it, offset ${offset} follows ${lastOffset}`);
+    }
+    lastOffset = offset;
+    at += ENTRY_HEADER_BYTES + sizeBytes;
+  }
+  if (lastOffset === -1) throw new InnerSetError('it contains no message');
+  return lastOffset;
 }

@@ -1,15 +1,5 @@
-import { hasValidChecksum, nextEntryOffset } from './checkRecordBatch';
-import {
-  ENTRY_HEADER_BYTES,
-  MIN_MESSAGE_BYTES,
-  MAX_OFFSET,
-  readInt64,
-  MAGIC_AT,
-  RECORD_BATCH,
-  SIZE_AT,
-  viewOf,
-} from './messageFormat';
-import { lastOffsetOfBatch, RECORDS_AT } from './recordBatch';
+import { ENTRY_HEADER_BYTES, MIN_MESSAGE_BYTES, MAX_OFFSET, readInt64, MAGIC_AT, RECORD_BATCH, SIZE_AT, viewOf } from './messageFormat';
+import { hasValidChecksum, nextEntryOffset, lastOffsetOfBatch, RECORDS_AT } from './recordBatch';
 
 /** The result of scanning the entries of a message set without reading the messages. */
 export interface MessageSetScan {

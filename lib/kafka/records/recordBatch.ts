@@ -1,23 +1,30 @@
-import { ENTRY_HEADER_BYTES, MAX_OFFSET, readInt64, SIZE_AT } from './messageFormat';
+import type { AbortedTransactions } from './AbortedTransactions';
+import { crc32c } from './crc32c';
+import { InflatedSet } from './InflatedSet';
+import type { Inflating } from './inflateSet';
+import { emptyFields } from './MessageFields';
+import { ENTRY_HEADER_BYTES, MAX_OFFSET, readInt64, SIZE_AT, APPEND_TIME_BIT, CODEC_BITS } from './messageFormat';
+import { MessageReadError } from './MessageReadError';
+import { RecordReader } from './RecordReader';
 
 /*
  * A record batch (format 2, KIP-98) is an entry that has the offset of its first record:
  * offset, size, leader epoch (int32), magic (int8), CRC-32C (int32) of everything after it, attributes (int16), last offset delta
  * (int32), base and max timestamp (int64), producer id (int64) and epoch (int16), base sequence (int32), count (int32), records.
  */
-export const CHECKSUM_AT = 17;
+const CHECKSUM_AT = 17;
 /** Start of the bytes that the checksum covers, followed by the low byte of the attributes. */
-export const CHECKED_FROM = 21;
-export const BATCH_ATTRIBUTES_AT = 22;
+const CHECKED_FROM = 21;
+const BATCH_ATTRIBUTES_AT = 22;
 const LAST_OFFSET_DELTA_AT = 23;
-export const BASE_TIMESTAMP_AT = 27;
-export const MAX_TIMESTAMP_AT = 35;
-export const PRODUCER_ID_AT = 43;
-export const RECORD_COUNT_AT = 57;
+const BASE_TIMESTAMP_AT = 27;
+const MAX_TIMESTAMP_AT = 35;
+const PRODUCER_ID_AT = 43;
+const RECORD_COUNT_AT = 57;
 export const RECORDS_AT = 61;
 
-export const TRANSACTIONAL_BIT = 0x10;
-export const CONTROL_BIT = 0x20;
+const TRANSACTIONAL_BIT = 0x10;
+const CONTROL_BIT = 0x20;
 
 /** The size field of a batch without records. */
 const MIN_SIZE_BYTES = RECORDS_AT - ENTRY_HEADER_BYTES;
@@ -28,4 +35,98 @@ export function lastOffsetOfBatch(view: DataView, at: number): number {
   const delta = view.getInt32(at + LAST_OFFSET_DELTA_AT);
   const lastOffset = readInt64(view, at) + delta;
   return delta < 0 || lastOffset > MAX_OFFSET ? -1 : lastOffset;
+}
+
+const OFFSET_BYTES = 8;
+
+/** Whether the record batch in the complete entry at `view[at..end)` has a correct checksum. */
+export function hasValidChecksum(view: DataView, at: number, end: number): boolean {
+  return crc32c(view, at + CHECKED_FROM, end) === view.getInt32(at + CHECKSUM_AT);
+}
+
+/** Offset of the entry at `at`, or Infinity if no entry fits there. */
+export function nextEntryOffset(view: DataView, at: number): number {
+  const offset = at + OFFSET_BYTES <= view.byteLength ? readInt64(view, at) : -1;
+  return offset > 0 && offset <= MAX_OFFSET ? offset : Infinity;
+}
+
+/**
+ * Returns the last offset of the record batch in the complete entry at `view[at..end)` after checking its checksum. Throws
+ * MessageReadError for a damaged batch. Returns null if the whole batch is below `from`; for a damaged batch the next
+ * entry must confirm that, because its own header may be wrong.
+ */
+export function checkedLastOffset(view: DataView, at: number, end: number, from: number): number | null {
+  const firstOffset = readInt64(view, at);
+  const lastOffset = lastOffsetOfBatch(view, at);
+  if (lastOffset >= 0 && hasValidChecksum(view, at, end)) return lastOffset;
+  if (nextEntryOffset(view, end) <= from) return null;
+  const why = lastOffset < 0 ? 'the header of its batch is malformed' : 'its checksum is wrong';
+  throw new MessageReadError('MESSAGE_CORRUPT', why, firstOffset, lastOffsetOfDamaged(view, at, end, from));
+}
+
+/**
+ * Returns the last offset that is lost with a damaged batch. The last offset in its header is only trusted up to the start of the
+ * next batch and up to its number of records, unless `from` shows that its offsets have gaps (compaction).
+ */
+function lastOffsetOfDamaged(view: DataView, at: number, end: number, from: number): number {
+  const firstOffset = readInt64(view, at);
+  if (end - at < RECORDS_AT) return firstOffset;
+  const declared = Math.min(lastOffsetOfBatch(view, at), nextEntryOffset(view, end) - 1);
+  const counted = firstOffset + view.getInt32(at + RECORD_COUNT_AT) - 1;
+  return Math.max(firstOffset, counted >= from ? Math.min(declared, counted) : declared);
+}
+
+/* A control batch has one record. Its key is a version (int16) and a type (int16). */
+const MARKER_KEY_BYTES = 4;
+const MARKER_TYPE_AT = 2;
+const ABORT = 0;
+
+/**
+ * Returns a reader for the records of the batch in the entry at `bytes[at..end)`, whose checksum is correct. Returns null if none
+ * of them is delivered: they are transaction markers, aborted, removed by compaction, or below `from`.
+ */
+export function openRecordBatch(
+  bytes: Buffer,
+  view: DataView,
+  at: number,
+  end: number,
+  from: number,
+  inflating: Inflating,
+  aborted: AbortedTransactions | null,
+): RecordReader | null {
+  const firstOffset = readInt64(view, at);
+  const lastOffset = lastOffsetOfBatch(view, at);
+  const attributes = view.getUint8(at + BATCH_ATTRIBUTES_AT);
+  const count = view.getInt32(at + RECORD_COUNT_AT);
+  const recordsAt = at + RECORDS_AT;
+  const producerId = readInt64(view, at + PRODUCER_ID_AT);
+  const isAppendTime = (attributes & APPEND_TIME_BIT) !== 0;
+  const base = {
+    firstOffset,
+    lastOffset,
+    timestamp: readInt64(view, at + BASE_TIMESTAMP_AT),
+    appendTimestamp: isAppendTime ? readInt64(view, at + MAX_TIMESTAMP_AT) : null,
+  };
+  if (count === 0 && recordsAt === end) return null;
+  const codec = attributes & CODEC_BITS;
+  const open = (): RecordReader => {
+    if (codec === 0) return new RecordReader(bytes, recordsAt, end, count, base);
+    const header = { codec, magic: 2, firstOffset, lastOffset } as const;
+    const set = new InflatedSet(inflating, header, bytes.subarray(recordsAt, end));
+    return new RecordReader(set.bytes, 0, set.bytes.length, count, base, set);
+  };
+  if ((attributes & CONTROL_BIT) !== 0) {
+    // This also applies below `from`; otherwise later batches would count as part of its transaction.
+    if (aborted !== null && isAbortMarker(open())) aborted.abortMarker(producerId, lastOffset);
+    return null;
+  }
+  if ((attributes & TRANSACTIONAL_BIT) !== 0 && aborted?.covers(producerId, lastOffset)) return null;
+  return lastOffset < from ? null : open();
+}
+
+/** Whether a control batch marks its producer's transaction as aborted. */
+function isAbortMarker(marker: RecordReader): boolean {
+  const into = emptyFields();
+  if (!marker.next(into, 0) || into.key === null) return false;
+  return into.key.length >= MARKER_KEY_BYTES && into.key.readInt16BE(MARKER_TYPE_AT) === ABORT;
 }

@@ -1,6 +1,5 @@
 import { errorText } from '../../common/errorText';
-import { KerberosProcess } from './KerberosProcess';
-import type { KerberosCall, KerberosResult } from './kerberosProgram';
+import { KerberosProcess, type KerberosCall, type KerberosResult } from './KerberosProcess';
 import { SaslError, type SaslExchange, type SaslLogin } from './SaslExchange';
 
 /** Who logs in, and where the tickets come from. The Kerberos library has a default for each. */

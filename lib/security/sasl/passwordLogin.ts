@@ -1,5 +1,5 @@
 import type { DescribedLogin, PasswordSettings } from '../connectionSecurity';
-import { PlainExchange } from './PlainExchange';
+import type { SaslExchange } from './SaslExchange';
 import { ScramExchange } from './ScramExchange';
 
 export function passwordLogin({
@@ -17,4 +17,18 @@ export function passwordLogin({
         ? new PlainExchange(username, password)
         : new ScramExchange(mechanism === 'SCRAM-SHA-256' ? 'sha256' : 'sha512', username, password),
   };
+}
+
+/** SASL PLAIN (RFC 4616): user name and password in one token. */
+export class PlainExchange implements SaslExchange {
+  /** An empty authorization identity, then user name and password, separated by zero bytes. */
+  readonly #token: Buffer;
+
+  constructor(username: string, password: string) {
+    this.#token = Buffer.from(`\0${username}\0${password}`, 'utf8');
+  }
+
+  next(challenge: Buffer | null): Promise<Buffer | null> {
+    return Promise.resolve(challenge === null ? this.#token : null);
+  }
 }

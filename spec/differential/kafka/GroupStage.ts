@@ -40,7 +40,7 @@ export class GroupStage {
     return this.#stage.receive(connection, api, version, { note: `${note}, ${member}` });
   }
 
-  async ask(member: string, api: string, version: number, note: string, fields: Fields): Promise<Fields> {
+  async request(member: string, api: string, version: number, note: string, fields: Fields): Promise<Fields> {
     await this.send(member, api, version, fields);
     return this.receive(member, api, version, note);
   }
@@ -60,8 +60,8 @@ export class GroupStage {
   }
 
   /** Sends the coordinator a request that may concern other groups, too. */
-  askOfAll(api: string, version: number, note: string, fields: Fields): Promise<Fields> {
-    return this.#stage.ask(this.#coordinator, api, version, fields, { note });
+  requestFromAll(api: string, version: number, note: string, fields: Fields): Promise<Fields> {
+    return this.#stage.request(this.#coordinator, api, version, fields, { note });
   }
 
   #connection(member: string): Promise<RawConnection> {

@@ -19,7 +19,7 @@ export interface Recorded {
   readonly source?: { readonly raw: Buffer; readonly read: (raw: Buffer) => readonly Piece[] };
 }
 
-export interface AskOptions {
+export interface RequestOptions {
   /** Distinguishes this request from similar ones. */
   readonly note?: string;
   /** Expected values in this cluster, by field name without indices. */
@@ -93,12 +93,12 @@ export class Stage implements AsyncDisposable {
   }
 
   /** Sends a request and records the response. */
-  async ask(
+  async request(
     broker: number,
     api: string,
     version: number,
     fields: Fields,
-    options: AskOptions = {},
+    options: RequestOptions = {},
   ): Promise<Fields> {
     const connection = await this.connection(broker);
     this.send(connection, api, version, fields, options.clientId);
@@ -112,7 +112,7 @@ export class Stage implements AsyncDisposable {
     fields: Fields,
     clientId?: string | null,
   ): void {
-    connection.send(framed(this.request(api, version, fields, clientId)));
+    connection.send(framed(this.encode(api, version, fields, clientId)));
   }
 
   /** Receives the next frame of a connection, and records it as the response to this request. */
@@ -120,7 +120,7 @@ export class Stage implements AsyncDisposable {
     connection: RawConnection,
     api: string,
     version: number,
-    options: AskOptions = {},
+    options: RequestOptions = {},
   ): Promise<Fields> {
     const raw = await connection.next(options.timeoutMs ?? RESPONSE_LIMIT_MS);
     // A broker that does not respond to one request will not respond to the next one either.
@@ -156,7 +156,7 @@ export class Stage implements AsyncDisposable {
   }
 
   /** Encodes a request with the next correlation id, without the frame length. */
-  request(api: string, version: number, fields: Fields, clientId: string | null = CLIENT_ID): Buffer {
+  encode(api: string, version: number, fields: Fields, clientId: string | null = CLIENT_ID): Buffer {
     this.#correlationId += 1;
     const header = { version, correlationId: this.#correlationId, clientId };
     return writeRequest(this.definitions.api(api), header, fields);

@@ -58,19 +58,19 @@ export class ScriptClient {
   }
 
   /** Sends the requests one by one, and waits for each response. */
-  async ask(...requests: readonly ZookeeperRequest[]): Promise<void> {
-    for (const request of requests) await this.askTogether(request);
+  async request(...requests: readonly ZookeeperRequest[]): Promise<void> {
+    for (const request of requests) await this.requestTogether(request);
   }
 
   /** Sends all requests at once, and records everything up to the last response, including watch events. */
-  async askTogether(...requests: readonly ZookeeperRequest[]): Promise<void> {
+  async requestTogether(...requests: readonly ZookeeperRequest[]): Promise<void> {
     const waiting = requests.map((request) => ({ request, xid: request.xid ?? this.#nextXid() }));
     this.send(Buffer.concat(waiting.map(({ request, xid }) => requestFrame(request, xid))));
     await this.#take(requests.map(({ label }) => label).join(' + '), (frame) => {
       const index = waiting.findIndex(({ xid }) => xid === xidOf(frame));
       // Responses arrive in the order of the requests, so a skipped request has no response.
-      const answered = waiting.splice(0, index + 1).at(-1);
-      return { shape: answered?.request.shape ?? 'nothing', isLast: waiting.length === 0 };
+      const completed = waiting.splice(0, index + 1).at(-1);
+      return { shape: completed?.request.shape ?? 'nothing', isLast: waiting.length === 0 };
     });
   }
 
@@ -114,7 +114,7 @@ export class ScriptClient {
   async end(): Promise<void> {
     if (this.#sessionId !== 0n && this.#connection?.isOpen !== true) await this.connect();
     if (this.#sessionId !== 0n) {
-      await this.ask(ping(), closeSession());
+      await this.request(ping(), closeSession());
       await this.closed('closeSession');
     }
     this.forgetSession();

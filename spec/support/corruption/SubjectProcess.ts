@@ -27,7 +27,7 @@ export class SubjectProcess implements AsyncDisposable {
   readonly #process: LineProcess;
   readonly #logs: readonly CorruptionLog[];
   readonly #limits: SubjectLimits;
-  readonly #faults: string[] = [];
+  readonly #failures: string[] = [];
   readonly #results: unknown[] = [];
   #aliveMs = Infinity;
   /** The values before the corruptions. */
@@ -109,8 +109,8 @@ ${this.#describe()}`);
   /** What is wrong; null if nothing is. */
   get #trouble(): string | null {
     const silentMs = performance.now() - this.#aliveMs;
-    if (this.#faults.length > 0)
-      return `The process under test reported: ${this.#faults.slice(0, 5).join('\n')}`;
+    if (this.#failures.length > 0)
+      return `The process under test reported: ${this.#failures.slice(0, 5).join('\n')}`;
     if (this.#process.end !== null) return `The process under test has exited: ${this.#process.end}`;
     if (silentMs > MAX_SILENCE_MS)
       return `The process under test hangs: no report for ${Math.round(silentMs)} ms`;
@@ -146,8 +146,8 @@ ${this.#describe()}`);
       case 'read':
         for (const log of this.#logs) log.wasRead(line.port, line.bytes);
         break;
-      case 'fault':
-        this.#faults.push(line.what);
+      case 'failure':
+        this.#failures.push(line.what);
         break;
       case 'done':
         this.#results.push(line.result);

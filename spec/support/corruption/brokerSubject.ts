@@ -12,7 +12,7 @@ import type { KafkaRequest } from '../../../lib/kafka/protocol/wire';
 import { MessageCursor } from '../../../lib/kafka/records/MessageCursor';
 import { scanMessageSet } from '../../../lib/kafka/records/messageSet';
 import { BUSY_MS } from '../waitFor';
-import { fault, runSubject, settled, type Outcomes } from './subject';
+import { reportFailure, runSubject, settled, type Outcomes } from './subject';
 
 /** The first argument, as JSON. */
 export interface BrokerSubjectOptions {
@@ -45,20 +45,20 @@ function readAll(
   fromOffset = 0,
 ): number {
   const { validBytes, nextOffset } = scanMessageSet(records);
-  if (validBytes > records.length || !Number.isSafeInteger(nextOffset)) fault('a set was scanned wrongly');
+  if (validBytes > records.length || !Number.isSafeInteger(nextOffset)) reportFailure('a set was scanned wrongly');
   const cursor = new MessageCursor(records, fromOffset, topic, partition, { abortedTransactions });
   let count = 0;
   try {
     for (let last = -1; cursor.advance(); last = cursor.offset) {
       count += 1;
-      if (cursor.offset <= last || !Number.isSafeInteger(cursor.offset)) fault(`offset ${cursor.offset}`);
+      if (cursor.offset <= last || !Number.isSafeInteger(cursor.offset)) reportFailure(`offset ${cursor.offset}`);
       if (count > MAX_MESSAGES) {
-        fault('endless messages');
+        reportFailure('endless messages');
         break;
       }
     }
   } catch (error) {
-    if (!ConnectorError.is(error) || !CURSOR_CODES.includes(error.code)) fault('the cursor threw', error);
+    if (!ConnectorError.is(error) || !CURSOR_CODES.includes(error.code)) reportFailure('the cursor threw', error);
     else outcomes[error.code] = (outcomes[error.code] ?? 0) + 1;
   }
   return count;
@@ -110,15 +110,15 @@ function open(): Promise<BrokerConnection> {
 
 /** Sends several requests without waiting for the responses in between. */
 async function round(connection: BrokerConnection): Promise<void> {
-  const ask = <T>(request: KafkaRequest<T>): Promise<T | undefined> =>
+  const call = <T>(request: KafkaRequest<T>): Promise<T | undefined> =>
     settled(request.name, TIMEOUT_MS + BUSY_MS, () => connection.request(request), { outcomes });
   const [first, , , second] = await Promise.all([
-    ask(fetching(connection, WAIT_MS)),
-    ask(metadataRequest(connection.versions.metadata, [options.topic])),
-    ask(offsets(connection, 'smallest')),
-    ask(fetching(connection, WAIT_MS)),
-    ask(offsets(connection, 'largest')),
-    ...ofGroup(connection).map((request) => ask(request)),
+    call(fetching(connection, WAIT_MS)),
+    call(metadataRequest(connection.versions.metadata, [options.topic])),
+    call(offsets(connection, 'smallest')),
+    call(fetching(connection, WAIT_MS)),
+    call(offsets(connection, 'largest')),
+    ...ofGroup(connection).map((request) => call(request)),
   ]);
   for (const response of [first, second])
     for (const partition of response?.partitions ?? []) readAll(partition);

@@ -3,7 +3,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { ConnectorError, type ConnectorConfig } from '../../../lib';
 import { LocalMember } from '../members/LocalMember';
 import { readOn, type ReadOn } from '../members/readOn';
-import { fault, runSubject, settled } from './subject';
+import { reportFailure, runSubject, settled } from './subject';
 
 /** The first argument, as JSON. */
 export interface MemberSubjectOptions {
@@ -42,9 +42,9 @@ async function start(group: number): Promise<void> {
   const reader: Reader = { member, read: readOn(member), delivered: new Map(), failed: new Set() };
   member.connector.on('partition:failed', ({ partition }) => reader.failed.add(partition));
   member.connector.on('connector:closed', ({ error }) => {
-    if (error !== null) fault('a connector has closed itself', error);
+    if (error !== null) reportFailure('a connector has closed itself', error);
   });
-  reader.read.ended.catch((error: unknown) => fault('a loop has failed', error));
+  reader.read.ended.catch((error: unknown) => reportFailure('a loop has failed', error));
   readers.push(reader);
 }
 
@@ -66,7 +66,7 @@ async function heal(reader: Reader): Promise<void> {
       await reader.member.connector
         .seek({ topic: options.topic, partition, nextOffset })
         .catch((error: unknown) => {
-          if (!ConnectorError.is(error)) fault('seek rejected, but not with a ConnectorError', error);
+          if (!ConnectorError.is(error)) reportFailure('seek rejected, but not with a ConnectorError', error);
           // The partition is not owned at the moment.
           reader.failed.add(partition);
         });
@@ -83,7 +83,7 @@ runSubject({
   messages: () => Promise.resolve(readers.map((reader) => [...deliveredTo(reader)])),
   heal: () => {
     isHealing = true;
-    for (const reader of readers) heal(reader).catch((error: unknown) => fault('healing failed', error));
+    for (const reader of readers) heal(reader).catch((error: unknown) => reportFailure('healing failed', error));
     return Promise.resolve();
   },
   stop: async () => {

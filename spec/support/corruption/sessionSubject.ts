@@ -4,7 +4,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { silentLogger } from '../../../lib/common/logger';
 import { ZookeeperSession, type SessionOptions } from '../../../lib/zookeeper/ZookeeperSession';
 import { BUSY_MS } from '../waitFor';
-import { fault, runSubject, settled, type Outcomes } from './subject';
+import { reportFailure, runSubject, settled, type Outcomes } from './subject';
 
 /** The first argument, as JSON. */
 export interface SessionSubjectOptions {
@@ -41,7 +41,7 @@ function sessionOptions(): SessionOptions {
     connectionTimeoutMs: OPEN_MS,
     logger: silentLogger,
     onWatch: (path: unknown) => {
-      if (!isText(path)) fault(`onWatch was called with ${String(path)}`);
+      if (!isText(path)) reportFailure(`onWatch was called with ${String(path)}`);
     },
     onState: () => undefined,
   };
@@ -50,34 +50,34 @@ function sessionOptions(): SessionOptions {
 /** Sends every kind of request at once, each with its own deadline. */
 async function round(session: ZookeeperSession, slot: number): Promise<void> {
   const { timeoutMs } = session;
-  if (timeoutMs > MAX_GRANTED_MS) fault(`a session timeout of ${timeoutMs} ms was accepted`);
+  if (timeoutMs > MAX_GRANTED_MS) reportFailure(`a session timeout of ${timeoutMs} ms was accepted`);
   const limitMs = timeoutMs + BUSY_MS;
   const home = `/corrupted/${slot}`;
-  const ask = <T>(what: string, work: () => Promise<T>, isRight?: (result: T) => boolean): Promise<unknown> =>
+  const call = <T>(what: string, work: () => Promise<T>, isRight?: (result: T) => boolean): Promise<unknown> =>
     settled(what, limitMs, work, { outcomes, ...(isRight && { isRight }) });
   const isStat = (stat: { version: number; ephemeralOwner: string } | null): boolean =>
     stat === null || (Number.isInteger(stat.version) && isText(stat.ephemeralOwner));
   await Promise.all([
-    ask('exists', () => session.exists(home, { watch: true }), isStat),
-    ask('exists of an absent node', () => session.exists(`${home}/none`, { watch: true }), isStat),
-    ask(
+    call('exists', () => session.exists(home, { watch: true }), isStat),
+    call('exists of an absent node', () => session.exists(`${home}/none`, { watch: true }), isStat),
+    call(
       'read',
       () => session.read(home, { watch: true }),
       (node) => isStat(node) && (node === null || Buffer.isBuffer(node.data)),
     ),
-    ask(
+    call(
       'children',
       () => session.children(home, { watch: true }),
       (names) => names === null || (Array.isArray(names) && names.every(isText)),
     ),
-    ask(
+    call(
       'children of the parent',
       () => session.children('/corrupted'),
       (names) => names === null || names.every(isText),
     ),
-    ask('create', () => session.createWithParents(`${home}/e`, Buffer.from('1'), 'ephemeral'), isText),
-    ask('write', () => session.write(home, Buffer.from(String(performance.now()))), isText),
-    ask('remove', () => session.remove(`${home}/e`), isText),
+    call('create', () => session.createWithParents(`${home}/e`, Buffer.from('1'), 'ephemeral'), isText),
+    call('write', () => session.write(home, Buffer.from(String(performance.now()))), isText),
+    call('remove', () => session.remove(`${home}/e`), isText),
   ]);
 }
 

@@ -22,7 +22,7 @@ export interface Vitals {
 export type SubjectLine =
   | { readonly line: 'alive'; readonly vitals: Vitals }
   | { readonly line: 'read'; readonly port: number; readonly bytes: number }
-  | { readonly line: 'fault'; readonly what: string }
+  | { readonly line: 'failure'; readonly what: string }
   | { readonly line: 'done'; readonly result: unknown };
 
 const ALIVE_MS = 200;
@@ -32,8 +32,8 @@ function print(line: SubjectLine): void {
   process.stdout.write(`${JSON.stringify(line)}\n`);
 }
 
-export function fault(what: string, error?: unknown): void {
-  print({ line: 'fault', what: error === undefined ? what : `${what}: ${inspect(error)}` });
+export function reportFailure(what: string, error?: unknown): void {
+  print({ line: 'failure', what: error === undefined ? what : `${what}: ${inspect(error)}` });
 }
 
 /** How requests ended: `right`, or the code of their error. */
@@ -47,24 +47,24 @@ export async function settled<T>(
   { outcomes, isRight = () => true }: { outcomes?: Outcomes; isRight?: (result: T) => boolean } = {},
 ): Promise<T | undefined> {
   const startMs = performance.now();
-  const timer = setTimeout(() => fault(`${what} has not settled within ${limitMs} ms`), limitMs);
+  const timer = setTimeout(() => reportFailure(`${what} has not settled within ${limitMs} ms`), limitMs);
   const note = (outcome: string): void => {
     if (outcomes) outcomes[outcome] = (outcomes[outcome] ?? 0) + 1;
   };
   try {
     const result = await work();
-    if (!isRight(result)) fault(`${what} resolved with ${JSON.stringify(result)}`);
+    if (!isRight(result)) reportFailure(`${what} resolved with ${JSON.stringify(result)}`);
     note('right');
     return result;
   } catch (error) {
-    if (!ConnectorError.is(error)) fault(`${what} rejected, but not with a ConnectorError`, error);
+    if (!ConnectorError.is(error)) reportFailure(`${what} rejected, but not with a ConnectorError`, error);
     note(ConnectorError.is(error) ? error.code : 'other');
     return undefined;
   } finally {
     clearTimeout(timer);
     const tookMs = performance.now() - startMs;
     if (tookMs > limitMs)
-      fault(`${what} settled after ${Math.round(tookMs)} ms, but the limit is ${limitMs}`);
+      reportFailure(`${what} settled after ${Math.round(tookMs)} ms, but the limit is ${limitMs}`);
   }
 }
 

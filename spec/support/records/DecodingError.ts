@@ -6,7 +6,7 @@ interface Lost {
   readonly isChecksum?: boolean;
 }
 
-/** Thrown at the fault that ends the decoding. */
+/** Thrown at the failure that ends the decoding. */
 export class DecodingError extends Error {
   override readonly name = 'DecodingError';
   readonly code: string;

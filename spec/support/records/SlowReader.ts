@@ -1,4 +1,4 @@
-/** Thrown for invalid bytes. Callers that know their place turn it into a fault. */
+/** Thrown for invalid bytes. Callers that know their place turn it into a failure. */
 export class Unreadable extends Error {
   override readonly name = 'Unreadable';
 }

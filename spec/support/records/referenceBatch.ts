@@ -90,7 +90,7 @@ export function* readBatch(entry: Buffer, context: BatchContext): Generator<Plac
 }
 
 /**
- * Whether a damaged batch is entirely below the requested offset. Only the next entry can prove this, because the
+ * Whether a damaged batch is entirely below the requested offset. Only the next entry can confirm this, because the
  * batch's own numbers may be damaged.
  */
 export function isOldDamage(entry: Buffer, { nextEntryOffset, from }: BatchContext): boolean {

@@ -32,21 +32,21 @@ export interface ReferenceMessage {
   readonly headers: readonly ReferenceHeader[];
 }
 
-export interface ReferenceFault {
+export interface ReferenceFailure {
   readonly code: string;
   readonly why: string;
   /** The first lost offset. */
   readonly offset: bigint;
-  /** The offset after the fault, where reading continues. */
+  /** The offset after the failure, where reading continues. */
   readonly nextOffset: bigint;
-  /** Whether the fault is a wrong checksum. */
+  /** Whether the failure is a wrong checksum. */
   readonly isChecksum: boolean;
 }
 
 export interface ReferenceResult {
   readonly messages: readonly ReferenceMessage[];
-  /** The fault that ended the decoding; null at the regular end. */
-  readonly fault: ReferenceFault | null;
+  /** The failure that ended the decoding; null at the regular end. */
+  readonly failure: ReferenceFailure | null;
   /** The number of compressed sets that were decompressed, including failed attempts. */
   readonly setsOpened: number;
 }
@@ -87,13 +87,13 @@ export class ReferenceDecoder {
     this.#transactions = new ReferenceTransactions(options.aborted);
   }
 
-  /** Decodes to the end or to the first fault. */
+  /** Decodes to the end or to the first failure. */
   decode(bytes: Buffer): ReferenceResult {
-    const fault = this.#faultIn(() => this.#fetchedSet(bytes));
-    return { messages: this.#messages, fault, setsOpened: this.#setsOpened };
+    const failure = this.#failureIn(() => this.#fetchedSet(bytes));
+    return { messages: this.#messages, failure, setsOpened: this.#setsOpened };
   }
 
-  #faultIn(read: () => void): ReferenceFault | null {
+  #failureIn(read: () => void): ReferenceFailure | null {
     try {
       read();
     } catch (error) {
@@ -137,7 +137,7 @@ export class ReferenceDecoder {
     const context = { nextEntryOffset, from: this.#nextOffset, transactions: this.#transactions, inflate };
     if (isOldDamage(entry, context)) return;
     for (const record of readBatch(entry, context)) {
-      // Only the offsets of old records matter, so faults inside them are ignored.
+      // Only the offsets of old records matter, so failures inside them are ignored.
       if (record.offset >= this.#nextOffset) this.#deliver(record.content());
     }
     this.#largest = lastOffset ?? firstOffset;

@@ -4,7 +4,7 @@ import type { RealCluster } from '../../support/cluster/RealCluster';
 import type { Codec, JvmOutgoing, JvmProducer, JvmSent } from '../../support/jvm/JvmProducer';
 import { Producer } from '../../support/produce/Producer';
 import { waitFor } from '../../support/waitFor';
-import type { Capture, CapturedMessage, CapturedTopic, FetchQuestion, FetchVersion } from './captured';
+import type { Capture, CapturedMessage, CapturedTopic, FetchArguments, FetchVersion } from './captured';
 import { fetchBytes } from './fetchBytes';
 import { releaseOf } from './releases';
 import { walkResponse, type WalkedResponse } from './walkResponse';
@@ -108,8 +108,8 @@ export class TopicUnderCapture {
 
   /** Resolves when the log ends at this offset. Transaction markers are written after the response to a commit. */
   async endsAt(offset: number): Promise<void> {
-    await using asking = new Producer({ brokers: this.#cluster.brokers });
-    await waitFor(async () => (await asking.offset(this.topic, 0)) === offset, {
+    await using producer = new Producer({ brokers: this.#cluster.brokers });
+    await waitFor(async () => (await producer.offset(this.topic, 0)) === offset, {
       timeoutMs: 20_000,
       description: `the end of ${this.name} at ${offset}`,
     });
@@ -117,16 +117,16 @@ export class TopicUnderCapture {
 
   /** Fetches with these versions, or with all that the broker supports. */
   async captureAll(
-    question: Partial<FetchQuestion> = {},
+    args: Partial<FetchArguments> = {},
     versions: readonly FetchVersion[] = releaseOf(this.#cluster.kafka).fetchVersions,
   ): Promise<void> {
-    for (const version of versions) await this.#capture(version, { ...WHOLE, ...question });
+    for (const version of versions) await this.#capture(version, { ...WHOLE, ...args });
   }
 
   /** Like captureAll, but with so small a limit that each response ends inside an entry, or inside the first one. */
   async captureCut(): Promise<void> {
     for (const version of releaseOf(this.#cluster.kafka).fetchVersions) {
-      const { recordsBytes } = await this.#ask(version, WHOLE);
+      const { recordsBytes } = await this.#fetch(version, WHOLE);
       await this.#capture(version, { ...WHOLE, maxBytes: recordsBytes - 10 });
       await this.#capture(version, { ...WHOLE, maxBytes: 30 });
     }
@@ -144,26 +144,26 @@ export class TopicUnderCapture {
   }
 
   /** If another version has returned the same response, only the version is added to it. */
-  async #capture(version: FetchVersion, question: FetchQuestion): Promise<void> {
-    const { errorCode, highWatermark, endsAt, isCut, body } = await this.#ask(version, question);
+  async #capture(version: FetchVersion, args: FetchArguments): Promise<void> {
+    const { errorCode, highWatermark, endsAt, isCut, body } = await this.#fetch(version, args);
     const found = { errorCode, highWatermark, endsAt, isCut, body: body.toString('base64') };
     const index = this.#captures.findIndex((other) =>
-      isDeepStrictEqual({ fetchVersions: other.fetchVersions, ...question, ...found }, other),
+      isDeepStrictEqual({ fetchVersions: other.fetchVersions, ...args, ...found }, other),
     );
     const before = this.#captures[index];
-    if (before === undefined) this.#captures.push({ fetchVersions: [version], ...question, ...found });
+    if (before === undefined) this.#captures.push({ fetchVersions: [version], ...args, ...found });
     else this.#captures[index] = { ...before, fetchVersions: [...before.fetchVersions, version] };
   }
 
-  async #ask(version: FetchVersion, question: FetchQuestion): Promise<WalkedResponse & { body: Buffer }> {
+  async #fetch(version: FetchVersion, args: FetchArguments): Promise<WalkedResponse & { body: Buffer }> {
     const [broker] = this.#cluster.brokers;
     if (broker === undefined) throw new Error('the cluster has no brokers');
-    const body = await fetchBytes(broker, this.topic, version, question);
+    const body = await fetchBytes(broker, this.topic, version, args);
     return { body, ...walkResponse(body, version) };
   }
 }
 
-const WHOLE: FetchQuestion = { offset: 0, maxBytes: ALL_BYTES };
+const WHOLE: FetchArguments = { offset: 0, maxBytes: ALL_BYTES };
 
 function textOf(value: Buffer | string | null | undefined): string | null {
   return value === null || value === undefined ? null : value.toString();

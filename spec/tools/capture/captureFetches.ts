@@ -6,7 +6,7 @@
  * producers know them: keys, values, headers and timestamps as given, offsets as returned by the broker, and which
  * messages some consumers must not see because of transactions or compaction. Then it fetches with each version of
  * Fetch that the broker supports, and stores the responses unchanged. It has its own encoder (fetchBytes.ts) and uses
- * nothing of lib, so that a fault there cannot hide in the fixtures.
+ * nothing of lib, so that a bug there cannot hide in the fixtures.
  *
  * Message timestamps and names are fixed. The broker's own times (append time, transaction markers) and ids differ
  * from run to run, and so do some checksums and sizes.

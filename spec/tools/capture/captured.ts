@@ -39,14 +39,14 @@ export interface CapturedMessage {
 
 export type FetchVersion = 0 | 1 | 2 | 3 | 4 | 10;
 
-export interface FetchQuestion {
+export interface FetchArguments {
   /** Missing for read_uncommitted. */
   readonly isolation?: 'read_committed';
   readonly offset: number;
   readonly maxBytes: number;
 }
 
-export interface Capture extends FetchQuestion {
+export interface Capture extends FetchArguments {
   /** All versions that returned the same bytes. */
   readonly fetchVersions: readonly FetchVersion[];
   readonly errorCode: number;

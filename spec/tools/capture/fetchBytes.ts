@@ -4,7 +4,7 @@ import { connect } from 'node:net';
 import type { ServerAddress } from '../../support/cluster/clusterFiles';
 import { ByteWriter } from '../../support/produce/bytes';
 import { withDeadline } from '../../support/waitFor';
-import type { FetchQuestion, FetchVersion } from './captured';
+import type { FetchArguments, FetchVersion } from './captured';
 
 const FETCH = 1;
 const LIMIT_MS = 90_000;
@@ -15,7 +15,7 @@ export async function fetchBytes(
   { host, port }: ServerAddress,
   topic: string,
   fetchVersion: FetchVersion,
-  question: FetchQuestion,
+  args: FetchArguments,
 ): Promise<Buffer> {
   const socket = connect({ host, port });
   try {
@@ -29,7 +29,7 @@ export async function fetchBytes(
         if (received.length >= 4 && received.length >= 4 + received.readInt32BE(0)) resolve(received);
       });
     });
-    socket.write(new ByteWriter().bytes(request(topic, fetchVersion, question)).toBuffer());
+    socket.write(new ByteWriter().bytes(request(topic, fetchVersion, args)).toBuffer());
     const got = await withDeadline(Promise.race([response, closed]), LIMIT_MS, `Fetch v${fetchVersion}`);
     closed.catch(() => undefined);
     return got.subarray(8);
@@ -41,7 +41,7 @@ export async function fetchBytes(
 function request(
   topic: string,
   fetchVersion: FetchVersion,
-  { isolation, offset, maxBytes }: FetchQuestion,
+  { isolation, offset, maxBytes }: FetchArguments,
 ): Buffer {
   const writer = new ByteWriter().int16(FETCH).int16(fetchVersion).int32(1).string('capture');
   writer.int32(-1).int32(WAIT_MS).int32(1);

@@ -1,6 +1,5 @@
 import { CONFIG_SUBJECTS, CONFIG_TABLE } from '../../../lib/config/configTable';
 import { NOT_NEEDED, NOT_SUPPORTED } from '../../../lib/config/otherProperties';
-import { KAFKA_NODE_PROPERTIES, KAFKA_NODE_ADVICE } from '../../../lib/config/propertyNames';
 import type { Setting, Settings } from '../../../lib/config/settingTypes';
 import { settingFacts } from './settingFacts';
 
@@ -27,7 +26,7 @@ const withCoordinator = new ZookeeperConsumerConnector({
 });
 \`\`\`
 
-The properties file of a JVM connector or a Java consumer works as it is:
+The properties file of a JVM connector works as it is. That of a Java consumer also needs \`group.membership\`:
 
 \`\`\`ts
 const inZookeeper = new ZookeeperConsumerConnector(await loadConsumerProperties('consumer.properties'));
@@ -115,7 +114,7 @@ An unsupported property is an error if ignoring it would make a connection less 
 Options of kafka-node's consumers have no effect. A warning names the replacement; \`ssl\` and \`sslOptions\` are errors unless
 \`security.protocol\` includes SSL, and \`sasl\` is one unless it includes SASL.
 
-${kafkaNodeTable()}
+[Moving from kafka-node](moving-from-kafka-node.md#options) lists the setting that replaces each option.
 `;
 
 /** The text of docs/configuration.md. */
@@ -176,16 +175,6 @@ function javaNames(): string {
     javaName === undefined ? [] : [[`\`${javaName}\``, `\`${name}\``]],
   );
   return table(['Java consumer', 'JVM connector'], rows);
-}
-
-function kafkaNodeTable(): string {
-  return table(
-    ['kafka-node', 'Here'],
-    [
-      ...[...KAFKA_NODE_PROPERTIES].map(([option, name]) => [`\`${option}\``, `\`${name}\``]),
-      ...[...KAFKA_NODE_ADVICE].map(([option, instead]) => [`\`${option}\``, instead]),
-    ],
-  );
 }
 
 /** Formatted as prettier does it. */

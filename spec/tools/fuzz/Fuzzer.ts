@@ -121,7 +121,7 @@ export class Fuzzer {
     if (partitions.length === 0) return;
     const chosen = one.chance.isTrue(0.5) ? [one.chance.of(partitions)] : partitions;
     const results = chosen.map((fetched) => this.#checkPartition(one, fetched));
-    if (results.every(({ fault }) => fault?.isChecksum !== true)) report.pastChecksum += 1;
+    if (results.every(({ failure }) => failure?.isChecksum !== true)) report.pastChecksum += 1;
     if (!one.isMended) for (const { messages } of results) mustBeOriginal(one, messages);
   }
 
@@ -133,7 +133,7 @@ export class Fuzzer {
     const result = checkSet(fetched, from, { isCommittedOnly, unpinAt }, this.#meter);
     report.sets += 1;
     report.messages += result.messages.length;
-    if (result.fault !== null) report.count(report.errors, result.fault.code);
+    if (result.failure !== null) report.count(report.errors, result.failure.code);
     return result;
   }
 }

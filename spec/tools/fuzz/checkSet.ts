@@ -2,7 +2,7 @@ import type { FetchedPartition } from '../../../lib/kafka/protocol/fetch';
 import { scanMessageSet } from '../../../lib/kafka/records/messageSet';
 import {
   decodeByReference,
-  type ReferenceFault,
+  type ReferenceFailure,
   type ReferenceMessage,
   type ReferenceResult,
 } from '../../support/records/referenceDecoder';
@@ -48,20 +48,20 @@ function mustHaveSameMessages(ours: LibResult, theirs: ReferenceResult): void {
   for (let n = 0; n < count; n += 1) {
     const [one, right] = [ours.messages[n], theirs.messages[n]];
     const isSame = one !== undefined && right !== undefined && sameMessage(one, right);
-    const end = `${ours.error?.message ?? 'no fault'} / ${theirs.fault?.why ?? 'no fault'}`;
+    const end = `${ours.error?.message ?? 'no failure'} / ${theirs.failure?.why ?? 'no failure'}`;
     must(isSame, () => `message ${n} is ${textOf(one)}\n  instead of  ${textOf(right)}\n  (${end})`);
   }
 }
 
-function mustHaveSameFault(
+function mustHaveSameFailure(
   { error }: LibResult,
-  fault: ReferenceFault | null,
+  failure: ReferenceFailure | null,
   { topic, partition }: FetchedPartition,
   fromOffset: number,
 ): void {
-  if (error === null || fault === null) {
-    const instead = fault === null ? 'no fault' : `${fault.code}: ${fault.why}`;
-    must(error === null && fault === null, () => `${error?.message ?? 'no error'} for ${instead}`);
+  if (error === null || failure === null) {
+    const instead = failure === null ? 'no failure' : `${failure.code}: ${failure.why}`;
+    must(error === null && failure === null, () => `${error?.message ?? 'no error'} for ${instead}`);
     return;
   }
   const { context } = error;
@@ -72,12 +72,12 @@ function mustHaveSameFault(
   const { offset = -1, nextOffset = -1 } = context;
   must(nextOffset > fromOffset && nextOffset > offset, () => `cannot get past: ${error.message}`);
   const isSame =
-    error.code === fault.code && BigInt(offset) === fault.offset && BigInt(nextOffset) === fault.nextOffset;
+    error.code === failure.code && BigInt(offset) === failure.offset && BigInt(nextOffset) === failure.nextOffset;
   must(
     isSame,
     () =>
       `${error.code} at ${offset}, next ${nextOffset} (${error.message})\n` +
-      `  instead of ${fault.code} at ${fault.offset}, next ${fault.nextOffset} (${fault.why})`,
+      `  instead of ${failure.code} at ${failure.offset}, next ${failure.nextOffset} (${failure.why})`,
   );
 }
 
@@ -127,12 +127,12 @@ export function checkSet(
   const bytes = meter.measure(() => (ours = read(MAX_INFLATED_BYTES)));
   mustHaveSameMessages(ours, theirs);
   // If a set is both damaged and too large, either error may come first.
-  const codes = `${ours.error?.code} ${theirs.fault?.code}`;
+  const codes = `${ours.error?.code} ${theirs.failure?.code}`;
   if (codes === 'MESSAGE_CORRUPT MESSAGE_TOO_LARGE') {
-    mustHaveSameFault(ours, decode(WITHOUT_LIMIT).fault, fetched, fromOffset);
+    mustHaveSameFailure(ours, decode(WITHOUT_LIMIT).failure, fetched, fromOffset);
   } else if (codes === 'MESSAGE_TOO_LARGE MESSAGE_CORRUPT') {
-    mustHaveSameFault(read(WITHOUT_LIMIT), theirs.fault, fetched, fromOffset);
-  } else mustHaveSameFault(ours, theirs.fault, fetched, fromOffset);
+    mustHaveSameFailure(read(WITHOUT_LIMIT), theirs.failure, fetched, fromOffset);
+  } else mustHaveSameFailure(ours, theirs.failure, fetched, fromOffset);
   // A compressed set that is copied while it is being read is decompressed once more.
   const max = maxSetBytes(records, theirs.setsOpened + 1);
   must(bytes <= max, () => `allocates ${bytes} bytes, above the maximum of ${max}`);

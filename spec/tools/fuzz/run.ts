@@ -43,7 +43,7 @@ function run(): number {
   const seconds = number(values.seconds, 'seconds');
   const only = number(values.case, 'case');
   const cases = number(values.cases, 'cases') ?? (seconds === undefined ? DEFAULT_CASES : Infinity);
-  // A new seed for each run finds more faults over time; it is printed, so that each run can be repeated.
+  // A new seed for each run finds more bugs over time; it is printed, so that each run can be repeated.
   const seed = number(values.seed, 'seed') ?? Date.now() % 1_000_000;
   process.stdout.write(`seed ${seed}\n`);
   const timeout = number(values.timeout, 'timeout');

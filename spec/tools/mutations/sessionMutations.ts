@@ -1,6 +1,6 @@
 import type { Mutation } from './mutation';
 
-const file = 'unit/zookeeper/sessionRecovery.spec.ts';
+const file = 'unit/zookeeper/ZookeeperSession.recovery.spec.ts';
 
 /** Faults in the proof that a session is alive, and in the recovery from an outage. */
 export const SESSION_MUTATIONS: readonly Mutation[] = [

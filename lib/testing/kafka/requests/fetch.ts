@@ -3,35 +3,17 @@
  * Leaves out: fetch sessions (the session id is always 0, so clients send full requests), transactions (no batch is ever
  * aborted), diverging epochs, snapshots and quotas.
  */
+// Not the global timers: a test that fakes those must not stop the brokers.
+import { clearTimeout, setTimeout } from 'node:timers';
+
 import { RACK_AWARE } from '../cluster/BrokerProperties';
 import type { PartitionState } from '../cluster/KafkaState';
 import type { MessageFormat, ReadLimits } from '../log/PartitionLog';
 import type { Api, RequestOf, ResponseOf } from '../protocol/Api';
-import {
-  FENCED_LEADER_EPOCH,
-  FETCH_SESSION_ID_NOT_FOUND,
-  NONE,
-  NOT_LEADER_OR_FOLLOWER,
-  OFFSET_OUT_OF_RANGE,
-  UNKNOWN_TOPIC_ID,
-  UNKNOWN_TOPIC_OR_PARTITION,
-  UNSUPPORTED_COMPRESSION_TYPE,
-} from '../protocol/errorCodes';
+import { FENCED_LEADER_EPOCH, FETCH_SESSION_ID_NOT_FOUND, NONE, NOT_LEADER_OR_FOLLOWER, OFFSET_OUT_OF_RANGE, UNKNOWN_TOPIC_ID, UNKNOWN_TOPIC_OR_PARTITION, UNSUPPORTED_COMPRESSION_TYPE } from '../protocol/errorCodes';
 import { isSince } from '../protocol/Generation';
 import { field, struct } from '../protocol/struct';
-import {
-  array,
-  int16,
-  int32,
-  int64,
-  int8,
-  nullableArray,
-  nullableBytes,
-  nullableString,
-  string,
-  uuid,
-} from '../protocol/types';
-import { waitForData } from './fetchWait';
+import { array, int16, int32, int64, int8, nullableArray, nullableBytes, nullableString, string, uuid } from '../protocol/types';
 import { accessPartition, endpointsOf, leaderOf, preferredReplica } from './partitions';
 import { requestHandler, type RequestContext } from './RequestHandler';
 import { leaderIdAndEpoch, nodeEndpoint } from './sharedLayouts';
@@ -381,4 +363,53 @@ function inOrder(
   const isUnknown = ([, { errorCode }]: readonly [Wanted, PartitionResponse]): boolean =>
     errorCode === UNKNOWN_TOPIC_OR_PARTITION;
   return [...entries.filter((entry) => !isUnknown(entry)), ...entries.filter(isUnknown)];
+}
+
+/**
+ * Resolves when `isEnough` returns true, after `maxWaitMs`, or when nobody waits for the response any more. `isEnough` is
+ * called after appends to the partitions and after changes of their leaders.
+ */
+function waitForData(
+  partitions: readonly PartitionState[],
+  maxWaitMs: number,
+  signal: AbortSignal,
+  isEnough: () => boolean,
+): Promise<void> {
+  if (signal.aborted) return Promise.resolve();
+  return new Promise((resolve, reject) => {
+    let isCheckPlanned = false;
+    let isOver = false;
+    const end = (): void => {
+      isOver = true;
+      clearTimeout(timer);
+      signal.removeEventListener('abort', finish);
+      for (const unsubscribe of unsubscribes) unsubscribe();
+    };
+    const finish = (): void => {
+      end();
+      resolve();
+    };
+    const check = (): void => {
+      isCheckPlanned = false;
+      if (isOver) return;
+      try {
+        if (isEnough()) finish();
+      } catch (error) {
+        end();
+        reject(error);
+      }
+    };
+    // One request can append to many partitions: they are checked once, after all of its appends.
+    const planCheck = (): void => {
+      if (isCheckPlanned) return;
+      isCheckPlanned = true;
+      void Promise.resolve().then(check);
+    };
+    const timer = setTimeout(finish, maxWaitMs);
+    signal.addEventListener('abort', finish);
+    const unsubscribes = partitions.flatMap((one) => [
+      one.log.onAppend(planCheck),
+      one.onLeaderChange(planCheck),
+    ]);
+  });
 }

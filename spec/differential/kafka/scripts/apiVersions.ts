@@ -14,14 +14,14 @@ async function run(stage: Stage): Promise<void> {
   // Brokers that do not know this request may not respond.
   const options = { arrange, ...(versions.length === 0 && { timeoutMs: SILENCE_MS }) };
   for (const version of versions.length === 0 ? [0, 3] : versions) {
-    await stage.ask(1, 'ApiVersions', version, SOFTWARE, options);
+    await stage.request(1, 'ApiVersions', version, SOFTWARE, options);
     const nameless = { ...options, clientId: null, note: 'no client id' };
-    await stage.ask(2, 'ApiVersions', version, SOFTWARE, nameless);
+    await stage.request(2, 'ApiVersions', version, SOFTWARE, nameless);
   }
   for (const version of versions.filter((one) => one >= 3)) {
     for (const clientSoftwareName of ['', ' ', 'x y', '-spec', `${CLIENT_ID}.1-a`]) {
       const note = `from "${clientSoftwareName}"`;
-      await stage.ask(1, 'ApiVersions', version, { ...SOFTWARE, clientSoftwareName }, { arrange, note });
+      await stage.request(1, 'ApiVersions', version, { ...SOFTWARE, clientSoftwareName }, { arrange, note });
     }
   }
 }

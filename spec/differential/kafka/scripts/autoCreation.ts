@@ -13,16 +13,16 @@ async function run(stage: Stage): Promise<void> {
   for (const version of stage.versions('Metadata')) {
     const topic = `auto-created-${version}`;
     const fields = { topics: [{ name: topic }] };
-    await stage.ask(1, 'Metadata', version, fields, { note: 'the first time' });
+    await stage.request(1, 'Metadata', version, fields, { note: 'the first time' });
     await ready(stage, topic);
     await learnTopicId(stage, topic);
     const leaders = await leadersOf(stage, topic);
     const arrange = (parts: readonly Part[]): Part[] => parts.map((part) => drawn(part, parts, leaders));
-    await stage.ask(1, 'Metadata', version, fields, { note: 'later', arrange });
-    await stage.ask(2, 'Metadata', version, fields, { note: 'from another broker', arrange });
+    await stage.request(1, 'Metadata', version, fields, { note: 'later', arrange });
+    await stage.request(2, 'Metadata', version, fields, { note: 'from another broker', arrange });
     if (version < 4) continue;
     const other = { topics: [{ name: `not-created-${version}` }], allowAutoTopicCreation: false };
-    await stage.ask(1, 'Metadata', version, other, { note: 'without permission to create' });
+    await stage.request(1, 'Metadata', version, other, { note: 'without permission to create' });
   }
   await notePaths(stage, '/config/topics', (path) => path.includes('-created'));
 }

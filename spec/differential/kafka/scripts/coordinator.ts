@@ -60,21 +60,21 @@ function int32(value: number): Buffer {
 }
 
 async function run(stage: Stage): Promise<void> {
-  await stage.ask(1, 'FindCoordinator', 0, { key: 'coordinator-first' }, { note: 'first request' });
+  await stage.request(1, 'FindCoordinator', 0, { key: 'coordinator-first' }, { note: 'first request' });
   for (const group of ['coordinator-a', 'coordinator-b', 'coordinator-ä', 'coordinator-first', '']) {
     await coordinatorOf(stage, group);
     const expected = await expectedFor(stage, group);
     for (const version of stage.versions('FindCoordinator')) {
       const options = { note: `for "${group}"`, expected };
       const key: Fields = version >= 4 ? { coordinatorKeys: [group] } : { key: group };
-      await stage.ask(1, 'FindCoordinator', version, key, options);
-      await stage.ask(2, 'FindCoordinator', version, key, options);
+      await stage.request(1, 'FindCoordinator', version, key, options);
+      await stage.request(2, 'FindCoordinator', version, key, options);
     }
   }
   for (const version of stage.versions('FindCoordinator').filter((one) => one > 0)) {
     const key = (name: string): Fields => (version >= 4 ? { coordinatorKeys: [name] } : { key: name });
     for (const keyType of [2, 3, -1]) {
-      await stage.ask(
+      await stage.request(
         1,
         'FindCoordinator',
         version,
@@ -83,7 +83,7 @@ async function run(stage: Stage): Promise<void> {
       );
     }
     if (version < 4) continue;
-    await stage.ask(1, 'FindCoordinator', version, { coordinatorKeys: [] }, { note: 'for no key' });
+    await stage.request(1, 'FindCoordinator', version, { coordinatorKeys: [] }, { note: 'for no key' });
   }
 }
 

@@ -79,7 +79,7 @@ async function run(stage: Stage): Promise<void> {
     const topicId = await learnTopicId(stage, topic);
     for (const version of stage.versions('Fetch')) {
       for (const offset of [0, 1, 5, MESSAGES * SETS - 1, MESSAGES * SETS]) {
-        await stage.ask(1, 'Fetch', version, fetchFields(topic, topicId, offset), {
+        await stage.request(1, 'Fetch', version, fetchFields(topic, topicId, offset), {
           note: `${name} from ${offset}`,
           ...(isRecompressed(stage.release, formatOfFetch(version)) && { arrange: compressedFields }),
         });
@@ -95,11 +95,11 @@ async function smallOnes(stage: Stage, version: number, topic: string, topicId: 
   for (const maxBytes of [0, 1, 11, 30, 100, 150, 350, 600]) {
     for (const fetchOffset of [0, 5]) {
       const note = `${maxBytes} bytes from ${fetchOffset}`;
-      await stage.ask(1, 'Fetch', version, fetchFields(topic, topicId, fetchOffset, { maxBytes }), { note });
+      await stage.request(1, 'Fetch', version, fetchFields(topic, topicId, fetchOffset, { maxBytes }), { note });
       if (version < 3) continue;
       const more = { maxBytes };
       const whole = fetchFields(topic, topicId, fetchOffset, { more });
-      await stage.ask(1, 'Fetch', version, whole, { note: `${note}, limit for the whole response` });
+      await stage.request(1, 'Fetch', version, whole, { note: `${note}, limit for the whole response` });
     }
   }
 }
@@ -117,7 +117,7 @@ async function headers(stage: Stage): Promise<void> {
   for (const version of stage.versions('Fetch')) {
     for (const offset of [0, 1]) {
       const note = `headers from ${offset}`;
-      await stage.ask(1, 'Fetch', version, fetchFields(topic, topicId, offset), { note });
+      await stage.request(1, 'Fetch', version, fetchFields(topic, topicId, offset), { note });
     }
   }
 }

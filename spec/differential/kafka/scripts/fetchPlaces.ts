@@ -20,32 +20,32 @@ async function run(stage: Stage): Promise<void> {
   const fill = produceFields(TOPIC, [[3, recordSet(stage.release.format, someMessages(2))]]);
   await stage.look(1, 'Produce', stage.newest('Produce'), fill);
   for (const version of stage.versions('Fetch')) {
-    const ask = (note: string, fields: Fields): Promise<Fields> =>
-      stage.ask(1, 'Fetch', version, fields, { note });
-    await ask('after the end', fetchFields(TOPIC, id, 13));
-    await ask('far after the end', fetchFields(TOPIC, id, 2n ** 40n));
-    await ask('before the start', fetchFields(TOPIC, id, -1));
-    await ask('an empty partition', fetchFields(TOPIC, id, 0, { partition: EMPTY }));
-    await ask('an unknown partition', fetchFields(TOPIC, id, 0, { partition: 9 }));
-    await ask('not the leader', fetchFields(TOPIC, id, 0, { partition: 1 }));
-    await ask('an unknown topic', fetchFields('fetch-nowhere', UNKNOWN_ID, 0));
-    await ask('an illegal topic', fetchFields('fetch nowhere', '0'.repeat(32), 0));
-    await ask('nothing', { maxWaitMs: 0, minBytes: 0, topics: [] });
-    await ask('several', several(id, [3, 0, 1, 2, 9]));
-    await ask('several with a small limit', several(id, [0, 3], { maxBytes: 60 }));
-    await ask('several with a small limit, in reverse order', several(id, [3, 0], { maxBytes: 60 }));
-    await ask('several with a small limit for each partition', several(id, [0, 3], {}, 60));
+    const call = (note: string, fields: Fields): Promise<Fields> =>
+      stage.request(1, 'Fetch', version, fields, { note });
+    await call('after the end', fetchFields(TOPIC, id, 13));
+    await call('far after the end', fetchFields(TOPIC, id, 2n ** 40n));
+    await call('before the start', fetchFields(TOPIC, id, -1));
+    await call('an empty partition', fetchFields(TOPIC, id, 0, { partition: EMPTY }));
+    await call('an unknown partition', fetchFields(TOPIC, id, 0, { partition: 9 }));
+    await call('not the leader', fetchFields(TOPIC, id, 0, { partition: 1 }));
+    await call('an unknown topic', fetchFields('fetch-nowhere', UNKNOWN_ID, 0));
+    await call('an illegal topic', fetchFields('fetch nowhere', '0'.repeat(32), 0));
+    await call('nothing', { maxWaitMs: 0, minBytes: 0, topics: [] });
+    await call('several', several(id, [3, 0, 1, 2, 9]));
+    await call('several with a small limit', several(id, [0, 3], { maxBytes: 60 }));
+    await call('several with a small limit, in reverse order', several(id, [3, 0], { maxBytes: 60 }));
+    await call('several with a small limit for each partition', several(id, [0, 3], {}, 60));
     for (const currentLeaderEpoch of version >= 9 ? [-1, 0, 1, 7] : []) {
       const fields = { partition: 0, fetchOffset: 11, partitionMaxBytes: 1000, currentLeaderEpoch };
-      await ask(`in epoch ${currentLeaderEpoch}`, of(id, [fields]));
+      await call(`in epoch ${currentLeaderEpoch}`, of(id, [fields]));
     }
     if (version >= 12) {
       const fields = { partition: 0, fetchOffset: 11, partitionMaxBytes: 1000, lastFetchedEpoch: 0 };
-      await ask('with the last fetched epoch', of(id, [fields]));
-      await ask('with an unknown last fetched epoch', of(id, [{ ...fields, lastFetchedEpoch: 3 }]));
+      await call('with the last fetched epoch', of(id, [fields]));
+      await call('with an unknown last fetched epoch', of(id, [{ ...fields, lastFetchedEpoch: 3 }]));
     }
     for (const isolationLevel of version >= 4 ? [0, 1] : []) {
-      await ask(`isolation ${isolationLevel}`, fetchFields(TOPIC, id, 0, { more: { isolationLevel } }));
+      await call(`isolation ${isolationLevel}`, fetchFields(TOPIC, id, 0, { more: { isolationLevel } }));
     }
     if (isEdge(stage, 'Fetch', version)) await waits(stage, version, id);
     await arrival(stage, version, id);
@@ -58,8 +58,8 @@ function several(
   more: Fields = {},
   partitionMaxBytes = 1000,
 ): Fields {
-  const asked = partitions.map((partition) => ({ partition, fetchOffset: 0, partitionMaxBytes }));
-  return { ...of(id, asked), ...more };
+  const requested = partitions.map((partition) => ({ partition, fetchOffset: 0, partitionMaxBytes }));
+  return { ...of(id, requested), ...more };
 }
 
 function of(topicId: string, partitions: readonly Value[]): Fields {
@@ -77,7 +77,7 @@ async function waits(stage: Stage, version: number, id: string): Promise<void> {
   ] as const;
   for (const [note, fields] of cases) {
     const start = process.hrtime.bigint();
-    await stage.ask(1, 'Fetch', version, fields, { note: `waiting ${note}` });
+    await stage.request(1, 'Fetch', version, fields, { note: `waiting ${note}` });
     const hasWaited = process.hrtime.bigint() - start >= BigInt(Number(fields['maxWaitMs']) - 2) * 1_000_000n;
     stage.note(`Fetch v${version} ${note}, time`, [
       { field: 'hasWaited', bytes: Buffer.from(String(hasWaited)) },

@@ -26,9 +26,9 @@ class Session {
     return this.#id;
   }
 
-  async ask(note: string, sessionEpoch: number, topics: readonly Value[], more: Fields = {}): Promise<void> {
+  async request(note: string, sessionEpoch: number, topics: readonly Value[], more: Fields = {}): Promise<void> {
     const fields = { maxWaitMs: 0, minBytes: 0, sessionId: this.#id, sessionEpoch, topics, ...more };
-    const response = await this.#stage.ask(1, 'Fetch', this.#version, fields, {
+    const response = await this.#stage.request(1, 'Fetch', this.#version, fields, {
       note,
       arrange: (parts) => parts.map((part) => this.#named(part)),
     });
@@ -50,7 +50,7 @@ async function run(stage: Stage): Promise<void> {
     const topic = `fetch-session-${version}`;
     const topicId = await createTopic(stage, topic, { assignment: [[1], [1]] });
     await fillTopic(stage, topic, 0, 1);
-    const asked = (partition: number, fetchOffset: number): Value => {
+    const requested = (partition: number, fetchOffset: number): Value => {
       return { topic, topicId, partitions: [{ partition, fetchOffset, partitionMaxBytes: 1000 }] };
     };
     const add = async (partition: number): Promise<void> => {
@@ -58,25 +58,25 @@ async function run(stage: Stage): Promise<void> {
       await stage.look(1, 'Produce', stage.newest('Produce'), fields);
     };
     const session = new Session(stage, version);
-    await session.ask('without a session', -1, [asked(0, 0)]);
-    await session.ask('new session', 0, [asked(0, 4), asked(1, 0)]);
-    await session.ask('no new messages', 1, []);
+    await session.request('without a session', -1, [requested(0, 0)]);
+    await session.request('new session', 0, [requested(0, 4), requested(1, 0)]);
+    await session.request('no new messages', 1, []);
     await add(1);
-    await session.ask('new messages in one partition', 2, []);
-    await session.ask('at the same position again', 3, []);
-    await session.ask('at the next position', 4, [asked(1, 1)]);
-    await session.ask('back', 5, [asked(0, 1)]);
+    await session.request('new messages in one partition', 2, []);
+    await session.request('at the same position again', 3, []);
+    await session.request('at the next position', 4, [requested(1, 1)]);
+    await session.request('back', 5, [requested(0, 1)]);
     const forgottenTopicsData = [{ topic, topicId, partitions: [0] }];
-    await session.ask('one partition forgotten', 6, [], { forgottenTopicsData });
+    await session.request('one partition forgotten', 6, [], { forgottenTopicsData });
     await add(0);
     await add(1);
-    await session.ask('new messages in the other partition', 7, []);
-    await session.ask('an old epoch', 3, []);
-    await session.ask('a future epoch', 12, []);
-    await session.ask('continues afterwards', 8, [asked(1, 99)]);
-    await session.ask('unknown', 1, [], { sessionId: session.id === 1 ? 2 : 1 });
-    await session.ask('end of the session', -1, [asked(0, 5)]);
-    await session.ask('after the end of the session', 9, []);
+    await session.request('new messages in the other partition', 7, []);
+    await session.request('an old epoch', 3, []);
+    await session.request('a future epoch', 12, []);
+    await session.request('continues afterwards', 8, [requested(1, 99)]);
+    await session.request('unknown', 1, [], { sessionId: session.id === 1 ? 2 : 1 });
+    await session.request('end of the session', -1, [requested(0, 5)]);
+    await session.request('after the end of the session', 9, []);
   }
 }
 

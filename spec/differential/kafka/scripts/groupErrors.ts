@@ -22,7 +22,7 @@ async function run(stage: Stage): Promise<void> {
     for (const [index, [note, fields]] of wrong.entries()) {
       // Use a new group each time, because a coordinator may create the group before it notices the error.
       const group = await GroupStage.open(stage, `group-wrong-${version}-${index}`);
-      await group.ask('a', 'JoinGroup', version, note, joinFields('a', '', fields));
+      await group.request('a', 'JoinGroup', version, note, joinFields('a', '', fields));
     }
   }
   for (const api of ['Heartbeat', 'SyncGroup', 'LeaveGroup']) {
@@ -30,9 +30,9 @@ async function run(stage: Stage): Promise<void> {
       const isLeave = api === 'LeaveGroup';
       const member = isLeave && version >= 3 ? { members: [{ memberId: 'nobody' }] } : { memberId: 'nobody' };
       const fields = { ...member, ...(isLeave ? {} : { generationId: 1 }) };
-      await group.ask('a', api, version, 'for an unknown group', { groupId: 'group-of-nobody', ...fields });
-      await group.ask('a', api, version, 'for an empty group id', { groupId: '', ...fields });
-      await stage.ask(
+      await group.request('a', api, version, 'for an unknown group', { groupId: 'group-of-nobody', ...fields });
+      await group.request('a', api, version, 'for an empty group id', { groupId: '', ...fields });
+      await stage.request(
         group.otherBroker,
         api,
         version,
@@ -43,7 +43,7 @@ async function run(stage: Stage): Promise<void> {
   }
   const join = stage.newest('JoinGroup');
   const elsewhere = { groupId: group.group, ...joinFields('a', '') };
-  await stage.ask(group.otherBroker, 'JoinGroup', join, elsewhere, { note: 'elsewhere' });
+  await stage.request(group.otherBroker, 'JoinGroup', join, elsewhere, { note: 'elsewhere' });
   for (const version of stage.versions('JoinGroup').filter((one) => one >= STATIC_VERSION)) {
     await staticMember(await GroupStage.open(stage, `group-static-${version}`), version);
   }
@@ -53,11 +53,11 @@ async function run(stage: Stage): Promise<void> {
 async function staticMember(group: GroupStage, version: number): Promise<void> {
   const instance = { groupInstanceId: INSTANCE };
   const join = (note: string, memberId: string): Promise<Fields> =>
-    group.ask('a', 'JoinGroup', version, note, joinFields('a', memberId, instance));
+    group.request('a', 'JoinGroup', version, note, joinFields('a', memberId, instance));
   const first = textOf((await join('first join', ''))['memberId']);
   const assignments = assignmentsOf({ [first]: 'all of it' });
   const sync = Math.min(version, 5);
-  await group.ask('a', 'SyncGroup', sync, 'static', {
+  await group.request('a', 'SyncGroup', sync, 'static', {
     memberId: first,
     generationId: 1,
     assignments,
@@ -67,14 +67,14 @@ async function staticMember(group: GroupStage, version: number): Promise<void> {
   for (const memberId of [first, second]) {
     const which = memberId === first ? 'the old id' : 'the new id';
     const member = { memberId, generationId: 1, ...instance };
-    await group.ask('a', 'Heartbeat', 4, which, member);
-    await group.ask('a', 'SyncGroup', sync, which, { ...member, assignments: [] });
+    await group.request('a', 'Heartbeat', 4, which, member);
+    await group.request('a', 'SyncGroup', sync, which, { ...member, assignments: [] });
     if (memberId === first) await join(which, memberId);
   }
   await group.untilDescribed(second);
-  await group.askOfAll('DescribeGroups', 5, 'with a static member', { groups: [group.group] });
+  await group.requestFromAll('DescribeGroups', 5, 'with a static member', { groups: [group.group] });
   const leave = (note: string, members: readonly Fields[]): Promise<Fields> =>
-    group.ask('a', 'LeaveGroup', 5, note, { members });
+    group.request('a', 'LeaveGroup', 5, note, { members });
   await leave('with the old id', [{ memberId: first, ...instance }]);
   await leave('with the instance id', [{ memberId: '', ...instance }]);
   await leave('again', [{ memberId: '', ...instance }]);

@@ -58,7 +58,7 @@ async function deleted(
   const { length } = stage.versions('DeleteGroups');
   if (length === 0) return;
   for (const note of notes)
-    await group.askOfAll('DeleteGroups', join % length, note, { groupsNames: [group.group] });
+    await group.requestFromAll('DeleteGroups', join % length, note, { groupsNames: [group.group] });
 }
 
 /** Joins without an id. Returns the id with which to join again, or '' if the version does not require it. */
@@ -69,7 +69,7 @@ async function requestMemberId(
   more: Fields = {},
 ): Promise<string> {
   if (version < ID_REQUIRED_VERSION) return '';
-  const response = await group.ask(
+  const response = await group.request(
     member,
     'JoinGroup',
     version,
@@ -81,31 +81,31 @@ async function requestMemberId(
 
 async function alone(group: GroupStage, { join, sync, heartbeat }: Versions): Promise<string> {
   const id = await requestMemberId(group, join, 'a');
-  const joined = await group.ask('a', 'JoinGroup', join, 'alone', joinFields('a', id));
+  const joined = await group.request('a', 'JoinGroup', join, 'alone', joinFields('a', id));
   const memberId = textOf(joined['memberId']);
   const member = { memberId, generationId: 1 };
   const assignments = assignmentsOf({ [memberId]: 'all of it', nobody: 'nothing' });
-  await group.ask('a', 'Heartbeat', heartbeat, 'before the assignment', member);
-  await group.ask('a', 'SyncGroup', sync, 'wrong generation', { ...member, generationId: 7, assignments });
-  await group.ask('a', 'SyncGroup', sync, 'unknown member', { ...member, memberId: 'nobody', assignments });
+  await group.request('a', 'Heartbeat', heartbeat, 'before the assignment', member);
+  await group.request('a', 'SyncGroup', sync, 'wrong generation', { ...member, generationId: 7, assignments });
+  await group.request('a', 'SyncGroup', sync, 'unknown member', { ...member, memberId: 'nobody', assignments });
   const named = sync >= 5 ? { protocolType: 'consumer', protocolName: 'range' } : {};
   if (sync >= 5) {
-    await group.ask('a', 'SyncGroup', sync, 'another protocol type', {
+    await group.request('a', 'SyncGroup', sync, 'another protocol type', {
       ...member,
       ...named,
       protocolType: 'other',
     });
-    await group.ask('a', 'SyncGroup', sync, 'another protocol', {
+    await group.request('a', 'SyncGroup', sync, 'another protocol', {
       ...member,
       ...named,
       protocolName: 'other',
     });
   }
-  await group.ask('a', 'SyncGroup', sync, 'alone', { ...member, ...named, assignments });
-  await group.ask('a', 'SyncGroup', sync, 'again', { ...member, ...named, assignments: [] });
-  await group.ask('a', 'Heartbeat', heartbeat, 'good', member);
-  await group.ask('a', 'Heartbeat', heartbeat, 'wrong generation', { ...member, generationId: 2 });
-  await group.ask('a', 'Heartbeat', heartbeat, 'unknown member', { ...member, memberId: 'nobody' });
+  await group.request('a', 'SyncGroup', sync, 'alone', { ...member, ...named, assignments });
+  await group.request('a', 'SyncGroup', sync, 'again', { ...member, ...named, assignments: [] });
+  await group.request('a', 'Heartbeat', heartbeat, 'good', member);
+  await group.request('a', 'Heartbeat', heartbeat, 'wrong generation', { ...member, generationId: 2 });
+  await group.request('a', 'Heartbeat', heartbeat, 'unknown member', { ...member, memberId: 'nobody' });
   return memberId;
 }
 
@@ -113,14 +113,14 @@ async function commits(group: GroupStage, { commit }: Versions, memberId: string
   const partitions = [{ partitionIndex: 0, committedOffset: 3, committedMetadata: '' }];
   for (const generationIdOrMemberEpoch of [1, 2, -1]) {
     const fields = { memberId, generationIdOrMemberEpoch, topics: [{ name: TOPIC, partitions }] };
-    await group.ask('a', 'OffsetCommit', commit, `in generation ${generationIdOrMemberEpoch}`, fields);
+    await group.request('a', 'OffsetCommit', commit, `in generation ${generationIdOrMemberEpoch}`, fields);
   }
   const stranger = {
     memberId: 'nobody',
     generationIdOrMemberEpoch: 1,
     topics: [{ name: TOPIC, partitions }],
   };
-  await group.ask('a', 'OffsetCommit', commit, 'by an unknown member', stranger);
+  await group.request('a', 'OffsetCommit', commit, 'by an unknown member', stranger);
 }
 
 /** A second member joins. The first one learns of it from its heartbeat and joins again. */
@@ -128,26 +128,26 @@ async function together(group: GroupStage, { join, sync, heartbeat }: Versions, 
   const id = await requestMemberId(group, join, 'b');
   await group.send('b', 'JoinGroup', join, joinFields('b', id));
   await rebalanceOf(group, a, 1);
-  await group.ask('a', 'Heartbeat', heartbeat, 'while another joins', { memberId: a, generationId: 1 });
-  await group.ask('a', 'SyncGroup', sync, 'while another joins', { memberId: a, generationId: 1 });
-  await group.ask('a', 'JoinGroup', join, 'both', joinFields('a', a));
+  await group.request('a', 'Heartbeat', heartbeat, 'while another joins', { memberId: a, generationId: 1 });
+  await group.request('a', 'SyncGroup', sync, 'while another joins', { memberId: a, generationId: 1 });
+  await group.request('a', 'JoinGroup', join, 'both', joinFields('a', a));
   const joined = await group.receive('b', 'JoinGroup', join, 'both');
   const b = textOf(joined['memberId']);
   const named = sync >= 5 ? { protocolType: 'consumer', protocolName: 'range' } : {};
   await group.send('b', 'SyncGroup', sync, { memberId: b, generationId: 2, ...named });
   const assignments = assignmentsOf({ [a]: 'one half', [b]: 'the other half' });
-  await group.ask('a', 'SyncGroup', sync, 'both', { memberId: a, generationId: 2, ...named, assignments });
+  await group.request('a', 'SyncGroup', sync, 'both', { memberId: a, generationId: 2, ...named, assignments });
   await group.receive('b', 'SyncGroup', sync, 'both');
   for (const [member, memberId] of [
     ['a', a],
     ['b', b],
   ] as const) {
-    await group.ask(member, 'Heartbeat', heartbeat, 'by both', { memberId, generationId: 2 });
+    await group.request(member, 'Heartbeat', heartbeat, 'by both', { memberId, generationId: 2 });
   }
   const other = joinFields('c', '', { protocols: protocolsOf('c', 'sticky') });
-  await group.ask('c', 'JoinGroup', join, 'another protocol', other);
+  await group.request('c', 'JoinGroup', join, 'another protocol', other);
   const otherType = joinFields('c', '', { protocolType: 'connect' });
-  await group.ask('c', 'JoinGroup', join, 'another protocol type', otherType);
+  await group.request('c', 'JoinGroup', join, 'another protocol type', otherType);
   return b;
 }
 
@@ -165,25 +165,25 @@ async function described(stage: Stage, group: GroupStage): Promise<void> {
   for (const version of stage.versions('DescribeGroups')) {
     const names = [group.group, 'group-of-nobody'];
     for (const name of names)
-      await group.askOfAll('DescribeGroups', version, `of ${name}`, { groups: [name] });
-    await group.askOfAll('DescribeGroups', version, 'of no group', { groups: [] });
+      await group.requestFromAll('DescribeGroups', version, `of ${name}`, { groups: [name] });
+    await group.requestFromAll('DescribeGroups', version, 'of no group', { groups: [] });
     const elsewhere = { note: 'elsewhere' };
-    await stage.ask(group.otherBroker, 'DescribeGroups', version, { groups: names }, elsewhere);
+    await stage.request(group.otherBroker, 'DescribeGroups', version, { groups: names }, elsewhere);
     if (version < 3) continue;
     const fields = { groups: [group.group], includeAuthorizedOperations: true };
-    await group.askOfAll('DescribeGroups', version, 'with authorized operations', fields);
+    await group.requestFromAll('DescribeGroups', version, 'with authorized operations', fields);
   }
 }
 
 /** Lists all groups of this coordinator. */
 async function listed(stage: Stage, group: GroupStage): Promise<void> {
   for (const version of stage.versions('ListGroups')) {
-    await group.askOfAll('ListGroups', version, 'all', {});
-    if (version >= 4) await group.askOfAll('ListGroups', version, 'stable', { statesFilter: ['Stable'] });
+    await group.requestFromAll('ListGroups', version, 'all', {});
+    if (version >= 4) await group.requestFromAll('ListGroups', version, 'stable', { statesFilter: ['Stable'] });
     if (version >= 4)
-      await group.askOfAll('ListGroups', version, 'in an unknown state', { statesFilter: ['Odd'] });
+      await group.requestFromAll('ListGroups', version, 'in an unknown state', { statesFilter: ['Odd'] });
     for (const typesFilter of version < 5 ? [] : [['classic'], ['consumer'], ['odd']]) {
-      await group.askOfAll('ListGroups', version, `of type ${typesFilter.join()}`, { typesFilter });
+      await group.requestFromAll('ListGroups', version, `of type ${typesFilter.join()}`, { typesFilter });
     }
   }
 }
@@ -195,24 +195,24 @@ function leaving(version: number, memberId: string): Fields {
 /** The second member leaves. The first one is alone again, and leaves later. */
 async function apart(group: GroupStage, versions: Versions, a: string, b: string): Promise<void> {
   const { join, sync, heartbeat, leave } = versions;
-  await group.ask('b', 'LeaveGroup', leave, 'an unknown member', leaving(leave, 'nobody'));
-  await group.ask('b', 'LeaveGroup', leave, 'the second member', leaving(leave, b));
-  await group.ask('b', 'LeaveGroup', leave, 'the second member, again', leaving(leave, b));
-  await group.ask('b', 'Heartbeat', heartbeat, 'after leaving', { memberId: b, generationId: 2 });
-  await group.ask('a', 'Heartbeat', heartbeat, 'after the other member has left', {
+  await group.request('b', 'LeaveGroup', leave, 'an unknown member', leaving(leave, 'nobody'));
+  await group.request('b', 'LeaveGroup', leave, 'the second member', leaving(leave, b));
+  await group.request('b', 'LeaveGroup', leave, 'the second member, again', leaving(leave, b));
+  await group.request('b', 'Heartbeat', heartbeat, 'after leaving', { memberId: b, generationId: 2 });
+  await group.request('a', 'Heartbeat', heartbeat, 'after the other member has left', {
     memberId: a,
     generationId: 2,
   });
-  await group.ask('a', 'JoinGroup', join, 'alone again', joinFields('a', a));
+  await group.request('a', 'JoinGroup', join, 'alone again', joinFields('a', a));
   const assignments = assignmentsOf({ [a]: 'all again' });
-  await group.ask('a', 'SyncGroup', sync, 'alone again', { memberId: a, generationId: 3, assignments });
-  await group.ask('a', 'JoinGroup', join, 'by the leader, with the same subscription', joinFields('a', a));
+  await group.request('a', 'SyncGroup', sync, 'alone again', { memberId: a, generationId: 3, assignments });
+  await group.request('a', 'JoinGroup', join, 'by the leader, with the same subscription', joinFields('a', a));
   if (leave >= MEMBERS_VERSION) {
-    await group.ask('a', 'LeaveGroup', leave, 'nobody', { members: [] });
+    await group.request('a', 'LeaveGroup', leave, 'nobody', { members: [] });
     const members = [{ memberId: a }, { memberId: 'nobody' }, { memberId: '', groupInstanceId: 'nobody' }];
-    await group.ask('a', 'LeaveGroup', leave, 'several', { members });
-  } else await group.ask('a', 'LeaveGroup', leave, 'the first member', leaving(leave, a));
-  await group.askOfAll('DescribeGroups', 0, 'of an empty group', { groups: [group.group] });
+    await group.request('a', 'LeaveGroup', leave, 'several', { members });
+  } else await group.request('a', 'LeaveGroup', leave, 'the first member', leaving(leave, a));
+  await group.requestFromAll('DescribeGroups', 0, 'of an empty group', { groups: [group.group] });
 }
 
 /** The coordinator removes a member that does not rejoin in time. */
@@ -220,22 +220,22 @@ async function late(group: GroupStage, { join, sync, heartbeat, leave }: Version
   const short = { rebalanceTimeoutMs: SHORT_REBALANCE_MS };
   const first = await requestMemberId(group, join, 'a', short);
   const a = textOf(
-    (await group.ask('a', 'JoinGroup', join, 'in time', joinFields('a', first, short)))['memberId'],
+    (await group.request('a', 'JoinGroup', join, 'in time', joinFields('a', first, short)))['memberId'],
   );
   const assignments = assignmentsOf({ [a]: 'all of it' });
-  await group.ask('a', 'SyncGroup', sync, 'in time', { memberId: a, generationId: 1, assignments });
+  await group.request('a', 'SyncGroup', sync, 'in time', { memberId: a, generationId: 1, assignments });
   const second = await requestMemberId(group, join, 'b', short);
-  const joined = await group.ask(
+  const joined = await group.request(
     'b',
     'JoinGroup',
     join,
     'alone after the timeout',
     joinFields('b', second, short),
   );
-  await group.ask('a', 'Heartbeat', heartbeat, 'too late', { memberId: a, generationId: 1 });
-  await group.ask('a', 'JoinGroup', join, 'too late', joinFields('a', a, short));
+  await group.request('a', 'Heartbeat', heartbeat, 'too late', { memberId: a, generationId: 1 });
+  await group.request('a', 'JoinGroup', join, 'too late', joinFields('a', a, short));
   // Otherwise its session would expire while later scripts list the groups.
-  await group.ask('b', 'LeaveGroup', leave, 'at the end', leaving(leave, textOf(joined['memberId'])));
+  await group.request('b', 'LeaveGroup', leave, 'at the end', leaving(leave, textOf(joined['memberId'])));
 }
 
 export const groups: Script = { subject: 'Groups', run };

@@ -29,7 +29,7 @@ async function run(stage: Stage): Promise<void> {
   await createTopic(stage, STRICT, { assignment, config: { 'min.insync.replicas': '2' } });
   const id = await learnTopicId(stage, TOPIC);
   await fillTopic(stage, TOPIC, 0);
-  await questions(stage, id, 'before');
+  await requestState(stage, id, 'before');
   await stage.side.stopBroker(2);
   await until(stage, 'the leader has moved', (partitions) =>
     partitions.every(({ leaderId, isrNodes }) => leaderId === 1 && (isrNodes as Value[]).length === 1),
@@ -39,11 +39,11 @@ async function run(stage: Stage): Promise<void> {
     partitions.length === 1 && partitions.every(({ leaderId }) => leaderId === -1);
   await until(stage, 'a partition without a leader', isLeaderless, [LONELY]);
   if (stage.zookeeper === null) await untilAlone(stage);
-  await questions(stage, id, 'without broker 2');
+  await requestState(stage, id, 'without broker 2');
   await stage.side.startBroker(2);
   await inSync(stage);
   await topicReady(stage, LONELY, 1);
-  await questions(stage, id, 'with broker 2 again', stage.release.format === 0 ? withoutInSync : undefined);
+  await requestState(stage, id, 'with broker 2 again', stage.release.format === 0 ? withoutInSync : undefined);
 }
 
 /** Without ZooKeeper, a broker that stops is still listed for a moment after it has lost all its partitions. */
@@ -107,7 +107,7 @@ function withoutInSync(parts: readonly Part[]): readonly Part[] {
   });
 }
 
-async function questions(
+async function requestState(
   stage: Stage,
   id: string,
   when: string,
@@ -115,7 +115,7 @@ async function questions(
 ): Promise<void> {
   const topics = [TOPIC, LONELY, STRICT].map((name) => ({ name }));
   for (const version of stage.versions('Metadata')) {
-    await stage.ask(1, 'Metadata', version, { topics }, { note: when, arrange });
+    await stage.request(1, 'Metadata', version, { topics }, { note: when, arrange });
   }
   for (const version of stage.versions('Produce')) {
     const records = recordSet(formatOfProduce(version), [{ value: 'x' }]);
@@ -126,7 +126,7 @@ async function questions(
         [0, 1].map((index) => [index, records] as const),
         -1,
       );
-      await stage.ask(1, 'Produce', version, fields, { note });
+      await stage.request(1, 'Produce', version, fields, { note });
     }
   }
   for (const version of stage.versions('Fetch')) {
@@ -134,18 +134,18 @@ async function questions(
       for (const currentLeaderEpoch of version < 9 ? [-1] : [-1, 0, 1]) {
         const note = `partition ${partition} in epoch ${currentLeaderEpoch}, ${when}`;
         const [topic] = fetchFields(TOPIC, id, 0, { partition })['topics'] as readonly Fields[];
-        const [asked] = topic?.['partitions'] as readonly Fields[];
-        const fields = { topics: [{ ...topic, partitions: [{ ...asked, currentLeaderEpoch }] }] };
-        await stage.ask(1, 'Fetch', version, { maxWaitMs: 0, minBytes: 0, ...fields }, { note });
+        const [requested] = topic?.['partitions'] as readonly Fields[];
+        const fields = { topics: [{ ...topic, partitions: [{ ...requested, currentLeaderEpoch }] }] };
+        await stage.request(1, 'Fetch', version, { maxWaitMs: 0, minBytes: 0, ...fields }, { note });
       }
     }
   }
   for (const version of stage.versions('ListOffsets')) {
-    const asked = [TOPIC, LONELY].map((name) => ({
+    const requested = [TOPIC, LONELY].map((name) => ({
       name,
       partitions: [0, 1].map((partitionIndex) => ({ partitionIndex, timestamp: -1 })),
     }));
-    await stage.ask(1, 'ListOffsets', version, { replicaId: -1, topics: asked }, { note: when });
+    await stage.request(1, 'ListOffsets', version, { replicaId: -1, topics: requested }, { note: when });
   }
   for (const topic of [TOPIC, LONELY, STRICT]) await notePaths(stage, `/brokers/topics/${topic}`);
   await notePaths(stage, '/brokers/ids');

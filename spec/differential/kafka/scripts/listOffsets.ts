@@ -16,14 +16,14 @@ async function run(stage: Stage): Promise<void> {
   await createTopic(stage, TOPIC, { assignment: [[1], [2], [1]] });
   await fillTopic(stage, TOPIC, 0);
   for (const version of stage.versions('ListOffsets')) {
-    const ask = (
+    const call = (
       note: string,
       partitionIndex: number,
       timestamp: number,
       more: Fields = {},
     ): Promise<Fields> => {
       const partitions = [{ partitionIndex, timestamp, ...more }];
-      return stage.ask(
+      return stage.request(
         1,
         'ListOffsets',
         version,
@@ -36,18 +36,18 @@ async function run(stage: Stage): Promise<void> {
     for (const time of [...times, 0, ...between, 4e12]) {
       // Version 0 uses the modification time of the log files, which is the broker's time.
       if (version === 0 && (time > 0 || time < EARLIEST)) continue;
-      await ask(`time ${time}`, 0, time);
-      await ask(`time ${time} in an empty partition`, 2, time);
+      await call(`time ${time}`, 0, time);
+      await call(`time ${time} in an empty partition`, 2, time);
     }
     for (const maxNumOffsets of version === 0 ? [-1, 0, 1, 2, 10] : []) {
       for (const time of [LATEST, EARLIEST, 4e12, 0]) {
-        await ask(`${maxNumOffsets} offsets before time ${time}`, 0, time, { maxNumOffsets });
+        await call(`${maxNumOffsets} offsets before time ${time}`, 0, time, { maxNumOffsets });
       }
     }
-    await ask('unknown partition', 8, LATEST);
-    await ask('not the leader', 1, LATEST);
+    await call('unknown partition', 8, LATEST);
+    await call('not the leader', 1, LATEST);
     for (const currentLeaderEpoch of version >= 4 ? [0, 1] : []) {
-      await ask(`epoch ${currentLeaderEpoch}`, 0, LATEST, { currentLeaderEpoch });
+      await call(`epoch ${currentLeaderEpoch}`, 0, LATEST, { currentLeaderEpoch });
     }
     await others(stage, version);
   }
@@ -58,15 +58,15 @@ async function others(stage: Stage, version: number): Promise<void> {
     name,
     partitions: indices.map((partitionIndex) => ({ partitionIndex, timestamp: LATEST })),
   });
-  const ask = (note: string, fields: Fields): Promise<Fields> =>
-    stage.ask(1, 'ListOffsets', version, { replicaId: -1, ...fields }, { note });
-  await ask('unknown topic', { topics: [of('list-nowhere', 0)] });
-  await ask('illegal topic', { topics: [of('list nowhere', 0)] });
-  await ask('nothing', { topics: [] });
-  await ask('several', { topics: [of(TOPIC, 2, 0, 1, 7), of('list-nowhere', 0)] });
-  await ask('one partition twice', { topics: [of(TOPIC, 0, 0)] });
-  await ask('by a debugging consumer', { topics: [of(TOPIC, 1)], replicaId: -2 });
-  if (version >= 2) await ask('committed', { topics: [of(TOPIC, 0)], isolationLevel: 1 });
+  const call = (note: string, fields: Fields): Promise<Fields> =>
+    stage.request(1, 'ListOffsets', version, { replicaId: -1, ...fields }, { note });
+  await call('unknown topic', { topics: [of('list-nowhere', 0)] });
+  await call('illegal topic', { topics: [of('list nowhere', 0)] });
+  await call('nothing', { topics: [] });
+  await call('several', { topics: [of(TOPIC, 2, 0, 1, 7), of('list-nowhere', 0)] });
+  await call('one partition twice', { topics: [of(TOPIC, 0, 0)] });
+  await call('by a debugging consumer', { topics: [of(TOPIC, 1)], replicaId: -2 });
+  if (version >= 2) await call('committed', { topics: [of(TOPIC, 0)], isolationLevel: 1 });
 }
 
 export const listOffsets: Script = { subject: 'ListOffsets', run };

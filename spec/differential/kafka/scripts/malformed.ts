@@ -23,7 +23,7 @@ interface Odd {
 
 async function run(stage: Stage): Promise<void> {
   await createTopic(stage, TOPIC);
-  await askAll(stage, [...unknownRequests(stage), ...frames(stage), ...bodies(stage)]);
+  await requestAll(stage, [...unknownRequests(stage), ...frames(stage), ...bodies(stage)]);
   await severalAtOnce(stage);
 }
 
@@ -35,7 +35,7 @@ function unknownRequests(stage: Stage): Odd[] {
     const removed = Array.from({ length: oldest }, (_, version) => version);
     return [-1, ...removed, newest + 1, newest + 2].map((version) => ({
       note: 'unknown version',
-      bytes: framed(stage.request(api, version, fields)),
+      bytes: framed(stage.encode(api, version, fields)),
       api,
       version,
     }));
@@ -45,7 +45,7 @@ function unknownRequests(stage: Stage): Odd[] {
 }
 
 function frames(stage: Stage): Odd[] {
-  const good = stage.request('Metadata', 0, { topics: [{ name: TOPIC }] });
+  const good = stage.encode('Metadata', 0, { topics: [{ name: TOPIC }] });
   return [
     { note: 'an empty frame', bytes: framed(Buffer.alloc(0)), mayBeSilent: true },
     { note: 'a frame of one byte', bytes: framed(Buffer.alloc(1)), mayBeSilent: true },
@@ -85,13 +85,13 @@ async function severalAtOnce(stage: Stage): Promise<void> {
   const count = 20;
   const requests = Array.from({ length: count }, (_, index) => {
     const topics = index % 2 === 0 ? [{ name: 'malformed nowhere' }] : [{ name: TOPIC }];
-    return framed(stage.request('Metadata', 0, { topics }));
+    return framed(stage.encode('Metadata', 0, { topics }));
   });
   connection.send(Buffer.concat(requests));
   for (let index = 0; index < count; index++) {
     await stage.receive(connection, 'Metadata', 0, { note: `request ${index} of one packet` });
   }
-  const request = framed(stage.request('Metadata', 0, { topics: [{ name: TOPIC }] }));
+  const request = framed(stage.encode('Metadata', 0, { topics: [{ name: TOPIC }] }));
   for (const byte of request) {
     connection.send(Buffer.from([byte]));
     await new Promise(setImmediate);
@@ -107,7 +107,7 @@ function header(apiKey: number, version: number): Buffer {
  * Uses a new connection for each frame, one by one, because some brokers drop other requests that arrive with a
  * malformed one.
  */
-async function askAll(stage: Stage, odd: readonly Odd[]): Promise<void> {
+async function requestAll(stage: Stage, odd: readonly Odd[]): Promise<void> {
   const expectedCoordinator = await expectedFor(stage, '');
   for (const [index, { note, bytes, api = 'Metadata', version = 0, mayBeSilent }] of odd.entries()) {
     const connection = await stage.connection(1, `odd ${index}`);

@@ -65,32 +65,32 @@ async function run(stage: Stage): Promise<void> {
 async function commits(stage: Stage, version: number): Promise<void> {
   const group = `offsets-group-${version}`;
   const coordinator = version === ZOOKEEPER_VERSION ? 1 : await coordinatorOf(stage, group);
-  const ask = (
+  const call = (
     note: string,
     topics: readonly Value[],
     more: Fields = {},
     broker = coordinator,
   ): Promise<Fields> =>
-    stage.ask(broker, 'OffsetCommit', version, commitFields(version, group, topics, more), { note });
-  await ask('a generation of an unknown group', [committed(TOPIC, { 0: 1 })], {
+    stage.request(broker, 'OffsetCommit', version, commitFields(version, group, topics, more), { note });
+  await call('a generation of an unknown group', [committed(TOPIC, { 0: 1 })], {
     generationIdOrMemberEpoch: 3,
   });
-  await ask('one', [committed(TOPIC, { 0: 7 })]);
-  await ask('more', [committed(TOPIC, { 0: 8, 1: 3, 2: 2 ** 40 }, 'ü'), committed(OTHER, { 0: 0 }, null)]);
-  await ask('back', [committed(TOPIC, { 0: 5 }, '')]);
-  await ask('negative', [committed(OTHER, { 0: -1 })]);
-  await ask('unknown partition', [committed(TOPIC, { 0: 6, 9: 1 })]);
-  await ask('unknown topic', [committed(UNKNOWN, { 0: 1 }), committed(OTHER, { 0: 4 })]);
-  await ask('illegal topic', [committed('offsets nowhere', { 0: 1 })]);
-  await ask('nothing', []);
-  await ask('metadata of the maximum length', [committed(TOPIC, { 1: 4 }, 'x'.repeat(METADATA_LIMIT))]);
-  await ask('metadata too long', [committed(TOPIC, { 0: 1, 1: 1 }, 'x'.repeat(METADATA_LIMIT + 1))]);
+  await call('one', [committed(TOPIC, { 0: 7 })]);
+  await call('more', [committed(TOPIC, { 0: 8, 1: 3, 2: 2 ** 40 }, 'ü'), committed(OTHER, { 0: 0 }, null)]);
+  await call('back', [committed(TOPIC, { 0: 5 }, '')]);
+  await call('negative', [committed(OTHER, { 0: -1 })]);
+  await call('unknown partition', [committed(TOPIC, { 0: 6, 9: 1 })]);
+  await call('unknown topic', [committed(UNKNOWN, { 0: 1 }), committed(OTHER, { 0: 4 })]);
+  await call('illegal topic', [committed('offsets nowhere', { 0: 1 })]);
+  await call('nothing', []);
+  await call('metadata of the maximum length', [committed(TOPIC, { 1: 4 }, 'x'.repeat(METADATA_LIMIT))]);
+  await call('metadata too long', [committed(TOPIC, { 0: 1, 1: 1 }, 'x'.repeat(METADATA_LIMIT + 1))]);
   if (version === ZOOKEEPER_VERSION) return;
-  await ask('wrong broker', [committed(TOPIC, { 0: 1 })], {}, coordinator === 1 ? 2 : 1);
-  await ask('a generation without a member', [committed(TOPIC, { 0: 1 })], { generationIdOrMemberEpoch: 3 });
+  await call('wrong broker', [committed(TOPIC, { 0: 1 })], {}, coordinator === 1 ? 2 : 1);
+  await call('a generation without a member', [committed(TOPIC, { 0: 1 })], { generationIdOrMemberEpoch: 3 });
   const member = { generationIdOrMemberEpoch: 3, memberId: 'nobody' };
-  await ask('unknown member', [committed(TOPIC, { 0: 1 })], member);
-  await ask('empty group id', [committed(TOPIC, { 0: 1 })], { groupId: '' });
+  await call('unknown member', [committed(TOPIC, { 0: 1 })], member);
+  await call('empty group id', [committed(TOPIC, { 0: 1 })], { groupId: '' });
 }
 
 async function fetches(stage: Stage, version: number): Promise<void> {
@@ -98,37 +98,37 @@ async function fetches(stage: Stage, version: number): Promise<void> {
   const group = `offsets-group-${version === ZOOKEEPER_VERSION ? 0 : stage.newest('OffsetCommit')}`;
   const coordinator = version === ZOOKEEPER_VERSION ? 1 : await coordinatorOf(stage, group);
   const of = (name: string, ...partitionIndexes: readonly number[]): Value => ({ name, partitionIndexes });
-  const ask = (
+  const call = (
     note: string,
     topics: readonly Value[] | null,
     id = group,
     broker = coordinator,
-  ): Promise<Fields> => stage.ask(broker, 'OffsetFetch', version, fetchFields(version, id, topics), { note });
-  await ask('one', [of(TOPIC, 0)]);
-  await ask('more', [of(TOPIC, 2, 0, 1), of(OTHER, 0)]);
-  await ask('one partition twice', [of(OTHER, 0, 0)]);
-  await ask('unknown partition', [of(TOPIC, 0, 9)]);
-  await ask('unknown topic', [of(UNKNOWN, 0)]);
-  await ask('illegal topic', [of('offsets nowhere', 0)]);
-  await ask('nothing', []);
-  await ask('empty group id', [of(TOPIC, 0)], '');
-  if (version >= 2) await ask('all', null);
+  ): Promise<Fields> => stage.request(broker, 'OffsetFetch', version, fetchFields(version, id, topics), { note });
+  await call('one', [of(TOPIC, 0)]);
+  await call('more', [of(TOPIC, 2, 0, 1), of(OTHER, 0)]);
+  await call('one partition twice', [of(OTHER, 0, 0)]);
+  await call('unknown partition', [of(TOPIC, 0, 9)]);
+  await call('unknown topic', [of(UNKNOWN, 0)]);
+  await call('illegal topic', [of('offsets nowhere', 0)]);
+  await call('nothing', []);
+  await call('empty group id', [of(TOPIC, 0)], '');
+  if (version >= 2) await call('all', null);
   if (version === ZOOKEEPER_VERSION) {
-    await ask('a group without offsets', [of(TOPIC, 0, 1)], 'offsets-of-nobody');
+    await call('a group without offsets', [of(TOPIC, 0, 1)], 'offsets-of-nobody');
     return;
   }
   const nobody = 'offsets-of-nobody';
-  await ask('a group without offsets', [of(TOPIC, 0, 1)], nobody, await coordinatorOf(stage, nobody));
-  await ask('wrong broker', [of(TOPIC, 0)], group, coordinator === 1 ? 2 : 1);
-  if (version >= 2) await ask('all, wrong broker', null, group, coordinator === 1 ? 2 : 1);
+  await call('a group without offsets', [of(TOPIC, 0, 1)], nobody, await coordinatorOf(stage, nobody));
+  await call('wrong broker', [of(TOPIC, 0)], group, coordinator === 1 ? 2 : 1);
+  if (version >= 2) await call('all, wrong broker', null, group, coordinator === 1 ? 2 : 1);
   if (version >= 7) {
     const fields = fetchFields(version, group, [of(TOPIC, 0)], { requireStable: true });
-    await stage.ask(coordinator, 'OffsetFetch', version, fields, { note: 'stable' });
+    await stage.request(coordinator, 'OffsetFetch', version, fields, { note: 'stable' });
   }
   if (version < GROUPS_VERSION) return;
   const groups = [group, nobody, ''].map((groupId) => ({ groupId, topics: [of(TOPIC, 1)] }));
-  await stage.ask(coordinator, 'OffsetFetch', version, { groups: groups.slice(0, 1) }, { note: 'one group' });
-  await stage.ask(
+  await stage.request(coordinator, 'OffsetFetch', version, { groups: groups.slice(0, 1) }, { note: 'one group' });
+  await stage.request(
     coordinator,
     'OffsetFetch',
     version,

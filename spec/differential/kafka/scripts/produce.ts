@@ -35,16 +35,16 @@ async function run(stage: Stage): Promise<void> {
     const topic = `produce-${version}`;
     await createTopic(stage, topic, { assignment: [[1], [2], [1]] });
     for (const [note, records] of goodSets(version)) {
-      await stage.ask(1, 'Produce', version, produceFields(topic, [[0, records]]), { note });
+      await stage.request(1, 'Produce', version, produceFields(topic, [[0, records]]), { note });
     }
     for (const [note, records] of badSets(version)) {
-      await stage.ask(1, 'Produce', version, produceFields(topic, [[0, records]]), { note });
+      await stage.request(1, 'Produce', version, produceFields(topic, [[0, records]]), { note });
     }
     if (isEdge(stage, 'Produce', version)) await nothing(stage, version, topic);
     await places(stage, version, topic);
     await acknowledgements(stage, version, topic);
     const fields = wholeLog(topic, await learnTopicId(stage, topic));
-    await stage.ask(1, 'Fetch', stage.newest('Fetch'), fields, {
+    await stage.request(1, 'Fetch', stage.newest('Fetch'), fields, {
       note: `log after version ${version}`,
       ...(isRecompressed(stage.release, formatOfProduce(version)) && { arrange: compressedFields }),
     });
@@ -85,20 +85,20 @@ function badSets(version: number): [string, Buffer][] {
 /** Some brokers close the connection; others stop responding on it. */
 async function nothing(stage: Stage, version: number, topic: string): Promise<void> {
   const fields = produceFields(topic, [[0, null]]);
-  await stage.ask(1, 'Produce', version, fields, { note: 'null', timeoutMs: SILENCE_MS });
+  await stage.request(1, 'Produce', version, fields, { note: 'null', timeoutMs: SILENCE_MS });
 }
 
 /** Unknown partitions, and partitions with another leader. */
 async function places(stage: Stage, version: number, topic: string): Promise<void> {
   const records = recordSet(formatOfProduce(version), someMessages(1));
-  const ask = (note: string, broker: number, fields: Fields): Promise<Fields> =>
-    stage.ask(broker, 'Produce', version, fields, { note });
-  await ask('unknown topic', 1, produceFields('produce-nowhere', [[0, records]]));
-  await ask('illegal topic', 1, produceFields('produce nowhere', [[0, records]]));
-  await ask('unknown partition', 1, produceFields(topic, [[7, records]]));
-  await ask('not the leader', 1, produceFields(topic, [[1, records]]));
-  await ask('the leader', 2, produceFields(topic, [[1, records]]));
-  await ask(
+  const call = (note: string, broker: number, fields: Fields): Promise<Fields> =>
+    stage.request(broker, 'Produce', version, fields, { note });
+  await call('unknown topic', 1, produceFields('produce-nowhere', [[0, records]]));
+  await call('illegal topic', 1, produceFields('produce nowhere', [[0, records]]));
+  await call('unknown partition', 1, produceFields(topic, [[7, records]]));
+  await call('not the leader', 1, produceFields(topic, [[1, records]]));
+  await call('the leader', 2, produceFields(topic, [[1, records]]));
+  await call(
     'several',
     1,
     produceFields(
@@ -106,7 +106,7 @@ async function places(stage: Stage, version: number, topic: string): Promise<voi
       [2, 1, 0, 9].map((index) => [index, records] as const),
     ),
   );
-  await ask('nothing', 1, produceFields(topic, []));
+  await call('nothing', 1, produceFields(topic, []));
 }
 
 async function acknowledgements(stage: Stage, version: number, topic: string): Promise<void> {
@@ -114,15 +114,15 @@ async function acknowledgements(stage: Stage, version: number, topic: string): P
   const records = recordSet(format, someMessages(1));
   for (const acks of [-1, 2]) {
     const note = `acks ${acks}`;
-    await stage.ask(1, 'Produce', version, produceFields(topic, [[2, records]], acks, SHORT_TIMEOUT_MS), {
+    await stage.request(1, 'Produce', version, produceFields(topic, [[2, records]], acks, SHORT_TIMEOUT_MS), {
       note,
     });
   }
   // The first request gets no response, so the next response belongs to the second one.
-  const connection = await stage.connection(1, 'unanswered');
-  const unanswered = stage.request('Produce', version, produceFields(topic, [[2, records]], 0));
-  const answered = stage.request('Produce', version, produceFields(topic, [[2, records]]));
-  connection.send(Buffer.concat([framed(unanswered), framed(answered)]));
+  const connection = await stage.connection(1, 'without acks');
+  const withoutAcks = stage.encode('Produce', version, produceFields(topic, [[2, records]], 0));
+  const withAcks = stage.encode('Produce', version, produceFields(topic, [[2, records]]));
+  connection.send(Buffer.concat([framed(withoutAcks), framed(withAcks)]));
   await stage.receive(connection, 'Produce', version, { note: 'after a request without a response' });
 }
 

@@ -27,12 +27,12 @@ async function run(stage: Stage): Promise<void> {
   let producer: Fields = {};
   for (const version of stage.versions('InitProducerId')) {
     const fields = { transactionalId: null, transactionTimeoutMs: 60_000 };
-    producer = await stage.ask(1, 'InitProducerId', version, fields, { note: 'for a new producer' });
-    await stage.ask(2, 'InitProducerId', version, fields, { note: 'from another broker' });
+    producer = await stage.request(1, 'InitProducerId', version, fields, { note: 'for a new producer' });
+    await stage.request(2, 'InitProducerId', version, fields, { note: 'from another broker' });
     if (version < 3) continue;
     const again = { ...fields, producerId: Number(producer['producerId']), producerEpoch: 0 };
-    await stage.ask(1, 'InitProducerId', version, again, { note: 'for a producer with an id' });
-    await stage.ask(
+    await stage.request(1, 'InitProducerId', version, again, { note: 'for a producer with an id' });
+    await stage.request(
       1,
       'InitProducerId',
       version,
@@ -44,7 +44,7 @@ async function run(stage: Stage): Promise<void> {
   for (const version of stage.versions('Produce').filter((one) => one >= 3)) {
     const numbered = (note: string, sequence: number, epoch = version, producerId = id): Promise<Fields> => {
       const records = recordSet(2, someMessages(2), { producer: { id: producerId, epoch, sequence } });
-      return stage.ask(1, 'Produce', version, produceFields(TOPIC, [[0, records]], -1), { note });
+      return stage.request(1, 'Produce', version, produceFields(TOPIC, [[0, records]], -1), { note });
     };
     // Each version uses a new epoch, in which the sequence numbers start at 0.
     await numbered('first sequence numbers', 0);
@@ -59,7 +59,7 @@ async function run(stage: Stage): Promise<void> {
     await numbered('an unknown producer', 3, 0, 4242 + version);
   }
   const fields = fetchFields(TOPIC, await learnTopicId(stage, TOPIC), 0);
-  await stage.ask(1, 'Fetch', stage.newest('Fetch'), fields, { note: 'the resulting log' });
+  await stage.request(1, 'Fetch', stage.newest('Fetch'), fields, { note: 'the resulting log' });
 }
 
 /**
@@ -87,11 +87,11 @@ async function appendTime(stage: Stage): Promise<void> {
     for (const codec of [0, GZIP]) {
       const records = recordSet(formatOfProduce(version), someMessages(2), { codec });
       const note = `append time, codec ${codec}`;
-      await stage.ask(1, 'Produce', version, produceFields(APPEND_TIME, [[0, records]]), { note });
+      await stage.request(1, 'Produce', version, produceFields(APPEND_TIME, [[0, records]]), { note });
     }
   }
   for (const version of stage.versions('Fetch')) {
-    await stage.ask(1, 'Fetch', version, fetchFields(APPEND_TIME, topicId, 0), {
+    await stage.request(1, 'Fetch', version, fetchFields(APPEND_TIME, topicId, 0), {
       note: 'append time',
       arrange: (parts) => clockedChecksums(compressedFields(parts)),
     });
@@ -111,7 +111,7 @@ async function futureTimes(stage: Stage): Promise<void> {
         const later = Date.now() + minutes * 60_000 - FIRST_TIME;
         const fields = produceFields(topic, [[partition, recordSet(2, [{ value: 'x', later }], { codec })]]);
         const note = `${minutes} minutes ahead in ${topic}, codec ${codec}`;
-        await stage.ask(1, 'Produce', LAST_WITHOUT_RECORD_ERRORS, fields, { note });
+        await stage.request(1, 'Produce', LAST_WITHOUT_RECORD_ERRORS, fields, { note });
       }
     }
   }

@@ -29,7 +29,7 @@ async function run(stage: Stage): Promise<void> {
   await note();
   await addPartition(stage, TOPIC, 3);
   await note();
-  await stage.ask(
+  await stage.request(
     1,
     'Metadata',
     stage.newest('Metadata'),
@@ -41,7 +41,7 @@ async function run(stage: Stage): Promise<void> {
   await note();
   for (const version of stage.versions('Metadata').slice(-1)) {
     const fields = { topics: [{ name: TOPIC }], allowAutoTopicCreation: false };
-    if (version >= 4) await stage.ask(1, 'Metadata', version, fields, { note: 'deleted' });
+    if (version >= 4) await stage.request(1, 'Metadata', version, fields, { note: 'deleted' });
   }
 }
 

@@ -7,11 +7,11 @@ export const connecting: Script = {
   subject: 'connect',
   async play(stage) {
     const a = await stage.client('a');
-    await a.ask(create('/n'), exists('/n'));
-    const longest = [-1, 0, 1].map((more) => MAX_SESSION_MS + more);
-    for (const timeoutMs of [1, 0, -1, 999, 1000, 1001, 1250, ...longest, 2_147_483_647]) {
+    await a.request(create('/n'), exists('/n'));
+    const aroundMax = [-1, 0, 1].map((more) => MAX_SESSION_MS + more);
+    for (const timeoutMs of [1, 0, -1, 999, 1000, 1001, 1250, ...aroundMax, 2_147_483_647]) {
       const client = await stage.client(`timeout ${timeoutMs}`, { timeoutMs });
-      await client.ask(ping());
+      await client.request(ping());
       await client.end();
     }
     const connects = [
@@ -31,7 +31,7 @@ export const connecting: Script = {
     for (const [name, fields] of connects) {
       const client = stage.unconnectedClient(name);
       await client.connect(fields);
-      if (client.sessionId !== 0n) await client.ask(exists('/n'));
+      if (client.sessionId !== 0n) await client.request(exists('/n'));
       else await client.closed(name);
       await client.end();
     }
@@ -50,7 +50,7 @@ export const connecting: Script = {
         framed(new JuteWriter().int32(0).raw(Buffer.alloc(20)).int32(16).bytes),
       ],
       ['negative length', new JuteWriter().int32(-1).bytes],
-      ['longest length', new JuteWriter().int32(0x7fffffff).bytes],
+      ['aroundMax length', new JuteWriter().int32(0x7fffffff).bytes],
       ['unknown four-letter word', Buffer.from('abcd')],
       ['HTTP', Buffer.from('GET / HTTP/1.1\r\n\r\n')],
     ];
@@ -64,6 +64,6 @@ export const connecting: Script = {
     // The lines before it contain the version, times and traffic.
     await stage.word('srvr', /^Outstanding: .*/ms);
     await stage.word('isro', /.*/s);
-    await a.ask(exists('/n'));
+    await a.request(exists('/n'));
   },
 };

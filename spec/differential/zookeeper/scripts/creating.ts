@@ -71,32 +71,32 @@ export const creating: Script = {
   async play(stage) {
     const a = await stage.client('a');
     const b = await stage.client('b');
-    await a.ask(getChildren('/'), getData('/'), getData('/zookeeper'), getChildren('/zookeeper'));
-    await a.ask(getChildren('/zookeeper/quota'), create('/c'), create('/c', 'again'), getData('/c'));
-    await a.ask(create('/c/missing/child'), create('/c/data', 'data'), getData('/c/data'));
-    await a.ask(create('/c/null', null), getData('/c/null'), create('/c/bytes', Buffer.of(0, 255, 10)));
-    await a.ask(getData('/c/bytes'), create('/c/data/child'), getData('/c/data'), create(null));
+    await a.request(getChildren('/'), getData('/'), getData('/zookeeper'), getChildren('/zookeeper'));
+    await a.request(getChildren('/zookeeper/quota'), create('/c'), create('/c', 'again'), getData('/c'));
+    await a.request(create('/c/missing/child'), create('/c/data', 'data'), getData('/c/data'));
+    await a.request(create('/c/null', null), getData('/c/null'), create('/c/bytes', Buffer.of(0, 255, 10)));
+    await a.request(getData('/c/bytes'), create('/c/data/child'), getData('/c/data'), create(null));
 
-    await a.ask(create('/c/e', 'mine', { flags: EPHEMERAL }), getData('/c/e'), create('/c/e/child'));
-    await b.ask(getData('/c/e'), create('/c/e'), create('/c/e/child'), create('/c/f', '', { flags: 1 }));
-    await a.ask(getData('/c/f'), create('/c/e/child/of/it'));
+    await a.request(create('/c/e', 'mine', { flags: EPHEMERAL }), getData('/c/e'), create('/c/e/child'));
+    await b.request(getData('/c/e'), create('/c/e'), create('/c/e/child'), create('/c/f', '', { flags: 1 }));
+    await a.request(getData('/c/f'), create('/c/e/child/of/it'));
 
     const sequential = { flags: SEQUENTIAL };
-    await a.ask(create('/c/s'), create('/c/s/n-', '', sequential), create('/c/s/n-', '', sequential));
-    await a.ask(remove('/c/s/n-0000000001'), create('/c/s/n-', '', sequential), create('/c/s/plain'));
-    await b.ask(create('/c/s/', '', sequential), create('/c/s/m', '', { flags: 3 }), getChildren('/c/s'));
-    await a.ask(create('/c/s/missing/n-', '', sequential), create('/c/e/n-', '', sequential));
-    await a.ask(create('/c/s/n-', '', sequential), create('/c/s/n-', '', sequential), getData('/c/s'));
-    await b.ask(create('/c/x/../', '', sequential), create('/c/s', '', sequential), getChildren('/c'));
+    await a.request(create('/c/s'), create('/c/s/n-', '', sequential), create('/c/s/n-', '', sequential));
+    await a.request(remove('/c/s/n-0000000001'), create('/c/s/n-', '', sequential), create('/c/s/plain'));
+    await b.request(create('/c/s/', '', sequential), create('/c/s/m', '', { flags: 3 }), getChildren('/c/s'));
+    await a.request(create('/c/s/missing/n-', '', sequential), create('/c/e/n-', '', sequential));
+    await a.request(create('/c/s/n-', '', sequential), create('/c/s/n-', '', sequential), getData('/c/s'));
+    await b.request(create('/c/x/../', '', sequential), create('/c/s', '', sequential), getChildren('/c'));
     for (const flags of [4, 5, 6, 7, -1, 256]) {
-      await a.ask(create(`/c/flags${flags}`, '', { flags }), getData(`/c/flags${flags}`));
+      await a.request(create(`/c/flags${flags}`, '', { flags }), getData(`/c/flags${flags}`));
     }
-    for (const path of STRANGE_PATHS) await a.ask(create(path), getData(path));
+    for (const path of STRANGE_PATHS) await a.request(create(path), getData(path));
     for (const [name, acl] of STRANGE_ACLS) {
-      await a.ask(create(`/c/acl ${name}`, '', { acl }), getData(`/c/acl ${name}`));
+      await a.request(create(`/c/acl ${name}`, '', { acl }), getData(`/c/acl ${name}`));
     }
-    await a.ask(getChildren('/c'), getChildren('/zookeeper'));
+    await a.request(getChildren('/c'), getChildren('/zookeeper'));
     await b.end();
-    await a.ask(getChildren('/c/s'), getData('/c/s'), getChildren('/c'), getData('/c'));
+    await a.request(getChildren('/c/s'), getData('/c/s'), getChildren('/c'), getData('/c'));
   },
 };

@@ -12,33 +12,33 @@ export const oddRequests: Script = {
   subject: 'odd requests',
   async play(stage) {
     const a = await stage.client('a');
-    await a.ask(create('/o', 'x'));
+    await a.request(create('/o', 'x'));
     for (const type of TYPES) {
       const client = await stage.client(`type ${type}`);
-      await client.ask(unusual(`type ${type}`, type));
+      await client.request(unusual(`type ${type}`, type));
       await client.closed(`type ${type}`);
       await client.end();
     }
     for (const type of [1, 2, 3, 4, 5, 6, 7, 8, 9, 12, 13, 101]) {
-      await a.ask(unusual(`type ${type} without a body`, type), exists('/o'));
+      await a.request(unusual(`type ${type} without a body`, type), exists('/o'));
     }
     const path = new JuteWriter().buffer('/o').bytes;
-    await a.ask(unusual('exists without a watch', 3, path), unusual('setData without data', 5, path));
-    await a.ask(unusual('path longer than the frame', 3, new JuteWriter().int32(99).raw(path).bytes));
-    await a.ask(unusual('path with a negative length', 3, new JuteWriter().int32(-5).raw(path).bytes));
-    await a.ask(unusual('extra bytes after the body', 3, Buffer.concat([path, Buffer.alloc(20)]), 'stat'));
-    await a.ask(unusual('many ACLs', 7, new JuteWriter().buffer('/o').int32(0x7fffffff).bytes));
-    await a.ask(
+    await a.request(unusual('exists without a watch', 3, path), unusual('setData without data', 5, path));
+    await a.request(unusual('path longer than the frame', 3, new JuteWriter().int32(99).raw(path).bytes));
+    await a.request(unusual('path with a negative length', 3, new JuteWriter().int32(-5).raw(path).bytes));
+    await a.request(unusual('extra bytes after the body', 3, Buffer.concat([path, Buffer.alloc(20)]), 'stat'));
+    await a.request(unusual('many ACLs', 7, new JuteWriter().buffer('/o').int32(0x7fffffff).bytes));
+    await a.request(
       unusual('negative number of ACLs', 7, new JuteWriter().buffer('/o').int32(-2).int32(0).bytes),
     );
-    await a.ask(unusual('watch of 7', 4, Buffer.concat([path, Buffer.of(7)]), 'dataStat'));
-    await a.ask(
+    await a.request(unusual('watch of 7', 4, Buffer.concat([path, Buffer.of(7)]), 'dataStat'));
+    await a.request(
       unusual('invalid UTF-8', 3, new JuteWriter().buffer(Buffer.of(47, 0xff, 0xc0)).boolean(false).bytes),
     );
-    await a.ask(
+    await a.request(
       unusual('truncated UTF-8', 1, new JuteWriter().buffer(Buffer.of(47, 111, 47, 0xe6, 0xbc)).bytes),
     );
-    await a.ask(exists('/o'), ping());
+    await a.request(exists('/o'), ping());
 
     // Xids that are reserved or were already used.
     for (const xid of [0, -2, -4, -8, 1, 1, 2147483647, -2147483648]) {
@@ -67,7 +67,7 @@ export const oddRequests: Script = {
     }
     const big = Buffer.alloc(MAX_FRAME);
     const room = requestFrame(create('/o/big'), 1).length - 4;
-    await a.ask(create('/o/big', big.subarray(room)), exists('/o/big'));
+    await a.request(create('/o/big', big.subarray(room)), exists('/o/big'));
 
     const broken: readonly (readonly [string, Buffer])[] = [
       ['empty frame', framed(Buffer.alloc(0))],
@@ -86,9 +86,9 @@ export const oddRequests: Script = {
       client.send(bytes);
       await client.closed(name);
       await client.connect();
-      await client.ask(ping());
+      await client.request(ping());
       await client.end();
     }
-    await a.ask(exists('/o'));
+    await a.request(exists('/o'));
   },
 };

@@ -16,9 +16,9 @@ export function randomScript(seed: number, knowsNewer: boolean): Script {
       const clients = [await stage.client('a'), await stage.client('b'), await stage.client('c')];
       for (let sequence = 0; sequence < SEQUENCES; sequence++) {
         // An earlier sequence may have made the node read-only.
-        await random.one(clients).ask(create('/random'), setAcl('/random', OPEN));
+        await random.one(clients).request(create('/random'), setAcl('/random', OPEN));
         for (let step = 0; step < STEPS; step++) await takeStep(random.one(clients), random);
-        for (const client of clients) await client.ask(ping());
+        for (const client of clients) await client.request(ping());
       }
     },
   };
@@ -32,10 +32,10 @@ async function takeStep(client: ScriptClient, random: RandomRequests): Promise<v
     const { zxid } = client;
     client.drop();
     await client.connect();
-    await client.ask(random.setWatches(zxid));
+    await client.request(random.setWatches(zxid));
   } else if (random.chance(0.1)) {
-    await client.askTogether(...random.nextTogether(MAX_AT_ONCE), ping());
+    await client.requestTogether(...random.nextTogether(MAX_AT_ONCE), ping());
   } else {
-    await client.ask(random.next());
+    await client.request(random.next());
   }
 }

@@ -37,34 +37,34 @@ export const reading: Script = {
   async play(stage) {
     const a = await stage.client('a');
     const b = await stage.client('b');
-    await a.ask(create('/r', 'first'), exists('/r'), getData('/r'), getChildren('/r'), getChildren2('/r'));
-    await a.ask(setData('/r', 'second'), setData('/r', 'third', 1), setData('/r', 'fourth', 1));
-    await a.ask(setData('/r', 'fourth', 7), setData('/r', 'fourth', -2), setData('/r', '', 2), getData('/r'));
-    await a.ask(setData('/r', null), getData('/r'), exists('/r'), setData('/none', 'x'), getAcl('/r'));
-    await b.ask(setData('/r', 'of b'), exists('/none'), getData('/none'), getChildren('/none'));
-    await b.ask(getChildren2('/none'), getAcl('/none'), exists('/r'));
+    await a.request(create('/r', 'first'), exists('/r'), getData('/r'), getChildren('/r'), getChildren2('/r'));
+    await a.request(setData('/r', 'second'), setData('/r', 'third', 1), setData('/r', 'fourth', 1));
+    await a.request(setData('/r', 'fourth', 7), setData('/r', 'fourth', -2), setData('/r', '', 2), getData('/r'));
+    await a.request(setData('/r', null), getData('/r'), exists('/r'), setData('/none', 'x'), getAcl('/r'));
+    await b.request(setData('/r', 'of b'), exists('/none'), getData('/none'), getChildren('/none'));
+    await b.request(getChildren2('/none'), getAcl('/none'), exists('/r'));
 
-    for (const name of NAMES) await a.ask(create(`/r/${name}`, name));
-    await a.ask(getChildren('/r'), getChildren2('/r'), create('/r/a/b'), create('/r/a/b/c'), exists('/r'));
-    await a.ask(exists('/r/a'), exists('/r/a/b'), setData('/r/a', 'new'), exists('/r'), exists('/r/a'));
-    await a.ask(setAcl('/r/a', OPEN), exists('/r/a'));
-    await a.ask(remove('/r/a/b/c'), exists('/r/a/b'), remove('/r/a/b'), exists('/r/a'), exists('/r'));
-    for (const name of ['Aa', 'z', 'BBBB']) await b.ask(remove(`/r/${name}`), getChildren('/r'));
-    await b.ask(create('/r/z'), create('/r/Aa'), getChildren('/r'), getChildren2('/r'));
-    for (let index = 0; index < 40; index++) await b.ask(create(`/r/consumers/group-${index}`));
-    await a.ask(getChildren('/r/consumers'), exists('/r/consumers'));
-    for (let index = 0; index < 40; index += 3) await b.ask(remove(`/r/consumers/group-${index}`));
-    await a.ask(getChildren2('/r/consumers'));
+    for (const name of NAMES) await a.request(create(`/r/${name}`, name));
+    await a.request(getChildren('/r'), getChildren2('/r'), create('/r/a/b'), create('/r/a/b/c'), exists('/r'));
+    await a.request(exists('/r/a'), exists('/r/a/b'), setData('/r/a', 'new'), exists('/r'), exists('/r/a'));
+    await a.request(setAcl('/r/a', OPEN), exists('/r/a'));
+    await a.request(remove('/r/a/b/c'), exists('/r/a/b'), remove('/r/a/b'), exists('/r/a'), exists('/r'));
+    for (const name of ['Aa', 'z', 'BBBB']) await b.request(remove(`/r/${name}`), getChildren('/r'));
+    await b.request(create('/r/z'), create('/r/Aa'), getChildren('/r'), getChildren2('/r'));
+    for (let index = 0; index < 40; index++) await b.request(create(`/r/consumers/group-${index}`));
+    await a.request(getChildren('/r/consumers'), exists('/r/consumers'));
+    for (let index = 0; index < 40; index += 3) await b.request(remove(`/r/consumers/group-${index}`));
+    await a.request(getChildren2('/r/consumers'));
 
-    await a.ask(sync('/r'), sync('/none'), sync(''), sync(null), sync('no path'));
+    await a.request(sync('/r'), sync('/none'), sync(''), sync(null), sync('no path'));
     for (const path of ['', '/', 'r', '/r/', '//r', '/r/\u0000', '/r/../r']) {
-      await a.ask(exists(path), getData(path), getChildren(path), getChildren2(path), getAcl(path));
-      await a.ask(setAcl(path, []));
+      await a.request(exists(path), getData(path), getChildren(path), getChildren2(path), getAcl(path));
+      await a.request(setAcl(path, []));
       // An empty path finds the root, but writing to it would crash a 3.4 server.
-      if (path !== '') await a.ask(setData(path, 'x'));
+      if (path !== '') await a.request(setData(path, 'x'));
     }
-    await a.ask(exists(null), getData(null), getChildren(null), getChildren2(null), getAcl(null));
-    await a.ask(
+    await a.request(exists(null), getData(null), getChildren(null), getChildren2(null), getAcl(null));
+    await a.request(
       setData(null, ''),
       setAcl(null, OPEN),
       check(null, 0),
@@ -73,7 +73,7 @@ export const reading: Script = {
       getData('/'),
       exists('/zookeeper'),
     );
-    await a.ask(setData('/zookeeper/quota', 'x'), getData('/zookeeper/quota'));
-    await a.ask(setData('/r', Buffer.alloc(10_000, 'x')), exists('/r'), setData('/r', 'small'), exists('/r'));
+    await a.request(setData('/zookeeper/quota', 'x'), getData('/zookeeper/quota'));
+    await a.request(setData('/r', Buffer.alloc(10_000, 'x')), exists('/r'), setData('/r', 'small'), exists('/r'));
   },
 };

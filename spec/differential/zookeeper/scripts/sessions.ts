@@ -8,29 +8,29 @@ export const sessions: Script = {
   async play(stage) {
     const a = await stage.client('a');
     const b = await stage.client('b');
-    await a.ask(create('/s'), create('/s/e', '', EPHEMERAL), getData('/s/e'));
-    await b.ask(getData('/s/e'), exists('/s/e', true));
+    await a.request(create('/s'), create('/s/e', '', EPHEMERAL), getData('/s/e'));
+    await b.request(getData('/s/e'), exists('/s/e', true));
 
     // Resume the session on a new connection, with a different timeout.
     a.drop();
     await a.connect();
-    await a.ask(getData('/s/e'), ping());
+    await a.request(getData('/s/e'), ping());
     a.drop();
     await a.connect({ timeoutMs: 20_000 });
     a.drop();
     await a.connect({ readOnly: null, lastZxidSeen: 0n });
-    await a.ask(setData('/s/e', 'again'));
-    await b.ask(ping());
+    await a.request(setData('/s/e', 'again'));
+    await b.request(ping());
 
     // A second connection takes over the session while the first is still open.
     const taker = stage.unconnectedClient('taker');
     await taker.connect({ sessionId: a.sessionId, password: a.password });
     await a.closed('the session is taken');
-    await taker.ask(getData('/s/e'), create('/s/e2', '', EPHEMERAL));
+    await taker.request(getData('/s/e'), create('/s/e2', '', EPHEMERAL));
     await a.connect();
     await taker.closed('the session is taken back');
     taker.forgetSession();
-    await a.ask(getChildren('/s'), getData('/s/e2'));
+    await a.request(getChildren('/s'), getData('/s/e2'));
 
     // A wrong password ends the attempt but not the session.
     const thief = stage.unconnectedClient('thief');
@@ -40,21 +40,21 @@ export const sessions: Script = {
       await thief.closed('wrong password');
       thief.forgetSession();
       await a.connect();
-      await a.ask(ping(), getData('/s/e'));
+      await a.request(ping(), getData('/s/e'));
     }
     a.drop();
     await a.connect({ lastZxidSeen: a.zxid + 1_000_000n });
     await a.closed('zxid ahead');
     await a.connect();
-    await a.ask(getData('/s/e'));
+    await a.request(getData('/s/e'));
 
     // A closed session cannot be resumed.
     const { sessionId, password } = a;
-    await b.ask(exists('/s/e', true), exists('/s/e2', true), getChildren('/s', true));
+    await b.request(exists('/s/e', true), exists('/s/e2', true), getChildren('/s', true));
     await a.end();
-    await b.ask(ping(), getChildren('/s'));
+    await b.request(ping(), getChildren('/s'));
     await thief.connect({ sessionId, password });
     await thief.closed('closed session');
-    await b.ask(exists('/s'));
+    await b.request(exists('/s'));
   },
 };

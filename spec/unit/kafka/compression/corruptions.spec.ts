@@ -66,27 +66,27 @@ describe('damaged sets', () => {
   /**
    * Reports anything but output within the limit or an error, in time, without more memory than the limit.
    */
-  const faultsOf = (
+  const problemsOf = (
     inflateOne: (bytes: Buffer, maxBytes: number) => Buffer,
     bytes: Buffer,
     maxBytes: number,
   ): string[] => {
-    const faults: string[] = [];
+    const problems: string[] = [];
     const before = Buffer.from(bytes);
     maxAllocatedBytes = 0;
     const startedMs = performance.now();
     try {
       const { length } = inflateOne(bytes, maxBytes);
-      if (length > maxBytes) faults.push(`it returned ${length} bytes`);
+      if (length > maxBytes) problems.push(`it returned ${length} bytes`);
     } catch (error) {
-      if (isBug(error)) faults.push(String(error));
+      if (isBug(error)) problems.push(String(error));
     }
     const tookMs = performance.now() - startedMs;
-    if (tookMs > MAX_MS) faults.push(`it took ${tookMs} ms`);
+    if (tookMs > MAX_MS) problems.push(`it took ${tookMs} ms`);
     const limitBytes = Math.max(maxBytes + 1, SCRATCH_BYTES, bytes.length);
-    if (maxAllocatedBytes > limitBytes) faults.push(`it allocated ${maxAllocatedBytes} bytes`);
-    if (!bytes.equals(before)) faults.push('it changed the set');
-    return faults;
+    if (maxAllocatedBytes > limitBytes) problems.push(`it allocated ${maxAllocatedBytes} bytes`);
+    if (!bytes.equals(before)) problems.push('it changed the set');
+    return problems;
   };
 
   it.each(['gzip', 'snappy', 'lz4', 'zstd', 'zstd in JavaScript'] as const)(
@@ -104,7 +104,7 @@ describe('damaged sets', () => {
                 ? zstdInJs
                 : (bytes: Buffer, limit: number) => inflate(codec, bytes, { magic, maxBytes: limit });
 
-            expect(faultsOf(inflateOne, corruptions.reduce(corrupted, compressed), maxBytes)).toEqual([]);
+            expect(problemsOf(inflateOne, corruptions.reduce(corrupted, compressed), maxBytes)).toEqual([]);
           },
         ),
         { numRuns: RUNS },

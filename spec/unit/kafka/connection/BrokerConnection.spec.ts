@@ -198,13 +198,13 @@ describe('BrokerConnection', () => {
     const failing: KafkaRequest<string> = {
       ...echo('x'),
       read: () => {
-        throw new TypeError('a fault in the decoder');
+        throw new TypeError('a bug in the decoder');
       },
     };
     await withConnection(echoing, async (connection) => {
       await expect(connection.request(failing)).rejects.toMatchObject({
         code: 'BROKER_ERROR',
-        cause: { message: 'a fault in the decoder' },
+        cause: { message: 'a bug in the decoder' },
       });
       expect(connection.closed).toBe(true);
     });

@@ -17,9 +17,9 @@ import { leavesNothing } from '../support/leavesNothing';
 
 const defaults: BrokerConnectionOptions = { clientId: 'spec', timeoutMs: 20_000, maxFrameBytes: 100_000 };
 /** For brokers that never respond. */
-const impatient = { ...defaults, timeoutMs: 1000 };
+const shortTimeout = { ...defaults, timeoutMs: 1000 };
 
-const answering =
+const responding =
   (body: Buffer): Handler =>
   ({ socket, correlationId }) => {
     socket.write(frame(correlationId, body));
@@ -27,13 +27,13 @@ const answering =
 
 /** Connects to a broker with this ApiVersions response, and returns the versions to use. */
 async function versionsWith(body: Buffer): Promise<BrokerConnection['versions']> {
-  await using broker = await FakeBroker.start(answering(body));
+  await using broker = await FakeBroker.start(responding(body));
   const connection = await BrokerConnection.connect(broker.endpoint, defaults);
   connection.close();
   return connection.versions;
 }
 
-const askedTimes = (broker: FakeBroker): number =>
+const apiVersionsCount = (broker: FakeBroker): number =>
   broker.requests.filter((request) => request.apiKey === API_VERSIONS).length;
 
 /** Of a broker that names none of these requests. */
@@ -177,7 +177,7 @@ describe('BrokerConnection.connect', () => {
         ] as const) {
           const endpoint =
             registrationVersion === undefined ? broker.endpoint : { ...broker.endpoint, registrationVersion };
-          const connection = await BrokerConnection.connect(endpoint, impatient);
+          const connection = await BrokerConnection.connect(endpoint, shortTimeout);
           connection.close();
 
           expect(connection.versions).toEqual({
@@ -187,7 +187,7 @@ describe('BrokerConnection.connect', () => {
           });
         }
         expect(broker.sockets).toHaveLength(6);
-        expect(askedTimes(broker)).toBe(3);
+        expect(apiVersionsCount(broker)).toBe(3);
       });
     },
   );
@@ -196,7 +196,7 @@ describe('BrokerConnection.connect', () => {
     await leavesNothing(async () => {
       await using broker = await FakeBroker.start(() => undefined);
       const endpoint = { ...broker.endpoint, registrationVersion: 4 };
-      await expect(BrokerConnection.connect(endpoint, impatient)).rejects.toMatchObject({
+      await expect(BrokerConnection.connect(endpoint, shortTimeout)).rejects.toMatchObject({
         code: 'BROKER_UNREACHABLE',
       });
       expect(broker.sockets).toHaveLength(1);
@@ -246,7 +246,7 @@ describe('BrokerConnection.connect', () => {
       const first = await BrokerConnection.connect(broker.endpoint, options);
       const second = await BrokerConnection.connect(broker.endpoint, options);
 
-      expect(askedTimes(broker)).toBe(1);
+      expect(apiVersionsCount(broker)).toBe(1);
       first.close();
 
       expect(memory.lacksApiVersions(broker.endpoint)).toBe(true);

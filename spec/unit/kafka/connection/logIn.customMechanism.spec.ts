@@ -55,7 +55,7 @@ describe("An application's mechanism", () => {
     },
   );
 
-  it('is not asked again once it is complete', async () => {
+  it('is not called again once it is complete', async () => {
     await using broker = await FakeBroker.start(echoing(1, 1));
     const next = jest.fn().mockResolvedValue(Buffer.from('only'));
     (

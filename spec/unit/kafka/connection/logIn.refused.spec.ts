@@ -20,7 +20,7 @@ import {
 } from '../support/FakeBroker';
 import { leavesNothing } from '../support/leavesNothing';
 import {
-  answering,
+  responding,
   HANDSHAKE_DONE,
   listener,
   optionsFor,
@@ -49,7 +49,7 @@ describe('The error of a rejected login', () => {
   it("shows the broker's mechanisms on one line, shortened", async () => {
     const mechanisms = array(Array.from({ length: 5000 }, () => [string('GSSAPI\n')]));
     const failure = await refusal(
-      answering({
+      responding({
         [API_VERSIONS]: WITH_LOGIN,
         [SASL_HANDSHAKE]: Buffer.concat([int16(33), mechanisms]),
       }),
@@ -71,7 +71,7 @@ describe('The error of a rejected login', () => {
   ])('explains error code %i of SaslHandshake', async (code, message) => {
     const handshake = Buffer.concat([int16(code), array([])]);
     const failure = await refusal(
-      answering({ [API_VERSIONS]: WITH_LOGIN, [SASL_HANDSHAKE]: handshake }),
+      responding({ [API_VERSIONS]: WITH_LOGIN, [SASL_HANDSHAKE]: handshake }),
       optionsFor(),
     );
     expect(failure).toMatchObject({ code: 'BROKER_ERROR', context: { brokerCode: code } });
@@ -81,7 +81,7 @@ describe('The error of a rejected login', () => {
   it('shows any other error of SaslAuthenticate', async () => {
     const response = Buffer.concat([int16(34), string('again?'), bytes(null)]);
     const failure = await refusal(
-      answering({
+      responding({
         [API_VERSIONS]: WITH_LOGIN,
         [SASL_HANDSHAKE]: HANDSHAKE_DONE,
         [SASL_AUTHENTICATE]: response,
@@ -103,7 +103,7 @@ describe('The error of a rejected login', () => {
       /malformed response to SaslAuthenticate v0/,
     ],
   ])('reports a malformed response %s', async (_name, responses, message) => {
-    const failure = await refusal(answering({ [API_VERSIONS]: WITH_LOGIN, ...responses }), optionsFor());
+    const failure = await refusal(responding({ [API_VERSIONS]: WITH_LOGIN, ...responses }), optionsFor());
     expect(failure.code).toBe('BROKER_ERROR');
     expect(failure.message).toMatch(message);
   });
@@ -123,7 +123,7 @@ describe('A login to a broker without SASL', () => {
     ],
   ])('fails if the broker supports %s', async (_name, apis) => {
     const failure = await refusal(
-      answering({ [API_VERSIONS]: apiVersionsBody([...MODERN, ...apis]) }),
+      responding({ [API_VERSIONS]: apiVersionsBody([...MODERN, ...apis]) }),
       optionsFor(),
     );
     expect(failure.code).toBe('BROKER_ERROR');
@@ -143,7 +143,7 @@ describe('A login to a broker without SASL', () => {
     [1, ancient()],
     [2, () => undefined],
   ] satisfies [number, Handler][])(
-    'names security.protocol if the registration (version %i) proves that the broker is old',
+    'names security.protocol if the registration (version %i) shows that the broker is old',
     async (registrationVersion, handler) => {
       const failure = await refusal(handler, optionsFor({}, { timeoutMs: 100 }), { registrationVersion });
       expect(failure).toMatchObject({ code: 'BROKER_ERROR', cause: { code: 'BROKER_UNREACHABLE' } });

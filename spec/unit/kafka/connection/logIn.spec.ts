@@ -3,28 +3,13 @@ import { getEventListeners } from 'node:events';
 import type { Socket } from 'node:net';
 
 import { BrokerConnection } from '../../../../lib/kafka/connection/BrokerConnection';
-import { PlainExchange } from '../../../../lib/security/sasl/PlainExchange';
+import { PlainExchange } from '../../../../lib/security/sasl/passwordLogin';
 import { blob, blobRequest } from '../support/blob';
 import { int32 } from '../support/bytes';
 import { API_VERSIONS, FakeBroker, type Handler } from '../support/FakeBroker';
 import { leavesNothing } from '../support/leavesNothing';
-import {
-  LARGE_BYTES,
-  listener,
-  NAMES,
-  optionsFor,
-  refusal,
-  VERSIONS,
-  WAYS,
-  WRONG_PASSWORD,
-} from '../support/logIn';
-import {
-  CREDENTIALS,
-  MECHANISMS,
-  SASL_AUTHENTICATE,
-  SASL_HANDSHAKE,
-  scramServer,
-} from '../support/saslListener';
+import { LARGE_BYTES, listener, NAMES, optionsFor, refusal, VERSIONS, WAYS, WRONG_PASSWORD } from '../support/logIn';
+import { CREDENTIALS, MECHANISMS, SASL_AUTHENTICATE, SASL_HANDSHAKE, scramServer } from '../support/saslListener';
 
 describe('PlainExchange', () => {
   it('sends user name and password in one token without an authorization id, and nothing else', async () => {
@@ -85,16 +70,16 @@ describe.each(WAYS)('A login with $mechanism and SaslHandshake v$version', (way)
 
   const token = version === 0 ? 'a SASL token' : 'SaslAuthenticate v1';
   const phases = [
-    { count: 1, asked: 'ApiVersions v0' },
-    { count: 2, asked: `SaslHandshake v${version}` },
-    ...Array.from({ length: MECHANISMS[mechanism].tokens }, (_, at) => ({ count: at + 3, asked: token })),
+    { count: 1, step: 'ApiVersions v0' },
+    { count: 2, step: `SaslHandshake v${version}` },
+    ...Array.from({ length: MECHANISMS[mechanism].tokens }, (_, at) => ({ count: at + 3, step: token })),
   ];
 
   /** Calls `act` instead of responding to request number `count`. */
   const at = (count: number, act: (socket: Socket) => void): Handler =>
     listener(way, { instead: (came) => (came === count ? act : undefined) });
 
-  it.each(phases)('fails when there is no response to $asked (number $count)', async (phase) => {
+  it.each(phases)('fails when there is no response to $step (number $count)', async (phase) => {
     const { signal } = new AbortController();
     const options = optionsFor({ mechanism }, { timeoutMs: 80, signal });
     const failure = await refusal(
@@ -102,11 +87,11 @@ describe.each(WAYS)('A login with $mechanism and SaslHandshake v$version', (way)
       options,
     );
     expect(failure).toMatchObject({ code: 'BROKER_UNREACHABLE', retriable: true });
-    expect(failure.message).toContain(`no response to ${phase.asked} within 80 ms`);
+    expect(failure.message).toContain(`no response to ${phase.step} within 80 ms`);
     expect(getEventListeners(signal, 'abort')).toEqual([]);
   });
 
-  it.each(phases)('stops when it is aborted during $asked (number $count)', async (phase) => {
+  it.each(phases)('stops when it is aborted during $step (number $count)', async (phase) => {
     const abort = new AbortController();
     const options = optionsFor({ mechanism }, { signal: abort.signal });
     const failure = await refusal(
@@ -114,12 +99,12 @@ describe.each(WAYS)('A login with $mechanism and SaslHandshake v$version', (way)
       options,
     );
     expect(failure).toMatchObject({ code: 'BROKER_UNREACHABLE', cause: { message: 'enough' } });
-    expect(failure.message).toContain(`${phase.asked} was aborted`);
+    expect(failure.message).toContain(`${phase.step} was aborted`);
     expect(getEventListeners(abort.signal, 'abort')).toEqual([]);
   });
 
   it.each(phases)(
-    'fails when the broker closes the connection at $asked (number $count)',
+    'fails when the broker closes the connection at $step (number $count)',
     async ({ count }) => {
       for (const hangUp of [
         (socket: Socket) => void socket.end(),
@@ -133,7 +118,7 @@ describe.each(WAYS)('A login with $mechanism and SaslHandshake v$version', (way)
     },
   );
 
-  it.each(phases)('rejects an oversized response to $asked (number $count)', async ({ count }) => {
+  it.each(phases)('rejects an oversized response to $step (number $count)', async ({ count }) => {
     const huge = int32(256 * 1024);
     const failure = await refusal(
       at(count, (socket) => socket.write(huge)),
@@ -143,7 +128,7 @@ describe.each(WAYS)('A login with $mechanism and SaslHandshake v$version', (way)
     expect(failure.message).toMatch(/the response has 262144 bytes, but at most \d{2,6} are accepted/);
   });
 
-  it.each(phases)('rejects a garbled response to $asked (number $count)', async ({ count }) => {
+  it.each(phases)('rejects a garbled response to $step (number $count)', async ({ count }) => {
     const failure = await refusal(
       at(count, (socket) => socket.write('HTTP/1.1 400 Bad Request\r\n\r\n')),
       optionsFor({ mechanism }),

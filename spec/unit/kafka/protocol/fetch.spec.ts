@@ -215,8 +215,8 @@ describe('fetchRequest', () => {
     [10, 11],
   ] as const)(
     'throws BROKER_ERROR if the response to version %d has the layout of version %d',
-    (asked, answered) => {
-      expect(() => responseOf(fetchRequest(asked, args), respond(answered))).toThrow(
+    (requested, responded) => {
+      expect(() => responseOf(fetchRequest(requested, args), respond(responded))).toThrow(
         'truncated or malformed',
       );
     },

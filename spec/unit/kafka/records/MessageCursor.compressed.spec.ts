@@ -67,7 +67,7 @@ describe('MessageCursor in compressed sets', () => {
     expect(result.messages[0]).toMatchObject({ timestamp: null, timestampType: null });
   });
 
-  it('reads format 1 inside a format 0 wrapper, as a faulty producer writes it', () => {
+  it('reads format 1 inside a format 0 wrapper, as a buggy producer writes it', () => {
     const result = readAll(wrapper({ offset: 12, magic: 0 }, inner([11, 12])));
 
     expect(result.messages).toMatchObject([

@@ -14,7 +14,7 @@ describe('the decoders with 20,000 damaged responses', () => {
     failed = fuzzer.run(0, CASES);
   });
 
-  it('read the same messages and the same first fault as the reference decoder', () => {
+  it('read the same messages and the same first failure as the reference decoder', () => {
     expect(failed === null ? 'nothing failed' : failureText(failed, SEED)).toBe('nothing failed');
     expect(report.cases).toBe(CASES);
   });

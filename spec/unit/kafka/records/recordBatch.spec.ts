@@ -249,7 +249,7 @@ describe('record batches', () => {
       expect(scanMessageSet(set)).toMatchObject({ nextOffset: 24 });
     });
 
-    it('are not skipped as old because of their own last offset: only the next batch proves that', () => {
+    it('are not skipped as old because of their own last offset: only the next batch confirms that', () => {
       const claimsLess = Buffer.from(encodeBatch({ baseOffset: 0, records: at(0, 1, 2, 3, 4, 5) }));
       claimsLess.writeInt32BE(1, BATCH_LAST_DELTA_AT);
       const behind = encodeBatch({ baseOffset: 6, records: at(0) });

@@ -15,7 +15,7 @@ export interface CapturedResponse extends Capture {
   readonly topic: CapturedTopic;
   readonly version: FetchVersion;
   /** For the names of specs. */
-  readonly asked: string;
+  readonly label: string;
 }
 
 export interface DecodedMessage extends Omit<CapturedMessage, 'format' | 'fate'> {
@@ -28,8 +28,8 @@ export function responsesOf(topic: CapturedTopic): CapturedResponse[] {
   return topic.captures.flatMap((capture) =>
     capture.fetchVersions.map((version) => {
       const { isolation = 'read_uncommitted', offset, maxBytes } = capture;
-      const asked = `Fetch v${version} from ${offset}, at most ${maxBytes} bytes, ${isolation}`;
-      return { ...capture, topic, version, asked };
+      const label = `Fetch v${version} from ${offset}, at most ${maxBytes} bytes, ${isolation}`;
+      return { ...capture, topic, version, label };
     }),
   );
 }

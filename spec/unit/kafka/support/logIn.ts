@@ -85,7 +85,7 @@ function expectNoSecret(failure: ConnectorError, password: string): void {
   expect(everything.replaceAll(' ', '')).not.toContain(token.toString('hex'));
 }
 
-export const answering =
+export const responding =
   (responses: Readonly<Record<number, Buffer>>): Handler =>
   ({ socket, apiKey, correlationId }) => {
     const body = responses[apiKey];

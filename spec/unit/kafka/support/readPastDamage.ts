@@ -4,7 +4,7 @@ import { MessageCursor } from '../../../../lib/kafka/records/MessageCursor';
 import { messageAt, type DecodedMessage } from './captures';
 import type { Entry } from './damage';
 
-export interface Fault {
+export interface ReadFailure {
   readonly code: string;
   readonly offset: number;
   readonly nextOffset: number;
@@ -12,21 +12,21 @@ export interface Fault {
 
 export interface Reading {
   readonly messages: readonly DecodedMessage[];
-  readonly faults: readonly Fault[];
+  readonly failures: readonly ReadFailure[];
 }
 
-const FAULT_CODES: readonly string[] = [
+const FAILURE_CODES: readonly string[] = [
   'MESSAGE_CORRUPT',
   'MESSAGE_TOO_LARGE',
   'CODEC_UNSUPPORTED',
   'FORMAT_UNSUPPORTED',
 ];
-const MAX_FAULTS = 100;
+const MAX_FAILURES = 100;
 
 /**
- * Reads like an application that seeks past each fault. The simulated broker has these bytes and responds
+ * Reads like an application that seeks past each failure. The simulated broker has these bytes and responds
  * from the entry that contains the requested offset. It finds that entry in `entries`, which describe the set
- * before the damage. Throws for anything but a message or a fault with the right context.
+ * before the damage. Throws for anything but a message or a failure with the right context.
  */
 export function readPastDamage(
   records: Buffer,
@@ -34,17 +34,17 @@ export function readPastDamage(
   aborted: readonly AbortedTransaction[],
 ): Reading {
   const messages: DecodedMessage[] = [];
-  const faults: Fault[] = [];
+  const failures: ReadFailure[] = [];
   for (let from = 0; ;) {
     const first = entries.find(({ last }) => last >= from);
-    if (first === undefined) return { messages, faults };
+    if (first === undefined) return { messages, failures };
     const abortedTransactions = aborted.filter((one) => endOf(one, entries) >= from);
     const cursor = new MessageCursor(records.subarray(first.at), from, 'orders', 3, { abortedTransactions });
-    const fault = readToFault(cursor, from, messages);
-    if (fault === null) return { messages, faults };
-    faults.push(fault);
-    if (faults.length > MAX_FAULTS) throw new Error(`cannot get past ${JSON.stringify(fault)}`);
-    from = fault.nextOffset;
+    const failure = readToFailure(cursor, from, messages);
+    if (failure === null) return { messages, failures };
+    failures.push(failure);
+    if (failures.length > MAX_FAILURES) throw new Error(`cannot get past ${JSON.stringify(failure)}`);
+    from = failure.nextOffset;
   }
 }
 
@@ -55,7 +55,7 @@ function endOf({ producerId, firstOffset }: AbortedTransaction, entries: readonl
   );
 }
 
-function readToFault(cursor: MessageCursor, from: number, messages: DecodedMessage[]): Fault | null {
+function readToFailure(cursor: MessageCursor, from: number, messages: DecodedMessage[]): ReadFailure | null {
   let min = from;
   try {
     while (cursor.advance()) {
@@ -66,7 +66,7 @@ function readToFault(cursor: MessageCursor, from: number, messages: DecodedMessa
     }
     return null;
   } catch (error) {
-    if (!ConnectorError.is(error) || !FAULT_CODES.includes(error.code)) throw error;
+    if (!ConnectorError.is(error) || !FAILURE_CODES.includes(error.code)) throw error;
     const { topic, partition, offset = NaN, nextOffset = NaN } = error.context;
     if (
       topic !== 'orders' ||

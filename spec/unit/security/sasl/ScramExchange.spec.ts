@@ -2,10 +2,9 @@ import fc from 'fast-check';
 
 import { SaslError } from '../../../../lib/security/sasl/SaslExchange';
 import { ScramExchange, type ScramHash } from '../../../../lib/security/sasl/ScramExchange';
-import { ScramServer, type ServerHash } from '../../kafka/support/ScramServer';
+import { ScramServer } from '../../kafka/support/ScramServer';
 
 interface Published {
-  readonly hash: ServerHash;
   readonly clientNonce: string;
   readonly serverNonce: string;
   readonly salt: string;
@@ -13,22 +12,13 @@ interface Published {
   readonly signature: string;
 }
 
-/* Both examples use the user "user", the password "pencil" and 4096 iterations. */
+/* The example uses the user "user", the password "pencil" and 4096 iterations. */
 const RFC_7677: Published = {
-  hash: 'sha256',
   clientNonce: 'rOprNGfwEbeRWgbNEkqO',
   serverNonce: '%hvYDpWUa2RaTCAfuxFIlj)hNlF$k0',
   salt: 'W22ZaJ0SNY7soEsUEjb6gQ==',
   proof: 'dHzbZapWIk4jUhN+Ute9ytag9zjfMHgsqmmiz7AndVQ=',
   signature: '6rriTRBi23WpRR/wtup+mMhUZUn/dB5nLTJRsjl95G4=',
-};
-const RFC_5802: Published = {
-  hash: 'sha1',
-  clientNonce: 'fyko+d2lbbFgONRv9qkxdawL',
-  serverNonce: '3rfcNHYJY1ZVvWVs7j',
-  salt: 'QSXCR+Q6sek8bf92',
-  proof: 'v0X8v3Bz2T0CJGbJQyF0X+HI4Ts=',
-  signature: 'rmF9pqV8S7suAoZWja4dJRkFsKQ=',
 };
 
 const serverFirst = ({ clientNonce, serverNonce, salt }: Published): string =>
@@ -46,7 +36,7 @@ async function begun(): Promise<ScramExchange> {
 }
 
 /** The exchange of RFC 7677 after the client's proof. */
-async function proved(): Promise<ScramExchange> {
+async function afterClientFinal(): Promise<ScramExchange> {
   const exchange = await begun();
   await exchange.next(Buffer.from(serverFirst(RFC_7677)));
   return exchange;
@@ -68,19 +58,6 @@ const names = fc.oneof(
   fc.string({ unit: 'binary', minLength: 1 }),
   fc.string({ unit: fc.constantFrom('=', ',', '=2C', '=3D', 'n', 'ä', '語', '𝄞', ' '), minLength: 1 }),
 );
-
-describe('ScramServer, the server of these specs', () => {
-  it.each([
-    ['RFC 5802', RFC_5802],
-    ['RFC 7677', RFC_7677],
-  ])('responds as in the example of %s', (_name, published) => {
-    const { hash, clientNonce, serverNonce: nonce, salt, signature } = published;
-    const options = { hash, username: 'user', password: 'pencil', nonce };
-    const server = new ScramServer({ ...options, salt: Buffer.from(salt, 'base64') });
-    expect(server.next(Buffer.from(`n,,n=user,r=${clientNonce}`))).toBe(serverFirst(published));
-    expect(server.next(Buffer.from(clientFinal(published)))).toBe(`v=${signature}`);
-  });
-});
 
 describe('ScramExchange', () => {
   it('sends the messages of the example in RFC 7677, and accepts its signature', async () => {
@@ -165,7 +142,7 @@ describe('ScramExchange', () => {
     ['is an error', 'e=invalid-proof', /it responded with "invalid-proof"/],
     ['is garbage', 'vv\0\ufffd', /could not prove/],
   ])('does not trust a broker whose signature %s', async (_name, response, message) => {
-    const exchange = await proved();
+    const exchange = await afterClientFinal();
     const reply = exchange.next(Buffer.from(response));
     await expect(reply).rejects.toThrow(SaslError);
     await expect(reply).rejects.toThrow(message);

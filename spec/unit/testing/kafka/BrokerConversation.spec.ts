@@ -32,7 +32,7 @@ describe('the requests of a connection', () => {
     client.tell(metadata, 8, { topics: [] });
     client.tell(apiVersions, 0, {});
     const other = await brokers.client();
-    await other.ask(metadata, 8, { topics: [] });
+    await other.request(metadata, 8, { topics: [] });
     expect(client.responses).toEqual([]);
     brokers.kafka.deleteTopic('t');
     await expect(responded(client, 3)).resolves.toEqual([1, 2, 3]);
@@ -45,7 +45,7 @@ describe('the requests of a connection', () => {
     client.tell(fetch, 11, fetchOf(600_000));
     client.tell(metadata, 8, { topics: [{ name: 'never' }] });
     const other = await brokers.client();
-    await other.ask(metadata, 8, { topics: [] });
+    await other.request(metadata, 8, { topics: [] });
     client.destroy();
     await waitFor(() => brokers.network.connections().length === 1, {
       description: 'the end of the connection',
@@ -113,22 +113,22 @@ describe('a request that cannot be read', () => {
     client.sendBytes(bytes);
     await client.closed();
     const other = await brokers.client();
-    await expect(other.ask(metadata, 8, { topics: [] })).resolves.toBeDefined();
+    await expect(other.request(metadata, 8, { topics: [] })).resolves.toBeDefined();
   });
 });
 
 describe('an error inside a broker', () => {
   it('ends the connection and is reported', async () => {
     await using brokers = await TestBrokers.start();
-    const fault = new Error('broken');
+    const bug = new Error('broken');
     jest.spyOn(brokers.kafka.groups, 'refusalOfMembers').mockImplementation(() => {
-      throw fault;
+      throw bug;
     });
     const client = await brokers.client();
     client.tell(heartbeat, 4, { groupId: 'g', memberId: 'm', generationId: 1 });
     await client.closed();
-    expect(brokers.faults.splice(0)).toEqual([fault]);
+    expect(brokers.internalErrors.splice(0)).toEqual([bug]);
     const other = await brokers.client();
-    await expect(other.ask(metadata, 8, { topics: [] })).resolves.toBeDefined();
+    await expect(other.request(metadata, 8, { topics: [] })).resolves.toBeDefined();
   });
 });

@@ -54,7 +54,7 @@ describe('a cluster that starts', () => {
     expect(brokers.kafka.liveBrokers).toEqual(brokers.kafka.brokers);
     expect(brokers.kafka.brokers.map(({ id }) => id)).toEqual([1, 2, 3]);
     const client = await brokers.client(3);
-    const response = await client.ask(metadata, 8, { topics: [] });
+    const response = await client.request(metadata, 8, { topics: [] });
     expect(response.brokers.map(({ nodeId, host, port }) => ({ id: nodeId, host, port }))).toEqual(
       brokers.kafka.brokers,
     );

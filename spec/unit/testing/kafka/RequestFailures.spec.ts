@@ -18,7 +18,7 @@ describe('requests with a planned failure', () => {
     const request = { ...produceOf('t', null), topicData: [{ name: 't', partitionData }] };
     const codes: (number | undefined)[][] = [];
     for (let count = 0; count < 3; count++) {
-      const response = await client.ask(produce, 8, request);
+      const response = await client.request(produce, 8, request);
       codes.push((response.responses[0]?.partitionResponses ?? []).map(({ errorCode }) => errorCode));
     }
     expect(codes).toEqual([
@@ -35,7 +35,7 @@ describe('requests with a planned failure', () => {
     brokers.kafka.failNext({ api: 'Fetch', errorCode: 56, brokerId: 2, topic: 'u' });
     const [one, two] = [await brokers.client(1), await brokers.client(2)];
     const code = async (client: typeof one, topic: string): Promise<number | undefined> =>
-      (await client.ask(fetch, 11, fetchOf(topic, 0))).responses[0]?.partitions[0]?.errorCode;
+      (await client.request(fetch, 11, fetchOf(topic, 0))).responses[0]?.partitions[0]?.errorCode;
     await expect(code(one, 'u')).resolves.toBe(0);
     await expect(code(two, 't')).resolves.toBe(0);
     await expect(code(two, 'u')).resolves.toBe(56);
@@ -49,7 +49,7 @@ describe('requests with a planned failure', () => {
     const client = await brokers.client();
     const topicId = brokers.kafka.topics.get('t')?.topicId ?? '';
     const topics = fetchOf('', 0).topics.map((topic) => ({ ...topic, topicId }));
-    const response = await client.ask(fetch, 13, { ...fetchOf('', 0), topics });
+    const response = await client.request(fetch, 13, { ...fetchOf('', 0), topics });
     expect(response.responses).toMatchObject([{ topicId, partitions: [{ errorCode: 56 }] }]);
   });
 
@@ -58,7 +58,7 @@ describe('requests with a planned failure', () => {
     brokers.kafka.createTopic('t', [[1]]);
     brokers.kafka.failNext({ api: 'Fetch', errorCode: 'UNKNOWN_SERVER_ERROR' });
     const client = await brokers.client();
-    const response = await client.ask(fetch, 11, fetchOf('t', 0, { maxWaitMs: 600_000 }));
+    const response = await client.request(fetch, 11, fetchOf('t', 0, { maxWaitMs: 600_000 }));
     expect(response.responses[0]?.partitions).toMatchObject([{ errorCode: -1, highWatermark: -1 }]);
   });
 
@@ -67,7 +67,7 @@ describe('requests with a planned failure', () => {
     for (const topic of ['t', 'u']) brokers.kafka.createTopic(topic, [[1]]);
     brokers.kafka.failNext({ api: 'Metadata', errorCode: 'LEADER_NOT_AVAILABLE' });
     const client = await brokers.client();
-    const response = await client.ask(metadata, 8, { topics: null });
+    const response = await client.request(metadata, 8, { topics: null });
     expect(response.brokers).toHaveLength(1);
     expect(response.topics).toMatchObject([
       { errorCode: 5, name: 't', partitions: [] },
@@ -89,14 +89,14 @@ describe('requests with a planned failure', () => {
     await using brokers = await TestBrokers.start();
     const client = await brokers.client();
     brokers.kafka.failNext({ api: 'FindCoordinator', errorCode: 'COORDINATOR_NOT_AVAILABLE' });
-    const found = await client.ask(findCoordinator, 4, { coordinatorKeys: ['g'] });
+    const found = await client.request(findCoordinator, 4, { coordinatorKeys: ['g'] });
     expect(found.coordinators).toMatchObject([{ key: 'g', errorCode: 15, nodeId: -1, port: -1 }]);
     brokers.kafka.failNext({ api: 'JoinGroup', errorCode: 'GROUP_MAX_SIZE_REACHED' });
-    const joined = await client.ask(joinGroup, 5, { groupId: 'g', memberId: 'm', protocolType: 'consumer' });
+    const joined = await client.request(joinGroup, 5, { groupId: 'g', memberId: 'm', protocolType: 'consumer' });
     expect(joined).toMatchObject({ errorCode: 81, memberId: 'm', generationId: -1 });
     brokers.kafka.failNext({ api: 'OffsetFetch', errorCode: 'NOT_COORDINATOR', topic: 't' });
     const topics = [{ name: 't', partitionIndexes: [4] }];
-    const fetched = await client.ask(offsetFetch, 1, { groupId: 'g', topics });
+    const fetched = await client.request(offsetFetch, 1, { groupId: 'g', topics });
     expect(fetched.topics).toMatchObject([
       { name: 't', partitions: [{ partitionIndex: 4, committedOffset: -1, errorCode: 16 }] },
     ]);
@@ -108,7 +108,7 @@ describe('requests with a planned failure', () => {
     brokers.kafka.clearFailures();
     brokers.kafka.createTopic('t', [[1]]);
     const client = await brokers.client();
-    const response = await client.ask(metadata, 8, { topics: null });
+    const response = await client.request(metadata, 8, { topics: null });
     expect(response.topics).toMatchObject([{ errorCode: 0 }]);
   });
 
@@ -117,7 +117,7 @@ describe('requests with a planned failure', () => {
     brokers.kafka.createTopic('t', [[1]]);
     const client = await brokers.client();
     const code = async (): Promise<number | undefined> =>
-      (await client.ask(metadata, 8, { topics: null })).topics[0]?.errorCode;
+      (await client.request(metadata, 8, { topics: null })).topics[0]?.errorCode;
     const first = brokers.kafka.failNext({ api: 'Metadata', errorCode: 5, times: 2 });
     const second = brokers.kafka.failNext({ api: 'Metadata', errorCode: 3 });
     expect([first.timesLeft, second.timesLeft]).toEqual([2, 1]);
@@ -137,7 +137,7 @@ describe('requests with a planned failure', () => {
       using failure = brokers.kafka.failNext({ api: 'Metadata', errorCode: 5 });
       expect(failure.timesLeft).toBe(1);
     }
-    const response = await client.ask(metadata, 8, { topics: null });
+    const response = await client.request(metadata, 8, { topics: null });
     expect(response.topics).toMatchObject([{ errorCode: 0 }]);
   });
 

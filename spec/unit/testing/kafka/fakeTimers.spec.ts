@@ -51,10 +51,10 @@ describe('brokers under fake timers', () => {
     brokers.kafka.createTopic('t', [[1]]);
     const client = await brokers.client();
     jest.useFakeTimers();
-    const fetched = await client.ask(fetch, 0, fetchOf('t', 0, { maxWaitMs: 10 }));
+    const fetched = await client.request(fetch, 0, fetchOf('t', 0, { maxWaitMs: 10 }));
     expect(fetched.responses[0]?.partitions[0]?.errorCode).toBe(0);
     const request = { ...produceOf('t', setOf(['a'], 0), { acks: 2 }), timeoutMs: 10 };
-    const produced = await client.ask(produce, 0, request);
+    const produced = await client.request(produce, 0, request);
     expect(produced.responses[0]?.partitionResponses[0]?.errorCode).toBe(7);
   });
 });

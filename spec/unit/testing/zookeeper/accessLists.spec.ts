@@ -18,27 +18,27 @@ describe.each(['3.4', '3.8'] as const)('access lists of ZooKeeper %s', (release)
     zookeeper = await TestEnsemble.start({ release });
     owner = await zookeeper.client();
     stranger = await zookeeper.client();
-    await owner.ask(OP.auth, 0, 'digest', 'u:p');
+    await owner.request(OP.auth, 0, 'digest', 'u:p');
   });
 
   afterEach(() => zookeeper[Symbol.asyncDispose]());
 
   async function make(path: string, ...entries: readonly AclEntry[]): Promise<number> {
-    return (await owner.ask(OP.create, path, 'data', acl(...entries), 0)).error;
+    return (await owner.request(OP.create, path, 'data', acl(...entries), 0)).error;
   }
 
   async function errorOf(client: RawClient, op: number, ...fields: readonly Field[]): Promise<number> {
-    return (await client.ask(op, ...fields)).error;
+    return (await client.request(op, ...fields)).error;
   }
 
   it('authentication gets a response without a transaction', async () => {
-    const response = await stranger.ask(OP.auth, 0, 'digest', 'v:p');
+    const response = await stranger.request(OP.auth, 0, 'digest', 'v:p');
     expect(response).toMatchObject({ error: 0, zxid: 0n });
     expect(response.body.rest).toHaveLength(0);
   });
 
   it('an unknown scheme ends the connection', async () => {
-    expect(await stranger.ask(OP.auth, 0, 'nosuch', 'x')).toMatchObject({
+    expect(await stranger.request(OP.auth, 0, 'nosuch', 'x')).toMatchObject({
       error: ERROR.authFailed,
       zxid: 0n,
     });
@@ -47,7 +47,7 @@ describe.each(['3.4', '3.8'] as const)('access lists of ZooKeeper %s', (release)
 
   it('the owner may do what other clients may not', async () => {
     expect(await make('/own', [ALL, 'auth', ''])).toBe(0);
-    await owner.ask(OP.create, '/own/there', '', OPEN_ACL, 0);
+    await owner.request(OP.create, '/own/there', '', OPEN_ACL, 0);
     for (const [client, error] of [[stranger, ERROR.noAuth] as const, [owner, 0] as const]) {
       expect(await errorOf(client, OP.getData, '/own', false)).toBe(error);
       expect(await errorOf(client, OP.getChildren, '/own', false)).toBe(error);
@@ -69,10 +69,10 @@ describe.each(['3.4', '3.8'] as const)('access lists of ZooKeeper %s', (release)
     ['administration', ADMIN, OP.setAcl, ['/n', OPEN_ACL, -1]],
   ] as const)('a list can give only the permission to %s', async (_name, permission, op, fields) => {
     await make('/n', [ALL, 'digest', U], [permission, 'world', 'anyone']);
-    await owner.ask(OP.create, '/n/child', '', OPEN_ACL, 0);
+    await owner.request(OP.create, '/n/child', '', OPEN_ACL, 0);
     expect(await errorOf(stranger, op, ...fields)).toBe(0);
-    await owner.ask(OP.setAcl, '/n', acl([ALL, 'digest', U], [ALL & ~permission, 'world', 'anyone']), -1);
-    await owner.ask(OP.create, '/n/child', '', OPEN_ACL, 0);
+    await owner.request(OP.setAcl, '/n', acl([ALL, 'digest', U], [ALL & ~permission, 'world', 'anyone']), -1);
+    await owner.request(OP.create, '/n/child', '', OPEN_ACL, 0);
     expect(await errorOf(stranger, op, ...fields)).toBe(ERROR.noAuth);
   });
 
@@ -96,10 +96,10 @@ describe.each(['3.4', '3.8'] as const)('access lists of ZooKeeper %s', (release)
     expect(await make('/bad', entry)).toBe(ERROR.invalidAcl);
   });
 
-  it('"auth" stands for all ids that a client has proved, in the order of the release', async () => {
-    await owner.ask(OP.auth, 0, 'digest', 'v:p');
+  it('"auth" stands for all ids that a client has authenticated as, in the order of the release', async () => {
+    await owner.request(OP.auth, 0, 'digest', 'v:p');
     await make('/both', [ALL, 'auth', ''], [READ, 'world', 'anyone']);
-    const { body } = await owner.ask(OP.getAcl, '/both');
+    const { body } = await owner.request(OP.getAcl, '/both');
     expect(body.acl()).toEqual(
       release === '3.4'
         ? ['1 world:anyone', `31 digest:${U}`, `31 digest:${V}`]
@@ -110,12 +110,12 @@ describe.each(['3.4', '3.8'] as const)('access lists of ZooKeeper %s', (release)
 
   it('a duplicate entry counts once', async () => {
     await make('/twice', [READ, 'world', 'anyone'], [READ, 'world', 'anyone']);
-    expect((await owner.ask(OP.getAcl, '/twice')).body.acl()).toEqual(['1 world:anyone']);
+    expect((await owner.request(OP.getAcl, '/twice')).body.acl()).toEqual(['1 world:anyone']);
   });
 
   it('a new list has a separate version', async () => {
     await make('/n', [ALL, 'auth', '']);
-    const { body, zxid } = await owner.ask(OP.setAcl, '/n', OPEN_ACL, 0);
+    const { body, zxid } = await owner.request(OP.setAcl, '/n', OPEN_ACL, 0);
     expect(zxid).toBe(4n);
     expect(body.stat()).toMatchObject({ aversion: 1, version: 0, mzxid: 3n });
     expect(await errorOf(owner, OP.setAcl, '/n', OPEN_ACL, 0)).toBe(ERROR.badVersion);
@@ -127,14 +127,14 @@ describe.each(['3.4', '3.8'] as const)('access lists of ZooKeeper %s', (release)
     const isOlder = release === '3.4';
     expect(await errorOf(stranger, OP.getAcl, '/own')).toBe(isOlder ? 0 : ERROR.noAuth);
     expect(await errorOf(stranger, OP.exists, '/own', false)).toBe(isOlder ? 0 : ERROR.noAuth);
-    const shown = (await stranger.ask(OP.getAcl, '/shown')).body.acl();
+    const shown = (await stranger.request(OP.getAcl, '/shown')).body.acl();
     expect(shown).toEqual([`31 digest:${isOlder ? U : 'u:x'}`, '1 world:anyone']);
   });
 
   it('only 3.4 sends events about nodes that the client may not read', async () => {
-    await stranger.ask(OP.exists, '/later', true);
+    await stranger.request(OP.exists, '/later', true);
     await make('/later', [ALL, 'auth', '']);
-    await stranger.ask(OP.sync, '/');
+    await stranger.request(OP.sync, '/');
     expect(stranger.timeline.includes('created /later')).toBe(release === '3.4');
   });
 });
@@ -143,8 +143,8 @@ describe('access lists for sessions of this process', () => {
   it('do not apply', async () => {
     await using zookeeper = await TestEnsemble.start();
     const client = await zookeeper.client();
-    await client.ask(OP.create, '/none', 'x', acl([0, 'world', 'anyone']), 0);
-    expect((await client.ask(OP.getData, '/none', false)).error).toBe(ERROR.noAuth);
+    await client.request(OP.create, '/none', 'x', acl([0, 'world', 'anyone']), 0);
+    expect((await client.request(OP.getData, '/none', false)).error).toBe(ERROR.noAuth);
     const local = zookeeper.ensemble.openSession('');
     local.set('/none', 'y');
     expect(local.get('/none')?.data.toString()).toBe('y');

@@ -24,7 +24,7 @@ describe.each(['3.4', '3.8'] as const)('invalid requests to ZooKeeper %s', (rele
   ])('%s ends the connection', async (_name, frame) => {
     client.sendFrame(frame);
     await client.ended();
-    expect(await (await zookeeper.client()).ask(OP.sync, '/')).toMatchObject({ error: 0 });
+    expect(await (await zookeeper.client()).request(OP.sync, '/')).toMatchObject({ error: 0 });
   });
 
   it.each([
@@ -40,29 +40,29 @@ describe.each(['3.4', '3.8'] as const)('invalid requests to ZooKeeper %s', (rele
     const path = '/a';
     const head = pack(0, OP.setData, path, 0, -1).length;
     await create(client, path);
-    const { error, body } = await client.ask(OP.setData, path, Buffer.alloc(MAX_BYTES - head), -1);
+    const { error, body } = await client.request(OP.setData, path, Buffer.alloc(MAX_BYTES - head), -1);
     expect(error).toBe(0);
     expect(body.stat()).toMatchObject({ dataLength: MAX_BYTES - head });
-    const read = await client.ask(OP.getData, path, false);
+    const read = await client.request(OP.getData, path, false);
     expect(read.body.buffer()).toHaveLength(MAX_BYTES - head);
   });
 
   it('a write that cannot be read is a transaction, a read is not', async () => {
-    expect(await client.ask(OP.create, '/a')).toMatchObject({ error: ERROR.marshalling, zxid: 2n });
-    expect(await client.ask(OP.create, null, '', [], 0)).toMatchObject({
+    expect(await client.request(OP.create, '/a')).toMatchObject({ error: ERROR.marshalling, zxid: 2n });
+    expect(await client.request(OP.create, null, '', [], 0)).toMatchObject({
       error: ERROR.marshalling,
       zxid: 3n,
     });
-    expect(await client.ask(OP.exists)).toMatchObject({ error: ERROR.marshalling, zxid: 3n });
-    expect(await client.ask(OP.getData, -7)).toMatchObject({ error: ERROR.marshalling, zxid: 3n });
+    expect(await client.request(OP.exists)).toMatchObject({ error: ERROR.marshalling, zxid: 3n });
+    expect(await client.request(OP.getData, -7)).toMatchObject({ error: ERROR.marshalling, zxid: 3n });
   });
 
   it('a list with a wrong, huge length is refused', async () => {
-    expect(await client.ask(OP.setWatches, 0n, 0x7fff_ffff)).toMatchObject({ error: ERROR.marshalling });
+    expect(await client.request(OP.setWatches, 0n, 0x7fff_ffff)).toMatchObject({ error: ERROR.marshalling });
   });
 
   it('an unknown operation gets a response, then the connection ends', async () => {
-    expect(await client.ask(999)).toMatchObject({ error: ERROR.unimplemented, zxid: -1n });
+    expect(await client.request(999)).toMatchObject({ error: ERROR.unimplemented, zxid: -1n });
     await client.ended();
   });
 
@@ -77,7 +77,7 @@ describe.each(['3.4', '3.8'] as const)('invalid requests to ZooKeeper %s', (rele
     ] as const),
     ...([OP.getAllChildrenNumber, OP.setWatches2, OP.addWatch, OP.whoAmI, OP.reconfig] as const),
   ])('operation %d exists only in 3.8', async (op) => {
-    const { error } = await client.ask(op);
+    const { error } = await client.request(op);
     expect(error === ERROR.unimplemented).toBe(release === '3.4');
   });
 
@@ -89,7 +89,7 @@ describe.each(['3.4', '3.8'] as const)('invalid requests to ZooKeeper %s', (rele
   });
 
   it('a SASL token gets an empty response', async () => {
-    const response = await client.ask(OP.sasl, 'token');
+    const response = await client.request(OP.sasl, 'token');
     expect(response).toMatchObject({ error: 0, zxid: 0n });
     expect(response.body.buffer()).toBeNull();
   });

@@ -49,7 +49,7 @@ describe('four-letter commands', () => {
 
     it('srvr counts requests, events and responses', async () => {
       const client = await zookeeper.client();
-      await client.ask(OP.exists, '/a', true);
+      await client.request(OP.exists, '/a', true);
       await create(client, '/a');
       const text = await say('srvr');
       expect(text).toMatch(/^Received: 3\nSent: 4\nConnections: 2\nOutstanding: 0\nZxid: 0x2$/m);
@@ -59,7 +59,7 @@ describe('four-letter commands', () => {
 
     it('stat and cons list the connections', async () => {
       const { client, connected } = await zookeeper.connect();
-      await client.ask(OP.sync, '/');
+      await client.request(OP.sync, '/');
       const sid = connected.sessionId.toString(16);
       expect(await say('cons')).toMatch(
         new RegExp(
@@ -89,8 +89,8 @@ describe('four-letter commands', () => {
 
     it('wchs, wchp and wchc show watches on data', async () => {
       const { client, connected } = await zookeeper.connect();
-      await client.ask(OP.getData, '/', true);
-      await client.ask(OP.exists, '/a', true);
+      await client.request(OP.getData, '/', true);
+      await client.request(OP.exists, '/a', true);
       const sid = `0x${connected.sessionId.toString(16)}`;
       expect(await say('wchs')).toBe('1 connections watching 2 paths\nTotal watches:2\n');
       expect(await say('wchp')).toBe(`/\n\t${sid}\n/a\n\t${sid}\n\n`);

@@ -36,9 +36,9 @@ describe('the controls of an embedded ZooKeeper', () => {
     const beforeMs = performance.now();
     await create(client, '/a', { data: 'one' });
     await set(client, '/a', 'two');
-    await client.ask(OP.setAcl, '/a', OPEN_ACL, -1);
-    await client.ask(OP.delete, '/missing', -1);
-    await client.ask(OP.getData, '/a', false);
+    await client.request(OP.setAcl, '/a', OPEN_ACL, -1);
+    await client.request(OP.delete, '/missing', -1);
+    await client.request(OP.getData, '/a', false);
     await create(client, '/a/s-', { flags: 2 });
     await remove(client, '/a/s-0000000000');
     const { operations } = zookeeper.ensemble;
@@ -56,11 +56,11 @@ describe('the controls of an embedded ZooKeeper', () => {
   });
 
   it('record a multi with its parts', async () => {
-    await client.ask(
+    await client.request(
       OP.multi,
       parts(part(OP.create, '/a', 'x', OPEN_ACL, 0), part(OP.setData, '/a', 'y', 0)),
     );
-    await client.ask(OP.multi, parts(part(OP.setData, '/a', 'z', 7), part(OP.delete, '/a', -1)));
+    await client.request(OP.multi, parts(part(OP.setData, '/a', 'z', 7), part(OP.delete, '/a', -1)));
     expect(zookeeper.ensemble.operations).toMatchObject([
       {
         type: 'multi',
@@ -97,7 +97,7 @@ describe('the controls of an embedded ZooKeeper', () => {
   it('make an operation fail once, without any effect', async () => {
     zookeeper.ensemble.failNext({ operation: 'create', path: '/a', code: 'NO_AUTH' });
     await create(client, '/b');
-    expect(await client.ask(OP.create, '/a', '', OPEN_ACL, 0)).toMatchObject({
+    expect(await client.request(OP.create, '/a', '', OPEN_ACL, 0)).toMatchObject({
       error: ERROR.noAuth,
       zxid: 3n,
     });
@@ -109,11 +109,11 @@ describe('the controls of an embedded ZooKeeper', () => {
   it('make operations fail for some paths and several times', async () => {
     await create(client, '/a');
     zookeeper.ensemble.failNext({ path: /^\/a/, code: 'OPERATION_TIMEOUT', times: 2 });
-    expect((await client.ask(OP.exists, '/', false)).error).toBe(0);
-    expect((await client.askAs(-2, OP.ping)).error).toBe(0);
-    expect((await client.ask(OP.exists, '/a', false)).error).toBe(-7);
-    expect((await client.ask(OP.getChildren2, '/a', false)).error).toBe(-7);
-    expect((await client.ask(OP.getData, '/a', false)).error).toBe(0);
+    expect((await client.request(OP.exists, '/', false)).error).toBe(0);
+    expect((await client.requestWithXid(-2, OP.ping)).error).toBe(0);
+    expect((await client.request(OP.exists, '/a', false)).error).toBe(-7);
+    expect((await client.request(OP.getChildren2, '/a', false)).error).toBe(-7);
+    expect((await client.request(OP.getData, '/a', false)).error).toBe(0);
   });
 
   it.each(['CONNECTION_LOSS', 'SESSION_MOVED'] as const)(
@@ -133,9 +133,9 @@ describe('the controls of an embedded ZooKeeper', () => {
   it('make a multi fail completely by any of its paths', async () => {
     zookeeper.ensemble.failNext({ operation: 'multi', path: '/b', code: 'NO_AUTH' });
     const both = parts(part(OP.create, '/a', '', OPEN_ACL, 0), part(OP.create, '/b', '', OPEN_ACL, 0));
-    expect((await client.ask(OP.multi, both)).error).toBe(ERROR.noAuth);
+    expect((await client.request(OP.multi, both)).error).toBe(ERROR.noAuth);
     expect(zookeeper.ensemble.tree('/a').size).toBe(0);
-    expect((await client.ask(OP.multi, both)).error).toBe(0);
+    expect((await client.request(OP.multi, both)).error).toBe(0);
   });
 
   it('do not make operations of this process fail', () => {
@@ -159,10 +159,10 @@ describe('the controls of an embedded ZooKeeper', () => {
   it('expire a session: its nodes are deleted, and its connection ends', async () => {
     const watching = await zookeeper.client();
     await create(client, '/e', { flags: EPHEMERAL });
-    await watching.ask(OP.exists, '/e', true);
+    await watching.request(OP.exists, '/e', true);
     zookeeper.ensemble.expireSession(sessionId);
     await client.ended();
-    await watching.ask(OP.sync, '/');
+    await watching.request(OP.sync, '/');
     expect(watching.timeline).toContain('deleted /e');
     expect(() => zookeeper.ensemble.expireSession(sessionId)).toThrow(`Unknown session ${sessionId}`);
   });
@@ -181,7 +181,7 @@ describe('the controls of an embedded ZooKeeper', () => {
     const other = await zookeeper.client();
     zookeeper.network.drop({ client: sessionId });
     await client.ended();
-    expect((await other.ask(OP.sync, '/')).error).toBe(0);
+    expect((await other.request(OP.sync, '/')).error).toBe(0);
   });
 
   it('let a session expire in a black hole', async () => {

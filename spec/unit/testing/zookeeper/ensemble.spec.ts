@@ -35,10 +35,10 @@ describe('an ensemble of three servers', () => {
   it('shares one tree and one order of transactions', async () => {
     const [first, third] = [await zookeeper.client(1), await zookeeper.client(3)];
     await create(first, '/a');
-    await third.ask(OP.getData, '/a', true);
+    await third.request(OP.getData, '/a', true);
     expect(await statAt(third, '/a')).toMatchObject({ czxid: FIRST_EPOCH + 3n });
     await set(first, '/a', 'x');
-    await third.ask(OP.sync, '/');
+    await third.request(OP.sync, '/');
     expect(third.timeline).toContain('changed /a');
   });
 
@@ -63,7 +63,7 @@ describe('an ensemble of three servers', () => {
   it('keeps the clients of other servers when a follower is stopped', async () => {
     const client = await zookeeper.client(2);
     await zookeeper.ensemble.stopServer(1);
-    expect((await client.ask(OP.sync, '/')).error).toBe(0);
+    expect((await client.request(OP.sync, '/')).error).toBe(0);
     expect(await isServed(3)).toBe(true);
   });
 
@@ -72,7 +72,7 @@ describe('an ensemble of three servers', () => {
     await zookeeper.ensemble.stopServer(3);
     expect(await Promise.all(clients.map(isGone))).toEqual([true, true]);
     const again = await zookeeper.client(1);
-    expect((await again.ask(OP.sync, '/')).zxid).toBe(SECOND_EPOCH + 1n);
+    expect((await again.request(OP.sync, '/')).zxid).toBe(SECOND_EPOCH + 1n);
   });
 
   it('without a majority, serves no client until there is one', async () => {
@@ -137,32 +137,32 @@ describe('an ensemble of three servers', () => {
     });
 
     it('its old connection can read, but a write ends it, and is a refused transaction', async () => {
-      expect((await old.ask(OP.exists, '/a', false)).error).toBe(0);
-      expect((await old.askAs(-2, OP.ping)).error).toBe(0);
-      const { zxid } = await moved.ask(OP.sync, '/');
+      expect((await old.request(OP.exists, '/a', false)).error).toBe(0);
+      expect((await old.requestWithXid(-2, OP.ping)).error).toBe(0);
+      const { zxid } = await moved.request(OP.sync, '/');
       old.send(OP.create, '/never', '', OPEN_ACL, 0);
       expect(await isGone(old)).toBe(true);
       expect(old.timeline).toEqual(['response 1', 'response -2']);
-      expect((await moved.ask(OP.exists, '/never', false)).zxid).toBe(zxid + 1n);
+      expect((await moved.request(OP.exists, '/never', false)).zxid).toBe(zxid + 1n);
     });
 
     it('its old connection can send a sync, and watch', async () => {
-      expect((await old.ask(OP.sync, '/')).error).toBe(0);
-      await old.ask(OP.getData, '/a', true);
+      expect((await old.request(OP.sync, '/')).error).toBe(0);
+      await old.request(OP.getData, '/a', true);
       await set(moved, '/a', 'x');
-      await old.ask(OP.sync, '/');
+      await old.request(OP.sync, '/');
       expect(old.timeline).toEqual(['response 1', 'response 2', 'changed /a', 'response 3']);
     });
 
     it('its old connection ends with a multi, unless it has no parts', async () => {
-      expect((await old.ask(OP.multi, parts())).error).toBe(0);
+      expect((await old.request(OP.multi, parts())).error).toBe(0);
       old.send(OP.multi, parts(part(OP.check, '/', -1), part(OP.check, '/a', -1)));
       expect(await isGone(old)).toBe(true);
       expect(zookeeper.ensemble.operations.at(-1)).toMatchObject({ type: 'multi', result: 'SESSION_MOVED' });
     });
 
     it('its old connection can end the session', async () => {
-      expect((await old.ask(OP.closeSession)).error).toBe(0);
+      expect((await old.request(OP.closeSession)).error).toBe(0);
       expect(await Promise.all([isGone(old), isGone(moved)])).toEqual([true, true]);
       expect(zookeeper.ensemble.sessions()).toEqual([]);
     });
@@ -175,7 +175,7 @@ describe('an ensemble of three servers', () => {
     it('the client may return', async () => {
       const again = await zookeeper.client(1, { sessionId, password });
       expect(await isGone(old)).toBe(true);
-      expect((await again.ask(OP.create, '/b', '', OPEN_ACL, 0)).error).toBe(0);
+      expect((await again.request(OP.create, '/b', '', OPEN_ACL, 0)).error).toBe(0);
       moved.send(OP.create, '/c', '', OPEN_ACL, 0);
       expect(await isGone(moved)).toBe(true);
     });
@@ -185,7 +185,7 @@ describe('an ensemble of three servers', () => {
     await using older = await TestEnsemble.start({ servers: 3, release: '3.4' });
     const { client, connected } = await older.connect(1);
     await older.connect(2, { sessionId: connected.sessionId, password: connected.password });
-    const { error, body } = await client.ask(
+    const { error, body } = await client.request(
       OP.multi,
       parts(part(OP.check, '/', -1), part(OP.check, '/', -1)),
     );
@@ -214,7 +214,7 @@ describe('one server', () => {
     await zookeeper.ensemble.startServer(1);
     const { sessionId, password } = connected;
     const again = await zookeeper.client(1, { sessionId, password });
-    expect(await again.ask(OP.exists, '/e', false)).toMatchObject({ error: 0, zxid: 2n });
+    expect(await again.request(OP.exists, '/e', false)).toMatchObject({ error: 0, zxid: 2n });
   });
 
   it('leaves nothing running when it is stopped', async () => {

@@ -14,7 +14,7 @@ describe.each(['3.4', '3.8'] as const)('multi of ZooKeeper %s', (release) => {
   afterEach(() => zookeeper[Symbol.asyncDispose]());
 
   it('later parts see the changes of earlier ones, all in one transaction', async () => {
-    const { error, zxid, body } = await client.ask(
+    const { error, zxid, body } = await client.request(
       OP.multi,
       parts(
         part(OP.create, '/m', 'd', OPEN_ACL, 0),
@@ -45,7 +45,7 @@ describe.each(['3.4', '3.8'] as const)('multi of ZooKeeper %s', (release) => {
     await create(client, '/a', { data: 'before' });
     await create(client, '/a/x');
     const before = await statAt(client, '/a');
-    const { error, zxid, body } = await client.ask(
+    const { error, zxid, body } = await client.request(
       OP.multi,
       parts(
         part(OP.create, '/a/new', '', OPEN_ACL, 0),
@@ -68,7 +68,7 @@ describe.each(['3.4', '3.8'] as const)('multi of ZooKeeper %s', (release) => {
 
   it('a sequential number that was not used is used by the next node', async () => {
     await create(client, '/a');
-    await client.ask(
+    await client.request(
       OP.multi,
       parts(part(OP.create, '/a/s', '', OPEN_ACL, SEQUENTIAL), part(OP.check, '/no', -1)),
     );
@@ -78,26 +78,26 @@ describe.each(['3.4', '3.8'] as const)('multi of ZooKeeper %s', (release) => {
   it('a node can be deleted and created again', async () => {
     await create(client, '/a', { data: 'old' });
     await set(client, '/a', 'older');
-    await client.ask(OP.multi, parts(part(OP.delete, '/a', 1), part(OP.create, '/a', 'new', OPEN_ACL, 0)));
+    await client.request(OP.multi, parts(part(OP.delete, '/a', 1), part(OP.create, '/a', 'new', OPEN_ACL, 0)));
     expect(await statAt(client, '/a')).toMatchObject({ version: 0, czxid: 4n, dataLength: 3 });
   });
 
   it('a deleted node is missing for later parts', async () => {
     await create(client, '/a');
-    const { body } = await client.ask(OP.multi, parts(part(OP.delete, '/a', -1), part(OP.check, '/a', -1)));
+    const { body } = await client.request(OP.multi, parts(part(OP.delete, '/a', -1), part(OP.check, '/a', -1)));
     expect(body.partErrors()).toEqual([0, ERROR.noNode]);
     expect(zookeeper.ensemble.tree('/a').size).toBe(1);
   });
 
   it('a multi without parts is a transaction, too', async () => {
-    const { error, zxid, body } = await client.ask(OP.multi, parts());
+    const { error, zxid, body } = await client.request(OP.multi, parts());
     expect({ error, zxid }).toEqual({ error: 0, zxid: 2n });
     expect(body.partErrors()).toEqual([]);
   });
 
   it('a multi that cannot be read is refused completely', async () => {
-    const { error, zxid } = await client.ask(OP.multi, parts(part(OP.getData, '/a', false)));
+    const { error, zxid } = await client.request(OP.multi, parts(part(OP.getData, '/a', false)));
     expect({ error, zxid }).toEqual({ error: ERROR.marshalling, zxid: 2n });
-    expect((await client.ask(OP.multi)).error).toBe(ERROR.marshalling);
+    expect((await client.request(OP.multi)).error).toBe(ERROR.marshalling);
   });
 });

@@ -52,17 +52,17 @@ describe.each(['3.4', '3.8'] as const)('nodes of ZooKeeper %s', (release) => {
       dataLength: 3,
       ctimeMs: created.ctimeMs,
     });
-    const read = await client.ask(OP.getData, '/a', false);
+    const read = await client.request(OP.getData, '/a', false);
     expect(read.body.text()).toBe('two');
     expect(read.body.stat()).toEqual(changed);
   });
 
   it('a node without data differs from a node with empty data', async () => {
     const client = await zookeeper.client();
-    await client.ask(OP.create, '/none', null, OPEN_ACL, 0);
+    await client.request(OP.create, '/none', null, OPEN_ACL, 0);
     await create(client, '/empty');
-    expect((await client.ask(OP.getData, '/none', false)).body.buffer()).toBeNull();
-    expect((await client.ask(OP.getData, '/empty', false)).body.buffer()).toHaveLength(0);
+    expect((await client.request(OP.getData, '/none', false)).body.buffer()).toBeNull();
+    expect((await client.request(OP.getData, '/empty', false)).body.buffer()).toHaveLength(0);
   });
 
   it('children change number, version and last transaction of their parent', async () => {
@@ -87,7 +87,7 @@ describe.each(['3.4', '3.8'] as const)('nodes of ZooKeeper %s', (release) => {
     const { client, connected } = await zookeeper.connect();
     await create(client, '/e', { flags: EPHEMERAL });
     expect(await statAt(client, '/e')).toMatchObject({ ephemeralOwner: connected.sessionId });
-    const refused = await client.ask(OP.create, '/e/child', '', OPEN_ACL, 0);
+    const refused = await client.request(OP.create, '/e/child', '', OPEN_ACL, 0);
     expect(refused.error).toBe(ERROR.noChildrenForEphemerals);
   });
 
@@ -97,7 +97,7 @@ describe.each(['3.4', '3.8'] as const)('nodes of ZooKeeper %s', (release) => {
     for (let index = 0; index < 30; index += 1) await create(client, `/k${(index * 7919) % 1000}`);
     await remove(client, '/k919');
     await create(client, '/k919');
-    const { body } = await client.ask(OP.getChildren2, '/', false);
+    const { body } = await client.request(OP.getChildren2, '/', false);
     // As both releases respond.
     expect(body.texts().join(' ')).toBe(
       'k947 k704 k190 k56 k380 k461 k785 k542 k866 k623 k109 a ac k838 zookeeper k0 k919 k271 k28 k352 k299 k651 ' +
@@ -127,15 +127,15 @@ describe.each(['3.4', '3.8'] as const)('nodes of ZooKeeper %s', (release) => {
     const client = await zookeeper.client();
     await create(client, '/full');
     await create(client, '/full/child');
-    const response = await client.ask(op, ...fields);
+    const response = await client.request(op, ...fields);
     expect(response).toMatchObject({ error, zxid: 4n });
     expect(response.body.rest).toHaveLength(0);
-    expect((await client.ask(OP.exists, '/full', false)).zxid).toBe(4n);
+    expect((await client.request(OP.exists, '/full', false)).zxid).toBe(4n);
   });
 
   it('the range of forbidden control characters is that of the release', async () => {
     const client = await zookeeper.client();
-    const response = await client.ask(OP.create, '/\u001f', '', OPEN_ACL, 0);
+    const response = await client.request(OP.create, '/\u001f', '', OPEN_ACL, 0);
     expect(response.error).toBe(release === '3.4' ? 0 : ERROR.badArguments);
   });
 
@@ -143,7 +143,7 @@ describe.each(['3.4', '3.8'] as const)('nodes of ZooKeeper %s', (release) => {
     const client = await zookeeper.client();
     await create(client, '/a');
     for (const op of [OP.exists, OP.getData, OP.getChildren, OP.getChildren2]) {
-      const response = await client.ask(op, '/missing', false);
+      const response = await client.request(op, '/missing', false);
       expect(response).toMatchObject({ error: ERROR.noNode, zxid: 2n });
       expect(response.body.rest).toHaveLength(0);
     }
@@ -152,23 +152,23 @@ describe.each(['3.4', '3.8'] as const)('nodes of ZooKeeper %s', (release) => {
   it('an empty path is the root', async () => {
     const client = await zookeeper.client();
     await create(client, '/a');
-    const { error, body } = await client.ask(OP.getChildren, '', false);
+    const { error, body } = await client.request(OP.getChildren, '', false);
     expect(error).toBe(0);
     expect(body.texts()).toEqual(['a', 'zookeeper']);
   });
 
   it("the server's own nodes exist from the start", async () => {
     const client = await zookeeper.client();
-    const { body } = await client.ask(OP.getChildren, '/zookeeper', false);
+    const { body } = await client.request(OP.getChildren, '/zookeeper', false);
     expect(body.texts().sort()).toEqual(release === '3.4' ? ['quota'] : ['config', 'quota']);
   });
 
   it('a sync returns its path, and a ping its xid', async () => {
     const client = await zookeeper.client();
-    const sync = await client.ask(OP.sync, '/a');
+    const sync = await client.request(OP.sync, '/a');
     expect(sync).toMatchObject({ error: 0, zxid: 1n });
     expect(sync.body.text()).toBe('/a');
-    const ping = await client.askAs(-2, OP.ping);
+    const ping = await client.requestWithXid(-2, OP.ping);
     expect(ping).toMatchObject({ xid: -2, error: 0, zxid: 1n });
   });
 
@@ -176,8 +176,8 @@ describe.each(['3.4', '3.8'] as const)('nodes of ZooKeeper %s', (release) => {
     const client = await zookeeper.client();
     await create(client, '/a');
     client.send(OP.check, '/a', 0);
-    expect((await client.ask(OP.check, '/a', 1)).error).toBe(ERROR.badVersion);
+    expect((await client.request(OP.check, '/a', 1)).error).toBe(ERROR.badVersion);
     expect(client.timeline).toEqual(['response 1', 'response 3']);
-    expect((await client.ask(OP.sync, '/')).zxid).toBe(4n);
+    expect((await client.request(OP.sync, '/')).zxid).toBe(4n);
   });
 });

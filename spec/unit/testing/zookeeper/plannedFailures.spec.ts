@@ -6,7 +6,7 @@ describe('operations with a planned failure', () => {
   it('report how many failures are left, each of which can be cancelled separately', async () => {
     await using zookeeper = await TestEnsemble.start();
     const client = await zookeeper.client();
-    const error = async (): Promise<number> => (await client.ask(OP.exists, '/', false)).error;
+    const error = async (): Promise<number> => (await client.request(OP.exists, '/', false)).error;
     const first = zookeeper.ensemble.failNext({ code: 'NO_AUTH', times: 2 });
     const second = zookeeper.ensemble.failNext({ code: 'NO_NODE' });
     expect([first.timesLeft, second.timesLeft]).toEqual([2, 1]);
@@ -24,7 +24,7 @@ describe('operations with a planned failure', () => {
       using failure = zookeeper.ensemble.failNext({ code: 'NO_AUTH' });
       expect(failure.timesLeft).toBe(1);
     }
-    expect((await client.ask(OP.exists, '/', false)).error).toBe(0);
+    expect((await client.request(OP.exists, '/', false)).error).toBe(0);
   });
 
   it.each([/a/g, /\/a/y, /^\/a$/])('match a pattern every time: %s', async (path) => {
@@ -32,7 +32,7 @@ describe('operations with a planned failure', () => {
     const client = await zookeeper.client();
     zookeeper.ensemble.failNext({ path, code: 'NO_AUTH', times: 3 });
     const errors: number[] = [];
-    for (let count = 0; count < 4; count++) errors.push((await client.ask(OP.exists, '/a', false)).error);
+    for (let count = 0; count < 4; count++) errors.push((await client.request(OP.exists, '/a', false)).error);
     expect(errors).toEqual([-102, -102, -102, -101]);
   });
 

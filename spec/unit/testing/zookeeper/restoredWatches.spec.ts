@@ -15,13 +15,13 @@ describe('watches after a reconnect', () => {
   afterEach(() => zookeeper[Symbol.asyncDispose]());
 
   it('report missed changes immediately, before the response, and wait for the others', async () => {
-    const { zxid } = await other.ask(OP.sync, '/');
+    const { zxid } = await other.request(OP.sync, '/');
     await set(other, '/changed', 'x');
     await remove(other, '/gone');
     await create(other, '/parent/child');
     await create(other, '/new');
     const client = await zookeeper.client(1, { lastZxid: zxid });
-    const response = await client.askAs(
+    const response = await client.requestWithXid(
       -8,
       OP.setWatches,
       zxid,
@@ -42,7 +42,7 @@ describe('watches after a reconnect', () => {
     await set(other, '/same', 'x');
     await create(other, '/later');
     await create(other, '/quiet/child');
-    await client.ask(OP.sync, '/');
+    await client.request(OP.sync, '/');
     expect(client.timeline.slice(6)).toEqual([
       'changed /same',
       'created /later',
@@ -53,6 +53,6 @@ describe('watches after a reconnect', () => {
 
   it('cannot be null', async () => {
     const client = await zookeeper.client();
-    expect((await client.ask(OP.setWatches, 0n, null, [], [])).error).toBe(-5);
+    expect((await client.request(OP.setWatches, 0n, null, [], [])).error).toBe(-5);
   });
 });

@@ -22,11 +22,11 @@ describe.each(['3.4', '3.8'] as const)('sessions of ZooKeeper %s', (release) => 
 
   it('opening and closing are transactions', async () => {
     const { client } = await zookeeper.connect();
-    expect((await client.ask(OP.sync, '/')).zxid).toBe(1n);
+    expect((await client.request(OP.sync, '/')).zxid).toBe(1n);
     const other = await zookeeper.client();
-    expect((await other.ask(OP.closeSession)).zxid).toBe(3n);
+    expect((await other.request(OP.closeSession)).zxid).toBe(3n);
     await other.ended();
-    expect((await client.ask(OP.sync, '/')).zxid).toBe(3n);
+    expect((await client.request(OP.sync, '/')).zxid).toBe(3n);
   });
 
   it('ids start with the number of the server and increase', async () => {
@@ -59,7 +59,7 @@ describe.each(['3.4', '3.8'] as const)('sessions of ZooKeeper %s', (release) => 
     const startMs = performance.now();
     const { client, connected } = await zookeeper.connect(1, { timeoutMs: 100 });
     await create(client, '/e', { flags: EPHEMERAL });
-    await watching.ask(OP.exists, '/e', true);
+    await watching.request(OP.exists, '/e', true);
     await client.ended();
     const elapsedMs = performance.now() - startMs;
     expect(elapsedMs).toBeGreaterThanOrEqual(100);
@@ -74,7 +74,7 @@ describe.each(['3.4', '3.8'] as const)('sessions of ZooKeeper %s', (release) => 
     const endMs = performance.now() + 400;
     const pinged = await waitFor(
       async () => {
-        await client.askAs(-2, OP.ping);
+        await client.requestWithXid(-2, OP.ping);
         return performance.now() > endMs;
       },
       { description: 'four times the time-out' },
@@ -85,13 +85,13 @@ describe.each(['3.4', '3.8'] as const)('sessions of ZooKeeper %s', (release) => 
 
   it('requests that arrived in time count, even if the process was too busy to read them', async () => {
     const { client, connected } = await zookeeper.connect(1, { timeoutMs: 100 });
-    await client.ask(OP.sync, '/');
+    await client.request(OP.sync, '/');
     client.send(OP.sync, '/');
     // Blocks the whole process after the request was sent, like a debugger.
     await new Promise((resolve) => setImmediate(resolve));
     const untilMs = performance.now() + 250;
     while (performance.now() < untilMs);
-    await client.ask(OP.sync, '/');
+    await client.request(OP.sync, '/');
     expect(isOpen(connected.sessionId)).toBe(true);
   });
 
@@ -115,7 +115,7 @@ describe.each(['3.4', '3.8'] as const)('sessions of ZooKeeper %s', (release) => 
     const { connected, client } = await zookeeper.connect();
     const { sessionId, password } = connected;
     const again = await zookeeper.client(1, { sessionId, password });
-    expect((await again.ask(OP.sync, '/')).zxid).toBe(1n);
+    expect((await again.request(OP.sync, '/')).zxid).toBe(1n);
     await client.ended();
   });
 
@@ -124,7 +124,7 @@ describe.each(['3.4', '3.8'] as const)('sessions of ZooKeeper %s', (release) => 
     const { sessionId, password } = first.connected;
     const again = await zookeeper.client(1, { sessionId, password });
     await first.client.ended();
-    expect((await again.ask(OP.sync, '/')).error).toBe(0);
+    expect((await again.request(OP.sync, '/')).error).toBe(0);
   });
 
   it.each(['an unknown id', 'a wrong password'])(

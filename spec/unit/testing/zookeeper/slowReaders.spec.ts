@@ -13,10 +13,10 @@ describe('a client that does not read', () => {
     const beforeBytes = process.memoryUsage().arrayBuffers;
     for (let count = 0; count < COUNT; count += 1) client.send(OP.getData, '/large', false);
     // Other clients get responses meanwhile.
-    for (let count = 0; count < 50; count += 1) await other.ask(OP.exists, '/large', false);
+    for (let count = 0; count < 50; count += 1) await other.request(OP.exists, '/large', false);
     expect(process.memoryUsage().arrayBuffers - beforeBytes).toBeLessThan(50_000_000);
     client.resume();
-    await client.ask(OP.exists, '/large', false);
+    await client.request(OP.exists, '/large', false);
     expect(client.timeline).toHaveLength(COUNT + 1);
   });
 });

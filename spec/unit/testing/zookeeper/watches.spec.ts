@@ -17,22 +17,22 @@ describe.each(['3.4', '3.8'] as const)('watches of ZooKeeper %s', (release) => {
 
   /** All events so far: the response comes after everything that was sent before. */
   async function eventsOf(watching: RawClient): Promise<string[]> {
-    await watching.ask(OP.sync, '/');
+    await watching.request(OP.sync, '/');
     return watching.timeline.filter((entry) => !entry.startsWith('response'));
   }
 
   it("the event of the client's own change comes before the response", async () => {
     await create(client, '/a');
-    await client.ask(OP.getData, '/a', true);
+    await client.request(OP.getData, '/a', true);
     await set(client, '/a', 'x');
     expect(client.timeline).toEqual(['response 1', 'response 2', 'changed /a', 'response 3']);
   });
 
   it('the event comes before a response that shows the change', async () => {
     await create(other, '/a');
-    await client.ask(OP.getData, '/a', true);
+    await client.request(OP.getData, '/a', true);
     const changed = set(other, '/a', 'x');
-    const read = client.ask(OP.getData, '/a', false);
+    const read = client.request(OP.getData, '/a', false);
     await changed;
     const shows = (await read).body.text() === 'x';
     const events = client.timeline.slice(0, client.timeline.indexOf('response 2'));
@@ -42,29 +42,29 @@ describe.each(['3.4', '3.8'] as const)('watches of ZooKeeper %s', (release) => {
 
   it('a watch fires once', async () => {
     await create(client, '/a');
-    await client.ask(OP.getData, '/a', true);
-    await client.ask(OP.exists, '/a', true);
+    await client.request(OP.getData, '/a', true);
+    await client.request(OP.exists, '/a', true);
     await set(other, '/a', '1');
     await set(other, '/a', '2');
     expect(await eventsOf(client)).toEqual(['changed /a']);
   });
 
   it('a missing node can be watched', async () => {
-    await client.ask(OP.exists, '/a', true);
+    await client.request(OP.exists, '/a', true);
     await create(other, '/a');
     expect(await eventsOf(client)).toEqual(['created /a']);
   });
 
   it('a read that fails leaves no watch', async () => {
-    await client.ask(OP.getData, '/a', true);
-    await client.ask(OP.getChildren, '/a', true);
+    await client.request(OP.getData, '/a', true);
+    await client.request(OP.getChildren, '/a', true);
     await create(other, '/a');
     expect(await eventsOf(client)).toEqual([]);
   });
 
   it('children are watched separately from data', async () => {
     await create(client, '/a');
-    await client.ask(OP.getChildren, '/a', true);
+    await client.request(OP.getChildren, '/a', true);
     await set(other, '/a', 'x');
     expect(await eventsOf(client)).toEqual([]);
     await create(other, '/a/b');
@@ -72,25 +72,25 @@ describe.each(['3.4', '3.8'] as const)('watches of ZooKeeper %s', (release) => {
   });
 
   it('a creation is reported for the node, then for its parent', async () => {
-    await client.ask(OP.getChildren2, '/', true);
-    await client.ask(OP.exists, '/a', true);
+    await client.request(OP.getChildren2, '/', true);
+    await client.request(OP.exists, '/a', true);
     await create(other, '/a');
     expect(await eventsOf(client)).toEqual(['created /a', 'children /']);
   });
 
   it('a client that watches data and children of a deleted node gets one event for it, and then that of the parent', async () => {
     await create(client, '/a');
-    await client.ask(OP.getData, '/a', true);
-    await client.ask(OP.getChildren, '/a', true);
-    await client.ask(OP.getChildren, '/', true);
+    await client.request(OP.getData, '/a', true);
+    await client.request(OP.getChildren, '/a', true);
+    await client.request(OP.getChildren, '/', true);
     await remove(other, '/a');
     expect(await eventsOf(client)).toEqual(['deleted /a', 'children /']);
   });
 
   it('the events of a multi come in its order, and before the response', async () => {
     await create(client, '/a');
-    for (const path of ['/a', '/b', '/c']) await client.ask(OP.exists, path, true);
-    await client.ask(
+    for (const path of ['/a', '/b', '/c']) await client.request(OP.exists, path, true);
+    await client.request(
       OP.multi,
       parts(
         part(OP.create, '/c', '', OPEN_ACL, 0),
@@ -103,16 +103,16 @@ describe.each(['3.4', '3.8'] as const)('watches of ZooKeeper %s', (release) => {
 
   it('a multi that fails causes no events', async () => {
     await create(client, '/a');
-    await client.ask(OP.getData, '/a', true);
-    await other.ask(OP.multi, parts(part(OP.setData, '/a', 'x', -1), part(OP.delete, '/missing', -1)));
+    await client.request(OP.getData, '/a', true);
+    await other.request(OP.multi, parts(part(OP.setData, '/a', 'x', -1), part(OP.delete, '/missing', -1)));
     expect(await eventsOf(client)).toEqual([]);
   });
 
   it('the end of a session reports its ephemeral nodes, in the order of Java hash sets', async () => {
     const names = ['k0', 'k757', 'k514', 'k271', 'k28', 'k785', 'k542', 'k299', 'k56', 'k813'];
     for (const name of names) await create(other, `/${name}`, { flags: EPHEMERAL });
-    for (const name of names) await client.ask(OP.exists, `/${name}`, true);
-    await other.ask(OP.closeSession);
+    for (const name of names) await client.request(OP.exists, `/${name}`, true);
+    await other.request(OP.closeSession);
     // As both releases report it.
     const order = ['k542', 'k299', 'k0', 'k28', 'k271', 'k813', 'k757', 'k514', 'k56', 'k785'];
     expect(await eventsOf(client)).toEqual(order.map((name) => `deleted /${name}`));
@@ -120,8 +120,8 @@ describe.each(['3.4', '3.8'] as const)('watches of ZooKeeper %s', (release) => {
 
   it('a session gets the events of its own nodes before the response to its end', async () => {
     await create(client, '/e', { flags: EPHEMERAL });
-    await client.ask(OP.exists, '/e', true);
-    await client.ask(OP.closeSession);
+    await client.request(OP.exists, '/e', true);
+    await client.request(OP.closeSession);
     expect(client.timeline.slice(2)).toEqual(['deleted /e', 'response 3']);
     await client.ended();
   });
@@ -129,7 +129,7 @@ describe.each(['3.4', '3.8'] as const)('watches of ZooKeeper %s', (release) => {
   it('watches end with their connection, but the session can restore them', async () => {
     const first = await zookeeper.connect();
     await create(first.client, '/a');
-    await first.client.ask(OP.getData, '/a', true);
+    await first.client.request(OP.getData, '/a', true);
     await first.client.disconnect();
     const { sessionId, password } = first.connected;
     const again = await zookeeper.client(1, { sessionId, password });

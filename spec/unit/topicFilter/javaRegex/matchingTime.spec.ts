@@ -34,11 +34,11 @@ describe('finishesWithin', () => {
     };
     expect(finishesWithin(60_000, work)).toBe(true);
     expect(count).toBe(1);
-    const fault = new TypeError('fault');
+    const bug = new TypeError('bug');
     expect(() =>
       finishesWithin(60_000, () => {
-        throw fault;
+        throw bug;
       }),
-    ).toThrow(fault);
+    ).toThrow(bug);
   });
 });

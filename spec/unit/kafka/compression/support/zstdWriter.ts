@@ -174,8 +174,8 @@ function writeLiterals(kind: LiteralsKind, literals: readonly number[]): number[
   const streams = [0, 1, 2, 3].map((index) =>
     huffmanStream(literals.slice(index * part, (index + 1) * part)),
   );
-  const jumps = streams.slice(0, 3).flatMap((stream) => bytesOf(stream.length, 2));
-  const body = [...HUFFMAN_TABLE, ...jumps, ...streams.flat()];
+  const jumpTable = streams.slice(0, 3).flatMap((stream) => bytesOf(stream.length, 2));
+  const body = [...HUFFMAN_TABLE, ...jumpTable, ...streams.flat()];
   return [...bytesOf(0x0e + length * 2 ** 4 + body.length * 2 ** 22, 5), ...body];
 }
 

@@ -14,7 +14,7 @@ describe('a group whose coordinator moves', () => {
     expect(await member.heartbeat()).toBe(16);
     const { memberId, generationId } = member;
     const identity = { groupId: 'g', memberId, generationId, groupInstanceId: null };
-    expect(await cluster.ask(heartbeatHandler, identity, { version: 0, broker: 2 })).toEqual({
+    expect(await cluster.request(heartbeatHandler, identity, { version: 0, broker: 2 })).toEqual({
       errorCode: 0,
     });
     expect(cluster.groups.describeGroup('g')).toMatchObject({

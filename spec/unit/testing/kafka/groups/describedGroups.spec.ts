@@ -13,7 +13,7 @@ describe('DescribeGroups', () => {
     using cluster = new GroupCluster('1.1');
     const member = new TestMember(cluster, { clientId: 'app', metadata: 'topics' });
     await stabilize(member);
-    const response = await cluster.ask(describeGroupsHandler, describing('g', 'other'), { version: 0 });
+    const response = await cluster.request(describeGroupsHandler, describing('g', 'other'), { version: 0 });
     expect(response.groups).toEqual([
       {
         errorCode: 0,
@@ -44,7 +44,7 @@ describe('DescribeGroups', () => {
     async (generation, groupState) => {
       using cluster = new GroupCluster(generation);
       await new TestMember(cluster).join();
-      const response = await cluster.ask(describeGroupsHandler, describing('g'), { version: 0 });
+      const response = await cluster.request(describeGroupsHandler, describing('g'), { version: 0 });
       expect(response.groups).toMatchObject([
         { groupState, protocolData: '', members: [{ memberMetadata: Buffer.alloc(0) }] },
       ]);
@@ -53,7 +53,7 @@ describe('DescribeGroups', () => {
 
   it('is refused by a broker that does not coordinate the group', async () => {
     using cluster = new GroupCluster('1.1');
-    const response = await cluster.ask(describeGroupsHandler, describing('g'), { version: 0, broker: 2 });
+    const response = await cluster.request(describeGroupsHandler, describing('g'), { version: 0, broker: 2 });
     expect(response.groups).toEqual([{ errorCode: 16, groupId: 'g' }]);
   });
 });
@@ -64,12 +64,12 @@ describe('ListGroups', () => {
     await stabilize(new TestMember(cluster));
     await commit(cluster, { 0: 5 }, { group: 'other' });
     const all = { statesFilter: [], typesFilter: [] };
-    const { groups } = await cluster.ask(listGroupsHandler, all, { version: 0 });
+    const { groups } = await cluster.request(listGroupsHandler, all, { version: 0 });
     expect(groups?.map(({ groupId, protocolType }) => [groupId, protocolType])).toEqual([
       ['g', 'consumer'],
       ['other', ''],
     ]);
-    expect((await cluster.ask(listGroupsHandler, all, { version: 0, broker: 2 })).groups).toEqual([]);
+    expect((await cluster.request(listGroupsHandler, all, { version: 0, broker: 2 })).groups).toEqual([]);
   });
 
   it('filters by state and type, ignoring case', async () => {
@@ -77,7 +77,7 @@ describe('ListGroups', () => {
     await stabilize(new TestMember(cluster));
     await commit(cluster, { 0: 5 }, { group: 'other' });
     const list = async (statesFilter: readonly string[], typesFilter: readonly string[] = []) => {
-      const { groups = [] } = await cluster.ask(
+      const { groups = [] } = await cluster.request(
         listGroupsHandler,
         { statesFilter, typesFilter },
         { version: 5 },

@@ -5,7 +5,7 @@ import { GroupCluster } from './support/GroupCluster';
 
 const NOBODY = { nodeId: -1, host: '', port: -1 };
 
-function asking(key: string, keyType = 0) {
+function keyed(key: string, keyType = 0) {
   return { key, keyType, coordinatorKeys: [] };
 }
 
@@ -39,13 +39,13 @@ describe('FindCoordinator', () => {
   it('creates the offsets topic, and finds no coordinator until the topic has leaders', async () => {
     using cluster = new GroupCluster('0.8', {}, false);
     const nobody = { errorCode: 15, ...NOBODY };
-    expect(await cluster.ask(findCoordinatorHandler, asking('g'), { version: 0 })).toMatchObject(nobody);
+    expect(await cluster.request(findCoordinatorHandler, keyed('g'), { version: 0 })).toMatchObject(nobody);
     expect(cluster.created).toEqual(['__consumer_offsets']);
     cluster.addTopic('__consumer_offsets', 50);
     cluster.moveCoordinator(-1);
-    expect(await cluster.ask(findCoordinatorHandler, asking('g'), { version: 0 })).toMatchObject(nobody);
+    expect(await cluster.request(findCoordinatorHandler, keyed('g'), { version: 0 })).toMatchObject(nobody);
     cluster.moveCoordinator(2);
-    expect(await cluster.ask(findCoordinatorHandler, asking('g'), { version: 0 })).toMatchObject({
+    expect(await cluster.request(findCoordinatorHandler, keyed('g'), { version: 0 })).toMatchObject({
       errorCode: 0,
       nodeId: 2,
       host: '127.0.0.1',
@@ -56,15 +56,15 @@ describe('FindCoordinator', () => {
 
   it('returns error messages in 3.9, but not in earlier releases', async () => {
     using last = new GroupCluster('3.9');
-    expect(await last.ask(findCoordinatorHandler, asking('g'), { version: 1 })).toMatchObject({
+    expect(await last.request(findCoordinatorHandler, keyed('g'), { version: 1 })).toMatchObject({
       errorMessage: 'NONE',
     });
     last.moveCoordinator(-1);
-    expect(await last.ask(findCoordinatorHandler, asking('g'), { version: 3 })).toMatchObject({
+    expect(await last.request(findCoordinatorHandler, keyed('g'), { version: 3 })).toMatchObject({
       errorMessage: 'The coordinator is not available.',
     });
     using earlier = new GroupCluster('1.1');
-    expect(await earlier.ask(findCoordinatorHandler, asking('g'), { version: 1 })).toMatchObject({
+    expect(await earlier.request(findCoordinatorHandler, keyed('g'), { version: 1 })).toMatchObject({
       errorMessage: null,
     });
   });
@@ -72,7 +72,7 @@ describe('FindCoordinator', () => {
   it('finds the coordinators of several groups from version 4 on', async () => {
     using cluster = new GroupCluster('3.9');
     const request = { key: '', keyType: 0, coordinatorKeys: ['g', 'other'] };
-    const { coordinators } = await cluster.ask(findCoordinatorHandler, request, { version: 4 });
+    const { coordinators } = await cluster.request(findCoordinatorHandler, request, { version: 4 });
     const found = { errorCode: 0, nodeId: 1, host: '127.0.0.1', port: 9001 };
     expect(coordinators).toEqual([
       { key: 'g', ...found },
@@ -82,24 +82,24 @@ describe('FindCoordinator', () => {
 
   it('finds no coordinator for transactions, and creates nothing for them', async () => {
     using cluster = new GroupCluster('1.1', {}, false);
-    const response = await cluster.ask(findCoordinatorHandler, asking('id', 1), { version: 1 });
+    const response = await cluster.request(findCoordinatorHandler, keyed('id', 1), { version: 1 });
     expect(response).toMatchObject({ errorCode: 15, ...NOBODY });
     expect(cluster.created).toEqual([]);
   });
 
   it('refuses unknown key types; 1.1 ends the connection', async () => {
     using last = new GroupCluster('3.9');
-    expect(await last.ask(findCoordinatorHandler, asking('g', 5), { version: 1 })).toMatchObject({
+    expect(await last.request(findCoordinatorHandler, keyed('g', 5), { version: 1 })).toMatchObject({
       errorCode: 42,
     });
-    expect(await last.ask(findCoordinatorHandler, asking('g', 2), { version: 5 })).toMatchObject({
+    expect(await last.request(findCoordinatorHandler, keyed('g', 2), { version: 5 })).toMatchObject({
       errorCode: 42,
     });
-    expect(await last.ask(findCoordinatorHandler, asking('g', 2), { version: 6 })).toMatchObject({
+    expect(await last.request(findCoordinatorHandler, keyed('g', 2), { version: 6 })).toMatchObject({
       errorCode: 15,
     });
     using earlier = new GroupCluster('1.1');
-    await expect(earlier.ask(findCoordinatorHandler, asking('g', 2), { version: 1 })).rejects.toThrow(
+    await expect(earlier.request(findCoordinatorHandler, keyed('g', 2), { version: 1 })).rejects.toThrow(
       RangeError,
     );
   });

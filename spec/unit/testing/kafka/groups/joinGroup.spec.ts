@@ -61,8 +61,8 @@ describe('JoinGroup', () => {
 
   it('in version 0, waits as long as the longest session timeout', async () => {
     using cluster = new GroupCluster('0.9');
-    const patient = { version: 0, sessionTimeoutMs: 60, rebalanceTimeoutMs: -1 };
-    const [first, second] = [new TestMember(cluster, patient), new TestMember(cluster, patient)];
+    const version0 = { version: 0, sessionTimeoutMs: 60, rebalanceTimeoutMs: -1 };
+    const [first, second] = [new TestMember(cluster, version0), new TestMember(cluster, version0)];
     await first.join();
     await first.sync();
     const keepAlive = setInterval(() => void first.heartbeat(), 10);

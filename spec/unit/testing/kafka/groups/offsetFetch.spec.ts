@@ -8,7 +8,7 @@ describe('OffsetFetch', () => {
   it('without topics returns everything that is stored, from version 2 on', async () => {
     using cluster = new GroupCluster('0.10.2');
     await commit(cluster, { 0: 5, 1: 6 });
-    const response = await cluster.ask(offsetFetchHandler, { ...request, topics: null }, { version: 2 });
+    const response = await cluster.request(offsetFetchHandler, { ...request, topics: null }, { version: 2 });
     expect(response).toMatchObject({
       errorCode: 0,
       topics: [
@@ -26,7 +26,7 @@ describe('OffsetFetch', () => {
     ] as const) {
       using cluster = new GroupCluster(generation);
       await commit(cluster, { 0: 5 });
-      const { topics } = await cluster.ask(offsetFetchHandler, { ...request, topics: [] }, { version: 1 });
+      const { topics } = await cluster.request(offsetFetchHandler, { ...request, topics: [] }, { version: 1 });
       expect(topics).toHaveLength(count);
     }
   });
@@ -34,7 +34,7 @@ describe('OffsetFetch', () => {
   it('has one error for the whole group from version 2 on', async () => {
     using cluster = new GroupCluster('0.10.2');
     const topics = [{ name: 't', partitionIndexes: [0] }];
-    const response = await cluster.ask(offsetFetchHandler, { ...request, topics }, { version: 2, broker: 2 });
+    const response = await cluster.request(offsetFetchHandler, { ...request, topics }, { version: 2, broker: 2 });
     expect(response).toEqual({ errorCode: 16, topics: [] });
   });
 
@@ -47,7 +47,7 @@ describe('OffsetFetch', () => {
       memberEpoch: -1,
       topics: groupId === 'g' ? null : [{ name: 't', partitionIndexes: [1] }],
     }));
-    const response = await cluster.ask(
+    const response = await cluster.request(
       offsetFetchHandler,
       { ...request, topics: null, groups },
       { version: 8 },

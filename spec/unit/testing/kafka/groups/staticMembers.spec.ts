@@ -123,7 +123,7 @@ describe('a static member', () => {
       groupInstanceId,
       reason: null,
     }));
-    const response = await cluster.ask(
+    const response = await cluster.request(
       leaveGroupHandler,
       { groupId: 'g', memberId: '', members },
       { version: 5 },

@@ -76,16 +76,16 @@ describe('SyncGroup', () => {
     const member = new TestMember(cluster);
     await stabilize(member);
     const { memberId, generationId } = member;
-    const ask = async (protocolType: string | null, protocolName: string | null) => {
+    const call = async (protocolType: string | null, protocolName: string | null) => {
       const identity = { groupId: 'g', memberId, generationId, groupInstanceId: null };
       const request = { ...identity, protocolType, protocolName, assignments: [] };
-      return (await cluster.ask(syncGroupHandler, request, { version: 5 })).errorCode;
+      return (await cluster.request(syncGroupHandler, request, { version: 5 })).errorCode;
     };
-    expect(await ask('consumer', 'range')).toBe(0);
-    expect(await ask('consumer', null)).toBe(23);
-    expect(await ask(null, 'range')).toBe(23);
-    expect(await ask('connect', 'range')).toBe(23);
-    expect(await ask('consumer', 'robin')).toBe(23);
+    expect(await call('consumer', 'range')).toBe(0);
+    expect(await call('consumer', null)).toBe(23);
+    expect(await call(null, 'range')).toBe(23);
+    expect(await call('connect', 'range')).toBe(23);
+    expect(await call('consumer', 'robin')).toBe(23);
   });
 
   it('in 3.9, removes members that do not send it within the rebalance timeout', async () => {
@@ -190,7 +190,7 @@ describe('LeaveGroup', () => {
       groupInstanceId: null,
       reason: 'over',
     }));
-    const response = await cluster.ask(
+    const response = await cluster.request(
       leaveGroupHandler,
       { groupId: 'g', memberId: '', members },
       { version: 5 },

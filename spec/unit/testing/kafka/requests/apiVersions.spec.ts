@@ -7,7 +7,7 @@ describe('ApiVersions', () => {
     async (generation) => {
       await using brokers = await TestBrokers.start({ generation });
       const client = await brokers.client();
-      const { errorCode, apiKeys } = await client.ask(apiVersions, 0, {});
+      const { errorCode, apiKeys } = await client.request(apiVersions, 0, {});
       expect(errorCode).toBe(0);
       const keys = apiKeys.map(({ apiKey }) => apiKey);
       expect(keys).toEqual([...keys].sort((a, b) => a - b));
@@ -24,7 +24,7 @@ describe('ApiVersions', () => {
     await using brokers = await TestBrokers.start();
     const client = await brokers.client();
     const software = { clientSoftwareName: 'spec', clientSoftwareVersion: '1.0' };
-    await expect(client.ask(apiVersions, 3, software)).resolves.toMatchObject({
+    await expect(client.request(apiVersions, 3, software)).resolves.toMatchObject({
       errorCode: 0,
       supportedFeatures: [],
       finalizedFeaturesEpoch: 0,
@@ -35,6 +35,6 @@ describe('ApiVersions', () => {
     await using brokers = await TestBrokers.start();
     const client = await brokers.client();
     const software = { clientSoftwareName, clientSoftwareVersion: '1.0' };
-    await expect(client.ask(apiVersions, 3, software)).resolves.toMatchObject({ errorCode: 42, apiKeys: [] });
+    await expect(client.request(apiVersions, 3, software)).resolves.toMatchObject({ errorCode: 42, apiKeys: [] });
   });
 });

@@ -1,7 +1,7 @@
 import { RACK_AWARE } from '../../../../../lib/testing/kafka/cluster/BrokerProperties';
 import { fetch } from '../../../../../lib/testing/kafka/requests/fetch';
 import type { BrokerClient } from '../support/BrokerClient';
-import { append, askOne } from '../support/fetching';
+import { append, fetchOne } from '../support/fetching';
 import { batchOf, fetchOf, setOf } from '../support/records';
 import { TestBrokers } from '../support/TestBrokers';
 
@@ -15,7 +15,7 @@ describe('Fetch', () => {
     append(brokers, 't', batchOf(['a', 'b']));
     append(brokers, 't', batchOf(['c']));
     const client = await brokers.client();
-    const all = await askOne(client, VERSION, fetchOf('t', 0));
+    const all = await fetchOne(client, VERSION, fetchOf('t', 0));
     expect(all).toMatchObject({
       errorCode: 0,
       highWatermark: 3,
@@ -24,10 +24,10 @@ describe('Fetch', () => {
       abortedTransactions: null,
       preferredReadReplica: -1,
     });
-    const last = await askOne(client, VERSION, fetchOf('t', 2));
+    const last = await fetchOne(client, VERSION, fetchOf('t', 2));
     expect(last.records?.readBigInt64BE()).toBe(2n);
     expect(all.records?.subarray(batchOf(['a', 'b']).length)).toEqual(last.records);
-    expect((await askOne(client, VERSION, fetchOf('t', 3))).records).toHaveLength(0);
+    expect((await fetchOne(client, VERSION, fetchOf('t', 3))).records).toHaveLength(0);
   });
 
   it.each([
@@ -43,7 +43,7 @@ describe('Fetch', () => {
       append(brokers, 't', batchOf(['a']));
       const client = await brokers.client();
       const request = { ...fetchOf('t', 0), isolationLevel };
-      await expect(askOne(client, 5, request)).resolves.toMatchObject(expected);
+      await expect(fetchOne(client, 5, request)).resolves.toMatchObject(expected);
     },
   );
 
@@ -54,7 +54,7 @@ describe('Fetch', () => {
     const client = await brokers.client();
     const formats: (number | undefined)[] = [];
     for (const version of [0, 2, 4]) {
-      formats.push((await askOne(client, version, fetchOf('t', 0))).records?.readInt8(16));
+      formats.push((await fetchOne(client, version, fetchOf('t', 0))).records?.readInt8(16));
     }
     expect(formats).toEqual([0, 1, 2]);
   });
@@ -68,7 +68,7 @@ describe('Fetch', () => {
     append(brokers, 't', batchOf(['a']));
     const client = await brokers.client();
     await expect(
-      askOne(client, VERSION, fetchOf('t', offset, { maxWaitMs: LONG_MS })),
+      fetchOne(client, VERSION, fetchOf('t', offset, { maxWaitMs: LONG_MS })),
     ).resolves.toMatchObject({
       errorCode: 1,
       highWatermark: -1,
@@ -81,7 +81,7 @@ describe('Fetch', () => {
     brokers.kafka.createTopic('t', [[1]]);
     append(brokers, 't', setOf(['a'.repeat(100)], 0));
     const client = await brokers.client();
-    const { records } = await askOne(client, 0, fetchOf('t', 0, { partitionMaxBytes: 50 }));
+    const { records } = await fetchOne(client, 0, fetchOf('t', 0, { partitionMaxBytes: 50 }));
     expect(records).toHaveLength(50);
   });
 
@@ -94,7 +94,7 @@ describe('Fetch', () => {
     const sizes = async (maxBytes: number, partitionMaxBytes: number): Promise<(number | undefined)[]> => {
       const partitions = [2, 0, 1].map((partition) => ({ partition, fetchOffset: 0, partitionMaxBytes }));
       const request = { ...fetchOf('t', 0, { maxBytes }), topics: [{ topic: 't', partitions }] };
-      const response = await client.ask(fetch, 3, request);
+      const response = await client.request(fetch, 3, request);
       return (response.responses[0]?.partitions ?? []).map(({ records }) => records?.length);
     };
     const whole = batch.length;
@@ -112,7 +112,7 @@ describe('Fetch', () => {
     for (const partition of [0, 1]) append(brokers, 't', batchOf(['a'.repeat(100)]), partition);
     const client = await brokers.client();
     const topics = [0, 1].map((partition) => fetchOf('t', 0, { partition }).topics).flat();
-    const response = await client.ask(fetch, VERSION, { ...fetchOf('t', 0), topics });
+    const response = await client.request(fetch, VERSION, { ...fetchOf('t', 0), topics });
     const records = response.responses.flatMap(({ partitions }) =>
       partitions.map((one) => one.records?.length),
     );
@@ -127,7 +127,7 @@ describe('Fetch', () => {
     const known = brokers.kafka.topics.get('t')?.topicId ?? '';
     const unknown = 'cd'.repeat(16);
     const topics = [unknown, known].map((topicId) => ({ ...fetchOf('', 0).topics[0], topicId }));
-    const response = await client.ask(fetch, 16, { ...fetchOf('', 0), topics });
+    const response = await client.request(fetch, 16, { ...fetchOf('', 0), topics });
     expect(response.responses).toMatchObject([
       { topicId: unknown, partitions: [{ errorCode: 100, highWatermark: -1 }] },
       { topicId: known, partitions: [{ errorCode: 0, highWatermark: 1 }] },
@@ -147,7 +147,7 @@ describe('Fetch', () => {
       const client = await brokers.client();
       const responded: number[] = [];
       for (const partition of [0, 1, 2]) {
-        responded.push((await askOne(client, version, fetchOf('t', 0, { partition }))).errorCode);
+        responded.push((await fetchOne(client, version, fetchOf('t', 0, { partition }))).errorCode);
       }
       expect(responded).toEqual(codes);
     },
@@ -163,7 +163,7 @@ describe('Fetch', () => {
     const withEpoch = async (currentLeaderEpoch: number) => {
       const [topic] = fetchOf('t', 0).topics;
       const partitions = (topic?.partitions ?? []).map((one) => ({ ...one, currentLeaderEpoch }));
-      return client.ask(fetch, 16, { ...fetchOf('t', 0), topics: [{ topicId, partitions }] });
+      return client.request(fetch, 16, { ...fetchOf('t', 0), topics: [{ topicId, partitions }] });
     };
     const codes: (number | undefined)[] = [];
     for (const epoch of [1, 2, 3])
@@ -183,17 +183,17 @@ describe('Fetch', () => {
     brokers.kafka.createTopic('t', [[1, 2]]);
     append(brokers, 't', batchOf(['a']));
     const [leader, follower] = [await brokers.client(1), await brokers.client(2)];
-    const ask = async (client: BrokerClient, rackId: string, fetchOffset = 0, version = VERSION) => {
+    const call = async (client: BrokerClient, rackId: string, fetchOffset = 0, version = VERSION) => {
       const maxWaitMs = fetchOffset === 1 ? LONG_MS : 0;
-      const found = await askOne(client, version, fetchOf('t', fetchOffset, { maxWaitMs, rackId }));
+      const found = await fetchOne(client, version, fetchOf('t', fetchOffset, { maxWaitMs, rackId }));
       return [found.errorCode, found.preferredReadReplica, found.highWatermark, found.records?.length !== 0];
     };
-    expect(await ask(leader, 'b')).toEqual([0, 2, 1, false]);
-    expect(await ask(leader, 'b', 1)).toEqual([0, 2, 1, false]);
+    expect(await call(leader, 'b')).toEqual([0, 2, 1, false]);
+    expect(await call(leader, 'b', 1)).toEqual([0, 2, 1, false]);
     const served = [0, -1, 1, true];
-    expect(await ask(follower, 'b')).toEqual(served);
-    for (const rackId of ['a', 'c', '']) expect(await ask(leader, rackId)).toEqual(served);
-    expect(await ask(leader, 'b', 0, 10)).toEqual(served);
-    expect(await ask(leader, 'b', 2)).toEqual([1, -1, -1, false]);
+    expect(await call(follower, 'b')).toEqual(served);
+    for (const rackId of ['a', 'c', '']) expect(await call(leader, rackId)).toEqual(served);
+    expect(await call(leader, 'b', 0, 10)).toEqual(served);
+    expect(await call(leader, 'b', 2)).toEqual([1, -1, -1, false]);
   });
 });

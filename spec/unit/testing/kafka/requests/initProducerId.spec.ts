@@ -7,7 +7,7 @@ describe('InitProducerId', () => {
     const ids: number[] = [];
     for (const brokerId of [1, 2, 1]) {
       const client = await brokers.client(brokerId);
-      const response = await client.ask(initProducerId, 4, { transactionalId: null });
+      const response = await client.request(initProducerId, 4, { transactionalId: null });
       expect(response).toMatchObject({ errorCode: 0, producerEpoch: 0 });
       ids.push(response.producerId);
     }
@@ -18,7 +18,7 @@ describe('InitProducerId', () => {
     await using brokers = await TestBrokers.start();
     const client = await brokers.client();
     const request = { transactionalId: null, producerId: 5 };
-    await expect(client.ask(initProducerId, 4, request)).resolves.toMatchObject({ errorCode: 42 });
+    await expect(client.request(initProducerId, 4, request)).resolves.toMatchObject({ errorCode: 42 });
   });
 
   it.each([
@@ -27,7 +27,7 @@ describe('InitProducerId', () => {
   ])('does not support transactions: %j is error %d', async (transactionalId, errorCode) => {
     await using brokers = await TestBrokers.start();
     const client = await brokers.client();
-    const response = await client.ask(initProducerId, 4, { transactionalId });
+    const response = await client.request(initProducerId, 4, { transactionalId });
     expect(response).toMatchObject({ errorCode, producerId: -1, producerEpoch: -1 });
   });
 });

@@ -31,18 +31,18 @@ describe('ListOffsets', () => {
   ])('in version 0 returns for time %d %j', async (timestamp, oldStyleOffsets) => {
     await using brokers = await withMessages('0.8');
     const client = await brokers.client();
-    const response = await client.ask(listOffsets, 0, of(timestamp));
+    const response = await client.request(listOffsets, 0, of(timestamp));
     expect(response.topics[0]?.partitions).toMatchObject([{ errorCode: 0, oldStyleOffsets }]);
   });
 
   it('in version 0 returns at most the requested number of offsets, and one for an empty log', async () => {
     await using brokers = await withMessages('0.8');
     const client = await brokers.client();
-    const one = await client.ask(listOffsets, 0, of(-1, { maxNumOffsets: 1 }));
+    const one = await client.request(listOffsets, 0, of(-1, { maxNumOffsets: 1 }));
     expect(one.topics[0]?.partitions[0]?.oldStyleOffsets).toEqual([2]);
     brokers.kafka.deleteTopic('t');
     brokers.kafka.createTopic('t', [[1]]);
-    const empty = await client.ask(listOffsets, 0, of(-1));
+    const empty = await client.request(listOffsets, 0, of(-1));
     expect(empty.topics[0]?.partitions[0]?.oldStyleOffsets).toEqual([0]);
   });
 
@@ -57,7 +57,7 @@ describe('ListOffsets', () => {
   ])('finds %s (time %d)', async (_, timestamp, expected) => {
     await using brokers = await withMessages('3.9');
     const client = await brokers.client();
-    const response = await client.ask(listOffsets, 9, of(timestamp));
+    const response = await client.request(listOffsets, 9, of(timestamp));
     expect(response.topics[0]?.partitions).toMatchObject([{ errorCode: 0, ...expected }]);
   });
 
@@ -65,7 +65,7 @@ describe('ListOffsets', () => {
     await using brokers = await withMessages('3.9');
     brokers.kafka.topics.get('t')?.partitions[0]?.log.deleteBefore(3);
     const client = await brokers.client();
-    const response = await client.ask(listOffsets, 5, of(-2));
+    const response = await client.request(listOffsets, 5, of(-2));
     expect(response.topics[0]?.partitions).toMatchObject([{ offset: 3 }]);
   });
 
@@ -78,7 +78,7 @@ describe('ListOffsets', () => {
   ])('in version %d refuses time %d with error %d', async (version, timestamp, errorCode) => {
     await using brokers = await withMessages('3.9');
     const client = await brokers.client();
-    const response = await client.ask(listOffsets, version, of(timestamp));
+    const response = await client.request(listOffsets, version, of(timestamp));
     expect(response.topics[0]?.partitions).toMatchObject([{ errorCode }]);
   });
 
@@ -88,7 +88,7 @@ describe('ListOffsets', () => {
     const client = await brokers.client();
     const codes: (number | undefined)[] = [];
     for (const timestamp of [5, -1, -2]) {
-      const response = await client.ask(listOffsets, 1, of(timestamp));
+      const response = await client.request(listOffsets, 1, of(timestamp));
       codes.push(response.topics[0]?.partitions[0]?.errorCode);
     }
     expect(codes).toEqual([43, 0, 0]);
@@ -99,10 +99,10 @@ describe('ListOffsets', () => {
     const client = await brokers.client();
     const { topics } = of(-1);
     const twice = { ...of(-1), topics: [...topics, ...topics] };
-    expect((await client.ask(listOffsets, 0, twice)).topics).toMatchObject([
+    expect((await client.request(listOffsets, 0, twice)).topics).toMatchObject([
       { partitions: [{ errorCode: 0, oldStyleOffsets: [2, 0] }] },
     ]);
-    expect((await client.ask(listOffsets, 1, twice)).topics).toMatchObject([
+    expect((await client.request(listOffsets, 1, twice)).topics).toMatchObject([
       { partitions: [{ errorCode: 42, offset: -1 }] },
     ]);
   });
@@ -118,7 +118,7 @@ describe('ListOffsets', () => {
       { partitionIndex: 2 },
       { partitionIndex: 1, currentLeaderEpoch: 1 },
     ]) {
-      const response = await client.ask(listOffsets, 5, of(-1, more));
+      const response = await client.request(listOffsets, 5, of(-1, more));
       codes.push(response.topics[0]?.partitions[0]?.errorCode);
     }
     expect(codes).toEqual([6, 0, 3, 75]);

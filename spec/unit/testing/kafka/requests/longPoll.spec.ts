@@ -1,6 +1,6 @@
 import { fetch } from '../../../../../lib/testing/kafka/requests/fetch';
 import { metadata } from '../../../../../lib/testing/kafka/requests/metadata';
-import { append, askOne } from '../support/fetching';
+import { append, fetchOne } from '../support/fetching';
 import { batchOf, fetchOf } from '../support/records';
 import { TestBrokers } from '../support/TestBrokers';
 
@@ -18,7 +18,7 @@ describe('fetch sessions', () => {
     brokers.kafka.createTopic('t', [[1]]);
     const client = await brokers.client();
     const request = { ...fetchOf('t', 0), sessionId, sessionEpoch: epoch };
-    const response = await client.ask(fetch, VERSION, request);
+    const response = await client.request(fetch, VERSION, request);
     expect(response).toMatchObject({ errorCode: code, sessionId: 0 });
     expect(response.responses).toHaveLength(code === 0 ? 1 : 0);
   });
@@ -34,13 +34,13 @@ describe('a long poll', () => {
     const request = { ...fetchOf('t', 0, { maxWaitMs: LONG_MS, minBytes: size + 1 }), topics };
     client.tell(fetch, VERSION, request);
     const other = await brokers.client();
-    await other.ask(metadata, 8, { topics: [] });
+    await other.request(metadata, 8, { topics: [] });
     append(brokers, 't', batchOf(['a']), 0);
-    await other.ask(metadata, 8, { topics: [] });
+    await other.request(metadata, 8, { topics: [] });
     expect(client.responses).toEqual([]);
     append(brokers, 't', batchOf(['a']), 1);
     await client.next();
-    expect(brokers.faults).toEqual([]);
+    expect(brokers.internalErrors).toEqual([]);
   });
 
   it('ends after its time, with the available records', async () => {
@@ -49,7 +49,7 @@ describe('a long poll', () => {
     append(brokers, 't', batchOf(['a']));
     const client = await brokers.client();
     const before = performance.now();
-    const { records } = await askOne(
+    const { records } = await fetchOne(
       client,
       VERSION,
       fetchOf('t', 0, { maxWaitMs: 30, minBytes: 1_000_000 }),
@@ -62,8 +62,8 @@ describe('a long poll', () => {
     await using brokers = await TestBrokers.start({ generation: '1.1', brokers: 2 });
     brokers.kafka.createTopic('t', [[1, 2]]);
     const client = await brokers.client();
-    const waiting = askOne(client, 7, fetchOf('t', 0, { maxWaitMs: LONG_MS }));
-    await (await brokers.client()).ask(metadata, 5, { topics: [] });
+    const waiting = fetchOne(client, 7, fetchOf('t', 0, { maxWaitMs: LONG_MS }));
+    await (await brokers.client()).request(metadata, 5, { topics: [] });
     brokers.kafka.moveLeader('t', 0, 2);
     await expect(waiting).resolves.toMatchObject({ errorCode: 6 });
   });
@@ -73,7 +73,7 @@ describe('a long poll', () => {
     brokers.kafka.createTopic('t', [[1]]);
     const client = await brokers.client();
     const topics = [0, 5].flatMap((partition) => fetchOf('t', 0, { partition }).topics);
-    const response = await client.ask(fetch, VERSION, { ...fetchOf('t', 0, { maxWaitMs: LONG_MS }), topics });
+    const response = await client.request(fetch, VERSION, { ...fetchOf('t', 0, { maxWaitMs: LONG_MS }), topics });
     expect(response.responses[0]?.partitions.map(({ errorCode }) => errorCode)).toEqual([0, 3]);
   });
 
@@ -88,7 +88,7 @@ describe('a long poll', () => {
     client.tell(fetch, VERSION, fetchOf('t', 0, { maxWaitMs: LONG_MS, minBytes: 5 * size }));
     const other = await brokers.client();
     for (let count = 0; count < 5; count++) {
-      await other.ask(metadata, 8, { topics: [] });
+      await other.request(metadata, 8, { topics: [] });
       expect(reads).not.toHaveBeenCalled();
       append(brokers, 't', batchOf(['a']));
     }
@@ -106,7 +106,7 @@ describe('a long poll', () => {
     const topics = [0, 1].flatMap((partition) => fetchOf('t', 0, { partition, ...limit }).topics);
     const before = performance.now();
     const request = { ...fetchOf('t', 0, { ...limit, minBytes: size + 1 }), topics };
-    const { responses } = await client.ask(fetch, VERSION, request);
+    const { responses } = await client.request(fetch, VERSION, request);
     expect(performance.now() - before).toBeGreaterThan(25);
     const sizes = responses.flatMap(({ partitions }) => partitions.map(({ records }) => records?.length));
     expect(sizes).toEqual([size, 0]);
@@ -128,10 +128,10 @@ describe('a long poll', () => {
       };
     });
     const client = await brokers.client();
-    await askOne(client, VERSION, fetchOf('t', 0, { maxWaitMs: 5 }));
+    await fetchOne(client, VERSION, fetchOf('t', 0, { maxWaitMs: 5 }));
     expect(listeners).toBe(0);
     client.tell(fetch, VERSION, fetchOf('t', 0, { maxWaitMs: LONG_MS }));
-    await (await brokers.client()).ask(metadata, 8, { topics: [] });
+    await (await brokers.client()).request(metadata, 8, { topics: [] });
     expect(listeners).toBe(1);
     await brokers.kafka.stopBroker(1);
     expect(listeners).toBe(0);

@@ -13,7 +13,7 @@ describe('the response to Metadata', () => {
     brokers.kafka.createTopic('t', [[1, 2], [2]]);
     brokers.kafka.moveLeader('t', 0, 2);
     const client = await brokers.client();
-    const response = await client.ask(metadata, 10, { topics: [{ name: 't' }] });
+    const response = await client.request(metadata, 10, { topics: [{ name: 't' }] });
     expect(response).toMatchObject({ clusterId: brokers.kafka.clusterId, controllerId: 1 });
     expect(response.topics).toMatchObject([
       {
@@ -32,7 +32,7 @@ describe('the response to Metadata', () => {
   it('has the racks of the brokers', async () => {
     await using brokers = await TestBrokers.start({ properties: { 'broker.rack': 'a' } });
     const client = await brokers.client();
-    const [broker] = (await client.ask(metadata, 1, { topics: null })).brokers;
+    const [broker] = (await client.request(metadata, 1, { topics: null })).brokers;
     expect(broker).toEqual({ nodeId: 1, host: '127.0.0.1', port: brokers.kafka.brokers[0]?.port, rack: 'a' });
   });
 
@@ -45,7 +45,7 @@ describe('the response to Metadata', () => {
     await using brokers = await TestBrokers.start();
     for (const name of ['a', 'b']) brokers.kafka.createTopic(name, [[1]]);
     const client = await brokers.client();
-    const response = await client.ask(metadata, version, { ...ALL_VERSIONS, topics });
+    const response = await client.request(metadata, version, { ...ALL_VERSIONS, topics });
     expect(response.topics.map(({ name }) => name)).toEqual(expected);
   });
 
@@ -55,9 +55,9 @@ describe('the response to Metadata', () => {
       properties: { 'num.partitions': '4', 'default.replication.factor': '2' },
     });
     const client = await brokers.client();
-    const ask = () => client.ask(metadata, 4, { topics: [{ name: 'new' }], allowAutoTopicCreation: true });
-    expect((await ask()).topics).toMatchObject([{ errorCode: 5, name: 'new', partitions: [] }]);
-    const [topic] = (await ask()).topics;
+    const call = () => client.request(metadata, 4, { topics: [{ name: 'new' }], allowAutoTopicCreation: true });
+    expect((await call()).topics).toMatchObject([{ errorCode: 5, name: 'new', partitions: [] }]);
+    const [topic] = (await call()).topics;
     expect(topic?.partitions).toHaveLength(4);
     for (const { errorCode, replicaNodes, isrNodes, leaderId } of topic?.partitions ?? []) {
       expect({ errorCode, isrNodes, leaderId }).toEqual({
@@ -77,8 +77,8 @@ describe('the response to Metadata', () => {
   ])('creates no topic if %s', async (_, request, properties, errorCode) => {
     await using brokers = await TestBrokers.start({ properties });
     const client = await brokers.client();
-    const asked = { topics: [{ name: 'new' }], allowAutoTopicCreation: true, ...request };
-    expect((await client.ask(metadata, 4, asked)).topics).toMatchObject([{ errorCode, partitions: [] }]);
+    const requested = { topics: [{ name: 'new' }], allowAutoTopicCreation: true, ...request };
+    expect((await client.request(metadata, 4, requested)).topics).toMatchObject([{ errorCode, partitions: [] }]);
     await soon();
     expect([...brokers.kafka.topics.keys()]).toEqual([]);
   });
@@ -88,9 +88,9 @@ describe('the response to Metadata', () => {
       properties: { 'auto.create.topics.enable': 'false', 'offsets.topic.num.partitions': '3' },
     });
     const client = await brokers.client();
-    const ask = () => client.ask(metadata, 4, { topics: [{ name: '__consumer_offsets' }] });
-    expect((await ask()).topics).toMatchObject([{ errorCode: 5, isInternal: true }]);
-    const [topic] = (await ask()).topics;
+    const call = () => client.request(metadata, 4, { topics: [{ name: '__consumer_offsets' }] });
+    expect((await call()).topics).toMatchObject([{ errorCode: 5, isInternal: true }]);
+    const [topic] = (await call()).topics;
     expect(topic).toMatchObject({ errorCode: 0, isInternal: true });
     expect(topic?.partitions).toHaveLength(3);
     expect(brokers.kafka.topics.get('__consumer_offsets')?.config.get('cleanup.policy')).toBe('compact');
@@ -100,7 +100,7 @@ describe('the response to Metadata', () => {
     await using brokers = await TestBrokers.start({ generation: '0.8' });
     brokers.kafka.createTopic('t', [[1]]);
     const client = await brokers.client();
-    const response = await client.ask(metadata, 0, { topics: [{ name: 't' }, { name: 'a b' }] });
+    const response = await client.request(metadata, 0, { topics: [{ name: 't' }, { name: 'a b' }] });
     expect(response).toMatchObject({
       brokers: [],
       topics: [
@@ -116,7 +116,7 @@ describe('the response to Metadata', () => {
     const topicId = brokers.kafka.topics.get('t')?.topicId ?? '';
     const unknown = 'ab'.repeat(16);
     const client = await brokers.client();
-    const response = await client.ask(metadata, 12, {
+    const response = await client.request(metadata, 12, {
       topics: [topicId, unknown].map((id) => ({ name: null, topicId: id })),
     });
     expect(response.topics).toMatchObject([
@@ -130,7 +130,7 @@ describe('the response to Metadata', () => {
     brokers.kafka.createTopic('t', [[1]]);
     const client = await brokers.client();
     const operations = async (isAsked: boolean): Promise<number[]> => {
-      const response = await client.ask(metadata, 8, {
+      const response = await client.request(metadata, 8, {
         topics: [{ name: 't' }],
         includeClusterAuthorizedOperations: isAsked,
         includeTopicAuthorizedOperations: isAsked,
@@ -159,7 +159,7 @@ describe('if a broker with replicas is stopped', () => {
     brokers.kafka.createTopic('t', [[1, 2], [2]]);
     await brokers.kafka.stopBroker(2);
     const client = await brokers.client();
-    const response = await client.ask(metadata, version, { topics: [{ name: 't' }] });
+    const response = await client.request(metadata, version, { topics: [{ name: 't' }] });
     expect(response.brokers.map(({ nodeId }) => nodeId)).toEqual([1]);
     expect(response.topics).toMatchObject([
       {

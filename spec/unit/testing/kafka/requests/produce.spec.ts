@@ -9,8 +9,8 @@ describe('Produce', () => {
     brokers.kafka.createTopic('t', [[1]]);
     const client = await brokers.client();
     const records = batchOf(['a', 'b']);
-    await client.ask(produce, 8, produceOf('t', records, { acks }));
-    const response = await client.ask(produce, 8, produceOf('t', records, { acks }));
+    await client.request(produce, 8, produceOf('t', records, { acks }));
+    const response = await client.request(produce, 8, produceOf('t', records, { acks }));
     expect(response.responses).toMatchObject([
       {
         name: 't',
@@ -25,7 +25,7 @@ describe('Produce', () => {
     brokers.kafka.createTopic('t', [[1]]);
     const client = await brokers.client();
     client.tell(produce, 8, produceOf('t', batchOf(['a']), { acks: 0 }));
-    await expect(client.ask(metadata, 8, { topics: [] })).resolves.toBeDefined();
+    await expect(client.request(metadata, 8, { topics: [] })).resolves.toBeDefined();
     expect(brokers.kafka.topics.get('t')?.partitions[0]?.log.endOffset).toBe(1);
   });
 
@@ -53,7 +53,7 @@ describe('Produce', () => {
     client.tell(produce, 8, produceOf('t', null));
     client.tell(metadata, 8, { topics: [] });
     const other = await brokers.client();
-    await expect(other.ask(metadata, 8, { topics: [] })).resolves.toBeDefined();
+    await expect(other.request(metadata, 8, { topics: [] })).resolves.toBeDefined();
     expect({ responses: client.responses, isClosed: client.isClosed }).toEqual({
       responses: [],
       isClosed: false,
@@ -64,7 +64,7 @@ describe('Produce', () => {
     await using brokers = await TestBrokers.start({ generation: '1.1' });
     brokers.kafka.createTopic('t', [[1]]);
     const client = await brokers.client();
-    const response = await client.ask(produce, 2, produceOf('t', setOf(['a'], 1), { acks: 2 }));
+    const response = await client.request(produce, 2, produceOf('t', setOf(['a'], 1), { acks: 2 }));
     expect(response.responses[0]?.partitionResponses).toMatchObject([{ errorCode: 21, baseOffset: -1 }]);
     expect(brokers.kafka.topics.get('t')?.partitions[0]?.log.endOffset).toBe(0);
   });
@@ -74,7 +74,7 @@ describe('Produce', () => {
     brokers.kafka.createTopic('t', [[1]]);
     const client = await brokers.client();
     const request = { ...produceOf('t', setOf(['a'], 0), { acks: 2 }), timeoutMs: 20 };
-    const response = await client.ask(produce, 0, request);
+    const response = await client.request(produce, 0, request);
     expect(response.responses[0]?.partitionResponses).toMatchObject([{ errorCode: 7, baseOffset: 0 }]);
     expect(brokers.kafka.topics.get('t')?.partitions[0]?.log.endOffset).toBe(1);
   });
@@ -92,7 +92,7 @@ describe('Produce', () => {
       { name: 't', partitionData },
       { name: 'none', partitionData: partitionData.slice(0, 1) },
     ];
-    const response = await client.ask(produce, 0, { acks: 1, timeoutMs: 1000, topicData });
+    const response = await client.request(produce, 0, { acks: 1, timeoutMs: 1000, topicData });
     const codes = response.responses.map(({ partitionResponses }) =>
       partitionResponses.map(({ errorCode }) => errorCode),
     );
@@ -104,7 +104,7 @@ describe('Produce', () => {
     brokers.kafka.createTopic('t', [[1, 2]]);
     brokers.kafka.moveLeader('t', 0, 2);
     const client = await brokers.client();
-    const response = await client.ask(produce, 10, produceOf('t', batchOf(['a'])));
+    const response = await client.request(produce, 10, produceOf('t', batchOf(['a'])));
     expect(response.responses[0]?.partitionResponses).toMatchObject([
       { errorCode: 6, currentLeader: { leaderId: 2, leaderEpoch: 1 } },
     ]);
@@ -123,8 +123,8 @@ describe('Produce', () => {
       brokers.kafka.createTopic('t', [[1]], config);
       const client = await brokers.client();
       const [all, leader] = [
-        await client.ask(produce, 0, produceOf('t', setOf(['a'], 0), { acks: -1 })),
-        await client.ask(produce, 0, produceOf('t', setOf(['a'], 0), { acks: 1 })),
+        await client.request(produce, 0, produceOf('t', setOf(['a'], 0), { acks: -1 })),
+        await client.request(produce, 0, produceOf('t', setOf(['a'], 0), { acks: 1 })),
       ].map((response) => response.responses[0]?.partitionResponses[0]?.errorCode);
       expect({ all, leader }).toEqual({ all: code, leader: 0 });
     },
@@ -137,7 +137,7 @@ describe('Produce', () => {
     await using brokers = await TestBrokers.start({ generation, properties: { 'min.insync.replicas': '2' } });
     brokers.kafka.createTopic('t', [[1]]);
     const client = await brokers.client();
-    const response = await client.ask(produce, 0, produceOf('t', setOf(['a'], 0)));
+    const response = await client.request(produce, 0, produceOf('t', setOf(['a'], 0)));
     expect(response.responses[0]?.partitionResponses[0]?.errorCode).toBe(code);
   });
 
@@ -146,7 +146,7 @@ describe('Produce', () => {
     brokers.kafka.createTopic('t', [[1]]);
     const client = await brokers.client();
     const { topicData, ...request } = produceOf('t', batchOf(['a']));
-    const response = await client.ask(produce, 8, { ...request, topicData: [...topicData, ...topicData] });
+    const response = await client.request(produce, 8, { ...request, topicData: [...topicData, ...topicData] });
     expect(response.responses).toHaveLength(1);
     expect(brokers.kafka.topics.get('t')?.partitions[0]?.log.endOffset).toBe(1);
   });
@@ -155,7 +155,7 @@ describe('Produce', () => {
     await using brokers = await TestBrokers.start();
     brokers.kafka.createTopic('t', [[1]], { 'max.message.bytes': '80' });
     const client = await brokers.client();
-    const response = await client.ask(produce, 8, produceOf('t', batchOf(['a'.repeat(100)])));
+    const response = await client.request(produce, 8, produceOf('t', batchOf(['a'.repeat(100)])));
     expect(response.responses[0]?.partitionResponses).toMatchObject([{ errorCode: 10, baseOffset: -1 }]);
   });
 });

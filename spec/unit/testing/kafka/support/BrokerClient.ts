@@ -50,7 +50,7 @@ export class BrokerClient {
   }
 
   /** Sends a request, and resolves with the next response, which must belong to it. */
-  async ask<W, A>(api: WholeApi<W, A>, version: number, request: NoInfer<W>): Promise<A> {
+  async request<W, A>(api: WholeApi<W, A>, version: number, request: NoInfer<W>): Promise<A> {
     const correlationId = this.tell(api, version, request);
     const response = await this.next();
     return this.#read(api, version, response, correlationId);

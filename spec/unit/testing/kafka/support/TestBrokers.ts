@@ -22,7 +22,7 @@ export class TestBrokers implements AsyncDisposable {
   properties: Readonly<Record<string, string>>;
   /** Starting brokers get their properties only when this resolves. */
   heldUp: Promise<void> = Promise.resolve();
-  readonly faults: unknown[] = [];
+  readonly internalErrors: unknown[] = [];
   readonly #clients: BrokerClient[] = [];
   #session: LocalSession | null = null;
 
@@ -38,7 +38,7 @@ export class TestBrokers implements AsyncDisposable {
       chroot: '/kafka',
       seed: 1,
       properties: () => this.heldUp.then(() => this.properties),
-      onInternalError: (error) => this.faults.push(error),
+      onInternalError: (error) => this.internalErrors.push(error),
     });
   }
 
@@ -74,6 +74,6 @@ export class TestBrokers implements AsyncDisposable {
     for (const client of this.#clients) client.destroy();
     await this.kafka.stop();
     await this.zookeeper.stop();
-    expect(this.faults).toEqual([]);
+    expect(this.internalErrors).toEqual([]);
   }
 }

@@ -11,8 +11,8 @@ export function append(brokers: TestBrokers, topic: string, records: Buffer, par
 }
 
 /** The only partition of a response to Fetch. */
-export async function askOne(client: BrokerClient, version: number, request: ReturnType<typeof fetchOf>) {
-  const response = await client.ask(fetch, version, request);
+export async function fetchOne(client: BrokerClient, version: number, request: ReturnType<typeof fetchOf>) {
+  const response = await client.request(fetch, version, request);
   const [partition] = response.responses[0]?.partitions ?? [];
   if (partition === undefined) throw new Error('a response without a partition');
   return partition;

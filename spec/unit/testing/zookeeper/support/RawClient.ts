@@ -102,9 +102,9 @@ export class RawClient implements AsyncDisposable {
     };
   }
 
-  ask(op: number, ...fields: readonly Field[]): Promise<Response> {
+  request(op: number, ...fields: readonly Field[]): Promise<Response> {
     this.#xid += 1;
-    return this.askAs(this.#xid, op, ...fields);
+    return this.requestWithXid(this.#xid, op, ...fields);
   }
 
   /** Sends a request without waiting for the response. */
@@ -114,7 +114,7 @@ export class RawClient implements AsyncDisposable {
   }
 
   /** Sends a request with any xid. */
-  askAs(xid: number, op: number, ...fields: readonly Field[]): Promise<Response> {
+  requestWithXid(xid: number, op: number, ...fields: readonly Field[]): Promise<Response> {
     const response = new Promise<Response>((resolve) => this.#waiting.set(xid, resolve));
     this.sendFrame(pack(xid, op, ...fields));
     return withDeadline(response, WAIT_LIMIT_MS, `the response to ${xid}, op ${op}`);

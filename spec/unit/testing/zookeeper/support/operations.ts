@@ -86,19 +86,19 @@ export async function create(
   path: string,
   { data = '', flags = 0 }: { readonly data?: string; readonly flags?: number } = {},
 ): Promise<string> {
-  return textOf(await client.ask(OP.create, path, data, OPEN_ACL, flags));
+  return textOf(await client.request(OP.create, path, data, OPEN_ACL, flags));
 }
 
 export async function set(client: RawClient, path: string, data: string): Promise<UnpackedStat> {
-  return statOf(await client.ask(OP.setData, path, data, -1));
+  return statOf(await client.request(OP.setData, path, data, -1));
 }
 
 export async function remove(client: RawClient, path: string): Promise<void> {
-  succeeded(await client.ask(OP.delete, path, -1));
+  succeeded(await client.request(OP.delete, path, -1));
 }
 
 export async function statAt(client: RawClient, path: string): Promise<UnpackedStat> {
-  return statOf(await client.ask(OP.exists, path, false));
+  return statOf(await client.request(OP.exists, path, false));
 }
 
 export function succeeded(response: Response): Response {

@@ -85,7 +85,7 @@ export class GroupCluster implements KafkaState, Disposable {
   }
 
   /** The response of a handler. Throws if there is none. */
-  async ask<Q, A>(
+  async request<Q, A>(
     handler: RequestHandler<Q, A>,
     request: NoInfer<Q>,
     { version = 9, broker = 1, clientId = 'client' }: Asked = {},

@@ -35,7 +35,7 @@ export class TestMember {
   async join(changes: MemberOptions & { readonly memberId?: string } = {}) {
     const options = { ...this.#options, ...changes };
     const { protocols = ['range'], metadata } = options;
-    const response = await this.#cluster.ask(
+    const response = await this.#cluster.request(
       joinGroupHandler,
       {
         groupId: 'g',
@@ -59,7 +59,7 @@ export class TestMember {
 
   /** @param assignments - from the leader, as text by member id */
   async sync(assignments: Readonly<Record<string, string>> = {}, changes: Partial<Identity> = {}) {
-    return await this.#cluster.ask(
+    return await this.#cluster.request(
       syncGroupHandler,
       {
         ...this.#identity,
@@ -77,7 +77,7 @@ export class TestMember {
 
   /** Returns the error code. */
   async heartbeat(changes: Partial<Identity> = {}): Promise<number | undefined> {
-    const { errorCode } = await this.#cluster.ask(
+    const { errorCode } = await this.#cluster.request(
       heartbeatHandler,
       { ...this.#identity, ...changes },
       this.#options,
@@ -89,7 +89,7 @@ export class TestMember {
   async leave(): Promise<number | undefined> {
     const { memberId, groupInstanceId } = this.#identity;
     const request = { groupId: 'g', memberId, members: [{ memberId, groupInstanceId, reason: null }] };
-    const { errorCode, members } = await this.#cluster.ask(leaveGroupHandler, request, this.#options);
+    const { errorCode, members } = await this.#cluster.request(leaveGroupHandler, request, this.#options);
     return members?.[0]?.errorCode ?? errorCode;
   }
 

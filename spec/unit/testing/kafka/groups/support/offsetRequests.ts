@@ -24,7 +24,7 @@ export async function commit(
   options: CommitOptions = {},
 ): Promise<Record<number, number | undefined>> {
   const { topic = 't', metadata = 'note', commitTimestamp = -1 } = options;
-  const response = await cluster.ask(
+  const response = await cluster.request(
     offsetCommitHandler,
     {
       groupId: options.group ?? 'g',
@@ -57,9 +57,9 @@ export async function commit(
 export async function fetchOffsets(
   cluster: GroupCluster,
   partitions: readonly number[],
-  { topic = 't', group = 'g', ...asked }: Pick<CommitOptions, 'topic' | 'group' | keyof Asked> = {},
+  { topic = 't', group = 'g', ...requested }: Pick<CommitOptions, 'topic' | 'group' | keyof Asked> = {},
 ): Promise<unknown[]> {
-  const response = await cluster.ask(
+  const response = await cluster.request(
     offsetFetchHandler,
     {
       groupId: group,
@@ -67,7 +67,7 @@ export async function fetchOffsets(
       groups: [],
       requireStable: false,
     },
-    { version: 1, ...asked },
+    { version: 1, ...requested },
   );
   const fetched = response.topics?.[0]?.partitions ?? [];
   return fetched.map(({ committedOffset, metadata, errorCode }) => [committedOffset, metadata, errorCode]);

@@ -72,7 +72,7 @@ export function messagesIn(records: Buffer, fromOffset = 0): string[] {
     aborted: [],
     zstd: (bytes, maxBytes) => zstd(bytes, maxBytes),
   });
-  if (result.fault !== null) throw new Error(`${result.fault.code}: ${result.fault.why}`);
+  if (result.failure !== null) throw new Error(`${result.failure.code}: ${result.failure.why}`);
   return result.messages.map((message) => {
     const { offset, key, value, timestamp, timestampType, headers } = message;
     const shown = headers.map((header) => `${header.key}=${String(header.value)}`);

@@ -1,4 +1,4 @@
-import { TestBrokers } from './support/TestBrokers';
+import { TestBrokers } from '../support/TestBrokers';
 
 const soon = (): Promise<void> => new Promise((resolve) => void setImmediate(resolve));
 

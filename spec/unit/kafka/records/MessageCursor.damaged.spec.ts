@@ -11,7 +11,7 @@ import {
   type DecodedMessage,
 } from '../support/captures';
 import { classOf, entriesOf, flipped, insideOf, mended, withInside, type Entry } from '../support/damage';
-import { readPastDamage, type Fault, type Reading } from '../support/readPastDamage';
+import { readPastDamage, type ReadFailure, type Reading } from '../support/readPastDamage';
 
 interface Subject {
   readonly name: string;
@@ -55,7 +55,7 @@ const SUBJECTS = RESPONSES.filter(
   if (partition === undefined) throw new Error('a response without its partition');
   const { records, abortedTransactions } = partition;
   return {
-    name: `${response.topic.topic} of Kafka ${response.topic.kafka} by ${response.asked}`,
+    name: `${response.topic.topic} of Kafka ${response.topic.kafka} by ${response.label}`,
     body,
     response,
     records,
@@ -85,13 +85,13 @@ function wrongAfter(
       for (const mask of MASKS) {
         const damaged = damage(entry, at, mask);
         if (damaged === null) continue;
-        let fault: string | null;
+        let failure: string | null;
         try {
-          fault = whatIsWrong(damaged, entry, index, at);
+          failure = whatIsWrong(damaged, entry, index, at);
         } catch (error) {
-          fault = String(error);
+          failure = String(error);
         }
-        if (fault !== null) wrong.push(`entry ${index}, byte ${at - entry.at}, mask ${mask}: ${fault}`);
+        if (failure !== null) wrong.push(`entry ${index}, byte ${at - entry.at}, mask ${mask}: ${failure}`);
       }
     }
   }
@@ -100,7 +100,7 @@ function wrongAfter(
 }
 
 const show = (reading: Reading): string =>
-  `offsets ${reading.messages.map(({ offset }) => offset).join(',')} ${JSON.stringify(reading.faults)}`;
+  `offsets ${reading.messages.map(({ offset }) => offset).join(',')} ${JSON.stringify(reading.failures)}`;
 
 /** Null if the reading is right apart from the messages of one entry. */
 function othersWrong(
@@ -114,13 +114,13 @@ function othersWrong(
   return `other entries are read incorrectly: ${show(reading)}`;
 }
 
-/** What is wrong about the first fault, which a checksum must have detected. */
-function faultWrong(fault: Fault | undefined, first: number, last: number): string | null {
-  if (fault === undefined) return 'no damage was detected';
-  if (fault.code !== 'MESSAGE_CORRUPT') return `it was reported as ${fault.code}`;
-  return fault.offset >= first && fault.offset <= last && fault.nextOffset <= last + 1
+/** What is wrong about the first failure, which a checksum must have detected. */
+function failureWrong(failure: ReadFailure | undefined, first: number, last: number): string | null {
+  if (failure === undefined) return 'no damage was detected';
+  if (failure.code !== 'MESSAGE_CORRUPT') return `it was reported as ${failure.code}`;
+  return failure.offset >= first && failure.offset <= last && failure.nextOffset <= last + 1
     ? null
-    : `messages ${fault.offset} to ${fault.nextOffset - 1} were reported as damaged`;
+    : `messages ${failure.offset} to ${failure.nextOffset - 1} were reported as damaged`;
 }
 
 describe.each(SUBJECTS)('$name', (subject) => {
@@ -163,7 +163,7 @@ describe.each(SUBJECTS)('$name', (subject) => {
         const { first, last } = offsetsOf(entries, index);
         const reading = readPastDamage(damaged, entries, aborted);
         if (reading.messages.some(({ offset }) => offset >= first && offset <= last)) return show(reading);
-        return faultWrong(reading.faults[0], first, last) ?? othersWrong(reading, right, first, last);
+        return failureWrong(reading.failures[0], first, last) ?? othersWrong(reading, right, first, last);
       },
     );
 
@@ -182,7 +182,7 @@ describe.each(SUBJECTS)('$name', (subject) => {
         const reading = readPastDamage(damaged, entries, aborted);
         const kind = classOf(entry, at - entry.at);
         if (kind === 'loose')
-          return isDeepStrictEqual(reading, { messages: right, faults: [] }) ? null : show(reading);
+          return isDeepStrictEqual(reading, { messages: right, failures: [] }) ? null : show(reading);
         // An offset has no checksum, so its message may appear at another offset. Nobody can detect that.
         if (kind === 'offset') {
           const strange = reading.messages.filter(
@@ -237,8 +237,8 @@ describe.each(COMPRESSED)('the compressed messages in $name', ({ records, entrie
           // The broker finds entries by their original offsets.
           const moved = entriesOf(damaged);
           const reading = readPastDamage(damaged, moved, aborted);
-          const fault = othersWrong(reading, right, first, last);
-          if (fault !== null) wrong.push(`byte ${at}, mask ${mask}: ${fault}`);
+          const failure = othersWrong(reading, right, first, last);
+          if (failure !== null) wrong.push(`byte ${at}, mask ${mask}: ${failure}`);
           else if (entry.format < 2 && !hasOwnChecksum(inside, at, reading, right))
             wrong.push(`byte ${at}: ${show(reading)}`);
         }
@@ -261,8 +261,8 @@ describe.each(COMPRESSED)('the compressed messages in $name', ({ records, entrie
         if (ends.includes(length)) continue;
         const damaged = withInside(records, entry, inside.subarray(0, length));
         const reading = readPastDamage(damaged, entriesOf(damaged), aborted);
-        const fault = faultWrong(reading.faults[0], first, last) ?? othersWrong(reading, right, first, last);
-        if (fault !== null) wrong.push(`length ${length}: ${fault}`);
+        const failure = failureWrong(reading.failures[0], first, last) ?? othersWrong(reading, right, first, last);
+        if (failure !== null) wrong.push(`length ${length}: ${failure}`);
       }
 
       expect(wrong).toEqual([]);
@@ -280,7 +280,7 @@ function hasOwnChecksum(
   const entry = entriesOf(inside).find(({ end }) => at < end);
   if (entry === undefined || at - entry.at < 12) return true;
   return (
-    reading.faults[0]?.code === 'MESSAGE_CORRUPT' &&
+    reading.failures[0]?.code === 'MESSAGE_CORRUPT' &&
     reading.messages.every((message) => right.some((one) => isDeepStrictEqual(one, message)))
   );
 }

@@ -79,15 +79,15 @@ describe('an embedded cluster that was stopped', () => {
   });
 
   it('cancels a start for which the application never returns the properties', async () => {
-    let asked = 0;
+    let calls = 0;
     const brokerProperties: EmbeddedClusterOptions['brokerProperties'] = () => {
-      asked += 1;
-      return asked === 1 ? {} : new Promise(() => undefined);
+      calls += 1;
+      return calls === 1 ? {} : new Promise(() => undefined);
     };
     const cluster = await EmbeddedCluster.start({ brokerProperties });
     await cluster.stopBroker(1);
     const starts = Promise.allSettled([cluster.startBroker(1)]);
-    await waitFor(() => asked === 2, { description: 'the question' });
+    await waitFor(() => calls === 2, { description: 'the call' });
     await cluster.stop();
     await expect(starts).resolves.toEqual([{ status: 'rejected', reason: new Error(OVER) }]);
     await expect(isOpen(cluster.brokers[0]?.port ?? 0)).resolves.toBe(false);

@@ -34,7 +34,7 @@ interface Way {
   readonly security: BrokerSecurity;
   /** Host to connect to; by default the server's address. */
   readonly host?: string;
-  /** By default, a version that proves that the broker is not an old one. */
+  /** By default, a version that shows that the broker is not an old one. */
   readonly registrationVersion?: number | undefined;
   readonly options?: Partial<BrokerConnectionOptions>;
 }
@@ -48,7 +48,7 @@ function connect(port: number, { security, host = '127.0.0.1', ...way }: Way): P
 }
 
 /** Never responds to ApiVersions, like Kafka 0.9, and leaves other requests to `handler`. */
-function mute(handler: Handler): Handler {
+function ignoringApiVersions(handler: Handler): Handler {
   return (request) => {
     if (request.apiKey !== API_VERSIONS) handler(request);
   };
@@ -281,7 +281,7 @@ describe('A TLS connection', () => {
 
   it('is opened again without ApiVersions for a broker that does not support it, since 0.9 has TLS', async () => {
     await leavesNothing(async () => {
-      await using broker = await FakeBroker.start(mute(responseBlob), SERVER);
+      await using broker = await FakeBroker.start(ignoringApiVersions(responseBlob), SERVER);
       const options = { timeoutMs: 200 };
       const connection = await connect(broker.endpoint.port, { security, options, registrationVersion: 2 });
       try {

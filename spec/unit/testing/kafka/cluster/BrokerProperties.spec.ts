@@ -1,5 +1,5 @@
-import { BrokerProperties, RACK_AWARE } from '../../../../lib/testing/kafka/cluster/BrokerProperties';
-import { logOptionsOf } from '../../../../lib/testing/kafka/cluster/Topic';
+import { BrokerProperties, RACK_AWARE } from '../../../../../lib/testing/kafka/cluster/BrokerProperties';
+import { logOptionsOf } from '../../../../../lib/testing/kafka/cluster/Topic';
 
 describe('the properties of a broker', () => {
   it('have the given value, or the default of the release', () => {

@@ -30,7 +30,7 @@ describe('a session of this process', () => {
     });
     expect(local.get('/missing')).toBeNull();
     const client = await zookeeper.client();
-    expect((await client.ask(OP.getData, '/kafka/brokers/ids/2', false)).body.text()).toBe('two');
+    expect((await client.request(OP.getData, '/kafka/brokers/ids/2', false)).body.text()).toBe('two');
   });
 
   it('creates missing parents, including its chroot, and keeps existing nodes', () => {
@@ -74,7 +74,7 @@ describe('a session of this process', () => {
     await create(client, '/kafkaesque');
     await remove(client, '/kafka/a');
     await create(client, '/kafka/e', { flags: EPHEMERAL });
-    await client.ask(OP.closeSession);
+    await client.request(OP.closeSession);
     local.set('/', 'root');
     stop();
     local.create('/unseen', '');
@@ -104,9 +104,9 @@ describe('a session of this process', () => {
       if (path === '/a' && type === 'created') local.set('/a', 'by the listener');
     });
     const client = await zookeeper.client();
-    await client.ask(OP.exists, '/kafka/a', true);
+    await client.request(OP.exists, '/kafka/a', true);
     await create(client, '/kafka/a');
-    const { body } = await client.ask(OP.getData, '/kafka/a', false);
+    const { body } = await client.request(OP.getData, '/kafka/a', false);
     expect(body.text()).toBe('by the listener');
     expect(client.timeline).toEqual(['response 1', 'created /kafka/a', 'response 2', 'response 3']);
   });
@@ -133,6 +133,6 @@ describe('a session of this process', () => {
     expect(late.get('/a')?.data.toString()).toBe('x');
     await zookeeper.ensemble.start();
     const client = await zookeeper.client();
-    expect((await client.ask(OP.getData, '/kafka/a', false)).body.text()).toBe('x');
+    expect((await client.request(OP.getData, '/kafka/a', false)).body.text()).toBe('x');
   });
 });

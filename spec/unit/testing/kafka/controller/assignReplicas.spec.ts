@@ -1,5 +1,5 @@
-import { assignReplicas } from '../../../../lib/testing/kafka/controller/TopicAdmin';
-import { RandomNumbers } from '../../../../lib/testing/util/RandomNumbers';
+import { assignReplicas } from '../../../../../lib/testing/kafka/controller/TopicAdmin';
+import { RandomNumbers } from '../../../../../lib/testing/util/RandomNumbers';
 
 describe('the replicas of a topic that brokers create', () => {
   it.each([1, 2, 3, 4, 5, 6, 7, 8])('are spread evenly over brokers (seed %d)', (seed) => {

@@ -16,7 +16,7 @@ function mayBePadded(kafka: string): boolean {
 }
 
 describe.each(TOPICS)('the response of Kafka $kafka for $topic', (topic) => {
-  it.each(responsesOf(topic))('is decoded as it was produced: $asked', (captured) => {
+  it.each(responsesOf(topic))('is decoded as it was produced: $label', (captured) => {
     const response = readResponse(captured.version, Buffer.from(captured.body, 'base64'));
 
     expect(response).toMatchObject({
@@ -37,7 +37,7 @@ describe.each(TOPICS)('the response of Kafka $kafka for $topic', (topic) => {
     ).toEqual(expectedMessages(captured));
   });
 
-  it.each(responsesOf(topic))('is scanned up to its last complete entry: $asked', (captured) => {
+  it.each(responsesOf(topic))('is scanned up to its last complete entry: $label', (captured) => {
     const scan = scanMessageSet(recordsOf(captured));
 
     expect(scan).toMatchObject({ nextOffset: captured.endsAt ?? -1, damaged: false });

@@ -1,11 +1,11 @@
-import { BrokerProperties } from '../../../../lib/testing/kafka/cluster/BrokerProperties';
+import { BrokerProperties } from '../../../../../lib/testing/kafka/cluster/BrokerProperties';
 import {
   advertisedAddress,
   readRegistration,
   writeControllerNode,
   writeRegistration,
-} from '../../../../lib/testing/kafka/controller/brokerNodes';
-import { GENERATIONS } from '../../../../lib/testing/kafka/protocol/Generation';
+} from '../../../../../lib/testing/kafka/controller/brokerNodes';
+import { GENERATIONS } from '../../../../../lib/testing/kafka/protocol/Generation';
 
 const BROKER = { id: 1, host: '127.0.0.1', port: 9092 };
 

@@ -58,10 +58,10 @@ describe('credentials', () => {
     zookeeper.onConnect = () => 'wait';
     zookeeper.cut();
     await until('the next connection', () => zookeeper.sentOn(2).length > 0);
-    const asked = [session.exists('/b'), session.createWithParents('/c', null, 'ephemeral')];
+    const pending = [session.exists('/b'), session.createWithParents('/c', null, 'ephemeral')];
     await delay(20);
     zookeeper.letIn();
-    await Promise.all(asked);
+    await Promise.all(pending);
     const sent = zookeeper.sentOn(2);
     expect(sent.slice(0, 3)).toEqual([OP.connect, OP.auth, OP.setWatches]);
     expect(sent).toEqual(expect.arrayContaining([OP.exists, OP.create]));
@@ -120,7 +120,7 @@ describe('closing', () => {
 
 describe('a server', () => {
   it.each(['hang up', 'let in and cut'] as const)(
-    'that can only %s is not asked again without pauses',
+    'that can only %s is not retried without pauses',
     async (how) => {
       const session = await open();
       zookeeper.onConnect = () => how;
@@ -190,13 +190,13 @@ describe('many responses', () => {
   });
 
   it('are not requested at once: at most 200 requests run at the same time', async () => {
-    let [underWay, max] = [0, 0];
+    let [inFlight, max] = [0, 0];
     const items = Array.from({ length: 1_000 }, (_, index) => index);
     const results = await inParallel(items, async (item) => {
-      underWay += 1;
-      max = Math.max(max, underWay);
+      inFlight += 1;
+      max = Math.max(max, inFlight);
       await delay(1);
-      underWay -= 1;
+      inFlight -= 1;
       return item;
     });
     expect(results).toEqual(items);

@@ -69,7 +69,7 @@ describe('a server that was silent', () => {
   it('is found when it is available again, although the running attempt would have had much more time', async () => {
     const session = await open();
     const before = zookeeper.connectionCount;
-    // Requests from the time of its outage are never answered.
+    // Requests from the time of its outage never get a response.
     zookeeper.onConnect = (connection) => (connection <= before + 3 ? 'wait' : 'let in');
     zookeeper.cut();
     await until('the session to go on', () => states.at(-1) === 'connected');
@@ -77,11 +77,11 @@ describe('a server that was silent', () => {
   });
 
   it('does not prevent a session with another server', async () => {
-    await using mute = await FakeZookeeper.start();
-    mute.onConnect = () => 'wait';
+    await using silent = await FakeZookeeper.start();
+    silent.onConnect = () => 'wait';
     // The order of servers is random, so try often enough for the silent one to be first.
     for (let round = 0; round < 4; round += 1) {
-      const session = await open({ servers: `${mute.address},${zookeeper.address}` });
+      const session = await open({ servers: `${silent.address},${zookeeper.address}` });
       expect(session.state).toBe('connected');
     }
   });
@@ -158,24 +158,24 @@ describe('a session that is lost while no server is available', () => {
 
 describe('when the wall clock changes', () => {
   /** As on Linux after the machine was suspended, or when the clock is changed. */
-  function jump(byMs: number): void {
+  function setClockBy(byMs: number): void {
     const now = Date.now.bind(Date);
     jest.spyOn(Date, 'now').mockImplementation(() => now() + byMs);
   }
 
-  it('forwards, the session is unproved until a server has accepted it again', async () => {
+  it('forwards, the lease is invalid until a server has accepted the session again', async () => {
     const session = await open();
     zookeeper.onConnect = () => 'wait';
-    jump(LONG_MS);
+    setClockBy(LONG_MS);
     expect([session.isValid, session.state]).toEqual([false, 'suspended']);
     let hasResponse = false;
-    const asking = session.exists('/a').then(() => (hasResponse = true));
-    await until('the question to the server', () => zookeeper.connectionCount === 2);
+    const pending = session.exists('/a').then(() => (hasResponse = true));
+    await until('the new connection', () => zookeeper.connectionCount === 2);
     expect([session.isValid, hasResponse]).toEqual([false, false]);
     let isTold = false;
     session.lease.whenValid(() => (isTold = true));
     zookeeper.letIn();
-    await asking;
+    await pending;
     expect([session.isValid, session.state, isTold]).toEqual([true, 'connected', true]);
     expect(states).toEqual(['suspended', 'connected']);
   });
@@ -183,14 +183,14 @@ describe('when the wall clock changes', () => {
   it('forwards, a session that has ended in the meantime is lost', async () => {
     const session = await open();
     zookeeper.timeoutMs = 0;
-    jump(LONG_MS);
+    setClockBy(LONG_MS);
     await expect(session.exists('/a')).rejects.toMatchObject({ code: 'SESSION_LOST' });
     expect(states).toEqual(['suspended', 'lost']);
   });
 
-  it('forwards by less than the proof lasts, the proof ends earlier by that time', async () => {
+  it('forwards by less than the lease lasts, the lease ends earlier by that time', async () => {
     const session = await open();
-    jump(LONG_MS / 2);
+    setClockBy(LONG_MS / 2);
     expect(session.isValid).toBe(true);
     expect(session.lease.endsAtMs - Date.now()).toBeLessThanOrEqual(LONG_MS / 2);
   });
@@ -198,7 +198,7 @@ describe('when the wall clock changes', () => {
   it('backwards, the session is not prolonged', async () => {
     zookeeper.timeoutMs = 300;
     const session = await open();
-    jump(-LONG_MS);
+    setClockBy(-LONG_MS);
     zookeeper.onConnect = () => 'hang up';
     zookeeper.cut();
     await until('the loss', () => states.includes('lost'));

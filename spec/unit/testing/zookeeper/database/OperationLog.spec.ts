@@ -1,7 +1,7 @@
 import {
   OperationLog,
   type RecordedOperation,
-} from '../../../../lib/testing/zookeeper/database/OperationLog';
+} from '../../../../../lib/testing/zookeeper/database/OperationLog';
 
 const MEBI = 1024 * 1024;
 

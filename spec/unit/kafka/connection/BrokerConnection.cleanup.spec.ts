@@ -41,8 +41,8 @@ describe('a request that times out', () => {
       await using broker = await FakeBroker.start(modern((request) => held.push(request)));
       for (let round = 1; round <= 20; round += 1) {
         const connection = await BrokerConnection.connect(broker.endpoint, options);
-        const asked = connection.request(echo, { timeoutMs: 5 });
-        await expect(asked).rejects.toThrow('no response to Echo v0 within 5 ms');
+        const pending = connection.request(echo, { timeoutMs: 5 });
+        await expect(pending).rejects.toThrow('no response to Echo v0 within 5 ms');
         held.forEach(response);
         expect(connection.closed).toBe(true);
         expect(broker.sockets).toHaveLength(round);
@@ -76,9 +76,9 @@ describe('a request with a timeout of minutes', () => {
     const connection = await BrokerConnection.connect(broker.endpoint, options);
     expect(await connection.request(echo, minutes)).toBe('x');
     broker.handler = modern();
-    const asked = connection.request(echo, minutes);
+    const pending = connection.request(echo, minutes);
     connection.close();
-    await expect(asked).rejects.toThrow('connection closed');
+    await expect(pending).rejects.toThrow('connection closed');
     const started = starts.mock.results.filter(
       (_, index) => starts.mock.calls[index]?.[1] === minutes.timeoutMs,
     );
@@ -95,10 +95,10 @@ describe('several connections to one broker', () => {
       await using broker = await FakeBroker.start(modern((request) => held.push(request)));
       const open = (): Promise<BrokerConnection> => BrokerConnection.connect(broker.endpoint, options);
       const connections = await Promise.all([open(), open(), open()]);
-      const asked = connections.map((connection) => connection.request(echo));
+      const pending = connections.map((connection) => connection.request(echo));
       await waitFor(() => held.length === 3, { description: 'all requests' });
       held.reverse().forEach(response);
-      expect(await Promise.all(asked)).toEqual(['x', 'x', 'x']);
+      expect(await Promise.all(pending)).toEqual(['x', 'x', 'x']);
       for (const connection of connections) connection.close();
     });
   });

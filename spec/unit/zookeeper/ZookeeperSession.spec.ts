@@ -60,8 +60,8 @@ async function until(condition: () => boolean): Promise<void> {
   await waitFor(condition, { intervalMs: 10, description: String(condition) });
 }
 
-describe('the proof of life', () => {
-  it('is a response of the leader, so a server that only answers reads is abandoned and the lease expires', async () => {
+describe('the renewal of the lease', () => {
+  it('needs a response of the leader, so a server that only serves reads is abandoned and the lease expires', async () => {
     const session = await open();
     await until(() => server.of(TYPE.multi).length === 3);
     const { respond } = server;
@@ -81,7 +81,7 @@ describe('the proof of life', () => {
     await expect(session.exists('/a')).rejects.toMatchObject({ code: 'SESSION_LOST' });
   });
 
-  it('starts at the heartbeat before the last answered one', async () => {
+  it('starts at the heartbeat before the last acknowledged one', async () => {
     const session = await open();
     let checked = 0;
     for (let beat = 2; beat <= 6; beat += 1) {
@@ -98,7 +98,7 @@ describe('the proof of life', () => {
     expect(checked).toBe(5);
   });
 
-  it.each([NO_NODE, -102])('is also the error code %i, which only the leader can send', async (code) => {
+  it.each([NO_NODE, -102])('also follows the error code %i, which only the leader can send', async (code) => {
     server.respond = ({ type }) => (type === TYPE.multi ? code : stat());
     const session = await open();
     await until(() => server.of(TYPE.multi).length >= 8);
@@ -106,14 +106,14 @@ describe('the proof of life', () => {
     expect(states).toEqual([]);
   });
 
-  it('is not an error that a server can send by itself', async () => {
+  it('does not follow an error that a server can send by itself', async () => {
     const session = await open();
     server.respond = ({ type }) => (type === TYPE.multi ? SESSION_MOVED : stat());
     await until(() => states.includes('suspended'));
     expect(session.isValid).toBe(true);
   });
 
-  it('is a failing write if the server drops transactions, as before ZooKeeper 3.4', async () => {
+  it('uses a failing write if the server drops transactions, as before ZooKeeper 3.4', async () => {
     server.respond = ({ type }) => (type === TYPE.multi ? null : type === TYPE.write ? NO_NODE : stat());
     const session = await open();
     await until(() => server.of(TYPE.write).length >= 6);
@@ -126,13 +126,13 @@ describe('a server with unusual responses', () => {
   it.each([THROTTLED, -13, -12345])('such as the error code %i fails one request', async (code) => {
     const session = await open();
     server.respond = ({ type }) => (type === TYPE.multi ? CHECKED : code);
-    const asking = session.exists('/a');
-    await expect(asking).rejects.toMatchObject({ code: 'ZOOKEEPER_UNREACHABLE', context: { path: '/a' } });
+    const pending = session.exists('/a');
+    await expect(pending).rejects.toMatchObject({ code: 'ZOOKEEPER_UNREACHABLE', context: { path: '/a' } });
     expect(session.state).toBe('connected');
     expect(server.connectionCount).toBe(1);
   });
 
-  it('such as "session moved" is asked again on a new connection, which takes the session back', async () => {
+  it('such as "session moved" is retried on a new connection, which takes the session back', async () => {
     const session = await open();
     let moved = 0;
     server.respond = ({ type }) => {
@@ -171,9 +171,9 @@ describe('a server with unusual responses', () => {
       socket.end(responseFrame(1, stat()).subarray(0, 30));
       return null;
     };
-    const asking = session.exists('/a');
+    const pending = session.exists('/a');
     await until(() => states.includes('suspended'));
-    expect(await asking).toMatchObject({ version: 0, ephemeralOwner: '0x0' });
+    expect(await pending).toMatchObject({ version: 0, ephemeralOwner: '0x0' });
     expect(server.connectionCount).toBe(2);
   });
 
@@ -206,17 +206,17 @@ describe('a server with unusual responses', () => {
       xid += 1;
       return null;
     };
-    const asked = Array.from({ length: 3_000 }, () => session.exists('/a'));
+    const pending = Array.from({ length: 3_000 }, () => session.exists('/a'));
     await until(() => held.length >= 3_000);
     server.requests.at(-1)?.socket.write(Buffer.concat(held));
     held = [];
     server.respond = multi;
-    expect((await Promise.all(asked)).every((found) => found !== null)).toBe(true);
+    expect((await Promise.all(pending)).every((found) => found !== null)).toBe(true);
     expect(server.connectionCount).toBe(1);
   });
 });
 
-describe('misleading numbers', () => {
+describe('invalid numbers', () => {
   it.each([
     ['a password of 2 GiB', ints(0, 1_000, 0, 0x5e55, 0x7fff_ffff)],
     ['a password of a negative size', ints(0, 1_000, 0, 0x5e55, -2)],
@@ -310,7 +310,7 @@ describe('a port of another program', () => {
 
 describe('a session that cannot be opened', () => {
   it('reports what happened at each server', async () => {
-    const mute = createServer((socket) => socket.on('error', () => undefined).resume());
+    const silent = createServer((socket) => socket.on('error', () => undefined).resume());
     const http = createServer((socket) =>
       socket
         .on('error', () => undefined)
@@ -324,7 +324,7 @@ describe('a session that cannot be opened', () => {
         .end(),
     );
     const addresses: string[] = [];
-    for (const other of [mute, http, hangsUp]) {
+    for (const other of [silent, http, hangsUp]) {
       await new Promise<void>((resolve) => other.listen(0, '127.0.0.1', resolve));
       cleanups.push(() => new Promise((resolve) => other.close(resolve)));
       addresses.push(`127.0.0.1:${(other.address() as AddressInfo).port}`);
@@ -336,8 +336,8 @@ describe('a session that cannot be opened', () => {
     ).catch((failure: unknown) => failure);
     expect(error).toMatchObject({ code: 'ZOOKEEPER_UNREACHABLE' });
     const { message } = error as Error;
-    const [muteAt = '', httpAt = '', hangsUpAt = ''] = addresses;
-    expect(message).toMatch(new RegExp(`${muteAt}: no response within \\d+ ms`));
+    const [silentAt = '', httpAt = '', hangsUpAt = ''] = addresses;
+    expect(message).toMatch(new RegExp(`${silentAt}: no response within \\d+ ms`));
     expect(message).toContain(`${httpAt}: its response does not follow ZooKeeper's protocol`);
     expect(message).toContain(`${hangsUpAt}: it closed the connection without a response`);
     expect(message).toContain(`${server.address}: connect ECONNREFUSED`);

@@ -6,7 +6,7 @@ import {
   writeConfigNode,
   writeStateNode,
   writeTopicNode,
-} from '../../../../lib/testing/kafka/controller/topicNodes';
+} from '../../../../../lib/testing/kafka/controller/topicNodes';
 
 const ASSIGNMENT = [[1, 2], [2, 1], [2], [1]];
 /** Measured on Kafka 3.9.1. */

@@ -1,4 +1,4 @@
-import { TestBrokers } from './support/TestBrokers';
+import { TestBrokers } from '../support/TestBrokers';
 
 const soon = (): Promise<void> => new Promise((resolve) => void setImmediate(resolve));
 
@@ -216,7 +216,7 @@ describe('a topic whose nodes cannot be written', () => {
     brokers.kafka.createTopic('t', [[1]]);
     expect(brokers.state('later')).toMatchObject({ leader: 1 });
     expect(brokers.state('t')).toMatchObject({ leader: 1 });
-    expect(brokers.faults.splice(0)).toMatchObject([{ code: 'NO_CHILDREN_FOR_EPHEMERALS' }]);
+    expect(brokers.internalErrors.splice(0)).toMatchObject([{ code: 'NO_CHILDREN_FOR_EPHEMERALS' }]);
   });
 
   it('does not prevent a new broker from leading other topics', async () => {
@@ -226,7 +226,7 @@ describe('a topic whose nodes cannot be written', () => {
     brokers.kafka.createTopic('t', [[2]]);
     await brokers.kafka.startBroker(2);
     expect(brokers.state('t')).toMatchObject({ leader: 2 });
-    expect(brokers.faults.splice(0)).toMatchObject([{ code: 'NO_CHILDREN_FOR_EPHEMERALS' }]);
+    expect(brokers.internalErrors.splice(0)).toMatchObject([{ code: 'NO_CHILDREN_FOR_EPHEMERALS' }]);
   });
 });
 
