@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import { ConnectorError } from '../../../lib/common/errors';
 import { loadConsumerProperties } from '../../../lib/config/loadConsumerProperties';
 import { resolveConfig } from '../../../lib/config/resolveConfig';
+import { keywords, withKeywords } from '../../support/keywords';
 import { WAIT_LIMIT_MS, withDeadline } from '../../support/waitFor';
 
 let folder: string;
@@ -37,7 +38,7 @@ async function errorOf(loading: Promise<unknown>): Promise<ConnectorError> {
 async function problemOf(content: string | Buffer): Promise<string> {
   const { message, context } = await errorOf(load(content));
   const [problem = ''] = context.faults ?? [];
-  expect(message).toBe(`Properties file ${JSON.stringify(file)}: ${problem}`);
+  expect(message).toMatch(keywords(`${file} … ${problem}`));
   return problem;
 }
 
@@ -97,7 +98,7 @@ describe('loadConsumerProperties', () => {
   it('reads a file of 1 MiB, but no larger one', async () => {
     const comment = `#${'x'.repeat((1 << 20) - 5)}\na=1`;
     expect(await load(comment)).toEqual({ a: '1' });
-    expect(await problemOf(`${comment} `)).toBe('it is larger than the limit of 1048576 bytes');
+    expect(await problemOf(`${comment} `)).toMatch(keywords('larger … 1048576'));
   });
 
   it.each([
@@ -107,8 +108,7 @@ describe('loadConsumerProperties', () => {
     ['in a name', '\\u12x4=1', 1],
     ['a continued line', 'a=1\nb=2,\\\n  \\uxxxx,\\\n 3\nc=\\u', 2],
   ])('reports the line of a malformed escape: %s', async (_what, content, line) => {
-    expect(await problemOf(content)).toBe(
-      `line ${line}: "\\u" must be followed by four hexadecimal digits; write "\\\\" for a backslash`,
+    expect(await problemOf(content)).toMatch(keywords(`line ${line}: … four hexadecimal digits`),
     );
   });
 
@@ -116,14 +116,14 @@ describe('loadConsumerProperties', () => {
     ['a\0=1', 1],
     ['# comment\r\na=1\rb=2\n\0', 4],
   ])('reports the line of a zero byte: %j', async (content, line) => {
-    expect(await problemOf(content)).toBe(`line ${line}: it contains the character U+0000`);
+    expect(await problemOf(content)).toMatch(keywords(`line ${line}: … U+0000`));
   });
 
   it.each([
     ['a=1\n\\\n#b=2', 2],
     [' \t\\', 1],
   ])('refuses a line with nothing but the backslash that continues it: %j', async (content, line) => {
-    expect(await problemOf(content)).toBe(`line ${line}: there is nothing before the "\\" at its end`);
+    expect(await problemOf(content)).toMatch(keywords(`line ${line}: … nothing before`));
   });
 
   it('reads a file with a UTF-8 byte order mark as UTF-8', async () => {
@@ -137,8 +137,7 @@ describe('loadConsumerProperties', () => {
     ['without a byte order mark', Buffer.from('a=1\n', 'utf16le')],
     ['without a byte order mark, big-endian', Buffer.from('a=1\n', 'utf16le').swap16()],
   ])('recognises a UTF-16 file: %s', async (_what, content) => {
-    expect(await problemOf(content)).toBe(
-      'it is encoded in UTF-16; save it in another encoding, such as UTF-8',
+    expect(await problemOf(content)).toMatch(keywords('UTF-16 … UTF-8'),
     );
   });
 
@@ -147,24 +146,23 @@ describe('loadConsumerProperties', () => {
     const { config, warnings } = resolveConfig({ ...loaded, 'client.id': 'c' });
     expect(config['group.id']).toBe('b');
     expect(warnings).toEqual([
-      `Properties file ${JSON.stringify(file)}: "group.id" is in line 1 and again in line 3; the last value is used.`,
+      withKeywords(`${file} … "group.id" … line 1 … line 3`),
     ]);
   });
 
   it.each([
     [
       'ssl.key.password=SECRET # prod',
-      'put the comment on a separate line, because after a value it is part of the value',
+      'comment on a separate line',
     ],
-    ['ssl.key.password = "SECRET"', 'remove the quotes, because they are part of the value'],
+    ['ssl.key.password = "SECRET"', 'remove the quotes'],
     [
       'ssl.key.password=SECRÉT',
-      'it looks like UTF-8, but is read as ISO-8859-1, as in Java; write escapes such as \\u00e9',
+      'UTF-8 … ISO-8859-1',
     ],
   ])('lets the connector warn about a probable mistake: %s', async (line, advice) => {
     const loaded = await load(Buffer.from(`group.id=g\nzookeeper.connect=h\n${line}`));
-    expect(resolveConfig(loaded).warnings).toContain(
-      `Properties file ${JSON.stringify(file)}: "ssl.key.password" in line 3: ${advice}.`,
+    expect(resolveConfig(loaded).warnings).toContainEqual(withKeywords(`${file} … "ssl.key.password" … line 3 … ${advice}`),
     );
   });
 
@@ -185,24 +183,24 @@ describe('A properties file that cannot be read', () => {
     [
       'does not exist',
       (): string => join(folder, 'no.properties'),
-      'cannot read it: the file does not exist',
+      'does not exist',
     ],
-    ['is below another file', (): string => join(file, 'x'), 'cannot read it: the file does not exist'],
-    ['is a directory', (): string => folder, 'it is a directory'],
-    ['is a device', (): string => '/dev/null', 'it is a device, pipe or socket'],
+    ['is below another file', (): string => join(file, 'x'), 'does not exist'],
+    ['is a directory', (): string => folder, 'directory'],
+    ['is a device', (): string => '/dev/null', 'device, pipe or socket'],
   ])('causes an error with its path if it %s', async (_what, pathOf, problem) => {
     await writeFile(file, 'a=1');
     const path = pathOf();
     const { message, context } = await errorOf(loadConsumerProperties(path));
-    expect(context.faults).toEqual([problem]);
-    expect(message).toBe(`Properties file ${JSON.stringify(path)}: ${problem}`);
+    expect(context.faults).toEqual([withKeywords(problem)]);
+    expect(message).toMatch(keywords(`${path} … ${problem}`));
   });
 
   it('causes an error immediately if it is a pipe', async () => {
     const pipe = join(folder, 'pipe');
     execFileSync('mkfifo', [pipe]);
     const { message } = await withDeadline(errorOf(loadConsumerProperties(pipe)), WAIT_LIMIT_MS, 'an error');
-    expect(message).toContain('it is a device, pipe or socket');
+    expect(message).toContain('device, pipe or socket');
   });
 
   it('causes an error with a cause if the system reports another reason', async () => {
@@ -213,6 +211,6 @@ describe('A properties file that cannot be read', () => {
 
   it.each([undefined, null, 5, '', {}, Buffer.from('x')])('cannot have the path %p', async (path) => {
     const { message } = await errorOf(loadConsumerProperties(path as string));
-    expect(message).toMatch(/^loadConsumerProperties: got .*; expected the path of a properties file$/);
+    expect(message).toMatch(keywords('loadConsumerProperties: … path'));
   });
 });

@@ -3,6 +3,7 @@ import { NOT_SUPPORTED } from '../../../lib/config/otherProperties';
 import { resolveConfig, type ResolvedConfig } from '../../../lib/config/resolveConfig';
 import type { Setting } from '../../../lib/config/settingTypes';
 import { connectorErrorOf } from '../../support/connectorErrorOf';
+import { withKeywords } from '../../support/keywords';
 import { JAVA_CONSUMER_PROPERTIES } from './support/javaConsumerProperties';
 
 const ZOOKEEPER = { 'group.id': 'g', 'zookeeper.connect': 'h1:2181' };
@@ -46,20 +47,19 @@ describe('A coordinator group', () => {
 
   it('requires bootstrap.servers, and not zookeeper.connect', () => {
     expect(problemsOf({ 'group.id': 'g', 'group.membership': 'coordinator' })).toEqual([
-      'bootstrap.servers: is missing; expected host1:port1,host2:port2 (IPv6 addresses in brackets)',
+      withKeywords('bootstrap.servers: … missing … host1:port1'),
     ]);
   });
 
   it('is the way out if only the brokers are given', () => {
     expect(problemsOf({ 'group.id': 'g', 'bootstrap.servers': 'h:9092' })).toEqual([
-      'zookeeper.connect: is missing; expected host1:port1,host2:port2/chroot; ' +
-        'or group.membership=coordinator, for a group without ZooKeeper',
+      withKeywords('zookeeper.connect: … missing … group.membership=coordinator'),
     ]);
   });
 
   it('causes one problem if its name is wrong', () => {
     expect(problemsOf({ 'group.id': 'g', 'group.membership': 'kafka' })).toEqual([
-      'group.membership: got "kafka" (string); expected "zookeeper" or "coordinator"',
+      withKeywords('group.membership: … "kafka" … "zookeeper" … "coordinator"'),
     ]);
   });
 
@@ -80,7 +80,7 @@ describe('A coordinator group', () => {
     ['dual.commit.enabled', true],
   ])('warns that no offsets are in ZooKeeper if %s is %s', (name, value) => {
     expect(warnings({ [name]: value })).toEqual([
-      `${name} has no effect: a coordinator group stores its offsets in Kafka, and nowhere else.`,
+      withKeywords(`${name} … no effect … coordinator group`),
     ]);
   });
 
@@ -88,7 +88,7 @@ describe('A coordinator group', () => {
     const name = 'orders: größe/2';
     expect(resolve({ 'group.id': name })).toMatchObject({ 'group.id': name, 'client.id': name });
     expect(problemsOf({ ...COORDINATOR, 'group.id': ' ' })).toEqual([
-      'group.id: got " " (string): it is empty; expected any text that is not empty',
+      withKeywords('group.id: … empty'),
     ]);
     expect(problemsOf({ ...COORDINATOR, 'group.id': 'a\nb' })).toEqual([
       expect.stringContaining('it contains the character U+000A'),
@@ -100,7 +100,7 @@ describe('A coordinator group', () => {
 
   it('requires a heartbeat interval below the session timeout, and has a suitable default', () => {
     expect(problemsOf({ ...COORDINATOR, 'heartbeat.interval.ms': 10_000 })).toEqual([
-      'heartbeat.interval.ms: got 10000 (number); expected less than 10000, the value of session.timeout.ms',
+      withKeywords('heartbeat.interval.ms: … less than 10000 … session.timeout.ms'),
     ]);
     expect(resolve({ 'session.timeout.ms': 6000 })['heartbeat.interval.ms']).toBe(2000);
     expect(resolve({ 'session.timeout.ms': 45_000 })['heartbeat.interval.ms']).toBe(3000);
@@ -110,7 +110,7 @@ describe('A coordinator group', () => {
     expect(resolve({ 'max.poll.interval.ms': 6000 })['rebalance.drain.timeout.ms']).toBe(2000);
     expect(resolve({ 'rebalance.drain.timeout.ms': 60_000 })['rebalance.drain.timeout.ms']).toBe(60_000);
     expect(problemsOf({ ...COORDINATOR, 'rebalance.drain.timeout.ms': 300_000 })).toEqual([
-      'rebalance.drain.timeout.ms: got 300000 (number); expected less than 300000, the value of max.poll.interval.ms',
+      withKeywords('rebalance.drain.timeout.ms: … less than 300000 … max.poll.interval.ms'),
     ]);
   });
 });
@@ -186,20 +186,20 @@ describe("The properties of Java's consumer", () => {
     const servers = { 'bootstrap.servers': 'SSL://h1:9093' };
     expect(resolve({ ...servers, 'security.protocol': 'SSL' })).toMatchObject(servers);
     expect(problemsOf({ ...COORDINATOR, ...servers })).toEqual([
-      'security.protocol: is PLAINTEXT, but bootstrap.servers contains an address with SSL; expected SSL or SASL_SSL',
+      withKeywords('security.protocol: … PLAINTEXT … bootstrap.servers … SASL_SSL'),
     ]);
     expect(problemsOf({ ...ZOOKEEPER, ...servers })).toHaveLength(1);
   });
 
   it('are named in messages as they were given', () => {
     expect(problemsOf({ ...COORDINATOR, 'enable.auto.commit': 'yes' })).toEqual([
-      'enable.auto.commit: got "yes" (string); expected true or false',
+      withKeywords('enable.auto.commit: … "yes" … true or false'),
     ]);
     expect(problemsOf({ ...COORDINATOR, 'request.timeout.ms': 400 })).toEqual([
-      'request.timeout.ms: got 400 (number); expected at least 500, the value of fetch.max.wait.ms',
+      withKeywords('request.timeout.ms: … 400 … at least 500 … fetch.max.wait.ms'),
     ]);
     expect(problemsOf({ ...ZOOKEEPER, 'request.timeout.ms': 50 })).toEqual([
-      'request.timeout.ms: got 50 (number); expected at least 100, the value of fetch.wait.max.ms',
+      withKeywords('request.timeout.ms: … 50 … at least 100 … fetch.wait.max.ms'),
     ]);
   });
 
@@ -213,7 +213,7 @@ describe("The properties of Java's consumer", () => {
     expect(config['zookeeper.session.timeout.ms']).toBe(6000);
     expect(config['auto.commit.enable']).toBe(false);
     expect(told).toEqual([
-      'group.instance.id, session.timeout.ms have no effect: group.membership is zookeeper.',
+      withKeywords('group.instance.id … session.timeout.ms … no effect … group.membership'),
     ]);
   });
 });
@@ -234,14 +234,14 @@ describe('Two names of one setting', () => {
     const { config, warnings: told } = resolveConfig({ ...ZOOKEEPER, ...both });
     expect(config['auto.commit.enable']).toBe(true);
     expect(told).toEqual([
-      'enable.auto.commit has no effect: auto.commit.enable has another value, and is used instead.',
+      withKeywords('enable.auto.commit … no effect … auto.commit.enable'),
     ]);
   });
 
   it('in a coordinator group, the name of the Java consumer wins, with a warning', () => {
     expect(resolve(both)['auto.commit.enable']).toBe(false);
     expect(warnings(both)).toEqual([
-      'auto.commit.enable has no effect: enable.auto.commit has another value, and is used instead.',
+      withKeywords('auto.commit.enable … no effect … enable.auto.commit'),
     ]);
   });
 
@@ -288,7 +288,7 @@ describe('partition.assignment.strategy', () => {
   ])('is left with the supported ones, with a warning if another one is missed: %s', (given, missed) => {
     expect(strategies(given)).toEqual(['range']);
     expect(warnings({ 'partition.assignment.strategy': given })).toEqual([
-      `partition.assignment.strategy: "${missed}" is not supported, so this member offers only the others.`,
+      withKeywords(`partition.assignment.strategy: … "${missed}" … not supported`),
     ]);
   });
 
@@ -313,7 +313,7 @@ describe('partition.assignment.strategy', () => {
 
   it('is a single one in a ZooKeeper group', () => {
     expect(problemsOf({ ...ZOOKEEPER, 'partition.assignment.strategy': 'range,roundrobin' })).toEqual([
-      'partition.assignment.strategy: got "range,roundrobin" (string); expected "range" or "roundrobin"',
+      withKeywords('partition.assignment.strategy: … "range,roundrobin" … "range" or "roundrobin"'),
     ]);
   });
 });

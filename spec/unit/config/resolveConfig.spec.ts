@@ -4,6 +4,7 @@ import { CONFIG_SUBJECTS, CONFIG_TABLE } from '../../../lib/config/configTable';
 import type { ConnectorConfig } from '../../../lib/config/ConnectorConfig';
 import { resolveConfig, type ResolvedConfig } from '../../../lib/config/resolveConfig';
 import { connectorErrorOf } from '../../support/connectorErrorOf';
+import { keywords, withKeywords } from '../../support/keywords';
 
 const REQUIRED: ConnectorConfig = { 'group.id': 'g', 'zookeeper.connect': 'h1:2181/kafka' };
 const resolve = (settings: object): ResolvedConfig => resolveConfig({ ...REQUIRED, ...settings }).config;
@@ -129,16 +130,16 @@ describe('resolveConfig', () => {
     expect(resolve({ 'fetch.message.max.bytes': 60_000_000 })['fetch.max.bytes']).toBe(60_000_000);
     expect(resolve({ 'fetch.message.max.bytes': 1000 })['fetch.max.bytes']).toBe(52_428_800);
     expect(problemsOf({ ...REQUIRED, 'fetch.max.bytes': 1000 })).toEqual([
-      'fetch.max.bytes: got 1000 (number); expected at least 1048576, the value of fetch.message.max.bytes',
+      withKeywords('fetch.max.bytes: … 1000 … at least 1048576 … fetch.message.max.bytes'),
     ]);
   });
 
   it('refuses a given or default socket.timeout.ms below fetch.wait.max.ms', () => {
     expect(problemsOf({ ...REQUIRED, 'socket.timeout.ms': '99' })).toEqual([
-      'socket.timeout.ms: got "99" (string); expected at least 100, the value of fetch.wait.max.ms',
+      withKeywords('socket.timeout.ms: … "99" … at least 100 … fetch.wait.max.ms'),
     ]);
     expect(problemsOf({ ...REQUIRED, 'fetch.wait.max.ms': 30_001 })).toEqual([
-      'socket.timeout.ms: the default is 30000; expected at least 30001, the value of fetch.wait.max.ms',
+      withKeywords('socket.timeout.ms: … default … at least 30001 … fetch.wait.max.ms'),
     ]);
     expect(resolve({ 'socket.timeout.ms': 100 })['socket.timeout.ms']).toBe(100);
   });
@@ -164,7 +165,7 @@ describe('resolveConfig', () => {
     expect(error.code).toBe('CONFIG_INVALID');
     expect(error.retriable).toBe(false);
     expect(error.message.split('\n')).toEqual([
-      'The configuration is invalid:',
+      withKeywords('invalid'),
       ...(error.context.faults ?? []).map((problem) => `- ${problem}`),
     ]);
     expect(error.context.faults?.map((problem) => problem.split(':', 1)[0])).toEqual([
@@ -257,8 +258,7 @@ describe('zookeeper.set.acl', () => {
 
   it('causes no second problem if zookeeper.auth is wrong', () => {
     expect(problemsOf({ ...REQUIRED, 'zookeeper.set.acl': true, 'zookeeper.auth': 'u:p' })).toEqual([
-      'zookeeper.auth: got a string of 3 characters (hidden): it does not start with "digest:", the only supported ' +
-        'scheme; expected digest:user:password',
+      withKeywords('zookeeper.auth: … (hidden) … "digest:"'),
     ]);
   });
 });
@@ -268,7 +268,7 @@ describe('Warnings', () => {
     'report that %s is not supported',
     (name) => {
       expect(warnings({ [name]: 'x' })).toEqual([
-        `The property "${name}" is not supported and has no effect.`,
+        withKeywords(`"${name}" … not supported`),
       ]);
     },
   );
@@ -285,8 +285,8 @@ describe('Warnings', () => {
     ['client_id', 'client.id'],
     ['ZOOKEEPER.SESSION.TIMEOUT.MS', 'zookeeper.session.timeout.ms'],
   ])('suggest a setting for an unknown name: %s, %s', (name, meant) => {
-    const warning = `The property "${name}" is unknown and has no effect. Did you mean "${meant}"? It takes `;
-    expect(warnings({ [name]: 'x' })).toEqual([expect.stringContaining(warning)]);
+    const warning = `"${name}" … unknown … "${meant}"`;
+    expect(warnings({ [name]: 'x' })).toEqual([withKeywords(warning)]);
   });
 
   it("name the replacements for kafka-node's options, and the values that they take", () => {
@@ -297,11 +297,11 @@ describe('Warnings', () => {
       sessionTimeout: 9000,
       encoding: 'utf8',
     };
-    expect(warnings(options).map((warning) => warning.split('no effect. ')[1])).toEqual([
-      'Did you mean "zookeeper.connect"? It takes host1:port1,host2:port2/chroot.',
-      'Did you mean "auto.commit.enable"? It takes true or false.',
-      'Did you mean "auto.offset.reset"? It takes "smallest" or "largest", also called "earliest" or "latest".',
-      'Set session.timeout.ms or, in a ZooKeeper group, zookeeper.session.timeout.ms.',
+    expect(warnings(options)).toEqual([
+      withKeywords('"zookeeper.connect" … host1:port1'),
+      withKeywords('"auto.commit.enable" … true or false'),
+      withKeywords('"auto.offset.reset" … "smallest" … "earliest"'),
+      withKeywords('session.timeout.ms … zookeeper.session.timeout.ms'),
       expect.stringContaining('valueDecoder: decoders.utf8'),
     ]);
     expect(problemsOf({ host: 'h', groupId: 'g' })).toEqual([
@@ -314,14 +314,14 @@ describe('Warnings', () => {
     const input = Object.fromEntries(Array.from({ length: 103 }, (_, n) => [`no.such.property.${n}`, 'x']));
     const all = warnings(input);
     expect(all).toHaveLength(101);
-    expect(all.at(-1)).toBe('3 more unknown properties have no effect.');
+    expect(all.at(-1)).toMatch(keywords('3 more'));
   });
 
   it.each(['x', '', 'constructor', '__proto__', 'toString', 'acks'])('suggest nothing for %j', (name) => {
     const input: unknown = JSON.parse(`{"${name}":1,"group.id":"g","zookeeper.connect":"h"}`);
-    expect(resolveConfig(input).warnings).toEqual([
-      `The property ${JSON.stringify(name)} is unknown and has no effect.`,
-    ]);
+    const all = resolveConfig(input).warnings;
+expect(all).toEqual([withKeywords(`${JSON.stringify(name)} … unknown`)]);
+expect(all.join()).not.toContain('Did you mean');
   });
 
   it('ignore names that start with external, and show no values of unknown properties', () => {

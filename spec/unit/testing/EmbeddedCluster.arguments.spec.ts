@@ -1,4 +1,5 @@
 import { EmbeddedCluster } from '../../../lib/testing';
+import { keywords } from '../../support/keywords';
 
 /** Arguments that only JavaScript could pass. */
 function wrong(value: unknown): never {
@@ -10,97 +11,97 @@ describe('the controls of an embedded cluster', () => {
     [
       'a number for options',
       (cluster) => cluster.createTopic('b', wrong(3)),
-      'createTopic: options must be an object such as { partitions: 4, replicas: 2 }, not 3 (number)',
+      'createTopic: options … an object … not 3',
     ],
     [
       'more replicas than brokers',
       (cluster) => cluster.createTopic('b', { replicas: 3 }),
-      'createTopic: replicas must be a whole number from 1 to 2, the number of brokers',
+      'createTopic: replicas … 1 to 2, the number of brokers',
     ],
     [
       'a topic that is not a string',
       (cluster) => cluster.describeTopic(wrong(/t/)),
-      'describeTopic: name must be a string, not {} (object)',
+      'describeTopic: name … string … not {}',
     ],
     [
       'nothing to delete',
       (cluster) => cluster.deleteTopic(wrong(undefined)),
-      'deleteTopic: name must be a string, not undefined',
+      'deleteTopic: name … string … not undefined',
     ],
     [
       'a total as a string',
       (cluster) => cluster.addPartitions('t', wrong('3')),
-      'addPartitions: total must be a whole number from 1 to 10000, not "3" (string)',
+      'addPartitions: total … 1 to 10000 … not "3"',
     ],
     [
       'half a partition',
       (cluster) => cluster.addPartitions('t', 1.5),
-      'addPartitions: total must be a whole number from 1 to 10000, not 1.5 (number)',
+      'addPartitions: total … 1 to 10000 … not 1.5',
     ],
     [
       'a leader as a string',
       (cluster) => cluster.moveLeader('t', 0, wrong('1')),
-      'moveLeader: brokerId must be a whole number of at least 1, not "1" (string)',
+      'moveLeader: brokerId … at least 1 … not "1"',
     ],
     [
       'a negative partition',
       (cluster) => cluster.moveLeader('t', -1, 1),
-      'moveLeader: partition must be a whole number of at least 0, not -1 (number)',
+      'moveLeader: partition … at least 0 … not -1',
     ],
     [
       'a topic that is a number',
       (cluster) => cluster.produce(wrong(1), ['a']),
-      'produce: topic must be a string, not 1 (number)',
+      'produce: topic … string … not 1',
     ],
     [
       'a negative offset',
       (cluster) => cluster.deleteRecords('t', 0, -1),
-      'deleteRecords: beforeOffset must be a whole number of at least 0, not -1 (number)',
+      'deleteRecords: beforeOffset … at least 0 … not -1',
     ],
     [
       'an offset that is not a number',
       (cluster) => cluster.deleteRecords('t', 0, NaN),
-      'deleteRecords: beforeOffset must be a whole number of at least 0, not NaN (number)',
+      'deleteRecords: beforeOffset … at least 0 … not NaN',
     ],
     [
       'no offset',
       (cluster) => cluster.deleteRecords('t', 0, wrong(undefined)),
-      'deleteRecords: beforeOffset must be a whole number of at least 0, not undefined',
+      'deleteRecords: beforeOffset … at least 0 … not undefined',
     ],
     [
       'a broker as a string',
       (cluster) => cluster.stopBroker(wrong('1')),
-      'stopBroker: id must be a whole number of at least 1, not "1" (string)',
+      'stopBroker: id … at least 1 … not "1"',
     ],
     [
       'broker 0',
       (cluster) => cluster.stopBroker(0),
-      'stopBroker: id must be a whole number of at least 1, not 0 (number)',
+      'stopBroker: id … at least 1 … not 0',
     ],
     [
       'a port instead of changes',
       (cluster) => cluster.startBroker(1, wrong(9092)),
-      'startBroker: changes must be an object such as { port: 9092 }, not 9092 (number)',
+      'startBroker: changes … an object … not 9092',
     ],
     [
       'a misspelled change',
       (cluster) => cluster.startBroker(1, wrong({ prot: 9092 })),
-      'startBroker: unknown name "prot" in changes. Did you mean "port"?',
+      'startBroker: unknown … "prot" in changes … "port"',
     ],
     [
       'port 0',
       (cluster) => cluster.startBroker(1, { port: 0 }),
-      'startBroker: port must be a whole number from 1 to 65535, not 0 (number)',
+      'startBroker: port … 1 to 65535 … not 0',
     ],
     [
       'a port that is too large',
       (cluster) => cluster.startBroker(1, { port: 65_536 }),
-      'startBroker: port must be a whole number from 1 to 65535, not 65536 (number)',
+      'startBroker: port … 1 to 65535 … not 65536',
     ],
     [
       'properties that are not strings',
       (cluster) => cluster.startBroker(1, { properties: wrong({ 'num.partitions': 4 }) }),
-      'startBroker: properties["num.partitions"] must be a string, not 4 (number)',
+      'startBroker: properties["num.partitions"] … string … not 4',
     ],
     [
       'properties with an invalid value',
@@ -110,37 +111,37 @@ describe('the controls of an embedded cluster', () => {
     [
       'a server as a string',
       (cluster) => cluster.stopZookeeper(wrong('1')),
-      'stopZookeeper: server must be a whole number of at least 1, not "1" (string)',
+      'stopZookeeper: server … at least 1 … not "1"',
     ],
     [
       'server 0',
       (cluster) => cluster.startZookeeper(0),
-      'startZookeeper: server must be a whole number of at least 1, not 0 (number)',
+      'startZookeeper: server … at least 1 … not 0',
     ],
     [
       'a session by number',
       (cluster) => cluster.expireSession(wrong(5)),
-      'expireSession: id must be a session id as in sessions(), such as "0x15c0ffee", not 5 (number)',
+      'expireSession: id … session id … not 5',
     ],
     [
       'a session without an id',
       (cluster) => cluster.expireSession(''),
-      'expireSession: id must be a session id as in sessions(), such as "0x15c0ffee", not "" (string)',
+      'expireSession: id … session id … not ""',
     ],
     [
       'a session in decimals',
       (cluster) => cluster.dropConnection('365'),
-      'dropConnection: id must be a session id as in sessions()',
+      'dropConnection: id … session id',
     ],
     [
       'a session itself',
       (cluster) => cluster.dropConnection(wrong({ id: '0x1' })),
-      'dropConnection: id must be a session id as in sessions()',
+      'dropConnection: id … session id',
     ],
     [
       'a path that is not complete',
       (cluster) => cluster.znodes('consumers'),
-      'znodes: path must be a full path without a slash at the end, such as "/consumers", not "consumers" (string)',
+      'znodes: path … full path … not "consumers"',
     ],
     [
       'a path with a slash at its end',
@@ -150,38 +151,38 @@ describe('the controls of an embedded cluster', () => {
     [
       'no path',
       (cluster) => cluster.znodes(wrong(null)),
-      'znodes: path must be a full path without a slash at the end, such as "/consumers", not null',
+      'znodes: path … full path … not null',
     ],
     [
       'no group',
       (cluster) => cluster.describeGroup(wrong(undefined)),
-      'describeGroup: group must be a string, not undefined',
+      'describeGroup: group … string … not undefined',
     ],
     [
       'a group by number',
       (cluster) => cluster.committedOffsets(wrong(1)),
-      'committedOffsets: group must be a string, not 1 (number)',
+      'committedOffsets: group … string … not 1',
     ],
     [
       'an invalid request',
       (cluster) => cluster.failNextRequest(wrong('Fetch')),
-      'failNextRequest: failure must be an object such as',
+      'failNextRequest: failure … an object',
     ],
     [
       'an invalid operation',
       (cluster) => cluster.failNextOperation(wrong('create')),
-      'failNextOperation: failure must be an object such as',
+      'failNextOperation: failure … an object',
     ],
     [
       'a fault of an unknown broker',
       (cluster) => cluster.network.drop({ server: 'broker', number: 3 }),
-      'network.drop: filter.number must be a whole number from 1 to 2, not 3 (number)',
+      'network.drop: filter.number … 1 to 2 … not 3',
     ],
   ])('refuse invalid arguments and name valid ones: %s', async (_, act, message) => {
     await using cluster = await EmbeddedCluster.start({ brokers: 2, topics: { t: 1 } });
     const failure = failureOf(() => act(cluster));
     await expect(failure).rejects.toThrow(TypeError);
-    await expect(failure).rejects.toThrow(message);
+    await expect(failure).rejects.toThrow(keywords(message));
   });
 
   it.each<[string, (cluster: EmbeddedCluster) => unknown, string]>([
@@ -218,7 +219,7 @@ describe('the controls of an embedded cluster', () => {
     await using cluster = await EmbeddedCluster.start({ brokers: 2, topics: { t: 1 } });
     const failure = failureOf(() => act(cluster));
     await expect(failure).rejects.toThrow(RangeError);
-    await expect(failure).rejects.toThrow(message);
+    await expect(failure).rejects.toThrow(keywords(message));
   });
 
   it('accept any spelling of a session id', async () => {

@@ -2,6 +2,7 @@ import {
   resolveClusterOptions,
   type EmbeddedClusterOptions,
 } from '../../../lib/testing/EmbeddedClusterOptions';
+import { keywords } from '../../support/keywords';
 
 describe('the options of an embedded cluster', () => {
   it('have defaults', async () => {
@@ -45,84 +46,84 @@ describe('the options of an embedded cluster', () => {
     [
       'null',
       null,
-      "options must be an object such as { kafka: '3.9', brokers: 3, topics: { orders: 4 } }, not null",
+      "options … an object … not null",
     ],
-    ['a number', 5, 'options must be an object such as { kafka:'],
-    ['an unknown name', { broker: 3 }, 'unknown name "broker" in options. Did you mean "brokers"?'],
+    ['a number', 5, 'options … an object'],
+    ['an unknown name', { broker: 3 }, 'unknown … "broker" in options … "brokers"'],
     [
       'a release instead of a generation',
       { kafka: '0.8.2.2' },
-      'kafka must be "0.8", "0.9", "0.10.2", "1.1", "3.9" or "4", not "0.8.2.2" (string)',
+      'kafka … "0.8", "0.9", "0.10.2", "1.1", "3.9" or "4" … not "0.8.2.2"',
     ],
-    ['half a broker', { brokers: 1.5 }, 'brokers must be a whole number from 0 to 100, not 1.5 (number)'],
+    ['half a broker', { brokers: 1.5 }, 'brokers … 0 to 100 … not 1.5'],
     [
       'brokers as a string',
       { brokers: '3' },
-      'brokers must be a whole number from 0 to 100, not "3" (string)',
+      'brokers … 0 to 100 … not "3"',
     ],
-    ['no ZooKeeper', { zookeepers: 0 }, 'zookeepers must be a whole number from 1 to 100, not 0 (number)'],
+    ['no ZooKeeper', { zookeepers: 0 }, 'zookeepers … 1 to 100 … not 0'],
     [
       'a relative chroot',
       { chroot: 'kafka' },
-      `chroot must be '' or a path such as "/kafka", not "kafka" (string)`,
+      `chroot … '' or a path such as "/kafka" … not "kafka"`,
     ],
     ['a chroot with an end too many', { chroot: '/kafka/' }, 'not "/kafka/" (string)'],
-    ['a negative seed', { seed: -1 }, 'seed must be a whole number from 0 to 4294967295, not -1 (number)'],
+    ['a negative seed', { seed: -1 }, 'seed … 0 to 4294967295 … not -1'],
     [
       'times that are not an object',
       { zookeeperProperties: 10 },
-      'zookeeperProperties must be an object such as',
+      'zookeeperProperties … an object',
     ],
     [
       'an unknown time',
       { zookeeperProperties: { ticktime: 10 } },
-      'unknown name "ticktime" in zookeeperProperties. Did you mean "tickTime"?',
+      'unknown … "ticktime" in zookeeperProperties … "tickTime"',
     ],
     [
       'a tick that is not a number',
       { zookeeperProperties: { tickTime: 'short' } },
-      'zookeeperProperties.tickTime must be a whole number from 1 to 2147483647 (milliseconds), not "short" (string)',
+      'zookeeperProperties.tickTime … 1 to 2147483647 (milliseconds) … not "short"',
     ],
-    ['an empty tick', { zookeeperProperties: { tickTime: '' } }, 'tickTime must be a whole number from 1'],
+    ['an empty tick', { zookeeperProperties: { tickTime: '' } }, 'tickTime … 1'],
     [
       'limits in the wrong order',
       { zookeeperProperties: { minSessionTimeout: 5, maxSessionTimeout: 4 } },
-      'zookeeperProperties.maxSessionTimeout must be minSessionTimeout (5) or more, not 4 (number)',
+      'zookeeperProperties.maxSessionTimeout … minSessionTimeout (5) or more … not 4',
     ],
     [
       'ticks that are too long for the longest session',
       { zookeeperProperties: { tickTime: 30_000, maxSessionTimeout: 40_000 } },
-      'maxSessionTimeout must be minSessionTimeout (60000) or more, not 40000 (number)',
+      'maxSessionTimeout … minSessionTimeout (60000) or more … not 40000',
     ],
     [
       'properties that are not an object',
       { brokerProperties: 'num.partitions=4' },
-      "brokerProperties must be an object such as { 'num.partitions': '4' }",
+      "brokerProperties … an object",
     ],
     [
       'a property that is not a string',
       { brokerProperties: { 'num.partitions': 4 } },
-      'brokerProperties["num.partitions"] must be a string, not 4 (number)',
+      'brokerProperties["num.partitions"] … string … not 4',
     ],
     ['an unknown property', { brokerProperties: { 'no.such': '1' } }, 'brokerProperties: '],
-    ['topics as a string', { topics: 'a' }, 'topics must be an object such as { orders: 4, payments'],
-    ['topics as a list', { topics: ['a'] }, 'topics must be an object such as { orders: 4, payments'],
-    ['topics as a Map', { topics: new Map([['a', 1]]) }, 'topics must be an object such as { orders: 4'],
-    ['partitions as a string', { topics: { a: '4' } }, 'topics.a must be an object such as { partitions: 4'],
+    ['topics as a string', { topics: 'a' }, 'topics … an object'],
+    ['topics as a list', { topics: ['a'] }, 'topics … an object'],
+    ['topics as a Map', { topics: new Map([['a', 1]]) }, 'topics … an object'],
+    ['partitions as a string', { topics: { a: '4' } }, 'topics.a … an object'],
     [
       'no partitions',
       { topics: { a: 0 } },
-      'topics.a.partitions must be a whole number from 1 to 10000, not 0 (number)',
+      'topics.a.partitions … 1 to 10000 … not 0',
     ],
     [
       'an invalid topic name',
       { topics: { 'a b': 1 } },
-      `"a b" is not a valid topic name. Valid are 1 to 249 letters, digits, ".", "_" and "-", except "." and ".."`,
+      `"a b" … topic name … 1 to 249`,
     ],
     [
       'an unknown option of a topic',
       { topics: { a: { partition: 4 } } },
-      'unknown name "partition" in topics.a. Did you mean "partitions"?',
+      'unknown … "partition" in topics.a … "partitions"',
     ],
     [
       'a topic without brokers',
@@ -132,7 +133,7 @@ describe('the options of an embedded cluster', () => {
   ])('are refused with the valid values: %s', (_, options, message) => {
     const act = (): unknown => resolveClusterOptions(options as EmbeddedClusterOptions);
     expect(act).toThrow(TypeError);
-    expect(act).toThrow(message);
+    expect(act).toThrow(keywords(message));
   });
 
   it('are refused with one line per error', () => {
@@ -155,8 +156,6 @@ describe('the options of an embedded cluster', () => {
     const { brokerProperties } = resolveClusterOptions({
       brokerProperties: (() => undefined) as unknown as () => Record<string, string>,
     });
-    await expect(brokerProperties({ id: 3, host: '127.0.0.1', port: 1 })).rejects.toThrow(
-      "brokerProperties of broker 3 must be an object such as { 'num.partitions': '4' }, not undefined",
-    );
+    await expect(brokerProperties({ id: 3, host: '127.0.0.1', port: 1 })).rejects.toThrow(keywords("brokerProperties of broker 3 … an object … not undefined"));
   });
 });

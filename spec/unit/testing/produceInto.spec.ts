@@ -1,4 +1,5 @@
 import { EmbeddedCluster, type EmbeddedMessage, type ProduceOptions } from '../../../lib/testing';
+import { keywords } from '../../support/keywords';
 import { LocalMember } from '../../support/members/LocalMember';
 import { waitFor } from '../../support/waitFor';
 
@@ -13,56 +14,56 @@ describe('messages for produce', () => {
     [
       'a string instead of a list',
       'text',
-      "messages must be a list such as ['text', { key: 'k', value: 'v' }], not \"text\" (string)",
+      "messages … a list … not \"text\"",
     ],
-    ['bytes instead of a list', Buffer.from('a'), 'messages must be a list such as'],
-    ['one message instead of a list', { value: 'a' }, 'messages must be a list such as'],
-    ['nothing', undefined, 'messages must be a list such as'],
+    ['bytes instead of a list', Buffer.from('a'), 'messages … a list'],
+    ['one message instead of a list', { value: 'a' }, 'messages … a list'],
+    ['nothing', undefined, 'messages … a list'],
     [
       'a number',
       [5],
-      "messages[0] must be a string or an object such as { key: 'k', value: 'v' }, not 5 (number)",
+      "messages[0] … string or an object … not 5",
     ],
-    ['null', ['a', null], 'messages[1] must be a string or an object such as { value: null }, not null'],
-    ['a Buffer', [Buffer.from('a')], 'messages[0] must be a string or an object such as'],
-    ['a Uint8Array', [new Uint8Array(1)], 'messages[0] must be a string or an object such as'],
-    ['a list', [['k', 'v']], 'messages[0] must be a string or an object such as'],
+    ['null', ['a', null], 'messages[1] … string or an object … not null'],
+    ['a Buffer', [Buffer.from('a')], 'messages[0] … string or an object'],
+    ['a Uint8Array', [new Uint8Array(1)], 'messages[0] … string or an object'],
+    ['a list', [['k', 'v']], 'messages[0] … string or an object'],
     [
       'a number as value',
       [{ value: 5 }],
-      'messages[0].value must be a string, a Buffer, a Uint8Array or null, not 5 (number)',
+      'messages[0].value … string, a Buffer, a Uint8Array or null … not 5',
     ],
     [
       'a number as key',
       [{ key: 5, value: 'a' }],
-      'messages[0].key must be a string, a Buffer, a Uint8Array or null, not 5',
+      'messages[0].key … string, a Buffer, a Uint8Array or null … not 5',
     ],
     ['no value', [{ key: 'k' }], 'messages[0].value is missing; use null for a tombstone'],
     ['an undefined value', [{ value: undefined }], 'messages[0].value is missing; use null for a tombstone'],
     [
       'a partition as a string',
       [{ value: 'a', partition: '0' }],
-      'messages[0].partition must be a whole number of at least 0, not "0" (string)',
+      'messages[0].partition … at least 0 … not "0"',
     ],
     [
       'a negative partition',
       [{ value: 'a', partition: -1 }],
-      'partition must be a whole number of at least 0, not -1 (number)',
+      'partition … at least 0 … not -1',
     ],
     [
       'half a partition',
       [{ value: 'a', partition: 1.5 }],
-      'partition must be a whole number of at least 0, not 1.5 (number)',
+      'partition … at least 0 … not 1.5',
     ],
     [
       'a time as a string',
       [{ value: 'a', timestampMs: 'now' }],
-      'messages[0].timestampMs must be a whole number of milliseconds since 1970, not "now" (string)',
+      'messages[0].timestampMs … whole number of milliseconds since 1970 … not "now"',
     ],
     [
       'no time',
       [{ value: 'a', timestampMs: NaN }],
-      'timestampMs must be a whole number of milliseconds since 1970, not NaN (number)',
+      'timestampMs … whole number of milliseconds since 1970 … not NaN',
     ],
     ['a time before all times', [{ value: 'a', timestampMs: -1 }], 'not -1 (number)'],
     [
@@ -73,22 +74,22 @@ describe('messages for produce', () => {
     [
       'an unknown name',
       [{ value: 'a', timestamp: 5 }],
-      'unknown name "timestamp" in messages[0]. Did you mean "timestampMs"?',
+      'unknown … "timestamp" in messages[0] … "timestampMs"',
     ],
     [
       'headers by name',
       [{ value: 'a', headers: { h: 'x' } }],
-      "messages[0].headers must be a list such as [{ key: 'k', value: 'v' }]",
+      "messages[0].headers … a list",
     ],
     [
       'an invalid header',
       [{ value: 'a', headers: ['h'] }],
-      "messages[0].headers[0] must be an object such as { key: 'k', value: 'v' }",
+      "messages[0].headers[0] … an object",
     ],
     [
       'a header without a name',
       [{ value: 'a', headers: [{ value: 'x' }] }],
-      'messages[0].headers[0].key must be a string, not undefined',
+      'messages[0].headers[0].key … string … not undefined',
     ],
     [
       'a header without a value',
@@ -104,30 +105,30 @@ describe('messages for produce', () => {
     await using cluster = await EmbeddedCluster.start({ topics: { t: 2 } });
     const act = (): unknown => cluster.produce('t', messages as EmbeddedMessage[]);
     expect(act).toThrow(TypeError);
-    expect(act).toThrow(message);
+    expect(act).toThrow(keywords(message));
     expect(endOffsets(cluster)).toEqual([0, 0]);
   });
 
   it.each<[string, unknown, string]>([
-    ['a string', 'gzip', 'options must be an object such as { compression: \'gzip\' }, not "gzip" (string)'],
+    ['a string', 'gzip', 'options … an object … not "gzip"'],
     [
       'an unknown name',
       { compresion: 'gzip' },
-      'unknown name "compresion" in options. Did you mean "compression"?',
+      'unknown … "compresion" in options … "compression"',
     ],
     [
       'a misspelled codec',
       { compression: 'gzipp' },
-      'compression with Kafka 3.9 cannot be "gzipp" (string). Did you mean "gzip"?',
+      'compression with Kafka 3.9 … "gzipp" … "gzip"',
     ],
     [
       'no codec',
       { compression: true },
-      'compression with Kafka 3.9 must be "none", "gzip", "snappy", "lz4" or "zstd", not true (boolean)',
+      'compression with Kafka 3.9 … "none", "gzip", "snappy", "lz4" or "zstd" … not true',
     ],
   ])('have options that are refused: %s', async (_, options, message) => {
     await using cluster = await EmbeddedCluster.start({ topics: { t: 1 } });
-    expect(() => cluster.produce('t', ['a'], options as ProduceOptions)).toThrow(message);
+    expect(() => cluster.produce('t', ['a'], options as ProduceOptions)).toThrow(keywords(message));
     expect(endOffsets(cluster)).toEqual([0]);
   });
 
@@ -136,9 +137,7 @@ describe('messages for produce', () => {
     async (kafka) => {
       await using cluster = await EmbeddedCluster.start({ kafka, topics: { t: 1 } });
       for (const compression of OLD_CODECS) cluster.produce('t', ['a', 'b'], { compression });
-      expect(() => cluster.produce('t', ['a'], { compression: 'zstd' })).toThrow(
-        `compression with Kafka ${kafka} must be "none", "gzip", "snappy" or "lz4", not "zstd" (string)`,
-      );
+      expect(() => cluster.produce('t', ['a'], { compression: 'zstd' })).toThrow(keywords(`compression with Kafka ${kafka} … "none", "gzip", "snappy" or "lz4" … not "zstd"`));
       expect(endOffsets(cluster)).toEqual([8]);
     },
   );

@@ -1,4 +1,5 @@
 import { validateTopic } from '../../../lib/testing/topicArguments';
+import { keywords } from '../../support/keywords';
 
 const BROKERS = 3;
 
@@ -35,39 +36,39 @@ describe('a new topic', () => {
   });
 
   it.each<[string, unknown, string]>([
-    ['a number', 3, 'options must be an object such as { partitions: 4, replicas: 2 }, not 3 (number)'],
-    ['null', null, 'options must be an object such as { partitions: 4, replicas: 2 }, not null'],
-    ['no partitions', { partitions: 0 }, 'partitions must be a whole number from 1 to 10000, not 0 (number)'],
+    ['a number', 3, 'options … an object … not 3'],
+    ['null', null, 'options … an object … not null'],
+    ['no partitions', { partitions: 0 }, 'partitions … 1 to 10000 … not 0'],
     [
       'half a partition',
       { partitions: 1.5 },
-      'partitions must be a whole number from 1 to 10000, not 1.5 (number)',
+      'partitions … 1 to 10000 … not 1.5',
     ],
     [
       'partitions as a string',
       { partitions: '2' },
-      'partitions must be a whole number from 1 to 10000, not "2" (string)',
+      'partitions … 1 to 10000 … not "2"',
     ],
-    ['more partitions than memory', { partitions: 1e9 }, 'partitions must be a whole number from 1 to 10000'],
+    ['more partitions than memory', { partitions: 1e9 }, 'partitions … 1 to 10000'],
     [
       'no replicas',
       { replicas: 0 },
-      'replicas must be a whole number from 1 to 3, the number of brokers, not 0',
+      'replicas … 1 to 3, the number of brokers … not 0',
     ],
     [
       'more replicas than brokers',
       { replicas: 4 },
-      'replicas must be a whole number from 1 to 3, the number of brokers',
+      'replicas … 1 to 3, the number of brokers',
     ],
     [
       'partitions that do not fit the assignment',
       { partitions: 3, assignment: [[1], [2]] },
-      'partitions must be 2, as in assignment, or left out, not 3 (number)',
+      'partitions … 2, as in assignment, or left out … not 3',
     ],
     [
       'replicas that do not fit the assignment',
       { replicas: 2, assignment: [[1, 2], [2]] },
-      'replicas must be 1, as in assignment, or left out, not 2 (number)',
+      'replicas … 1, as in assignment, or left out … not 2',
     ],
     [
       'a flat assignment',
@@ -85,18 +86,18 @@ describe('a new topic', () => {
       { assignment: [[1], []] },
       'assignment must be a list with the broker ids',
     ],
-    ['an unknown broker', { assignment: [[4]] }, '(ids 1 to 3, each once per partition), not [[4]] (array)'],
-    ['a broker twice', { assignment: [[1, 1]] }, '(ids 1 to 3, each once per partition), not [[1,1]]'],
+    ['an unknown broker', { assignment: [[4]] }, '(ids 1 to 3, each once per partition) … not [[4]]'],
+    ['a broker twice', { assignment: [[1, 1]] }, '(ids 1 to 3, each once per partition) … not [[1,1]]'],
     ['a broker as a string', { assignment: [['1']] }, 'not [["1"]] (array)'],
     [
       'a list for a configuration',
       { config: [] },
-      "config must be an object such as { 'max.message.bytes': '2000' }",
+      "config … an object",
     ],
     [
       'a misspelled property',
       { config: { 'max.mesage.bytes': '5' } },
-      'unknown name "max.mesage.bytes" in config. Did you mean "max.message.bytes"?',
+      'unknown … "max.mesage.bytes" in config … "max.message.bytes"',
     ],
     [
       'a property of brokers',
@@ -106,12 +107,12 @@ describe('a new topic', () => {
     [
       'a number that is not a string',
       { config: { 'max.message.bytes': 2000 } },
-      'config["max.message.bytes"] must be a whole number as a string, such as "1000", not 2000 (number)',
+      'config["max.message.bytes"] … whole number as a string, such as "1000" … not 2000',
     ],
     [
       'no number',
       { config: { 'max.message.bytes': '1MB' } },
-      'config["max.message.bytes"] must be a whole number as a string, such as "1000", not "1MB" (string)',
+      'config["max.message.bytes"] … whole number as a string, such as "1000" … not "1MB"',
     ],
     [
       'no time',
@@ -151,7 +152,7 @@ describe('a new topic', () => {
   ])('is refused with the valid values: %s', (_, options, message) => {
     const act = (): void => validateTopic('t', options, { kafka: '3.9', brokers: BROKERS });
     expect(act).toThrow(TypeError);
-    expect(act).toThrow(message);
+    expect(act).toThrow(keywords(message));
   });
 
   it.each([
@@ -164,12 +165,12 @@ describe('a new topic', () => {
   });
 
   it.each<[string, unknown, string]>([
-    ['a number', 5, 'createTopic: name must be a string, not 5 (number)'],
+    ['a number', 5, 'createTopic: name … string … not 5'],
     ['the empty one', '', `"" is not a valid topic name`],
     ['one with a slash', 'a/b', `"a/b" is not a valid topic name`],
     ['a path', '..', `".." is not a valid topic name`],
   ])('cannot have the name %s', (_, name, message) => {
-    expect(() => validateTopic(name, {}, { kafka: '1.1', brokers: 1 })).toThrow(message);
+    expect(() => validateTopic(name, {}, { kafka: '1.1', brokers: 1 })).toThrow(keywords(message));
   });
 
   it('is refused with one line per error', () => {

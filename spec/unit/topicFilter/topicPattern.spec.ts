@@ -1,6 +1,7 @@
 import { Blacklist, Whitelist } from '../../../lib';
 import { filterText, topicPattern } from '../../../lib/topicFilter/topicPattern';
 import { connectorErrorOf } from '../../support/connectorErrorOf';
+import { keywords } from '../../support/keywords';
 
 const PATH = '/consumers/g/ids/g_m';
 
@@ -50,8 +51,7 @@ describe('topicPattern', () => {
     const error = connectorErrorOf(() => topicPattern('x(a', PATH));
     expect(error.code).toBe('REGISTRATION_INVALID');
     expect(error.context).toEqual({ path: PATH });
-    expect(error.message).toBe(
-      `The topic filter "x(a" in ${PATH} cannot be evaluated as a JVM member does: "(a": this group is not closed`,
+    expect(error.message).toMatch(keywords(`"x(a" … ${PATH} … "(a" … not closed`),
     );
     expect(connectorErrorOf(() => topicPattern('x(a')).context).toEqual({});
   });

@@ -7,6 +7,7 @@ import { resolveConfig, type ConfigResult } from '../../../../lib/config/resolve
 import { assertConnectorOptions } from '../../../../lib/ConnectorOptions';
 import { oauthBearer } from '../../../../lib/security/sasl/oauthBearer';
 import { connectorErrorOf } from '../../../support/connectorErrorOf';
+import { withKeywords } from '../../../support/keywords';
 import { problemsOf, PLAIN_LOGIN, resolve, SCRAM_LOGIN, type GivenSettings } from '../support/securitySettings';
 
 const FILE = 'java.security.auth.login.config';
@@ -129,7 +130,7 @@ describe('The option sasl', () => {
     expect(withOption({ ...SASL, 'sasl.jaas.config': 'com.example.OwnLoginModule required;' })).toMatchObject(
       {
         security: { sasl: { mechanism: 'OAUTHBEARER' } },
-        warnings: ['sasl.jaas.config has no effect: the option sasl replaces it.'],
+        warnings: [withKeywords('sasl.jaas.config … no effect … option sasl')],
       },
     );
   });

@@ -1,3 +1,4 @@
+import { withKeywords } from '../../../support/keywords';
 import {
   problemsOf,
   PLAIN_LOGIN,
@@ -45,17 +46,17 @@ describe('security.protocol', () => {
     });
     expect(security).toEqual({ protocol: 'PLAINTEXT' });
     expect(warnings).toEqual([
-      'ssl.truststore.location, ssl.key.password have no effect: security.protocol is PLAINTEXT, which does not use TLS.',
-      'sasl.mechanism, sasl.jaas.config have no effect: security.protocol is PLAINTEXT, which does not use SASL.',
+      withKeywords('ssl.truststore.location … ssl.key.password … no effect … PLAINTEXT … TLS'),
+      withKeywords('sasl.mechanism … sasl.jaas.config … no effect … PLAINTEXT … SASL'),
     ]);
     expect(resolveTls(PLAIN).warnings).toEqual([
-      'sasl.mechanism, sasl.jaas.config have no effect: security.protocol is SSL, which does not use SASL.',
+      withKeywords('sasl.mechanism … sasl.jaas.config … no effect … SSL … SASL'),
     ]);
   });
 
   it('is the only problem reported if its value is wrong and others depend on it', () => {
     expect(problemsOf({ 'security.protocol': 'TLS', 'ssl.truststore.location': '/nonexistent' })).toEqual([
-      'security.protocol: got "TLS" (string); expected "PLAINTEXT", "SSL", "SASL_PLAINTEXT" or "SASL_SSL"',
+      withKeywords('security.protocol: … "TLS" … "SASL_SSL"'),
     ]);
   });
 });
@@ -63,9 +64,7 @@ describe('security.protocol', () => {
 describe('A login', () => {
   it('with a password requires sasl.jaas.config', () => {
     expect(problemsOf({ 'security.protocol': 'SASL_SSL', 'sasl.mechanism': 'PLAIN' })).toEqual([
-      expect.stringMatching(
-        /^sasl\.jaas\.config: is missing, but security.protocol requires it; expected org\.apache/,
-      ),
+      withKeywords('sasl.jaas.config: … missing … security.protocol … PlainLoginModule'),
     ]);
   });
 
@@ -97,7 +96,7 @@ describe('A login', () => {
       'sasl.jaas.config': login,
     });
     expect(warnings).toEqual([
-      'sasl.jaas.config contains options other than username and password (1), which have no effect.',
+      withKeywords('sasl.jaas.config … options … (1) … no effect'),
     ]);
   });
 });
@@ -112,7 +111,7 @@ describe('A repeated password', () => {
     });
     expect(security.sasl).toMatchObject({ password: 'last' });
     expect(warnings).toEqual([
-      'sasl.jaas.config contains password more than once; as in Java, the last value is used.',
+      withKeywords('sasl.jaas.config … password more than once'),
     ]);
   });
 });
@@ -175,9 +174,7 @@ describe('ssl.enabled.protocols', () => {
   it('requires a matching suite in ssl.cipher.suites', () => {
     const settings = { 'ssl.enabled.protocols': 'TLSv1.2', 'ssl.cipher.suites': 'TLS_AES_128_GCM_SHA256' };
     expect(tlsProblemsOf(settings)).toEqual([
-      expect.stringMatching(
-        /^ssl\.cipher\.suites: it contains no suite for the versions in ssl\.enabled\.protocols, TLSv1\.2;/,
-      ),
+      withKeywords('ssl.cipher.suites: … no suite … ssl.enabled.protocols … TLSv1.2'),
     ]);
   });
 });

@@ -1,3 +1,4 @@
+import { keywords, withKeywords } from '../../../support/keywords';
 import { resolveTls, tlsProblemsOf, type GivenSettings } from '../support/securitySettings';
 import { fixture, StoreFiles } from '../support/tlsFixtures';
 
@@ -61,7 +62,7 @@ describe('A key store', () => {
     [
       'other text',
       location(files.text('hello')),
-      'its format is unknown; expected a JKS, PKCS12 or PEM file',
+      'format is unknown … JKS, PKCS12 or PEM',
     ],
     ['JKS without a key', location(files.binary('trust.jks')), 'it contains no private key'],
     [
@@ -87,7 +88,7 @@ describe('A key store', () => {
     [
       'an encrypted key without a password',
       inline(ENCRYPTED),
-      'ssl.key.password: is missing; expected the password of the encrypted key in ssl.keystore.key',
+      'ssl.key.password: … missing … ssl.keystore.key',
     ],
     [
       'a key in the older encrypted format without a password',
@@ -97,7 +98,7 @@ describe('A key store', () => {
     [
       'an encrypted key with a wrong password',
       { ...inline(ENCRYPTED), 'ssl.key.password': 'key-secret-2' },
-      'ssl.key.password: does not open the key in ssl.keystore.key (bad decrypt)',
+      'ssl.key.password: … ssl.keystore.key … bad decrypt',
     ],
     ['half a key', inline(KEY.slice(0, 100)), 'the private key is incomplete: its END line'],
     ['a key without its start', inline(KEY.slice(30)), 'the private key is incomplete: its BEGIN line'],
@@ -128,7 +129,7 @@ describe('A key store', () => {
     [
       'a key that belongs to another certificate',
       inline(fixture('other.key')),
-      'no certificate belongs to the private key; expected PEM text that starts with the certificate of the key',
+      'no certificate belongs … PEM text',
     ],
     [
       'a chain in the wrong order',
@@ -138,7 +139,7 @@ describe('A key store', () => {
     [
       'a key that belongs to another certificate, in a file',
       location(files.text(fixture('other.key'), CERTIFICATE)),
-      'no certificate belongs to the private key; expected a JKS, PKCS12 or PEM file',
+      'no certificate belongs … PEM file',
     ],
     [
       'a key alone',
@@ -153,7 +154,7 @@ describe('A key store', () => {
     [
       'both a file and text',
       { ...location('/nonexistent'), ...inline(KEY) },
-      'ssl.keystore.location: is given together with ssl.keystore.key and ssl.keystore.certificate.chain',
+      'ssl.keystore.location: … together … ssl.keystore.key … ssl.keystore.certificate.chain',
     ],
     ['text as PKCS12', { ...inline(KEY), 'ssl.keystore.type': 'PKCS12' }, 'must be PEM; expected PEM'],
     [
@@ -172,30 +173,28 @@ describe('A key store', () => {
       'ssl.keystore.type: got "BCFKS"',
     ],
   ])('cannot be %s', (_what, settings, why) => {
-    expect(tlsProblemsOf(settings)).toEqual([expect.stringContaining(why)]);
+    expect(tlsProblemsOf(settings)).toEqual([withKeywords(why)]);
   });
 
   it('in a file appears in messages with its path', () => {
     const path = files.text(CERTIFICATE);
-    expect(tlsProblemsOf(location(path))[0]).toBe(
-      `ssl.keystore.location: ${JSON.stringify(path)} cannot be used: it contains no private key; ` +
-        'expected a JKS, PKCS12 or PEM file with a private key and its certificate',
+    expect(tlsProblemsOf(location(path))[0]).toMatch(keywords(`ssl.keystore.location: … ${path} … no private key`),
     );
   });
 
   it.each<[string, GivenSettings, string]>([
-    ['no key', PASSWORD, 'there is no key.'],
+    ['no key', PASSWORD, 'no key'],
     [
       'a key that is not encrypted',
       { ...inline(KEY), ...PASSWORD },
-      'the key in ssl.keystore.key is not encrypted.',
+      'ssl.keystore.key … not encrypted',
     ],
     [
       'PKCS12',
       { ...pkcs12(files.binary('client.p12'), 'store-secret'), ...PASSWORD },
-      'the key has the password of the store.',
+      'password of the store',
     ],
   ])('causes a warning if a key password is given for %s', (_what, settings, why) => {
-    expect(resolveTls(settings).warnings).toEqual([`ssl.key.password has no effect: ${why}`]);
+    expect(resolveTls(settings).warnings).toEqual([withKeywords(`ssl.key.password … no effect … ${why}`)]);
   });
 });

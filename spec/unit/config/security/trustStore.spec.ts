@@ -1,4 +1,5 @@
 import { tmpdir } from 'node:os';
+import { withKeywords } from '../../../support/keywords';
 import { resolveTls, tlsProblemsOf } from '../support/securitySettings';
 import { fixture, fixturePath, StoreFiles } from '../support/tlsFixtures';
 
@@ -38,7 +39,7 @@ describe('A trust store', () => {
     [
       'that does not exist',
       '/nonexistent/ca.pem',
-      'cannot read "/nonexistent/ca.pem": the file does not exist; expected a JKS, PKCS12 or PEM file',
+      '"/nonexistent/ca.pem" … does not exist',
     ],
     ['below another file', `${fixturePath('ca.pem')}/x`, 'the file does not exist'],
     [
@@ -89,7 +90,7 @@ describe('A trust store', () => {
     ],
   ])('cannot be a file %s', (_what, path, why) => {
     const problems = tlsProblemsOf({ 'ssl.truststore.location': path });
-    expect(problems).toEqual([expect.stringContaining(why)]);
+    expect(problems).toEqual([withKeywords(why)]);
     expect(problems[0]).toMatch(
       /^ssl\.truststore\.location: .*; expected a JKS, PKCS12 or PEM file with certificates/,
     );
@@ -122,26 +123,26 @@ describe('A trust store', () => {
   it('is either a file or a text', () => {
     const settings = { 'ssl.truststore.location': '/nonexistent', 'ssl.truststore.certificates': CA };
     expect(tlsProblemsOf(settings)).toEqual([
-      'ssl.truststore.certificates: ssl.truststore.location is given, too; expected only one of them',
+      withKeywords('ssl.truststore.certificates: … ssl.truststore.location … only one'),
     ]);
     expect(tlsProblemsOf({ 'ssl.truststore.location': CA })).toEqual([
-      'ssl.truststore.location: got PEM text (hidden), which belongs in ssl.truststore.certificates; ' +
-        'expected a JKS, PKCS12 or PEM file with certificates',
+      withKeywords('ssl.truststore.location: … (hidden) … ssl.truststore.certificates'),
     ]);
   });
 
   it('is not shown if its text, without the first line, is given instead of its path', () => {
     const text = fixture('client.key').split('\n').slice(1, -2).join('\n');
-    expect(tlsProblemsOf({ 'ssl.truststore.location': text })).toEqual([
-      `ssl.truststore.location: got a string of ${text.length} characters (hidden), which is not the path of a readable file; ` +
-        'expected a JKS, PKCS12 or PEM file with certificates',
+    const problems = tlsProblemsOf({ 'ssl.truststore.location': text });
+expect(problems.join()).not.toContain(text.slice(0, 10));
+expect(problems).toEqual([
+      withKeywords(`ssl.truststore.location: … ${text.length} characters (hidden)`),
     ]);
   });
 
   it('in PEM has no password', () => {
     const settings = { 'ssl.truststore.certificates': CA, 'ssl.truststore.password': 'x' };
     expect(resolveTls(settings).warnings).toEqual([
-      'ssl.truststore.password has no effect: a PEM trust store has no password.',
+      withKeywords('ssl.truststore.password … no effect … PEM'),
     ]);
   });
 

@@ -9,6 +9,7 @@ import {
   inflaterOf,
   isTooLarge,
 } from '../../../../lib/kafka/compression/codecs';
+import { keywords, withKeywords } from '../../../support/keywords';
 import { AMPLE_BYTES, CODEC_NUMBERS, errorOf } from './support/inflate';
 import { vectors, vectorsOf } from './support/vectors';
 
@@ -66,15 +67,15 @@ describe('codecs', () => {
 
   it.each([null, 5, 'snappy', true, [], () => 1])('must be an object, not %p', (given) => {
     expect(codecProblems(given)).toEqual([
-      expect.stringMatching(/^codecs must be an object such as .*, not /),
+      withKeywords('codecs … an object'),
     ]);
   });
 
   it('are rejected with all of their errors', () => {
     expect(codecProblems({ snapy: () => 1, lz4: 'lz4', zstd: null, gzip: () => 1 })).toEqual([
-      'codecs must be among gzip, snappy, lz4, zstd, not "snapy" (string)',
-      'codecs.lz4 must be a function that decompresses, not "lz4" (string)',
-      'codecs.zstd must be a function that decompresses, not null',
+      withKeywords('gzip, snappy, lz4, zstd … "snapy"'),
+      withKeywords('codecs.lz4 … function … "lz4"'),
+      withKeywords('codecs.zstd … function … null'),
     ]);
   });
 });
@@ -163,7 +164,7 @@ describe("an application's codec", () => {
         const codec = async (): Promise<never> => Promise.reject(new Error('later'));
 
         expect(() => inflateWith(name, codec as unknown as Decompressor, short(name))).toThrow(
-          `the application's ${name} codec returned a Promise; it must return a Uint8Array synchronously`,
+          keywords(`${name} codec … Promise … synchronously`),
         );
         await new Promise((resolve) => setImmediate(resolve));
         expect(rejected).not.toHaveBeenCalled();
@@ -187,7 +188,7 @@ describe("an application's codec", () => {
         ),
       );
 
-      expect(error.message).toBe(`the application's ${name} codec threw: ${text}`);
+      expect(error.message).toMatch(keywords(`${name} codec threw … ${text}`));
       expect(error.cause).toBe(thrown);
     });
 

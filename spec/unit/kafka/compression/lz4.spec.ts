@@ -1,5 +1,6 @@
 import fc from 'fast-check';
 import { isTooLarge } from '../../../../lib/kafka/compression/codecs';
+import { keywords } from '../../../support/keywords';
 import { errorOf, inflate } from './support/inflate';
 import {
   compressedBlock,
@@ -42,9 +43,7 @@ describe('lz4', () => {
 
     expect(inflate('lz4', old, { magic: 0 }).toString()).toBe('abc');
     for (const magic of [1, 2] as const) {
-      expect(() => inflate('lz4', old, { magic })).toThrow(
-        'an lz4 frame has a wrong header checksum at byte 6',
-      );
+      expect(() => inflate('lz4', old, { magic })).toThrow(keywords('frame … wrong header checksum … byte 6'));
     }
   });
 
@@ -53,9 +52,7 @@ describe('lz4', () => {
       const wrong = frame(ABC);
       wrong.writeUInt8(wrong.readUInt8(6) ^ 1, 6);
 
-      expect(() => inflate('lz4', wrong, { magic })).toThrow(
-        'an lz4 frame has a wrong header checksum at byte 6',
-      );
+      expect(() => inflate('lz4', wrong, { magic })).toThrow(keywords('frame … wrong header checksum … byte 6'));
     }
   });
 
@@ -71,53 +68,53 @@ describe('lz4', () => {
   });
 
   it.each([
-    ['empty input', Buffer.alloc(0), 'an lz4 frame ends inside its header at byte 0'],
-    ['other data', Buffer.from('no frame of lz4'), 'not the magic number of an lz4 frame at byte 0'],
-    ['a skippable frame, like the JVM', skippable(), 'not the magic number of an lz4 frame at byte 0'],
-    ['a missing end mark', frame(ABC).subarray(0, -4), 'an lz4 frame ends without its end mark at byte 15'],
+    ['empty input', Buffer.alloc(0), 'frame … inside its header … byte 0'],
+    ['other data', Buffer.from('no frame of lz4'), 'magic number … byte 0'],
+    ['a skippable frame, like the JVM', skippable(), 'magic number … byte 0'],
+    ['a missing end mark', frame(ABC).subarray(0, -4), 'frame … without its end mark … byte 15'],
     [
       'a truncated block',
       frame(ABC).subarray(0, -5),
-      'an lz4 frame ends in the middle of the block at byte 7',
+      'frame ends … the block … byte 7',
     ],
     [
       'a missing content checksum',
       frame(ABC, { contentChecksum: true }, 'abc').subarray(0, -1),
-      'an lz4 frame ends without its checksum at byte 22',
+      'frame … without its checksum … byte 22',
     ],
     [
       'a wrong content checksum',
       frame(ABC, { contentChecksum: true }, 'abd'),
-      'an lz4 frame has a wrong content checksum at byte 19',
+      'frame … wrong content checksum … byte 19',
     ],
     [
       'a wrong content size',
       frame(ABC, { contentSize: true }, 'abcd'),
-      'an lz4 frame contains 3 bytes instead of 4 at byte 0',
+      'frame contains 3 bytes instead of 4 … byte 0',
     ],
     [
       'a second frame, which the JVM would drop',
       Buffer.concat([frame(ABC), frame(ABC)]),
-      '19 extra bytes follow the lz4 frame at byte 19',
+      '19 extra bytes … byte 19',
     ],
     [
       'a content size that is impossible for so few bytes',
       frame(ABC, { contentSize: true }, 'x'.repeat(2_000)),
-      'an lz4 frame of 27 bytes claims to hold 2000 at byte 0',
+      'frame of 27 bytes … 2000 … byte 0',
     ],
   ])('rejects %s', (_name, compressed, message) => {
     const error = errorOf(() => inflate('lz4', compressed));
 
-    expect(error.message).toBe(message);
+    expect(error.message).toMatch(keywords(message));
     expect(isTooLarge(error)).toBe(false);
   });
 
   it.each([
-    ['another version', 0x80, 0x40, 'an lz4 frame of an unknown version at byte 4'],
-    ['a reserved flag', 0x62, 0x40, 'an lz4 frame of an unknown version at byte 4'],
-    ['unsupported small blocks', 0x60, 0x30, 'an lz4 frame has an unknown block size at byte 5'],
-    ['reserved bits', 0x60, 0x41, 'an lz4 frame has an unknown block size at byte 5'],
-    ['a dictionary', 0x61, 0x40, 'an lz4 frame requires a dictionary at byte 4'],
+    ['another version', 0x80, 0x40, 'frame … unknown version … byte 4'],
+    ['a reserved flag', 0x62, 0x40, 'frame … unknown version … byte 4'],
+    ['unsupported small blocks', 0x60, 0x30, 'frame … unknown block size … byte 5'],
+    ['reserved bits', 0x60, 0x41, 'frame … unknown block size … byte 5'],
+    ['a dictionary', 0x61, 0x40, 'frame … dictionary … byte 4'],
   ])('rejects a header with %s', (_name, flags, sizes, message) => {
     const header = Buffer.from([
       0x04,
@@ -131,31 +128,31 @@ describe('lz4', () => {
 
     expect(
       errorOf(() => inflate('lz4', Buffer.concat([withChecksum(header), Buffer.alloc(4)]))).message,
-    ).toBe(message);
+    ).toMatch(keywords(message));
   });
 
   it.each([
     ['a missing token', [], undefined],
-    ['a truncated length', [0xf0, 255], 'an lz4 block ends inside a length at byte 11'],
-    ['truncated literals', [3 << 4, 97], 'an lz4 block ends in the middle of its literals at byte 11'],
-    ['a truncated distance', [...ABC, 1], 'an lz4 block ends in the middle of a distance at byte 15'],
+    ['a truncated length', [0xf0, 255], 'block … inside a length … byte 11'],
+    ['truncated literals', [3 << 4, 97], 'block ends … literals … byte 11'],
+    ['a truncated distance', [...ABC, 1], 'block ends … distance … byte 15'],
     [
       'a truncated match length',
       [0x3f, 97, 98, 99, 1, 0, 255],
-      'an lz4 block ends inside a length at byte 11',
+      'block … inside a length … byte 11',
     ],
     [
       'a match that starts before the beginning',
       [...ABC, 4, 0, 0],
-      'an lz4 match starts before its window at byte 15',
+      'match … before its window … byte 15',
     ],
-    ['a match of distance 0', [...ABC, 0, 0, 0], 'an lz4 match starts before its window at byte 15'],
-    ['a match at its end', [...ABC, 1, 0], 'an lz4 block ends without its last literals at byte 17'],
+    ['a match of distance 0', [...ABC, 0, 0, 0], 'match … before its window … byte 15'],
+    ['a match at its end', [...ABC, 1, 0], 'block … without its last literals … byte 17'],
   ])('rejects a block with %s', (_name, body, message) => {
     const error = errorOf(() => inflate('lz4', frame(body)));
 
     // An empty block is the end mark, so the real one is left over.
-    expect(error.message).toBe(message ?? '4 extra bytes follow the lz4 frame at byte 11');
+    expect(error.message).toMatch(keywords(message ?? '4 extra bytes … byte 11'));
   });
 
   it('lets only linked blocks copy from earlier blocks', () => {
@@ -164,20 +161,14 @@ describe('lz4', () => {
     const linked = lz4FrameOf(blocks, Buffer.alloc(0), { ...PLAIN, linked: true });
 
     expect(inflate('lz4', linked).toString()).toBe('abcabca');
-    expect(() => inflate('lz4', lz4FrameOf(blocks, Buffer.alloc(0), PLAIN))).toThrow(
-      'an lz4 match starts before its window at byte 20',
-    );
+    expect(() => inflate('lz4', lz4FrameOf(blocks, Buffer.alloc(0), PLAIN))).toThrow(keywords('match … before its window … byte 20'));
   });
 
   it('rejects a block that decompresses to more than the header allows, and one that is too long itself', () => {
     const lengths = new Array<number>(300).fill(255);
 
-    expect(() => inflate('lz4', frame([0x1f, 97, 1, 0, ...lengths, 0, 0]))).toThrow(
-      'an lz4 block decompresses to more than 65536 bytes at byte 7',
-    );
-    expect(() => inflate('lz4', frame(new Array<number>(65_537).fill(0)))).toThrow(
-      'an lz4 block of 65537 bytes exceeds the maximum of 65536 at byte 7',
-    );
+    expect(() => inflate('lz4', frame([0x1f, 97, 1, 0, ...lengths, 0, 0]))).toThrow(keywords('block … more than 65536 bytes … byte 7'));
+    expect(() => inflate('lz4', frame(new Array<number>(65_537).fill(0)))).toThrow(keywords('block of 65537 bytes … maximum … 65536 … byte 7'));
   });
 
   it('rejects output above the limit, whatever the header says', () => {

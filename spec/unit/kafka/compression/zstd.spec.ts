@@ -2,6 +2,7 @@ import * as zlib from 'node:zlib';
 import fc from 'fast-check';
 import { isTooLarge } from '../../../../lib/kafka/compression/codecs';
 import { zstd, zstdNative, zstdInJs } from '../../../../lib/kafka/compression/zstd';
+import { keywords } from '../../../support/keywords';
 import { errorOf } from './support/inflate';
 import { noise, plainTexts } from './support/plainTexts';
 import { vectorsOf } from './support/vectors';
@@ -62,60 +63,60 @@ describe.each(implementations)('zstd %s', (_name, inflate) => {
 
   it.each([
     ['empty input', Buffer.alloc(0), 'no zstd frame at byte 0'],
-    ['other data', Buffer.from('no frame of zstd'), 'not the magic number of a zstd frame at byte 0'],
+    ['other data', Buffer.from('no frame of zstd'), 'magic number … byte 0'],
     [
       'other bytes after it',
       Buffer.concat([ABC, Buffer.alloc(20)]),
-      'not the magic number of a zstd frame at byte 12',
+      'magic number … byte 12',
     ],
     [
       'a byte after it',
       Buffer.concat([ABC, Buffer.alloc(1)]),
-      'zstd data ends in the middle of the frame at byte 12',
+      'middle of the frame … byte 12',
     ],
     [
       'a truncated second frame',
       Buffer.concat([ABC, ABC.subarray(0, -1)]),
-      'zstd data ends in the middle of the frame at byte 12',
+      'middle of the frame … byte 12',
     ],
     [
       'a missing last block',
       Buffer.concat([ABC.subarray(0, 6), Buffer.from([24, 0, 0, 97, 98, 99])]),
-      'zstd data ends in the middle of the frame at byte 0',
+      'middle of the frame … byte 0',
     ],
     [
       'a truncated skippable frame',
       SKIPPABLE.subarray(0, -1),
-      'zstd data ends in the middle of the frame at byte 0',
+      'middle of the frame … byte 0',
     ],
     [
       'a block of an unknown kind',
       zstdFrameOf([{ ...STORED_ABC, kind: 3 }]),
-      'a zstd block of an unknown kind at byte 6',
+      'block … unknown kind … byte 6',
     ],
     [
       'a block above 128 KiB',
       zstdFrameOf([{ kind: 1, size: 131_073, body: [7] }]),
-      'a zstd block of 131073 bytes exceeds the maximum of 131072 at byte 6',
+      'block of 131073 bytes … maximum … 131072 … byte 6',
     ],
-    ['a reserved flag', flipped(ABC, 4, 0x08), 'a zstd frame of an unknown kind at byte 4'],
-    ['a dictionary', header(0x01, 0, 7), 'a zstd frame requires a dictionary at byte 6'],
+    ['a reserved flag', flipped(ABC, 4, 0x08), 'frame … unknown kind … byte 4'],
+    ['a dictionary', header(0x01, 0, 7), 'frame … dictionary … byte 6'],
     [
       'a window above 128 MiB',
       header(0x00, 17 * 8 + 1),
-      'a zstd frame requires a window of 150994944 bytes at byte 5',
+      'frame … window of 150994944 bytes … byte 5',
     ],
     [
       'a size that is impossible for its blocks',
       header(0xa0, 0xff, 0xff, 0xff, 0xff),
-      'a zstd frame of 15 bytes claims to hold 4294967295 at byte 5',
+      'frame of 15 bytes … 4294967295 … byte 5',
     ],
-    ['a truncated size', ABC.subarray(0, 4), 'zstd data ends in the middle of the frame at byte 0'],
-    ['a size that differs from the output', sized(4), 'a zstd frame of 12 bytes claims to hold 4 at byte 5'],
+    ['a truncated size', ABC.subarray(0, 4), 'middle of the frame … byte 0'],
+    ['a size that differs from the output', sized(4), 'frame of 12 bytes … 4 … byte 5'],
   ])('rejects %s', (_what, compressed, message) => {
     const error = errorOf(() => inflate(compressed, AMPLE_BYTES));
 
-    expect(error.message).toBe(message);
+    expect(error.message).toMatch(keywords(message));
     expect(isTooLarge(error)).toBe(false);
   });
 

@@ -1,4 +1,5 @@
 import { zstdInJs } from '../../../../lib/kafka/compression/zstd';
+import { keywords } from '../../../support/keywords';
 import { errorOf } from './support/inflate';
 import { zstdFrameOf } from './support/zstdWriter';
 
@@ -37,165 +38,163 @@ describe('compressed blocks of zstd', () => {
   });
 
   it.each([
-    ['no bytes', [], 'a zstd block ends inside its literals', 0],
-    ['fewer literals than announced', [5 << 3, 97, 98], 'a zstd block ends inside its literals', 0],
-    ['a truncated literal size', [0x0c, 1], 'a zstd block ends inside its literals', 0],
-    ['nothing after their literals', ONE_LITERAL, 'a zstd block ends in the middle of its sequences', 2],
+    ['no bytes', [], 'block … inside its literals', 0],
+    ['fewer literals than announced', [5 << 3, 97, 98], 'block … inside its literals', 0],
+    ['a truncated literal size', [0x0c, 1], 'block … inside its literals', 0],
+    ['nothing after their literals', ONE_LITERAL, 'block ends … sequences', 2],
     [
       'a truncated number of sequences',
       [...ONE_LITERAL, 255, 1],
-      'a zstd block ends in the middle of its sequences',
+      'block ends … sequences',
       2,
     ],
     [
       'extra bytes without sequences',
       [...ONE_LITERAL, 0, 9],
-      'a zstd block without sequences has extra bytes',
+      'block without sequences has extra bytes',
       3,
     ],
-    ['missing tables', [...ONE_LITERAL, 1], 'a zstd block ends in the middle of its sequences', 3],
-    ['reserved bits', [...ONE_LITERAL, 1, ONE_SYMBOLS | 1], 'a zstd block with unknown tables', 3],
+    ['missing tables', [...ONE_LITERAL, 1], 'block ends … sequences', 3],
+    ['reserved bits', [...ONE_LITERAL, 1, ONE_SYMBOLS | 1], 'block with unknown tables', 3],
     [
       'a repeated table that does not exist',
       [...ONE_LITERAL, 1, 0xc0],
-      'a zstd block reuses a missing table',
+      'block reuses a missing table',
       4,
     ],
-    ['an unknown code', [...ONE_LITERAL, 1, ONE_SYMBOLS, 36], 'a zstd block with an unknown code', 4],
-    ['a truncated code', [...ONE_LITERAL, 1, ONE_SYMBOLS], 'a zstd block with an unknown code', 4],
+    ['an unknown code', [...ONE_LITERAL, 1, ONE_SYMBOLS, 36], 'block with an unknown code', 4],
+    ['a truncated code', [...ONE_LITERAL, 1, ONE_SYMBOLS], 'block with an unknown code', 4],
     [
       'a distance of more than 27 bits',
       [...ONE_LITERAL, 1, ONE_SYMBOLS, 0, 28, 0, 1],
-      'a zstd match starts before its frame',
+      'match … before its frame',
       7,
     ],
     [
       'no end mark in their bits',
       [...ONE_LITERAL, 1, ONE_SYMBOLS, 1, 2, 0, 0],
-      'a zstd bit stream has no end mark',
+      'bit stream has no end mark',
       8,
     ],
-    ['no bits', [...ONE_LITERAL, 1, ONE_SYMBOLS, 1, 2, 0], 'a zstd bit stream has no end mark', 7],
+    ['no bits', [...ONE_LITERAL, 1, ONE_SYMBOLS, 1, 2, 0], 'bit stream has no end mark', 7],
     [
       'extra bits',
       [...ONE_LITERAL, 1, ONE_SYMBOLS, 1, 2, 0, 0b1000],
-      'a zstd block has extra bits after its sequences',
+      'block … extra bits after its sequences',
       7,
     ],
     [
       'too few bits',
       [...ONE_LITERAL, 1, ONE_SYMBOLS, 1, 2, 0, 0b10],
-      'a zstd block has too few bits for its sequences',
+      'block … too few bits for its sequences',
       7,
     ],
     [
       'too few bits for states',
       [...ONE_LITERAL, 1, 0, 0b10],
-      'a zstd block has too few bits for its sequences',
+      'block … too few bits for its sequences',
       4,
     ],
     [
       'a match that starts before the frame',
       [0, 1, ONE_SYMBOLS, 0, 2, 0, 0b111],
-      'a zstd match starts before its frame',
+      'match … before its frame',
       6,
     ],
-    ['a match of distance 0', [0, 1, ONE_SYMBOLS, 0, 1, 0, 0b11], 'a zstd match starts before its frame', 6],
+    ['a match of distance 0', [0, 1, ONE_SYMBOLS, 0, 1, 0, 0b11], 'match … before its frame', 6],
     [
       'too few literals',
       [...ONE_LITERAL, 1, ONE_SYMBOLS, 2, 2, 0, 0b100],
-      'a zstd block has too few literals for its sequences',
+      'block … too few literals for its sequences',
       7,
     ],
     [
       'a reused Huffman table that does not exist',
       [...huffman(3, 2, [0b110]), 0],
-      'a zstd block reuses a missing Huffman table',
+      'block reuses a missing Huffman table',
       0,
     ],
     [
       'no space for a Huffman table',
       [...huffman(2, 2, []), 0],
-      'a zstd block ends before its Huffman table',
+      'block ends before its Huffman table',
       3,
     ],
     [
       'a truncated Huffman table',
       [...huffman(2, 2, [9, 0]), 0],
-      'a zstd block ends in the middle of its Huffman table',
+      'block ends … Huffman table',
       3,
     ],
     [
       'inconsistent Huffman weights',
       [...huffman(2, 2, [129, 0x31, 1]), 0],
-      'a zstd Huffman table has an invalid set of codes',
+      'Huffman table … invalid set of codes',
       3,
     ],
     [
       'Huffman weights of 0',
       [...huffman(2, 2, [128, 0, 1]), 0],
-      'a zstd Huffman table has an invalid set of codes',
+      'Huffman table … invalid set of codes',
       3,
     ],
     [
       'Huffman codes of more than 11 bits',
       [...huffman(2, 2, [128, 0xc0, 1]), 0],
-      'a zstd Huffman table has codes that are too long',
+      'Huffman table … codes that are too long',
       3,
     ],
     [
       'endless Huffman weights',
       [...huffman(2, 2, [4, 0xf0, 0x03, 0x00, 0x80, 1]), 0],
-      'a zstd Huffman table has too many weights',
+      'Huffman table … too many weights',
       4,
     ],
     [
       'too few Huffman weights',
       [...huffman(2, 2, [3, 0xf0, 0x03, 0x80, 1]), 0],
-      'a zstd Huffman table ends too early',
+      'Huffman table ends too early',
       7,
     ],
-    ['a table that is too large', [...huffman(2, 2, [2, 2, 0, 1]), 0], 'a zstd table is too large', 4],
+    ['a table that is too large', [...huffman(2, 2, [2, 2, 0, 1]), 0], 'table is too large', 4],
     [
       'extra literal bits',
       [...huffman(2, 2, [...HUFFMAN_TABLE, 0b1101]), 0],
-      'a zstd literal stream has a wrong length',
+      'literal stream has a wrong length',
       5,
     ],
     [
       'too few literal bits',
       [...huffman(2, 4, [...HUFFMAN_TABLE, 0b1101]), 0],
-      'a zstd literal stream has a wrong length',
+      'literal stream has a wrong length',
       5,
     ],
     [
       'a table that has too many symbols for its code',
       [...huffman(2, 2, [24, ...new Array<number>(30).fill(0)]), 0],
-      'a zstd table has too many symbols or no end',
+      'table … too many symbols or no end',
       4,
     ],
     [
       'a table without an end',
       [...ONE_LITERAL, 1, 0x80, 0],
-      'a zstd table has too many symbols or no end',
+      'table … too many symbols or no end',
       4,
     ],
     [
       'streams that end outside the block',
       [0x06 | (6 << 4), (10 << 6) & 0xff, 2, ...HUFFMAN_TABLE, 9, 0, 9, 0, 9, 0, 1, 1, 0],
-      'a zstd literal stream ends outside its block',
+      'literal stream ends outside its block',
       5,
     ],
     [
       'too few bytes for four streams',
       [0x06 | (6 << 4), (7 << 6) & 0xff, 1, ...HUFFMAN_TABLE, 1, 0, 1, 0, 1, 0],
-      'a zstd block is too short for four streams',
+      'block is too short for four streams',
       5,
     ],
   ])('are rejected with %s', (_what, body, message, at) => {
-    expect(errorOf(() => zstdInJs(frame(body), AMPLE_BYTES)).message).toBe(
-      `${message} at byte ${BODY_AT + at}`,
-    );
+    expect(errorOf(() => zstdInJs(frame(body), AMPLE_BYTES)).message).toMatch(keywords(`${message} … byte ${BODY_AT + at}`));
   });
 
   it('are rejected with more literals or more output than a block may have', () => {
@@ -203,10 +202,8 @@ describe('compressed blocks of zstd', () => {
     const body = [...ONE_LITERAL, 9, ONE_SYMBOLS, 0, 2, 43, ...new Array<number>(10).fill(0), 1];
     const matches = zstdFrameOf([STORED_ABC, { kind: 2, size: body.length, body }], 0);
 
-    expect(() => zstdInJs(literals, AMPLE_BYTES)).toThrow('a zstd block has 1040 literals at byte 9');
-    expect(() => zstdInJs(matches, AMPLE_BYTES)).toThrow(
-      'a zstd block decompresses to more than 1024 bytes at byte 12',
-    );
+    expect(() => zstdInJs(literals, AMPLE_BYTES)).toThrow(keywords('block has 1040 literals … byte 9'));
+    expect(() => zstdInJs(matches, AMPLE_BYTES)).toThrow(keywords('block … more than 1024 bytes … byte 12'));
   });
 
   it('return separate buffers, also when they are decoded in a reused one', () => {

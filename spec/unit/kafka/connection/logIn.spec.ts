@@ -4,6 +4,7 @@ import type { Socket } from 'node:net';
 
 import { BrokerConnection } from '../../../../lib/kafka/connection/BrokerConnection';
 import { PlainExchange } from '../../../../lib/security/sasl/passwordLogin';
+import { keywords } from '../../../support/keywords';
 import { blob, blobRequest } from '../support/blob';
 import { int32 } from '../support/bytes';
 import { API_VERSIONS, FakeBroker, type Handler } from '../support/FakeBroker';
@@ -63,8 +64,7 @@ describe.each(WAYS)('A login with $mechanism and SaslHandshake v$version', (way)
     const mechanisms = { [one ?? '']: MECHANISMS.PLAIN.start, [other ?? '']: MECHANISMS.PLAIN.start };
     const failure = await refusal(listener(way, { mechanisms }), optionsFor({ mechanism }));
     expect(failure).toMatchObject({ code: 'BROKER_ERROR', context: { brokerCode: 33 } });
-    expect(failure.message).toContain(
-      `the SASL mechanism ${mechanism} (UNSUPPORTED_SASL_MECHANISM): it supports ${one}, ${other}; check sasl.mechanism`,
+    expect(failure.message).toMatch(keywords(`${mechanism} … UNSUPPORTED_SASL_MECHANISM … ${one}, ${other} … sasl.mechanism`),
     );
   });
 

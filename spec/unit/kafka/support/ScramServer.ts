@@ -1,9 +1,7 @@
 import { createHash, createHmac, pbkdf2Sync, timingSafeEqual } from 'node:crypto';
 
-export type ServerHash = 'sha1' | 'sha256' | 'sha512';
-
 export interface ScramServerOptions {
-  readonly hash: ServerHash;
+  readonly hash: 'sha256' | 'sha512';
   readonly username: string;
   readonly password: string;
   readonly salt?: Buffer;
@@ -13,7 +11,7 @@ export interface ScramServerOptions {
 }
 
 /** Key lengths of the digests in bytes. */
-const KEY_BYTES = { sha1: 20, sha256: 32, sha512: 64 } as const;
+const KEY_BYTES = { sha256: 32, sha512: 64 } as const;
 
 /**
  * The broker's side of SCRAM, written from RFC 5802 without any code of lib. Returns null if it rejects the

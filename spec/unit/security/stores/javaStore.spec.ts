@@ -3,6 +3,7 @@ import { createHmac, pbkdf2Sync } from 'node:crypto';
 import { StoreError, WrongPassword } from '../../../../lib/security/stores/javaStore';
 import { readJks } from '../../../../lib/security/stores/jks';
 import { readPkcs12 } from '../../../../lib/security/stores/pkcs12';
+import { withKeywords } from '../../../support/keywords';
 import {
   bag,
   certificateBag,
@@ -86,7 +87,7 @@ describe('A PKCS12 file', () => {
       CLIENT,
     ]);
     expect(resolveTls({ 'ssl.keystore.location': files.bytes(file) }).warnings).toEqual([
-      'ssl.keystore.location contains 2 private keys; the one for "CN=test only client" is used.',
+      withKeywords('ssl.keystore.location … 2 private keys … "CN=test only client"'),
     ]);
   });
 

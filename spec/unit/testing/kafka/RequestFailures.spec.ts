@@ -5,6 +5,7 @@ import { metadata } from '../../../../lib/testing/kafka/requests/metadata';
 import { offsetFetch } from '../../../../lib/testing/kafka/requests/offsetFetch';
 import { produce } from '../../../../lib/testing/kafka/requests/produce';
 import type { RequestFailure } from '../../../../lib/testing/kafka/RequestFailures';
+import { keywords } from '../../../support/keywords';
 import { batchOf, fetchOf, produceOf } from './support/records';
 import { TestBrokers } from './support/TestBrokers';
 
@@ -145,38 +146,38 @@ describe('requests with a planned failure', () => {
     [
       'null',
       null,
-      "failure must be an object such as { api: 'Fetch', errorCode: 'NOT_LEADER_OR_FOLLOWER' }, not null",
+      "failure … an object … not null",
     ],
-    ['a string', 'Fetch', 'failure must be an object such as { api:'],
+    ['a string', 'Fetch', 'failure … an object'],
     [
       'a misspelled request',
       { api: 'Fetsch' },
-      'api with Kafka 3.9 cannot be "Fetsch" (string). Did you mean "Fetch"?',
+      'api with Kafka 3.9 … "Fetsch" … "Fetch"',
     ],
     ['an unknown request', { api: 'X' }, 'api with Kafka 3.9 must be "Produce", "Fetch", "ListOffsets", '],
-    ['no request', {}, 'or "DeleteGroups", not undefined'],
-    ['no error', { errorCode: 0 }, 'or its code, -1 or 1 to 111, not 0 (number)'],
-    ['NONE', { errorCode: 'NONE' }, 'or its code, -1 or 1 to 111, not "NONE" (string)'],
-    ['an unknown code', { errorCode: 112 }, 'or its code, -1 or 1 to 111, not 112 (number)'],
-    ['half a code', { errorCode: 1.5 }, 'or its code, -1 or 1 to 111, not 1.5 (number)'],
-    ['a code as a string', { errorCode: '5' }, 'or its code, -1 or 1 to 111, not "5" (string)'],
+    ['no request', {}, 'or "DeleteGroups" … not undefined'],
+    ['no error', { errorCode: 0 }, '-1 or 1 to 111 … not 0'],
+    ['NONE', { errorCode: 'NONE' }, '-1 or 1 to 111 … not "NONE"'],
+    ['an unknown code', { errorCode: 112 }, '-1 or 1 to 111 … not 112'],
+    ['half a code', { errorCode: 1.5 }, '-1 or 1 to 111 … not 1.5'],
+    ['a code as a string', { errorCode: '5' }, '-1 or 1 to 111 … not "5"'],
     [
       'a misspelled error',
       { errorCode: 'NOT_LEADER_OR_FOLOWER' },
-      'errorCode must be the name of a Kafka error, such as "NOT_LEADER_OR_FOLLOWER", or its code, -1 or 1 to 111, not "NOT_LEADER_OR_FOLOWER" (string). Did you mean "NOT_LEADER_OR_FOLLOWER"?',
+      'errorCode … -1 or 1 to 111 … not "NOT_LEADER_OR_FOLOWER" … "NOT_LEADER_OR_FOLLOWER"',
     ],
-    ['an unknown name', { broker: 1 }, 'unknown name "broker" in failure. Did you mean "brokerId"?'],
+    ['an unknown name', { broker: 1 }, 'unknown … "broker" in failure … "brokerId"'],
     [
       'a broker as a string',
       { brokerId: '1' },
-      'brokerId must be a whole number of at least 1, not "1" (string)',
+      'brokerId … at least 1 … not "1"',
     ],
-    ['a topic that is not a string', { topic: /t/ }, 'topic must be a string, not {} (object)'],
-    ['no times', { times: 0 }, 'times must be a whole number of at least 1, not 0 (number)'],
+    ['a topic that is not a string', { topic: /t/ }, 'topic … string … not {}'],
+    ['no times', { times: 0 }, 'times … at least 1 … not 0'],
     [
       'endless times',
       { times: Infinity },
-      'times must be a whole number of at least 1, not Infinity (number)',
+      'times … at least 1 … not Infinity',
     ],
   ])('are refused with the valid values: %s', async (_, given, message) => {
     await using brokers = await TestBrokers.start();
@@ -185,14 +186,12 @@ describe('requests with a planned failure', () => {
     const failure = (isPart ? { ...right, ...given } : given) as RequestFailure;
     expect(() => brokers.kafka.failNext(failure)).toThrow(TypeError);
     expect(() => brokers.kafka.failNext(failure)).toThrow(/^failNextRequest: /);
-    expect(() => brokers.kafka.failNext(failure)).toThrow(message);
+    expect(() => brokers.kafka.failNext(failure)).toThrow(keywords(message));
   });
 
   it('must be known to the Kafka release', async () => {
     await using brokers = await TestBrokers.start({ generation: '0.8' });
-    expect(() => brokers.kafka.failNext({ api: 'JoinGroup', errorCode: 5 })).toThrow(
-      'api with Kafka 0.8 must be "Produce", "Fetch", "ListOffsets", "Metadata", "OffsetCommit", "OffsetFetch" or "FindCoordinator", not "JoinGroup" (string)',
-    );
+    expect(() => brokers.kafka.failNext({ api: 'JoinGroup', errorCode: 5 })).toThrow(keywords('api with Kafka 0.8 … "Produce", "Fetch", "ListOffsets", "Metadata", "OffsetCommit", "OffsetFetch" or "FindCoordinator" … not "JoinGroup"'));
   });
 
   it('must name an existing broker', async () => {

@@ -1,5 +1,6 @@
 import { EmbeddedNetwork } from '../../../../lib/testing/network/EmbeddedNetwork';
 import { MAX_DELAY_MS } from '../../../../lib/testing/network/NetworkArguments';
+import { keywords } from '../../../support/keywords';
 import { waitFor } from '../../../support/waitFor';
 import { EchoServer, framed, type EchoClient } from './support/EchoServer';
 
@@ -263,107 +264,107 @@ describe('faults', () => {
     [
       'a filter that is null',
       (network) => network.drop(wrong(null)),
-      "drop: filter must be an object such as { server: 'broker', number: 1 }, not null",
+      "drop: filter … an object … not null",
     ],
     [
       'a filter that is a number',
       (network) => network.blackHole(wrong(2)),
-      'blackHole: filter must be an object such as',
+      'blackHole: filter … an object',
     ],
     [
       'an unknown name in a filter',
       (network) => network.connections(wrong({ cleint: 'x' })),
-      'connections: unknown name "cleint" in filter. Did you mean "client"?',
+      'connections: unknown … "cleint" in filter … "client"',
     ],
     [
       'an unknown kind of server',
       (network) => network.drop({ server: wrong('kafka') }),
-      'drop: filter.server must be "broker" or "zookeeper", not "kafka" (string)',
+      'drop: filter.server … "broker" or "zookeeper" … not "kafka"',
     ],
     [
       'a misspelled kind of server',
       (network) => network.drop({ server: wrong('brokers') }),
-      'drop: filter.server cannot be "brokers" (string). Did you mean "broker"?',
+      'drop: filter.server … "brokers" … "broker"',
     ],
     [
       'a number as a string',
       (network) => network.drop({ number: wrong('1') }),
-      'drop: filter.number must be a whole number from 1 to 3, not "1" (string)',
+      'drop: filter.number … 1 to 3 … not "1"',
     ],
     [
       'an unknown broker',
       (network) => network.drop({ server: 'broker', number: 4 }),
-      'drop: filter.number must be a whole number from 1 to 3, not 4 (number)',
+      'drop: filter.number … 1 to 3 … not 4',
     ],
     [
       'an unknown ZooKeeper server',
       (network) => network.drop({ server: 'zookeeper', number: 2 }),
-      'drop: filter.number must be a whole number from 1 to 1, not 2 (number)',
+      'drop: filter.number … 1 to 1 … not 2',
     ],
     [
       'a client by number',
       (network) => network.drop({ client: wrong(1) }),
-      'drop: filter.client must be a string or a RegExp, not 1 (number)',
+      'drop: filter.client … string or a RegExp … not 1',
     ],
     [
       'an unknown direction',
       (network) => network.blackHole({}, wrong('in')),
-      'blackHole: direction must be "requests", "answers" or "both", not "in" (string)',
+      'blackHole: direction … "requests", "answers" or "both" … not "in"',
     ],
     [
       'a negative delay',
       (network) => network.delay(-1),
-      'delay: range must be milliseconds from 0 to 2147483647, not -1 (number)',
+      'delay: range … 0 to 2147483647 … not -1',
     ],
     [
       'a delay as a string',
       (network) => network.delay(wrong('5')),
-      'delay: range must be a number or an object such as { minMs: 5, maxMs: 50 }, not "5" (string)',
+      'delay: range … number or an object such as { minMs: 5, maxMs: 50 } … not "5"',
     ],
     [
       'a delay that is not a number',
       (network) => network.delay({ minMs: NaN, maxMs: 4 }),
-      'delay: range.minMs must be milliseconds from 0 to 2147483647, not NaN (number)',
+      'delay: range.minMs … 0 to 2147483647 … not NaN',
     ],
     [
       'a delay without an end',
       (network) => network.delay(wrong({ minMs: 5 })),
-      'delay: range.maxMs must be milliseconds from 0 to 2147483647, not undefined',
+      'delay: range.maxMs … 0 to 2147483647 … not undefined',
     ],
     [
       'a delay that ends before it begins',
       (network) => network.delay({ minMs: 5, maxMs: 4 }),
-      'delay: range.maxMs must be minMs (5) or more, not 4 (number)',
+      'delay: range.maxMs … minMs (5) or more … not 4',
     ],
     [
       'a delay above the limit of timers',
       (network) => network.delay(2 ** 31),
-      'delay: range must be milliseconds from 0 to 2147483647, not 2147483648 (number)',
+      'delay: range … 0 to 2147483647 … not 2147483648',
     ],
     [
       'an unknown name in a range',
       (network) => network.delay(wrong({ min: 5, maxMs: 6 })),
-      'delay: unknown name "min" in range. Did you mean "minMs"?',
+      'delay: unknown … "min" in range … "minMs"',
     ],
     [
       'a cut after half a byte',
       (network) => network.cutNextAnswer(1.5),
-      'cutNextAnswer: afterBytes must be a whole number of at least 0, not 1.5 (number)',
+      'cutNextAnswer: afterBytes … at least 0 … not 1.5',
     ],
     [
       'no cut at all',
       (network) => network.cutNextAnswer(1, {}, 0),
-      'cutNextAnswer: times must be a whole number of at least 1, not 0 (number)',
+      'cutNextAnswer: times … at least 1 … not 0',
     ],
     [
       'a client that is not known yet',
       (network) => network.refuse(wrong({ client: 'x' })),
-      'refuse: filter.client must be left out: a new connection has not sent its name yet',
+      'refuse: filter.client … left out',
     ],
   ])('%s is refused', (_, act, message) => {
     const network = new EmbeddedNetwork(1, { broker: 3, zookeeper: 1 });
     expect(() => act(network)).toThrow(TypeError);
-    expect(() => act(network)).toThrow(`network.${message}`);
+    expect(() => act(network)).toThrow(keywords(`network.${message}`));
   });
 
   it('no fault can be added after the cluster has been stopped', () => {

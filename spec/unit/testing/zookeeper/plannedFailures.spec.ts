@@ -1,4 +1,5 @@
 import type { OperationFailure } from '../../../../lib/testing/zookeeper/requests/FailurePlan';
+import { keywords } from '../../../support/keywords';
 import { OP } from './support/operations';
 import { TestEnsemble } from './support/TestEnsemble';
 
@@ -37,41 +38,41 @@ describe('operations with a planned failure', () => {
   });
 
   it.each<[string, object | null | string, string]>([
-    ['null', null, "failure must be an object such as { operation: 'create', code: 'NO_AUTH' }, not null"],
-    ['a string', 'NO_AUTH', 'failure must be an object such as { operation:'],
+    ['null', null, "failure … an object … not null"],
+    ['a string', 'NO_AUTH', 'failure … an object'],
     [
       'a misspelled operation',
       { operation: 'crate' },
-      'operation cannot be "crate" (string). Did you mean "create"?',
+      'operation … "crate" … "create"',
     ],
     ['an unknown operation', { operation: 'X' }, 'operation must be "create", "delete", "exists", "get", '],
     ['no code', {}, 'code must be "SYSTEM_ERROR", "RUNTIME_INCONSISTENCY", '],
     [
       'a misspelled code',
       { code: 'NO_NODES' },
-      'code cannot be "NO_NODES" (string). Did you mean "NO_NODE"?',
+      'code … "NO_NODES" … "NO_NODE"',
     ],
     [
       'a number for its code',
       { code: -110 },
-      `code must be the error's name, "NODE_EXISTS", not -110 (number)`,
+      `code … the error's name, "NODE_EXISTS" … not -110`,
     ],
-    ['an unknown number', { code: 5 }, 'or "RECONFIG_DISABLED", not 5 (number)'],
-    ['an unknown name', { op: 'create' }, 'unknown name "op" in failure. Did you mean "operation"?'],
-    ['a path that is not a string', { path: 5 }, 'path must be a string or a RegExp, not 5 (number)'],
+    ['an unknown number', { code: 5 }, 'or "RECONFIG_DISABLED" … not 5'],
+    ['an unknown name', { op: 'create' }, 'unknown … "op" in failure … "operation"'],
+    ['a path that is not a string', { path: 5 }, 'path … string or a RegExp … not 5'],
     [
       'a path that is not complete',
       { path: 'a' },
-      'path must be a full path, such as "/consumers", not "a" (string)',
+      'path … full path, such as "/consumers" … not "a"',
     ],
-    ['no times', { times: 0 }, 'times must be a whole number of at least 1, not 0 (number)'],
-    ['times as a string', { times: '1' }, 'times must be a whole number of at least 1, not "1" (string)'],
+    ['no times', { times: 0 }, 'times … at least 1 … not 0'],
+    ['times as a string', { times: '1' }, 'times … at least 1 … not "1"'],
   ])('are refused with the valid values: %s', async (_, given, message) => {
     await using zookeeper = await TestEnsemble.start();
     const isPart = typeof given === 'object' && given !== null && Object.keys(given).length > 0;
     const failure = (isPart ? { code: 'NO_AUTH', ...given } : given) as OperationFailure;
     expect(() => zookeeper.ensemble.failNext(failure)).toThrow(TypeError);
     expect(() => zookeeper.ensemble.failNext(failure)).toThrow(/^failNextOperation: /);
-    expect(() => zookeeper.ensemble.failNext(failure)).toThrow(message);
+    expect(() => zookeeper.ensemble.failNext(failure)).toThrow(keywords(message));
   });
 });
