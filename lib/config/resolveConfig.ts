@@ -186,7 +186,7 @@ function misspellingHint(name: string, unknown: readonly string[]): string {
   return suggested === undefined ? '' : ` (found ${excerpt(suggested)} instead)`;
 }
 
-/** Problems of values that are valid by themselves, but not together. */
+/** Problems with values that are valid by themselves, but not together. */
 function combinationProblems(
   settings: ReadonlyMap<string, Setting>,
   { given, nameOf }: GivenSettings,

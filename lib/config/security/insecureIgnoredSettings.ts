@@ -152,7 +152,7 @@ const OWN: readonly (readonly [name: ConfigKey, about: Situation, harmless?: Reg
 ];
 
 /**
- * Problems of unknown properties that must not be ignored, because a connection would be less secure than intended.
+ * Problems with unknown properties that must not be ignored, because a connection would be less secure than intended.
  * Other unknown properties only cause a warning.
  */
 export function insecureIgnoredSettings(
@@ -171,7 +171,7 @@ export function insecureIgnoredSettings(
         (options ? hasOption(value, options) : isEnabled(value, harmless)) &&
         !replacedBy.some((other) => input.isGiven(other)),
     );
-    // The problem of a missing setting may already point to this name.
+    // The message about a missing setting may already point to this name.
     if (!rule || input.problems.some((problem) => problem.includes(`(found ${excerpt(name)}`))) return [];
     const subject = foreign.length > 0 ? `${name}: it is not supported` : `${excerpt(name)}: it is unknown`;
     return [`${subject}, so ${CONSEQUENCES[rule.about]}; expected ${rule.expected}`];

@@ -32,7 +32,7 @@ export function passwordVariants(password: string | undefined): string[] {
   return password === undefined ? [] : [...new Set([password, javaTrim(password)])];
 }
 
-/** The result of the first password that works; undefined if a problem of the file was reported. */
+/** The result of the first password that works; undefined if a problem with the file was reported. */
 export function tryPasswords<P, T extends object>(
   input: SecurityInput,
   file: StoreFile,

@@ -135,7 +135,7 @@ async function live(): Promise<void> {
   }
 }
 
-async function beSound(): Promise<unknown> {
+async function checkHealthy(): Promise<unknown> {
   const connection = await open();
   const { topics } = await connection.request(metadataRequest(connection.versions.metadata, [options.topic]));
   let count = 0;
@@ -165,5 +165,5 @@ runSubject({
     await living;
     return outcomes;
   },
-  sound: beSound,
+  sound: checkHealthy,
 });

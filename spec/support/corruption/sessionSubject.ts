@@ -100,7 +100,7 @@ async function live(slot: number): Promise<void> {
 }
 
 /** Opens a new session on an undisturbed connection. */
-async function beSound(): Promise<unknown> {
+async function checkHealthy(): Promise<unknown> {
   const session = await ZookeeperSession.open(sessionOptions());
   const path = '/corrupted/sound';
   const results = [
@@ -129,5 +129,5 @@ runSubject({
     await living;
     return outcomes;
   },
-  sound: beSound,
+  sound: checkHealthy,
 });

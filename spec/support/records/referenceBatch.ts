@@ -109,7 +109,7 @@ function checkEntry(entry: Buffer, context: BatchContext): void {
     throw new DecodingError('MESSAGE_CORRUPT', 'an invalid header', { firstOffset });
   }
   if (hasValidChecksum(entry)) return;
-  const lost = { firstOffset, lastOffset: believedLastOffset(entry, lastOffset, context) };
+  const lost = { firstOffset, lastOffset: trustedLastOffset(entry, lastOffset, context) };
   throw new DecodingError('MESSAGE_CORRUPT', 'a wrong checksum', { ...lost, isChecksum: true });
 }
 
@@ -118,7 +118,7 @@ function checkEntry(entry: Buffer, context: BatchContext): void {
  * number of records. The number of records does not count if it ends below the requested offset, since compaction
  * leaves fewer records than offsets.
  */
-function believedLastOffset(entry: Buffer, stated: bigint, { nextEntryOffset, from }: BatchContext): bigint {
+function trustedLastOffset(entry: Buffer, stated: bigint, { nextEntryOffset, from }: BatchContext): bigint {
   const firstOffset = entry.readBigInt64BE(0);
   const counted = firstOffset + BigInt(entry.readInt32BE(COUNT_AT)) - 1n;
   const limits = [stated];

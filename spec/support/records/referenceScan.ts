@@ -20,7 +20,7 @@ export function scanByReference(bytes: Buffer): ReferenceScan {
     const entry = bytes.subarray(at, at + 12 + size);
     const offset = entry.readBigInt64BE(0);
     const isBatch = entry.readInt8(16) === 2;
-    const lastHere = isBatch ? believedLast(entry, bytes.subarray(at + entry.length)) : offset;
+    const lastHere = isBatch ? trustedLast(entry, bytes.subarray(at + entry.length)) : offset;
     const isOutOfOrder = isBatch && last !== null && offset <= last;
     if (offset < 0n || offset > MAX_OFFSET || lastHere === null || isOutOfOrder) {
       return { validBytes: at, nextOffset: offsetAfter(last), damaged: true };
@@ -36,7 +36,7 @@ export function scanByReference(bytes: Buffer): ReferenceScan {
  * The last offset of a batch. If it is invalid or not below the next entry, it counts only with a right checksum.
  * Otherwise the next entry determines it.
  */
-function believedLast(batch: Buffer, rest: Buffer): bigint | null {
+function trustedLast(batch: Buffer, rest: Buffer): bigint | null {
   const stated = lastOffsetOf(batch);
   const nextEntryOffset = rest.length >= 8 ? rest.readBigInt64BE(0) : -1n;
   const next = nextEntryOffset > 0n && nextEntryOffset <= MAX_OFFSET ? nextEntryOffset : null;

@@ -1,7 +1,7 @@
 type Allocate = (size: number, ...more: never[]) => Buffer;
 
-const BUFFER_WAYS = ['alloc', 'allocUnsafe', 'allocUnsafeSlow'] as const;
-const TYPED_WAYS = [
+const BUFFER_ALLOCATORS = ['alloc', 'allocUnsafe', 'allocUnsafeSlow'] as const;
+const TYPED_ARRAYS = [
   ...['ArrayBuffer', 'Uint8Array', 'Int8Array', 'Uint8ClampedArray', 'Uint16Array', 'Int16Array'],
   ...['Uint32Array', 'Int32Array', 'Float64Array', 'BigInt64Array', 'BigUint64Array'],
 ] as const;
@@ -22,7 +22,7 @@ export class AllocationMeter {
 
   /** Installs the counters for all code of this realm until `remove`. */
   install(): void {
-    for (const name of BUFFER_WAYS) {
+    for (const name of BUFFER_ALLOCATORS) {
       const original = Buffer[name].bind(Buffer) as Allocate;
       this.#replace(Buffer, name, (size: number, ...more: never[]) => {
         this.#count(size);
@@ -30,7 +30,7 @@ export class AllocationMeter {
       });
     }
     const realm = globalThis as unknown as Record<string, new (...args: unknown[]) => object>;
-    for (const name of [...TYPED_WAYS, ARRAY]) {
+    for (const name of [...TYPED_ARRAYS, ARRAY]) {
       const original = realm[name];
       if (original === undefined) continue;
       const bytesPerOne =

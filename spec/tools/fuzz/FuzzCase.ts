@@ -8,12 +8,12 @@ import {
 import { readResponse } from '../../support/records/readResponse';
 import type { Sample } from '../../support/records/sampleResponses';
 import { Unreadable } from '../../support/records/SlowReader';
-import { mendChecksums } from './corruptions/entries';
-import type { ByteCorruption, FuzzCorruption, Surroundings } from './corruptions/corruption';
+import { fixChecksums } from './corruptions/entries';
+import type { ByteCorruption, FuzzCorruption, CorruptionContext } from './corruptions/corruption';
 import { FUZZ_CORRUPTIONS } from './corruptions/corruptions';
 
 /** How often the checksums are updated after the corruptions. */
-const MENDED_SHARE = 0.8;
+const FIXED_CHECKSUMS_SHARE = 0.8;
 const MAX_TRIES = 40;
 
 /** A damaged response, and how to read it. */
@@ -24,7 +24,7 @@ export interface FuzzCase {
   /** The corruptions that were applied. */
   readonly kinds: readonly string[];
   /** True if the checksums of all entries are valid. */
-  readonly isMended: boolean;
+  readonly hasFixedChecksums: boolean;
   /** The responses that its bytes come from. */
   readonly samples: readonly Sample[];
   readonly isolationLevel: 'read_committed' | 'read_uncommitted';
@@ -48,7 +48,7 @@ export function makeCase(samples: readonly Sample[], seed: number, number: numbe
   const chance = chanceOf(seed, number);
   const sample = chance.of(samples);
   const other = chance.of(samples);
-  const surroundings = { chance, otherRecords: recordsOf(other.response, chance) };
+  const context = { chance, otherRecords: recordsOf(other.response, chance) };
   const kinds: string[] = [];
   let response = sample.response;
   let last: ByteCorruption | null = null;
@@ -59,7 +59,7 @@ export function makeCase(samples: readonly Sample[], seed: number, number: numbe
       if (last !== null) continue;
       last = corruption;
     } else {
-      const damaged = damage(response, corruption, surroundings);
+      const damaged = damage(response, corruption, context);
       if (damaged === null) continue;
       response = damaged;
     }
@@ -67,12 +67,12 @@ export function makeCase(samples: readonly Sample[], seed: number, number: numbe
   }
   const encoded = encodeResponse(response);
   const { version } = response;
-  const damaged = last?.ofBytes(encoded, version, surroundings) ?? { body: encoded.body, version };
-  const isMended = chance.isTrue(MENDED_SHARE) && mend(damaged.version, damaged.body);
+  const damaged = last?.ofBytes(encoded, version, context) ?? { body: encoded.body, version };
+  const hasFixedChecksums = chance.isTrue(FIXED_CHECKSUMS_SHARE) && fixResponseChecksums(damaged.version, damaged.body);
   return {
     number,
     kinds,
-    isMended,
+    hasFixedChecksums,
     chance,
     ...damaged,
     samples: [sample, other],
@@ -83,14 +83,14 @@ export function makeCase(samples: readonly Sample[], seed: number, number: numbe
 function damage(
   response: FetchResponse,
   corruption: Exclude<FuzzCorruption, ByteCorruption>,
-  surroundings: Surroundings,
+  context: CorruptionContext,
 ): FetchResponse | null {
-  if ('ofFields' in corruption) return corruption.ofFields(response, surroundings);
+  if ('ofFields' in corruption) return corruption.ofFields(response, context);
   const all = response.topics.flatMap(({ partitions }) => partitions);
   const those = all.filter(({ records }) => records !== null && records.length > 0);
   if (those.length === 0) return null;
-  const one = surroundings.chance.of(those);
-  const damaged = one.records && corruption.ofRecords(one.records, surroundings);
+  const one = context.chance.of(those);
+  const damaged = one.records && corruption.ofRecords(one.records, context);
   if (!damaged) return null;
   return withRecords(response, (records, partition) => (partition === one ? damaged : records));
 }
@@ -102,11 +102,11 @@ function recordsOf(response: FetchResponse, chance: Chance): Buffer {
 }
 
 /** Writes valid checksums into the response; false if its layout has none. */
-function mend(version: SpecFetchVersion, body: Buffer): boolean {
+function fixResponseChecksums(version: SpecFetchVersion, body: Buffer): boolean {
   try {
     const { topics } = readResponse(version, body);
     const all = topics.flatMap(({ partitions }) => partitions.flatMap(({ records }) => records ?? []));
-    return all.map((records) => mendChecksums(records)).some((count) => count > 0);
+    return all.map((records) => fixChecksums(records)).some((count) => count > 0);
   } catch (error) {
     if (error instanceof Unreadable) return false;
     throw error;

@@ -2,7 +2,7 @@
 export class FuzzReport {
   cases = 0;
   /** Cases whose checksums were updated after the corruptions. */
-  mended = 0;
+  withFixedChecksum = 0;
   /** Cases whose response has a valid layout for its version. */
   rightLayout = 0;
   /** Those of them without a wrong checksum. */
@@ -30,7 +30,7 @@ export class FuzzReport {
         .join('');
     return (
       `${this.cases} cases in ${(this.elapsedMs / 1000).toFixed(1)} s\n` +
-      `checksums updated:        ${share(this.mended)}\n` +
+      `checksums updated:        ${share(this.withFixedChecksum)}\n` +
       `valid response layout:    ${share(this.rightLayout)}\n` +
       `and valid checksums:      ${share(this.pastChecksum)}\n` +
       `sets read: ${this.sets}, messages delivered: ${this.messages}\n` +

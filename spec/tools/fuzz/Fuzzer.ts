@@ -109,7 +109,7 @@ export class Fuzzer {
   #check(one: FuzzCase): void {
     const { report } = this;
     report.cases += 1;
-    if (one.isMended) report.mended += 1;
+    if (one.hasFixedChecksums) report.withFixedChecksum += 1;
     for (const kind of one.kinds) report.count(report.kinds, kind);
     const response = checkResponse(one, this.#meter);
     if (response === null) {
@@ -122,7 +122,7 @@ export class Fuzzer {
     const chosen = one.chance.isTrue(0.5) ? [one.chance.of(partitions)] : partitions;
     const results = chosen.map((fetched) => this.#checkPartition(one, fetched));
     if (results.every(({ failure }) => failure?.isChecksum !== true)) report.pastChecksum += 1;
-    if (!one.isMended) for (const { messages } of results) mustBeOriginal(one, messages);
+    if (!one.hasFixedChecksums) for (const { messages } of results) mustBeOriginal(one, messages);
   }
 
   #checkPartition({ chance, isolationLevel }: FuzzCase, fetched: FetchedPartition): ReferenceResult {

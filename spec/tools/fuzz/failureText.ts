@@ -9,7 +9,7 @@ export function failureText({ one, why }: FailedCase, seed: number): string {
     `FAILED: ${why}\n\n` +
     `reproduce with: npm run fuzz -- --seed ${seed} --case ${one.number}\n` +
     `based on: ${one.samples[0]?.name ?? ''}\n` +
-    `corruptions: ${one.kinds.join('; ')}; checksums ${one.isMended ? '' : 'not '}updated\n` +
+    `corruptions: ${one.kinds.join('; ')}; checksums ${one.hasFixedChecksums ? '' : 'not '}updated\n` +
     `Fetch v${one.version}, ${one.isolationLevel}, ${one.body.length} bytes:\n${hex}\n`
   );
 }

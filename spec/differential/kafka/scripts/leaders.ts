@@ -13,7 +13,7 @@ import { formatOfProduce, produceFields } from './produce';
 
 const TOPIC = 'leaders';
 /** Its only replica is on broker 2. */
-const LONELY = 'leaders-lonely';
+const SINGLE_REPLICA = 'leaders-lonely';
 /** Requires two in-sync replicas. */
 const STRICT = 'leaders-strict';
 const LIMIT_MS = 20_000;
@@ -25,7 +25,7 @@ async function run(stage: Stage): Promise<void> {
     [2, 1],
   ];
   await createTopic(stage, TOPIC, { assignment });
-  await createTopic(stage, LONELY, { assignment: [[2]] });
+  await createTopic(stage, SINGLE_REPLICA, { assignment: [[2]] });
   await createTopic(stage, STRICT, { assignment, config: { 'min.insync.replicas': '2' } });
   const id = await learnTopicId(stage, TOPIC);
   await fillTopic(stage, TOPIC, 0);
@@ -37,12 +37,12 @@ async function run(stage: Stage): Promise<void> {
   // The leaders move before the broker stops. The partition without another replica loses its leader afterwards.
   const isLeaderless = (partitions: readonly Fields[]): boolean =>
     partitions.length === 1 && partitions.every(({ leaderId }) => leaderId === -1);
-  await until(stage, 'a partition without a leader', isLeaderless, [LONELY]);
+  await until(stage, 'a partition without a leader', isLeaderless, [SINGLE_REPLICA]);
   if (stage.zookeeper === null) await untilAlone(stage);
   await requestState(stage, id, 'without broker 2');
   await stage.side.startBroker(2);
   await inSync(stage);
-  await topicReady(stage, LONELY, 1);
+  await topicReady(stage, SINGLE_REPLICA, 1);
   await requestState(stage, id, 'with broker 2 again', stage.release.format === 0 ? withoutInSync : undefined);
 }
 
@@ -113,13 +113,13 @@ async function requestState(
   when: string,
   arrange: (parts: readonly Part[]) => readonly Part[] = (same) => same,
 ): Promise<void> {
-  const topics = [TOPIC, LONELY, STRICT].map((name) => ({ name }));
+  const topics = [TOPIC, SINGLE_REPLICA, STRICT].map((name) => ({ name }));
   for (const version of stage.versions('Metadata')) {
     await stage.request(1, 'Metadata', version, { topics }, { note: when, arrange });
   }
   for (const version of stage.versions('Produce')) {
     const records = recordSet(formatOfProduce(version), [{ value: 'x' }]);
-    for (const topic of [TOPIC, LONELY, STRICT]) {
+    for (const topic of [TOPIC, SINGLE_REPLICA, STRICT]) {
       const note = `${topic}, ${when}`;
       const fields = produceFields(
         topic,
@@ -141,13 +141,13 @@ async function requestState(
     }
   }
   for (const version of stage.versions('ListOffsets')) {
-    const requested = [TOPIC, LONELY].map((name) => ({
+    const requested = [TOPIC, SINGLE_REPLICA].map((name) => ({
       name,
       partitions: [0, 1].map((partitionIndex) => ({ partitionIndex, timestamp: -1 })),
     }));
     await stage.request(1, 'ListOffsets', version, { replicaId: -1, topics: requested }, { note: when });
   }
-  for (const topic of [TOPIC, LONELY, STRICT]) await notePaths(stage, `/brokers/topics/${topic}`);
+  for (const topic of [TOPIC, SINGLE_REPLICA, STRICT]) await notePaths(stage, `/brokers/topics/${topic}`);
   await notePaths(stage, '/brokers/ids');
   await notePaths(stage, '/controller');
 }

@@ -59,8 +59,8 @@ function pick(fields: readonly Field[], kinds: readonly FieldKind[], chance: Cha
 function blind(kind: string, change: ChangeRecords): ByteCorruption {
   return {
     kind,
-    ofBytes: ({ body }, version, surroundings) => {
-      const damaged = change(body, surroundings);
+    ofBytes: ({ body }, version, context) => {
+      const damaged = change(body, context);
       return damaged === null ? null : { body: damaged, version };
     },
   };

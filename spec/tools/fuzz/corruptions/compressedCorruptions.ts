@@ -1,9 +1,9 @@
 import { CODECS, compress, GZIP, LZ4, SNAPPY, ZSTD } from '../../../support/records/compress';
 import { lz4HeaderChecksum } from '../../../support/records/writeLz4';
 import { BLIND_CHANGES } from './byteCorruptions';
-import { isBatch, mendChecksums, openedPayload, payloadOf, type Payload } from './entries';
+import { isBatch, fixChecksums, openedPayload, payloadOf, type Payload } from './entries';
 import { ofEntry } from './entryCorruptions';
-import { changed, type RecordCorruption, type Surroundings } from './corruption';
+import { changed, type RecordCorruption, type CorruptionContext } from './corruption';
 import { flipBit, wrongInt32 } from './wrongNumbers';
 
 const XERIAL_HEADER_BYTES = 16;
@@ -29,15 +29,15 @@ function isCompressed({ codec }: Payload): boolean {
 /** Damages the compressed bytes of an entry; the entry around them stays valid. */
 function ofCompressed(
   kind: string,
-  change: (payload: Payload, surroundings: Surroundings) => Buffer | null,
+  change: (payload: Payload, context: CorruptionContext) => Buffer | null,
   weight = 1,
 ): RecordCorruption {
   return ofEntry(
     kind,
-    (entry, surroundings) => {
+    (entry, context) => {
       const payload = payloadOf(entry);
       if (payload === null || !isCompressed(payload)) return null;
-      const damaged = change(payload, surroundings);
+      const damaged = change(payload, context);
       return damaged === null ? null : payload.with(damaged);
     },
     weight,
@@ -45,7 +45,7 @@ function ofCompressed(
 }
 
 /** Changes a byte of an lz4 header, and usually updates its checksum. */
-function damagedLz4Header(bytes: Buffer, { chance }: Surroundings): Buffer {
+function damagedLz4Header(bytes: Buffer, { chance }: CorruptionContext): Buffer {
   return changed(bytes, (copy) => {
     const headerBytes = (copy.readUInt8(4) & 0x08) === 0 ? 6 : 14;
     flipBit(copy, chance.between(4, headerBytes), chance);
@@ -56,8 +56,8 @@ function damagedLz4Header(bytes: Buffer, { chance }: Surroundings): Buffer {
 }
 
 /** Changes a length: that of a block or that of everything. */
-function damagedLength({ codec, bytes }: Payload, surroundings: Surroundings): Buffer | null {
-  const { chance } = surroundings;
+function damagedLength({ codec, bytes }: Payload, context: CorruptionContext): Buffer | null {
+  const { chance } = context;
   if (codec === SNAPPY && bytes.length > 4) {
     const isXerial = bytes[0] === XERIAL_FIRST && bytes.length > XERIAL_HEADER_BYTES + 4;
     const at = isXerial ? XERIAL_HEADER_BYTES : 0;
@@ -71,7 +71,7 @@ function damagedLength({ codec, bytes }: Payload, surroundings: Surroundings): B
     });
   }
   if (codec === LZ4 && bytes.length > 15) {
-    if (chance.isTrue(0.4)) return damagedLz4Header(bytes, surroundings);
+    if (chance.isTrue(0.4)) return damagedLz4Header(bytes, context);
     const sizeAt = (bytes.readUInt8(4) & 0x08) === 0 ? 7 : 15;
     if (bytes.length < sizeAt + 8) return null;
     return changed(bytes, (copy) => {
@@ -94,7 +94,7 @@ function damagedLength({ codec, bytes }: Payload, surroundings: Surroundings): B
 export const compressedCorruptions: readonly RecordCorruption[] = [
   ofCompressed(
     'compressed bytes',
-    ({ bytes }, surroundings) => surroundings.chance.of(BLIND_CHANGES)(bytes, surroundings),
+    ({ bytes }, context) => context.chance.of(BLIND_CHANGES)(bytes, context),
     2,
   ),
   ofCompressed('a length inside compressed bytes', damagedLength, 4),
@@ -121,14 +121,14 @@ export const compressedCorruptions: readonly RecordCorruption[] = [
 export function insideCorruption(inner: readonly RecordCorruption[]): RecordCorruption {
   return ofCompressed(
     'damage inside a compressed set',
-    (payload, surroundings) => {
-      const { chance } = surroundings;
+    (payload, context) => {
+      const { chance } = context;
       const opened = openedPayload(payload);
-      const damaged = opened && chance.of(inner).ofRecords(opened, surroundings);
+      const damaged = opened && chance.of(inner).ofRecords(opened, context);
       if (!damaged) return null;
-      const mended = Buffer.from(damaged);
-      if (chance.isTrue(0.85)) mendChecksums(mended);
-      return compress(payload.codec, mended, chance.below(5));
+      const withFixedChecksum = Buffer.from(damaged);
+      if (chance.isTrue(0.85)) fixChecksums(withFixedChecksum);
+      return compress(payload.codec, withFixedChecksum, chance.below(5));
     },
     6,
   );
@@ -141,7 +141,7 @@ export const nestedCorruption: RecordCorruption = ofEntry('nested sets', (entry,
   let nested = entry;
   for (let left = chance.between(1, 6); left > 0; left -= 1) {
     const inner = Buffer.from(nested);
-    mendChecksums(inner);
+    fixChecksums(inner);
     nested = payload.with(compress(payload.codec, inner, chance.below(4)));
   }
   return nested;

@@ -6,7 +6,7 @@ import type {
 } from '../../../support/records/fetchResponse';
 
 /** What a corruption may use besides its target. */
-export interface Surroundings {
+export interface CorruptionContext {
   readonly chance: Chance;
   /** The records of a partition of another response. */
   readonly otherRecords: Buffer;
@@ -16,10 +16,10 @@ export interface Surroundings {
  * Damages the records of one partition, or the set inside a compressed one; null if it does not apply to
  * them.
  */
-export type ChangeRecords = (records: Buffer, surroundings: Surroundings) => Buffer | null;
+export type ChangeRecords = (records: Buffer, context: CorruptionContext) => Buffer | null;
 
 /** Damages one entry; null if it does not apply to it. */
-export type ChangeEntry = (entry: Buffer, surroundings: Surroundings) => Buffer | null;
+export type ChangeEntry = (entry: Buffer, context: CorruptionContext) => Buffer | null;
 
 export interface RecordCorruption {
   readonly kind: string;
@@ -31,7 +31,7 @@ export interface RecordCorruption {
 export interface FieldCorruption {
   readonly kind: string;
   readonly weight?: number;
-  readonly ofFields: (response: FetchResponse, surroundings: Surroundings) => FetchResponse | null;
+  readonly ofFields: (response: FetchResponse, context: CorruptionContext) => FetchResponse | null;
 }
 
 /** Damages the bytes of a response. */
@@ -41,7 +41,7 @@ export interface ByteCorruption {
   readonly ofBytes: (
     encoded: EncodedResponse,
     version: SpecFetchVersion,
-    surroundings: Surroundings,
+    context: CorruptionContext,
   ) => { readonly body: Buffer; readonly version: SpecFetchVersion } | null;
 }
 

@@ -51,7 +51,7 @@ export function sized(entry: Buffer): Buffer {
 }
 
 /** Updates all checksums of a set in place, and returns their number. */
-export function mendChecksums(records: Buffer): number {
+export function fixChecksums(records: Buffer): number {
   const { entries } = entriesIn(records);
   for (const entry of entries) {
     if (isBatch(entry)) entry.writeUInt32BE(crc32c(entry.subarray(21)), 17);

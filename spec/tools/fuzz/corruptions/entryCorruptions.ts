@@ -17,8 +17,8 @@ export function ofEntry(kind: string, change: ChangeEntry, weight = 1): RecordCo
   return {
     kind,
     weight,
-    ofRecords: (records, surroundings) =>
-      changeOne(records, surroundings.chance, (entry) => change(entry, surroundings)),
+    ofRecords: (records, context) =>
+      changeOne(records, context.chance, (entry) => change(entry, context)),
   };
 }
 

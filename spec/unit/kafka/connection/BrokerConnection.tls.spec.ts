@@ -9,7 +9,7 @@ import {
 } from '../../../../lib/kafka/connection/BrokerConnection';
 import { PLAINTEXT, type BrokerSecurity } from '../../../../lib/security/connectionSecurity';
 import { waitFor } from '../../../support/waitFor';
-import { responseBlob, blob, blobRequest } from '../support/blob';
+import { respondWithBlob, blob, blobRequest } from '../support/blob';
 import { failureOf } from '../support/failureOf';
 import { API_VERSIONS, FakeBroker, modern, type Handler } from '../support/FakeBroker';
 import { leavesNothing } from '../support/leavesNothing';
@@ -58,7 +58,7 @@ function ignoringApiVersions(handler: Handler): Handler {
 async function opened(server: TlsOptions, way: Way): Promise<TLSSocket> {
   let theirs: TLSSocket | undefined;
   await leavesNothing(async () => {
-    await using broker = await FakeBroker.start(modern(responseBlob), server);
+    await using broker = await FakeBroker.start(modern(respondWithBlob), server);
     const connection = await connect(broker.endpoint.port, way);
     try {
       expect(await connection.request(blobRequest(5))).toEqual(blob(5));
@@ -75,7 +75,7 @@ async function opened(server: TlsOptions, way: Way): Promise<TLSSocket> {
 async function refusal(
   server: TlsOptions,
   way: Way,
-  handler: Handler = responseBlob,
+  handler: Handler = respondWithBlob,
 ): Promise<ConnectorError> {
   let failure: ConnectorError | undefined;
   await leavesNothing(async () => {
@@ -113,7 +113,7 @@ const only = (version: SecureVersion): { minVersion: SecureVersion; maxVersion: 
 describe.each(VERSIONS)('A %s connection', (version) => {
   it('carries requests and large responses unchanged', async () => {
     await leavesNothing(async () => {
-      await using broker = await FakeBroker.start(modern(responseBlob), SERVER);
+      await using broker = await FakeBroker.start(modern(respondWithBlob), SERVER);
       const connection = await connect(broker.endpoint.port, { security: tlsSecurity(only(version)) });
       try {
         const responses = [LARGE_BYTES, 0, 1, LARGE_BYTES].map((sizeBytes) => ({
@@ -281,7 +281,7 @@ describe('A TLS connection', () => {
 
   it('is opened again without ApiVersions for a broker that does not support it, since 0.9 has TLS', async () => {
     await leavesNothing(async () => {
-      await using broker = await FakeBroker.start(ignoringApiVersions(responseBlob), SERVER);
+      await using broker = await FakeBroker.start(ignoringApiVersions(respondWithBlob), SERVER);
       const options = { timeoutMs: 200 };
       const connection = await connect(broker.endpoint.port, { security, options, registrationVersion: 2 });
       try {
@@ -296,7 +296,7 @@ describe('A TLS connection', () => {
 
   it('closes when the broker closes it, and does not reconnect', async () => {
     await leavesNothing(async () => {
-      await using broker = await FakeBroker.start(modern(responseBlob), SERVER);
+      await using broker = await FakeBroker.start(modern(respondWithBlob), SERVER);
       const connection = await connect(broker.endpoint.port, { security });
       broker.sockets[0]?.end();
       await waitFor(() => connection.closed, { description: 'the end of the connection' });
@@ -321,7 +321,7 @@ describe('A login over TLS', () => {
       sasl: { mechanism, ...CREDENTIALS },
     };
     await leavesNothing(async () => {
-      const handler = saslListener({ version, tokens, mechanisms, handler: responseBlob });
+      const handler = saslListener({ version, tokens, mechanisms, handler: respondWithBlob });
       await using broker = await FakeBroker.start(handler, SERVER);
       const connection = await connect(broker.endpoint.port, { security });
       try {

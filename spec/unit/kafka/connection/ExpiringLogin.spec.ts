@@ -3,7 +3,7 @@ import { performance } from 'node:perf_hooks';
 
 import { BrokerConnection } from '../../../../lib/kafka/connection/BrokerConnection';
 import { waitFor } from '../../../support/waitFor';
-import { responseBlob, blobRequest } from '../support/blob';
+import { respondWithBlob, blobRequest } from '../support/blob';
 import { failureOf } from '../support/failureOf';
 import { FakeBroker, type ReceivedRequest } from '../support/FakeBroker';
 import { listener, optionsFor } from '../support/logIn';
@@ -32,10 +32,10 @@ async function connect(options: Partial<SaslListenerOptions> = {}): Promise<void
 /** Sends a request whose response comes only when the returned function is called. */
 async function holdRequest(): Promise<{ response: Promise<Buffer>; respond: () => void }> {
   let held: ReceivedRequest | undefined;
-  await connect({ handler: (request) => (held ? responseBlob(request) : void (held = request)) });
+  await connect({ handler: (request) => (held ? respondWithBlob(request) : void (held = request)) });
   const response = connection.request(REQUEST);
   const request = await waitFor(() => held, { description: 'the first request' });
-  return { response, respond: () => responseBlob(request) };
+  return { response, respond: () => respondWithBlob(request) };
 }
 
 async function requestAt(...times: number[]): Promise<void> {

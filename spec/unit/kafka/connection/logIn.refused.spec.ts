@@ -5,7 +5,7 @@ import {
   type BrokerConnectionOptions,
 } from '../../../../lib/kafka/connection/BrokerConnection';
 import { BrokerVersionsMemory } from '../../../../lib/kafka/connection/BrokerVersionsMemory';
-import { responseBlob, blobRequest } from '../support/blob';
+import { respondWithBlob, blobRequest } from '../support/blob';
 import { array, bytes, int16, int32, string } from '../support/bytes';
 import { failureOf } from '../support/failureOf';
 import {
@@ -190,7 +190,7 @@ describe('A client without SASL', () => {
 
   it('does not blame security.protocol after a successful request or without any request', async () => {
     await leavesNothing(async () => {
-      await using broker = await FakeBroker.start(modern(responseBlob));
+      await using broker = await FakeBroker.start(modern(respondWithBlob));
       const served = await BrokerConnection.connect(broker.endpoint, plain);
       await served.request(blobRequest(1));
       const idle = await BrokerConnection.connect(broker.endpoint, plain);

@@ -10,7 +10,7 @@ import {
   type CapturedResponse,
   type DecodedMessage,
 } from '../support/captures';
-import { classOf, entriesOf, flipped, insideOf, mended, withInside, type Entry } from '../support/damage';
+import { classOf, entriesOf, flipped, insideOf, withFixedChecksum, withInside, type Entry } from '../support/damage';
 import { readPastDamage, type ReadFailure, type Reading } from '../support/readPastDamage';
 
 interface Subject {
@@ -209,7 +209,7 @@ describe.each(SUBJECTS)('$name', (subject) => {
     const wrong = wrongAfter(
       subject,
       (entry, at, mask) =>
-        classOf(entry, at - entry.at) === 'checked' ? mended(flipped(records, at, mask), entry) : null,
+        classOf(entry, at - entry.at) === 'checked' ? withFixedChecksum(flipped(records, at, mask), entry) : null,
       (damaged, _entry, index) => {
         const reading = readPastDamage(damaged, entries, aborted);
         const { first, last } = offsetsOf(entries, index);

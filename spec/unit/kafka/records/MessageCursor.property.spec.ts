@@ -68,7 +68,7 @@ function make(generated: {
 }
 
 /** Updates the checksum of each entry as far as the sizes are plausible. */
-function mendChecksums(set: Buffer): void {
+function fixChecksums(set: Buffer): void {
   let at = 0;
   while (set.length - at >= 26) {
     const size = set.readInt32BE(at + 8);
@@ -116,10 +116,10 @@ describe('MessageCursor for generated sets', () => {
         groups,
         fc.array(change, { minLength: 1, maxLength: 5 }),
         fc.boolean(),
-        (generated, changes, mend) => {
+        (generated, changes, fixResponseChecksums) => {
           const { set } = make(generated);
           for (const { at, byte } of set.length === 0 ? [] : changes) set.writeUInt8(byte, at % set.length);
-          if (mend) mendChecksums(set);
+          if (fixResponseChecksums) fixChecksums(set);
           const from = generated.first;
           const { messages, error } = readAll(set, from, { maxInflatedBytes: 100_000 });
           let last = from - 1;
@@ -148,9 +148,9 @@ describe('MessageCursor for generated sets', () => {
 
   it('throws only ConnectorErrors for any bytes', () => {
     fc.assert(
-      fc.property(fc.uint8Array({ maxLength: 300 }), fc.boolean(), (array, mend) => {
+      fc.property(fc.uint8Array({ maxLength: 300 }), fc.boolean(), (array, fixResponseChecksums) => {
         const set = Buffer.from(array);
-        if (mend) mendChecksums(set);
+        if (fixResponseChecksums) fixChecksums(set);
         readAll(set);
 
         expect(scanMessageSet(set).validBytes).toBeLessThanOrEqual(set.length);

@@ -20,7 +20,7 @@ describe('the decoders with 20,000 damaged responses', () => {
   });
 
   it('receive valid checksums in at least half of the responses', () => {
-    expect(report.mended).toBeGreaterThanOrEqual(CASES / 2);
+    expect(report.withFixedChecksum).toBeGreaterThanOrEqual(CASES / 2);
   });
 
   it('get past the layout of most responses, and past all checksums in half of them', () => {

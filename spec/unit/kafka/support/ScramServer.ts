@@ -6,8 +6,6 @@ export interface ScramServerOptions {
   readonly password: string;
   readonly salt?: Buffer;
   readonly iterations?: number;
-  /** What it appends to the client's nonce. */
-  readonly nonce?: string;
 }
 
 /** Key lengths of the digests in bytes. */
@@ -25,7 +23,7 @@ export class ScramServer {
   #first: { readonly bare: string; readonly response: string } | null = null;
 
   constructor(options: ScramServerOptions) {
-    this.#options = { salt: Buffer.from('salt of the spec'), iterations: 4096, nonce: 'server', ...options };
+    this.#options = { salt: Buffer.from('salt of the spec'), iterations: 4096, ...options };
   }
 
   /** The response to the client's next token. */
@@ -35,14 +33,14 @@ export class ScramServer {
   }
 
   #respondToFirst(text: string): string | null {
-    const { username, salt, iterations, nonce } = this.#options;
+    const { username, salt, iterations } = this.#options;
     const [, bare = '', name = '', theirs = ''] =
       /^n,,(n=([^,]+),r=([\x21-\x2b\x2d-\x7e]+))$/s.exec(text) ?? [];
     // An equals sign must always be escaped.
     if (!/^([^=]|=2C|=3D)+$/s.test(name)) return null;
     this.name = name.replace(/=2C|=3D/g, (escaped) => (escaped === '=2C' ? ',' : '='));
     if (this.name !== username) return null;
-    const response = `r=${theirs}${nonce},s=${salt.toString('base64')},i=${iterations}`;
+    const response = `r=${theirs}server,s=${salt.toString('base64')},i=${iterations}`;
     this.#first = { bare, response };
     return response;
   }

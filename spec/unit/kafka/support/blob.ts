@@ -20,6 +20,6 @@ export function blob(sizeBytes: number): Buffer {
   ).subarray(0, sizeBytes);
 }
 
-export const responseBlob: Handler = ({ socket, correlationId, body }) => {
+export const respondWithBlob: Handler = ({ socket, correlationId, body }) => {
   socket.write(frame(correlationId, bytes(blob(body.readInt32BE(0)))));
 };

@@ -39,13 +39,13 @@ export const RESPONSES: readonly CapturedResponse[] = TOPICS.flatMap(responsesOf
 /** Reads the complete body. */
 export function readResponse(version: FetchVersion, body: Buffer): FetchResponse {
   const reader = new ByteReader(body, `Fetch v${version}`);
-  const response = fetchRequest(version, NOTHING_ASKED).read(reader);
+  const response = fetchRequest(version, EMPTY_FETCH).read(reader);
   reader.end();
   return response;
 }
 
 /** The content of the request does not matter for decoding. */
-const NOTHING_ASKED = {
+const EMPTY_FETCH = {
   maxWaitMs: 0,
   minBytes: 0,
   maxBytes: 0,

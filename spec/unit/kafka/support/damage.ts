@@ -55,7 +55,7 @@ export function flipped(bytes: Buffer, at: number, mask: number): Buffer {
 }
 
 /** The bytes with the checksum of the entry updated, in the format that it had before the damage. */
-export function mended(bytes: Buffer, { at, end, format }: Entry): Buffer {
+export function withFixedChecksum(bytes: Buffer, { at, end, format }: Entry): Buffer {
   const copy = Buffer.from(bytes);
   if (format === 2) copy.writeUInt32BE(crc32c(copy.subarray(at + 21, end)), at + 17);
   else copy.writeUInt32BE(crc32(copy.subarray(at + 16, end)), at + 12);
@@ -81,6 +81,6 @@ export function withInside(records: Buffer, entry: Entry, inside: Buffer): Buffe
   head.writeInt32BE(head.length + compressed.length - 12, 8);
   if (entry.format < 2) head.writeInt32BE(compressed.length, head.length - 4);
   const changed = Buffer.concat([head, compressed]);
-  const whole = mended(changed, { ...entry, at: 0, end: changed.length });
+  const whole = withFixedChecksum(changed, { ...entry, at: 0, end: changed.length });
   return Buffer.concat([records.subarray(0, entry.at), whole, records.subarray(entry.end)]);
 }

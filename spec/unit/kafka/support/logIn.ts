@@ -7,7 +7,7 @@ import {
   type BrokerEndpoint,
 } from '../../../../lib/kafka/connection/BrokerConnection';
 import type { PasswordSettings, SaslMechanism } from '../../../../lib/security/connectionSecurity';
-import { responseBlob } from './blob';
+import { respondWithBlob } from './blob';
 import { array, int16, string } from './bytes';
 import { failureOf } from './failureOf';
 import { apiVersionsBody, FakeBroker, frame, type Handler, MODERN } from './FakeBroker';
@@ -51,7 +51,7 @@ export function listener(
     version,
     tokens,
     mechanisms: { [mechanism]: start },
-    handler: responseBlob,
+    handler: respondWithBlob,
     ...options,
   });
 }
