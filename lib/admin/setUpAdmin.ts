@@ -63,7 +63,7 @@ function storageIn(given: ReadonlyMap<string, unknown>, usesZookeeper: boolean):
   if (value === undefined) return null;
   const setting = OFFSET_SETTINGS['offsets.storage'];
   const read = readSettingValue(setting, value, () => mayBeSecret('offsets.storage', setting, given));
-  if ('fault' in read) throw wrongArguments([`offsets.storage: ${read.fault}`]);
+  if ('problem' in read) throw wrongArguments([`offsets.storage: ${read.problem}`]);
   if (read.value === 'kafka') return 'kafka';
   if (usesZookeeper) return 'zookeeper';
   throw wrongArguments(['offsets.storage: is zookeeper, but zookeeper.connect (--zookeeper) is missing']);

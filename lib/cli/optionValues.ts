@@ -31,7 +31,11 @@ export function dateTime(text: string): Date {
   const date = new Date(`${day}T${time}${zoneHours}:${zoneMinutes}`);
   // Date would turn 30 February into 2 March.
   if (day !== '' && !Number.isNaN(date.getTime()) && new Date(day).toISOString().startsWith(day)) return date;
-  throw invalidValue('to-datetime', text, 'a time such as 2026-03-01T08:00:00.000 (UTC) or 2026-03-01T09:00+01:00');
+  throw invalidValue(
+    'to-datetime',
+    text,
+    'a time such as 2026-03-01T08:00:00.000 (UTC) or 2026-03-01T09:00+01:00',
+  );
 }
 
 export function durationMs(text: string): number {

@@ -14,10 +14,7 @@ const MAX_WIDTH = 100;
 export function tableLines<Row>(columns: readonly Column<Row>[], rows: readonly Row[]): string[] {
   const padded = columns.map(({ title, isNumber, cell }) => {
     const texts = [title, ...rows.map((row) => printable(String(cell(row) ?? '')) || '-')];
-    const width = texts.reduce(
-      (max, { length }) => (length > MAX_WIDTH ? max : Math.max(max, length)),
-      0,
-    );
+    const width = texts.reduce((max, { length }) => (length > MAX_WIDTH ? max : Math.max(max, length)), 0);
     return texts.map((text) => (isNumber ? text.padStart(width) : text.padEnd(width)));
   });
   return Array.from({ length: rows.length + 1 }, (_, n) =>

@@ -39,7 +39,8 @@ export function mayBeSecret(name: string, setting: Setting, given: ReadonlyMap<s
   // Names and addresses are free text, which cannot be told from a password.
   if (typeof value !== 'string' || setting.type === 'string') return false;
   return (
-    text.length >= MIN_PASSWORD_LENGTH && !text.split(',').every((word) => resemblesValue(word.trim(), setting))
+    text.length >= MIN_PASSWORD_LENGTH &&
+    !text.split(',').every((word) => resemblesValue(word.trim(), setting))
   );
 }
 

@@ -229,10 +229,7 @@ function violatedLimit(
 }
 
 /** Warnings about settings that have no effect because of another one. */
-function combinationWarnings(
-  { given, ignored }: GivenSettings,
-  config: ResolvedConfig,
-): readonly string[] {
+function combinationWarnings({ given, ignored }: GivenSettings, config: ResolvedConfig): readonly string[] {
   if (config['group.membership'] === 'coordinator') {
     return OFFSET_STORAGE.filter((name) => isOverridden(ignored, config, name)).map(
       (name) => `${name} has no effect: a coordinator group stores its offsets in Kafka, and nowhere else.`,

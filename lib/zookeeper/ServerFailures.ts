@@ -84,8 +84,6 @@ export class ServerFailures {
 
   #refuses(server: string): boolean {
     const last = this.#last.get(server);
-    return (
-      last?.refusal === 'certain' || (last?.refusal === 'possible' && last.repeats >= REFUSAL_THRESHOLD)
-    );
+    return last?.refusal === 'certain' || (last?.refusal === 'possible' && last.repeats >= REFUSAL_THRESHOLD);
   }
 }

@@ -77,8 +77,7 @@ export class ZookeeperHeartbeat {
     const nextMs = sent.ms + client.timeoutMs / BEATS_PER_TIMEOUT;
     void this.#send(nextMs).then((hasResponse) => {
       if (hasResponse) this.#isKindKnown = true;
-      else if (!this.#isKindKnown)
-        this.#kind = this.#kind === 'transaction' ? 'write' : 'transaction';
+      else if (!this.#isKindKnown) this.#kind = this.#kind === 'transaction' ? 'write' : 'transaction';
       if (run !== this.#run) return;
       if (!hasResponse) {
         logger.warn('ZooKeeper does not respond to heartbeats: switching to another server', {

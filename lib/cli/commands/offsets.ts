@@ -116,7 +116,10 @@ function targetOf(values: Values): ResetTarget {
   return values['to-earliest'] ? 'earliest' : 'latest';
 }
 
-function selectOffsets(offsets: readonly NextOffset[], topics: ResetOptions['topics']): readonly NextOffset[] {
+function selectOffsets(
+  offsets: readonly NextOffset[],
+  topics: ResetOptions['topics'],
+): readonly NextOffset[] {
   if (topics === 'all') return offsets;
   return topics.flatMap((one) => {
     const { topic, partition } = typeof one === 'string' ? { topic: one, partition: undefined } : one;

@@ -25,7 +25,9 @@ function callCodec(name: CodecName, codec: Decompressor, compressed: Buffer, max
     return codec(compressed, maxBytes);
   } catch (error) {
     if (isTooLarge(error)) throw error;
-    throw new CustomCodecError(`the application's ${name} codec threw: ${errorText(error)}`, { cause: error });
+    throw new CustomCodecError(`the application's ${name} codec threw: ${errorText(error)}`, {
+      cause: error,
+    });
   }
 }
 

@@ -91,13 +91,7 @@ function slim(bytes: Buffer): Buffer {
  * Decompresses a frame to `output[from..to)`. Returns the end of its output, or -1 if it does not fit. Does not check the
  * content checksum, because Kafka's own checksum covers the data.
  */
-function decodeZstdFrame(
-  input: Buffer,
-  frame: ZstdFrame,
-  output: Buffer,
-  from: number,
-  to: number,
-): number {
+function decodeZstdFrame(input: Buffer, frame: ZstdFrame, output: Buffer, from: number, to: number): number {
   const view = new DataView(input.buffer, input.byteOffset, input.length);
   const literals = new ZstdLiterals(input, view);
   const sequences = new ZstdSequences(input, view, output, from);

@@ -5,7 +5,17 @@ import { heartbeatRequest } from '../protocol/groupRequests';
 import type { KafkaRequest } from '../protocol/wire';
 import { BrokerRequests, type RequestOptions } from './BrokerRequests';
 import { openBrokerSocket } from './brokerSocket';
-import { brokerAddress, chooseVersions, isLegacy, supportsApiVersions, saslVersions, legacyVersions, type BrokerEndpoint, type BrokerVersions, type SaslVersions } from './brokerVersions';
+import {
+  brokerAddress,
+  chooseVersions,
+  isLegacy,
+  supportsApiVersions,
+  saslVersions,
+  legacyVersions,
+  type BrokerEndpoint,
+  type BrokerVersions,
+  type SaslVersions,
+} from './brokerVersions';
 import type { BrokerVersionsMemory } from './BrokerVersionsMemory';
 import { ExpiringLogin } from './ExpiringLogin';
 import { logIn } from './logIn';
@@ -79,16 +89,13 @@ export class BrokerConnection {
         if (!isSilent || signal?.aborted) throw error;
         // A SASL listener of 0.9 takes the request for an invalid Kerberos token, and closes the connection.
         const isKerberosOf09 = isKerberos && !strict && requests.isHungUp;
-        if (security.sasl && !isKerberosOf09) throw isLegacy(broker) ? saslUnsupported(requests.address, error) : error;
+        if (security.sasl && !isKerberosOf09)
+          throw isLegacy(broker) ? saslUnsupported(requests.address, error) : error;
         // Without SASL, only 0.8 closes the connection on ApiVersions, and 0.8 does not support TLS.
         if (strict || (security.protocol === 'SSL' && requests.isHungUp)) throw error;
       }
     }
-    const connection = new BrokerConnection(
-      broker,
-      legacyVersions(broker),
-      await open(broker, options),
-    );
+    const connection = new BrokerConnection(broker, legacyVersions(broker), await open(broker, options));
     try {
       await connection.#logInIfRequired(SASL_OF_0_9, options);
     } catch (error) {

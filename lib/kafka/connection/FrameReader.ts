@@ -94,12 +94,15 @@ export class FrameReader {
     chunk.copy(this.#header, before, from, end);
     this.#headerBytes = before + end - from;
     const received = chunk.subarray(from);
-    if (before < LENGTH_BYTES && this.#headerBytes >= LENGTH_BYTES) this.#checkLength(expected, idBytes, received);
+    if (before < LENGTH_BYTES && this.#headerBytes >= LENGTH_BYTES)
+      this.#checkLength(expected, idBytes, received);
     if (this.#headerBytes === LENGTH_BYTES + idBytes) {
       if (idBytes > 0) this.#checkId(expected, received);
       const wholeBytes = this.#header.readInt32BE(0) - idBytes;
       const sizeBytes =
-        this.#tooLong === null || expected === undefined ? wholeBytes : Math.min(expected.headBytes, expected.maxBytes);
+        this.#tooLong === null || expected === undefined
+          ? wholeBytes
+          : Math.min(expected.headBytes, expected.maxBytes);
       this.#body = Buffer.allocUnsafeSlow(sizeBytes);
       this.#bodyBytes = 0;
       if (sizeBytes === 0) this.#complete(this.#body);
@@ -122,7 +125,8 @@ export class FrameReader {
   }
 
   #checkLength(expected: ExpectedResponse | undefined, idBytes: number, received: Buffer): void {
-    if (expected === undefined) throw new FrameError(`received bytes without a pending request: ${show(received)}`);
+    if (expected === undefined)
+      throw new FrameError(`received bytes without a pending request: ${show(received)}`);
     const length = this.#header.readInt32BE(0);
     if (length >= idBytes && length <= expected.maxBytes) return;
     const announced = `the response has ${length} bytes, but at most ${expected.maxBytes} are accepted`;
@@ -145,7 +149,8 @@ export class FrameReader {
     const isTls = TLS_RECORD_TYPES.includes(first >>> 24) && ((first >>> 16) & 0xff) === 3;
     const what =
       first === HTTP ? 'it is HTTP' : isTls ? 'it is TLS' : 'it is not a response of a Kafka broker';
-    const printable = this.#headerBytes > received.length ? this.#header.subarray(0, this.#headerBytes) : received;
+    const printable =
+      this.#headerBytes > received.length ? this.#header.subarray(0, this.#headerBytes) : received;
     const advice = isTls
       ? 'set security.protocol to SSL or SASL_SSL'
       : 'the address probably does not belong to a Kafka broker';

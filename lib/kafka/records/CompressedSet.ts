@@ -2,7 +2,14 @@ import { errorText } from '../../common/errorText';
 import { InflatedSet } from './InflatedSet';
 import type { Inflating } from './inflateSet';
 import type { MessageFields, MessageRun, TimestampType } from './MessageFields';
-import { ENTRY_HEADER_BYTES, readInt64, SIZE_AT, viewOf, MIN_MESSAGE_BYTES, MAX_OFFSET } from './messageFormat';
+import {
+  ENTRY_HEADER_BYTES,
+  readInt64,
+  SIZE_AT,
+  viewOf,
+  MIN_MESSAGE_BYTES,
+  MAX_OFFSET,
+} from './messageFormat';
 import { MessageReadError } from './MessageReadError';
 import { readMessage } from './readMessage';
 

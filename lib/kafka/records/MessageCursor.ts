@@ -3,8 +3,26 @@ import { builtInCodecs, type Codecs } from '../compression/codecs';
 import { AbortedTransactions, type AbortedTransaction } from './AbortedTransactions';
 import { CompressedSet } from './CompressedSet';
 import type { Inflating, SetMemory } from './inflateSet';
-import { detach, NO_HEADERS, type MessageFields, type MessageHeader, type MessageRun, type TimestampType } from './MessageFields';
-import { ATTRIBUTES_AT, CODEC_BITS, ENTRY_HEADER_BYTES, MIN_MESSAGE_BYTES, MAGIC_AT, MAX_OFFSET, readInt64, RECORD_BATCH, SIZE_AT, viewOf } from './messageFormat';
+import {
+  detach,
+  NO_HEADERS,
+  type MessageFields,
+  type MessageHeader,
+  type MessageRun,
+  type TimestampType,
+} from './MessageFields';
+import {
+  ATTRIBUTES_AT,
+  CODEC_BITS,
+  ENTRY_HEADER_BYTES,
+  MIN_MESSAGE_BYTES,
+  MAGIC_AT,
+  MAX_OFFSET,
+  readInt64,
+  RECORD_BATCH,
+  SIZE_AT,
+  viewOf,
+} from './messageFormat';
 import { MessageReadError } from './MessageReadError';
 import { readMessage } from './readMessage';
 import { openRecordBatch, checkedLastOffset } from './recordBatch';

@@ -44,7 +44,8 @@ export function inflateSet(
       const why = `the decompressed set exceeds the limit of ${maxBytes} bytes`;
       throw readError('MESSAGE_TOO_LARGE', why, error);
     }
-    if (error instanceof CustomCodecError) throw readError('DECODE_FAILED', error.message, error.cause ?? error);
+    if (error instanceof CustomCodecError)
+      throw readError('DECODE_FAILED', error.message, error.cause ?? error);
     throw readError('MESSAGE_CORRUPT', `invalid ${codecName(codec)} data: ${errorText(error)}`, error);
   }
 }

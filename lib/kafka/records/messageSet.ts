@@ -1,4 +1,13 @@
-import { ENTRY_HEADER_BYTES, MIN_MESSAGE_BYTES, MAX_OFFSET, readInt64, MAGIC_AT, RECORD_BATCH, SIZE_AT, viewOf } from './messageFormat';
+import {
+  ENTRY_HEADER_BYTES,
+  MIN_MESSAGE_BYTES,
+  MAX_OFFSET,
+  readInt64,
+  MAGIC_AT,
+  RECORD_BATCH,
+  SIZE_AT,
+  viewOf,
+} from './messageFormat';
 import { hasValidChecksum, nextEntryOffset, lastOffsetOfBatch, RECORDS_AT } from './recordBatch';
 
 /** The result of scanning the entries of a message set without reading the messages. */

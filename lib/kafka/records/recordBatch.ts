@@ -3,7 +3,14 @@ import { crc32c } from './crc32c';
 import { InflatedSet } from './InflatedSet';
 import type { Inflating } from './inflateSet';
 import { emptyFields } from './MessageFields';
-import { ENTRY_HEADER_BYTES, MAX_OFFSET, readInt64, SIZE_AT, APPEND_TIME_BIT, CODEC_BITS } from './messageFormat';
+import {
+  ENTRY_HEADER_BYTES,
+  MAX_OFFSET,
+  readInt64,
+  SIZE_AT,
+  APPEND_TIME_BIT,
+  CODEC_BITS,
+} from './messageFormat';
 import { MessageReadError } from './MessageReadError';
 import { RecordReader } from './RecordReader';
 

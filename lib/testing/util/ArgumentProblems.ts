@@ -34,8 +34,7 @@ export class ArgumentProblems {
   }
 
   wholeNumber(name: string, value: unknown, min: number, max = Number.MAX_SAFE_INTEGER): this {
-    const isValid =
-      typeof value === 'number' && Number.isSafeInteger(value) && value >= min && value <= max;
+    const isValid = typeof value === 'number' && Number.isSafeInteger(value) && value >= min && value <= max;
     const range = max >= Number.MAX_SAFE_INTEGER ? `of at least ${min}` : `from ${min} to ${max}`;
     return this.check(isValid, name, `a whole number ${range}`, value);
   }

@@ -1,5 +1,5 @@
 import { ConnectorError } from '../../../lib/common/errors';
-import { parsePropertiesText, PropertiesTextFault } from '../../../lib/config/propertiesText';
+import { parsePropertiesText, PropertiesSyntaxError } from '../../../lib/config/propertiesText';
 import { resolveConfig } from '../../../lib/config/resolveConfig';
 import {
   CONFIG_RELEASES,
@@ -210,7 +210,7 @@ describe('java.util.Properties', () => {
     try {
       return Object.fromEntries([...parsePropertiesText(text).properties].sort());
     } catch (error) {
-      if (!(error instanceof PropertiesTextFault)) throw error;
+      if (!(error instanceof PropertiesSyntaxError)) throw error;
       return { refused: true };
     }
   }

@@ -45,20 +45,23 @@ function readAll(
   fromOffset = 0,
 ): number {
   const { validBytes, nextOffset } = scanMessageSet(records);
-  if (validBytes > records.length || !Number.isSafeInteger(nextOffset)) reportFailure('a set was scanned wrongly');
+  if (validBytes > records.length || !Number.isSafeInteger(nextOffset))
+    reportFailure('a set was scanned wrongly');
   const cursor = new MessageCursor(records, fromOffset, topic, partition, { abortedTransactions });
   let count = 0;
   try {
     for (let last = -1; cursor.advance(); last = cursor.offset) {
       count += 1;
-      if (cursor.offset <= last || !Number.isSafeInteger(cursor.offset)) reportFailure(`offset ${cursor.offset}`);
+      if (cursor.offset <= last || !Number.isSafeInteger(cursor.offset))
+        reportFailure(`offset ${cursor.offset}`);
       if (count > MAX_MESSAGES) {
         reportFailure('endless messages');
         break;
       }
     }
   } catch (error) {
-    if (!ConnectorError.is(error) || !CURSOR_CODES.includes(error.code)) reportFailure('the cursor threw', error);
+    if (!ConnectorError.is(error) || !CURSOR_CODES.includes(error.code))
+      reportFailure('the cursor threw', error);
     else outcomes[error.code] = (outcomes[error.code] ?? 0) + 1;
   }
   return count;

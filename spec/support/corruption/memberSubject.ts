@@ -83,7 +83,8 @@ runSubject({
   messages: () => Promise.resolve(readers.map((reader) => [...deliveredTo(reader)])),
   heal: () => {
     isHealing = true;
-    for (const reader of readers) heal(reader).catch((error: unknown) => reportFailure('healing failed', error));
+    for (const reader of readers)
+      heal(reader).catch((error: unknown) => reportFailure('healing failed', error));
     return Promise.resolve();
   },
   stop: async () => {

@@ -53,8 +53,11 @@ async function round(session: ZookeeperSession, slot: number): Promise<void> {
   if (timeoutMs > MAX_GRANTED_MS) reportFailure(`a session timeout of ${timeoutMs} ms was accepted`);
   const limitMs = timeoutMs + BUSY_MS;
   const home = `/corrupted/${slot}`;
-  const call = <T>(what: string, work: () => Promise<T>, isRight?: (result: T) => boolean): Promise<unknown> =>
-    settled(what, limitMs, work, { outcomes, ...(isRight && { isRight }) });
+  const call = <T>(
+    what: string,
+    work: () => Promise<T>,
+    isRight?: (result: T) => boolean,
+  ): Promise<unknown> => settled(what, limitMs, work, { outcomes, ...(isRight && { isRight }) });
   const isStat = (stat: { version: number; ephemeralOwner: string } | null): boolean =>
     stat === null || (Number.isInteger(stat.version) && isText(stat.ephemeralOwner));
   await Promise.all([

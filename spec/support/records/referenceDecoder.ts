@@ -131,7 +131,8 @@ export class ReferenceDecoder {
   #batch(entry: Buffer, firstOffset: bigint, nextEntryOffset: bigint | null): void {
     const lastOffset = lastOffsetOf(entry);
     // The checksum of a batch does not cover its offset.
-    if (firstOffset <= this.#largest) throw new DecodingError('MESSAGE_CORRUPT', `offset ${firstOffset} again`);
+    if (firstOffset <= this.#largest)
+      throw new DecodingError('MESSAGE_CORRUPT', `offset ${firstOffset} again`);
     const inflate = (codec: number, payload: Buffer): Buffer =>
       this.#inflated({ codec, magic: 2, payload }, firstOffset, lastOffset ?? firstOffset);
     const context = { nextEntryOffset, from: this.#nextOffset, transactions: this.#transactions, inflate };

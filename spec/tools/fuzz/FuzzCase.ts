@@ -68,7 +68,8 @@ export function makeCase(samples: readonly Sample[], seed: number, number: numbe
   const encoded = encodeResponse(response);
   const { version } = response;
   const damaged = last?.ofBytes(encoded, version, context) ?? { body: encoded.body, version };
-  const hasFixedChecksums = chance.isTrue(FIXED_CHECKSUMS_SHARE) && fixResponseChecksums(damaged.version, damaged.body);
+  const hasFixedChecksums =
+    chance.isTrue(FIXED_CHECKSUMS_SHARE) && fixResponseChecksums(damaged.version, damaged.body);
   return {
     number,
     kinds,

@@ -72,7 +72,9 @@ function mustHaveSameFailure(
   const { offset = -1, nextOffset = -1 } = context;
   must(nextOffset > fromOffset && nextOffset > offset, () => `cannot get past: ${error.message}`);
   const isSame =
-    error.code === failure.code && BigInt(offset) === failure.offset && BigInt(nextOffset) === failure.nextOffset;
+    error.code === failure.code &&
+    BigInt(offset) === failure.offset &&
+    BigInt(nextOffset) === failure.nextOffset;
   must(
     isSame,
     () =>

@@ -108,8 +108,7 @@ describe('loadConsumerProperties', () => {
     ['in a name', '\\u12x4=1', 1],
     ['a continued line', 'a=1\nb=2,\\\n  \\uxxxx,\\\n 3\nc=\\u', 2],
   ])('reports the line of a malformed escape: %s', async (_what, content, line) => {
-    expect(await problemOf(content)).toMatch(keywords(`line ${line}: … four hexadecimal digits`),
-    );
+    expect(await problemOf(content)).toMatch(keywords(`line ${line}: … four hexadecimal digits`));
   });
 
   it.each([
@@ -137,32 +136,24 @@ describe('loadConsumerProperties', () => {
     ['without a byte order mark', Buffer.from('a=1\n', 'utf16le')],
     ['without a byte order mark, big-endian', Buffer.from('a=1\n', 'utf16le').swap16()],
   ])('recognises a UTF-16 file: %s', async (_what, content) => {
-    expect(await problemOf(content)).toMatch(keywords('UTF-16 … UTF-8'),
-    );
+    expect(await problemOf(content)).toMatch(keywords('UTF-16 … UTF-8'));
   });
 
   it('lets the connector warn about repeated names, also with a copy of the settings', async () => {
     const loaded = (await load('group.id=SECRET\nzookeeper.connect=h\ngroup.id=b\n')) as object;
     const { config, warnings } = resolveConfig({ ...loaded, 'client.id': 'c' });
     expect(config['group.id']).toBe('b');
-    expect(warnings).toEqual([
-      withKeywords(`${file} … "group.id" … line 1 … line 3`),
-    ]);
+    expect(warnings).toEqual([withKeywords(`${file} … "group.id" … line 1 … line 3`)]);
   });
 
   it.each([
-    [
-      'ssl.key.password=SECRET # prod',
-      'comment on a separate line',
-    ],
+    ['ssl.key.password=SECRET # prod', 'comment on a separate line'],
     ['ssl.key.password = "SECRET"', 'remove the quotes'],
-    [
-      'ssl.key.password=SECRÉT',
-      'UTF-8 … ISO-8859-1',
-    ],
+    ['ssl.key.password=SECRÉT', 'UTF-8 … ISO-8859-1'],
   ])('lets the connector warn about a probable mistake: %s', async (line, advice) => {
     const loaded = await load(Buffer.from(`group.id=g\nzookeeper.connect=h\n${line}`));
-    expect(resolveConfig(loaded).warnings).toContainEqual(withKeywords(`${file} … "ssl.key.password" … line 3 … ${advice}`),
+    expect(resolveConfig(loaded).warnings).toContainEqual(
+      withKeywords(`${file} … "ssl.key.password" … line 3 … ${advice}`),
     );
   });
 
@@ -180,11 +171,7 @@ describe('loadConsumerProperties', () => {
 
 describe('A properties file that cannot be read', () => {
   it.each([
-    [
-      'does not exist',
-      (): string => join(folder, 'no.properties'),
-      'does not exist',
-    ],
+    ['does not exist', (): string => join(folder, 'no.properties'), 'does not exist'],
     ['is below another file', (): string => join(file, 'x'), 'does not exist'],
     ['is a directory', (): string => folder, 'directory'],
     ['is a device', (): string => '/dev/null', 'device, pipe or socket'],

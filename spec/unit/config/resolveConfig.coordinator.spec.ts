@@ -79,17 +79,13 @@ describe('A coordinator group', () => {
     ['offsets.storage', 'zookeeper'],
     ['dual.commit.enabled', true],
   ])('warns that no offsets are in ZooKeeper if %s is %s', (name, value) => {
-    expect(warnings({ [name]: value })).toEqual([
-      withKeywords(`${name} … no effect … coordinator group`),
-    ]);
+    expect(warnings({ [name]: value })).toEqual([withKeywords(`${name} … no effect … coordinator group`)]);
   });
 
   it('can have any name, as in Java', () => {
     const name = 'orders: größe/2';
     expect(resolve({ 'group.id': name })).toMatchObject({ 'group.id': name, 'client.id': name });
-    expect(problemsOf({ ...COORDINATOR, 'group.id': ' ' })).toEqual([
-      withKeywords('group.id: … empty'),
-    ]);
+    expect(problemsOf({ ...COORDINATOR, 'group.id': ' ' })).toEqual([withKeywords('group.id: … empty')]);
     expect(problemsOf({ ...COORDINATOR, 'group.id': 'a\nb' })).toEqual([
       expect.stringContaining('it contains the character U+000A'),
     ]);
@@ -233,16 +229,12 @@ describe('Two names of one setting', () => {
   it('in a ZooKeeper group, the name of the JVM connector wins, with a warning', () => {
     const { config, warnings: told } = resolveConfig({ ...ZOOKEEPER, ...both });
     expect(config['auto.commit.enable']).toBe(true);
-    expect(told).toEqual([
-      withKeywords('enable.auto.commit … no effect … auto.commit.enable'),
-    ]);
+    expect(told).toEqual([withKeywords('enable.auto.commit … no effect … auto.commit.enable')]);
   });
 
   it('in a coordinator group, the name of the Java consumer wins, with a warning', () => {
     expect(resolve(both)['auto.commit.enable']).toBe(false);
-    expect(warnings(both)).toEqual([
-      withKeywords('auto.commit.enable … no effect … enable.auto.commit'),
-    ]);
+    expect(warnings(both)).toEqual([withKeywords('auto.commit.enable … no effect … enable.auto.commit')]);
   });
 
   it('cause no warning if they have the same value', () => {

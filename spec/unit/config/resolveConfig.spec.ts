@@ -267,9 +267,7 @@ describe('Warnings', () => {
   it.each(['mirror.topics.whitelist', 'mirror.consumer.numthreads', 'ssl.protocol', 'sasl.login.class'])(
     'report that %s is not supported',
     (name) => {
-      expect(warnings({ [name]: 'x' })).toEqual([
-        withKeywords(`"${name}" … not supported`),
-      ]);
+      expect(warnings({ [name]: 'x' })).toEqual([withKeywords(`"${name}" … not supported`)]);
     },
   );
 
@@ -320,8 +318,8 @@ describe('Warnings', () => {
   it.each(['x', '', 'constructor', '__proto__', 'toString', 'acks'])('suggest nothing for %j', (name) => {
     const input: unknown = JSON.parse(`{"${name}":1,"group.id":"g","zookeeper.connect":"h"}`);
     const all = resolveConfig(input).warnings;
-expect(all).toEqual([withKeywords(`${JSON.stringify(name)} … unknown`)]);
-expect(all.join()).not.toContain('Did you mean');
+    expect(all).toEqual([withKeywords(`${JSON.stringify(name)} … unknown`)]);
+    expect(all.join()).not.toContain('Did you mean');
   });
 
   it('ignore names that start with external, and show no values of unknown properties', () => {

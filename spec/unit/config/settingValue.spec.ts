@@ -58,7 +58,9 @@ describe('A value of the wrong type', () => {
   });
 
   it.each(SECRETS)('is not shown for %s', (name) => {
-    const got = ALWAYS_WRONG.map(([, value]) => onlyProblemOf(name, value).split(/: it is not|; expected/)[0]);
+    const got = ALWAYS_WRONG.map(
+      ([, value]) => onlyProblemOf(name, value).split(/: it is not|; expected/)[0],
+    );
     expect(got).toEqual(
       [
         'a symbol (hidden)',
@@ -129,7 +131,8 @@ const wrongInts = ints.flatMap(({ name, min, unit }) =>
 describe('A number', () => {
   it.each(wrongInts)('of $name cannot be $value', ({ name, value, min, unit }) => {
     const shown = typeof value === 'string' ? JSON.stringify(value) : String(value);
-    expect(onlyProblemOf(name, value)).toMatch(keywords(`${name}: … ${shown} (${typeof value}) … ${min} to 2147483647${unit}`),
+    expect(onlyProblemOf(name, value)).toMatch(
+      keywords(`${name}: … ${shown} (${typeof value}) … ${min} to 2147483647${unit}`),
     );
   });
 
@@ -148,7 +151,8 @@ describe('A number', () => {
 
 describe('A boolean', () => {
   it.each(['yes', 'on', '1', '', ' ', '\u00a0true'])('cannot be the text %j', (value) => {
-    expect(onlyProblemOf('auto.commit.enable', value)).toMatch(keywords(`auto.commit.enable: … ${JSON.stringify(value)} … true or false`),
+    expect(onlyProblemOf('auto.commit.enable', value)).toMatch(
+      keywords(`auto.commit.enable: … ${JSON.stringify(value)} … true or false`),
     );
   });
 

@@ -73,11 +73,7 @@ describe('the controls of an embedded cluster', () => {
       (cluster) => cluster.stopBroker(wrong('1')),
       'stopBroker: id … at least 1 … not "1"',
     ],
-    [
-      'broker 0',
-      (cluster) => cluster.stopBroker(0),
-      'stopBroker: id … at least 1 … not 0',
-    ],
+    ['broker 0', (cluster) => cluster.stopBroker(0), 'stopBroker: id … at least 1 … not 0'],
     [
       'a port instead of changes',
       (cluster) => cluster.startBroker(1, wrong(9092)),
@@ -88,11 +84,7 @@ describe('the controls of an embedded cluster', () => {
       (cluster) => cluster.startBroker(1, wrong({ prot: 9092 })),
       'startBroker: unknown … "prot" in changes … "port"',
     ],
-    [
-      'port 0',
-      (cluster) => cluster.startBroker(1, { port: 0 }),
-      'startBroker: port … 1 to 65535 … not 0',
-    ],
+    ['port 0', (cluster) => cluster.startBroker(1, { port: 0 }), 'startBroker: port … 1 to 65535 … not 0'],
     [
       'a port that is too large',
       (cluster) => cluster.startBroker(1, { port: 65_536 }),
@@ -113,11 +105,7 @@ describe('the controls of an embedded cluster', () => {
       (cluster) => cluster.stopZookeeper(wrong('1')),
       'stopZookeeper: server … at least 1 … not "1"',
     ],
-    [
-      'server 0',
-      (cluster) => cluster.startZookeeper(0),
-      'startZookeeper: server … at least 1 … not 0',
-    ],
+    ['server 0', (cluster) => cluster.startZookeeper(0), 'startZookeeper: server … at least 1 … not 0'],
     [
       'a session by number',
       (cluster) => cluster.expireSession(wrong(5)),
@@ -128,11 +116,7 @@ describe('the controls of an embedded cluster', () => {
       (cluster) => cluster.expireSession(''),
       'expireSession: id … session id … not ""',
     ],
-    [
-      'a session in decimals',
-      (cluster) => cluster.dropConnection('365'),
-      'dropConnection: id … session id',
-    ],
+    ['a session in decimals', (cluster) => cluster.dropConnection('365'), 'dropConnection: id … session id'],
     [
       'a session itself',
       (cluster) => cluster.dropConnection(wrong({ id: '0x1' })),
@@ -148,11 +132,7 @@ describe('the controls of an embedded cluster', () => {
       (cluster) => cluster.znodes('/consumers/'),
       'not "/consumers/" (string)',
     ],
-    [
-      'no path',
-      (cluster) => cluster.znodes(wrong(null)),
-      'znodes: path … full path … not null',
-    ],
+    ['no path', (cluster) => cluster.znodes(wrong(null)), 'znodes: path … full path … not null'],
     [
       'no group',
       (cluster) => cluster.describeGroup(wrong(undefined)),

@@ -43,11 +43,7 @@ describe('the options of an embedded cluster', () => {
   });
 
   it.each<[string, unknown, string]>([
-    [
-      'null',
-      null,
-      "options … an object … not null",
-    ],
+    ['null', null, 'options … an object … not null'],
     ['a number', 5, 'options … an object'],
     ['an unknown name', { broker: 3 }, 'unknown … "broker" in options … "brokers"'],
     [
@@ -56,24 +52,12 @@ describe('the options of an embedded cluster', () => {
       'kafka … "0.8", "0.9", "0.10.2", "1.1", "3.9" or "4" … not "0.8.2.2"',
     ],
     ['half a broker', { brokers: 1.5 }, 'brokers … 0 to 100 … not 1.5'],
-    [
-      'brokers as a string',
-      { brokers: '3' },
-      'brokers … 0 to 100 … not "3"',
-    ],
+    ['brokers as a string', { brokers: '3' }, 'brokers … 0 to 100 … not "3"'],
     ['no ZooKeeper', { zookeepers: 0 }, 'zookeepers … 1 to 100 … not 0'],
-    [
-      'a relative chroot',
-      { chroot: 'kafka' },
-      `chroot … '' or a path such as "/kafka" … not "kafka"`,
-    ],
+    ['a relative chroot', { chroot: 'kafka' }, `chroot … '' or a path such as "/kafka" … not "kafka"`],
     ['a chroot with an end too many', { chroot: '/kafka/' }, 'not "/kafka/" (string)'],
     ['a negative seed', { seed: -1 }, 'seed … 0 to 4294967295 … not -1'],
-    [
-      'times that are not an object',
-      { zookeeperProperties: 10 },
-      'zookeeperProperties … an object',
-    ],
+    ['times that are not an object', { zookeeperProperties: 10 }, 'zookeeperProperties … an object'],
     [
       'an unknown time',
       { zookeeperProperties: { ticktime: 10 } },
@@ -98,7 +82,7 @@ describe('the options of an embedded cluster', () => {
     [
       'properties that are not an object',
       { brokerProperties: 'num.partitions=4' },
-      "brokerProperties … an object",
+      'brokerProperties … an object',
     ],
     [
       'a property that is not a string',
@@ -110,16 +94,8 @@ describe('the options of an embedded cluster', () => {
     ['topics as a list', { topics: ['a'] }, 'topics … an object'],
     ['topics as a Map', { topics: new Map([['a', 1]]) }, 'topics … an object'],
     ['partitions as a string', { topics: { a: '4' } }, 'topics.a … an object'],
-    [
-      'no partitions',
-      { topics: { a: 0 } },
-      'topics.a.partitions … 1 to 10000 … not 0',
-    ],
-    [
-      'an invalid topic name',
-      { topics: { 'a b': 1 } },
-      `"a b" … topic name … 1 to 249`,
-    ],
+    ['no partitions', { topics: { a: 0 } }, 'topics.a.partitions … 1 to 10000 … not 0'],
+    ['an invalid topic name', { topics: { 'a b': 1 } }, `"a b" … topic name … 1 to 249`],
     [
       'an unknown option of a topic',
       { topics: { a: { partition: 4 } } },
@@ -156,6 +132,8 @@ describe('the options of an embedded cluster', () => {
     const { brokerProperties } = resolveClusterOptions({
       brokerProperties: (() => undefined) as unknown as () => Record<string, string>,
     });
-    await expect(brokerProperties({ id: 3, host: '127.0.0.1', port: 1 })).rejects.toThrow(keywords("brokerProperties of broker 3 … an object … not undefined"));
+    await expect(brokerProperties({ id: 3, host: '127.0.0.1', port: 1 })).rejects.toThrow(
+      keywords('brokerProperties of broker 3 … an object … not undefined'),
+    );
   });
 });

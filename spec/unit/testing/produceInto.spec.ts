@@ -11,19 +11,11 @@ function endOffsets(cluster: EmbeddedCluster): readonly number[] {
 
 describe('messages for produce', () => {
   it.each<[string, unknown, string]>([
-    [
-      'a string instead of a list',
-      'text',
-      "messages … a list … not \"text\"",
-    ],
+    ['a string instead of a list', 'text', 'messages … a list … not "text"'],
     ['bytes instead of a list', Buffer.from('a'), 'messages … a list'],
     ['one message instead of a list', { value: 'a' }, 'messages … a list'],
     ['nothing', undefined, 'messages … a list'],
-    [
-      'a number',
-      [5],
-      "messages[0] … string or an object … not 5",
-    ],
+    ['a number', [5], 'messages[0] … string or an object … not 5'],
     ['null', ['a', null], 'messages[1] … string or an object … not null'],
     ['a Buffer', [Buffer.from('a')], 'messages[0] … string or an object'],
     ['a Uint8Array', [new Uint8Array(1)], 'messages[0] … string or an object'],
@@ -45,16 +37,8 @@ describe('messages for produce', () => {
       [{ value: 'a', partition: '0' }],
       'messages[0].partition … at least 0 … not "0"',
     ],
-    [
-      'a negative partition',
-      [{ value: 'a', partition: -1 }],
-      'partition … at least 0 … not -1',
-    ],
-    [
-      'half a partition',
-      [{ value: 'a', partition: 1.5 }],
-      'partition … at least 0 … not 1.5',
-    ],
+    ['a negative partition', [{ value: 'a', partition: -1 }], 'partition … at least 0 … not -1'],
+    ['half a partition', [{ value: 'a', partition: 1.5 }], 'partition … at least 0 … not 1.5'],
     [
       'a time as a string',
       [{ value: 'a', timestampMs: 'now' }],
@@ -76,16 +60,8 @@ describe('messages for produce', () => {
       [{ value: 'a', timestamp: 5 }],
       'unknown … "timestamp" in messages[0] … "timestampMs"',
     ],
-    [
-      'headers by name',
-      [{ value: 'a', headers: { h: 'x' } }],
-      "messages[0].headers … a list",
-    ],
-    [
-      'an invalid header',
-      [{ value: 'a', headers: ['h'] }],
-      "messages[0].headers[0] … an object",
-    ],
+    ['headers by name', [{ value: 'a', headers: { h: 'x' } }], 'messages[0].headers … a list'],
+    ['an invalid header', [{ value: 'a', headers: ['h'] }], 'messages[0].headers[0] … an object'],
     [
       'a header without a name',
       [{ value: 'a', headers: [{ value: 'x' }] }],
@@ -111,16 +87,8 @@ describe('messages for produce', () => {
 
   it.each<[string, unknown, string]>([
     ['a string', 'gzip', 'options … an object … not "gzip"'],
-    [
-      'an unknown name',
-      { compresion: 'gzip' },
-      'unknown … "compresion" in options … "compression"',
-    ],
-    [
-      'a misspelled codec',
-      { compression: 'gzipp' },
-      'compression with Kafka 3.9 … "gzipp" … "gzip"',
-    ],
+    ['an unknown name', { compresion: 'gzip' }, 'unknown … "compresion" in options … "compression"'],
+    ['a misspelled codec', { compression: 'gzipp' }, 'compression with Kafka 3.9 … "gzipp" … "gzip"'],
     [
       'no codec',
       { compression: true },
@@ -137,7 +105,9 @@ describe('messages for produce', () => {
     async (kafka) => {
       await using cluster = await EmbeddedCluster.start({ kafka, topics: { t: 1 } });
       for (const compression of OLD_CODECS) cluster.produce('t', ['a', 'b'], { compression });
-      expect(() => cluster.produce('t', ['a'], { compression: 'zstd' })).toThrow(keywords(`compression with Kafka ${kafka} … "none", "gzip", "snappy" or "lz4" … not "zstd"`));
+      expect(() => cluster.produce('t', ['a'], { compression: 'zstd' })).toThrow(
+        keywords(`compression with Kafka ${kafka} … "none", "gzip", "snappy" or "lz4" … not "zstd"`),
+      );
       expect(endOffsets(cluster)).toEqual([8]);
     },
   );

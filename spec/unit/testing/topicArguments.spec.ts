@@ -39,27 +39,11 @@ describe('a new topic', () => {
     ['a number', 3, 'options … an object … not 3'],
     ['null', null, 'options … an object … not null'],
     ['no partitions', { partitions: 0 }, 'partitions … 1 to 10000 … not 0'],
-    [
-      'half a partition',
-      { partitions: 1.5 },
-      'partitions … 1 to 10000 … not 1.5',
-    ],
-    [
-      'partitions as a string',
-      { partitions: '2' },
-      'partitions … 1 to 10000 … not "2"',
-    ],
+    ['half a partition', { partitions: 1.5 }, 'partitions … 1 to 10000 … not 1.5'],
+    ['partitions as a string', { partitions: '2' }, 'partitions … 1 to 10000 … not "2"'],
     ['more partitions than memory', { partitions: 1e9 }, 'partitions … 1 to 10000'],
-    [
-      'no replicas',
-      { replicas: 0 },
-      'replicas … 1 to 3, the number of brokers … not 0',
-    ],
-    [
-      'more replicas than brokers',
-      { replicas: 4 },
-      'replicas … 1 to 3, the number of brokers',
-    ],
+    ['no replicas', { replicas: 0 }, 'replicas … 1 to 3, the number of brokers … not 0'],
+    ['more replicas than brokers', { replicas: 4 }, 'replicas … 1 to 3, the number of brokers'],
     [
       'partitions that do not fit the assignment',
       { partitions: 3, assignment: [[1], [2]] },
@@ -89,11 +73,7 @@ describe('a new topic', () => {
     ['an unknown broker', { assignment: [[4]] }, '(ids 1 to 3, each once per partition) … not [[4]]'],
     ['a broker twice', { assignment: [[1, 1]] }, '(ids 1 to 3, each once per partition) … not [[1,1]]'],
     ['a broker as a string', { assignment: [['1']] }, 'not [["1"]] (array)'],
-    [
-      'a list for a configuration',
-      { config: [] },
-      "config … an object",
-    ],
+    ['a list for a configuration', { config: [] }, 'config … an object'],
     [
       'a misspelled property',
       { config: { 'max.mesage.bytes': '5' } },

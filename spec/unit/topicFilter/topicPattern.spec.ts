@@ -51,8 +51,7 @@ describe('topicPattern', () => {
     const error = connectorErrorOf(() => topicPattern('x(a', PATH));
     expect(error.code).toBe('REGISTRATION_INVALID');
     expect(error.context).toEqual({ path: PATH });
-    expect(error.message).toMatch(keywords(`"x(a" … ${PATH} … "(a" … not closed`),
-    );
+    expect(error.message).toMatch(keywords(`"x(a" … ${PATH} … "(a" … not closed`));
     expect(connectorErrorOf(() => topicPattern('x(a')).context).toEqual({});
   });
 

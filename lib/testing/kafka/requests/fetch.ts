@@ -10,10 +10,30 @@ import { RACK_AWARE } from '../cluster/BrokerProperties';
 import type { PartitionState } from '../cluster/KafkaState';
 import type { MessageFormat, ReadLimits } from '../log/PartitionLog';
 import type { Api, RequestOf, ResponseOf } from '../protocol/Api';
-import { FENCED_LEADER_EPOCH, FETCH_SESSION_ID_NOT_FOUND, NONE, NOT_LEADER_OR_FOLLOWER, OFFSET_OUT_OF_RANGE, UNKNOWN_TOPIC_ID, UNKNOWN_TOPIC_OR_PARTITION, UNSUPPORTED_COMPRESSION_TYPE } from '../protocol/errorCodes';
+import {
+  FENCED_LEADER_EPOCH,
+  FETCH_SESSION_ID_NOT_FOUND,
+  NONE,
+  NOT_LEADER_OR_FOLLOWER,
+  OFFSET_OUT_OF_RANGE,
+  UNKNOWN_TOPIC_ID,
+  UNKNOWN_TOPIC_OR_PARTITION,
+  UNSUPPORTED_COMPRESSION_TYPE,
+} from '../protocol/errorCodes';
 import { isSince } from '../protocol/Generation';
 import { field, struct } from '../protocol/struct';
-import { array, int16, int32, int64, int8, nullableArray, nullableBytes, nullableString, string, uuid } from '../protocol/types';
+import {
+  array,
+  int16,
+  int32,
+  int64,
+  int8,
+  nullableArray,
+  nullableBytes,
+  nullableString,
+  string,
+  uuid,
+} from '../protocol/types';
 import { accessPartition, endpointsOf, leaderOf, preferredReplica } from './partitions';
 import { requestHandler, type RequestContext } from './RequestHandler';
 import { leaderIdAndEpoch, nodeEndpoint } from './sharedLayouts';

@@ -81,7 +81,11 @@ function withoutDuplicates(requested: readonly RequestedEntry[]): readonly Reque
   return requested.filter((entry, index) => requested.findIndex((other) => isEqual(entry, other)) === index);
 }
 
-function complete({ perms, scheme, id }: RequestedEntry, release: ZookeeperRelease, path: string): AccessEntry {
+function complete(
+  { perms, scheme, id }: RequestedEntry,
+  release: ZookeeperRelease,
+  path: string,
+): AccessEntry {
   if (scheme === null && release === '3.8') throw new ZookeeperError('INVALID_ACL', path);
   if (scheme === 'auth') return { perms, scheme, id: id ?? '' };
   if (scheme === null || id === null) {

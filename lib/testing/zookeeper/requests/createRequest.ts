@@ -105,9 +105,7 @@ function prepareCreate(args: CreateArguments, kind: CreateKind, transaction: Tra
   const parent = transaction.node(parentPath);
   transaction.requireAccess(parent, PERMISSION.create, args.path);
   if (release === '3.4') requireFlags(args, release);
-  const path = isSequential(args.flags)
-    ? `${args.path}${sequenceOf(parent.createdChildren)}`
-    : args.path;
+  const path = isSequential(args.flags) ? `${args.path}${sequenceOf(parent.createdChildren)}` : args.path;
   requireValid(path, release);
   if (transaction.find(path) !== undefined) throw new ZookeeperError('NODE_EXISTS', path);
   if (parent.owner !== 0n && parent.owner !== CONTAINER_OWNER) {

@@ -95,7 +95,9 @@ async function smallOnes(stage: Stage, version: number, topic: string, topicId: 
   for (const maxBytes of [0, 1, 11, 30, 100, 150, 350, 600]) {
     for (const fetchOffset of [0, 5]) {
       const note = `${maxBytes} bytes from ${fetchOffset}`;
-      await stage.request(1, 'Fetch', version, fetchFields(topic, topicId, fetchOffset, { maxBytes }), { note });
+      await stage.request(1, 'Fetch', version, fetchFields(topic, topicId, fetchOffset, { maxBytes }), {
+        note,
+      });
       if (version < 3) continue;
       const more = { maxBytes };
       const whole = fetchFields(topic, topicId, fetchOffset, { more });

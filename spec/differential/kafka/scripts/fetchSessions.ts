@@ -26,7 +26,12 @@ class Session {
     return this.#id;
   }
 
-  async request(note: string, sessionEpoch: number, topics: readonly Value[], more: Fields = {}): Promise<void> {
+  async request(
+    note: string,
+    sessionEpoch: number,
+    topics: readonly Value[],
+    more: Fields = {},
+  ): Promise<void> {
     const fields = { maxWaitMs: 0, minBytes: 0, sessionId: this.#id, sessionEpoch, topics, ...more };
     const response = await this.#stage.request(1, 'Fetch', this.#version, fields, {
       note,

@@ -30,7 +30,10 @@ async function run(stage: Stage): Promise<void> {
       const isLeave = api === 'LeaveGroup';
       const member = isLeave && version >= 3 ? { members: [{ memberId: 'nobody' }] } : { memberId: 'nobody' };
       const fields = { ...member, ...(isLeave ? {} : { generationId: 1 }) };
-      await group.request('a', api, version, 'for an unknown group', { groupId: 'group-of-nobody', ...fields });
+      await group.request('a', api, version, 'for an unknown group', {
+        groupId: 'group-of-nobody',
+        ...fields,
+      });
       await group.request('a', api, version, 'for an empty group id', { groupId: '', ...fields });
       await stage.request(
         group.otherBroker,

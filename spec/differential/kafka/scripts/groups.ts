@@ -86,8 +86,16 @@ async function alone(group: GroupStage, { join, sync, heartbeat }: Versions): Pr
   const member = { memberId, generationId: 1 };
   const assignments = assignmentsOf({ [memberId]: 'all of it', nobody: 'nothing' });
   await group.request('a', 'Heartbeat', heartbeat, 'before the assignment', member);
-  await group.request('a', 'SyncGroup', sync, 'wrong generation', { ...member, generationId: 7, assignments });
-  await group.request('a', 'SyncGroup', sync, 'unknown member', { ...member, memberId: 'nobody', assignments });
+  await group.request('a', 'SyncGroup', sync, 'wrong generation', {
+    ...member,
+    generationId: 7,
+    assignments,
+  });
+  await group.request('a', 'SyncGroup', sync, 'unknown member', {
+    ...member,
+    memberId: 'nobody',
+    assignments,
+  });
   const named = sync >= 5 ? { protocolType: 'consumer', protocolName: 'range' } : {};
   if (sync >= 5) {
     await group.request('a', 'SyncGroup', sync, 'another protocol type', {
@@ -136,7 +144,12 @@ async function together(group: GroupStage, { join, sync, heartbeat }: Versions, 
   const named = sync >= 5 ? { protocolType: 'consumer', protocolName: 'range' } : {};
   await group.send('b', 'SyncGroup', sync, { memberId: b, generationId: 2, ...named });
   const assignments = assignmentsOf({ [a]: 'one half', [b]: 'the other half' });
-  await group.request('a', 'SyncGroup', sync, 'both', { memberId: a, generationId: 2, ...named, assignments });
+  await group.request('a', 'SyncGroup', sync, 'both', {
+    memberId: a,
+    generationId: 2,
+    ...named,
+    assignments,
+  });
   await group.receive('b', 'SyncGroup', sync, 'both');
   for (const [member, memberId] of [
     ['a', a],
@@ -179,7 +192,8 @@ async function described(stage: Stage, group: GroupStage): Promise<void> {
 async function listed(stage: Stage, group: GroupStage): Promise<void> {
   for (const version of stage.versions('ListGroups')) {
     await group.requestFromAll('ListGroups', version, 'all', {});
-    if (version >= 4) await group.requestFromAll('ListGroups', version, 'stable', { statesFilter: ['Stable'] });
+    if (version >= 4)
+      await group.requestFromAll('ListGroups', version, 'stable', { statesFilter: ['Stable'] });
     if (version >= 4)
       await group.requestFromAll('ListGroups', version, 'in an unknown state', { statesFilter: ['Odd'] });
     for (const typesFilter of version < 5 ? [] : [['classic'], ['consumer'], ['odd']]) {
@@ -206,7 +220,13 @@ async function apart(group: GroupStage, versions: Versions, a: string, b: string
   await group.request('a', 'JoinGroup', join, 'alone again', joinFields('a', a));
   const assignments = assignmentsOf({ [a]: 'all again' });
   await group.request('a', 'SyncGroup', sync, 'alone again', { memberId: a, generationId: 3, assignments });
-  await group.request('a', 'JoinGroup', join, 'by the leader, with the same subscription', joinFields('a', a));
+  await group.request(
+    'a',
+    'JoinGroup',
+    join,
+    'by the leader, with the same subscription',
+    joinFields('a', a),
+  );
   if (leave >= MEMBERS_VERSION) {
     await group.request('a', 'LeaveGroup', leave, 'nobody', { members: [] });
     const members = [{ memberId: a }, { memberId: 'nobody' }, { memberId: '', groupInstanceId: 'nobody' }];

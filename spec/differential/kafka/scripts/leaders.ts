@@ -43,7 +43,12 @@ async function run(stage: Stage): Promise<void> {
   await stage.side.startBroker(2);
   await inSync(stage);
   await topicReady(stage, SINGLE_REPLICA, 1);
-  await requestState(stage, id, 'with broker 2 again', stage.release.format === 0 ? withoutInSync : undefined);
+  await requestState(
+    stage,
+    id,
+    'with broker 2 again',
+    stage.release.format === 0 ? withoutInSync : undefined,
+  );
 }
 
 /** Without ZooKeeper, a broker that stops is still listed for a moment after it has lost all its partitions. */

@@ -103,7 +103,8 @@ async function fetches(stage: Stage, version: number): Promise<void> {
     topics: readonly Value[] | null,
     id = group,
     broker = coordinator,
-  ): Promise<Fields> => stage.request(broker, 'OffsetFetch', version, fetchFields(version, id, topics), { note });
+  ): Promise<Fields> =>
+    stage.request(broker, 'OffsetFetch', version, fetchFields(version, id, topics), { note });
   await call('one', [of(TOPIC, 0)]);
   await call('more', [of(TOPIC, 2, 0, 1), of(OTHER, 0)]);
   await call('one partition twice', [of(OTHER, 0, 0)]);
@@ -127,7 +128,13 @@ async function fetches(stage: Stage, version: number): Promise<void> {
   }
   if (version < GROUPS_VERSION) return;
   const groups = [group, nobody, ''].map((groupId) => ({ groupId, topics: [of(TOPIC, 1)] }));
-  await stage.request(coordinator, 'OffsetFetch', version, { groups: groups.slice(0, 1) }, { note: 'one group' });
+  await stage.request(
+    coordinator,
+    'OffsetFetch',
+    version,
+    { groups: groups.slice(0, 1) },
+    { note: 'one group' },
+  );
   await stage.request(
     coordinator,
     'OffsetFetch',

@@ -41,7 +41,11 @@ export const acls: Script = {
     await ann.request(auth('digest', 'ann:secret'), auth('digest', 'ann:secret'));
     await bob.request(auth('digest', 'bob:'), auth('ip', ''), auth('ip', 'x'));
 
-    await ann.request(create('/a/hers', 'x', { acl: [digest(ALL)] }), create('/a/hers/child'), getAcl('/a/hers'));
+    await ann.request(
+      create('/a/hers', 'x', { acl: [digest(ALL)] }),
+      create('/a/hers/child'),
+      getAcl('/a/hers'),
+    );
     await ann.request(create('/a/auth', 'x', { acl: [authAcl(ALL)] }), getAcl('/a/auth'), getData('/a/auth'));
     for (const path of ['/a/hers', '/a/auth']) {
       await bob.request(getData(path), exists(path), getChildren(path), getChildren2(path), getAcl(path));
@@ -58,14 +62,30 @@ export const acls: Script = {
       const path = `/a/${name}`;
       await ann.request(create(path, '', { acl: [world(permissions), digest(PERMISSIONS.create)] }));
       await ann.request(create(`${path}/child`));
-      await bob.request(getData(path), getChildren(path), getAcl(path), setData(path, ''), create(`${path}/new`));
-      await bob.request(remove(`${path}/child`), setAcl(path, [world(permissions)]), exists(path), getAcl(path));
+      await bob.request(
+        getData(path),
+        getChildren(path),
+        getAcl(path),
+        setData(path, ''),
+        create(`${path}/new`),
+      );
+      await bob.request(
+        remove(`${path}/child`),
+        setAcl(path, [world(permissions)]),
+        exists(path),
+        getAcl(path),
+      );
     }
     await ann.request(create('/a/v'), setAcl('/a/v', OPEN, 0), setAcl('/a/v', OPEN, 0), exists('/a/v'));
     await ann.request(setAcl('/a/v', [digest(ALL), world(PERMISSIONS.read)], 1), getAcl('/a/v'));
     await ann.request(setAcl('/a/v', [digest(ALL)], -2), setAcl('/a/v', null), setAcl('/a/none', OPEN));
     await bob.request(setAcl('/a/v', [digest(ALL, 'bob', '')]), getAcl('/a/v'), setAcl('/a/v', []));
-    await ann.request(setAcl('/a/v', [digest(ALL, 'bob', '')]), getData('/a/v'), getAcl('/a/v'), exists('/a/v'));
+    await ann.request(
+      setAcl('/a/v', [digest(ALL, 'bob', '')]),
+      getData('/a/v'),
+      getAcl('/a/v'),
+      exists('/a/v'),
+    );
     await bob.request(
       getData('/a/v'),
       getAcl('/a/v'),

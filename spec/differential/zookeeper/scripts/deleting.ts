@@ -7,7 +7,12 @@ export const deleting: Script = {
     const a = await stage.client('a');
     const b = await stage.client('b');
     await a.request(create('/d'), create('/d/x'), create('/d/x/child'), remove('/d/x'), remove('/d/none'));
-    await a.request(remove('/d/none', 3), remove('/d/none/child'), remove('/d/x/child', 1), exists('/d/x/child'));
+    await a.request(
+      remove('/d/none', 3),
+      remove('/d/none/child'),
+      remove('/d/x/child', 1),
+      exists('/d/x/child'),
+    );
     await a.request(remove('/d/x/child', 0), remove('/d/x/child', 0), remove('/d/x', -2), remove('/d/x', -1));
     await a.request(create('/d/v'), setData('/d/v', 'a'), setData('/d/v', 'b'), remove('/d/v', 1));
     // 3.4 does not respond to a check that succeeds outside a transaction.
@@ -20,6 +25,13 @@ export const deleting: Script = {
       await a.request(remove(path));
     }
     await a.request(remove('/zookeeper/quota'), remove('/zookeeper/none'), remove(null), exists('/d'));
-    await b.request(getChildren('/d'), remove('/d'), remove('/d/e'), remove('/d'), exists('/d'), remove('/d'));
+    await b.request(
+      getChildren('/d'),
+      remove('/d'),
+      remove('/d/e'),
+      remove('/d'),
+      exists('/d'),
+      remove('/d'),
+    );
   },
 };

@@ -47,7 +47,10 @@ export const newerOddRequests: Script = {
     await a.request(
       setWatches2(-1n, { data: ['q'], exist: ['q'], child: ['q'], persistent: ['q', 'q'], recursive: ['q'] }),
     );
-    await a.request(setWatches2(1n << 50n, { persistent: ['/q/a/b'], recursive: ['/', '/q'] }), create('/q/a'));
+    await a.request(
+      setWatches2(1n << 50n, { persistent: ['/q/a/b'], recursive: ['/', '/q'] }),
+      create('/q/a'),
+    );
     await a.request(
       create('/q/a/b'),
       setData('/q/a/b', ''),
@@ -58,7 +61,10 @@ export const newerOddRequests: Script = {
     // createTTL without a TTL would crash the real server if the mode does not need one.
     await a.request(createTtl('/q/ttl', -1n, { flags: 5 }), createTtl('/q/ttl', -1n, { flags: 6 }));
     for (const flags of [0, 1, 2, 3, 4, 5, 6, 7]) {
-      await a.request(createTtl(`/q/ttl${flags}`, 1000n, { flags }), createTtl(`/q/now${flags}`, 0n, { flags }));
+      await a.request(
+        createTtl(`/q/ttl${flags}`, 1000n, { flags }),
+        createTtl(`/q/now${flags}`, 0n, { flags }),
+      );
       await a.request(createContainer(`/q/container${flags}`, { flags }), getChildren('/q'));
       await a.request(multi([create2(`/q/m${flags}`, '', { flags })]));
       await a.request(multi([create(`/q/mp${flags}`, '', { flags })]), exists(`/q/mp${flags}`));

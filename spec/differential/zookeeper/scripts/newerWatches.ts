@@ -13,7 +13,11 @@ export const newerWatches: Script = {
     const b = await stage.client('b');
     await a.request(create('/p'), create('/p/x'), create('/p/x/y'));
 
-    await b.request(addWatch('/p/x', PERSISTENT), addWatch('/p/x', PERSISTENT), addWatch('/p/none', PERSISTENT));
+    await b.request(
+      addWatch('/p/x', PERSISTENT),
+      addWatch('/p/x', PERSISTENT),
+      addWatch('/p/none', PERSISTENT),
+    );
     await a.request(setData('/p/x', '1'), setData('/p/x', '2'), create('/p/x/z'), setData('/p/x/z', ''));
     await b.request(ping());
     await a.request(remove('/p/x/z'), remove('/p/x/y'), remove('/p/x'), create('/p/x'), create('/p/none'));

@@ -26,7 +26,9 @@ export const oddRequests: Script = {
     await a.request(unusual('exists without a watch', 3, path), unusual('setData without data', 5, path));
     await a.request(unusual('path longer than the frame', 3, new JuteWriter().int32(99).raw(path).bytes));
     await a.request(unusual('path with a negative length', 3, new JuteWriter().int32(-5).raw(path).bytes));
-    await a.request(unusual('extra bytes after the body', 3, Buffer.concat([path, Buffer.alloc(20)]), 'stat'));
+    await a.request(
+      unusual('extra bytes after the body', 3, Buffer.concat([path, Buffer.alloc(20)]), 'stat'),
+    );
     await a.request(unusual('many ACLs', 7, new JuteWriter().buffer('/o').int32(0x7fffffff).bytes));
     await a.request(
       unusual('negative number of ACLs', 7, new JuteWriter().buffer('/o').int32(-2).int32(0).bytes),

@@ -37,15 +37,32 @@ export const reading: Script = {
   async play(stage) {
     const a = await stage.client('a');
     const b = await stage.client('b');
-    await a.request(create('/r', 'first'), exists('/r'), getData('/r'), getChildren('/r'), getChildren2('/r'));
+    await a.request(
+      create('/r', 'first'),
+      exists('/r'),
+      getData('/r'),
+      getChildren('/r'),
+      getChildren2('/r'),
+    );
     await a.request(setData('/r', 'second'), setData('/r', 'third', 1), setData('/r', 'fourth', 1));
-    await a.request(setData('/r', 'fourth', 7), setData('/r', 'fourth', -2), setData('/r', '', 2), getData('/r'));
+    await a.request(
+      setData('/r', 'fourth', 7),
+      setData('/r', 'fourth', -2),
+      setData('/r', '', 2),
+      getData('/r'),
+    );
     await a.request(setData('/r', null), getData('/r'), exists('/r'), setData('/none', 'x'), getAcl('/r'));
     await b.request(setData('/r', 'of b'), exists('/none'), getData('/none'), getChildren('/none'));
     await b.request(getChildren2('/none'), getAcl('/none'), exists('/r'));
 
     for (const name of NAMES) await a.request(create(`/r/${name}`, name));
-    await a.request(getChildren('/r'), getChildren2('/r'), create('/r/a/b'), create('/r/a/b/c'), exists('/r'));
+    await a.request(
+      getChildren('/r'),
+      getChildren2('/r'),
+      create('/r/a/b'),
+      create('/r/a/b/c'),
+      exists('/r'),
+    );
     await a.request(exists('/r/a'), exists('/r/a/b'), setData('/r/a', 'new'), exists('/r'), exists('/r/a'));
     await a.request(setAcl('/r/a', OPEN), exists('/r/a'));
     await a.request(remove('/r/a/b/c'), exists('/r/a/b'), remove('/r/a/b'), exists('/r/a'), exists('/r'));
@@ -74,6 +91,11 @@ export const reading: Script = {
       exists('/zookeeper'),
     );
     await a.request(setData('/zookeeper/quota', 'x'), getData('/zookeeper/quota'));
-    await a.request(setData('/r', Buffer.alloc(10_000, 'x')), exists('/r'), setData('/r', 'small'), exists('/r'));
+    await a.request(
+      setData('/r', Buffer.alloc(10_000, 'x')),
+      exists('/r'),
+      setData('/r', 'small'),
+      exists('/r'),
+    );
   },
 };

@@ -10,7 +10,8 @@ export const rewatching: Script = {
     const a = await stage.client('a');
     const b = await stage.client('b');
     await a.request(create('/v'));
-    for (const name of ['same', 'changed', 'removed', 'parent', 'again']) await a.request(create(`/v/${name}`));
+    for (const name of ['same', 'changed', 'removed', 'parent', 'again'])
+      await a.request(create(`/v/${name}`));
     await b.request(ping());
     const before = b.zxid;
     b.drop();
@@ -23,17 +24,28 @@ export const rewatching: Script = {
     await b.request(setWatches(before, { data: PATHS, exist: PATHS, child: PATHS }), ping());
 
     // Watches without a missed change are active now.
-    await a.request(setData('/v/same', 'x'), remove('/v/parent/child'), remove('/v/changed'), create('/v/none'));
+    await a.request(
+      setData('/v/same', 'x'),
+      remove('/v/parent/child'),
+      remove('/v/changed'),
+      create('/v/none'),
+    );
     await b.request(ping());
     await a.request(remove('/v/same'), remove('/v/parent'), setData('/v/made', ''), remove('/v/made'));
     await b.request(ping());
 
     // The current zxid, one from the future, and the first one.
-    await b.request(setWatches(b.zxid, { data: ['/v', '/v/again'], child: ['/v'], exist: ['/v/same'] }), ping());
+    await b.request(
+      setWatches(b.zxid, { data: ['/v', '/v/again'], child: ['/v'], exist: ['/v/same'] }),
+      ping(),
+    );
     await a.request(create('/v/same'), setData('/v/again', ''), setData('/v', ''));
     await b.request(ping(), setWatches(b.zxid + 100n, { data: ['/v', '/v/again'], child: ['/v'] }), ping());
     await a.request(setData('/v/again', ''), create('/v/last'));
-    await b.request(ping(), setWatches(0n, { data: ['/v', '/'], child: ['/v', '/'], exist: ['/', '/v/last'] }));
+    await b.request(
+      ping(),
+      setWatches(0n, { data: ['/v', '/'], child: ['/v', '/'], exist: ['/', '/v/last'] }),
+    );
     await b.request(
       setWatches(-1n, { data: ['/v'] }),
       setWatches(0n, {}),

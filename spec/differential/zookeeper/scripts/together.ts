@@ -6,8 +6,20 @@ export const together: Script = {
   subject: 'several requests at once',
   async play(stage) {
     const a = await stage.client('a');
-    await a.requestTogether(create('/t'), create('/t/x', 'one'), getData('/t/x', true), setData('/t/x', 'two'));
-    await a.requestTogether(getData('/t/x'), ping(), remove('/t/x', 0), ping(), exists('/t/x', true), sync('/t'));
+    await a.requestTogether(
+      create('/t'),
+      create('/t/x', 'one'),
+      getData('/t/x', true),
+      setData('/t/x', 'two'),
+    );
+    await a.requestTogether(
+      getData('/t/x'),
+      ping(),
+      remove('/t/x', 0),
+      ping(),
+      exists('/t/x', true),
+      sync('/t'),
+    );
     await a.requestTogether(
       setData('/t/x', 'three'),
       remove('/t/x'),
@@ -22,7 +34,9 @@ export const together: Script = {
       remove('/t/m'),
       remove('/t/m'),
     );
-    await a.requestTogether(...Array.from({ length: 30 }, (_, index) => create(`/t/${index}`, '', { flags: 1 })));
+    await a.requestTogether(
+      ...Array.from({ length: 30 }, (_, index) => create(`/t/${index}`, '', { flags: 1 })),
+    );
     await a.request(getChildren('/t'));
   },
 };

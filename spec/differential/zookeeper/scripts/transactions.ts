@@ -20,7 +20,11 @@ export const transactions: Script = {
   async play(stage) {
     const a = await stage.client('a');
     const b = await stage.client('b');
-    await a.request(multi([]), create('/m'), multi([create('/m/x', 'one'), create('/m/y'), create('/m/x/z')]));
+    await a.request(
+      multi([]),
+      create('/m'),
+      multi([create('/m/x', 'one'), create('/m/y'), create('/m/x/z')]),
+    );
     await a.request(multi([check('/m', 0), setData('/m/x', 'two', 0), remove('/m/y'), check('/m/x', 1)]));
     await a.request(getData('/m/x'), getChildren('/m'), exists('/m'), exists('/m/y'));
 
@@ -47,11 +51,24 @@ export const transactions: Script = {
     const sequential = { flags: 2 };
     await a.request(multi([create('/m/s-', '', sequential), create('/m/s-', '', sequential)]), exists('/m'));
     await a.request(multi([create('/m/s-', '', sequential), remove('/m/none')]), exists('/m'));
-    await a.request(create('/m/s-', '', sequential), multi([create('/m/e', '', { flags: 1 }), create('/m/e/x')]));
-    await a.request(multi([create('/m/e', '', { flags: 1 }), create('/m/f', '', { flags: 3 })]), exists('/m/e'));
-    await a.request(multi([remove('/m/e'), create('/m/e'), create('/m/e/x')]), exists('/m/e'), exists('/m/e/x'));
+    await a.request(
+      create('/m/s-', '', sequential),
+      multi([create('/m/e', '', { flags: 1 }), create('/m/e/x')]),
+    );
+    await a.request(
+      multi([create('/m/e', '', { flags: 1 }), create('/m/f', '', { flags: 3 })]),
+      exists('/m/e'),
+    );
+    await a.request(
+      multi([remove('/m/e'), create('/m/e'), create('/m/e/x')]),
+      exists('/m/e'),
+      exists('/m/e/x'),
+    );
     await a.request(multi([setData('/m/x', 'a', 1), setData('/m/x', 'b', 2), setData('/m/x', 'c', 2)]));
-    await a.request(multi([setData('/m/x', 'a', 1), setData('/m/x', 'b', 2), check('/m/x', 3)]), getData('/m/x'));
+    await a.request(
+      multi([setData('/m/x', 'a', 1), setData('/m/x', 'b', 2), check('/m/x', 3)]),
+      getData('/m/x'),
+    );
     await a.request(multi([create('/m/t'), remove('/m/t'), create('/m/t'), setData('/m/t', 'x', 0)]));
     await a.request(
       exists('/m/t'),
@@ -61,7 +78,12 @@ export const transactions: Script = {
     );
     await a.request(multi([check('/m', -1)]), multi([check('/m/x', 4), check('/m/t', 1)]));
 
-    await b.request(exists('/m/new', true), exists('/m/x', true), getChildren('/m', true), getData('/m/t', true));
+    await b.request(
+      exists('/m/new', true),
+      exists('/m/x', true),
+      getChildren('/m', true),
+      getData('/m/t', true),
+    );
     await a.request(multi([create('/m/new'), check('/m/none', 0)]));
     await b.request(ping());
     await a.request(
@@ -71,9 +93,15 @@ export const transactions: Script = {
     await b.request(multi([setData('/m/new', 'own'), remove('/m/new')]), ping());
 
     // Operations that are not allowed in a transaction, and malformed transactions.
-    await a.request(multi([setAcl('/m', OPEN)]), multi([getData('/m')]), multi([multi([create('/m/nested')])]));
+    await a.request(
+      multi([setAcl('/m', OPEN)]),
+      multi([getData('/m')]),
+      multi([multi([create('/m/nested')])]),
+    );
     await a.request(multi([create('/m/k'), unusual('type 99', 99)]), multi([unusual('type -1', -1)]));
-    await a.request(unusual('multi without end', 14, new JuteWriter().int32(2).boolean(false).int32(-1).bytes));
+    await a.request(
+      unusual('multi without end', 14, new JuteWriter().int32(2).boolean(false).int32(-1).bytes),
+    );
     await a.request(unusual('multi of nothing', 14), exists('/m/k'), exists('/m/nested'), exists('/m'));
   },
 };

@@ -31,13 +31,24 @@ export const watches: Script = {
     // All kinds of watches on one node and on its parent.
     await a.request(exists('/w/new', true), getData('/w/new', true), getChildren('/w/new', true));
     await a.request(getChildren('/w', true), remove('/w/new'), ping());
-    await a.request(exists('/w', true), getChildren('/w', true), setData('/w', 'x'), create('/w/new'), ping());
+    await a.request(
+      exists('/w', true),
+      getChildren('/w', true),
+      setData('/w', 'x'),
+      create('/w/new'),
+      ping(),
+    );
     await a.request(getData('/w/none', true), getChildren('/w/none', true), create('/w/none'), ping());
     await a.request(exists('/w/none', true), setAcl('/w/none', OPEN), setData('/w/none', ''), ping());
     await a.request(exists('/w/y', true), setData('/w/y', 'x', 7), remove('/w/y', 7), ping(), remove('/w/y'));
 
     // Watches of other sessions.
-    await b.request(getData('/w/x', true), getChildren('/w', true), exists('/w/z', true), exists('/w/z/z', true));
+    await b.request(
+      getData('/w/x', true),
+      getChildren('/w', true),
+      exists('/w/z', true),
+      exists('/w/z/z', true),
+    );
     await c.request(getData('/w/x', true), getChildren('/w', true), getChildren('/w/x', true));
     await a.request(setData('/w/x', 'five'));
     await b.request(ping());
@@ -62,6 +73,13 @@ export const watches: Script = {
 
     // Invalid paths.
     await a.request(exists('w', true), exists('', true), exists('/', true), getChildren('/', true), ping());
-    await a.request(create('/watched'), setData('/', 'x'), ping(), exists('/', true), setData('/', ''), ping());
+    await a.request(
+      create('/watched'),
+      setData('/', 'x'),
+      ping(),
+      exists('/', true),
+      setData('/', ''),
+      ping(),
+    );
   },
 };

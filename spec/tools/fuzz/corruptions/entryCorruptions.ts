@@ -17,8 +17,7 @@ export function ofEntry(kind: string, change: ChangeEntry, weight = 1): RecordCo
   return {
     kind,
     weight,
-    ofRecords: (records, context) =>
-      changeOne(records, context.chance, (entry) => change(entry, context)),
+    ofRecords: (records, context) => changeOne(records, context.chance, (entry) => change(entry, context)),
   };
 }
 

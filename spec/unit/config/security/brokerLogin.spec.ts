@@ -8,7 +8,13 @@ import { assertConnectorOptions } from '../../../../lib/ConnectorOptions';
 import { oauthBearer } from '../../../../lib/security/sasl/oauthBearer';
 import { connectorErrorOf } from '../../../support/connectorErrorOf';
 import { withKeywords } from '../../../support/keywords';
-import { problemsOf, PLAIN_LOGIN, resolve, SCRAM_LOGIN, type GivenSettings } from '../support/securitySettings';
+import {
+  problemsOf,
+  PLAIN_LOGIN,
+  resolve,
+  SCRAM_LOGIN,
+  type GivenSettings,
+} from '../support/securitySettings';
 
 const FILE = 'java.security.auth.login.config';
 const SERVICE = 'sasl.kerberos.service.name';

@@ -95,9 +95,7 @@ describe('A login', () => {
       ...PLAIN,
       'sasl.jaas.config': login,
     });
-    expect(warnings).toEqual([
-      withKeywords('sasl.jaas.config … options … (1) … no effect'),
-    ]);
+    expect(warnings).toEqual([withKeywords('sasl.jaas.config … options … (1) … no effect')]);
   });
 });
 
@@ -110,9 +108,7 @@ describe('A repeated password', () => {
       'sasl.jaas.config': login,
     });
     expect(security.sasl).toMatchObject({ password: 'last' });
-    expect(warnings).toEqual([
-      withKeywords('sasl.jaas.config … password more than once'),
-    ]);
+    expect(warnings).toEqual([withKeywords('sasl.jaas.config … password more than once')]);
   });
 });
 

@@ -59,11 +59,7 @@ describe('A key store', () => {
     ['a file without a key', location(files.text(CERTIFICATE)), 'it contains no private key'],
     ['a file without a certificate', location(files.text(KEY)), 'it contains no certificate'],
     ['a file with two keys', location(files.text(KEY, KEY, CERTIFICATE)), 'it contains 2 private keys'],
-    [
-      'other text',
-      location(files.text('hello')),
-      'format is unknown … JKS, PKCS12 or PEM',
-    ],
+    ['other text', location(files.text('hello')), 'format is unknown … JKS, PKCS12 or PEM'],
     ['JKS without a key', location(files.binary('trust.jks')), 'it contains no private key'],
     [
       'PKCS12 without a key',
@@ -178,17 +174,14 @@ describe('A key store', () => {
 
   it('in a file appears in messages with its path', () => {
     const path = files.text(CERTIFICATE);
-    expect(tlsProblemsOf(location(path))[0]).toMatch(keywords(`ssl.keystore.location: … ${path} … no private key`),
+    expect(tlsProblemsOf(location(path))[0]).toMatch(
+      keywords(`ssl.keystore.location: … ${path} … no private key`),
     );
   });
 
   it.each<[string, GivenSettings, string]>([
     ['no key', PASSWORD, 'no key'],
-    [
-      'a key that is not encrypted',
-      { ...inline(KEY), ...PASSWORD },
-      'ssl.keystore.key … not encrypted',
-    ],
+    ['a key that is not encrypted', { ...inline(KEY), ...PASSWORD }, 'ssl.keystore.key … not encrypted'],
     [
       'PKCS12',
       { ...pkcs12(files.binary('client.p12'), 'store-secret'), ...PASSWORD },

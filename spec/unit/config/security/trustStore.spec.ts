@@ -36,11 +36,7 @@ describe('A trust store', () => {
   });
 
   it.each([
-    [
-      'that does not exist',
-      '/nonexistent/ca.pem',
-      '"/nonexistent/ca.pem" … does not exist',
-    ],
+    ['that does not exist', '/nonexistent/ca.pem', '"/nonexistent/ca.pem" … does not exist'],
     ['below another file', `${fixturePath('ca.pem')}/x`, 'the file does not exist'],
     [
       'with a relative path',
@@ -133,10 +129,8 @@ describe('A trust store', () => {
   it('is not shown if its text, without the first line, is given instead of its path', () => {
     const text = fixture('client.key').split('\n').slice(1, -2).join('\n');
     const problems = tlsProblemsOf({ 'ssl.truststore.location': text });
-expect(problems.join()).not.toContain(text.slice(0, 10));
-expect(problems).toEqual([
-      withKeywords(`ssl.truststore.location: … ${text.length} characters (hidden)`),
-    ]);
+    expect(problems.join()).not.toContain(text.slice(0, 10));
+    expect(problems).toEqual([withKeywords(`ssl.truststore.location: … ${text.length} characters (hidden)`)]);
   });
 
   it('in PEM has no password', () => {

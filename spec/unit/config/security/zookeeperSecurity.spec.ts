@@ -66,7 +66,9 @@ describe('the login for ZooKeeper', () => {
     [`${DIGEST} user_app="SECRET"`, 'username'],
     [`com.example.OwnLoginModule required ${USER}`, 'supported login module'],
   ])('with %s has no %s', (entry, lacking) => {
-    expect(problemsOf({ ...jaas(entry), ...SET_ACL })).toEqual([expect.stringContaining(`has no ${lacking};`)]);
+    expect(problemsOf({ ...jaas(entry), ...SET_ACL })).toEqual([
+      expect.stringContaining(`has no ${lacking};`),
+    ]);
   });
 
   it('may be in another section, which must exist', () => {

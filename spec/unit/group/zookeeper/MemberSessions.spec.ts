@@ -53,9 +53,7 @@ it('a process that was stopped for longer than its session, without a network, j
     description: 'messages of both partitions',
     details: () => JSON.stringify(member.events.slice(-8)),
   });
-  const message = expect.stringMatching(
-    /could not be renewed.*this process was busy for 1\.\d s/,
-  ) as string;
+  const message = expect.stringMatching(/could not be renewed.*this process was busy for 1\.\d s/) as string;
   expect(member.eventsOf('session:lost')).toMatchObject([{ sessionId: session, error: { message } }]);
 });
 

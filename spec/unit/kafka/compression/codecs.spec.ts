@@ -66,9 +66,7 @@ describe('codecs', () => {
   });
 
   it.each([null, 5, 'snappy', true, [], () => 1])('must be an object, not %p', (given) => {
-    expect(codecProblems(given)).toEqual([
-      withKeywords('codecs … an object'),
-    ]);
+    expect(codecProblems(given)).toEqual([withKeywords('codecs … an object')]);
   });
 
   it('are rejected with all of their errors', () => {

@@ -43,7 +43,9 @@ describe('lz4', () => {
 
     expect(inflate('lz4', old, { magic: 0 }).toString()).toBe('abc');
     for (const magic of [1, 2] as const) {
-      expect(() => inflate('lz4', old, { magic })).toThrow(keywords('frame … wrong header checksum … byte 6'));
+      expect(() => inflate('lz4', old, { magic })).toThrow(
+        keywords('frame … wrong header checksum … byte 6'),
+      );
     }
   });
 
@@ -52,7 +54,9 @@ describe('lz4', () => {
       const wrong = frame(ABC);
       wrong.writeUInt8(wrong.readUInt8(6) ^ 1, 6);
 
-      expect(() => inflate('lz4', wrong, { magic })).toThrow(keywords('frame … wrong header checksum … byte 6'));
+      expect(() => inflate('lz4', wrong, { magic })).toThrow(
+        keywords('frame … wrong header checksum … byte 6'),
+      );
     }
   });
 
@@ -72,11 +76,7 @@ describe('lz4', () => {
     ['other data', Buffer.from('no frame of lz4'), 'magic number … byte 0'],
     ['a skippable frame, like the JVM', skippable(), 'magic number … byte 0'],
     ['a missing end mark', frame(ABC).subarray(0, -4), 'frame … without its end mark … byte 15'],
-    [
-      'a truncated block',
-      frame(ABC).subarray(0, -5),
-      'frame ends … the block … byte 7',
-    ],
+    ['a truncated block', frame(ABC).subarray(0, -5), 'frame ends … the block … byte 7'],
     [
       'a missing content checksum',
       frame(ABC, { contentChecksum: true }, 'abc').subarray(0, -1),
@@ -136,16 +136,8 @@ describe('lz4', () => {
     ['a truncated length', [0xf0, 255], 'block … inside a length … byte 11'],
     ['truncated literals', [3 << 4, 97], 'block ends … literals … byte 11'],
     ['a truncated distance', [...ABC, 1], 'block ends … distance … byte 15'],
-    [
-      'a truncated match length',
-      [0x3f, 97, 98, 99, 1, 0, 255],
-      'block … inside a length … byte 11',
-    ],
-    [
-      'a match that starts before the beginning',
-      [...ABC, 4, 0, 0],
-      'match … before its window … byte 15',
-    ],
+    ['a truncated match length', [0x3f, 97, 98, 99, 1, 0, 255], 'block … inside a length … byte 11'],
+    ['a match that starts before the beginning', [...ABC, 4, 0, 0], 'match … before its window … byte 15'],
     ['a match of distance 0', [...ABC, 0, 0, 0], 'match … before its window … byte 15'],
     ['a match at its end', [...ABC, 1, 0], 'block … without its last literals … byte 17'],
   ])('rejects a block with %s', (_name, body, message) => {
@@ -161,14 +153,20 @@ describe('lz4', () => {
     const linked = lz4FrameOf(blocks, Buffer.alloc(0), { ...PLAIN, linked: true });
 
     expect(inflate('lz4', linked).toString()).toBe('abcabca');
-    expect(() => inflate('lz4', lz4FrameOf(blocks, Buffer.alloc(0), PLAIN))).toThrow(keywords('match … before its window … byte 20'));
+    expect(() => inflate('lz4', lz4FrameOf(blocks, Buffer.alloc(0), PLAIN))).toThrow(
+      keywords('match … before its window … byte 20'),
+    );
   });
 
   it('rejects a block that decompresses to more than the header allows, and one that is too long itself', () => {
     const lengths = new Array<number>(300).fill(255);
 
-    expect(() => inflate('lz4', frame([0x1f, 97, 1, 0, ...lengths, 0, 0]))).toThrow(keywords('block … more than 65536 bytes … byte 7'));
-    expect(() => inflate('lz4', frame(new Array<number>(65_537).fill(0)))).toThrow(keywords('block of 65537 bytes … maximum … 65536 … byte 7'));
+    expect(() => inflate('lz4', frame([0x1f, 97, 1, 0, ...lengths, 0, 0]))).toThrow(
+      keywords('block … more than 65536 bytes … byte 7'),
+    );
+    expect(() => inflate('lz4', frame(new Array<number>(65_537).fill(0)))).toThrow(
+      keywords('block of 65537 bytes … maximum … 65536 … byte 7'),
+    );
   });
 
   it('rejects output above the limit, whatever the header says', () => {

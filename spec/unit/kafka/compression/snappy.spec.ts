@@ -35,11 +35,7 @@ describe('snappy', () => {
   it.each([
     ['empty input', Buffer.alloc(0), 'block ends … size … byte 0'],
     ['a truncated size', Buffer.from([0x80]), 'block ends … size … byte 1'],
-    [
-      'a size that never ends',
-      Buffer.alloc(9, 0x80),
-      'size of a snappy block has too many bytes … byte 5',
-    ],
+    ['a size that never ends', Buffer.alloc(9, 0x80), 'size of a snappy block has too many bytes … byte 5'],
     ['a truncated literal', block(3, 2 << 2, 97), 'block … inside a literal … byte 1'],
     ['a truncated literal size', block(9, 61 << 2, 8), 'block … inside a literal … byte 1'],
     [
@@ -49,11 +45,7 @@ describe('snappy', () => {
     ],
     ['a truncated copy', block(9, ...ABC, (5 << 2) | 2, 1), 'block … inside a copy … byte 5'],
     ['a truncated long copy', block(9, ...ABC, 0x17, 1, 0, 0), 'block … inside a copy … byte 5'],
-    [
-      'a copy from itself',
-      block(9, ...ABC, (5 << 2) | 2, 0, 0),
-      'copy … before its block … byte 5',
-    ],
+    ['a copy from itself', block(9, ...ABC, (5 << 2) | 2, 0, 0), 'copy … before its block … byte 5'],
     [
       'a copy from before its block',
       block(9, ...ABC, (5 << 2) | 2, 4, 0),
@@ -64,11 +56,7 @@ describe('snappy', () => {
       block(9, ...ABC, (5 << 2) | 3, 0xff, 0xff, 0xff, 0xff),
       'copy … before its block … byte 5',
     ],
-    [
-      'more literals than its size allows',
-      block(2, ...ABC),
-      'block … more than its size … byte 1',
-    ],
+    ['more literals than its size allows', block(2, ...ABC), 'block … more than its size … byte 1'],
     [
       'more copies than its size allows',
       block(8, ...ABC, (5 << 2) | 2, 1, 0),
@@ -89,16 +77,14 @@ describe('snappy', () => {
   });
 
   it('rejects a size that is impossible for so few bytes before it allocates memory', () => {
-    expect(() => inflateSnappy(block(100_000_000, ...ABC), 2 ** 30)).toThrow(keywords('block of 8 bytes … 100000000 … byte 0'));
+    expect(() => inflateSnappy(block(100_000_000, ...ABC), 2 ** 30)).toThrow(
+      keywords('block of 8 bytes … 100000000 … byte 0'),
+    );
   });
 
   it.each([
     ['its header', XERIAL_HEADER.subarray(0, 15), 'stream … inside its header … byte 0'],
-    [
-      'a block size',
-      Buffer.concat([XERIAL_HEADER, Buffer.alloc(3)]),
-      'stream … inside a size … byte 16',
-    ],
+    ['a block size', Buffer.concat([XERIAL_HEADER, Buffer.alloc(3)]), 'stream … inside a size … byte 16'],
     [
       'a block',
       xerialStream([block(3, ...ABC)]).subarray(0, -1),
@@ -117,7 +103,9 @@ describe('snappy', () => {
     const sizeBytes = Buffer.alloc(4);
     sizeBytes.writeInt32BE(size);
 
-    expect(() => inflateSnappy(Buffer.concat([XERIAL_HEADER, sizeBytes]))).toThrow(keywords(`stream has 0 bytes for a block of ${size} … byte 16`));
+    expect(() => inflateSnappy(Buffer.concat([XERIAL_HEADER, sizeBytes]))).toThrow(
+      keywords(`stream has 0 bytes for a block of ${size} … byte 16`),
+    );
   });
 
   it('rejects the versions that snappy-java rejects', () => {

@@ -64,31 +64,15 @@ describe.each(implementations)('zstd %s', (_name, inflate) => {
   it.each([
     ['empty input', Buffer.alloc(0), 'no zstd frame at byte 0'],
     ['other data', Buffer.from('no frame of zstd'), 'magic number … byte 0'],
-    [
-      'other bytes after it',
-      Buffer.concat([ABC, Buffer.alloc(20)]),
-      'magic number … byte 12',
-    ],
-    [
-      'a byte after it',
-      Buffer.concat([ABC, Buffer.alloc(1)]),
-      'middle of the frame … byte 12',
-    ],
-    [
-      'a truncated second frame',
-      Buffer.concat([ABC, ABC.subarray(0, -1)]),
-      'middle of the frame … byte 12',
-    ],
+    ['other bytes after it', Buffer.concat([ABC, Buffer.alloc(20)]), 'magic number … byte 12'],
+    ['a byte after it', Buffer.concat([ABC, Buffer.alloc(1)]), 'middle of the frame … byte 12'],
+    ['a truncated second frame', Buffer.concat([ABC, ABC.subarray(0, -1)]), 'middle of the frame … byte 12'],
     [
       'a missing last block',
       Buffer.concat([ABC.subarray(0, 6), Buffer.from([24, 0, 0, 97, 98, 99])]),
       'middle of the frame … byte 0',
     ],
-    [
-      'a truncated skippable frame',
-      SKIPPABLE.subarray(0, -1),
-      'middle of the frame … byte 0',
-    ],
+    ['a truncated skippable frame', SKIPPABLE.subarray(0, -1), 'middle of the frame … byte 0'],
     [
       'a block of an unknown kind',
       zstdFrameOf([{ ...STORED_ABC, kind: 3 }]),
@@ -101,11 +85,7 @@ describe.each(implementations)('zstd %s', (_name, inflate) => {
     ],
     ['a reserved flag', flipped(ABC, 4, 0x08), 'frame … unknown kind … byte 4'],
     ['a dictionary', header(0x01, 0, 7), 'frame … dictionary … byte 6'],
-    [
-      'a window above 128 MiB',
-      header(0x00, 17 * 8 + 1),
-      'frame … window of 150994944 bytes … byte 5',
-    ],
+    ['a window above 128 MiB', header(0x00, 17 * 8 + 1), 'frame … window of 150994944 bytes … byte 5'],
     [
       'a size that is impossible for its blocks',
       header(0xa0, 0xff, 0xff, 0xff, 0xff),

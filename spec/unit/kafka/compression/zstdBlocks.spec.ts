@@ -42,26 +42,11 @@ describe('compressed blocks of zstd', () => {
     ['fewer literals than announced', [5 << 3, 97, 98], 'block … inside its literals', 0],
     ['a truncated literal size', [0x0c, 1], 'block … inside its literals', 0],
     ['nothing after their literals', ONE_LITERAL, 'block ends … sequences', 2],
-    [
-      'a truncated number of sequences',
-      [...ONE_LITERAL, 255, 1],
-      'block ends … sequences',
-      2,
-    ],
-    [
-      'extra bytes without sequences',
-      [...ONE_LITERAL, 0, 9],
-      'block without sequences has extra bytes',
-      3,
-    ],
+    ['a truncated number of sequences', [...ONE_LITERAL, 255, 1], 'block ends … sequences', 2],
+    ['extra bytes without sequences', [...ONE_LITERAL, 0, 9], 'block without sequences has extra bytes', 3],
     ['missing tables', [...ONE_LITERAL, 1], 'block ends … sequences', 3],
     ['reserved bits', [...ONE_LITERAL, 1, ONE_SYMBOLS | 1], 'block with unknown tables', 3],
-    [
-      'a repeated table that does not exist',
-      [...ONE_LITERAL, 1, 0xc0],
-      'block reuses a missing table',
-      4,
-    ],
+    ['a repeated table that does not exist', [...ONE_LITERAL, 1, 0xc0], 'block reuses a missing table', 4],
     ['an unknown code', [...ONE_LITERAL, 1, ONE_SYMBOLS, 36], 'block with an unknown code', 4],
     ['a truncated code', [...ONE_LITERAL, 1, ONE_SYMBOLS], 'block with an unknown code', 4],
     [
@@ -89,12 +74,7 @@ describe('compressed blocks of zstd', () => {
       'block … too few bits for its sequences',
       7,
     ],
-    [
-      'too few bits for states',
-      [...ONE_LITERAL, 1, 0, 0b10],
-      'block … too few bits for its sequences',
-      4,
-    ],
+    ['too few bits for states', [...ONE_LITERAL, 1, 0, 0b10], 'block … too few bits for its sequences', 4],
     [
       'a match that starts before the frame',
       [0, 1, ONE_SYMBOLS, 0, 2, 0, 0b111],
@@ -114,30 +94,15 @@ describe('compressed blocks of zstd', () => {
       'block reuses a missing Huffman table',
       0,
     ],
-    [
-      'no space for a Huffman table',
-      [...huffman(2, 2, []), 0],
-      'block ends before its Huffman table',
-      3,
-    ],
-    [
-      'a truncated Huffman table',
-      [...huffman(2, 2, [9, 0]), 0],
-      'block ends … Huffman table',
-      3,
-    ],
+    ['no space for a Huffman table', [...huffman(2, 2, []), 0], 'block ends before its Huffman table', 3],
+    ['a truncated Huffman table', [...huffman(2, 2, [9, 0]), 0], 'block ends … Huffman table', 3],
     [
       'inconsistent Huffman weights',
       [...huffman(2, 2, [129, 0x31, 1]), 0],
       'Huffman table … invalid set of codes',
       3,
     ],
-    [
-      'Huffman weights of 0',
-      [...huffman(2, 2, [128, 0, 1]), 0],
-      'Huffman table … invalid set of codes',
-      3,
-    ],
+    ['Huffman weights of 0', [...huffman(2, 2, [128, 0, 1]), 0], 'Huffman table … invalid set of codes', 3],
     [
       'Huffman codes of more than 11 bits',
       [...huffman(2, 2, [128, 0xc0, 1]), 0],
@@ -175,12 +140,7 @@ describe('compressed blocks of zstd', () => {
       'table … too many symbols or no end',
       4,
     ],
-    [
-      'a table without an end',
-      [...ONE_LITERAL, 1, 0x80, 0],
-      'table … too many symbols or no end',
-      4,
-    ],
+    ['a table without an end', [...ONE_LITERAL, 1, 0x80, 0], 'table … too many symbols or no end', 4],
     [
       'streams that end outside the block',
       [0x06 | (6 << 4), (10 << 6) & 0xff, 2, ...HUFFMAN_TABLE, 9, 0, 9, 0, 9, 0, 1, 1, 0],
@@ -194,7 +154,9 @@ describe('compressed blocks of zstd', () => {
       5,
     ],
   ])('are rejected with %s', (_what, body, message, at) => {
-    expect(errorOf(() => zstdInJs(frame(body), AMPLE_BYTES)).message).toMatch(keywords(`${message} … byte ${BODY_AT + at}`));
+    expect(errorOf(() => zstdInJs(frame(body), AMPLE_BYTES)).message).toMatch(
+      keywords(`${message} … byte ${BODY_AT + at}`),
+    );
   });
 
   it('are rejected with more literals or more output than a block may have', () => {

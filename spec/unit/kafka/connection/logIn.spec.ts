@@ -9,8 +9,23 @@ import { blob, blobRequest } from '../support/blob';
 import { int32 } from '../support/bytes';
 import { API_VERSIONS, FakeBroker, type Handler } from '../support/FakeBroker';
 import { leavesNothing } from '../support/leavesNothing';
-import { LARGE_BYTES, listener, NAMES, optionsFor, refusal, VERSIONS, WAYS, WRONG_PASSWORD } from '../support/logIn';
-import { CREDENTIALS, MECHANISMS, SASL_AUTHENTICATE, SASL_HANDSHAKE, scramServer } from '../support/saslListener';
+import {
+  LARGE_BYTES,
+  listener,
+  NAMES,
+  optionsFor,
+  refusal,
+  VERSIONS,
+  WAYS,
+  WRONG_PASSWORD,
+} from '../support/logIn';
+import {
+  CREDENTIALS,
+  MECHANISMS,
+  SASL_AUTHENTICATE,
+  SASL_HANDSHAKE,
+  scramServer,
+} from '../support/saslListener';
 
 describe('PlainExchange', () => {
   it('sends user name and password in one token without an authorization id, and nothing else', async () => {
@@ -64,7 +79,8 @@ describe.each(WAYS)('A login with $mechanism and SaslHandshake v$version', (way)
     const mechanisms = { [one ?? '']: MECHANISMS.PLAIN.start, [other ?? '']: MECHANISMS.PLAIN.start };
     const failure = await refusal(listener(way, { mechanisms }), optionsFor({ mechanism }));
     expect(failure).toMatchObject({ code: 'BROKER_ERROR', context: { brokerCode: 33 } });
-    expect(failure.message).toMatch(keywords(`${mechanism} … UNSUPPORTED_SASL_MECHANISM … ${one}, ${other} … sasl.mechanism`),
+    expect(failure.message).toMatch(
+      keywords(`${mechanism} … UNSUPPORTED_SASL_MECHANISM … ${one}, ${other} … sasl.mechanism`),
     );
   });
 

@@ -10,7 +10,15 @@ import {
   type CapturedResponse,
   type DecodedMessage,
 } from '../support/captures';
-import { classOf, entriesOf, flipped, insideOf, withFixedChecksum, withInside, type Entry } from '../support/damage';
+import {
+  classOf,
+  entriesOf,
+  flipped,
+  insideOf,
+  withFixedChecksum,
+  withInside,
+  type Entry,
+} from '../support/damage';
 import { readPastDamage, type ReadFailure, type Reading } from '../support/readPastDamage';
 
 interface Subject {
@@ -209,7 +217,9 @@ describe.each(SUBJECTS)('$name', (subject) => {
     const wrong = wrongAfter(
       subject,
       (entry, at, mask) =>
-        classOf(entry, at - entry.at) === 'checked' ? withFixedChecksum(flipped(records, at, mask), entry) : null,
+        classOf(entry, at - entry.at) === 'checked'
+          ? withFixedChecksum(flipped(records, at, mask), entry)
+          : null,
       (damaged, _entry, index) => {
         const reading = readPastDamage(damaged, entries, aborted);
         const { first, last } = offsetsOf(entries, index);
@@ -261,7 +271,8 @@ describe.each(COMPRESSED)('the compressed messages in $name', ({ records, entrie
         if (ends.includes(length)) continue;
         const damaged = withInside(records, entry, inside.subarray(0, length));
         const reading = readPastDamage(damaged, entriesOf(damaged), aborted);
-        const failure = failureWrong(reading.failures[0], first, last) ?? othersWrong(reading, right, first, last);
+        const failure =
+          failureWrong(reading.failures[0], first, last) ?? othersWrong(reading, right, first, last);
         if (failure !== null) wrong.push(`length ${length}: ${failure}`);
       }
 

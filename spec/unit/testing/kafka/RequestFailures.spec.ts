@@ -93,7 +93,11 @@ describe('requests with a planned failure', () => {
     const found = await client.request(findCoordinator, 4, { coordinatorKeys: ['g'] });
     expect(found.coordinators).toMatchObject([{ key: 'g', errorCode: 15, nodeId: -1, port: -1 }]);
     brokers.kafka.failNext({ api: 'JoinGroup', errorCode: 'GROUP_MAX_SIZE_REACHED' });
-    const joined = await client.request(joinGroup, 5, { groupId: 'g', memberId: 'm', protocolType: 'consumer' });
+    const joined = await client.request(joinGroup, 5, {
+      groupId: 'g',
+      memberId: 'm',
+      protocolType: 'consumer',
+    });
     expect(joined).toMatchObject({ errorCode: 81, memberId: 'm', generationId: -1 });
     brokers.kafka.failNext({ api: 'OffsetFetch', errorCode: 'NOT_COORDINATOR', topic: 't' });
     const topics = [{ name: 't', partitionIndexes: [4] }];
@@ -143,17 +147,9 @@ describe('requests with a planned failure', () => {
   });
 
   it.each<[string, object | null | string, string]>([
-    [
-      'null',
-      null,
-      "failure … an object … not null",
-    ],
+    ['null', null, 'failure … an object … not null'],
     ['a string', 'Fetch', 'failure … an object'],
-    [
-      'a misspelled request',
-      { api: 'Fetsch' },
-      'api with Kafka 3.9 … "Fetsch" … "Fetch"',
-    ],
+    ['a misspelled request', { api: 'Fetsch' }, 'api with Kafka 3.9 … "Fetsch" … "Fetch"'],
     ['an unknown request', { api: 'X' }, 'api with Kafka 3.9 must be "Produce", "Fetch", "ListOffsets", '],
     ['no request', {}, 'or "DeleteGroups" … not undefined'],
     ['no error', { errorCode: 0 }, '-1 or 1 to 111 … not 0'],
@@ -167,18 +163,10 @@ describe('requests with a planned failure', () => {
       'errorCode … -1 or 1 to 111 … not "NOT_LEADER_OR_FOLOWER" … "NOT_LEADER_OR_FOLLOWER"',
     ],
     ['an unknown name', { broker: 1 }, 'unknown … "broker" in failure … "brokerId"'],
-    [
-      'a broker as a string',
-      { brokerId: '1' },
-      'brokerId … at least 1 … not "1"',
-    ],
+    ['a broker as a string', { brokerId: '1' }, 'brokerId … at least 1 … not "1"'],
     ['a topic that is not a string', { topic: /t/ }, 'topic … string … not {}'],
     ['no times', { times: 0 }, 'times … at least 1 … not 0'],
-    [
-      'endless times',
-      { times: Infinity },
-      'times … at least 1 … not Infinity',
-    ],
+    ['endless times', { times: Infinity }, 'times … at least 1 … not Infinity'],
   ])('are refused with the valid values: %s', async (_, given, message) => {
     await using brokers = await TestBrokers.start();
     const right = { api: 'Fetch', errorCode: 5 };
@@ -191,7 +179,11 @@ describe('requests with a planned failure', () => {
 
   it('must be known to the Kafka release', async () => {
     await using brokers = await TestBrokers.start({ generation: '0.8' });
-    expect(() => brokers.kafka.failNext({ api: 'JoinGroup', errorCode: 5 })).toThrow(keywords('api with Kafka 0.8 … "Produce", "Fetch", "ListOffsets", "Metadata", "OffsetCommit", "OffsetFetch" or "FindCoordinator" … not "JoinGroup"'));
+    expect(() => brokers.kafka.failNext({ api: 'JoinGroup', errorCode: 5 })).toThrow(
+      keywords(
+        'api with Kafka 0.8 … "Produce", "Fetch", "ListOffsets", "Metadata", "OffsetCommit", "OffsetFetch" or "FindCoordinator" … not "JoinGroup"',
+      ),
+    );
   });
 
   it('must name an existing broker', async () => {

@@ -261,16 +261,8 @@ describe('faults', () => {
   });
 
   it.each<[string, (network: EmbeddedNetwork) => unknown, string]>([
-    [
-      'a filter that is null',
-      (network) => network.drop(wrong(null)),
-      "drop: filter … an object … not null",
-    ],
-    [
-      'a filter that is a number',
-      (network) => network.blackHole(wrong(2)),
-      'blackHole: filter … an object',
-    ],
+    ['a filter that is null', (network) => network.drop(wrong(null)), 'drop: filter … an object … not null'],
+    ['a filter that is a number', (network) => network.blackHole(wrong(2)), 'blackHole: filter … an object'],
     [
       'an unknown name in a filter',
       (network) => network.connections(wrong({ cleint: 'x' })),
@@ -311,11 +303,7 @@ describe('faults', () => {
       (network) => network.blackHole({}, wrong('in')),
       'blackHole: direction … "requests", "answers" or "both" … not "in"',
     ],
-    [
-      'a negative delay',
-      (network) => network.delay(-1),
-      'delay: range … 0 to 2147483647 … not -1',
-    ],
+    ['a negative delay', (network) => network.delay(-1), 'delay: range … 0 to 2147483647 … not -1'],
     [
       'a delay as a string',
       (network) => network.delay(wrong('5')),

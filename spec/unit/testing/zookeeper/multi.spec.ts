@@ -78,13 +78,19 @@ describe.each(['3.4', '3.8'] as const)('multi of ZooKeeper %s', (release) => {
   it('a node can be deleted and created again', async () => {
     await create(client, '/a', { data: 'old' });
     await set(client, '/a', 'older');
-    await client.request(OP.multi, parts(part(OP.delete, '/a', 1), part(OP.create, '/a', 'new', OPEN_ACL, 0)));
+    await client.request(
+      OP.multi,
+      parts(part(OP.delete, '/a', 1), part(OP.create, '/a', 'new', OPEN_ACL, 0)),
+    );
     expect(await statAt(client, '/a')).toMatchObject({ version: 0, czxid: 4n, dataLength: 3 });
   });
 
   it('a deleted node is missing for later parts', async () => {
     await create(client, '/a');
-    const { body } = await client.request(OP.multi, parts(part(OP.delete, '/a', -1), part(OP.check, '/a', -1)));
+    const { body } = await client.request(
+      OP.multi,
+      parts(part(OP.delete, '/a', -1), part(OP.check, '/a', -1)),
+    );
     expect(body.partErrors()).toEqual([0, ERROR.noNode]);
     expect(zookeeper.ensemble.tree('/a').size).toBe(1);
   });

@@ -37,7 +37,10 @@ describe('the additional requests of ZooKeeper 3.8', () => {
   });
 
   it('clients can neither delete containers nor change the ensemble', async () => {
-    expect(await client.request(OP.deleteContainer, '/c')).toMatchObject({ error: ERROR.badArguments, zxid: 2n });
+    expect(await client.request(OP.deleteContainer, '/c')).toMatchObject({
+      error: ERROR.badArguments,
+      zxid: 2n,
+    });
     const response = await client.request(OP.reconfig, null, null, null, -1n);
     expect(response).toMatchObject({ error: ERROR.reconfigDisabled, zxid: 3n });
   });
@@ -105,8 +108,8 @@ describe('the additional requests of ZooKeeper 3.8', () => {
     expect(body.acl()).toEqual(['1 world:anyone']);
     expect(body.stat()).toMatchObject({ aversion: -1, czxid: 0n });
     expect((await client.request(OP.setData, '/zookeeper/config', 'x', -1)).error).toBe(ERROR.noAuth);
-    expect((await client.request(OP.setAcl, '/zookeeper/config', acl([31, 'world', 'anyone']), -1)).error).toBe(
-      ERROR.noAuth,
-    );
+    expect(
+      (await client.request(OP.setAcl, '/zookeeper/config', acl([31, 'world', 'anyone']), -1)).error,
+    ).toBe(ERROR.noAuth);
   });
 });

@@ -38,33 +38,17 @@ describe('operations with a planned failure', () => {
   });
 
   it.each<[string, object | null | string, string]>([
-    ['null', null, "failure … an object … not null"],
+    ['null', null, 'failure … an object … not null'],
     ['a string', 'NO_AUTH', 'failure … an object'],
-    [
-      'a misspelled operation',
-      { operation: 'crate' },
-      'operation … "crate" … "create"',
-    ],
+    ['a misspelled operation', { operation: 'crate' }, 'operation … "crate" … "create"'],
     ['an unknown operation', { operation: 'X' }, 'operation must be "create", "delete", "exists", "get", '],
     ['no code', {}, 'code must be "SYSTEM_ERROR", "RUNTIME_INCONSISTENCY", '],
-    [
-      'a misspelled code',
-      { code: 'NO_NODES' },
-      'code … "NO_NODES" … "NO_NODE"',
-    ],
-    [
-      'a number for its code',
-      { code: -110 },
-      `code … the error's name, "NODE_EXISTS" … not -110`,
-    ],
+    ['a misspelled code', { code: 'NO_NODES' }, 'code … "NO_NODES" … "NO_NODE"'],
+    ['a number for its code', { code: -110 }, `code … the error's name, "NODE_EXISTS" … not -110`],
     ['an unknown number', { code: 5 }, 'or "RECONFIG_DISABLED" … not 5'],
     ['an unknown name', { op: 'create' }, 'unknown … "op" in failure … "operation"'],
     ['a path that is not a string', { path: 5 }, 'path … string or a RegExp … not 5'],
-    [
-      'a path that is not complete',
-      { path: 'a' },
-      'path … full path, such as "/consumers" … not "a"',
-    ],
+    ['a path that is not complete', { path: 'a' }, 'path … full path, such as "/consumers" … not "a"'],
     ['no times', { times: 0 }, 'times … at least 1 … not 0'],
     ['times as a string', { times: '1' }, 'times … at least 1 … not "1"'],
   ])('are refused with the valid values: %s', async (_, given, message) => {

@@ -115,7 +115,7 @@ function writeBlock({ sequences, last }: BlockPlan, plain: number[], windowStart
   for (const { literals, length, place } of sequences) {
     const max = Math.min(plain.length + literals.length - windowStart, 65_535);
     if (max === 0) continue;
-    const distance = 1 + Math.floor(place * most);
+    const distance = 1 + Math.floor(place * max);
     body.push((Math.min(literals.length, 15) << 4) | Math.min(length - 4, 15));
     body.push(...restOf(literals.length), ...literals, distance & 0xff, distance >> 8, ...restOf(length - 4));
     plain.push(...literals);

@@ -36,7 +36,7 @@ function writeBlock(elements: readonly Element[]): Written {
       plain.push(...one.literal);
     } else if (plain.length > 0) {
       const max = Math.min(plain.length, one.copy === 1 ? 2047 : 65_535);
-      const distance = 1 + Math.floor(one.place * most);
+      const distance = 1 + Math.floor(one.place * max);
       const length = one.copy === 1 ? 4 + (one.length % 8) : one.length;
       writeCopy(body, one.copy, distance, length);
       for (let count = 0; count < length; count++) plain.push(plain[plain.length - distance] ?? 0);

@@ -26,7 +26,11 @@ describe('OffsetFetch', () => {
     ] as const) {
       using cluster = new GroupCluster(generation);
       await commit(cluster, { 0: 5 });
-      const { topics } = await cluster.request(offsetFetchHandler, { ...request, topics: [] }, { version: 1 });
+      const { topics } = await cluster.request(
+        offsetFetchHandler,
+        { ...request, topics: [] },
+        { version: 1 },
+      );
       expect(topics).toHaveLength(count);
     }
   });
@@ -34,7 +38,11 @@ describe('OffsetFetch', () => {
   it('has one error for the whole group from version 2 on', async () => {
     using cluster = new GroupCluster('0.10.2');
     const topics = [{ name: 't', partitionIndexes: [0] }];
-    const response = await cluster.request(offsetFetchHandler, { ...request, topics }, { version: 2, broker: 2 });
+    const response = await cluster.request(
+      offsetFetchHandler,
+      { ...request, topics },
+      { version: 2, broker: 2 },
+    );
     expect(response).toEqual({ errorCode: 16, topics: [] });
   });
 

@@ -35,6 +35,9 @@ describe('ApiVersions', () => {
     await using brokers = await TestBrokers.start();
     const client = await brokers.client();
     const software = { clientSoftwareName, clientSoftwareVersion: '1.0' };
-    await expect(client.request(apiVersions, 3, software)).resolves.toMatchObject({ errorCode: 42, apiKeys: [] });
+    await expect(client.request(apiVersions, 3, software)).resolves.toMatchObject({
+      errorCode: 42,
+      apiKeys: [],
+    });
   });
 });

@@ -73,7 +73,10 @@ describe('a long poll', () => {
     brokers.kafka.createTopic('t', [[1]]);
     const client = await brokers.client();
     const topics = [0, 5].flatMap((partition) => fetchOf('t', 0, { partition }).topics);
-    const response = await client.request(fetch, VERSION, { ...fetchOf('t', 0, { maxWaitMs: LONG_MS }), topics });
+    const response = await client.request(fetch, VERSION, {
+      ...fetchOf('t', 0, { maxWaitMs: LONG_MS }),
+      topics,
+    });
     expect(response.responses[0]?.partitions.map(({ errorCode }) => errorCode)).toEqual([0, 3]);
   });
 

@@ -55,7 +55,8 @@ describe('the response to Metadata', () => {
       properties: { 'num.partitions': '4', 'default.replication.factor': '2' },
     });
     const client = await brokers.client();
-    const call = () => client.request(metadata, 4, { topics: [{ name: 'new' }], allowAutoTopicCreation: true });
+    const call = () =>
+      client.request(metadata, 4, { topics: [{ name: 'new' }], allowAutoTopicCreation: true });
     expect((await call()).topics).toMatchObject([{ errorCode: 5, name: 'new', partitions: [] }]);
     const [topic] = (await call()).topics;
     expect(topic?.partitions).toHaveLength(4);
@@ -78,7 +79,9 @@ describe('the response to Metadata', () => {
     await using brokers = await TestBrokers.start({ properties });
     const client = await brokers.client();
     const requested = { topics: [{ name: 'new' }], allowAutoTopicCreation: true, ...request };
-    expect((await client.request(metadata, 4, requested)).topics).toMatchObject([{ errorCode, partitions: [] }]);
+    expect((await client.request(metadata, 4, requested)).topics).toMatchObject([
+      { errorCode, partitions: [] },
+    ]);
     await soon();
     expect([...brokers.kafka.topics.keys()]).toEqual([]);
   });

@@ -146,7 +146,10 @@ describe('Produce', () => {
     brokers.kafka.createTopic('t', [[1]]);
     const client = await brokers.client();
     const { topicData, ...request } = produceOf('t', batchOf(['a']));
-    const response = await client.request(produce, 8, { ...request, topicData: [...topicData, ...topicData] });
+    const response = await client.request(produce, 8, {
+      ...request,
+      topicData: [...topicData, ...topicData],
+    });
     expect(response.responses).toHaveLength(1);
     expect(brokers.kafka.topics.get('t')?.partitions[0]?.log.endOffset).toBe(1);
   });
