@@ -1,12 +1,12 @@
+import { backoff } from '../common/backoff';
 import { delay } from '../common/delay';
 import type { Logger } from '../common/logger';
 import { namesOf } from '../common/partitionNames';
 import { Wakeup } from '../common/Wakeup';
 import type { PartitionTopicInfo } from '../stream/PartitionTopicInfo';
 
-/** The first and the longest pause after failures to store positions. */
-const MIN_PAUSE_MS = 100;
-const MAX_PAUSE_MS = 5_000;
+/** After failures to store positions. */
+const BACKOFF = { firstMs: 100, maxMs: 5_000 };
 
 export interface FirstPositionsOptions {
   /** The partitions of the current claim; null between two claims. */
@@ -43,11 +43,11 @@ export class FirstPositions {
     const { claimed, commit, logger } = this.#options;
     if (commit === null) return;
     const isOver = (): boolean => signal.aborted;
-    let pauseMs = MIN_PAUSE_MS;
+    let failures = 0;
     while (!isOver()) {
       const unstored = (claimed() ?? []).filter((info) => info.isUnstored);
       if (unstored.length === 0) {
-        pauseMs = MIN_PAUSE_MS;
+        failures = 0;
         await this.#found.wait(signal);
         continue;
       }
@@ -57,10 +57,9 @@ export class FirstPositions {
       } catch (error) {
         if (isOver()) return;
         const text = `first positions of ${namesOf(unstored)} could not be stored; trying again`;
-        if (pauseMs === MIN_PAUSE_MS) logger.warn(text, { error });
+        if (failures === 0) logger.warn(text, { error });
         else logger.debug(text, { error });
-        await delay(pauseMs, signal);
-        pauseMs = Math.min(MAX_PAUSE_MS, pauseMs * 2);
+        await delay(backoff(failures++, BACKOFF), signal);
       }
     }
   }

@@ -1,5 +1,6 @@
 import { performance } from 'node:perf_hooks';
 
+import { backoff } from '../common/backoff';
 import { delay } from '../common/delay';
 import { ConnectorError } from '../common/errors';
 import type { Events } from '../common/events';
@@ -26,10 +27,10 @@ import { resetPositions } from './resetPositions';
 const SHORT_WAIT_MS = 10;
 /** How long queued chunks may keep their response in memory while nothing else is fetched. */
 const LINGER_MS = 100;
-/** If a response without messages arrives sooner than this, a pause follows, which doubles each time. */
+/** If a response without messages arrives sooner than this, a pause follows. */
 const MIN_ROUND_MS = 10;
-/** The longest of these pauses: as long as a fetch waits for messages by default. */
-const MAX_PAUSE_MS = 100;
+/** These pauses grow to the time that a fetch waits for messages by default. */
+const EMPTY_BACKOFF = { firstMs: MIN_ROUND_MS, maxMs: 100 };
 /** If a connection takes longer to open, its partitions count as stalled. */
 const SLOW_MS = 1_000;
 /**
@@ -78,13 +79,10 @@ export class BrokerFetcher {
   #fetched: MessageCursor[] = [];
   /** Wakes the loop when there is work: a new partition, space in a queue, or a resumed partition. */
   readonly #wakeup = new Wakeup();
-  /** The pause after the next response that is empty and arrives at once. */
-  #pauseMs = MIN_ROUND_MS;
-  /**
-   * How long the next fetch waits if a stream is full. Doubles each time, until the stream has space or messages
-   * arrive.
-   */
-  #shortWaitMs = SHORT_WAIT_MS;
+  /** How many responses in a row were empty and arrived at once. */
+  #instantRounds = 0;
+  /** How many fetches have brought nothing since a stream last had space. While one is full, each waits longer. */
+  #emptyRounds = 0;
   /** Decides how many bytes a fetch requests. */
   #pace: FetchPace | null = null;
   /** When to call `onReview`, by performance.now(). */
@@ -112,7 +110,7 @@ export class BrokerFetcher {
   }
 
   wake(): void {
-    this.#shortWaitMs = SHORT_WAIT_MS;
+    this.#emptyRounds = 0;
     this.#wakeup.wake();
   }
 
@@ -174,12 +172,15 @@ export class BrokerFetcher {
     }
 
     const fullWaitMs = config['fetch.wait.max.ms'];
-    const waitMs = { nothing: fullWaitMs, full: this.#shortWaitMs, 'too-much': SHORT_WAIT_MS }[leftOut];
+    const waitMs =
+      leftOut === 'nothing'
+        ? fullWaitMs
+        : backoff(leftOut === 'full' ? this.#emptyRounds : 0, { firstMs: SHORT_WAIT_MS, maxMs: fullWaitMs });
     const startedMs = performance.now();
     this.pending = { broker, asked, dueMs: startedMs + fullWaitMs };
     const response = await connection.request(
       fetchRequest(version, {
-        maxWaitMs: Math.min(waitMs, fullWaitMs),
+        maxWaitMs: waitMs,
         minBytes: Math.min(config['fetch.min.bytes'], enoughBytes),
         maxBytes: pace.limitBytes,
         isolationLevel: config['isolation.level'],
@@ -207,14 +208,11 @@ export class BrokerFetcher {
     if (throttleMs > 0) this.#settings.onThrottled(broker);
     const moved = await this.#accept(asked, response, signal);
     this.#partitions.settle();
-    this.#shortWaitMs = moved ? SHORT_WAIT_MS : Math.min(fullWaitMs, this.#shortWaitMs * 2);
+    this.#emptyRounds = moved ? 0 : this.#emptyRounds + 1;
     const tookMs = performance.now() - startedMs;
     if (throttledMs > 0) await delay(throttledMs, signal);
-    else if (moved || tookMs >= MIN_ROUND_MS) this.#pauseMs = MIN_ROUND_MS;
-    else {
-      await delay(this.#pauseMs, signal);
-      this.#pauseMs = Math.min(MAX_PAUSE_MS, this.#pauseMs * 2);
-    }
+    else if (moved || tookMs >= MIN_ROUND_MS) this.#instantRounds = 0;
+    else await delay(backoff(this.#instantRounds++, EMPTY_BACKOFF), signal);
     return true;
   }
 

@@ -1,6 +1,7 @@
 import { setMaxListeners } from 'node:events';
 
 import { lookUpOffsets, type OffsetLookUp } from '../cluster/lookUpOffsets';
+import { backoff } from '../common/backoff';
 import { delay } from '../common/delay';
 import type { Logger } from '../common/logger';
 import { namesOf } from '../common/partitionNames';
@@ -9,8 +10,7 @@ import type { FetchedPartition } from '../kafka/protocol/fetch';
 import { END_UNKNOWN, NO_END, type PartitionTopicInfo } from '../stream/PartitionTopicInfo';
 import { PATIENCE_MS } from './StalledPartitions';
 
-const MIN_PAUSE_MS = 100;
-const MAX_PAUSE_MS = 2_000;
+const BACKOFF = { firstMs: 100, maxMs: 2_000 };
 
 /** Looks up the ends of partitions, until all are known or the signal is aborted. Never rejects. */
 export async function findEnds(
@@ -36,7 +36,7 @@ export async function findEnds(
         if (!signal.aborted) lookUp.onOffset(info, offset);
       },
     });
-    if (unknown.size > 0) await delay(Math.min(MAX_PAUSE_MS, MIN_PAUSE_MS * 2 ** attempt), signal);
+    if (unknown.size > 0) await delay(backoff(attempt, BACKOFF), signal);
   }
   clearTimeout(warning);
 }

@@ -1,3 +1,4 @@
+import { backoff } from '../common/backoff';
 import { ConnectorError, type ConnectorErrorCode } from '../common/errors';
 import type { Logger } from '../common/logger';
 import {
@@ -62,12 +63,10 @@ export function pauseAfter(
   attempt: number,
   config: { readonly 'rebalance.backoff.ms': number; readonly 'rebalance.max.retries': number },
 ): number {
-  const baseMs = config['rebalance.backoff.ms'];
-  if (kindOfFailure(error) === 'outage') {
-    return Math.min(baseMs * 2 ** Math.min(attempt - 1, 20), MAX_OUTAGE_PAUSE_MS);
-  }
-  const attemptsBeyond = Math.min(Math.max(0, attempt - config['rebalance.max.retries']), 20);
-  return Math.min(Math.max(baseMs, MAX_BACKOFF_MS), baseMs * 2 ** attemptsBeyond);
+  const firstMs = config['rebalance.backoff.ms'];
+  if (kindOfFailure(error) === 'outage') return backoff(attempt - 1, { firstMs, maxMs: MAX_OUTAGE_PAUSE_MS });
+  const retries = Math.max(0, attempt - config['rebalance.max.retries']);
+  return backoff(retries, { firstMs, maxMs: Math.max(firstMs, MAX_BACKOFF_MS) });
 }
 
 /** @param failingMs - time since the first of these failures in a row */

@@ -2,6 +2,7 @@ import PQueue from 'p-queue';
 
 import type { Cluster } from '../../cluster/Cluster';
 import { GroupCoordinator, type CoordinatorResponse } from '../../cluster/GroupCoordinator';
+import { backoff } from '../../common/backoff';
 import { delay } from '../../common/delay';
 import { ConnectorError } from '../../common/errors';
 import { thisMoment, type Moment } from '../../common/lease';
@@ -15,9 +16,7 @@ import { AbandonedJoins } from './AbandonedJoins';
 import { groupFailure } from './groupFailure';
 import { reactionTo, type MemberRequest, type Outcome } from './reactions';
 
-/** The first and the longest pause before a request is repeated. */
-const MIN_PAUSE_MS = 50;
-const MAX_PAUSE_MS = 1_000;
+const BACKOFF = { firstMs: 50, maxMs: 1_000 };
 /** Errors that should be temporary are reported after this time, and the caller starts over. */
 const RETRY_LIMIT_MS = 10_000;
 
@@ -107,7 +106,7 @@ export class MemberRequests {
     const { config, logger, hasMemberId, onFenced } = this.#options;
     const isFirstJoin = name === 'JoinGroup' && !hasMemberId();
     const retryUntilMs = performance.now() + Math.min(limitMs, RETRY_LIMIT_MS);
-    for (let pauseMs = MIN_PAUSE_MS; ; pauseMs = Math.min(2 * pauseMs, MAX_PAUSE_MS)) {
+    for (let retries = 0; ; retries += 1) {
       let sentAt = thisMoment();
       const { response, broker } = await this.#ask(
         name,
@@ -130,6 +129,7 @@ export class MemberRequests {
       } else if (reaction !== 'retry') return { response, outcome: reaction, sentAt };
 
       const text = `broker ${broker} responded to ${name} with ${errorName(response.errorCode)}`;
+      const pauseMs = backoff(retries, BACKOFF);
       if (performance.now() + pauseMs >= retryUntilMs) {
         throw new ConnectorError('BROKER_UNREACHABLE', text, { broker, brokerCode: response.errorCode });
       }

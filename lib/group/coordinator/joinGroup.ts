@@ -1,3 +1,4 @@
+import { backoff } from '../../common/backoff';
 import { MAX_INT, delay } from '../../common/delay';
 import { ConnectorError } from '../../common/errors';
 import { withGracePeriod } from '../../common/withinTime';
@@ -18,7 +19,8 @@ const MARGIN_MS = 5_000;
  * leave the group, and others would wait for it until its session ends.
  */
 const LEAVE_GRACE_MS = 3_000;
-const MIN_PAUSE_MS = 100;
+/** Between joins. The first repeat needs no pause, because a rebalance often follows another. */
+const BACKOFF = { firstMs: 100, maxMs: 700 };
 /** After this many joins in a row without an assignment, the attempt fails and is reported. */
 const MAX_JOINS = 10;
 /**
@@ -53,6 +55,8 @@ export async function joinGroup(session: GroupSession, options: JoinOptions): Pr
   const { subscription, assignors, sessionTimeoutMs, rebalanceTimeoutMs, assign, signal } = options;
   const protocols = [...assignors, KAFKAJS_ASSIGNOR].map((name) => ({ name, metadata: subscription }));
   const limitMs = Math.min(rebalanceTimeoutMs + MARGIN_MS, MAX_INT); // a timer takes no more
+  const pauseAfter = (joins: number): Promise<void> =>
+    delay(joins === 1 ? 0 : backoff(joins - 2, BACKOFF), signal);
 
   for (let joins = 1; joins <= MAX_JOINS; joins += 1) {
     await session.exit();
@@ -80,7 +84,7 @@ export async function joinGroup(session: GroupSession, options: JoinOptions): Pr
     signal.throwIfAborted();
     if (outcome === 'use the new id') continue;
     if (outcome !== 'accept') {
-      await delay(MIN_PAUSE_MS * (joins - 1), signal);
+      await pauseAfter(joins);
       continue;
     }
     const { generationId, memberId } = joined;
@@ -102,7 +106,7 @@ export async function joinGroup(session: GroupSession, options: JoinOptions): Pr
       return { generationId, memberId, assignment: synced.response.assignment };
     }
     if (synced.outcome === 'join as a new member') session.identify('');
-    await delay(MIN_PAUSE_MS * (joins - 1), signal);
+    await pauseAfter(joins);
   }
   throw new ConnectorError('REBALANCE_FAILED', `the group has not settled after ${MAX_JOINS} joins`);
 }

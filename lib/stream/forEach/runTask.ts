@@ -1,11 +1,12 @@
+import { backoff } from '../../common/backoff';
 import { isWrongDecoder } from '../decoders';
 import type { PartitionWork } from './PartitionWork';
 import type { Plan } from './plans';
 import { TaskContext, type Task } from './Task';
 
-/** The delay before the first retry. It doubles each time, up to the longest one. */
-const FIRST_RETRY_MS = 100;
-const MAX_RETRY_MS = 30_000;
+const RETRY_BACKOFF = { firstMs: 100, maxMs: 30_000 };
+/** How often a task that waits for the lease checks it. */
+const LEASE_CHECK_MS = 100;
 
 /** `split`: the first part of a batch is done. `failed`: the loop must reject with the task's last error. */
 export type Outcome = 'done' | 'split' | 'interrupted' | 'failed';
@@ -44,7 +45,7 @@ export async function runTask<Item, Raw>(
         owner.attemptFailed();
         partition.followSeek();
         if (item !== undefined && attempt < plan.retries) {
-          const delayMs = Math.min(MAX_RETRY_MS, FIRST_RETRY_MS * 2 ** attempt);
+          const delayMs = backoff(attempt, RETRY_BACKOFF);
           if ((await task.waitForRetry(delayMs)) && (await untilValid(task, owner))) continue;
           break;
         }
@@ -66,6 +67,6 @@ export async function runTask<Item, Raw>(
 
 /** Like a delivery, each further call needs a proved session. Resolves with false if there must be none. */
 async function untilValid(task: Task, owner: TaskOwner): Promise<boolean> {
-  while (!owner.isValid) if (!(await task.waitForRetry(FIRST_RETRY_MS))) return false;
+  while (!owner.isValid) if (!(await task.waitForRetry(LEASE_CHECK_MS))) return false;
   return !task.isVoid;
 }

@@ -18,6 +18,11 @@ describe('backoff', () => {
     expect(pausesWith(1)).toEqual([100, 160, 320, 640, 800, 800]);
   });
 
+  it('is never shorter than the first pause', () => {
+    jest.spyOn(Math, 'random').mockReturnValue(1);
+    expect(backoff(3, { firstMs: 900, maxMs: 1_000 })).toBe(900);
+  });
+
   it('limits the first pause, too', () => {
     expect(backoff(0, { firstMs: 2_000, maxMs: 500 })).toBe(500);
   });

@@ -3,6 +3,10 @@ import { kindOfFailure, pauseAfter } from '../../../lib/group/attemptFailures';
 
 const CONFIG = { 'rebalance.backoff.ms': 2000, 'rebalance.max.retries': 4 };
 
+// Without jitter.
+beforeEach(() => jest.spyOn(Math, 'random').mockReturnValue(0));
+afterEach(() => jest.restoreAllMocks());
+
 it('the pauses grow to half a minute while the group does not settle, and stay below a second while servers are unavailable', () => {
   const pauses = (code: ConnectorError['code']): number[] =>
     [1, 4, 5, 6, 50, 5000].map((attempt) => pauseAfter(new ConnectorError(code, ''), attempt, CONFIG));
