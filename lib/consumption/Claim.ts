@@ -1,9 +1,8 @@
 import type { Cluster } from '../cluster/Cluster';
-import type { ConnectorError } from '../common/errors';
+import { ConnectorError } from '../common/errors';
 import type { Lease } from '../common/lease';
 import type { TopicPartition } from '../common/types';
 import type { OffsetStore } from '../offsets/OffsetStore';
-import type { Tenure } from './claimedPartition';
 
 /**
  * The partitions that a membership has claimed for this member, with what is needed to read them and to store their
@@ -22,4 +21,24 @@ export interface Claim {
   readonly store: OffsetStore;
   readonly cluster: Cluster;
   readonly lease: Lease;
+}
+
+/**
+ * Identifies who has owned a partition. Each claim returns one. Comparing the tenures of two claims shows whether
+ * another member has owned the partition in between; one of the two proofs is enough. The stored offset proves nothing,
+ * because the other owner may not have committed.
+ */
+export interface Tenure {
+  /** Equal for two claims if a watch shows that the partition had no owner between them. */
+  readonly watched: symbol;
+  /**
+   * Equal for two claims if nobody else has claimed any partition of the topic between them; null if this is unknown.
+   */
+  readonly othersInTopic: string | null;
+}
+
+export function isUnbroken(before: Tenure | undefined, now: Tenure | undefined): boolean {
+  if (before === undefined || now === undefined) return false;
+  if (before.watched === now.watched) return true;
+  return before.othersInTopic !== null && before.othersInTopic === now.othersInTopic;
 }

@@ -2,9 +2,8 @@ import { ConnectorError } from '../common/errors';
 import { keyOf } from '../common/partitionNames';
 import type { TopicPartition } from '../common/types';
 import type { BlockingQueue } from '../stream/BlockingQueue';
-import type { PartitionTopicInfo } from '../stream/PartitionTopicInfo';
-import type { Claim } from './Claim';
-import { claimedPartition, isUnbroken, type Tenure } from './claimedPartition';
+import { PartitionTopicInfo } from '../stream/PartitionTopicInfo';
+import { type Claim, isUnbroken, type Tenure } from './Claim';
 
 type Assigned = Claim['partitions'][number];
 
@@ -104,4 +103,36 @@ export class ClaimedPartitions {
     info.isAdded = added.has(key);
     return { info, tenure, isOwned: true };
   }
+}
+
+/**
+ * Creates or reuses the state of a partition that has just been claimed.
+ *
+ * If nobody else has owned it since our last claim, it continues at its last position, unless somebody has stored
+ * another position, for example with a tool. If its thread has changed, or it had failed, it continues after the last
+ * processed message, because the old thread may still have a message in progress.
+ */
+function claimedPartition(
+  at: TopicPartition & { readonly threadId: string },
+  queue: BlockingQueue,
+  {
+    stored,
+    before,
+    fetchSizeBytes,
+  }: {
+    /** The stored position, null if there is none, or the error if it could not be read. */
+    readonly stored: number | null | ConnectorError;
+    /** The state after our last claim; undefined if others may have owned the partition since. */
+    readonly before: PartitionTopicInfo | undefined;
+    readonly fetchSizeBytes: number;
+  },
+): PartitionTopicInfo {
+  const position = ConnectorError.is(stored) ? null : stored;
+  const untouched = position === stored && before?.mayHaveStored(position) === true ? before : undefined;
+  untouched?.foundStored(position);
+  if (untouched?.threadId === at.threadId && untouched.failure === null) return untouched;
+  const info = new PartitionTopicInfo(at, at.threadId, queue, position, fetchSizeBytes);
+  if (ConnectorError.is(stored)) info.failure = stored;
+  else if (untouched !== undefined) info.continueFrom(untouched);
+  return info;
 }

@@ -1,20 +1,19 @@
+import { delay } from '../common/delay';
 import { ConnectorError } from '../common/errors';
 import type { Events } from '../common/events';
 import type { Logger } from '../common/logger';
 import { assertOffset } from '../common/partitionArguments';
-import { namesOf } from '../common/partitionNames';
+import { namesOf, keyOf } from '../common/partitionNames';
 import type { NextOffset, OwnedPartition, TopicPartition } from '../common/types';
 import type { ResolvedConfig } from '../config/configTable';
 import { ConsumerFetcherManager } from '../fetch/ConsumerFetcherManager';
 import type { Stall } from '../fetch/StalledPartitions';
 import type { Codecs } from '../kafka/compression/codecs';
-import type { WriteOptions } from '../offsets/OffsetStore';
-import { isPending } from '../offsets/partitionResults';
+import { type WriteOptions, isPending } from '../offsets/OffsetStore';
 import type { BlockingQueue } from '../stream/BlockingQueue';
 import type { ConnectorStream } from '../stream/ConnectorStream';
-import { drainStreams } from '../stream/drainStreams';
 import { MemoryBudget } from '../stream/memory/MemoryBudget';
-import { ALL, type PartitionTopicInfo } from '../stream/PartitionTopicInfo';
+import { ALL, type PartitionTopicInfo, type Selection } from '../stream/PartitionTopicInfo';
 import type { Claim } from './Claim';
 import { ClaimedPartitions } from './ClaimedPartitions';
 import { FirstPositions } from './FirstPositions';
@@ -137,9 +136,7 @@ export class Consumption {
       this.#fetchers = this.#newFetchers(this.#claim);
       this.#run([...others]);
     }
-    const limitMs = this.#config['rebalance.drain.timeout.ms'];
-    const spentMs = this.#shutdownMs === null ? 0 : performance.now() - this.#shutdownMs;
-    await drainStreams(streams, isStopped, { limitMs, spentMs, logger: this.#logger });
+    await this.#drain(isStopped);
     for (const info of stopping) info.discardFetched();
   }
 
@@ -299,6 +296,30 @@ export class Consumption {
     info.jump(nextOffset);
     this.#wake();
     return true;
+  }
+
+  /** Waits until the application has processed its current messages of these partitions, and gives up on the rest. */
+  async #drain(isStopped: Selection): Promise<void> {
+    const streams = [...this.#streams.values()];
+    const limitMs = this.#config['rebalance.drain.timeout.ms'];
+    const spentMs = this.#shutdownMs === null ? 0 : performance.now() - this.#shutdownMs;
+    const drained = new AbortController();
+    await Promise.race([
+      Promise.all(streams.map((stream) => stream.drained(isStopped))),
+      delay(Math.max(0, Math.ceil(limitMs - spentMs)), drained.signal),
+    ]);
+    drained.abort();
+    const limit = `rebalance.drain.timeout.ms (${limitMs})`;
+    for (const stream of streams) {
+      stream.interrupt(isStopped, `the work has not finished within ${limit}`);
+      const message = stream.inProgress(isStopped);
+      if (message === null) continue;
+      this.#logger.warn(
+        `processing ${keyOf(message)} at offset ${message.offset} takes longer than ${limit}, so its partition is released. ` +
+          'The next owner of the partition will process the message again. ' +
+          'Raise that setting if your processing needs more time',
+      );
+    }
   }
 
   #newFetchers({ cluster }: Claim): ConsumerFetcherManager {

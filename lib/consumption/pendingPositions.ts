@@ -1,8 +1,7 @@
 import { delay } from '../common/delay';
 import { ConnectorError } from '../common/errors';
 import { keyOf } from '../common/partitionNames';
-import type { OffsetStore } from '../offsets/OffsetStore';
-import { RIGHTS, isPending } from '../offsets/partitionResults';
+import { type OffsetStore, RIGHTS, isPending } from '../offsets/OffsetStore';
 import type { PartitionTopicInfo } from '../stream/PartitionTopicInfo';
 
 const PAUSE_MS = 5_000;

@@ -5,23 +5,23 @@ import { delay } from '../common/delay';
 import { ConnectorError } from '../common/errors';
 import type { Events } from '../common/events';
 import { keyOf } from '../common/partitionNames';
+import type { TopicPartition } from '../common/types';
 import { Wakeup } from '../common/Wakeup';
+import { withinTime } from '../common/withinTime';
 import { WorkSlice } from '../common/WorkSlice';
 import type { ResolvedConfig } from '../config/configTable';
 import type { Codecs } from '../kafka/compression/codecs';
 import type { BrokerConnection } from '../kafka/connection/BrokerConnection';
 import { NONE, OFFSET_OUT_OF_RANGE } from '../kafka/protocol/errorCodes';
 import { fetchRequest, type FetchResponse, type FetchedPartition } from '../kafka/protocol/fetch';
+import { listOffsetsRequest } from '../kafka/protocol/listOffsets';
 import { MessageCursor } from '../kafka/records/MessageCursor';
 import { scanMessageSet } from '../kafka/records/messageSet';
 import type { PartitionTopicInfo } from '../stream/PartitionTopicInfo';
 import { fetchFailure, isUnauthorized, partitionFailure, tooLarge } from './fetchErrors';
 import { FetchOrder, type RequestedPartition } from './FetchOrder';
 import { holdsBack, paceFor, type FetchPace } from './FetchPace';
-import { isAlive } from './isAlive';
 import { foundNothing, readableEnd } from './logEnds';
-import { reviewTimeOf, type ReadSource } from './readSource';
-import { resetPositions } from './resetPositions';
 
 /** The longest wait of a fetch that leaves out partitions: they must not wait for messages of the others. */
 const SHORT_WAIT_MS = 10;
@@ -37,6 +37,23 @@ const SLOW_MS = 1_000;
  * Brokers may delay a response for any time to enforce a quota. The Java consumer waits this long (request.timeout.ms).
  */
 const MAX_HOLD_MS = 305_000;
+/** For the check whether a silent broker is alive. */
+const ALIVE_LIMIT_MS = 5_000;
+/** As long as the Java consumer reads from the same replica by default (metadata.max.age.ms). */
+const REVIEW_MS = 300_000;
+
+/**
+ * Where a fetcher reads its partitions from. Without `client.rack`, always from their `leader`. With it (KIP-392), a
+ * partition changes between these:
+ *
+ * - `nearest`: the leader serves the partition, or names a replica in the client's rack to read from.
+ * - `replica`: this replica serves it. It may lag, or lack an offset that the leader has. So after any error the
+ *   partition returns to its leader, which alone decides whether a position is out of range.
+ * - `fallback`: the leader serves it, without being asked for another replica: it could name the one that has failed.
+ *
+ * After {@link REVIEW_MS}, `replica` and `fallback` become `nearest` again.
+ */
+export type ReadSource = 'leader' | 'nearest' | 'replica' | 'fallback';
 
 /** What a fetcher needs from its manager. */
 export interface BrokerFetcherSettings {
@@ -392,4 +409,82 @@ export class BrokerFetcher {
       : new ConnectorError('BROKER_ERROR', text, { broker, cause });
     this.#giveBack(this.#partitions.all, error);
   }
+}
+
+/**
+ * Whether a broker responds on a second connection while the first one is silent. Any response about the partition will
+ * do.
+ */
+async function isAlive(
+  { topic, partition }: TopicPartition,
+  connect: (signal: AbortSignal) => Promise<BrokerConnection>,
+  signal: AbortSignal,
+): Promise<boolean> {
+  const late = (): Error => new Error(`no response within ${ALIVE_LIMIT_MS} ms`);
+  try {
+    await withinTime({ limitMs: ALIVE_LIMIT_MS, late, signal }, async (ending) => {
+      const connection = await connect(ending);
+      try {
+        const { listOffsets: version } = connection.versions;
+        const question = { topic, partition, time: 'largest' } as const;
+        await connection.request(listOffsetsRequest(version, [question], 'read_uncommitted'), {
+          signal: ending,
+        });
+      } finally {
+        connection.close();
+      }
+    });
+    return true;
+  } catch {
+    return false;
+  }
+}
+
+/**
+ * Looks up the start of partitions whose position is unknown or out of range (`auto.offset.reset`). Returns the errors
+ * of those for which the broker returned no offset.
+ */
+async function resetPositions(
+  infos: readonly PartitionTopicInfo[],
+  connection: BrokerConnection,
+  { broker, config, events }: { broker: string; config: ResolvedConfig; events: Events },
+  signal: AbortSignal,
+): Promise<ReadonlyMap<PartitionTopicInfo, ConnectorError>> {
+  const asked = infos.map((info) => ({ info, revision: info.revision }));
+  const timeFor = ({ isAdded, outOfRangeOffset }: PartitionTopicInfo): 'smallest' | 'largest' =>
+    isAdded && outOfRangeOffset === null ? 'smallest' : config['auto.offset.reset'];
+  const response = await connection.request(
+    listOffsetsRequest(
+      connection.versions.listOffsets,
+      infos.map((info) => ({ topic: info.topic, partition: info.partition, time: timeFor(info) })),
+      config['isolation.level'],
+    ),
+    { signal, timeoutMs: config['socket.timeout.ms'] },
+  );
+  const offsets = new Map(response.map((one) => [keyOf(one), one]));
+  const failures = new Map<PartitionTopicInfo, ConnectorError>();
+  for (const { info, revision } of asked) {
+    if (info.revision !== revision) continue; // a seek has set the position
+    const listed = offsets.get(keyOf(info));
+    const { topic, partition, outOfRangeOffset: from } = info;
+    if (listed === undefined || listed.offset === null) {
+      failures.set(info, partitionFailure(info, from, listed?.errorCode ?? NONE, broker));
+      continue;
+    }
+    const { offset: to } = listed;
+    events.emit('offset:reset', { topic, partition, from, to, why: from === null ? 'none' : 'out-of-range' });
+    info.outOfRangeOffset = null;
+    info.fetchOffset = to;
+    info.resetsInARow += 1;
+    // If nothing was delivered before, set the position at once, so that a rebalance before the next message keeps it.
+    if (info.processedOffset === from) info.restartAt(to);
+    // Otherwise the reset goes through the queue, because earlier messages are still delivered.
+    else info.queue.put({ kind: 'reset', info, revision, nextOffset: to });
+  }
+  return failures;
+}
+
+/** When the leaders must be asked again for the nearest replica, by performance.now(). */
+function reviewTimeOf(source: ReadSource): number {
+  return source === 'replica' || source === 'fallback' ? performance.now() + REVIEW_MS : Infinity;
 }

@@ -14,10 +14,9 @@ import type { Codecs } from '../kafka/compression/codecs';
 import { brokerAddress, type BrokerEndpoint } from '../kafka/connection/brokerVersions';
 import type { Share } from '../stream/EndOffsets';
 import type { PartitionTopicInfo } from '../stream/PartitionTopicInfo';
-import { BrokerFetcher } from './BrokerFetcher';
+import { BrokerFetcher, type ReadSource } from './BrokerFetcher';
 import { LeaderFinder } from './LeaderFinder';
 import { findEnds } from './logEnds';
-import type { ReadSource } from './readSource';
 import { StalledPartitions, type Stall } from './StalledPartitions';
 
 /** How often we check whether a missing right has been granted. */

@@ -1,5 +1,6 @@
 import { types } from 'node:util';
 
+import type { Logger } from '../common/logger';
 import { shownValue } from '../common/shownValue';
 import { wrongArguments } from '../common/wrongArguments';
 import { isTopicFilter, type TopicFilter } from '../topicFilter/TopicFilter';
@@ -97,3 +98,16 @@ export interface Registration extends Subscription {
 
 /** Every member keeps a thread id for each stream in memory. A larger sum is a mistake or an attack. */
 export const MAX_STREAMS_PER_MEMBER = 100_000;
+
+/** A topic may be created later, but a misspelt name would look the same. */
+export function warnOfAbsentTopics(logger: Logger, topics: readonly string[]): void {
+  for (const topic of topics) logger.warn(`topic "${topic}" does not exist (yet)`);
+}
+
+export function warnOfEmptyFilter(logger: Logger, { pattern, subscription }: Subscription): void {
+  const [regex = ''] = subscription.keys();
+  const filter = pattern === 'white_list' ? 'Whitelist' : 'Blacklist';
+  const hint =
+    'It is a Java regex for whole names: to select all names that begin with "orders", write "orders.*", not "orders*"';
+  logger.warn(`the ${filter} "${regex}" selects no existing topic. ${hint}`);
+}

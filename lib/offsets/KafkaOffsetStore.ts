@@ -1,7 +1,7 @@
 import PQueue from 'p-queue';
 
 import type { Cluster } from '../cluster/Cluster';
-import { memberFailure, type GroupRequest } from '../cluster/coordinatorErrors';
+import { memberFailure, type GroupRequest, coordinatorFailure } from '../cluster/coordinatorErrors';
 import { GroupCoordinator, type RequestLimits } from '../cluster/GroupCoordinator';
 import type { Connect } from '../cluster/metadataFromAnyOf';
 import { delay } from '../common/delay';
@@ -12,22 +12,18 @@ import type { NextOffset, TopicPartition } from '../common/types';
 import { untilAnyAborted } from '../common/withinTime';
 import type { ResolvedConfig } from '../config/configTable';
 import type { BrokerEndpoint, BrokerVersions } from '../kafka/connection/brokerVersions';
-import { NONE } from '../kafka/protocol/errorCodes';
+import {
+  NONE,
+  COORDINATOR_NOT_AVAILABLE,
+  NOT_COORDINATOR,
+  UNKNOWN_TOPIC_OR_PARTITION,
+} from '../kafka/protocol/errorCodes';
 import type { GenerationIdentity } from '../kafka/protocol/groupRequests';
 import { offsetCommitRequest } from '../kafka/protocol/offsetCommit';
 import { offsetFetchRequest, type StoredPartition } from '../kafka/protocol/offsetFetch';
 import type { PartitionResponse } from '../kafka/protocol/topicGroups';
 import type { KafkaRequest } from '../kafka/protocol/wire';
-import type { OffsetStore, WriteOptions } from './OffsetStore';
-import {
-  isPending,
-  hasMoved,
-  isElsewhere,
-  isUnknown,
-  isRetriable,
-  resultsOf,
-  type PartitionResults,
-} from './partitionResults';
+import { type OffsetStore, type WriteOptions, isPending } from './OffsetStore';
 
 /** Requests wait for `prepare`, so it gives up early. */
 const PREPARE_LIMIT_MS = 1_000;
@@ -321,4 +317,62 @@ function noVersion(name: string): ConnectorError {
     `the group coordinator and this client have no common version of ${name}: this client supports 1 and 2, ` +
     'and brokers from Kafka 0.8.2 to 4.4';
   return new ConnectorError('BROKER_ERROR', text);
+}
+
+/** The result or error of each partition, by {@link keyOf}. */
+type PartitionResults<A> = ReadonlyMap<string, A | ConnectorError>;
+
+/**
+ * The results of all requested partitions.
+ *
+ * @throws ConnectorError BROKER_ERROR if the response contains a partition that was not requested, or one twice
+ */
+function resultsOf<A extends PartitionResponse>(
+  asked: readonly TopicPartition[],
+  responses: readonly A[],
+  {
+    request,
+    group,
+    broker,
+  }: { readonly request: GroupRequest; readonly group: string; readonly broker: string },
+): PartitionResults<A> {
+  const results = new Map<string, A | ConnectorError>();
+  const missing = new Map(asked.map((at) => [keyOf(at), at]));
+  const responded = `broker ${broker} responded to ${request} for group "${group}"`;
+  for (const response of responses) {
+    const key = keyOf(response);
+    if (!missing.delete(key)) {
+      const text = `${responded} with ${key}, which was not requested or appears twice`;
+      throw new ConnectorError('BROKER_ERROR', text, { broker });
+    }
+    const { errorCode } = response;
+    const isRight = errorCode === NONE;
+    results.set(key, isRight ? response : coordinatorFailure(errorCode, request, group, broker, response));
+  }
+  for (const [key, { topic, partition }] of missing) {
+    const text = `${responded} without ${key}, which was requested`;
+    results.set(key, new ConnectorError('BROKER_ERROR', text, { broker, topic, partition }));
+  }
+  return results;
+}
+
+/** Whether another try may succeed. */
+function isRetriable(result: unknown): boolean {
+  return ConnectorError.is(result) && result.code === 'BROKER_UNREACHABLE';
+}
+
+/** Whether the coordinator does not know the topic or partition. */
+function isUnknown(result: unknown): boolean {
+  return ConnectorError.is(result) && result.context.brokerCode === UNKNOWN_TOPIC_OR_PARTITION;
+}
+
+/** Whether another broker is the coordinator now. */
+function hasMoved(result: unknown): boolean {
+  return ConnectorError.is(result) && result.context.brokerCode === NOT_COORDINATOR;
+}
+
+/** Whether this broker is not the coordinator, or no longer. */
+function isElsewhere(result: unknown): boolean {
+  const isGone = ConnectorError.is(result) && result.context.brokerCode === COORDINATOR_NOT_AVAILABLE;
+  return isGone || hasMoved(result);
 }

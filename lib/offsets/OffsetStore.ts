@@ -1,5 +1,10 @@
-import type { ConnectorError } from '../common/errors';
+import { ConnectorError } from '../common/errors';
 import type { NextOffset, TopicPartition } from '../common/types';
+import {
+  UNKNOWN_TOPIC_OR_PARTITION,
+  GROUP_AUTHORIZATION_FAILED,
+  TOPIC_AUTHORIZATION_FAILED,
+} from '../kafka/protocol/errorCodes';
 
 export interface WriteOptions {
   /**
@@ -34,4 +39,14 @@ export interface OffsetStore {
   ): Promise<ReadonlyMap<string, ConnectorError>>;
   /** Closes its connections. */
   close(): void;
+}
+
+export const RIGHTS: readonly unknown[] = [TOPIC_AUTHORIZATION_FAILED, GROUP_AUTHORIZATION_FAILED];
+
+/**
+ * Whether a stored position cannot be read yet, but may be later: the topic is new, or a missing right may still be
+ * granted.
+ */
+export function isPending({ context: { brokerCode } }: ConnectorError): boolean {
+  return brokerCode === UNKNOWN_TOPIC_OR_PARTITION || RIGHTS.includes(brokerCode);
 }

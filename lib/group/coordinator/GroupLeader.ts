@@ -8,7 +8,7 @@ import {
 } from '../../kafka/protocol/consumerProtocol';
 import type { JoinedMember } from '../../kafka/protocol/groupRequests';
 import { assignToMembers, type SubscribedMember } from './assignors';
-import type { LedGroup } from './groupToLead';
+import type { LedGroup } from './joinGroup';
 import type { NewPartitions } from './NewPartitions';
 
 interface ReportingMember extends SubscribedMember {

@@ -4,8 +4,7 @@ import type { Logger } from '../../common/logger';
 import type { ResolvedConfig } from '../../config/configTable';
 import { threadId } from '../consumerId';
 import { excludedTopics, GroupSubscriptions } from '../GroupSubscriptions';
-import type { Subscription } from '../subscription';
-import { warnOfAbsentTopics, warnOfEmptyFilter } from '../topicWarnings';
+import { type Subscription, warnOfAbsentTopics, warnOfEmptyFilter } from '../subscription';
 import type { ActiveStreams } from './ActiveStreams';
 
 /** What this member wants at the moment. */

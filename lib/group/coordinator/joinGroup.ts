@@ -2,6 +2,7 @@ import { backoff } from '../../common/backoff';
 import { MAX_INT, delay } from '../../common/delay';
 import { ConnectorError } from '../../common/errors';
 import { withGracePeriod } from '../../common/withinTime';
+import { describeGroupRequest } from '../../kafka/protocol/describeGroups';
 import {
   joinGroupRequest,
   syncGroupRequest,
@@ -9,7 +10,6 @@ import {
 } from '../../kafka/protocol/groupRequests';
 import type { AssignorName } from './assignors';
 import type { GroupSession } from './GroupSession';
-import { groupToLead, type LedGroup } from './groupToLead';
 import { supported, type MemberResponse } from './MemberRequests';
 
 /** The coordinator responds to JoinGroup after the rebalance timeout at the latest; this is for the way. */
@@ -28,6 +28,14 @@ const MAX_JOINS = 10;
  * if its members have nothing else in common.
  */
 const KAFKAJS_ASSIGNOR = 'RoundRobinAssigner';
+/** The member id of a static member is its `group.instance.id`, followed by this. */
+const UUID_SUFFIX = /-[\da-f-]{36}$/;
+
+/** What the leader knows about its group. */
+export interface LedGroup extends Pick<JoinGroupResponse, 'members' | 'protocolName'> {
+  /** Only for a static leader that has restarted: the assignments of all members, which stay as they are. */
+  readonly inherited?: readonly Buffer[];
+}
 
 export interface JoinOptions {
   /** What this member subscribes to, in Java's format, as are the assignments. */
@@ -109,4 +117,33 @@ export async function joinGroup(session: GroupSession, options: JoinOptions): Pr
     await pauseAfter(joins);
   }
   throw new ConnectorError('REBALANCE_FAILED', `the group has not settled after ${MAX_JOINS} joins`);
+}
+
+/**
+ * Null if another member leads, or the brokers assign.
+ *
+ * A static leader that has restarted still leads, but has forgotten what it assigned. It asks the coordinator, because
+ * partitions may have been added while it was away.
+ */
+async function groupToLead(
+  session: GroupSession,
+  joined: JoinGroupResponse,
+  limits: { readonly limitMs: number; readonly signal: AbortSignal },
+): Promise<LedGroup | null> {
+  const { leaderId, memberId, protocolName, skipAssignment } = joined;
+  const { group, instanceId } = session.identity;
+  if (leaderId === memberId && !skipAssignment) return joined;
+  // Brokers before Kafka 3.2 name the id that the leader had before its restart.
+  if (leaderId !== memberId && leaderId.replace(UUID_SUFFIX, '') !== instanceId) return null;
+
+  const { response } = await session.request('DescribeGroups', () => describeGroupRequest(group), limits);
+  // The next rebalance has begun, which SyncGroup will report.
+  if (response.state !== 'Stable') return null;
+  // The id only looked like that of this member.
+  if (leaderId !== memberId && response.members.some((member) => member.memberId === leaderId)) return null;
+  return {
+    protocolName,
+    members: response.members.map((member) => ({ ...member, instanceId: null })),
+    inherited: response.members.map(({ assignment }) => assignment),
+  };
 }

@@ -1,4 +1,5 @@
 import { bootstrapBrokers } from '../../cluster/bootstrapBrokers';
+import type { Cluster } from '../../cluster/Cluster';
 import { ClusterView } from '../../cluster/ClusterView';
 import type { Connect } from '../../cluster/metadataFromAnyOf';
 import type { OpenSession } from '../../cluster/openSessionWith';
@@ -8,16 +9,17 @@ import type { SessionState } from '../../common/lease';
 import type { Logger } from '../../common/logger';
 import type { TopicPartition } from '../../common/types';
 import type { ResolvedConfig } from '../../config/configTable';
+import { DualOffsetStore } from '../../offsets/DualOffsetStore';
+import { KafkaOffsetStore } from '../../offsets/KafkaOffsetStore';
 import type { OffsetStore } from '../../offsets/OffsetStore';
-import { offsetStoreOf } from '../../offsets/offsetStoreOf';
+import { ZookeeperOffsetStore } from '../../offsets/ZookeeperOffsetStore';
 import { BROKER_TOPICS_PATH, GroupPaths } from '../../zookeeper/paths';
 import type { ZookeeperSession } from '../../zookeeper/ZookeeperSession';
 import { byTopic, oncePerList, type Assignment, type TopicToAssign } from '../assignment';
 import { consumerOfThread } from '../consumerId';
 import { excludedTopics, GroupSubscriptions } from '../GroupSubscriptions';
 import { rangeAssign } from '../rangeAssignor';
-import type { Subscription } from '../subscription';
-import { warnOfAbsentTopics, warnOfEmptyFilter } from '../topicWarnings';
+import { type Subscription, warnOfAbsentTopics, warnOfEmptyFilter } from '../subscription';
 import { ConsumerRegistry, type RegisteredMember } from './ConsumerRegistry';
 import { PartitionOwnership, type AssignedPartition } from './PartitionOwnership';
 import { refusedByOldMembers, roundRobinAssign } from './roundRobinAssignor';
@@ -248,4 +250,27 @@ function comparable(topics: readonly TopicToAssign[]): string {
     sharing.map(({ topic, partitions }) => [topic, partitions]),
   ]);
   return JSON.stringify(entries);
+}
+
+/** Creates the store that `offsets.storage` and `dual.commit.enabled` select, for the claims of one session. */
+function offsetStoreOf(parts: {
+  readonly config: ResolvedConfig;
+  readonly session: ZookeeperSession;
+  readonly paths: GroupPaths;
+  readonly cluster: Cluster;
+  readonly logger: Logger;
+}): OffsetStore {
+  const { config, session, paths, cluster, logger } = parts;
+  const inZookeeper = new ZookeeperOffsetStore(session, paths);
+  if (config['offsets.storage'] === 'zookeeper') return inZookeeper;
+  const inKafka = new KafkaOffsetStore({
+    group: config['group.id'],
+    config,
+    logger,
+    clusterBrokers: () => cluster.brokers(),
+    connect: cluster.connect,
+    existingTopics: (topics) => cluster.existingTopics(topics),
+    isValid: () => session.isValid,
+  });
+  return config['dual.commit.enabled'] ? new DualOffsetStore(inKafka, inZookeeper) : inKafka;
 }

@@ -2,7 +2,7 @@ import { ConnectorError } from '../../common/errors';
 import { inParallel } from '../../common/inParallel';
 import { keyOf } from '../../common/partitionNames';
 import type { TopicPartition } from '../../common/types';
-import type { Tenure } from '../../consumption/claimedPartition';
+import type { Tenure } from '../../consumption/Claim';
 import type { GroupPaths } from '../../zookeeper/paths';
 import type { ZookeeperSession } from '../../zookeeper/ZookeeperSession';
 

@@ -2,7 +2,7 @@ import type { Mutation } from './mutation';
 import { SPECS } from './specNames';
 
 const FILE = 'lib/consumption/Consumption.ts';
-const DRAIN = 'lib/stream/drainStreams.ts';
+
 const STORE = 'lib/offsets/ZookeeperOffsetStore.ts';
 
 /** Faults in streams, positions and commits during a rebalance. */
@@ -11,7 +11,7 @@ export const CONSUMPTION_MUTATIONS: readonly Mutation[] = [
     fault: 'a rebalance does not wait for the message being processed',
     edits: [
       {
-        file: DRAIN,
+        file: FILE,
         find: 'Promise.all(streams.map((stream) => stream.drained(isStopped))),',
         replace: 'Promise.resolve(),',
       },
@@ -22,7 +22,7 @@ export const CONSUMPTION_MUTATIONS: readonly Mutation[] = [
     fault: 'a rebalance waits without a limit for the message being processed',
     edits: [
       {
-        file: DRAIN,
+        file: FILE,
         find: 'delay(Math.max(0, Math.ceil(limitMs - spentMs)), drained.signal),',
         replace: 'new Promise<void>(() => undefined),',
       },
@@ -76,7 +76,7 @@ export const CONSUMPTION_MUTATIONS: readonly Mutation[] = [
     fault: 'every claim starts at the stored positions',
     edits: [
       {
-        file: 'lib/consumption/claimedPartition.ts',
+        file: 'lib/consumption/ClaimedPartitions.ts',
         find: 'before?.mayHaveStored(position) === true ? before : undefined;',
         replace: 'Date.now() < 0 ? before : undefined;',
       },
@@ -87,7 +87,7 @@ export const CONSUMPTION_MUTATIONS: readonly Mutation[] = [
     fault: 'a partition that is claimed again ignores that another member has moved the stored position',
     edits: [
       {
-        file: 'lib/consumption/claimedPartition.ts',
+        file: 'lib/consumption/ClaimedPartitions.ts',
         find: 'before?.mayHaveStored(position) === true ? before : undefined;',
         replace: 'before;',
       },
@@ -98,7 +98,7 @@ export const CONSUMPTION_MUTATIONS: readonly Mutation[] = [
     fault: 'a partition that another member has owned without committing continues from memory',
     edits: [
       {
-        file: 'lib/consumption/claimedPartition.ts',
+        file: 'lib/consumption/Claim.ts',
         find: 'if (before.watched === now.watched) return true;',
         replace: 'return true;',
       },
@@ -109,7 +109,7 @@ export const CONSUMPTION_MUTATIONS: readonly Mutation[] = [
     fault: 'the first position of a partition, from auto.offset.reset, is not committed',
     edits: [
       {
-        file: 'lib/fetch/resetPositions.ts',
+        file: 'lib/fetch/BrokerFetcher.ts',
         find: 'if (info.processedOffset === from) info.restartAt(to);',
         replace: 'if (info.processedOffset === from) continue;',
       },

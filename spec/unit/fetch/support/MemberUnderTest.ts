@@ -6,7 +6,7 @@ import { silentLogger } from '../../../../lib/common/logger';
 import { keyOf } from '../../../../lib/common/partitionNames';
 import type { ResolvedConfig } from '../../../../lib/config/configTable';
 import type { ConnectorConfig } from '../../../../lib/config/ConnectorConfig';
-import type { Tenure } from '../../../../lib/consumption/claimedPartition';
+import type { Tenure } from '../../../../lib/consumption/Claim';
 import { Consumption } from '../../../../lib/consumption/Consumption';
 import { builtInCodecs } from '../../../../lib/kafka/compression/codecs';
 import { EventLoopTurn } from '../../../../lib/stream/EventLoopTurn';

@@ -3,7 +3,7 @@ import { ConnectorError } from '../../../../lib/common/errors';
 import { silentLogger } from '../../../../lib/common/logger';
 import type { TopicPartition } from '../../../../lib/common/types';
 import { GroupLeader } from '../../../../lib/group/coordinator/GroupLeader';
-import type { LedGroup } from '../../../../lib/group/coordinator/groupToLead';
+import type { LedGroup } from '../../../../lib/group/coordinator/joinGroup';
 import type { NewPartitions } from '../../../../lib/group/coordinator/NewPartitions';
 import { decodeAssignment, encodeSubscription } from '../../../../lib/kafka/protocol/consumerProtocol';
 

@@ -1,5 +1,5 @@
 import { ConnectorError } from '../../../../lib/common/errors';
-import { isUnbroken } from '../../../../lib/consumption/claimedPartition';
+import { isUnbroken } from '../../../../lib/consumption/Claim';
 import {
   PartitionOwnership,
   type AssignedPartition,
