@@ -1,10 +1,10 @@
 import { ConnectorError } from '../common/errors';
 import { groupBy } from '../common/groupBy';
 import { keyOf } from '../common/partitionNames';
-import type { Assignment, TopicToAssign } from '../group/assignment';
+import type { Assignment } from '../group/Assignor';
 import { consumerOfThread } from '../group/consumerId';
-import { rangeAssign } from '../group/rangeAssignor';
-import { roundRobinAssign } from '../group/zookeeper/roundRobinAssignor';
+import { THREAD_RANGE } from '../group/rangeAssignor';
+import { THREAD_ROUND_ROBIN } from '../group/zookeeper/assignors';
 import type { ClusterAccess } from './cluster/ClusterAccess';
 import { messagesOf, orNull } from './cluster/orError';
 import { unknownTopic, type Topology } from './cluster/Topology';
@@ -20,11 +20,7 @@ type Owners = Pick<Verification, 'assignor' | 'partitions' | 'findings'>;
 const UNCHECKED: Owners = { assignor: null, partitions: 0, findings: [] };
 
 /** ZooKeeper does not record which of these the members use. */
-const ASSIGNORS: readonly (readonly [string, (topics: readonly TopicToAssign[]) => Assignment])[] = [
-  ['range', rangeAssign],
-  ['roundrobin', (topics) => roundRobinAssign(topics, '0.8')],
-  ['roundrobin', (topics) => roundRobinAssign(topics, '1.0')],
-];
+const ASSIGNORS = [THREAD_RANGE, ...Object.values(THREAD_ROUND_ROBIN)];
 
 export async function verifyGroup(access: ClusterAccess, group: string): Promise<Verification> {
   const record = await readGroup(access, group);
@@ -102,7 +98,7 @@ async function checkOwnerNodes({ subscribed, owners }: ZookeeperGroup, topology:
     ),
   );
   const live = owners.filter(({ staleness }) => staleness === null);
-  return ASSIGNORS.map(([assignor, assign]) => compare(live, assignor, assign(topics))).reduce(
+  return ASSIGNORS.map((assignor) => compare(live, assignor.name, assignor.assign(topics))).reduce(
     (best, next) => (next.findings.length < best.findings.length ? next : best),
   );
 }

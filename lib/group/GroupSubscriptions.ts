@@ -1,7 +1,7 @@
 import { WorkSlice } from '../common/WorkSlice';
 import type { ResolvedConfig } from '../config/configTable';
 import { internalTopics, topicPattern } from '../topicFilter/topicPattern';
-import type { TopicToAssign } from './assignment';
+import type { TopicToAssign } from './Assignor';
 import { compareThreadIds, threadId } from './consumerId';
 import type { Registration } from './subscription';
 
@@ -61,7 +61,7 @@ export class GroupSubscriptions {
     return Array.from(partitionsOfTopic, ([topic, partitions]) => ({
       topic,
       partitions,
-      threads: this.#threadsFor(this.#subscribersOf.get(topic) ?? ''),
+      subscribers: this.#threadsFor(this.#subscribersOf.get(topic) ?? ''),
     }));
   }
 
@@ -84,15 +84,15 @@ export class GroupSubscriptions {
   #threadsFor(subscribers: string): readonly string[] {
     const known = this.#threads.get(subscribers);
     if (known !== undefined) return known;
-    const threads: string[] = [];
+    const subscribers: string[] = [];
     for (const subscriber of subscribers === '' ? [] : subscribers.split(',')) {
       const [index = -1, streams = 0] = subscriber.split(':').map(Number);
       const [consumerId = ''] = this.#members[index] ?? [];
-      for (let n = 0; n < streams; n++) threads.push(threadId(consumerId, n));
+      for (let n = 0; n < streams; n++) subscribers.push(threadId(consumerId, n));
     }
-    threads.sort(compareThreadIds);
-    this.#threads.set(subscribers, threads);
-    return threads;
+    subscribers.sort(compareThreadIds);
+    this.#threads.set(subscribers, subscribers);
+    return subscribers;
   }
 }
 

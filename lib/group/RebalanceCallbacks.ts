@@ -5,7 +5,7 @@ import { delay } from '../common/delay';
 import { ConnectorError } from '../common/errors';
 import type { Logger } from '../common/logger';
 import type { TopicPartition } from '../common/types';
-import type { Assignment } from './assignment';
+import type { Assignment } from './Assignor';
 import { consumerOfThread } from './consumerId';
 
 /**

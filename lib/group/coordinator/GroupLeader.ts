@@ -7,16 +7,13 @@ import {
   encodeAssignment,
 } from '../../kafka/protocol/consumerProtocol';
 import type { JoinedMember } from '../../kafka/protocol/groupRequests';
-import { assignToMembers, type SubscribedMember } from './assignors';
+import { assignToMembers, type Partitions, type SubscribedMember } from './assignors';
 import type { LedGroup } from './joinGroup';
 import type { NewPartitions } from './NewPartitions';
 
 interface ReportingMember extends SubscribedMember {
   readonly report: Buffer;
 }
-
-/** Partition ids by topic, ascending. */
-type Partitions = ReadonlyMap<string, readonly number[]>;
 
 /**
  * The work of the member that leads its group. It assigns the partitions, and watches the topics of all members: if they change, only
@@ -53,9 +50,8 @@ export class GroupLeader {
     this.#assigned = partitions;
     const reports = new Map(subscribed.map(({ memberId, report }) => [memberId, report]));
     const corrections = await this.#newPartitions.corrections(reports, partitions);
-    const assignor = protocolName === 'range' ? 'range' : 'roundrobin';
     return new Map(
-      Array.from(assignToMembers(assignor, subscribed, partitions), ([memberId, mine]) => [
+      Array.from(assignToMembers(protocolName, subscribed, partitions), ([memberId, mine]) => [
         memberId,
         encodeAssignment({ partitions: mine, userData: corrections.get(memberId) ?? Buffer.alloc(0) }),
       ]),

@@ -1,5 +1,9 @@
+import { ConnectorError } from '../../common/errors';
+import { groupBy } from '../../common/groupBy';
 import type { TopicPartition } from '../../common/types';
-import { rangeAssign } from '../rangeAssignor';
+import type { Assignment, Assignor, SubscriberOrder } from '../Assignor';
+import { rangeAssignor, THREAD_RANGE } from '../rangeAssignor';
+import { roundRobinAssignor } from '../roundRobinAssignor';
 
 /** A member of the group, as the leader sees it. */
 export interface SubscribedMember {
@@ -9,25 +13,49 @@ export interface SubscribedMember {
   readonly topics: ReadonlySet<string>;
 }
 
-export type AssignorName = 'range' | 'roundrobin';
-
 /** Partition ids by topic, ascending. */
-type Partitions = ReadonlyMap<string, readonly number[]>;
+export type Partitions = ReadonlyMap<string, readonly number[]>;
 
-/** The partitions of each member, by member id. Members without partitions are included. */
-export type GroupAssignment = ReadonlyMap<string, readonly TopicPartition[]>;
+/**
+ * The only assignor that kafkajs supports by default, a kind of `roundrobin`. Members offer it last, so that a group
+ * uses it only if they have nothing else in common.
+ */
+export const KAFKAJS_ASSIGNOR = 'RoundRobinAssigner';
 
-/** Java's RangeAssignor and RoundRobinAssignor: they count members, not threads. */
+const AS_TEXT: SubscriberOrder = (a, b) => Number(a > b) - Number(a < b);
+const ROUND_ROBIN = roundRobinAssignor(AS_TEXT, () => 0);
+
+/** Java's RangeAssignor and RoundRobinAssignor, by their names in JoinGroup. They count members, not threads. */
+const ASSIGNORS: ReadonlyMap<string, Assignor> = new Map([
+  ['range', rangeAssignor(AS_TEXT)],
+  ['roundrobin', ROUND_ROBIN],
+  [KAFKAJS_ASSIGNOR, ROUND_ROBIN],
+]);
+
+/**
+ * The partitions of each member, by member id. Members without partitions are included.
+ *
+ * @param protocolName - the assignor that the coordinator has chosen
+ */
 export function assignToMembers(
-  assignor: AssignorName,
+  protocolName: string,
   members: readonly SubscribedMember[],
   partitions: Partitions,
-): GroupAssignment {
-  const assignment = new Map<string, TopicPartition[]>(members.map(({ memberId }) => [memberId, []]));
-  const inOrder = [...members].sort((a, b) => Number(rankOf(a) > rankOf(b)) - Number(rankOf(a) < rankOf(b)));
-  const assign = assignor === 'range' ? assignRange : assignRoundRobin;
-  for (const [memberId, at] of assign(inOrder, partitions)) assignment.get(memberId)?.push(at);
-  return assignment;
+): ReadonlyMap<string, readonly TopicPartition[]> {
+  const assignor = ASSIGNORS.get(protocolName);
+  if (assignor === undefined) {
+    const text = `the coordinator has chosen the assignor "${protocolName}", which this member did not offer`;
+    throw new ConnectorError('REBALANCE_FAILED', text);
+  }
+  const assignment = assignor.assign(
+    Array.from(partitions, ([topic, ids]) => ({
+      topic,
+      partitions: ids,
+      subscribers: members.filter(({ topics }) => topics.has(topic)).map(sortKeyOf),
+    })),
+  );
+  const byOwner = groupBy(entriesOf(assignment), ({ owner }) => owner);
+  return new Map(members.map((member) => [member.memberId, byOwner.get(sortKeyOf(member)) ?? []]));
 }
 
 /** The partitions of this member, divided among its streams by range. */
@@ -35,51 +63,24 @@ export function assignToStreams(
   mine: readonly TopicPartition[],
   threadsOf: (topic: string) => readonly string[],
 ): (TopicPartition & { readonly threadId: string })[] {
-  const topics = [...new Set(mine.map(({ topic }) => topic))].map((topic) => ({
-    topic,
-    partitions: mine.filter((at) => at.topic === topic).map(({ partition }) => partition),
-    threads: threadsOf(topic),
-  }));
-  const assigned: (TopicPartition & { threadId: string })[] = [];
-  for (const [topic, owners] of rangeAssign(topics)) {
-    for (const [partition, threadId] of owners) assigned.push({ topic, partition, threadId });
-  }
-  return assigned;
+  const topics = Array.from(
+    groupBy(mine, ({ topic }) => topic),
+    ([topic, ofTopic]) => ({
+      topic,
+      partitions: ofTopic.map(({ partition }) => partition),
+      subscribers: threadsOf(topic),
+    }),
+  );
+  return entriesOf(THREAD_RANGE.assign(topics)).map(({ owner, ...at }) => ({ ...at, threadId: owner }));
 }
 
 /** Static members keep their place in the order, and so their partitions, when they return with another member id. */
-function rankOf({ memberId, instanceId }: SubscribedMember): string {
+function sortKeyOf({ memberId, instanceId }: SubscribedMember): string {
   return instanceId === null ? `1${memberId}` : `0${instanceId}`;
 }
 
-function* assignRange(
-  members: readonly SubscribedMember[],
-  partitions: Partitions,
-): Generator<readonly [string, TopicPartition]> {
-  for (const [topic, ids] of partitions) {
-    const subscribers = members.filter(({ topics }) => topics.has(topic));
-    const share = Math.floor(ids.length / subscribers.length);
-    const extras = ids.length % subscribers.length;
-    for (const [index, { memberId }] of subscribers.entries()) {
-      const start = share * index + Math.min(index, extras);
-      for (const partition of ids.slice(start, start + share + (index < extras ? 1 : 0))) {
-        yield [memberId, { topic, partition }];
-      }
-    }
-  }
-}
-
-function* assignRoundRobin(
-  members: readonly SubscribedMember[],
-  partitions: Partitions,
-): Generator<readonly [string, TopicPartition]> {
-  let turn = 0;
-  for (const [topic, ids] of [...partitions].sort(([a], [b]) => Number(a > b) - Number(a < b))) {
-    if (!members.some(({ topics }) => topics.has(topic))) continue;
-    for (const partition of ids) {
-      while (members[turn % members.length]?.topics.has(topic) !== true) turn += 1;
-      yield [members[turn % members.length]?.memberId ?? '', { topic, partition }];
-      turn += 1;
-    }
-  }
+function entriesOf(assignment: Assignment): (TopicPartition & { readonly owner: string })[] {
+  return [...assignment].flatMap(([topic, owners]) =>
+    Array.from(owners, ([partition, owner]) => ({ topic, partition, owner })),
+  );
 }

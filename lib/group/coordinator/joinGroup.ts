@@ -8,7 +8,8 @@ import {
   syncGroupRequest,
   type JoinGroupResponse,
 } from '../../kafka/protocol/groupRequests';
-import type { AssignorName } from './assignors';
+import type { AssignorName } from '../Assignor';
+import { KAFKAJS_ASSIGNOR } from './assignors';
 import type { GroupSession } from './GroupSession';
 import { supported, type MemberResponse } from './MemberRequests';
 
@@ -23,11 +24,6 @@ const LEAVE_GRACE_MS = 3_000;
 const BACKOFF = { firstMs: 100, maxMs: 700 };
 /** After this many joins in a row without an assignment, the attempt fails and is reported. */
 const MAX_JOINS = 10;
-/**
- * The only assignor that kafkajs supports by default, a kind of `roundrobin`. It comes last in the list, so that a group uses it only
- * if its members have nothing else in common.
- */
-const KAFKAJS_ASSIGNOR = 'RoundRobinAssigner';
 /** The member id of a static member is its `group.instance.id`, followed by this. */
 const UUID_SUFFIX = /-[\da-f-]{36}$/;
 

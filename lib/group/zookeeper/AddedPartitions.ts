@@ -70,17 +70,17 @@ export class AddedPartitions {
     madeBy: ReadonlyMap<string, bigint | null>,
     storesSince: ReadonlyMap<string, bigint | null>,
   ): (at: TopicPartition) => boolean {
-    const threadsOf = new Map(topics.map(({ topic, threads }) => [topic, threads]));
+    const threadsOf = new Map(topics.map(({ topic, subscribers }) => [topic, subscribers]));
     // Topics with the same subscribers share their list of threads, which may be long.
     const known = new Map<readonly string[], bigint | null>();
-    const runsSince = (threads: readonly string[]): bigint | null => {
-      const found = known.get(threads);
+    const runsSince = (subscribers: readonly string[]): bigint | null => {
+      const found = known.get(subscribers);
       if (found !== undefined) return found;
       let since = this.#registeredBy;
-      for (const consumer of new Set(threads.map(consumerOfThread))) {
+      for (const consumer of new Set(subscribers.map(consumerOfThread))) {
         since = earlierOf(since, members.get(consumer)?.registeredBy ?? null);
       }
-      known.set(threads, since);
+      known.set(subscribers, since);
       return since;
     };
     return (at) => {

@@ -15,14 +15,13 @@ import type { OffsetStore } from '../../offsets/OffsetStore';
 import { ZookeeperOffsetStore } from '../../offsets/ZookeeperOffsetStore';
 import { BROKER_TOPICS_PATH, GroupPaths } from '../../zookeeper/paths';
 import type { ZookeeperSession } from '../../zookeeper/ZookeeperSession';
-import { byTopic, oncePerList, type Assignment, type TopicToAssign } from '../assignment';
+import { byTopic, oncePerList, type Assignment, type TopicToAssign } from '../Assignor';
 import { consumerOfThread } from '../consumerId';
 import { excludedTopics, GroupSubscriptions } from '../GroupSubscriptions';
-import { rangeAssign } from '../rangeAssignor';
 import { type Subscription, warnOfAbsentTopics, warnOfEmptyFilter } from '../subscription';
 import { ConsumerRegistry, type RegisteredMember } from './ConsumerRegistry';
 import { PartitionOwnership, type AssignedPartition } from './PartitionOwnership';
-import { refusedByOldMembers, roundRobinAssign } from './roundRobinAssignor';
+import { assignorOf, refusedByOldMembers, THREAD_ROUND_ROBIN } from './assignors';
 
 /** Callbacks of a member. */
 export interface GroupMemberEvents {
@@ -216,37 +215,34 @@ export class GroupMember {
   async #topicsToAssign(group: GroupSubscriptions): Promise<Set<string>> {
     const { config, consumerId, subscription, signal } = this.#options;
     const own = { ...subscription, path: `the subscription of ${consumerId}` };
-    const isRange = config['partition.assignment.strategy'].includes('range');
-    const subscriptions = isRange
-      ? new GroupSubscriptions(new Map([[consumerId, own]]), this.#excluded, signal)
-      : group;
+    const subscriptions =
+      assignorOf(config).name === 'range'
+        ? new GroupSubscriptions(new Map([[consumerId, own]]), this.#excluded, signal)
+        : group;
     return subscriptions.topics(subscriptions.hasFilters ? await this.cluster.topics() : []);
   }
 
   #assign(topics: readonly TopicToAssign[]): Assignment {
-    const { config } = this.#options;
-    if (config['partition.assignment.strategy'].includes('range')) return rangeAssign(topics);
-    const order = config['roundrobin.text.order'];
-    if (order === '0.8') this.#warnOfRefusal(refusedByOldMembers(topics));
-    return roundRobinAssign(topics, order);
-  }
-
-  #warnOfRefusal(refusal: string | null): void {
-    if (refusal === null) return;
-    this.#options.logger.warn(`JVM members before 0.10.2 cannot take part in this group: ${refusal}`);
+    const { config, logger } = this.#options;
+    const assignor = assignorOf(config);
+    const refusal = assignor === THREAD_ROUND_ROBIN['0.8'] ? refusedByOldMembers(topics) : null;
+    if (refusal !== null) logger.warn(`JVM members before 0.10.2 cannot take part in this group: ${refusal}`);
+    return assignor.assign(topics);
   }
 }
 
 function topicsOf(consumerId: string, topics: readonly TopicToAssign[]): TopicToAssign[] {
-  const isAmong = oncePerList((threads) => threads.some((thread) => consumerOfThread(thread) === consumerId));
-  return topics.filter(({ threads }) => isAmong(threads));
+  const isAmong = oncePerList((subscribers) =>
+    subscribers.some((thread) => consumerOfThread(thread) === consumerId),
+  );
+  return topics.filter(({ subscribers }) => isAmong(subscribers));
 }
 
 /** Topics with the same subscribers share one list of threads. It may be long, so it is written only once. */
 function comparable(topics: readonly TopicToAssign[]): string {
-  const byThreads = groupBy(topics.toSorted(byTopic), ({ threads }) => threads);
-  const entries = Array.from(byThreads, ([threads, sharing]) => [
-    threads,
+  const byThreads = groupBy(topics.toSorted(byTopic), ({ subscribers }) => subscribers);
+  const entries = Array.from(byThreads, ([subscribers, sharing]) => [
+    subscribers,
     sharing.map(({ topic, partitions }) => [topic, partitions]),
   ]);
   return JSON.stringify(entries);

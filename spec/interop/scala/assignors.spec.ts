@@ -1,13 +1,13 @@
-import type { Assignment, TopicToAssign } from '../../../lib/group/assignment';
+import type { Assignment, TopicToAssign } from '../../../lib/group/Assignor';
 import { GroupSubscriptions } from '../../../lib/group/GroupSubscriptions';
-import { rangeAssign } from '../../../lib/group/rangeAssignor';
+import { THREAD_RANGE } from '../../../lib/group/rangeAssignor';
 import type { Subscription } from '../../../lib/group/subscription';
 import { decodeRegistration, encodeRegistration } from '../../../lib/group/zookeeper/registration';
 import {
   refusedByOldMembers,
-  roundRobinAssign,
+  THREAD_ROUND_ROBIN,
   type RoundRobinTextOrder,
-} from '../../../lib/group/zookeeper/roundRobinAssignor';
+} from '../../../lib/group/zookeeper/assignors';
 import { GroupPaths } from '../../../lib/zookeeper/paths';
 import { EmbeddedTestCluster } from '../../support/cluster/EmbeddedTestCluster';
 import type { ZookeeperAdmin } from '../../support/cluster/ZookeeperAdmin';
@@ -161,8 +161,8 @@ describe('generated groups', () => {
       for (const group of groups) {
         const topics = await inputOf(group, internal);
         const isRefused = release === '0.8.2.2' && refusedByOldMembers(topics) !== null;
-        const range = ownersOf(rangeAssign(topics));
-        const roundrobin = isRefused ? 'refused' : ownersOf(roundRobinAssign(topics, order));
+        const range = ownersOf(THREAD_RANGE.assign(topics));
+        const roundrobin = isRefused ? 'refused' : ownersOf(THREAD_ROUND_ROBIN[order].assign(topics));
         const made = await oracle.assign(group.name, [...group.members.keys()]);
         const theirs = { range: shown(made.range), roundrobin: shown(made.roundrobin) };
         expect({ group: textOf(group), ...theirs }).toEqual({ group: textOf(group), range, roundrobin });

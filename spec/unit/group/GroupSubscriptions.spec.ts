@@ -1,7 +1,7 @@
 import { GroupSubscriptions } from '../../../lib/group/GroupSubscriptions';
-import { rangeAssign } from '../../../lib/group/rangeAssignor';
+import { THREAD_RANGE } from '../../../lib/group/rangeAssignor';
 import type { Registration, SubscriptionPattern } from '../../../lib/group/subscription';
-import { roundRobinAssign } from '../../../lib/group/zookeeper/roundRobinAssignor';
+import { THREAD_ROUND_ROBIN } from '../../../lib/group/zookeeper/assignors';
 import { connectorErrorOf } from '../../support/connectorErrorOf';
 import { holdUp, TurnMeter } from '../../support/TurnMeter';
 
@@ -20,7 +20,7 @@ async function threadsForTopic(
 ): Promise<readonly string[]> {
   const wants = new GroupSubscriptions(members, excluded, NEVER);
   const [input] = await wants.assignmentInput(new Map([[topic, [0]]]));
-  return input?.threads ?? [];
+  return input?.subscribers ?? [];
 }
 
 describe('the threads that subscribe to a topic', () => {
@@ -39,9 +39,9 @@ describe('the threads that subscribe to a topic', () => {
       ['g_B', member('static', ['t', 1])],
       ['g_a', member('static', ['t', 11])],
     ]);
-    const threads = await threadsForTopic('t', group);
-    expect(threads.slice(0, 4)).toEqual(['g_B-0', 'g_a-0', 'g_a-1', 'g_a-10']);
-    expect(threads.at(-1)).toBe('g_b-0');
+    const subscribers = await threadsForTopic('t', group);
+    expect(subscribers.slice(0, 4)).toEqual(['g_B-0', 'g_a-0', 'g_a-1', 'g_a-10']);
+    expect(subscribers.at(-1)).toBe('g_b-0');
   });
 
   it('include those with a whitelist that matches, or a blacklist that does not', async () => {
@@ -62,16 +62,16 @@ describe('the threads that subscribe to a topic', () => {
 
   it('exclude filters for an excluded topic, but not static subscriptions', async () => {
     const topic = '__consumer_offsets';
-    const threads = (
+    const subscribers = (
       pattern: SubscriptionPattern,
       name: string,
       excluded: readonly string[],
     ): Promise<readonly string[]> =>
       threadsForTopic(topic, new Map([['g_m', member(pattern, [name, 1])]]), excluded);
-    expect(await threads('white_list', '.*', [topic])).toEqual([]);
-    expect(await threads('white_list', '.*', [])).toEqual(['g_m-0']);
-    expect(await threads('black_list', 'x', [topic])).toEqual([]);
-    expect(await threads('static', topic, [topic])).toEqual(['g_m-0']);
+    expect(await subscribers('white_list', '.*', [topic])).toEqual([]);
+    expect(await subscribers('white_list', '.*', [])).toEqual(['g_m-0']);
+    expect(await subscribers('black_list', 'x', [topic])).toEqual([]);
+    expect(await subscribers('static', topic, [topic])).toEqual(['g_m-0']);
   });
 
   it('are none for a filter without a regex', async () => {
@@ -122,8 +122,8 @@ describe('the input of an assignor', () => {
       ['u', [0]],
     ]);
     expect(await new GroupSubscriptions(group, [], NEVER).assignmentInput(partitions)).toEqual([
-      { topic: 't', partitions: [0, 1], threads: ['g_a-0'] },
-      { topic: 'u', partitions: [0], threads: [] },
+      { topic: 't', partitions: [0, 1], subscribers: ['g_a-0'] },
+      { topic: 'u', partitions: [0], subscribers: [] },
     ]);
   });
 });
@@ -160,8 +160,8 @@ describe('the evaluation of filters', () => {
     const members = new Map([['g_w', member('white_list', ['.*', 100_000])]]);
     const partitions = new Map(Array.from({ length: 1000 }, (_, n) => [`t${n}`, [0]] as const));
     const input = await new GroupSubscriptions(members, [], NEVER).assignmentInput(partitions);
-    expect(new Set(input.map(({ threads }) => threads)).size).toBe(1);
-    expect(rangeAssign(input).get('t999')).toEqual(new Map([[0, 'g_w-0']]));
-    expect(roundRobinAssign(input, '0.8').size).toBe(1000);
+    expect(new Set(input.map(({ subscribers }) => subscribers)).size).toBe(1);
+    expect(THREAD_RANGE.assign(input).get('t999')).toEqual(new Map([[0, 'g_w-0']]));
+    expect(THREAD_ROUND_ROBIN['0.8'].assign(input).size).toBe(1000);
   });
 });

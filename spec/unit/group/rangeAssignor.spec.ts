@@ -1,9 +1,9 @@
 import fc from 'fast-check';
 
-import type { TopicToAssign } from '../../../lib/group/assignment';
+import type { TopicToAssign } from '../../../lib/group/Assignor';
 import { compareThreadIds, threadId } from '../../../lib/group/consumerId';
 import { GroupSubscriptions } from '../../../lib/group/GroupSubscriptions';
-import { rangeAssign } from '../../../lib/group/rangeAssignor';
+import { THREAD_RANGE } from '../../../lib/group/rangeAssignor';
 import type { Registration } from '../../../lib/group/subscription';
 
 const consumerIds = fc.uniqueArray(fc.stringMatching(/^g_[a-zA-Z0-9._-]{1,6}$/), {
@@ -39,24 +39,24 @@ const inputOf = (
   partitions: ReadonlyMap<string, readonly number[]>,
 ): Promise<TopicToAssign[]> => new GroupSubscriptions(group, [], NEVER).assignmentInput(partitions);
 
-const assignOne = (partitions: readonly number[], threads: readonly string[]): Map<number, string> =>
-  rangeAssign([{ topic: 't', partitions, threads }]).get('t') ?? new Map<number, string>();
+const assignOne = (partitions: readonly number[], subscribers: readonly string[]): Map<number, string> =>
+  THREAD_RANGE.assign([{ topic: 't', partitions, subscribers }]).get('t') ?? new Map<number, string>();
 
-describe('rangeAssign', () => {
+describe('range', () => {
   it('assigns each partition to exactly one thread', () => {
     fc.assert(
-      fc.property(partitionNumbers, threadIds, (partitions, threads) => {
-        const owners = assignOne(partitions, threads);
+      fc.property(partitionNumbers, threadIds, (partitions, subscribers) => {
+        const owners = assignOne(partitions, subscribers);
         expect([...owners.keys()].sort((a, b) => a - b)).toEqual([...partitions].sort((a, b) => a - b));
-        expect([...owners.values()].every((thread) => threads.includes(thread))).toBe(true);
+        expect([...owners.values()].every((thread) => subscribers.includes(thread))).toBe(true);
       }),
     );
   });
 
   it('assigns consecutive partitions to each thread, in the order of the threads', () => {
     fc.assert(
-      fc.property(partitionNumbers, threadIds, (partitions, threads) => {
-        const owners = assignOne(partitions, threads);
+      fc.property(partitionNumbers, threadIds, (partitions, subscribers) => {
+        const owners = assignOne(partitions, subscribers);
         const walk = [...partitions].sort((a, b) => a - b).map((partition) => owners.get(partition) ?? '');
         expect(walk).toEqual([...walk].sort(compareThreadIds));
       }),
@@ -65,9 +65,11 @@ describe('rangeAssign', () => {
 
   it('assigns at most one partition more to the first threads than to the others', () => {
     fc.assert(
-      fc.property(partitionNumbers, threadIds, (partitions, threads) => {
-        const owners = [...assignOne(partitions, threads).values()];
-        const counts = [...threads].sort(compareThreadIds).map((t) => owners.filter((o) => o === t).length);
+      fc.property(partitionNumbers, threadIds, (partitions, subscribers) => {
+        const owners = [...assignOne(partitions, subscribers).values()];
+        const counts = [...subscribers]
+          .sort(compareThreadIds)
+          .map((t) => owners.filter((o) => o === t).length);
         expect(Math.max(...counts) - Math.min(...counts)).toBeLessThanOrEqual(1);
         expect(counts).toEqual([...counts].sort((a, b) => b - a));
       }),
@@ -77,16 +79,18 @@ describe('rangeAssign', () => {
   it('does not depend on the order of partitions and threads', () => {
     const shuffled = fc
       .tuple(partitionNumbers, threadIds)
-      .chain(([partitions, threads]) =>
+      .chain(([partitions, subscribers]) =>
         fc.tuple(
-          fc.constant(assignOne(partitions, threads)),
+          fc.constant(assignOne(partitions, subscribers)),
           fc.shuffledSubarray(partitions, { minLength: partitions.length }),
-          fc.shuffledSubarray(threads, { minLength: threads.length }),
+          fc.shuffledSubarray(subscribers, { minLength: subscribers.length }),
         ),
       );
     fc.assert(
-      fc.property(shuffled, ([expected, partitions, threads]) => {
-        expect(new Map([...assignOne(partitions, threads)].sort())).toEqual(new Map([...expected].sort()));
+      fc.property(shuffled, ([expected, partitions, subscribers]) => {
+        expect(new Map([...assignOne(partitions, subscribers)].sort())).toEqual(
+          new Map([...expected].sort()),
+        );
       }),
     );
   });
@@ -101,10 +105,10 @@ describe('rangeAssign', () => {
     );
     await fc.assert(
       fc.asyncProperty(views, partitionNumbers, async ([all, reordered, subscribed], partitions) => {
-        const everything = rangeAssign(
+        const everything = THREAD_RANGE.assign(
           await inputOf(new Map(all), new Map(topics.map((t) => [t, partitions]))),
         );
-        const mine = rangeAssign(
+        const mine = THREAD_RANGE.assign(
           await inputOf(new Map(reordered), new Map(subscribed.map((t) => [t, partitions]))),
         );
         expect([...mine.keys()]).toEqual(subscribed);
@@ -125,12 +129,12 @@ describe('rangeAssign', () => {
   it('assigns nothing without threads or partitions', () => {
     expect(assignOne([0, 1], [])).toEqual(new Map());
     expect(assignOne([], ['g_a-0'])).toEqual(new Map());
-    expect(rangeAssign([])).toEqual(new Map());
+    expect(THREAD_RANGE.assign([])).toEqual(new Map());
   });
 
   it('places thread 10 before thread 2, as JVM members do', () => {
-    const threads = Array.from({ length: 11 }, (_, n) => threadId('g_c', n));
-    expect([...assignOne([0, 1, 2], threads).values()]).toEqual(['g_c-0', 'g_c-1', 'g_c-10']);
+    const subscribers = Array.from({ length: 11 }, (_, n) => threadId('g_c', n));
+    expect([...assignOne([0, 1, 2], subscribers).values()]).toEqual(['g_c-0', 'g_c-1', 'g_c-10']);
   });
 
   it('assigns a whole topic to its only subscriber (sarama-cluster#10)', async () => {
@@ -147,7 +151,7 @@ describe('rangeAssign', () => {
       ['A', [0, 1]],
       ['B', [0, 1]],
     ]);
-    const assignment = rangeAssign(await inputOf(group, partitions));
+    const assignment = THREAD_RANGE.assign(await inputOf(group, partitions));
     expect([...(assignment.get('A') ?? [])]).toEqual([
       [0, 'g_c1-0'],
       [1, 'g_c1-0'],

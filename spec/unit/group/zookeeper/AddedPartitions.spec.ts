@@ -8,11 +8,11 @@ import { configOf } from '../../fetch/support/parts';
  * transactions.
  */
 function planOf(partitions: readonly number[], members: Readonly<Record<string, bigint>>): Plan {
-  const threads = Object.keys(members).map((id) => `${id}-0`);
+  const subscribers = Object.keys(members).map((id) => `${id}-0`);
   return {
     mine: partitions.map((partition) => ({ topic: 't', partition, threadId: 'g_a-0' })),
     assignment: new Map(),
-    topics: [{ topic: 't', partitions, threads }],
+    topics: [{ topic: 't', partitions, subscribers }],
     members: new Map(
       Object.entries(members).map(([id, registeredBy]) => [
         id,

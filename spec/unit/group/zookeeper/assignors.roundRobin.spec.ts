@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 
-import type { Assignment, TopicToAssign } from '../../../../lib/group/assignment';
+import type { Assignment, TopicToAssign } from '../../../../lib/group/Assignor';
 import { threadId } from '../../../../lib/group/consumerId';
 import { GroupSubscriptions } from '../../../../lib/group/GroupSubscriptions';
 import type { Registration } from '../../../../lib/group/subscription';
@@ -8,7 +8,7 @@ import {
   refusedByOldMembers,
   roundRobinAssign,
   type RoundRobinTextOrder,
-} from '../../../../lib/group/zookeeper/roundRobinAssignor';
+} from '../../../../lib/group/zookeeper/assignors';
 
 const ORDERS: readonly RoundRobinTextOrder[] = ['0.8', '1.0'];
 
@@ -72,18 +72,18 @@ function sorted(assignment: Assignment): unknown {
 }
 
 function expectEachPartitionOnce(topics: readonly TopicToAssign[], assignment: Assignment): void {
-  for (const { topic, partitions, threads } of topics) {
+  for (const { topic, partitions, subscribers } of topics) {
     const owners = assignment.get(topic) ?? new Map<number, string>();
     const given = [...owners.keys()].sort((a, b) => a - b);
-    expect(given).toEqual(threads.length === 0 ? [] : partitions);
-    expect([...owners.values()].filter((thread) => !threads.includes(thread))).toEqual([]);
+    expect(given).toEqual(subscribers.length === 0 ? [] : partitions);
+    expect([...owners.values()].filter((thread) => !subscribers.includes(thread))).toEqual([]);
   }
 }
 
 function expectEqualShares(topics: readonly TopicToAssign[], assignment: Assignment): void {
   const owners = [...assignment.values()].flatMap((ofTopic) => [...ofTopic.values()]);
-  const threads = new Set(topics.flatMap((topic) => topic.threads));
-  const counts = Array.from(threads, (thread) => owners.filter((owner) => owner === thread).length);
+  const subscribers = new Set(topics.flatMap((topic) => topic.subscribers));
+  const counts = Array.from(subscribers, (thread) => owners.filter((owner) => owner === thread).length);
   expect(Math.max(...counts) - Math.min(...counts)).toBeLessThanOrEqual(1);
 }
 
@@ -141,7 +141,7 @@ describe.each(ORDERS)('roundRobinAssign in the order of %s', (order) => {
         const backwards = partitions.map(([topic, ofTopic]) => [topic, ofTopic.toReversed()] as const);
         const others = (await inputOf(group, new Map(backwards))).map((topic) => ({
           ...topic,
-          threads: topic.threads.toReversed(),
+          subscribers: topic.subscribers.toReversed(),
         }));
         expect(sorted(roundRobinAssign(others, order))).toEqual(sorted(roundRobinAssign(topics, order)));
       }),
@@ -149,8 +149,8 @@ describe.each(ORDERS)('roundRobinAssign in the order of %s', (order) => {
   });
 
   it('assigns the partitions of topics with equal hashes in the order of the topics', () => {
-    const threads = ['g_a-0', 'g_b-0'];
-    const topics = ['BB', 'Aa'].map((topic) => ({ topic, partitions: [0], threads }));
+    const subscribers = ['g_a-0', 'g_b-0'];
+    const topics = ['BB', 'Aa'].map((topic) => ({ topic, partitions: [0], subscribers }));
     expect(sorted(roundRobinAssign(topics, order))).toEqual([
       ['Aa', [[0, 'g_a-0']]],
       ['BB', [[0, 'g_b-0']]],
@@ -158,7 +158,7 @@ describe.each(ORDERS)('roundRobinAssign in the order of %s', (order) => {
   });
 
   it('ignores duplicate partitions and threads', () => {
-    const topic = { topic: 't', partitions: [1, 0, 1], threads: ['g_a-0', 'g_b-0', 'g_a-0'] };
+    const topic = { topic: 't', partitions: [1, 0, 1], subscribers: ['g_a-0', 'g_b-0', 'g_a-0'] };
     const owners = roundRobinAssign([topic], order).get('t');
     expect([...(owners ?? [])]).toHaveLength(2);
     expect([...(owners?.values() ?? [])].sort()).toEqual(['g_a-0', 'g_b-0']);
@@ -167,15 +167,15 @@ describe.each(ORDERS)('roundRobinAssign in the order of %s', (order) => {
   it('assigns nothing without topics, threads or partitions', () => {
     expect(roundRobinAssign([], order)).toEqual(new Map());
     const empty = [
-      { topic: 'a', partitions: [0, 1], threads: [] },
-      { topic: 'b', partitions: [], threads: ['g_a-0'] },
+      { topic: 'a', partitions: [0, 1], subscribers: [] },
+      { topic: 'b', partitions: [], subscribers: ['g_a-0'] },
     ];
     expect([...roundRobinAssign(empty, order).values()]).toEqual([new Map(), new Map()]);
   });
 });
 
 describe('roundRobinAssign', () => {
-  const threads = (...names: string[]): string[] => names.map((name) => threadId(`g_${name}`, 0));
+  const subscribers = (...names: string[]): string[] => names.map((name) => threadId(`g_${name}`, 0));
   const walk = (topics: TopicToAssign[], order: RoundRobinTextOrder): string[] =>
     [...roundRobinAssign(topics, order)].map(([, owners]) =>
       [...owners]
@@ -186,15 +186,15 @@ describe('roundRobinAssign', () => {
 
   it('starts with different threads in the orders of 1.0 and 0.8', () => {
     const partitions = Array.from({ length: 12 }, (_, partition) => partition);
-    const topic = { topic: 't12', partitions, threads: threads('1', '2', '3') };
+    const topic = { topic: 't12', partitions, subscribers: subscribers('1', '2', '3') };
     expect(walk([topic], '0.8')[0]?.slice(0, 4)).toBe('1231');
     expect(walk([topic], '1.0')[0]?.slice(0, 4)).toBe('3123');
   });
 
   it('continues after the thread that got the partition, not after one that was skipped', () => {
     const topics = [
-      { topic: 'a', partitions: [0], threads: threads('2') },
-      { topic: 'b', partitions: [0, 1], threads: threads('1', '2', '3') },
+      { topic: 'a', partitions: [0], subscribers: subscribers('2') },
+      { topic: 'b', partitions: [0, 1], subscribers: subscribers('1', '2', '3') },
     ];
     // In the order of the hashes: a-0, b-0, b-1.
     expect(walk(topics, '1.0')).toEqual(['2', '31']);
@@ -202,10 +202,10 @@ describe('roundRobinAssign', () => {
 });
 
 describe('refusedByOldMembers', () => {
-  const topic = (name: string, ...threads: string[]): TopicToAssign => ({
+  const topic = (name: string, ...subscribers: string[]): TopicToAssign => ({
     topic: name,
     partitions: [0],
-    threads,
+    subscribers,
   });
 
   it('names two topics with different threads, with or without partitions', () => {

@@ -1,9 +1,9 @@
-import type { Assignment, TopicToAssign } from '../../../../lib/group/assignment';
+import type { Assignment, TopicToAssign } from '../../../../lib/group/Assignor';
 import { consumerIdString } from '../../../../lib/group/consumerId';
 import { GroupSubscriptions } from '../../../../lib/group/GroupSubscriptions';
 import { rangeAssign } from '../../../../lib/group/rangeAssignor';
 import { decodeRegistration } from '../../../../lib/group/zookeeper/registration';
-import { refusedByOldMembers, roundRobinAssign } from '../../../../lib/group/zookeeper/roundRobinAssignor';
+import { refusedByOldMembers, roundRobinAssign } from '../../../../lib/group/zookeeper/assignors';
 import { GroupPaths } from '../../../../lib/zookeeper/paths';
 import fixture from '../../../fixtures/assignor-vectors.json';
 

@@ -1,0 +1,43 @@
+export type AssignorName = 'range' | 'roundrobin';
+
+/**
+ * Divides partitions among their subscribers: consumer threads in a ZooKeeper group, members in a coordinator group.
+ * Members may compute this independently, so the result must not depend on the order of the input. Partitions of topics
+ * without subscribers are not assigned.
+ */
+export interface Assignor {
+  readonly name: AssignorName;
+  assign(topics: readonly TopicToAssign[]): Assignment;
+}
+
+/** A topic with its partitions and the ids of its subscribers, both in any order. */
+export interface TopicToAssign {
+  readonly topic: string;
+  readonly partitions: readonly number[];
+  readonly subscribers: readonly string[];
+}
+
+/** For each topic, the subscriber that each partition is assigned to. */
+export type Assignment = Map<string, Map<number, string>>;
+
+/** The order in which subscribers are served. */
+export type SubscriberOrder = (a: string, b: string) => number;
+
+export function byTopic(a: TopicToAssign, b: TopicToAssign): number {
+  return a.topic < b.topic ? -1 : 1;
+}
+
+/**
+ * Caches the results of a function by its list of subscribers. Most topics of a group share the same list, which may be
+ * long.
+ */
+export function oncePerList<T>(make: (ids: readonly string[]) => T): (ids: readonly string[]) => T {
+  const made = new Map<readonly string[], T>();
+  return (ids) => {
+    const known = made.get(ids);
+    if (known !== undefined) return known;
+    const result = make(ids);
+    made.set(ids, result);
+    return result;
+  };
+}
