@@ -14,6 +14,7 @@ import type {
   TopicPartition,
 } from './common/types';
 import type { ConnectorSettings } from './config/ConnectorConfig';
+import type { Context } from './config/Context';
 import type { ConnectorOptions } from './ConnectorOptions';
 import { Consumption } from './consumption/Consumption';
 import { ManualPositions } from './consumption/ManualPositions';
@@ -40,7 +41,7 @@ import type { TopicFilter } from './topicFilter/TopicFilter';
  * brokers manage, which it can share with Java consumers.
  *
  * `createMessageStreams` connects, registers and rebalances. Read the streams with `for await`. `shutdown` commits,
- * releases the partitions and ends everything. All settings have the names of the JVM's properties.
+ * releases the partitions and ends everything. Settings that the JVM clients also have keep their names.
  *
  * ```ts
  * const connector = new ZookeeperConsumerConnector({ 'zookeeper.connect': 'localhost:2181', 'group.id': 'my-group' });
@@ -59,8 +60,8 @@ export class ZookeeperConsumerConnector implements AsyncDisposable {
    */
   readonly closed: Promise<void>;
 
-  readonly #client: ClientSetup;
-  readonly #events: Events;
+  readonly #context: Context;
+  readonly #client: Pick<ClientSetup, 'connect' | 'openSession'>;
   /** Controls streams, positions and fetchers. */
   readonly #consumption: Consumption;
   readonly #positions: ManualPositions;
@@ -73,7 +74,7 @@ export class ZookeeperConsumerConnector implements AsyncDisposable {
   #membership: GroupMembership | null = null;
   /** The state of the connector. While it is `active`, the session and the rebalance decide the details. */
   #phase: 'idle' | 'connecting' | 'active' | 'closing' | 'closed' = 'idle';
-  /** Ends the periodic tasks. */
+  /** Aborted when the shutdown begins. */
   readonly #closing = new AbortController();
   /** The shutdown, shared by all callers. */
   #shutdown: Promise<void> | null = null;
@@ -90,25 +91,23 @@ export class ZookeeperConsumerConnector implements AsyncDisposable {
    * @throws ConnectorError CONFIG_INVALID with all problems in `context.faults`
    */
   constructor(config: ConnectorSettings, options: ConnectorOptions = {}) {
-    this.#client = setUpClient(config, options);
-    const { config: resolved, logger } = this.#client;
+    const { config: resolved, logger, ...client } = setUpClient(config, options);
+    const events = new Events(logger);
+    this.#context = { config: resolved, logger, events, signal: this.#closing.signal };
+    this.#client = client;
     const { signal } = options;
     this.#callbacks = this.#callbacksTo({});
     this.groupId = resolved['group.id'];
     this.consumerId = consumerIdString(this.groupId, resolved['consumer.id']);
-    this.#events = new Events(logger);
-    logEvents(this.#events, logger, resolved['group.membership']);
-    this.#consumption = new Consumption(resolved, this.#events, logger, codecsWith(options.codecs ?? {}));
-    this.#positions = new ManualPositions({
+    logEvents(events, logger, resolved['group.membership']);
+    this.#consumption = new Consumption(this.#context, codecsWith(options.codecs ?? {}));
+    this.#positions = new ManualPositions(this.#context, {
       consumption: this.#consumption,
       untilClaimed: () => this.#untilClaimed(),
       hasStreams: () => this.#phase !== 'idle',
       isListener: () => this.#callbacks.isCaller,
-      closing: this.#closing.signal,
     });
-    this.#monitor = new Monitor({
-      config: resolved,
-      events: this.#events,
+    this.#monitor = new Monitor(this.#context, {
       consumption: this.#consumption,
       membership: () => this.#membership,
       state: () => this.state,
@@ -263,7 +262,7 @@ export class ZookeeperConsumerConnector implements AsyncDisposable {
    * @throws ConnectorError CONFIG_INVALID for an unknown event, or a listener that is not a function
    */
   on<E extends keyof ConnectorEvents>(event: E, listener: (payload: ConnectorEvents[E]) => void): () => void {
-    return this.#events.on(event, listener);
+    return this.#context.events.on(event, listener);
   }
 
   /**
@@ -289,12 +288,12 @@ export class ZookeeperConsumerConnector implements AsyncDisposable {
     await this.#membership?.close();
     this.#consumption.close(error);
     this.#phase = 'closed';
-    this.#events.emit('connector:closed', { error });
+    this.#context.events.emit('connector:closed', { error });
     this.#resolveClosed();
   }
 
   #callbacksTo(listener: ConsumerRebalanceListener): RebalanceCallbacks {
-    const { config, logger } = this.#client;
+    const { config, logger } = this.#context;
     return new RebalanceCallbacks(listener, config['rebalance.drain.timeout.ms'], logger);
   }
 
@@ -317,13 +316,13 @@ export class ZookeeperConsumerConnector implements AsyncDisposable {
         ...options,
         topic,
         turn: this.#turn,
-        logger: this.#client.logger,
+        logger: this.#context.logger,
         commit: (queue) => this.#positions.commitStream(queue),
         threadId: threadId(this.consumerId, n),
-        maxChunks: this.#client.config['queued.max.message.chunks'],
-        timeoutMs: this.#client.config['consumer.timeout.ms'],
+        maxChunks: this.#context.config['queued.max.message.chunks'],
+        timeoutMs: this.#context.config['consumer.timeout.ms'],
         onFailure: ({ topic, partition }, error) =>
-          this.#events.emit('partition:failed', { topic, partition, error }),
+          this.#context.events.emit('partition:failed', { topic, partition, error }),
       });
     });
   }
@@ -333,13 +332,12 @@ export class ZookeeperConsumerConnector implements AsyncDisposable {
     this.#phase = 'connecting';
     for (const stream of streams) this.#consumption.addStream(stream);
     const Membership =
-      this.#client.config['group.membership'] === 'zookeeper' ? ZKRebalanceListener : CoordinatorMembership;
-    this.#membership = new Membership({
+      this.#context.config['group.membership'] === 'zookeeper' ? ZKRebalanceListener : CoordinatorMembership;
+    this.#membership = new Membership(this.#context, {
       ...this.#client,
       consumerId: this.consumerId,
       subscription,
       consumption: this.#consumption,
-      events: this.#events,
       callbacks: this.#callbacks,
       onFenced: (error) => void (this.#shutdown ??= this.#close(error)),
     });
@@ -359,14 +357,8 @@ export class ZookeeperConsumerConnector implements AsyncDisposable {
     // A requested shutdown is not an error: the loops of these streams end at once.
     if (this.#shutdown !== null) return this.#shutdown;
     this.#phase = 'active';
-    this.#monitor.start(this.#closing.signal);
-    startPeriodicTasks({
-      config: this.#client.config,
-      consumption: this.#consumption,
-      logger: this.#client.logger,
-      check: () => this.#membership?.trigger('interval'),
-      signal: this.#closing.signal,
-    });
+    this.#monitor.start();
+    startPeriodicTasks(this.#context, this.#consumption, () => this.#membership?.trigger('interval'));
   }
 
   /** Waits if a rebalance has released the partitions and not claimed them again yet. */

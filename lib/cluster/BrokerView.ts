@@ -1,33 +1,31 @@
 import { ConnectorError } from '../common/errors';
+import type { Context } from '../config/Context';
 import type { BrokerEndpoint } from '../kafka/connection/brokerVersions';
 import { NONE, TOPIC_AUTHORIZATION_FAILED, UNKNOWN_TOPIC_OR_PARTITION } from '../kafka/protocol/errorCodes';
 import { errorName } from '../kafka/protocol/errorNames';
 import { mayCreateTopics, type ClusterMetadata, type TopicMetadata } from '../kafka/protocol/metadata';
+import { bootstrapBrokers } from './bootstrapBrokers';
 import type { Cluster, ExistingTopic } from './Cluster';
 import { connectionErrors } from './connectionErrors';
 import { metadataFromAnyOf, type Connect } from './metadataFromAnyOf';
 
-export interface BrokerViewOptions {
-  /** `bootstrap.servers` */
-  readonly bootstrap: readonly BrokerEndpoint[];
-  readonly connect: Connect;
-  readonly signal: AbortSignal;
-}
-
 /** The cluster as its brokers describe it, without ZooKeeper. */
 export class BrokerView implements Cluster {
   readonly connect: Connect;
-  readonly #options: BrokerViewOptions;
+  readonly #context: Context;
+  /** `bootstrap.servers` */
+  readonly #bootstrap: readonly BrokerEndpoint[];
   /** The brokers in the last metadata, so that this client finds the cluster when no bootstrap server is left. */
   #known: readonly BrokerEndpoint[] = [];
 
-  constructor(options: BrokerViewOptions) {
-    this.#options = options;
-    this.connect = options.connect;
+  constructor(context: Context, connect: Connect) {
+    this.#context = context;
+    this.#bootstrap = bootstrapBrokers(context.config);
+    this.connect = connect;
   }
 
   brokers(): Promise<readonly BrokerEndpoint[]> {
-    return Promise.resolve([...this.#options.bootstrap, ...this.#known]);
+    return Promise.resolve([...this.#bootstrap, ...this.#known]);
   }
 
   /** The brokers do not tell whether a topic is being deleted, so metadata requests must not recreate it. */
@@ -37,7 +35,7 @@ export class BrokerView implements Cluster {
 
   /** Rejects if none of the brokers accepts this client: with BROKER_ERROR if the refusal is permanent. */
   async assertServed(): Promise<void> {
-    const { signal } = this.#options;
+    const { signal } = this.#context;
     const failures = await connectionErrors(await this.brokers(), this.connect, signal);
     if (failures.length === 0) return;
     const refusal = failures.find(({ code }) => code === 'BROKER_ERROR');
@@ -68,14 +66,14 @@ export class BrokerView implements Cluster {
   }
 
   async #metadata(topics: readonly string[] | 'all'): Promise<ClusterMetadata> {
-    const { signal } = this.#options;
+    const { signal } = this.#context;
     const metadata = await metadataFromAnyOf(
       await this.brokers(),
       (version) => (mayCreateTopics(version) ? 'all' : topics),
       this.connect,
       signal,
     );
-    const [bootstrap] = this.#options.bootstrap;
+    const [bootstrap] = this.#bootstrap;
     const registrationVersion = bootstrap?.registrationVersion;
     this.#known = metadata.brokers.map((broker) => ({
       ...broker,

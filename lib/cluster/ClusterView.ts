@@ -1,8 +1,8 @@
 import { ConnectorError } from '../common/errors';
 import { inParallel } from '../common/inParallel';
-import type { Logger } from '../common/logger';
 import { keyOf } from '../common/partitionNames';
 import type { TopicPartition } from '../common/types';
+import type { Context } from '../config/Context';
 import type { BrokerEndpoint } from '../kafka/connection/brokerVersions';
 import type { SecurityProtocol } from '../security/connectionSecurity';
 import {
@@ -27,8 +27,6 @@ export interface ClusterViewOptions {
   /** `bootstrap.servers`: the addresses of brokers that have migrated to KRaft, and so are no longer in ZooKeeper. */
   readonly bootstrap: readonly BrokerEndpoint[];
   readonly connect: Connect;
-  readonly logger: Logger;
-  readonly signal: AbortSignal;
 }
 
 /**
@@ -37,11 +35,13 @@ export interface ClusterViewOptions {
  */
 export class ClusterView {
   readonly connect: Connect;
+  readonly #context: Pick<Context, 'logger' | 'signal'>;
   readonly #options: ClusterViewOptions;
   /** What is wrong with invalid nodes and topics, by path or name. Each problem has been logged. */
   readonly #unusable = new Map<string, string>();
 
-  constructor(options: ClusterViewOptions) {
+  constructor(context: Pick<Context, 'logger' | 'signal'>, options: ClusterViewOptions) {
+    this.#context = context;
     this.#options = options;
     this.connect = new ReachableListeners(options.connect).connect;
   }
@@ -80,7 +80,8 @@ export class ClusterView {
    * one of `bootstrap.servers` must be available, because only these know the partitions.
    */
   async assertServed(): Promise<void> {
-    const { protocol, bootstrap, logger, signal } = this.#options;
+    const { logger, signal } = this.#context;
+    const { protocol, bootstrap } = this.#options;
     let brokers: readonly BrokerEndpoint[];
     try {
       brokers = await this.brokers();
@@ -102,7 +103,8 @@ export class ClusterView {
   async topics(): Promise<readonly string[]> {
     const registered = (await this.#options.session.children(BROKER_TOPICS_PATH, { watch: true })) ?? [];
     if (!(await this.#hasMoved())) return registered;
-    const { bootstrap, signal } = this.#options;
+    const { signal } = this.#context;
+    const { bootstrap } = this.#options;
     const metadata = await metadataFromAnyOf(bootstrap, () => 'all', this.connect, signal);
     return metadata.topics.map(({ name }) => name);
   }
@@ -157,7 +159,8 @@ export class ClusterView {
   async #partitionsFromBrokers(topics: readonly string[]): Promise<Map<string, readonly number[]>> {
     const partitions = new Map<string, readonly number[]>(topics.map((topic) => [topic, []]));
     if (topics.length === 0) return partitions;
-    const { bootstrap, signal } = this.#options;
+    const { signal } = this.#context;
+    const { bootstrap } = this.#options;
     const metadata = await metadataFromAnyOf(bootstrap, () => topics, this.connect, signal);
     for (const topic of metadata.topics.filter(({ name }) => partitions.has(name))) {
       const found = this.#usable(topic.name, () => {
@@ -183,7 +186,7 @@ export class ClusterView {
     } catch (error) {
       if (!ConnectorError.is(error) || error.retriable) throw error;
       if (this.#unusable.get(name) !== error.message) {
-        this.#options.logger.warn(`${error.message}. It is ignored until this is corrected`, { error });
+        this.#context.logger.warn(`${error.message}. It is ignored until this is corrected`, { error });
       }
       this.#unusable.set(name, error.message);
       return error;

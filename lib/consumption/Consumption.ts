@@ -1,11 +1,9 @@
 import { delay } from '../common/delay';
 import { ConnectorError } from '../common/errors';
-import type { Events } from '../common/events';
-import type { Logger } from '../common/logger';
 import { assertOffset } from '../common/partitionArguments';
 import { namesOf, keyOf } from '../common/partitionNames';
 import type { NextOffset, OwnedPartition, TopicPartition } from '../common/types';
-import type { ResolvedConfig } from '../config/configTable';
+import type { Context } from '../config/Context';
 import { ConsumerFetcherManager } from '../fetch/ConsumerFetcherManager';
 import type { Stall } from '../fetch/StalledPartitions';
 import type { Codecs } from '../kafka/compression/codecs';
@@ -34,9 +32,7 @@ const POSITIONS_LIMIT_MS = 5_000;
  */
 export class Consumption {
   readonly budget: MemoryBudget;
-  readonly #config: ResolvedConfig;
-  readonly #events: Events;
-  readonly #logger: Logger;
+  readonly #context: Context;
   /** Decompresses messages. */
   readonly #codecs: Codecs;
   /** All streams, by topic (or {@link ALL_TOPICS}) and thread id. */
@@ -55,10 +51,9 @@ export class Consumption {
   /** When the shutdown began, by performance.now(). */
   #shutdownMs: number | null = null;
 
-  constructor(config: ResolvedConfig, events: Events, logger: Logger, codecs: Codecs) {
-    this.#config = config;
-    this.#events = events;
-    this.#logger = logger;
+  constructor(context: Context, codecs: Codecs) {
+    const { config, events, logger } = context;
+    this.#context = context;
     this.#codecs = codecs;
     this.budget = new MemoryBudget(config['queued.max.bytes'], logger);
     this.#partitions = new ClaimedPartitions(config['fetch.message.max.bytes']);
@@ -179,7 +174,7 @@ export class Consumption {
     if (this.#claim === null) return;
     const released = this.#disown(partitions);
     await this.#commits.idle();
-    this.#events.emit('partitions:released', { partitions: released });
+    this.#context.events.emit('partitions:released', { partitions: released });
   }
 
   /**
@@ -189,8 +184,8 @@ export class Consumption {
   abandon(): void {
     if (this.#claim === null) return;
     const ahead = this.#partitions.owned.filter(({ isAhead }) => isAhead);
-    if (this.#shutdownMs !== null && this.#config['auto.commit.enable'] && ahead.length > 0) {
-      this.#logger.error(
+    if (this.#shutdownMs !== null && this.#context.config['auto.commit.enable'] && ahead.length > 0) {
+      this.#context.logger.error(
         `the session was lost before the shutdown could commit ${namesOf(ahead)}: messages will be repeated`,
       );
     }
@@ -202,7 +197,7 @@ export class Consumption {
     }
     void this.#fetchers?.stop();
     for (const info of this.#partitions.all) info.memory.releaseAll();
-    this.#events.emit('partitions:lost', { partitions: lost });
+    this.#context.events.emit('partitions:lost', { partitions: lost });
   }
 
   /** Adds partitions to those that this member owns. Their positions can now be moved and stored. They are not fetched yet. */
@@ -301,7 +296,7 @@ export class Consumption {
   /** Waits until the application has processed its current messages of these partitions, and gives up on the rest. */
   async #drain(isStopped: Selection): Promise<void> {
     const streams = [...this.#streams.values()];
-    const limitMs = this.#config['rebalance.drain.timeout.ms'];
+    const limitMs = this.#context.config['rebalance.drain.timeout.ms'];
     const spentMs = this.#shutdownMs === null ? 0 : performance.now() - this.#shutdownMs;
     const drained = new AbortController();
     await Promise.race([
@@ -314,7 +309,7 @@ export class Consumption {
       stream.interrupt(isStopped, `the work has not finished within ${limit}`);
       const message = stream.inProgress(isStopped);
       if (message === null) continue;
-      this.#logger.warn(
+      this.#context.logger.warn(
         `processing ${keyOf(message)} at offset ${message.offset} takes longer than ${limit}, so its partition is released. ` +
           'The next owner of the partition will process the message again. ' +
           'Raise that setting if your processing needs more time',
@@ -323,10 +318,7 @@ export class Consumption {
   }
 
   #newFetchers({ cluster }: Claim): ConsumerFetcherManager {
-    return new ConsumerFetcherManager({
-      config: this.#config,
-      events: this.#events,
-      logger: this.#logger,
+    return new ConsumerFetcherManager(this.#context, {
       codecs: this.#codecs,
       cluster,
       onReset: this.#firstPositions.changed,

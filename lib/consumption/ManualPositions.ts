@@ -2,6 +2,7 @@ import { delay } from '../common/delay';
 import { closedError, ConnectorError } from '../common/errors';
 import { partitionGiven, partitionsGiven } from '../common/partitionArguments';
 import type { NextOffset, TopicPartition } from '../common/types';
+import type { Context } from '../config/Context';
 import type { BlockingQueue } from '../stream/BlockingQueue';
 import type { Consumption } from './Consumption';
 
@@ -15,15 +16,15 @@ export interface ManualPositionsOptions {
   readonly hasStreams: () => boolean;
   /** Whether the current call comes from the application's rebalance listener. */
   readonly isListener: () => boolean;
-  /** Aborted by `shutdown()`. */
-  readonly closing: AbortSignal;
 }
 
 /** The application's commits and seeks, which may come at any point of a rebalance. */
 export class ManualPositions {
+  readonly #context: Context;
   readonly #options: ManualPositionsOptions;
 
-  constructor(options: ManualPositionsOptions) {
+  constructor(context: Context, options: ManualPositionsOptions) {
+    this.#context = context;
     this.#options = options;
   }
 
@@ -51,15 +52,16 @@ export class ManualPositions {
   }
 
   async seek(to: TopicPartition & { nextOffset: number | 'smallest' | 'largest' }): Promise<void> {
-    const { consumption, untilClaimed, isListener, closing } = this.#options;
+    const { consumption, untilClaimed, isListener } = this.#options;
+    const { signal } = this.#context;
     partitionGiven(to, 'seek takes { topic, partition, nextOffset }');
     if (!consumption.isClaimed) await untilClaimed();
     while (!(await consumption.seek(to, to.nextOffset))) {
       // The rebalance waits for its listener, which therefore cannot wait for the rebalance.
       if (isListener()) throw beingReleased(to);
-      if (closing.aborted) throw closedError();
+      if (signal.aborted) throw closedError();
       await untilClaimed();
-      await delay(SEEK_PAUSE_MS, closing); // the attempt may have failed after it stopped the fetchers
+      await delay(SEEK_PAUSE_MS, signal); // the attempt may have failed after it stopped the fetchers
     }
   }
 

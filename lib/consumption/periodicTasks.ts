@@ -1,7 +1,7 @@
 import { delay } from '../common/delay';
 import { LogDeduplicator } from '../common/LogDeduplicator';
 import type { Logger } from '../common/logger';
-import type { ResolvedConfig } from '../config/configTable';
+import type { Context } from '../config/Context';
 import type { Consumption } from './Consumption';
 
 /** A stream without a loop is logged after this time. */
@@ -9,24 +9,16 @@ const UNREAD_LIMIT_MS = 30_000;
 /** How often streams are checked for this. */
 const UNREAD_INTERVAL_MS = 5_000;
 
-export interface PeriodicTasksOptions {
-  readonly config: ResolvedConfig;
-  readonly consumption: Consumption;
-  /** Compares the owned partitions with the group, in addition to the notifications. */
-  readonly check: () => void;
-  readonly logger: Logger;
-  /** Ends the tasks. */
-  readonly signal: AbortSignal;
-}
-
-/** Starts the periodic tasks of a member, from its first rebalance to its shutdown. */
-export function startPeriodicTasks({
-  config,
-  consumption,
-  check,
-  logger,
-  signal,
-}: PeriodicTasksOptions): void {
+/**
+ * Starts the periodic tasks of a member, from its first rebalance to its shutdown.
+ *
+ * @param check - compares the owned partitions with the group, in addition to the notifications
+ */
+export function startPeriodicTasks(
+  { config, logger, signal }: Context,
+  consumption: Consumption,
+  check: () => void,
+): void {
   /** Logs a repeated problem only once, until a round succeeds without it. */
   const every = async (intervalMs: number, task: (log: Logger) => void | Promise<void>): Promise<void> => {
     const repeated = new LogDeduplicator(logger);

@@ -3,13 +3,12 @@ import { performance } from 'node:perf_hooks';
 import { backoff } from '../common/backoff';
 import { delay } from '../common/delay';
 import { ConnectorError } from '../common/errors';
-import type { Events } from '../common/events';
 import { keyOf } from '../common/partitionNames';
 import type { TopicPartition } from '../common/types';
 import { Wakeup } from '../common/Wakeup';
 import { withinTime } from '../common/withinTime';
 import { WorkSlice } from '../common/WorkSlice';
-import type { ResolvedConfig } from '../config/configTable';
+import type { Context } from '../config/Context';
 import type { Codecs } from '../kafka/compression/codecs';
 import type { BrokerConnection } from '../kafka/connection/BrokerConnection';
 import { NONE, OFFSET_OUT_OF_RANGE } from '../kafka/protocol/errorCodes';
@@ -60,8 +59,6 @@ export interface BrokerFetcherSettings {
   /** `host:port`, for log and error messages. */
   readonly broker: string;
   readonly source: ReadSource;
-  readonly config: ResolvedConfig;
-  readonly events: Events;
   /** Decompresses messages. */
   readonly codecs: Codecs;
   readonly connect: (signal: AbortSignal) => Promise<BrokerConnection>;
@@ -90,6 +87,7 @@ export interface BrokerFetcherSettings {
 export class BrokerFetcher {
   /** The fetch that has no response yet, and when the broker stops waiting for messages, by performance.now(). */
   pending: { broker: string; asked: readonly RequestedPartition[]; dueMs: number } | null = null;
+  readonly #context: Context;
   readonly #settings: BrokerFetcherSettings;
   readonly #partitions = new FetchOrder();
   /** The chunks of the last response. Each of them keeps the whole response in memory. */
@@ -108,7 +106,8 @@ export class BrokerFetcher {
   /** Ends the loop. */
   readonly #stopping = new AbortController();
 
-  constructor(settings: BrokerFetcherSettings) {
+  constructor(context: Context, settings: BrokerFetcherSettings) {
+    this.#context = context;
     this.#settings = settings;
     this.#reviewAtMs = reviewTimeOf(settings.source);
   }
@@ -172,11 +171,12 @@ export class BrokerFetcher {
    * work.
    */
   async #round(connection: BrokerConnection, signal: AbortSignal): Promise<boolean> {
-    const { broker, config, events, source } = this.#settings;
+    const { config, events } = this.#context;
+    const { broker, source } = this.#settings;
     if (performance.now() >= this.#reviewAtMs) this.#review();
     const unknown = this.#partitions.all.filter((info) => info.fetchOffset === null && info.failure === null);
     if (unknown.length > 0) {
-      this.#handleErrors(await resetPositions(unknown, connection, this.#settings, signal));
+      this.#handleErrors(await this.#resetPositions(unknown, connection, signal));
       this.#settings.onReset();
     }
     const { fetch, fetchNearest } = connection.versions;
@@ -234,6 +234,57 @@ export class BrokerFetcher {
   }
 
   /**
+   * Looks up the start of partitions whose position is unknown or out of range (`auto.offset.reset`). Returns the errors
+   * of those for which the broker returned no offset.
+   */
+  async #resetPositions(
+    infos: readonly PartitionTopicInfo[],
+    connection: BrokerConnection,
+    signal: AbortSignal,
+  ): Promise<ReadonlyMap<PartitionTopicInfo, ConnectorError>> {
+    const { config, events } = this.#context;
+    const { broker } = this.#settings;
+    const asked = infos.map((info) => ({ info, revision: info.revision }));
+    const timeFor = ({ isAdded, outOfRangeOffset }: PartitionTopicInfo): 'smallest' | 'largest' =>
+      isAdded && outOfRangeOffset === null ? 'smallest' : config['auto.offset.reset'];
+    const response = await connection.request(
+      listOffsetsRequest(
+        connection.versions.listOffsets,
+        infos.map((info) => ({ topic: info.topic, partition: info.partition, time: timeFor(info) })),
+        config['isolation.level'],
+      ),
+      { signal, timeoutMs: config['socket.timeout.ms'] },
+    );
+    const offsets = new Map(response.map((one) => [keyOf(one), one]));
+    const failures = new Map<PartitionTopicInfo, ConnectorError>();
+    for (const { info, revision } of asked) {
+      if (info.revision !== revision) continue; // a seek has set the position
+      const listed = offsets.get(keyOf(info));
+      const { topic, partition, outOfRangeOffset: from } = info;
+      if (listed === undefined || listed.offset === null) {
+        failures.set(info, partitionFailure(info, from, listed?.errorCode ?? NONE, broker));
+        continue;
+      }
+      const { offset: to } = listed;
+      events.emit('offset:reset', {
+        topic,
+        partition,
+        from,
+        to,
+        why: from === null ? 'none' : 'out-of-range',
+      });
+      info.outOfRangeOffset = null;
+      info.fetchOffset = to;
+      info.resetsInARow += 1;
+      // If nothing was delivered before, set the position at once, so that a rebalance before the next message keeps it.
+      if (info.processedOffset === from) info.restartAt(to);
+      // Otherwise the reset goes through the queue, because earlier messages are still delivered.
+      else info.queue.put({ kind: 'reset', info, revision, nextOffset: to });
+    }
+    return failures;
+  }
+
+  /**
    * Whether a broker that has not responded for `socket.timeout.ms` is alive. Then it is delaying the response because
    * of a quota.
    */
@@ -283,7 +334,7 @@ export class BrokerFetcher {
       if (fetched.errorCode === NONE) {
         this.#settings.onRead(info);
         info.highWatermark = fetched.highWatermark;
-        info.readableEnd = readableEnd(fetched, this.#settings.config);
+        info.readableEnd = readableEnd(fetched, this.#context.config);
         if (fetched.preferredReplica >= 0) {
           moved = true;
           this.#partitions.remove(info);
@@ -291,7 +342,7 @@ export class BrokerFetcher {
         } else if (this.#enqueue(one, fetched, isCut && fetched === partitions.at(-1))) {
           moved = true;
           this.#partitions.moveToEnd(info);
-        } else foundNothing(info, fetched, partitions, this.#settings.config);
+        } else foundNothing(info, fetched, partitions, this.#context.config);
         continue;
       }
       const isOutOfRange = fetched.errorCode === OFFSET_OUT_OF_RANGE && this.#settings.source !== 'replica';
@@ -322,7 +373,8 @@ export class BrokerFetcher {
 
   /** Queues the fetched messages. Returns true if there were any. */
   #enqueue(asked: RequestedPartition, fetched: FetchedPartition, isCut: boolean): boolean {
-    const { config, codecs } = this.#settings;
+    const { config } = this.#context;
+    const { codecs } = this.#settings;
     const { info, offset, maxBytes } = asked;
     const { records, abortedTransactions } = fetched;
     if (records.length === 0) return false;
@@ -392,7 +444,8 @@ export class BrokerFetcher {
   }
 
   #giveBack(infos: readonly PartitionTopicInfo[], error: ConnectorError): void {
-    const { broker, config, events, giveBack } = this.#settings;
+    const { config, events } = this.#context;
+    const { broker, giveBack } = this.#settings;
     for (const info of infos) {
       this.#partitions.remove(info);
       info.resetsInARow = 0;
@@ -438,50 +491,6 @@ async function isAlive(
   } catch {
     return false;
   }
-}
-
-/**
- * Looks up the start of partitions whose position is unknown or out of range (`auto.offset.reset`). Returns the errors
- * of those for which the broker returned no offset.
- */
-async function resetPositions(
-  infos: readonly PartitionTopicInfo[],
-  connection: BrokerConnection,
-  { broker, config, events }: { broker: string; config: ResolvedConfig; events: Events },
-  signal: AbortSignal,
-): Promise<ReadonlyMap<PartitionTopicInfo, ConnectorError>> {
-  const asked = infos.map((info) => ({ info, revision: info.revision }));
-  const timeFor = ({ isAdded, outOfRangeOffset }: PartitionTopicInfo): 'smallest' | 'largest' =>
-    isAdded && outOfRangeOffset === null ? 'smallest' : config['auto.offset.reset'];
-  const response = await connection.request(
-    listOffsetsRequest(
-      connection.versions.listOffsets,
-      infos.map((info) => ({ topic: info.topic, partition: info.partition, time: timeFor(info) })),
-      config['isolation.level'],
-    ),
-    { signal, timeoutMs: config['socket.timeout.ms'] },
-  );
-  const offsets = new Map(response.map((one) => [keyOf(one), one]));
-  const failures = new Map<PartitionTopicInfo, ConnectorError>();
-  for (const { info, revision } of asked) {
-    if (info.revision !== revision) continue; // a seek has set the position
-    const listed = offsets.get(keyOf(info));
-    const { topic, partition, outOfRangeOffset: from } = info;
-    if (listed === undefined || listed.offset === null) {
-      failures.set(info, partitionFailure(info, from, listed?.errorCode ?? NONE, broker));
-      continue;
-    }
-    const { offset: to } = listed;
-    events.emit('offset:reset', { topic, partition, from, to, why: from === null ? 'none' : 'out-of-range' });
-    info.outOfRangeOffset = null;
-    info.fetchOffset = to;
-    info.resetsInARow += 1;
-    // If nothing was delivered before, set the position at once, so that a rebalance before the next message keeps it.
-    if (info.processedOffset === from) info.restartAt(to);
-    // Otherwise the reset goes through the queue, because earlier messages are still delivered.
-    else info.queue.put({ kind: 'reset', info, revision, nextOffset: to });
-  }
-  return failures;
 }
 
 /** When the leaders must be asked again for the nearest replica, by performance.now(). */

@@ -4,12 +4,10 @@ import type { Cluster } from '../cluster/Cluster';
 import { lookUpOffsets } from '../cluster/lookUpOffsets';
 import { delay } from '../common/delay';
 import { ConnectorError } from '../common/errors';
-import type { Events } from '../common/events';
 import { javaHashCode } from '../common/javaString';
-import type { Logger } from '../common/logger';
 import type { TopicPartition } from '../common/types';
 import { untilAnyAborted } from '../common/withinTime';
-import type { ResolvedConfig } from '../config/configTable';
+import type { Context } from '../config/Context';
 import type { Codecs } from '../kafka/compression/codecs';
 import { brokerAddress, type BrokerEndpoint } from '../kafka/connection/brokerVersions';
 import type { Share } from '../stream/EndOffsets';
@@ -23,9 +21,6 @@ import { StalledPartitions, type Stall } from './StalledPartitions';
 const REFUSED_PAUSE_MS = 5_000;
 
 export interface ConsumerFetcherManagerSettings {
-  readonly config: ResolvedConfig;
-  readonly events: Events;
-  readonly logger: Logger;
   /** Decompresses messages. */
   readonly codecs: Codecs;
   readonly cluster: Cluster;
@@ -38,6 +33,7 @@ export interface ConsumerFetcherManagerSettings {
  * broker and fetcher id (`num.consumer.fetchers`). One instance serves one claim, from start to stop.
  */
 export class ConsumerFetcherManager {
+  readonly #context: Context;
   readonly #settings: ConsumerFetcherManagerSettings;
   /** Fetchers by broker and fetcher id. */
   readonly #fetchers = new Map<string, BrokerFetcher>();
@@ -57,17 +53,15 @@ export class ConsumerFetcherManager {
   /** Ends everything. */
   readonly #stopping = new AbortController();
 
-  constructor(settings: ConsumerFetcherManagerSettings) {
+  constructor(context: Context, settings: ConsumerFetcherManagerSettings) {
+    this.#context = { ...context, signal: this.#stopping.signal };
     this.#settings = settings;
-    const { cluster, config, events, logger } = settings;
     setMaxListeners(Infinity, this.#stopping.signal); // looking up many positions at once is not a leak
-    this.#stalled = new StalledPartitions(logger, (info) =>
+    this.#stalled = new StalledPartitions(this.#context, (info) =>
       [...this.#fetchers.values()].some((fetcher) => fetcher.serves(info)),
     );
-    this.#leaderFinder = new LeaderFinder({
-      cluster,
-      config,
-      events,
+    this.#leaderFinder = new LeaderFinder(this.#context, {
+      cluster: settings.cluster,
       stalled: this.#stalled,
       onLeader: (info, leader) => this.#assign(info, leader, this.#sourceOf(info)),
       onUnauthorized: (info, error) => this.#reportUnauthorized(info, error),
@@ -78,8 +72,8 @@ export class ConsumerFetcherManager {
   start(infos: Iterable<PartitionTopicInfo>): void {
     this.#leaderFinder.add(infos);
     if (this.#running.size > 0) return;
-    this.#track(this.#leaderFinder.run(this.#stopping.signal));
-    this.#track(this.#stalled.run(this.#stopping.signal));
+    this.#track(this.#leaderFinder.run());
+    this.#track(this.#stalled.run());
   }
 
   /** Called when something that prevented fetching is gone. */
@@ -112,7 +106,8 @@ export class ConsumerFetcherManager {
 
   /** The first offset in the log of a partition, or the next offset after its end. */
   lookUpOffset(at: TopicPartition, time: 'smallest' | 'largest'): Promise<number> {
-    const { cluster, config } = this.#settings;
+    const { config } = this.#context;
+    const { cluster } = this.#settings;
     return new Promise((resolve, reject) => {
       void lookUpOffsets([at], {
         cluster,
@@ -126,7 +121,8 @@ export class ConsumerFetcherManager {
   }
 
   readonly findEnds: Share['findEnds'] = (infos, onOffset, loopEnds) => {
-    const { cluster, config, logger } = this.#settings;
+    const { config, logger } = this.#context;
+    const { cluster } = this.#settings;
     const isolationLevel = config['isolation.level'];
     return untilAnyAborted([loopEnds, this.stopped], (signal) =>
       findEnds(infos, { cluster, isolationLevel, signal, onOffset }, logger),
@@ -142,24 +138,23 @@ export class ConsumerFetcherManager {
 
   /** How to read from the leader of a partition. */
   #sourceOf(info: PartitionTopicInfo): ReadSource {
-    const rack = this.#settings.config['client.rack'];
+    const rack = this.#context.config['client.rack'];
     if (rack === undefined || rack === '') return 'leader';
     return this.#replicaFailed.has(info) ? 'fallback' : 'nearest';
   }
 
   #assign(info: PartitionTopicInfo, broker: BrokerEndpoint, source: ReadSource): void {
     if (this.#stopping.signal.aborted) return;
-    const { config, events, codecs, cluster, onReset } = this.#settings;
+    const { config } = this.#context;
+    const { codecs, cluster, onReset } = this.#settings;
     const address = brokerAddress(broker);
     const fetcherId = fetcherIdOf(info.topic, info.partition, config['num.consumer.fetchers']);
     const key = `${fetcherId}-${source}-${broker.id ?? 'unknown'}-${address}`;
     let fetcher = this.#fetchers.get(key);
     if (fetcher === undefined) {
-      fetcher = new BrokerFetcher({
+      fetcher = new BrokerFetcher(this.#context, {
         broker: address,
         source,
-        config,
-        events,
         codecs,
         onReset,
         connect: (signal) => cluster.connect(broker, signal),
@@ -235,7 +230,7 @@ export class ConsumerFetcherManager {
   #warnOfQuota(broker: string): void {
     if (this.#isQuotaLogged) return;
     this.#isQuotaLogged = true;
-    const { config, logger } = this.#settings;
+    const { config, logger } = this.#context;
     logger.warn(
       `broker ${broker} throttles this member because it exceeds its quota: raise consumer_byte_rate for its user or ` +
         `for the client id "${config['client.id']}" (kafka-configs.sh, or quota.consumer.default), or messages will continue to arrive slowly`,

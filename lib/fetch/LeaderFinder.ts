@@ -1,10 +1,9 @@
 import { findLeaders, type Cluster } from '../cluster/Cluster';
 import { delay } from '../common/delay';
 import { ConnectorError } from '../common/errors';
-import type { Events } from '../common/events';
 import { keyOf } from '../common/partitionNames';
 import { Wakeup } from '../common/Wakeup';
-import type { ResolvedConfig } from '../config/configTable';
+import type { Context } from '../config/Context';
 import type { BrokerEndpoint } from '../kafka/connection/brokerVersions';
 import { UNKNOWN_TOPIC_OR_PARTITION } from '../kafka/protocol/errorCodes';
 import type { PartitionTopicInfo } from '../stream/PartitionTopicInfo';
@@ -19,8 +18,6 @@ const NEW_TOPIC_MS = 10_000;
 
 export interface LeaderFinderSettings {
   readonly cluster: Cluster;
-  readonly config: ResolvedConfig;
-  readonly events: Events;
   /** Collects partitions that have no leader. */
   readonly stalled: StalledPartitions;
   /** Called for each leader that was found. */
@@ -40,9 +37,11 @@ export class LeaderFinder {
   #brokers: readonly BrokerEndpoint[] = [];
   /** Wakes the loop when partitions have been added. */
   readonly #wakeup = new Wakeup();
+  readonly #context: Context;
   readonly #settings: LeaderFinderSettings;
 
-  constructor(settings: LeaderFinderSettings) {
+  constructor(context: Context, settings: LeaderFinderSettings) {
+    this.#context = context;
     this.#settings = settings;
   }
 
@@ -56,8 +55,9 @@ export class LeaderFinder {
     return this.#brokers.find((broker) => broker.id === id);
   }
 
-  /** Runs until the signal is aborted. Never rejects. */
-  async run(signal: AbortSignal): Promise<void> {
+  /** Runs until the context's signal is aborted. Never rejects. */
+  async run(): Promise<void> {
+    const { config, signal } = this.#context;
     const isOver = (): boolean => signal.aborted;
     while (!isOver()) {
       if (this.#leaderless.size === 0) {
@@ -70,14 +70,15 @@ export class LeaderFinder {
         if (isOver()) return;
         this.#failed(error);
       }
-      await delay(this.#settings.config['refresh.leader.backoff.ms'], signal);
+      await delay(config['refresh.leader.backoff.ms'], signal);
     }
   }
 
   #failed(cause: unknown): void {
     const text = `looking up the leaders failed: ${String(cause)}`;
     const error = ConnectorError.is(cause) ? cause : new ConnectorError('BROKER_ERROR', text, { cause });
-    const { config, events, stalled } = this.#settings;
+    const { config, events } = this.#context;
+    const { stalled } = this.#settings;
     for (const info of this.#leaderless.values()) stalled.add(info, error);
     const retryInMs = config['refresh.leader.backoff.ms'];
     events.emit('fetch:failed', { broker: error.context.broker ?? null, error, retryInMs });

@@ -1,8 +1,8 @@
 import { delay } from '../common/delay';
 import type { ConnectorError } from '../common/errors';
-import type { Logger } from '../common/logger';
 import { namesOf } from '../common/partitionNames';
 import { Wakeup } from '../common/Wakeup';
+import type { Context } from '../config/Context';
 import type { PartitionTopicInfo, Selection } from '../stream/PartitionTopicInfo';
 
 /** An election or the restart of a broker takes less time. If messages stop for longer, the log must say why. */
@@ -28,16 +28,16 @@ interface Entry extends Stall {
  * has been stalled for some seconds is logged, once until it is read again.
  */
 export class StalledPartitions {
-  readonly #logger: Logger;
+  readonly #context: Context;
   /** Whether a fetcher is connected to the partition's broker. */
   readonly #isServed: Selection;
   readonly #partitions = new Map<PartitionTopicInfo, Entry>();
   /** Wakes the loop when a partition has been added. */
   readonly #wakeup = new Wakeup();
 
-  constructor(logger: Logger, isServed: Selection) {
+  constructor(context: Context, isServed: Selection) {
     this.#isServed = isServed;
-    this.#logger = logger;
+    this.#context = context;
   }
 
   get all(): Stall[] {
@@ -64,8 +64,9 @@ export class StalledPartitions {
     this.#partitions.delete(info);
   }
 
-  /** Runs until the signal is aborted. Never rejects. */
-  async run(signal: AbortSignal): Promise<void> {
+  /** Runs until the context's signal is aborted. Never rejects. */
+  async run(): Promise<void> {
+    const { signal } = this.#context;
     const isOver = (): boolean => signal.aborted;
     while (!isOver()) {
       if (this.#partitions.size === 0) await this.#wakeup.wait(signal);
@@ -93,7 +94,7 @@ export class StalledPartitions {
       due.set(cause, alike);
     }
     for (const { infos, error } of due.values()) {
-      this.#logger.warn(
+      this.#context.logger.warn(
         `${namesOf(infos)} cannot be read at the moment: ${error.message}${adviceFor(error)}`,
         {
           error,

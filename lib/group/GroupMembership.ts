@@ -1,16 +1,13 @@
 import type { Connect } from '../cluster/metadataFromAnyOf';
 import type { OpenSession } from '../cluster/openSessionWith';
-import type { Events, RebalanceTrigger } from '../common/events';
+import type { RebalanceTrigger } from '../common/events';
 import type { SessionState } from '../common/lease';
-import type { Logger } from '../common/logger';
 import type { TopicPartition } from '../common/types';
-import type { ResolvedConfig } from '../config/configTable';
 import type { Consumption } from '../consumption/Consumption';
 import type { RebalanceCallbacks } from './RebalanceCallbacks';
 import type { Subscription } from './subscription';
 
 export interface GroupMembershipOptions {
-  readonly config: ResolvedConfig;
   readonly consumerId: string;
   readonly subscription: Subscription;
   /** Calls the application's rebalance listener. */
@@ -18,8 +15,6 @@ export interface GroupMembershipOptions {
   readonly consumption: Consumption;
   readonly connect: Connect;
   readonly openSession: OpenSession;
-  readonly events: Events;
-  readonly logger: Logger;
 }
 
 /** What the connector needs of a membership, whether ZooKeeper or the brokers manage the group. */

@@ -84,15 +84,15 @@ export class GroupSubscriptions {
   #threadsFor(subscribers: string): readonly string[] {
     const known = this.#threads.get(subscribers);
     if (known !== undefined) return known;
-    const subscribers: string[] = [];
+    const threads: string[] = [];
     for (const subscriber of subscribers === '' ? [] : subscribers.split(',')) {
       const [index = -1, streams = 0] = subscriber.split(':').map(Number);
       const [consumerId = ''] = this.#members[index] ?? [];
-      for (let n = 0; n < streams; n++) subscribers.push(threadId(consumerId, n));
+      for (let n = 0; n < streams; n++) threads.push(threadId(consumerId, n));
     }
-    subscribers.sort(compareThreadIds);
-    this.#threads.set(subscribers, subscribers);
-    return subscribers;
+    threads.sort(compareThreadIds);
+    this.#threads.set(subscribers, threads);
+    return threads;
   }
 }
 

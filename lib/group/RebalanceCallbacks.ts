@@ -21,7 +21,7 @@ export class RebalanceCallbacks {
    * Recognises calls that the listener makes while we wait for it. Disabled otherwise, because it would slow down every
    * promise.
    */
-  readonly #context = new AsyncLocalStorage<true>();
+  readonly #caller = new AsyncLocalStorage<true>();
 
   constructor(listener: ConsumerRebalanceListener, limitMs: number, logger: Logger) {
     this.#listener = listener;
@@ -34,7 +34,7 @@ export class RebalanceCallbacks {
    * wait for the rebalance.
    */
   get isCaller(): boolean {
-    return this.#context.getStore() === true;
+    return this.#caller.getStore() === true;
   }
 
   /** @throws ConnectorError REBALANCE_FAILED if the listener throws */
@@ -67,7 +67,7 @@ export class RebalanceCallbacks {
     if (this.#listener[name] === undefined) return;
     const finished = new AbortController();
     const work = (async (): Promise<void> => {
-      await this.#context.run(true, call);
+      await this.#caller.run(true, call);
     })();
     try {
       const inTime = await Promise.race([
@@ -87,7 +87,7 @@ export class RebalanceCallbacks {
       const text = `${name} of the rebalance listener threw an error: ${why}`;
       throw new ConnectorError('REBALANCE_FAILED', text, { cause });
     } finally {
-      this.#context.disable();
+      this.#caller.disable();
       finished.abort();
     }
   }

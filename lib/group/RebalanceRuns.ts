@@ -2,21 +2,17 @@ import PQueue from 'p-queue';
 
 import { MAX_INT, delay } from '../common/delay';
 import { ConnectorError } from '../common/errors';
-import type { Events, RebalanceStep, RebalanceTrigger } from '../common/events';
+import type { RebalanceStep, RebalanceTrigger } from '../common/events';
 import { LogDeduplicator } from '../common/LogDeduplicator';
-import type { Logger } from '../common/logger';
 import type { TopicPartition } from '../common/types';
 import { Wakeup } from '../common/Wakeup';
-import type { ResolvedConfig } from '../config/configTable';
+import type { Context } from '../config/Context';
 import { asRebalanceError, kindOfFailure, logFailure, pauseAfter } from './attemptFailures';
 import type { RebalanceCallbacks } from './RebalanceCallbacks';
 
 export interface RebalanceRunsOptions {
-  readonly config: ResolvedConfig;
   /** The application's rebalance listener. */
   readonly callbacks: RebalanceCallbacks;
-  readonly events: Events;
-  readonly logger: Logger;
   /** One attempt. Rejects if it failed. */
   readonly rebalance: (trigger: RebalanceTrigger) => Promise<void>;
   /** Called before the pause after a failed attempt; may shorten it. */
@@ -28,6 +24,8 @@ export interface RebalanceRunsOptions {
  * succeeds. Once the member has joined, only `close` ends this.
  */
 export class RebalanceRuns {
+  /** For the work of the attempts: `close` aborts its signal, and its logger drops the warnings that they repeat. */
+  readonly context: Context;
   readonly #options: RebalanceRunsOptions;
   /** One at a time; the last one is the work of `close`. */
   readonly #runs = new PQueue({ concurrency: 1 });
@@ -45,19 +43,10 @@ export class RebalanceRuns {
   /** Settles `join`; null before it is called and after it has settled. */
   #joining: { resolve: () => void; reject: (error: ConnectorError) => void } | null = null;
 
-  constructor(options: RebalanceRunsOptions) {
+  constructor(context: Context, options: RebalanceRunsOptions) {
     this.#options = options;
-    this.#warnings = new LogDeduplicator(options.logger);
-  }
-
-  /** Aborted by `close`. */
-  get signal(): AbortSignal {
-    return this.#closing.signal;
-  }
-
-  /** For warnings that attempts may repeat. */
-  get logger(): Logger {
-    return this.#warnings.logger;
+    this.#warnings = new LogDeduplicator(context.logger);
+    this.context = { ...context, logger: this.#warnings.logger, signal: this.#closing.signal };
   }
 
   /** Resolves when no attempt runs; immediately for the application's rebalance listener, which an attempt waits for. */
@@ -71,7 +60,7 @@ export class RebalanceRuns {
    */
   async join(register: () => Promise<void>, limitMs: number): Promise<void> {
     await this.#runs.add(() => this.#register(register, limitMs));
-    if (this.signal.aborted) throw closedWhileStarting();
+    if (this.#isClosing()) throw closedWhileStarting();
     const joined = new Promise<void>((resolve, reject) => (this.#joining = { resolve, reject }));
     this.#hasRegistered = true;
     this.trigger('created');
@@ -81,7 +70,7 @@ export class RebalanceRuns {
   /** Requests a run, unless one waits already. */
   trigger(trigger: RebalanceTrigger): void {
     this.retryNow();
-    if (!this.#hasRegistered || this.#isWaiting || this.signal.aborted) return;
+    if (!this.#hasRegistered || this.#isWaiting || this.#isClosing()) return;
     this.#isWaiting = true;
     void this.#runs.add(() => {
       this.#isWaiting = false;
@@ -105,7 +94,7 @@ export class RebalanceRuns {
     this.#closing.abort();
     this.#joining?.reject(closedWhileStarting());
     const late = (): void => {
-      this.logger.warn(`the shutdown has taken ${limitMs} ms, and no longer waits for the servers`);
+      this.context.logger.warn(`the shutdown has taken ${limitMs} ms, and no longer waits for the servers`);
       giveUp();
     };
     const timer = setTimeout(late, Math.min(limitMs, MAX_INT));
@@ -114,7 +103,7 @@ export class RebalanceRuns {
 
   /** Ends an attempt once the shutdown has begun. Slow work that starts now would use up the time of the last commit. */
   throwIfClosing(): void {
-    if (this.signal.aborted) throw new ConnectorError('CONNECTOR_CLOSED', 'the connector is shutting down');
+    if (this.#isClosing()) throw new ConnectorError('CONNECTOR_CLOSED', 'the connector is shutting down');
   }
 
   /** Runs a step of an attempt and reports how long it took. */
@@ -122,7 +111,7 @@ export class RebalanceRuns {
     this.throwIfClosing();
     const startedMs = performance.now();
     const result = await work();
-    this.#options.events.emit('rebalance:step', { step, durationMs: performance.now() - startedMs });
+    this.context.events.emit('rebalance:step', { step, durationMs: performance.now() - startedMs });
     return result;
   }
 
@@ -131,7 +120,7 @@ export class RebalanceRuns {
     try {
       await work();
     } catch (error) {
-      this.logger.error(`could not ${step}`, { error });
+      this.context.logger.error(`could not ${step}`, { error });
     }
   }
 
@@ -145,7 +134,7 @@ export class RebalanceRuns {
     const { trigger, startedMs, mine, changed } = result;
     const owned = mine.map(({ topic, partition }) => ({ topic, partition }));
     const durationMs = performance.now() - startedMs;
-    this.#options.events.emit('rebalance:finished', { trigger, durationMs, owned, changed });
+    this.context.events.emit('rebalance:finished', { trigger, durationMs, owned, changed });
   }
 
   async #register(register: () => Promise<void>, limitMs: number): Promise<void> {
@@ -157,17 +146,18 @@ export class RebalanceRuns {
         return;
       } catch (cause) {
         const error = asRebalanceError(cause);
-        const pauseMs = pauseAfter(error, attempt, this.#options.config);
+        const pauseMs = pauseAfter(error, attempt, this.context.config);
         const isLate = performance.now() + pauseMs >= untilMs;
-        if (this.signal.aborted || isLate || kindOfFailure(error) === 'permanent') throw error;
-        this.logger.warn('the group cannot be joined yet', { error });
-        await delay(pauseMs, this.signal);
+        if (this.#isClosing() || isLate || kindOfFailure(error) === 'permanent') throw error;
+        this.context.logger.warn('the group cannot be joined yet', { error });
+        await delay(pauseMs, this.context.signal);
       }
     }
   }
 
   async #run(trigger: RebalanceTrigger): Promise<void> {
-    const { config, events, rebalance, pauseFor } = this.#options;
+    const { config, events } = this.context;
+    const { rebalance, pauseFor } = this.#options;
     let failingSinceMs: number | null = null;
     for (let attempt = 1; !this.#isClosing(); attempt += 1) {
       this.#retryNow = new Wakeup(); // earlier events, above all the trigger of this run, must not shorten the pause
@@ -191,9 +181,9 @@ export class RebalanceRuns {
         const retryInMs = pauseAfter(error, attempt, config);
         events.emit('rebalance:failed', { attempt, error, retryInMs });
         failingSinceMs ??= performance.now();
-        logFailure(this.logger, error, performance.now() - failingSinceMs);
+        logFailure(this.context.logger, error, performance.now() - failingSinceMs);
         if (attempt >= config['rebalance.max.retries']) this.#joined();
-        await this.#retryNow.wait(this.signal, await pauseFor(retryInMs));
+        await this.#retryNow.wait(this.context.signal, await pauseFor(retryInMs));
       }
     }
   }

@@ -1,6 +1,7 @@
 import type { ConnectorError } from '../common/errors';
 import { namesOf } from '../common/partitionNames';
 import type { TopicPartition } from '../common/types';
+import type { Context } from '../config/Context';
 import type { Monitored } from './Monitored';
 import { failureSymptoms, fetchSymptoms, streamSymptoms } from './partitionSymptoms';
 import { PROBLEMS, type Health, type Symptom } from './problems';
@@ -14,6 +15,7 @@ interface Sighting {
 
 /** Looks at the state of a connector, and reports the symptoms that have lasted too long. */
 export class HealthCheck {
+  readonly #context: Context;
   readonly #source: Monitored;
   /** What the last sample found, by code and subject. */
   #sightings = new Map<string, Sighting>();
@@ -27,9 +29,10 @@ export class HealthCheck {
   /** The partitions that other members should own, but do not. */
   #unowned: readonly TopicPartition[] = [];
 
-  constructor(source: Monitored) {
+  constructor(context: Context, source: Monitored) {
+    this.#context = context;
     this.#source = source;
-    const { events } = source;
+    const { events } = context;
     events.on('session:connected', () => (this.#sessionError = null));
     events.on('session:lost', ({ error }) => (this.#sessionError = error));
     events.on('rebalance:failed', ({ error }) => (this.#rebalanceError = error));
@@ -90,7 +93,8 @@ export class HealthCheck {
   }
 
   *#symptoms(): Generator<Symptom> {
-    const { config, consumption } = this.#source;
+    const { config } = this.#context;
+    const { consumption } = this.#source;
     const state = this.#source.state();
     switch (state) {
       case 'idle':

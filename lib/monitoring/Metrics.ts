@@ -1,4 +1,5 @@
 import { lookUpOffsets } from '../cluster/lookUpOffsets';
+import type { Context } from '../config/Context';
 import type { PartitionTopicInfo } from '../stream/PartitionTopicInfo';
 import { Meter } from './Meter';
 import type { ConnectorMetrics } from './metricTable';
@@ -6,6 +7,7 @@ import type { Monitored } from './Monitored';
 
 /** Collects the metrics of a connector. A message costs two additions; everything else is measured per request or on demand. */
 export class Metrics {
+  readonly #context: Context;
   readonly #source: Monitored;
   readonly #records = new Meter();
   readonly #bytes = new Meter();
@@ -20,9 +22,10 @@ export class Metrics {
   #rebalanceStartedMs = 0;
   #rebalancedMs: number | null = null;
 
-  constructor(source: Monitored) {
+  constructor(context: Context, source: Monitored) {
+    this.#context = context;
     this.#source = source;
-    const { events } = source;
+    const { events } = context;
     events.onMeasured('fetch', ({ durationMs, bytes, throttleMs }) => {
       this.#fetchMs.record(durationMs);
       this.#fetchBytes.record(bytes);
@@ -51,8 +54,9 @@ export class Metrics {
   }
 
   /** Fetches bring the end of the log. Without them, the lag would freeze just when a stream has stopped. Never rejects. */
-  async refreshEnds(signal: AbortSignal): Promise<void> {
-    const { config, consumption } = this.#source;
+  async refreshEnds(): Promise<void> {
+    const { config, signal } = this.#context;
+    const { consumption } = this.#source;
     const { owned, stalls, cluster } = consumption.view;
     const stalled = new Set(stalls.map(({ info }) => info));
     const resting = owned.filter(

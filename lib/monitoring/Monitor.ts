@@ -1,4 +1,5 @@
 import { delay } from '../common/delay';
+import type { Context } from '../config/Context';
 import { HealthCheck } from './HealthCheck';
 import { Metrics } from './Metrics';
 import type { ConnectorMetrics } from './metricTable';
@@ -10,17 +11,20 @@ const REFRESH_MS = 5_000;
 
 /** Keeps metrics and health up to date. What needs requests to servers starts only when the application first asks. */
 export class Monitor {
+  readonly #context: Context;
   readonly #metrics: Metrics;
   readonly #health: HealthCheck;
   readonly #wanted = new Set<'metrics' | 'health'>();
 
-  constructor(source: Monitored) {
-    this.#metrics = new Metrics(source);
-    this.#health = new HealthCheck(source);
+  constructor(context: Context, source: Monitored) {
+    this.#context = context;
+    this.#metrics = new Metrics(context, source);
+    this.#health = new HealthCheck(context, source);
   }
 
-  /** Runs until the signal is aborted. */
-  start(signal: AbortSignal): void {
+  /** Runs until the context's signal is aborted. */
+  start(): void {
+    const { signal } = this.#context;
     const every = async (intervalMs: number, task: () => unknown): Promise<void> => {
       while (!signal.aborted) {
         await task();
@@ -31,7 +35,7 @@ export class Monitor {
       this.#metrics.sample();
       this.#health.sample();
     });
-    void every(REFRESH_MS, () => this.#wanted.has('metrics') && this.#metrics.refreshEnds(signal));
+    void every(REFRESH_MS, () => this.#wanted.has('metrics') && this.#metrics.refreshEnds());
     void every(REFRESH_MS, () => this.#wanted.has('health') && this.#health.refreshOwners());
   }
 

@@ -6,11 +6,10 @@ import { GroupCoordinator, type RequestLimits } from '../cluster/GroupCoordinato
 import type { Connect } from '../cluster/metadataFromAnyOf';
 import { delay } from '../common/delay';
 import { ConnectorError } from '../common/errors';
-import type { Logger } from '../common/logger';
 import { keyOf } from '../common/partitionNames';
 import type { NextOffset, TopicPartition } from '../common/types';
 import { untilAnyAborted } from '../common/withinTime';
-import type { ResolvedConfig } from '../config/configTable';
+import type { Context } from '../config/Context';
 import type { BrokerEndpoint, BrokerVersions } from '../kafka/connection/brokerVersions';
 import {
   NONE,
@@ -44,11 +43,6 @@ export interface KafkaOffsetStoreOptions {
   readonly isValid: () => boolean;
   /** This member, if the coordinator manages the group. */
   readonly member?: CommittingMember;
-  readonly config: Pick<
-    ResolvedConfig,
-    'offsets.channel.backoff.ms' | 'offsets.channel.socket.timeout.ms' | 'offsets.commit.max.retries'
-  >;
-  readonly logger: Logger;
 }
 
 /** A kind of request for a set of partitions. */
@@ -74,6 +68,7 @@ interface Exchange<P, A> extends Pick<RequestLimits, 'signal'> {
  */
 export class KafkaOffsetStore implements OffsetStore {
   readonly forgets = true;
+  readonly #context: Pick<Context, 'config' | 'logger'>;
   readonly #options: KafkaOffsetStoreOptions;
   readonly #coordinator: GroupCoordinator;
   readonly #closing = new AbortController();
@@ -85,7 +80,8 @@ export class KafkaOffsetStore implements OffsetStore {
   /** Serialises reads and writes, because there is one connection. */
   readonly #queue = new PQueue({ concurrency: 1 });
 
-  constructor(options: KafkaOffsetStoreOptions) {
+  constructor(context: Pick<Context, 'config' | 'logger'>, options: KafkaOffsetStoreOptions) {
+    this.#context = context;
     this.#options = options;
     const { group, clusterBrokers, connect } = options;
     this.#coordinator = new GroupCoordinator({ group, clusterBrokers, connect });
@@ -123,7 +119,7 @@ export class KafkaOffsetStore implements OffsetStore {
   }
 
   get #maxTries(): number {
-    return 1 + this.#options.config['offsets.commit.max.retries'];
+    return 1 + this.#context.config['offsets.commit.max.retries'];
   }
 
   async #read(
@@ -194,7 +190,7 @@ export class KafkaOffsetStore implements OffsetStore {
     maxTries: number,
     exchange: Exchange<P, A>,
   ): Promise<PartitionResults<A>> {
-    const { config, logger } = this.#options;
+    const { config, logger } = this.#context;
     const backoffMs = config['offsets.channel.backoff.ms'];
     const untilMs = performance.now() + config['offsets.channel.socket.timeout.ms'];
     const results = new Map<string, A | ConnectorError>();

@@ -94,10 +94,15 @@ async function knownBrokers(
   call: AdminSetup,
   zookeeper: ClusterAccess['zookeeper'],
 ): Promise<readonly BrokerEndpoint[]> {
-  const { config } = call;
+  const { config, connect } = call;
   const bootstrap = bootstrapBrokers(config);
   if (ConnectorError.is(zookeeper) && bootstrap.length === 0) throw zookeeper;
   const session = orNull(zookeeper)?.session;
   if (session === undefined) return bootstrap;
-  return new ClusterView({ ...call, session, bootstrap, protocol: config['security.protocol'] }).brokers();
+  return new ClusterView(call, {
+    session,
+    connect,
+    bootstrap,
+    protocol: config['security.protocol'],
+  }).brokers();
 }

@@ -73,23 +73,23 @@ async function writeTo(
 }
 
 function kafkaStore(
-  { topology, connect, logger, timeoutMs, patienceMs }: ClusterAccess,
+  { topology, connect, config, logger, timeoutMs, patienceMs }: ClusterAccess,
   group: string,
 ): OffsetStore {
   // The first commit in a cluster waits for the offsets topic to be created. Time remains to report why it has failed.
   const limitMs = timeoutMs - patienceMs;
-  return new KafkaOffsetStore({
+  const limits = {
+    'offsets.channel.backoff.ms': BACKOFF_MS,
+    'offsets.channel.socket.timeout.ms': limitMs,
+    'offsets.commit.max.retries': Math.ceil(limitMs / BACKOFF_MS),
+  };
+  const context = { config: { ...config, ...limits }, logger };
+  return new KafkaOffsetStore(context, {
     group,
     connect,
-    logger,
     clusterBrokers: () => Promise.resolve([orThrow(topology).contact]),
     existingTopics: (topics) =>
       Promise.resolve(Array.from(topics, (name) => ({ name, isToBeDeleted: false }))),
     isValid: () => true,
-    config: {
-      'offsets.channel.backoff.ms': BACKOFF_MS,
-      'offsets.channel.socket.timeout.ms': limitMs,
-      'offsets.commit.max.retries': Math.ceil(limitMs / BACKOFF_MS),
-    },
   });
 }

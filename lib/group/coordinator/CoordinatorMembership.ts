@@ -1,4 +1,3 @@
-import { bootstrapBrokers } from '../../cluster/bootstrapBrokers';
 import { BrokerView } from '../../cluster/BrokerView';
 import type { Connect } from '../../cluster/metadataFromAnyOf';
 import type { ConnectorError } from '../../common/errors';
@@ -6,12 +5,14 @@ import type { RebalanceTrigger } from '../../common/events';
 import type { SessionState } from '../../common/lease';
 import { keyOf } from '../../common/partitionNames';
 import type { TopicPartition } from '../../common/types';
-import { untilAnyAborted } from '../../common/withinTime';
+import type { Context } from '../../config/Context';
 import type { Claim, Tenure } from '../../consumption/Claim';
-import { commitBeforeRelease } from '../../consumption/commitBeforeRelease';
+import type { Consumption } from '../../consumption/Consumption';
 import { decodeAssignment, encodeSubscription } from '../../kafka/protocol/consumerProtocol';
 import { KafkaOffsetStore } from '../../offsets/KafkaOffsetStore';
+import type { Assignment } from '../Assignor';
 import type { GroupMembership, GroupMembershipOptions } from '../GroupMembership';
+import { Handover } from '../Handover';
 import { RebalanceRuns } from '../RebalanceRuns';
 import { ActiveStreams } from './ActiveStreams';
 import { assignToStreams } from './assignors';
@@ -33,14 +34,14 @@ interface Assigned extends Pick<JoinedGeneration, 'generationId' | 'memberId'> {
 }
 
 /**
- * Keeps this member's partitions in line with a group that the brokers coordinate (JoinGroup, SyncGroup).
- *
- * The steps are those of a group in ZooKeeper: stop, commit, release, assign, read offsets, start. Only the assignment differs: the
+ * Keeps the partitions of this member up to date with a group that the brokers coordinate (JoinGroup, SyncGroup). The
  * coordinator collects all members, and one of them, the leader, assigns the partitions.
  */
 export class CoordinatorMembership implements GroupMembership {
-  readonly #options: CoordinatorMembershipOptions;
+  readonly #context: Context;
+  readonly #consumption: Consumption;
   readonly #runs: RebalanceRuns;
+  readonly #handover: Handover;
   readonly #cluster: BrokerView;
   readonly #session: GroupSession;
   readonly #store: KafkaOffsetStore;
@@ -57,24 +58,20 @@ export class CoordinatorMembership implements GroupMembership {
   /** Ends what belongs to the current generation when the next one begins. */
   #generationEnds = new AbortController();
 
-  constructor(options: CoordinatorMembershipOptions) {
-    this.#options = options;
-    const { config, events, callbacks, logger, consumption } = options;
+  constructor(context: Context, options: CoordinatorMembershipOptions) {
+    const { config, logger } = context;
+    const { callbacks, consumption } = options;
+    this.#consumption = consumption;
     const connect: Connect = (broker, ending) => options.connect({ ...broker, kafka09: 'possible' }, ending);
-    this.#runs = new RebalanceRuns({
-      config,
+    this.#runs = new RebalanceRuns(context, {
       callbacks,
-      events,
-      logger,
       rebalance: (trigger) => this.#streams.include(() => this.#rebalance(trigger)),
       pauseFor: (ms) => Promise.resolve(ms),
     });
-    const { signal } = this.#runs;
-    this.#cluster = new BrokerView({ bootstrap: bootstrapBrokers(config), connect, signal });
-    this.#session = new GroupSession({
-      config,
-      events,
-      logger: this.#runs.logger,
+    this.#context = this.#runs.context;
+    this.#handover = new Handover(this.#runs, options);
+    this.#cluster = new BrokerView(this.#context, connect);
+    this.#session = new GroupSession(this.#context, {
       cluster: this.#cluster,
       onRebalance: () => this.#rejoin('members-changed'),
       onLost: () => {
@@ -86,10 +83,8 @@ export class CoordinatorMembership implements GroupMembership {
         options.onFenced(error);
       },
     });
-    this.#store = new KafkaOffsetStore({
+    this.#store = new KafkaOffsetStore(context, {
       group: config['group.id'],
-      config,
-      logger,
       clusterBrokers: () => this.#cluster.brokers(),
       connect,
       existingTopics: (topics) => this.#cluster.existingTopics(topics),
@@ -101,21 +96,13 @@ export class CoordinatorMembership implements GroupMembership {
       limitMs: config['max.poll.interval.ms'],
       onChange: () => this.#runs.trigger('streams-changed'),
     });
-    this.#subscription = new MemberSubscription({
+    this.#subscription = new MemberSubscription(this.#context, {
       ...options,
-      logger: this.#runs.logger,
       cluster: this.#cluster,
       streams: this.#streams,
-      signal,
     });
-    this.#newPartitions = new NewPartitions({
-      config,
-      cluster: this.#cluster,
-      store: this.#store,
-      logger,
-      signal,
-    });
-    this.#leader = new GroupLeader(this.#cluster, this.#newPartitions, this.#runs.logger);
+    this.#newPartitions = new NewPartitions({ ...this.#context, logger }, this.#cluster, this.#store);
+    this.#leader = new GroupLeader(this.#cluster, this.#newPartitions, this.#context.logger);
   }
 
   get sessionState(): SessionState | null {
@@ -135,8 +122,8 @@ export class CoordinatorMembership implements GroupMembership {
   }
 
   async join(): Promise<void> {
-    await this.#runs.join(() => this.#cluster.assertServed(), this.#options.config['socket.timeout.ms']);
-    void this.#streams.watch(this.#runs.signal);
+    await this.#runs.join(() => this.#cluster.assertServed(), this.#context.config['socket.timeout.ms']);
+    void this.#streams.watch(this.#context.signal);
   }
 
   trigger(trigger: RebalanceTrigger): void {
@@ -144,8 +131,8 @@ export class CoordinatorMembership implements GroupMembership {
   }
 
   close(): Promise<void> {
-    const { consumption, config } = this.#options;
-    consumption.beginShutdown();
+    const { config } = this.#context;
+    this.#consumption.beginShutdown();
     return this.#runs.close(() => this.#leave(), {
       limitMs: config['rebalance.drain.timeout.ms'] + config['offsets.channel.socket.timeout.ms'],
       giveUp: () => this.#store.close(),
@@ -158,12 +145,8 @@ export class CoordinatorMembership implements GroupMembership {
     this.#runs.trigger(trigger);
   }
 
-  /**
-   * One attempt: all steps in this order. What is committed before this member joins is what the next owner of a partition reads after
-   * its own join, so nothing is lost and nothing repeated.
-   */
+  /** One attempt: all steps in this order. The coordinator accepts commits only until this member joins again. */
   async #rebalance(trigger: RebalanceTrigger): Promise<void> {
-    const { consumption, consumerId, callbacks } = this.#options;
     const startedMs = performance.now();
     const wanted = await this.#subscription.wanted();
     if (await this.#isUpToDate(wanted)) {
@@ -171,12 +154,8 @@ export class CoordinatorMembership implements GroupMembership {
       return;
     }
 
-    // 1. Stop the fetchers, clear queues and streams, let the application finish the messages being processed, commit.
-    await this.#runs.step('stop-fetchers', () => consumption.stop(consumption.partitions));
-    await this.#commit();
-    this.#runs.throwIfClosing();
-    await callbacks.beforeReleasingPartitions(consumption.ownedPartitions());
-    await this.#runs.step('release', () => consumption.release(consumption.partitions));
+    // 1. Stop the fetchers, let the application finish its current messages, commit, and release.
+    await this.#handover.revoke(this.#consumption.partitions, { reason: 'rebalance' });
     if (this.#streams.areAllSilent) {
       // Other members get the partitions until the application reads a stream again.
       await this.#session.leave();
@@ -185,24 +164,32 @@ export class CoordinatorMembership implements GroupMembership {
       return;
     }
 
-    // 2. Join the next generation, and read the offsets, which no other member changes any more.
-    const { assigned, offsets } = await this.#joinAndReadOffsets(wanted);
+    this.#store.prepare(); // after the join, nobody reads our partitions until the offsets are known
+    await this.#newPartitions.look(wanted.topics);
+    // If the next rebalance begins before the offsets are read, others may still change them. Then join again.
+    for (;;) {
+      // 2. Join the next generation.
+      const assigned = this.#assigned ?? (await this.#runs.step('assign', () => this.#join(wanted.topics)));
+      const { signal } = this.#generationEnds;
+      if (signal.aborted) continue;
+      this.#assigned = assigned;
 
-    // 3. Start the fetchers.
-    const { lease } = this.#session;
-    const partitions = this.#toStreams(assigned, wanted);
-    const added = this.#newPartitions.among(partitions, offsets);
-    const [store, cluster] = [this.#store, this.#cluster];
-    consumption.claim({ partitions, tenures: assigned.tenures, offsets, added, store, cluster, lease });
-    try {
-      this.#runs.throwIfClosing();
-      await callbacks.beforeStartingFetchers(consumerId, ownersOf(partitions));
-      await this.#runs.step('start-fetchers', () => consumption.start());
-    } catch (error) {
-      await consumption.release(consumption.partitions);
-      throw error;
+      // 3. Read the offsets, which nobody else can change now, and start the fetchers.
+      const partitions = this.#toStreams(assigned, wanted);
+      const hasStarted = await this.#handover.assign({
+        partitions,
+        owners: ownersOf(partitions),
+        tenures: assigned.tenures,
+        store: this.#store,
+        cluster: this.#cluster,
+        lease: this.#session.lease,
+        signal,
+        findAdded: (offsets) => this.#newPartitions.among(partitions, offsets),
+      });
+      if (!hasStarted) continue;
+      this.#runs.finished({ trigger, startedMs, mine: partitions, changed: true });
+      return;
     }
-    this.#runs.finished({ trigger, startedMs, mine: partitions, changed: true });
   }
 
   /** Whether there is nothing to do. If this member has to join again, nothing is assigned to it afterwards. */
@@ -210,39 +197,12 @@ export class CoordinatorMembership implements GroupMembership {
     if (this.#assigned === null) return this.#streams.areAllSilent && this.#session.generation === null;
     const isOutdated = wanted.topics.join() !== this.#topics.join() || (await this.#leader.mustAssignAgain());
     if (isOutdated) this.#assigned = null;
-    return (
-      this.#assigned !== null &&
-      this.#options.consumption.isConsuming(this.#toStreams(this.#assigned, wanted))
-    );
-  }
-
-  /** Starts over if the next rebalance begins before the offsets are read: then others may still change them. */
-  async #joinAndReadOffsets(
-    wanted: WantedTopics,
-  ): Promise<{ assigned: Assigned; offsets: Claim['offsets'] }> {
-    const { signal } = this.#runs;
-    this.#store.prepare(); // after the join, nobody reads our partitions until the offsets are known
-    await this.#newPartitions.look(wanted.topics);
-    for (;;) {
-      const assigned = this.#assigned ?? (await this.#runs.step('assign', () => this.#join(wanted.topics)));
-      const ending = this.#generationEnds.signal;
-      const isOver = (): boolean => ending.aborted;
-      if (isOver()) continue;
-      this.#assigned = assigned;
-      try {
-        const offsets = await this.#runs.step('read-offsets', () =>
-          untilAnyAborted([signal, ending], (ended) => this.#store.read(assigned.partitions, ended)),
-        );
-        if (!isOver()) return { assigned, offsets };
-      } catch (error) {
-        if (!isOver() || signal.aborted) throw error;
-      }
-    }
+    return this.#assigned !== null && this.#consumption.isConsuming(this.#toStreams(this.#assigned, wanted));
   }
 
   /** The coordinator waits until all members have joined. */
   async #join(topics: readonly string[]): Promise<Assigned> {
-    const { config } = this.#options;
+    const { config } = this.#context;
     this.#leader.resign();
     this.#generationEnds = new AbortController();
     this.#topics = topics;
@@ -252,7 +212,7 @@ export class CoordinatorMembership implements GroupMembership {
       sessionTimeoutMs: config['session.timeout.ms'],
       rebalanceTimeoutMs: config['max.poll.interval.ms'],
       assign: (group) => this.#leader.assign(group),
-      signal: this.#runs.signal,
+      signal: this.#context.signal,
     });
     const { partitions, userData } = decodeAssignment(assignment);
     this.#newPartitions.adopt(userData);
@@ -270,31 +230,16 @@ export class CoordinatorMembership implements GroupMembership {
     ];
   }
 
-  /** What cannot be committed must not keep the group from rebalancing: the next owner processes it again. */
-  async #commit(): Promise<void> {
-    const { consumption, config } = this.#options;
-    if (!config['auto.commit.enable']) return;
-    this.#runs.throwIfClosing(); // not a failed commit: `#leave` commits
-    await this.#runs.try('commit', () =>
-      this.#runs.step('commit', () => commitBeforeRelease(consumption, config)),
-    );
-  }
-
   async #leave(): Promise<void> {
-    const { consumption, config } = this.#options;
-    await this.#runs.try('stop-fetchers', () => consumption.stop(consumption.partitions));
-    if (config['auto.commit.enable']) {
-      await this.#runs.try('commit', () => commitBeforeRelease(consumption, config));
-    }
-    await consumption.release(consumption.partitions);
+    await this.#handover.revoke(this.#consumption.partitions, { reason: 'shutdown' });
     await this.#session.leave();
     this.#session.close();
     this.#store.close();
   }
 }
 
-function ownersOf(partitions: Claim['partitions']): Map<string, Map<number, string>> {
-  const owners = new Map<string, Map<number, string>>();
+function ownersOf(partitions: Claim['partitions']): Assignment {
+  const owners: Assignment = new Map();
   for (const at of partitions) {
     const ofTopic = owners.get(at.topic) ?? new Map<number, string>();
     owners.set(at.topic, ofTopic.set(at.partition, at.threadId));

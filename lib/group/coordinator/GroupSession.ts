@@ -1,11 +1,9 @@
 import type { Cluster } from '../../cluster/Cluster';
 import { delay } from '../../common/delay';
 import { ConnectorError } from '../../common/errors';
-import type { Events } from '../../common/events';
 import { thisMoment, type Moment, type SessionState } from '../../common/lease';
-import type { Logger } from '../../common/logger';
 import { SessionLease } from '../../common/SessionLease';
-import type { ResolvedConfig } from '../../config/configTable';
+import type { Context } from '../../config/Context';
 import type { BrokerVersions } from '../../kafka/connection/brokerVersions';
 import {
   heartbeatRequest,
@@ -24,10 +22,7 @@ const LEAVE_LIMIT_MS = 3_000;
 const HEARTBEAT_RETRY_MS = 500;
 
 export interface GroupSessionOptions {
-  readonly config: ResolvedConfig;
   readonly cluster: Cluster;
-  readonly events: Events;
-  readonly logger: Logger;
   /** The coordinator has started a rebalance: this member must join the next generation. */
   readonly onRebalance: () => void;
   /** Other members may own the partitions by now. */
@@ -62,6 +57,7 @@ export class GroupSession implements CommittingMember {
     over: () => this.#leaseIsOver(),
     doubted: () => void this.#heartbeat(),
   });
+  readonly #context: Context;
   readonly #options: GroupSessionOptions;
   readonly #requests: MemberRequests;
   /** Kept until the coordinator no longer knows it, also across generations and lost connections. */
@@ -75,13 +71,11 @@ export class GroupSession implements CommittingMember {
   #announcedId: string | null = null;
   #state: Extract<SessionState, 'connected' | 'suspended'> | null = null;
 
-  constructor(options: GroupSessionOptions) {
+  constructor(context: Context, options: GroupSessionOptions) {
+    this.#context = context;
     this.#options = options;
-    const { config, cluster, logger } = options;
-    this.#requests = new MemberRequests({
-      config,
-      cluster,
-      logger,
+    this.#requests = new MemberRequests(context, {
+      cluster: options.cluster,
       hasMemberId: () => this.#memberId !== '',
       onFenced: (error) => {
         this.#end();
@@ -101,7 +95,7 @@ export class GroupSession implements CommittingMember {
 
   /** This member, to join the next generation with. */
   get identity(): MemberIdentity {
-    const { config } = this.#options;
+    const { config } = this.#context;
     return {
       group: config['group.id'],
       memberId: this.#memberId,
@@ -196,7 +190,7 @@ export class GroupSession implements CommittingMember {
         { limitMs: LEAVE_LIMIT_MS, signal: new AbortController().signal },
       );
     } catch (error) {
-      this.#options.logger.info('the coordinator could not be told that this member leaves the group', {
+      this.#context.logger.info('the coordinator could not be told that this member leaves the group', {
         error,
       });
     }
@@ -204,7 +198,7 @@ export class GroupSession implements CommittingMember {
 
   /** The next heartbeat follows whatever became of the last one. */
   async #beat({ ending: { signal } }: Generation): Promise<void> {
-    const intervalMs = this.#options.config['heartbeat.interval.ms'];
+    const intervalMs = this.#context.config['heartbeat.interval.ms'];
     let pauseMs = intervalMs;
     for (;;) {
       await delay(pauseMs, signal);
@@ -218,7 +212,7 @@ export class GroupSession implements CommittingMember {
   async #heartbeat(): Promise<boolean> {
     const generation = this.#generation;
     if (generation === null) return true;
-    const { config, logger } = this.#options;
+    const { config, logger } = this.#context;
     try {
       const { outcome, sentAt } = await this.request(
         'Heartbeat',
@@ -246,7 +240,7 @@ export class GroupSession implements CommittingMember {
    * within the rebalance timeout, whatever its heartbeats.
    */
   #prove(sentAt: Moment, isSettled: boolean): void {
-    const { config } = this.#options;
+    const { config } = this.#context;
     const sessionMs = config['session.timeout.ms'];
     const rebalanceMs = this.#requests.supportsRebalanceTimeout ? config['max.poll.interval.ms'] : sessionMs;
     if (isSettled) this.#settledAt = sentAt;
@@ -272,7 +266,7 @@ export class GroupSession implements CommittingMember {
   }
 
   #leaseIsOver(): void {
-    const { config } = this.#options;
+    const { config } = this.#context;
     const sessionMs = config['session.timeout.ms'];
     // While the event loop is blocked, no heartbeat can be sent.
     const isBlocked = this.lease.blockedMs(sessionMs / 2) > 0;
@@ -289,12 +283,12 @@ export class GroupSession implements CommittingMember {
     this.#state = null;
     this.#announcedId = null;
     const error = new ConnectorError('SESSION_LOST', `${why}. Other members may own its partitions`);
-    this.#options.events.emit('session:lost', { sessionId: this.#memberId, error });
+    this.#context.events.emit('session:lost', { sessionId: this.#memberId, error });
     this.#options.onLost();
   }
 
   #connected(): void {
-    const { config, events } = this.#options;
+    const { config, events } = this.#context;
     this.#state = 'connected';
     if (this.#announcedId === this.#memberId) return;
     this.#announcedId = this.#memberId;
@@ -308,6 +302,6 @@ export class GroupSession implements CommittingMember {
     if (this.#state !== 'connected') return;
     this.#state = 'suspended';
     this.#announcedId = null;
-    this.#options.events.emit('session:suspended', { sessionId: this.#memberId });
+    this.#context.events.emit('session:suspended', { sessionId: this.#memberId });
   }
 }

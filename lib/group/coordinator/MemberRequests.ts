@@ -6,9 +6,9 @@ import { backoff } from '../../common/backoff';
 import { delay } from '../../common/delay';
 import { ConnectorError } from '../../common/errors';
 import { thisMoment, type Moment } from '../../common/lease';
-import type { Logger } from '../../common/logger';
 import { untilAnyAborted } from '../../common/withinTime';
 import type { ResolvedConfig } from '../../config/configTable';
+import type { Context } from '../../config/Context';
 import type { BrokerVersions } from '../../kafka/connection/brokerVersions';
 import {
   FENCED_INSTANCE_ID,
@@ -41,9 +41,7 @@ export interface MemberResponse<R> {
 }
 
 export interface MemberRequestsOptions {
-  readonly config: ResolvedConfig;
   readonly cluster: Cluster;
-  readonly logger: Logger;
   readonly hasMemberId: () => boolean;
   /** Another process has joined with the same `group.instance.id`. */
   readonly onFenced: (error: ConnectorError) => void;
@@ -60,6 +58,7 @@ interface Limits {
  * loading the group, ask it again; if it has moved or its connection is lost, find it again; then repeat the request.
  */
 export class MemberRequests {
+  readonly #context: Context;
   readonly #options: MemberRequestsOptions;
   readonly #coordinator: GroupCoordinator;
   /** The coordinator handles the requests of a connection one after the other, so only one is sent at a time. */
@@ -68,11 +67,12 @@ export class MemberRequests {
   /** Of the last coordinator that was asked. */
   #versions: BrokerVersions | null = null;
 
-  constructor(options: MemberRequestsOptions) {
+  constructor(context: Context, options: MemberRequestsOptions) {
+    this.#context = context;
     this.#options = options;
-    const { config, cluster } = options;
+    const { cluster } = options;
     this.#coordinator = new GroupCoordinator({
-      group: config['group.id'],
+      group: context.config['group.id'],
       clusterBrokers: () => cluster.brokers(),
       connect: cluster.connect,
     });
@@ -110,7 +110,8 @@ export class MemberRequests {
     request: (versions: BrokerVersions) => KafkaRequest<R>,
     { limitMs, signal }: Limits,
   ): Promise<MemberResponse<R>> {
-    const { config, logger, hasMemberId, onFenced } = this.#options;
+    const { config, logger } = this.#context;
+    const { hasMemberId, onFenced } = this.#options;
     const isFirstJoin = name === 'JoinGroup' && !hasMemberId();
     const retryUntilMs = performance.now() + Math.min(limitMs, RETRY_LIMIT_MS);
     for (let retries = 0; ; retries += 1) {
@@ -159,7 +160,7 @@ export class MemberRequests {
     const untilMs = performance.now() + limitMs;
     if (!HELD_BACK.has(name)) return this.#coordinator.ask(request, { signal, untilMs });
 
-    const { config, logger } = this.#options;
+    const { config, logger } = this.#context;
     for (;;) {
       const lost = new AbortController();
       let timer: NodeJS.Timeout | undefined;
@@ -192,7 +193,7 @@ export class MemberRequests {
    * only if it is certainly lost: 0.9 holds a response back only for the longest session in the group.
    */
   #repeatAfterMs(versions: BrokerVersions): number {
-    const sessionMs = this.#options.config['session.timeout.ms'];
+    const sessionMs = this.#context.config['session.timeout.ms'];
     if (this.#options.hasMemberId()) return sessionMs;
     const isKafka09 = versions.fetch === 1;
     return isKafka09 ? Math.max(sessionMs, MAX_SESSION_OF_09_MS) + MARGIN_MS : Infinity;

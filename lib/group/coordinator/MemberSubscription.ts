@@ -1,7 +1,6 @@
 import type { BrokerView } from '../../cluster/BrokerView';
 import { ConnectorError } from '../../common/errors';
-import type { Logger } from '../../common/logger';
-import type { ResolvedConfig } from '../../config/configTable';
+import type { Context } from '../../config/Context';
 import { threadId } from '../consumerId';
 import { excludedTopics, GroupSubscriptions } from '../GroupSubscriptions';
 import { type Subscription, warnOfAbsentTopics, warnOfEmptyFilter } from '../subscription';
@@ -17,30 +16,30 @@ export interface WantedTopics {
 }
 
 export interface MemberSubscriptionOptions {
-  readonly config: ResolvedConfig;
   readonly consumerId: string;
   readonly subscription: Subscription;
   readonly cluster: BrokerView;
   readonly streams: ActiveStreams;
-  readonly logger: Logger;
-  readonly signal: AbortSignal;
 }
 
 /** The topics that this member subscribes to, by name or with a filter. */
 export class MemberSubscription {
   /** As of the last call of `wanted`. */
   absentTopics: readonly string[] = [];
+  readonly #context: Context;
   readonly #options: MemberSubscriptionOptions;
   /** Remembers which topics the filter selects. */
   #evaluated: GroupSubscriptions | null = null;
 
-  constructor(options: MemberSubscriptionOptions) {
+  constructor(context: Context, options: MemberSubscriptionOptions) {
+    this.#context = context;
     this.#options = options;
   }
 
   /** @throws ConnectorError REGISTRATION_INVALID for a filter that cannot be evaluated */
   async wanted(): Promise<WantedTopics> {
-    const { cluster, config, consumerId, logger, signal, streams, subscription } = this.#options;
+    const { config, logger, signal } = this.#context;
+    const { cluster, consumerId, streams, subscription } = this.#options;
     const registration = { ...subscription, path: `the subscription of ${consumerId}` };
     this.#evaluated ??= new GroupSubscriptions(
       new Map([[consumerId, registration]]),
@@ -66,7 +65,8 @@ export class MemberSubscription {
 
   /** If the brokers are unavailable, there is more to report than this. */
   async #warnOfAbsent(topics: readonly string[]): Promise<void> {
-    const { cluster, logger } = this.#options;
+    const { logger } = this.#context;
+    const { cluster } = this.#options;
     const partitions = await cluster.partitionsOf(topics).catch(() => null);
     this.absentTopics = topics.filter((topic) => {
       const ids = partitions?.get(topic);
@@ -76,7 +76,7 @@ export class MemberSubscription {
   }
 
   #warnOfSilence(topic: string): void {
-    const { config, logger } = this.#options;
+    const { config, logger } = this.#context;
     logger.warn(
       `no stream of topic "${topic}" has asked for a message within max.poll.interval.ms (${config['max.poll.interval.ms']}): other ` +
         'members get its partitions until one does. Increase that setting if your messages take longer to process',

@@ -1,9 +1,8 @@
 import type { BrokerView } from '../../cluster/BrokerView';
 import { ConnectorError } from '../../common/errors';
-import type { Logger } from '../../common/logger';
 import { keyOf } from '../../common/partitionNames';
 import type { TopicPartition } from '../../common/types';
-import type { ResolvedConfig } from '../../config/configTable';
+import type { Context } from '../../config/Context';
 import type { OffsetStore } from '../../offsets/OffsetStore';
 import {
   decodeReport,
@@ -16,14 +15,6 @@ import {
 const NONE: ReadonlySet<string> = new Set();
 const NO_REPORT = Buffer.alloc(0);
 
-export interface NewPartitionsOptions {
-  readonly config: ResolvedConfig;
-  readonly cluster: BrokerView;
-  readonly store: OffsetStore;
-  readonly logger: Logger;
-  readonly signal: AbortSignal;
-}
-
 /**
  * Finds the partitions that were created while the group was running. It notices them some time after their first messages, which
  * nobody would read with `auto.offset.reset=largest`. So they are read from their first message.
@@ -33,20 +24,23 @@ export interface NewPartitionsOptions {
  * member uses what it knows itself.
  */
 export class NewPartitions {
-  readonly #options: NewPartitionsOptions;
+  readonly #context: Context;
+  readonly #cluster: BrokerView;
+  readonly #store: OffsetStore;
   /** Null before the first look, and if all partitions start at their first message anyway. */
   #known: KnownPartitions | null = null;
-  #isExperienced = false;
+  #hasJoinedBefore = false;
 
-  constructor(options: NewPartitionsOptions) {
-    this.#options = options;
+  constructor(context: Context, cluster: BrokerView, store: OffsetStore) {
+    this.#context = context;
+    this.#cluster = cluster;
+    this.#store = store;
   }
 
   /** Must be called before the first join, with the topics that this member subscribes to. */
   async look(topics: readonly string[]): Promise<void> {
-    const { config, cluster } = this.#options;
-    if (config['auto.offset.reset'] !== 'largest' || this.#known !== null) return;
-    const found = await cluster.partitionsOf(topics);
+    if (this.#context.config['auto.offset.reset'] !== 'largest' || this.#known !== null) return;
+    const found = await this.#cluster.partitionsOf(topics);
     this.#known = new Map(
       // What cannot be described is not taken for new.
       Array.from(found, ([topic, ids]) => [
@@ -61,7 +55,7 @@ export class NewPartitions {
     const known = this.#known;
     if (known === null) return NO_REPORT;
     const ofTopics = new Map(topics.map((topic) => [topic, known.get(topic) ?? 0]));
-    return encodeReport({ known: ofTopics, isExperienced: this.#isExperienced });
+    return encodeReport({ known: ofTopics, hasJoinedBefore: this.#hasJoinedBefore });
   }
 
   /**
@@ -104,7 +98,7 @@ export class NewPartitions {
   adopt(report: Buffer): void {
     const adopted = decodeReport(report);
     if (this.#known !== null && adopted !== null) this.#known = new Map([...this.#known, ...adopted.known]);
-    this.#isExperienced = true;
+    this.#hasJoinedBefore = true;
   }
 
   /** The new ones among these partitions, by {@link keyOf}. A partition with a stored offset continues there. */
@@ -121,9 +115,9 @@ export class NewPartitions {
 
   /** What all members together know. */
   async #merge(reports: readonly PartitionReport[]): Promise<PartitionReport> {
-    const { config, logger } = this.#options;
+    const { config, logger } = this.#context;
     const merged = mergeReports(reports);
-    if (merged.isExperienced || !config['auto.commit.enable']) return merged;
+    if (merged.hasJoinedBefore || !config['auto.commit.enable']) return merged;
     try {
       return { ...merged, known: await this.#knownBefore(merged.known) };
     } catch (error) {
@@ -135,8 +129,7 @@ export class NewPartitions {
   /** All of them if the offsets cannot be read. */
   async #withoutOffset(partitions: readonly TopicPartition[]): Promise<readonly TopicPartition[]> {
     if (partitions.length === 0) return partitions;
-    const { store, signal } = this.#options;
-    const offsets = await store.read(partitions, signal).catch(() => null);
+    const offsets = await this.#store.read(partitions, this.#context.signal).catch(() => null);
     return partitions.filter((at) => typeof offsets?.get(keyOf(at)) !== 'number');
   }
 
@@ -145,13 +138,12 @@ export class NewPartitions {
    * after the last one with an offset were created since.
    */
   async #knownBefore(known: KnownPartitions): Promise<KnownPartitions> {
-    const { store, signal } = this.#options;
     const isDescribed = (count: number): boolean => count > 0 && count < Number.MAX_SAFE_INTEGER;
     const partitions = [...known].flatMap(([topic, count]) =>
       isDescribed(count) ? Array.from({ length: count }, (_, partition) => ({ topic, partition })) : [],
     );
     if (partitions.length === 0) return known;
-    const offsets = await store.read(partitions, signal);
+    const offsets = await this.#store.read(partitions, this.#context.signal);
     const before = new Map(known);
     for (const [topic, count] of known) {
       if (!isDescribed(count)) continue;

@@ -8,14 +8,17 @@ export type KnownPartitions = ReadonlyMap<string, number>;
 export interface PartitionReport {
   readonly known: KnownPartitions;
   /** Whether it has been a member before. Otherwise it knows only what it found when it started. */
-  readonly isExperienced: boolean;
+  readonly hasJoinedBefore: boolean;
 }
 
 const NONE = Buffer.alloc(0);
 
-export function encodeReport({ known, isExperienced }: PartitionReport): Buffer {
+export function encodeReport({ known, hasJoinedBefore }: PartitionReport): Buffer {
   if (known.size === 0) return NONE;
-  return Buffer.from(JSON.stringify({ isExperienced, knownPartitions: Object.fromEntries(known) }));
+  // Members of other releases read these field names.
+  return Buffer.from(
+    JSON.stringify({ isExperienced: hasJoinedBefore, knownPartitions: Object.fromEntries(known) }),
+  );
 }
 
 /** Null if the bytes are not from a client of this kind. */
@@ -34,21 +37,21 @@ export function decodeReport(bytes: Buffer): PartitionReport | null {
   );
   return {
     known: new Map(counts),
-    isExperienced: 'isExperienced' in report && report.isExperienced === true,
+    hasJoinedBefore: 'isExperienced' in report && report.isExperienced === true,
   };
 }
 
 /** The reports of all members of a group as one. The member that has been there for longest knows the smallest number. */
 export function mergeReports(reports: readonly PartitionReport[]): PartitionReport {
   const known = new Map<string, number>();
-  const isExperienced = reports.some((report) => report.isExperienced);
+  const hasJoinedBefore = reports.some((report) => report.hasJoinedBefore);
   for (const report of reports) {
-    if (report.isExperienced !== isExperienced) continue;
+    if (report.hasJoinedBefore !== hasJoinedBefore) continue;
     for (const [topic, count] of report.known) known.set(topic, Math.min(count, known.get(topic) ?? count));
   }
   // A topic that only new members read.
   for (const report of reports) {
     for (const [topic, count] of report.known) if (!known.has(topic)) known.set(topic, count);
   }
-  return { known, isExperienced };
+  return { known, hasJoinedBefore };
 }

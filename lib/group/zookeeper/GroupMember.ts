@@ -6,9 +6,8 @@ import type { OpenSession } from '../../cluster/openSessionWith';
 import { groupBy } from '../../common/groupBy';
 import { inParallel } from '../../common/inParallel';
 import type { SessionState } from '../../common/lease';
-import type { Logger } from '../../common/logger';
 import type { TopicPartition } from '../../common/types';
-import type { ResolvedConfig } from '../../config/configTable';
+import type { Context } from '../../config/Context';
 import { DualOffsetStore } from '../../offsets/DualOffsetStore';
 import { KafkaOffsetStore } from '../../offsets/KafkaOffsetStore';
 import type { OffsetStore } from '../../offsets/OffsetStore';
@@ -19,9 +18,9 @@ import { byTopic, oncePerList, type Assignment, type TopicToAssign } from '../As
 import { consumerOfThread } from '../consumerId';
 import { excludedTopics, GroupSubscriptions } from '../GroupSubscriptions';
 import { type Subscription, warnOfAbsentTopics, warnOfEmptyFilter } from '../subscription';
+import { assignorOf, refusedByOldMembers, THREAD_ROUND_ROBIN } from './assignors';
 import { ConsumerRegistry, type RegisteredMember } from './ConsumerRegistry';
 import { PartitionOwnership, type AssignedPartition } from './PartitionOwnership';
-import { assignorOf, refusedByOldMembers, THREAD_ROUND_ROBIN } from './assignors';
 
 /** Callbacks of a member. */
 export interface GroupMemberEvents {
@@ -34,17 +33,13 @@ export interface GroupMemberEvents {
 }
 
 export interface GroupMemberOptions {
-  readonly config: ResolvedConfig;
   readonly consumerId: string;
   readonly subscription: Subscription;
   readonly connect: Connect;
   readonly openSession: OpenSession;
   /** How many owner nodes this member has created in all its sessions, by topic. */
   readonly ownersMade: Map<string, number>;
-  /** Logs a repeated problem only once. */
-  readonly logger: Logger;
-  readonly events: GroupMemberEvents;
-  readonly signal: AbortSignal;
+  readonly onChange: GroupMemberEvents;
 }
 
 /** The assignment that results from one reading of ZooKeeper. */
@@ -79,6 +74,7 @@ export class GroupMember {
   readonly offsets: OffsetStore;
   /** As of the last plan. */
   absentTopics: readonly string[] = [];
+  readonly #context: Context;
   readonly #options: GroupMemberOptions;
   readonly #paths: GroupPaths;
   readonly #registry: ConsumerRegistry;
@@ -86,19 +82,23 @@ export class GroupMember {
   readonly #excluded: readonly string[];
   #lastPlan: Pick<Plan, 'assignment' | 'members'> | null = null;
 
-  private constructor(options: GroupMemberOptions, session: ZookeeperSession, paths: GroupPaths) {
+  private constructor(
+    context: Context,
+    options: GroupMemberOptions,
+    session: ZookeeperSession,
+    paths: GroupPaths,
+  ) {
+    const { config, logger } = context;
     this.session = session;
-    const { config, connect, logger, signal } = options;
-    this.cluster = new ClusterView({
+    this.cluster = new ClusterView(context, {
       session,
-      connect,
-      logger,
-      signal,
+      connect: options.connect,
       protocol: config['security.protocol'],
       bootstrap: bootstrapBrokers(config),
     });
     this.ownership = new PartitionOwnership(session, paths, options.ownersMade);
-    this.offsets = offsetStoreOf({ config, session, paths, cluster: this.cluster, logger });
+    this.offsets = offsetStoreOf(context, session, paths, this.cluster);
+    this.#context = context;
     this.#options = options;
     this.#excluded = excludedTopics(config);
     this.#paths = paths;
@@ -111,19 +111,24 @@ export class GroupMember {
    *
    * @param last - the previous session of this member, whose nodes may still exist
    */
-  static async join(options: GroupMemberOptions, last: ZookeeperSession | null): Promise<GroupMember> {
-    const { config, logger, signal, events } = options;
+  static async join(
+    context: Context,
+    options: GroupMemberOptions,
+    last: ZookeeperSession | null,
+  ): Promise<GroupMember> {
+    const { config, logger, signal } = context;
+    const { onChange } = options;
     const paths = new GroupPaths(config['group.id']);
     const onWatch = (path: string): void => {
-      if (path === paths.ids) events.membersChanged();
-      else if (path.startsWith(BROKER_TOPICS_PATH)) events.topicChanged();
+      if (path === paths.ids) onChange.membersChanged();
+      else if (path.startsWith(BROKER_TOPICS_PATH)) onChange.topicChanged();
       else if (path.startsWith(`${paths.owners}/`) && member.ownership.watchFired(path))
-        events.conflictGone();
+        onChange.conflictGone();
     };
-    const onState = (state: SessionState): void => events.stateChanged(state, session);
+    const onState = (state: SessionState): void => onChange.stateChanged(state, session);
     const session = await options.openSession({ logger, signal, onWatch, onState }, last);
-    events.stateChanged('connected', session);
-    const member = new GroupMember(options, session, paths);
+    onChange.stateChanged('connected', session);
+    const member = new GroupMember(context, options, session, paths);
     try {
       // A member that no broker accepts would only take partitions away from the others.
       await member.cluster.assertServed();
@@ -137,7 +142,8 @@ export class GroupMember {
 
   /** Reads members and partitions, sets watches for changes, and computes the assignment. */
   async plan(): Promise<Plan> {
-    const { consumerId, logger, subscription, signal } = this.#options;
+    const { logger, signal } = this.#context;
+    const { consumerId, subscription } = this.#options;
     let members = await this.#registry.members();
     const wasMissing = !members.has(consumerId);
     if (wasMissing) {
@@ -213,7 +219,8 @@ export class GroupMember {
    * topics of the group do.
    */
   async #topicsToAssign(group: GroupSubscriptions): Promise<Set<string>> {
-    const { config, consumerId, subscription, signal } = this.#options;
+    const { config, signal } = this.#context;
+    const { consumerId, subscription } = this.#options;
     const own = { ...subscription, path: `the subscription of ${consumerId}` };
     const subscriptions =
       assignorOf(config).name === 'range'
@@ -223,7 +230,7 @@ export class GroupMember {
   }
 
   #assign(topics: readonly TopicToAssign[]): Assignment {
-    const { config, logger } = this.#options;
+    const { config, logger } = this.#context;
     const assignor = assignorOf(config);
     const refusal = assignor === THREAD_ROUND_ROBIN['0.8'] ? refusedByOldMembers(topics) : null;
     if (refusal !== null) logger.warn(`JVM members before 0.10.2 cannot take part in this group: ${refusal}`);
@@ -249,20 +256,17 @@ function comparable(topics: readonly TopicToAssign[]): string {
 }
 
 /** Creates the store that `offsets.storage` and `dual.commit.enabled` select, for the claims of one session. */
-function offsetStoreOf(parts: {
-  readonly config: ResolvedConfig;
-  readonly session: ZookeeperSession;
-  readonly paths: GroupPaths;
-  readonly cluster: Cluster;
-  readonly logger: Logger;
-}): OffsetStore {
-  const { config, session, paths, cluster, logger } = parts;
+function offsetStoreOf(
+  context: Context,
+  session: ZookeeperSession,
+  paths: GroupPaths,
+  cluster: Cluster,
+): OffsetStore {
+  const { config } = context;
   const inZookeeper = new ZookeeperOffsetStore(session, paths);
   if (config['offsets.storage'] === 'zookeeper') return inZookeeper;
-  const inKafka = new KafkaOffsetStore({
+  const inKafka = new KafkaOffsetStore(context, {
     group: config['group.id'],
-    config,
-    logger,
     clusterBrokers: () => cluster.brokers(),
     connect: cluster.connect,
     existingTopics: (topics) => cluster.existingTopics(topics),

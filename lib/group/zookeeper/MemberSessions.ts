@@ -1,10 +1,9 @@
-import type { Events } from '../../common/events';
 import type { SessionState } from '../../common/lease';
+import type { Context } from '../../config/Context';
 import type { ZookeeperSession } from '../../zookeeper/ZookeeperSession';
 import { GroupMember, type GroupMemberEvents, type GroupMemberOptions } from './GroupMember';
 
-export interface MemberSessionsOptions extends Omit<GroupMemberOptions, 'events'> {
-  readonly events: Events;
+export interface MemberSessionsOptions extends Omit<GroupMemberOptions, 'onChange'> {
   readonly onChange: Omit<GroupMemberEvents, 'stateChanged'> & {
     /** Other members may own our partitions by now. */
     sessionLost(): void;
@@ -15,6 +14,7 @@ export interface MemberSessionsOptions extends Omit<GroupMemberOptions, 'events'
  * This member over all its ZooKeeper sessions. There is one session at a time, and `renew` replaces it when it is over.
  */
 export class MemberSessions {
+  readonly #context: Context;
   readonly #options: MemberSessionsOptions;
   /** Null before the first session, and after the end of a session until the next one is registered. */
   #member: GroupMember | null = null;
@@ -23,7 +23,8 @@ export class MemberSessions {
   /** The last session whose loss was reported. */
   #lostSession: ZookeeperSession | null = null;
 
-  constructor(options: MemberSessionsOptions) {
+  constructor(context: Context, options: MemberSessionsOptions) {
+    this.#context = context;
     this.#options = options;
   }
 
@@ -44,7 +45,7 @@ export class MemberSessions {
   /** Opens a new session, ends the previous one if necessary, and registers. There is no member if this rejects. */
   async renew(): Promise<GroupMember> {
     this.#giveUpMember();
-    const { onChange, events, ...options } = this.#options;
+    const { events } = this.#context;
     const stateChanged: GroupMemberEvents['stateChanged'] = (state, session) => {
       const { id: sessionId, timeoutMs } = session;
       if (state === 'connected') {
@@ -54,8 +55,8 @@ export class MemberSessions {
       if (state === 'suspended') events.emit('session:suspended', { sessionId });
       if (state === 'lost') this.#lost(session);
     };
-    const joining = GroupMember.join({ ...options, events: { ...onChange, stateChanged } }, this.#session);
-    return (this.#member = await joining);
+    const options = { ...this.#options, onChange: { ...this.#options.onChange, stateChanged } };
+    return (this.#member = await GroupMember.join(this.#context, options, this.#session));
   }
 
   /** Never rejects. */
@@ -76,7 +77,7 @@ export class MemberSessions {
     if (session === this.#lostSession) return;
     this.#lostSession = session;
     const { id: sessionId, error } = session;
-    this.#options.events.emit('session:lost', { sessionId, error });
+    this.#context.events.emit('session:lost', { sessionId, error });
     this.#options.onChange.sessionLost();
   }
 }

@@ -1,11 +1,14 @@
 import { performance } from 'node:perf_hooks';
 
+import { ConnectorError } from '../../common/errors';
 import type { RebalanceTrigger } from '../../common/events';
 import type { SessionState } from '../../common/lease';
-import type { TopicPartition } from '../../common/types';
-import { commitBeforeRelease } from '../../consumption/commitBeforeRelease';
+import type { OwnedPartition, TopicPartition } from '../../common/types';
+import type { Context } from '../../config/Context';
+import type { Consumption } from '../../consumption/Consumption';
 import { isUnsupportedFilter } from '../../topicFilter/topicPattern';
 import type { GroupMembership, GroupMembershipOptions } from '../GroupMembership';
+import { Handover } from '../Handover';
 import { RebalanceRuns } from '../RebalanceRuns';
 import { AddedPartitions } from './AddedPartitions';
 import type { GroupMember, Plan } from './GroupMember';
@@ -22,8 +25,10 @@ const MIN_BACKOFF_MS = 20;
  * attempt opens a new one and registers again.
  */
 export class ZKRebalanceListener implements GroupMembership {
-  readonly #options: GroupMembershipOptions;
+  readonly #context: Context;
+  readonly #consumption: Consumption;
   readonly #runs: RebalanceRuns;
+  readonly #handover: Handover;
   /** This member, over all its sessions. */
   readonly #sessions: MemberSessions;
   /** Finds partitions that must be read from their first message. */
@@ -31,30 +36,26 @@ export class ZKRebalanceListener implements GroupMembership {
   readonly #move: PostponedMove;
   /** The inputs of the current assignment. */
   #inputs: string | null = null;
-  /** Ends the current attempt's wait for offsets that are stored in Kafka. */
-  #ending = new AbortController();
+  /** Aborted when the session of the current attempt is lost. */
+  #sessionEnds = new AbortController();
 
-  constructor(options: GroupMembershipOptions) {
-    this.#options = options;
-    const { config, consumerId, subscription, connect, openSession, events, callbacks, logger } = options;
-    this.#runs = new RebalanceRuns({
-      config,
+  constructor(context: Context, options: GroupMembershipOptions) {
+    const { config } = context;
+    const { consumerId, subscription, connect, openSession, callbacks } = options;
+    this.#consumption = options.consumption;
+    this.#runs = new RebalanceRuns(context, {
       callbacks,
-      events,
-      logger,
       rebalance: (trigger) => this.#rebalance(trigger),
       pauseFor: (ms) => this.#pauseFor(ms),
     });
-    this.#sessions = new MemberSessions({
-      config,
+    this.#context = this.#runs.context;
+    this.#handover = new Handover(this.#runs, options);
+    this.#sessions = new MemberSessions(this.#context, {
       consumerId,
       subscription,
       connect: (broker, signal) =>
         connect(broker.registrationVersion === 2 ? { ...broker, kafka09: 'likely' } : broker, signal),
       openSession,
-      logger: this.#runs.logger,
-      events,
-      signal: this.#runs.signal,
       ownersMade: new Map(),
       onChange: {
         membersChanged: () => this.trigger('members-changed'),
@@ -88,7 +89,7 @@ export class ZKRebalanceListener implements GroupMembership {
     const register = async (): Promise<void> => {
       await this.#sessions.renew();
     };
-    return this.#runs.join(register, this.#options.config['zookeeper.connection.timeout.ms']);
+    return this.#runs.join(register, this.#context.config['zookeeper.connection.timeout.ms']);
   }
 
   async findUnowned(): Promise<TopicPartition[]> {
@@ -101,9 +102,8 @@ export class ZKRebalanceListener implements GroupMembership {
 
   /** Stops, commits, releases, and ends the session. Takes a limited time and never rejects. */
   async close(): Promise<void> {
-    this.#ending.abort();
-    const { consumption, config } = this.#options;
-    consumption.beginShutdown();
+    const { config } = this.#context;
+    this.#consumption.beginShutdown();
     await this.#runs.close(() => this.#leave(), {
       limitMs:
         config['rebalance.drain.timeout.ms'] +
@@ -113,42 +113,25 @@ export class ZKRebalanceListener implements GroupMembership {
     });
   }
 
-  /**
-   * One attempt: all steps in this order, or none.
-   *
-   * Why this order: positions are committed before the release, and the next owner reads them after its claim. So
-   * nothing is lost or repeated, and nobody reads a partition without its owner node.
-   */
+  /** One attempt: all steps in this order, or none. So nobody reads a partition without its owner node. */
   async #rebalance(trigger: RebalanceTrigger): Promise<void> {
-    const { consumption, config, consumerId, callbacks } = this.#options;
+    const consumption = this.#consumption;
     const startedMs = performance.now();
     const member = await this.#currentMember();
-    const ending = (this.#ending = new AbortController());
+    const { signal } = (this.#sessionEnds = new AbortController());
 
     const before = await this.#lookAhead(member);
     const held = consumption.ownedPartitions();
-    if (
-      before !== null &&
-      !before.wasMissing &&
-      before.inputs === this.#inputs &&
-      consumption.isConsuming(held) &&
-      (await this.#mayKeep(member, before)) &&
-      (await member.ownership.isIntact(held))
-    ) {
+    if (before !== null && (await this.#isUpToDate(member, before, held))) {
       this.#runs.finished({ trigger, startedMs, mine: held, changed: false });
       return;
     }
     this.#move.cancel();
 
-    // 1. Stop the fetchers, clear the queues, let the application process its current messages, and commit.
-    await this.#runs.step('stop-fetchers', () => consumption.stop(consumption.partitions));
-    if (config['auto.commit.enable']) await this.#runs.step('commit', () => this.#commit());
-    this.#runs.throwIfClosing();
-    await callbacks.beforeReleasingPartitions(consumption.ownedPartitions());
-
+    // 1. Stop the fetchers, let the application finish its current messages, and commit.
     // 2. Delete our owner nodes. From here on other members may claim the partitions.
-    await consumption.release(consumption.partitions);
-    await this.#runs.step('release', () => member.ownership.release((at) => consumption.isAhead(at)));
+    const deleteOwnerNodes = (): Promise<void> => member.ownership.release((at) => consumption.isAhead(at));
+    await this.#handover.revoke(consumption.partitions, { reason: 'rebalance', release: deleteOwnerNodes });
 
     // 3. Assign, from the current data in ZooKeeper: the previous steps may have taken a while.
     const plan = await this.#runs.step('assign', () => member.plan());
@@ -157,23 +140,32 @@ export class ZKRebalanceListener implements GroupMembership {
     const tenures = await this.#runs.step('claim', () => member.ownership.claim(plan.mine));
 
     // 5. Read the offsets, which nobody else can change now, and start the fetchers.
-    try {
-      const { cluster, offsets: store } = member;
-      const offsets = await this.#runs.step('read-offsets', () => store.read(plan.mine, ending.signal));
-      const added = await this.#added.among(plan, offsets, member);
-      const { lease } = member.session;
-      consumption.claim({ partitions: plan.mine, tenures, offsets, added, store, cluster, lease });
-      this.#runs.throwIfClosing();
-      await callbacks.beforeStartingFetchers(consumerId, plan.assignment);
-      await this.#runs.step('start-fetchers', () => consumption.start());
-    } catch (error) {
-      await consumption.release(consumption.partitions);
-      // What cannot be released now will be released by the next attempt, before it claims.
-      await this.#runs.try('release', () => member.ownership.release((at) => consumption.isAhead(at)));
-      throw error;
-    }
+    const hasStarted = await this.#handover.assign({
+      partitions: plan.mine,
+      owners: plan.assignment,
+      tenures,
+      store: member.offsets,
+      cluster: member.cluster,
+      lease: member.session.lease,
+      signal,
+      findAdded: (offsets) => this.#added.among(plan, offsets, member),
+      release: deleteOwnerNodes,
+    });
+    if (!hasStarted)
+      throw new ConnectorError('SESSION_LOST', 'the session was lost before the offsets were read');
     this.#inputs = plan.inputs;
     this.#runs.finished({ trigger, startedMs, mine: plan.mine, changed: true });
+  }
+
+  /** Whether nothing has changed for this member's topics, and its owner nodes still exist. */
+  async #isUpToDate(member: GroupMember, plan: Plan, held: readonly OwnedPartition[]): Promise<boolean> {
+    return (
+      !plan.wasMissing &&
+      plan.inputs === this.#inputs &&
+      this.#consumption.isConsuming(held) &&
+      (await this.#mayKeep(member, plan)) &&
+      (await member.ownership.isIntact(held))
+    );
   }
 
   /**
@@ -192,52 +184,32 @@ export class ZKRebalanceListener implements GroupMembership {
 
   /** Whether the partitions are still those of the plan, or moving them can wait because all have an owner. */
   async #mayKeep(member: GroupMember, plan: Plan): Promise<boolean> {
-    if (!this.#options.consumption.isConsuming(plan.mine))
-      return this.#move.postpone() && member.areAllOwned(plan);
+    if (!this.#consumption.isConsuming(plan.mine)) return this.#move.postpone() && member.areAllOwned(plan);
     this.#move.cancel();
     return true;
   }
 
   /** The reverse of joining. Leaves nothing behind in ZooKeeper, and no handle in this process. */
   async #leave(): Promise<void> {
-    const { consumption, config } = this.#options;
     this.#move.cancel();
-    await this.#runs.try('stop-fetchers', () => consumption.stop(consumption.partitions));
-    if (config['auto.commit.enable']) {
-      await this.#runs.try('commit', () => commitBeforeRelease(consumption, config));
-    }
-    await consumption.release(consumption.partitions);
-    await this.#runs.try('release', async () => this.#sessions.current?.ownership.release());
+    const release = async (): Promise<void> => this.#sessions.current?.ownership.release();
+    await this.#handover.revoke(this.#consumption.partitions, { reason: 'shutdown', release });
     await this.#sessions.close();
-  }
-
-  /**
-   * If the group coordinator is unavailable, the rebalance continues: the next owner repeats what was not committed. If
-   * ZooKeeper is unavailable, nothing can be released either, so the attempt fails.
-   */
-  async #commit(): Promise<void> {
-    const { consumption, config } = this.#options;
-    try {
-      await commitBeforeRelease(consumption, config);
-    } catch (error) {
-      if (config['offsets.storage'] === 'zookeeper') throw error;
-      this.#runs.logger.error('offsets could not be committed before the release', { error });
-    }
   }
 
   /** The current member. If its session is over, it joins again in a new one. */
   async #currentMember(): Promise<GroupMember> {
     const { current } = this.#sessions;
     if (current !== null) return current;
-    this.#options.consumption.abandon(); // drop a claim that was made after the loss of its session
+    this.#consumption.abandon(); // drop a claim that was made after the loss of its session
     this.#inputs = null;
     return this.#sessions.renew();
   }
 
   /** Drops everything at once, without requests or commits. */
   #sessionLost(): void {
-    this.#options.consumption.abandon();
-    this.#ending.abort();
+    this.#consumption.abandon();
+    this.#sessionEnds.abort();
     this.trigger('session-lost');
   }
 
@@ -247,7 +219,7 @@ export class ZKRebalanceListener implements GroupMembership {
       const isFree = (await this.#sessions.current?.ownership.watchConflicts()) ?? false;
       return isFree ? MIN_BACKOFF_MS : ms;
     } catch (error) {
-      this.#runs.logger.debug('the conflicting owner nodes could not be watched', { error });
+      this.#context.logger.debug('the conflicting owner nodes could not be watched', { error });
       return ms;
     }
   }

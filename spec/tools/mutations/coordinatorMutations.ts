@@ -1,4 +1,5 @@
 import type { Edit, Mutation, NamedSpec } from './mutation';
+import { NO_COMMIT, NO_STOP } from './rebalanceMutations';
 
 const inMembership = (find: string, replace: string): Edit => ({
   file: 'lib/group/coordinator/CoordinatorMembership.ts',
@@ -26,19 +27,14 @@ const COMMITTED = offsets(
 export const COORDINATOR_MUTATIONS: readonly Mutation[] = [
   {
     fault: 'a member of a coordinated group does not stop its streams before it joins again',
-    edits: [
-      inMembership(
-        "await this.#runs.step('stop-fetchers', () => consumption.stop(consumption.partitions));",
-        "await this.#runs.step('stop-fetchers', () => undefined);",
-      ),
-    ],
+    edits: [NO_STOP],
     spec: offsets(
       'the offsets of a coordinated group are committed when the streams have stopped, so that no message comes after the commit',
     ),
   },
   {
     fault: 'a member of a coordinated group does not commit before it joins again',
-    edits: [inMembership('await this.#commit();', '')],
+    edits: [NO_COMMIT],
     spec: COMMITTED,
   },
   {

@@ -23,14 +23,16 @@ function viewOf(given: Given = {}): { view: ClusterView; zookeeper: FakeSession;
   const zookeeper = new FakeSession();
   for (const [id, data] of Object.entries(registrations)) zookeeper.put(`/brokers/ids/${id}`, data, '0x2');
   const warnings: string[] = [];
-  const view = new ClusterView({
-    session: zookeeper.session,
-    protocol,
-    bootstrap: bootstrap.map(({ endpoint: { host, port } }) => ({ host, port, registrationVersion: 5 })),
-    connect: given.connect ?? clusterOf(bootstrap).connect,
-    logger: { ...silentLogger, warn: (message) => warnings.push(message) },
-    signal: signal ?? new AbortController().signal,
-  });
+  const logger = { ...silentLogger, warn: (message: string) => warnings.push(message) };
+  const view = new ClusterView(
+    { logger, signal: signal ?? new AbortController().signal },
+    {
+      session: zookeeper.session,
+      protocol,
+      bootstrap: bootstrap.map(({ endpoint: { host, port } }) => ({ host, port, registrationVersion: 5 })),
+      connect: given.connect ?? clusterOf(bootstrap).connect,
+    },
+  );
   return { view, zookeeper, warnings };
 }
 

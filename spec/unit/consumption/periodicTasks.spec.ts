@@ -1,27 +1,19 @@
 import { silentLogger } from '../../../lib/common/logger';
-import type { ResolvedConfig } from '../../../lib/config/configTable';
 import type { Consumption } from '../../../lib/consumption/Consumption';
 import { startPeriodicTasks } from '../../../lib/consumption/periodicTasks';
+import { configOf, contextOf } from '../fetch/support/parts';
 
 /** The periodic tasks, with a clock that the spec controls. */
 function parts(consumption: Partial<Consumption>): { warnings: string[]; end: () => void } {
   const warnings: string[] = [];
   const ending = new AbortController();
-  startPeriodicTasks({
-    config: {
-      'auto.commit.enable': true,
-      'auto.commit.interval.ms': 1000,
-      'metadata.max.age.ms': 30_000,
-    } as ResolvedConfig,
-    consumption: {
-      unreadStreams: () => [],
-      commitProcessed: () => Promise.resolve(),
-      ...consumption,
-    } as unknown as Consumption,
-    check: () => undefined,
+  const context = contextOf({
+    config: configOf({ 'auto.commit.interval.ms': 1000 }),
     logger: { ...silentLogger, warn: (text) => warnings.push(text) },
     signal: ending.signal,
   });
+  const idle: Partial<Consumption> = { unreadStreams: () => [], commitProcessed: () => Promise.resolve() };
+  startPeriodicTasks(context, { ...idle, ...consumption } as Consumption, () => undefined);
   return { warnings, end: () => ending.abort() };
 }
 

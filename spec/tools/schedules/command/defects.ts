@@ -53,13 +53,13 @@ export const DEFECTS: readonly Defect[] = [
     name: 'commit after release',
     rule: 'only owners commit',
     edits: [
+      { file: LISTENER, find: '// 1. Stop', replace: 'const last = consumption.view.owned; //' },
       {
         file: LISTENER,
-        find: '// 2. Delete',
+        find: '// 3. Assign',
         replace:
-          'const last = consumption.view.owned.map((at) => ({ ...at, nextOffset: at.processedOffset ?? 0 })); //',
+          'await member.offsets.write(last.map((at) => ({ ...at, nextOffset: at.processedOffset ?? 0 })), {}); //',
       },
-      { file: LISTENER, find: '// 3. Assign', replace: 'await member.offsets.write(last, {}); //' },
     ],
   },
   {

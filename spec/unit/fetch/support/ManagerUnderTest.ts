@@ -7,7 +7,7 @@ import { BlockingQueue } from '../../../../lib/stream/BlockingQueue';
 import type { PartitionTopicInfo } from '../../../../lib/stream/PartitionTopicInfo';
 import { waitFor } from '../../../support/waitFor';
 import { infoOf } from '../../stream/support/parts';
-import { configOf, recordedEvents, takeAll, type RecordedEvent } from './parts';
+import { configOf, contextOf, recordedEvents, takeAll, type RecordedEvent } from './parts';
 
 /** The fetchers of one claim, of partitions of the topic `t12`. */
 export class ManagerUnderTest implements AsyncDisposable {
@@ -21,12 +21,10 @@ export class ManagerUnderTest implements AsyncDisposable {
     const { events, recorded } = recordedEvents();
     this.recorded = recorded;
     const config = configOf({ 'refresh.leader.backoff.ms': 20, ...settings });
-    this.manager = new ConsumerFetcherManager({
-      config,
-      events,
+    const logger = { ...silentLogger, warn: (message: string) => void this.warnings.push(message) };
+    this.manager = new ConsumerFetcherManager(contextOf({ config, events, logger }), {
       cluster,
       codecs: builtInCodecs,
-      logger: { ...silentLogger, warn: (message) => void this.warnings.push(message) },
       onReset: () => undefined,
     });
     this.queue.onSpace = () => this.manager.wake();

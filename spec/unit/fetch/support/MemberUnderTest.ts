@@ -14,7 +14,7 @@ import { MessageStream } from '../../../../lib/stream/MessageStream';
 import { waitFor } from '../../../support/waitFor';
 import { MemoryOffsetStore } from '../../offsets/support/MemoryOffsetStore';
 import { VALID_LEASE } from '../../stream/support/parts';
-import { configOf, recordedEvents, type RecordedEvent } from './parts';
+import { configOf, contextOf, recordedEvents, type RecordedEvent } from './parts';
 
 export interface MemberOptions {
   readonly settings?: Partial<ConnectorConfig>;
@@ -50,7 +50,7 @@ export class MemberUnderTest implements AsyncDisposable {
       ...settings,
     });
     const logger = { ...silentLogger, warn: (text: string) => this.warnings.push(text) };
-    this.consumption = new Consumption(this.#config, events, logger, builtInCodecs);
+    this.consumption = new Consumption(contextOf({ config: this.#config, events, logger }), builtInCodecs);
     const turn = new EventLoopTurn();
     this.streams = Array.from({ length: threads }, (_, thread) => {
       const stream = new MessageStream<Buffer, Buffer>({

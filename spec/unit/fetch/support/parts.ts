@@ -3,6 +3,7 @@ import { ConnectorError } from '../../../../lib/common/errors';
 import { Events, type ConnectorEvents } from '../../../../lib/common/events';
 import { silentLogger } from '../../../../lib/common/logger';
 import type { ConnectorConfig } from '../../../../lib/config/ConnectorConfig';
+import type { Context } from '../../../../lib/config/Context';
 import { resolveConfig, type ResolvedConfig } from '../../../../lib/config/resolveConfig';
 import { BrokerFetcher } from '../../../../lib/fetch/BrokerFetcher';
 import { builtInCodecs } from '../../../../lib/kafka/compression/codecs';
@@ -15,6 +16,12 @@ import type { ScriptedBroker } from './ScriptedBroker';
 
 export function configOf(settings: Partial<ConnectorConfig> = {}): ResolvedConfig {
   return resolveConfig({ 'group.id': 'g', 'zookeeper.connect': 'none:2181', ...settings }).config;
+}
+
+/** With the default settings, a silent logger and a signal that is never aborted. */
+export function contextOf(given: Partial<Context> = {}): Context {
+  const { signal } = new AbortController();
+  return { config: configOf(), logger: silentLogger, events: new Events(silentLogger), signal, ...given };
 }
 
 /** All events, as `[name, payload]`. */
@@ -97,11 +104,9 @@ export class FetcherUnderTest implements AsyncDisposable {
     const { events, recorded } = recordedEvents();
     this.recorded = recorded;
     const cluster = clusterOf([broker], timeoutMs);
-    this.fetcher = new BrokerFetcher({
+    this.fetcher = new BrokerFetcher(contextOf({ config: this.config, events }), {
       broker: brokerAddress(broker.endpoint),
       source: 'leader',
-      config: this.config,
-      events,
       codecs: builtInCodecs,
       connect: (signal) => cluster.connect(broker.endpoint, signal),
       onReset: () => undefined,

@@ -2,16 +2,17 @@ import { decodeReport, encodeReport, mergeReports } from '../../../../lib/group/
 
 const report = (
   known: Record<string, number>,
-  isExperienced: boolean,
+  hasJoinedBefore: boolean,
 ): Parameters<typeof encodeReport>[0] => ({
   known: new Map(Object.entries(known)),
-  isExperienced,
+  hasJoinedBefore,
 });
 
 describe('reports about the partitions of a group', () => {
-  it('are read as they were written', () => {
-    const written = report({ t: 3, u: 0 }, true);
-    expect(decodeReport(encodeReport(written))).toEqual(written);
+  it('are written and read with the bytes of earlier releases', () => {
+    const bytes = Buffer.from('{"isExperienced":true,"knownPartitions":{"t":3,"u":0}}');
+    expect(encodeReport(report({ t: 3, u: 0 }, true))).toEqual(bytes);
+    expect(decodeReport(bytes)).toEqual(report({ t: 3, u: 0 }, true));
   });
 
   it.each(['', 'text', '{', 'null', '[]', '{"knownPartitions":1}'])(

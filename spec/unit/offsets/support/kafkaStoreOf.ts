@@ -1,11 +1,10 @@
-import { silentLogger } from '../../../../lib/common/logger';
 import type { NextOffset } from '../../../../lib/common/types';
 import type { ConnectorConfig } from '../../../../lib/config/ConnectorConfig';
 import { BrokerConnection } from '../../../../lib/kafka/connection/BrokerConnection';
 import type { BrokerEndpoint } from '../../../../lib/kafka/connection/brokerVersions';
 import { BrokerVersionsMemory } from '../../../../lib/kafka/connection/BrokerVersionsMemory';
 import { KafkaOffsetStore, type KafkaOffsetStoreOptions } from '../../../../lib/offsets/KafkaOffsetStore';
-import { configOf, existingTopic } from '../../fetch/support/parts';
+import { configOf, contextOf, existingTopic } from '../../fetch/support/parts';
 
 const SETTINGS = { 'offsets.channel.backoff.ms': 10, 'offsets.channel.socket.timeout.ms': 2000 } as const;
 
@@ -20,14 +19,12 @@ export function kafkaStoreOf(
   const memory = new BrokerVersionsMemory();
   // With 0.9 each first connection would have to wait.
   for (const broker of brokers) if (broker.registrationVersion === 2) memory.markNoApiVersions(broker);
-  const store = new KafkaOffsetStore({
+  const store = new KafkaOffsetStore(contextOf({ config: configOf({ ...SETTINGS, ...settings }) }), {
     group: 'g',
     clusterBrokers: () => Promise.resolve(brokers),
     connect: (broker, signal) => BrokerConnection.connect(broker, { ...CONNECTING, memory, signal }),
     existingTopics: (topics) => Promise.resolve(Array.from(topics, existingTopic)),
     isValid: () => true,
-    config: configOf({ ...SETTINGS, ...settings }),
-    logger: silentLogger,
     ...options,
   });
   return Object.assign(store, { [Symbol.dispose]: () => store.close() });

@@ -1,0 +1,126 @@
+import { ConnectorError } from '../common/errors';
+import type { RebalanceStep } from '../common/events';
+import { keyOf } from '../common/partitionNames';
+import type { TopicPartition } from '../common/types';
+import { untilAnyAborted, withinTime } from '../common/withinTime';
+import type { Context } from '../config/Context';
+import type { Claim } from '../consumption/Claim';
+import type { Consumption } from '../consumption/Consumption';
+import type { Assignment } from './Assignor';
+import type { GroupMembershipOptions } from './GroupMembership';
+import type { RebalanceCallbacks } from './RebalanceCallbacks';
+import type { RebalanceRuns } from './RebalanceRuns';
+
+/** Tells the group that the partitions are free, if it has to be told. */
+type Release = () => Promise<void>;
+
+export interface RevokeOptions {
+  /** A shutdown skips the listener, reports no steps, and continues after a failed one. */
+  readonly reason: 'rebalance' | 'shutdown';
+  readonly release?: Release;
+}
+
+/** Partitions that the group has given to this member. Their offsets are not read yet. */
+export interface NewClaim extends Omit<Claim, 'offsets' | 'added'> {
+  /** The owners that the application's listener is told about. */
+  readonly owners: Assignment;
+  /** Aborted when other members may own the partitions, and so change their offsets. */
+  readonly signal: AbortSignal;
+  readonly findAdded: (offsets: Claim['offsets']) => Claim['added'] | Promise<Claim['added']>;
+  /** Called if the partitions cannot be started. */
+  readonly release?: Release;
+}
+
+/**
+ * The two halves of a rebalance, for every kind of group. A membership decides which partitions go and which come.
+ * Partitions that a call does not name keep running.
+ *
+ * Why this order: positions are committed before the release, and the next owner reads them after its claim. So nothing
+ * is lost or repeated.
+ */
+export class Handover {
+  readonly #context: Context;
+  readonly #runs: RebalanceRuns;
+  readonly #consumption: Consumption;
+  readonly #callbacks: RebalanceCallbacks;
+  readonly #consumerId: string;
+
+  constructor(runs: RebalanceRuns, { consumption, callbacks, consumerId }: GroupMembershipOptions) {
+    this.#context = runs.context;
+    this.#runs = runs;
+    this.#consumption = consumption;
+    this.#callbacks = callbacks;
+    this.#consumerId = consumerId;
+  }
+
+  /** Stops and drains the partitions, commits, calls the application's listener, and releases them. */
+  async revoke(partitions: ReadonlySet<TopicPartition>, { reason, release }: RevokeOptions): Promise<void> {
+    const step = (name: RebalanceStep, work: () => Promise<void>): Promise<void> =>
+      reason === 'shutdown' ? this.#runs.try(name, work) : this.#runs.step(name, work);
+
+    await step('stop-fetchers', () => this.#consumption.stop(partitions));
+    if (this.#context.config['auto.commit.enable']) await step('commit', () => this.#commit(partitions));
+    if (reason === 'rebalance') await this.#listener().beforeReleasingPartitions(this.#owned(partitions));
+    await step('release', () => this.#release(partitions, release));
+  }
+
+  /**
+   * Reads the offsets, calls the application's listener, and starts the partitions. If a step fails, they are released.
+   *
+   * @returns false if the claim has ended before the offsets were known. Nothing has changed then.
+   */
+  async assign({ owners, signal, findAdded, release, ...claim }: NewClaim): Promise<boolean> {
+    const { partitions, store } = claim;
+    let isClaimed = false;
+    try {
+      const offsets = await this.#runs.step('read-offsets', () =>
+        untilAnyAborted([this.#context.signal, signal], (ended) => store.read(partitions, ended)),
+      );
+      const added = await findAdded(offsets);
+      if (signal.aborted) return false;
+      this.#consumption.claim({ ...claim, offsets, added });
+      isClaimed = true;
+      await this.#listener().beforeStartingFetchers(this.#consumerId, owners);
+      await this.#runs.step('start-fetchers', () => this.#consumption.start());
+      return true;
+    } catch (error) {
+      if (signal.aborted && !isClaimed) return false;
+      // What cannot be released now will be released by the next attempt, before it claims.
+      await this.#runs.try('release', () => this.#release(partitions, release));
+      throw error;
+    }
+  }
+
+  /** A listener that starts during a shutdown could use up the time of the last commit. */
+  #listener(): RebalanceCallbacks {
+    this.#runs.throwIfClosing();
+    return this.#callbacks;
+  }
+
+  #owned(partitions: Iterable<TopicPartition>): TopicPartition[] {
+    const keys = new Set(Array.from(partitions, keyOf));
+    return this.#consumption.ownedPartitions().filter((at) => keys.has(keyOf(at)));
+  }
+
+  /**
+   * If ZooKeeper does not take the offsets, nothing can be released either, so the step fails. An unavailable
+   * coordinator must not hold up the group: the next owner repeats what was not committed. The time limit also covers
+   * commits of the application that are waiting before this one.
+   */
+  async #commit(partitions: Iterable<TopicPartition>): Promise<void> {
+    const { config } = this.#context;
+    const commit = (): Promise<void> =>
+      this.#consumption.commitProcessed(partitions, { retryOnFailure: true });
+    if (config['offsets.storage'] === 'zookeeper') return commit();
+
+    const limitMs = config['offsets.channel.socket.timeout.ms'];
+    const text = `not committed within offsets.channel.socket.timeout.ms (${limitMs})`;
+    const late = (): ConnectorError => new ConnectorError('COMMIT_FAILED', text);
+    await this.#runs.try('commit', () => withinTime({ limitMs, late }, commit));
+  }
+
+  async #release(partitions: Iterable<TopicPartition>, release: Release | undefined): Promise<void> {
+    await this.#consumption.release(partitions);
+    await release?.();
+  }
+}
