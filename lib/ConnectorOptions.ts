@@ -1,9 +1,9 @@
 import type { Logger } from './common/logger';
-import { faultsOfNames, wrongArguments } from './common/wrongArguments';
+import { unknownNameProblems, wrongArguments } from './common/wrongArguments';
 import { loginProblems } from './config/security/loginOptions';
 import { codecProblems, type Codecs } from './kafka/compression/codecs';
 import type { SaslLogin } from './security/sasl/SaslExchange';
-import { faultOfSignal } from './stream/streamOptions';
+import { signalProblem } from './stream/streamOptions';
 
 /** Options of a connector besides its settings. */
 export interface ConnectorOptions {
@@ -18,12 +18,7 @@ export interface ConnectorOptions {
    * Decompressors that replace the built-in ones in this connector. Native code is faster than the built-in JavaScript.
    *
    * They run in the event loop, once per compressed batch (snappy: once per block). If one throws, the partition stops
-   * with DECODE_FAILED.
-   *
-   * ```ts
-   * // `snappy` is the npm package. It does not limit its output, so the result is compared with `maxBytes` afterwards.
-   * new ZookeeperConsumerConnector(config, { codecs: { snappy: (block) => Buffer.from(snappy.uncompressSync(block)) } });
-   * ```
+   * with DECODE_FAILED. Each must respect its argument `maxBytes`; docs/decoding.md has an example.
    */
   readonly codecs?: Partial<Codecs>;
   /**
@@ -40,9 +35,9 @@ const OPTION_NAMES = Object.keys({ logger: true, signal: true, codecs: true, sas
 
 /** Rejects options that would fail later or silently have no effect. The logger is checked where it is used. */
 export function assertConnectorOptions(options: ConnectorOptions): void {
-  const faults = faultsOfNames(options, OPTION_NAMES, 'the options of the connector');
-  const signalFault = faultOfSignal(options.signal);
-  if (signalFault !== null) faults.push(signalFault);
-  faults.push(...codecProblems(options.codecs), ...loginProblems(options.sasl));
-  if (faults.length > 0) throw wrongArguments(faults);
+  const problems = unknownNameProblems(options, OPTION_NAMES, 'the options of the connector');
+  const wrongSignal = signalProblem(options.signal);
+  if (wrongSignal !== null) problems.push(wrongSignal);
+  problems.push(...codecProblems(options.codecs), ...loginProblems(options.sasl));
+  if (problems.length > 0) throw wrongArguments(problems);
 }

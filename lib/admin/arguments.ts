@@ -2,7 +2,7 @@ import { types } from 'node:util';
 
 import { MAX_INT } from '../common/delay';
 import { shownValue } from '../common/shownValue';
-import { faultsOfNames, wrongArguments } from '../common/wrongArguments';
+import { unknownNameProblems, wrongArguments } from '../common/wrongArguments';
 
 /* JavaScript callers can pass anything. */
 
@@ -49,8 +49,8 @@ export function assertOptions(
   options: object,
   names: readonly (keyof typeof OPTIONS)[],
 ): void {
-  const faults = faultsOfNames(options, names, `the options of ${method}`);
-  if (faults.length > 0) throw wrongArguments(faults);
+  const problems = unknownNameProblems(options, names, `the options of ${method}`);
+  if (problems.length > 0) throw wrongArguments(problems);
   for (const name of names) OPTIONS[name](Reflect.get(options, name));
 }
 

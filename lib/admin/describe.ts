@@ -142,7 +142,7 @@ function summaryOf(record: GroupRecord, entries: readonly Entry[], logs: Logs): 
     .filter(({ isLeftover }) => !isLeftover)
     .map((at) => lagOf(at, at.positions[0], logs))
     .filter(({ lag }) => lag !== null);
-  const oldest = known.reduce((most, { lagSeconds }) => Math.max(most, lagSeconds ?? 0), 0);
+  const oldest = known.reduce((max, { lagSeconds }) => Math.max(max, lagSeconds ?? 0), 0);
   // If the waiting messages have no timestamps, the age is unknown, even if other partitions are up to date.
   const hasAge = oldest > 0 || (known.length > 0 && known.every(({ lagSeconds }) => lagSeconds !== null));
   return {

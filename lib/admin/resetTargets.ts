@@ -94,9 +94,9 @@ async function offsetsAt(
     access.logger.warn(`${new Date(timeMs).toISOString()} is in the future, which skips all messages`);
   const found = await logOffsets(access, logs, timeMs);
   // Brokers find nothing if all messages are older, but also if they have no timestamps. Those must not be skipped.
-  const doubtful = logs.filter((log) => orThrow(found.get(keyOf(log))) === null && log.end > log.start);
-  const oldest = await logOffsets(access, doubtful, 0);
-  const timeless = doubtful.filter((log) => orThrow(oldest.get(keyOf(log))) === null);
+  const uncertain = logs.filter((log) => orThrow(found.get(keyOf(log))) === null && log.end > log.start);
+  const oldest = await logOffsets(access, uncertain, 0);
+  const timeless = uncertain.filter((log) => orThrow(oldest.get(keyOf(log))) === null);
   if (timeless.length > 0) {
     throw new ConnectorError(
       'BROKER_ERROR',

@@ -35,14 +35,14 @@ export function setUpAdmin(settings: AdminSettings, options: AdminOptions): Admi
       'The settings name no cluster; expected an object with zookeeper.connect, bootstrap.servers or both',
     ]);
   }
-  const patienceMs = Math.ceil(timeoutMs / SHARES);
+  const serverTimeoutMs = Math.ceil(timeoutMs / SHARES);
   const client = setUpClient(
     {
       ...given,
       ...Object.fromEntries(ONLY_FOR_MEMBERS.map((name) => [name, undefined])),
       'group.id': 'zkconsumer',
       'group.membership': usesZookeeper ? 'zookeeper' : 'coordinator',
-      ...(usesZookeeper && { 'zookeeper.connection.timeout.ms': patienceMs }),
+      ...(usesZookeeper && { 'zookeeper.connection.timeout.ms': serverTimeoutMs }),
     },
     clientOptions,
   );
@@ -53,7 +53,7 @@ export function setUpAdmin(settings: AdminSettings, options: AdminOptions): Admi
     codecs: codecsWith(options.codecs ?? {}),
     signal: options.signal ?? new AbortController().signal,
     timeoutMs,
-    patienceMs,
+    serverTimeoutMs,
     onProgress,
   };
 }

@@ -129,7 +129,7 @@ export class ClusterView {
    * The ids of the transactions that created the partitions, by {@link keyOf}; null for one that has never had a
    * leader. Returns null if the brokers run in KRaft mode, because these create no nodes.
    */
-  async partitionsMadeBy(
+  async partitionsCreatedBy(
     partitions: readonly TopicPartition[],
   ): Promise<ReadonlyMap<string, bigint | null> | null> {
     if (await this.#hasMoved()) return null;

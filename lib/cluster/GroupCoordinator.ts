@@ -13,7 +13,7 @@ import { NONE } from '../kafka/protocol/errorCodes';
 import { findCoordinatorRequest } from '../kafka/protocol/findCoordinator';
 import type { KafkaRequest } from '../kafka/protocol/wire';
 import { coordinatorFailure, isFinal } from './coordinatorErrors';
-import { inOrderToAsk, type Connect } from './metadataFromAnyOf';
+import { inOrderToTry, type Connect } from './metadataFromAnyOf';
 
 export interface GroupCoordinatorOptions {
   readonly group: string;
@@ -72,7 +72,7 @@ export class GroupCoordinator {
    *
    * @param request - called with the coordinator's versions, right before the request is sent
    */
-  async ask<T>(
+  async request<T>(
     request: (versions: BrokerVersions) => KafkaRequest<T>,
     limits: RequestLimits,
   ): Promise<CoordinatorResponse<T>> {
@@ -90,7 +90,7 @@ export class GroupCoordinator {
     return this.#send(await this.#open(limits), request, limits);
   }
 
-  /** Opens the connection before a request needs it. Rejects like `ask`. */
+  /** Opens the connection before a request needs it. Rejects like `request`. */
   async connect(limits: RequestLimits): Promise<void> {
     if (this.#connection?.closed !== false) await this.#open(limits);
   }
@@ -114,11 +114,11 @@ export class GroupCoordinator {
   ): Promise<CoordinatorResponse<T>> {
     const timeoutMs = remainingMs(limits);
     const broker = brokerAddress(connection.broker);
-    const asked = request(connection.versions);
-    const late = `group coordinator ${broker} has not responded to ${asked.name}`;
+    const message = request(connection.versions);
+    const late = `group coordinator ${broker} has not responded to ${message.name}`;
     const { checkAfterMs } = limits;
     const response = await within(late, limits, (signal) =>
-      connection.request(asked, {
+      connection.request(message, {
         timeoutMs: Math.min(timeoutMs, checkAfterMs ?? timeoutMs),
         ...(checkAfterMs !== undefined && {
           isHeldBack: () => this.#isCoordinator(connection.broker, signal),
@@ -164,7 +164,7 @@ export class GroupCoordinator {
       'BROKER_UNREACHABLE',
       'no broker is available to look up the group coordinator',
     );
-    for (const [index, broker] of inOrderToAsk(brokers).entries()) {
+    for (const [index, broker] of inOrderToTry(brokers).entries()) {
       const shareMs = remainingMs(limits) / Math.min(SHARES, brokers.length - index);
       const share = { ...limits, untilMs: performance.now() + shareMs };
       try {

@@ -1,10 +1,10 @@
 import { ConnectorError } from '../common/errors';
 import type { BrokerEndpoint } from '../kafka/connection/brokerVersions';
 import { MechanismInterrupted } from '../kafka/connection/logIn';
-import { inOrderToAsk, type Connect } from './metadataFromAnyOf';
+import { inOrderToTry, type Connect } from './metadataFromAnyOf';
 
 /** Enough brokers to tell wrong settings from a faulty broker. */
-const BROKERS_ASKED = 3;
+const MAX_BROKERS_TO_TRY = 3;
 /** A broker that has not responded by then counts as unreachable. */
 const LIMIT_MS = 5_000;
 
@@ -18,7 +18,7 @@ export async function connectionErrors(
   connect: Connect,
   signal: AbortSignal,
 ): Promise<readonly ConnectorError[]> {
-  const asked = inOrderToAsk(brokers).slice(0, BROKERS_ASKED);
+  const asked = inOrderToTry(brokers).slice(0, MAX_BROKERS_TO_TRY);
   const failures = await tryAll(asked, connect, signal, LIMIT_MS);
   // A slow KDC or token source says nothing about the broker. Its result decides, and `connect` limits the wait.
   const undecided = asked.filter((_, at) => failures[at]?.cause instanceof MechanismInterrupted);

@@ -34,10 +34,10 @@ export async function lookUpOffsets<P extends TopicPartition>(
   } catch (error) {
     for (const at of partitions) onError(at, error);
   }
-  await Promise.all(Array.from(byLeader, ([leader, led]) => askLeader(leader, led, lookUp)));
+  await Promise.all(Array.from(byLeader, ([leader, led]) => requestFromLeader(leader, led, lookUp)));
 }
 
-async function askLeader<P extends TopicPartition>(
+async function requestFromLeader<P extends TopicPartition>(
   leader: BrokerEndpoint,
   partitions: readonly P[],
   { cluster, time, isolationLevel, signal, onOffset, onError }: OffsetLookUp<P>,

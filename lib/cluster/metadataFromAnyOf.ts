@@ -11,7 +11,7 @@ export type Connect = (broker: BrokerEndpoint, signal: AbortSignal) => Promise<B
 const HEAD_START_MS = 1_000;
 
 /**
- * The metadata from the first broker that responds. Brokers are asked in the order of {@link inOrderToAsk}.
+ * The metadata from the first broker that responds. Brokers are asked in the order of {@link inOrderToTry}.
  *
  * @param topicsFor - the topics to request, given the version of the request
  */
@@ -25,7 +25,7 @@ export async function metadataFromAnyOf(
     throw new ConnectorError('BROKER_UNREACHABLE', 'no broker is available to request metadata from');
   }
   return firstToConnect({
-    among: inOrderToAsk(brokers),
+    among: inOrderToTry(brokers),
     headStartMs: HEAD_START_MS,
     signal,
     discard: () => undefined,
@@ -45,7 +45,7 @@ export async function metadataFromAnyOf(
  * In random order, but those of `bootstrap.servers`, which have no id, come first: they are reachable from here, and so are the
  * addresses that they advertise.
  */
-export function inOrderToAsk(brokers: readonly BrokerEndpoint[]): BrokerEndpoint[] {
+export function inOrderToTry(brokers: readonly BrokerEndpoint[]): BrokerEndpoint[] {
   return brokers
     .map((broker) => ({ broker, rank: Math.random() + (broker.id === undefined ? 0 : 1) }))
     .sort((a, b) => a.rank - b.rank)

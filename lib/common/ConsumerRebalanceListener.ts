@@ -1,6 +1,6 @@
 import { shownValue } from './shownValue';
 import { nearestName } from './unknownNames';
-import { faultsOfNames, wrongArguments } from './wrongArguments';
+import { unknownNameProblems, wrongArguments } from './wrongArguments';
 
 /** The owner of a partition. */
 export interface PartitionOwner {
@@ -51,18 +51,19 @@ export function assertRebalanceListener(listener: ConsumerRebalanceListener): vo
   if (typeof given !== 'object' || given === null) {
     throw wrongArguments([`the rebalance listener must be an object, not ${shownValue(given)}`]);
   }
-  const faults: string[] = [];
+  const problems: string[] = [];
   const methods = given as Readonly<Record<string, unknown>>;
   for (const name of NAMES) {
     const method = methods[name];
     if (method === undefined || typeof method === 'function') continue;
-    faults.push(`${name} of the rebalance listener must be a function, not ${shownValue(method)}`);
+    problems.push(`${name} of the rebalance listener must be a function, not ${shownValue(method)}`);
   }
   const hasNone = NAMES.every((name) => methods[name] === undefined);
   // The object may have other methods, but none with a name that looks like a misspelt callback.
   const meant = Object.keys(methods).filter((name) => hasNone || nearestName(name, NAMES) !== undefined);
   const named = Object.fromEntries(meant.map((name) => [name, methods[name]]));
-  faults.push(...faultsOfNames(named, NAMES, 'the methods of a rebalance listener'));
-  if (hasNone && meant.length === 0) faults.push(`the rebalance listener has neither ${NAMES.join(' nor ')}`);
-  if (faults.length > 0) throw wrongArguments(faults);
+  problems.push(...unknownNameProblems(named, NAMES, 'the methods of a rebalance listener'));
+  if (hasNone && meant.length === 0)
+    problems.push(`the rebalance listener has neither ${NAMES.join(' nor ')}`);
+  if (problems.length > 0) throw wrongArguments(problems);
 }

@@ -17,10 +17,10 @@ export class LogDeduplicator {
     const once =
       (level: 'warn' | 'error') =>
       (message: string, fields?: object): void => {
-        const fault = faultOf(message, fields);
-        this.#inRound.add(fault);
-        logger[this.#current.has(fault) ? 'debug' : level](message, fields);
-        this.#current.add(fault);
+        const problem = problemOf(message, fields);
+        this.#inRound.add(problem);
+        logger[this.#current.has(problem) ? 'debug' : level](message, fields);
+        this.#current.add(problem);
       };
     this.logger = {
       debug: (message, fields) => logger.debug(message, fields),
@@ -36,7 +36,7 @@ export class LogDeduplicator {
 
   /** Must be called after a successful round. Everything that it did not report is over. */
   endRound(): void {
-    for (const fault of this.#current) if (!this.#inRound.has(fault)) this.#current.delete(fault);
+    for (const problem of this.#current) if (!this.#inRound.has(problem)) this.#current.delete(problem);
   }
 }
 
@@ -44,7 +44,7 @@ export class LogDeduplicator {
  * Identifies a problem by its message and fields. The text of an error is ignored if it has a code, because it may
  * contain times and numbers.
  */
-function faultOf(message: string, fields: object = {}): string {
+function problemOf(message: string, fields: object = {}): string {
   const { error, ...others } = fields as { readonly error?: unknown };
   const cause = ConnectorError.is(error) ? [error.code, error.context.path] : String(error);
   return JSON.stringify([message, cause, others]);

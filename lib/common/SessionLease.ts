@@ -1,23 +1,23 @@
 import type { Moment, Lease } from './lease';
 
-/** The two clocks may differ by less than this at the end of a proof without a clock change. */
+/** The two clocks may differ by less than this at the end of a lease without a clock change. */
 const MIN_JUMP_MS = 50;
 
 /** How often per timeout the timer fires, to see whether the event loop is blocked. */
 const CHECKS_PER_TIMEOUT = 16;
 
 export interface SessionLeaseEvents {
-  /** The last proof has expired. Called a little late, because timers are late when the event loop is busy. */
+  /** The lease has expired. Called a little late, because timers are late when the event loop is busy. */
   over(): void;
   /**
-   * The proof has expired only by the wall clock: the clock was changed, or the machine was suspended. Called once per
-   * proof.
+   * The lease has expired only by the wall clock: the clock was changed, or the machine was suspended. Called once
+   * per renewal.
    */
-  doubted(): void;
+  clockJumped(): void;
 }
 
 /**
- * How long a session is proved alive, by two clocks. The proof ends when either of them says so. With only the
+ * How long a session is certain to be alive, by two clocks. The lease expires when either of them says so. With only the
  * monotonic clock, the old session would continue after the machine wakes up. With only the wall clock, setting it back
  * would prolong the session.
  */
@@ -26,15 +26,15 @@ export class SessionLease implements Lease {
   validUntilMs = 0;
   /** When it ends, by Date.now(); 0 if it is over. */
   endsAtMs = 0;
-  /** When the last request that proved the session was sent, by performance.now(); null before the first. */
+  /** When the last request that renewed it was sent, by performance.now(); null before the first. */
   renewedAtMs: number | null = null;
   readonly #events: SessionLeaseEvents;
-  /** Since the last proof. */
+  /** Since the last renewal. */
   #blocks = new EventLoopBlocks();
   /** Fires in steps up to `validUntilMs`. */
   #timer: NodeJS.Timeout | undefined;
-  #isDoubted = false;
-  /** Called at the next proof. */
+  #hasReportedJump = false;
+  /** Called at the next renewal. */
   readonly #waiting = new Set<() => void>();
 
   constructor(events: SessionLeaseEvents) {
@@ -50,8 +50,8 @@ export class SessionLease implements Lease {
   }
 
   /**
-   * How long the event loop has been blocked since the last proof, in blocks of at least `minMs`. While it is blocked,
-   * no response can prove anything.
+   * How long the event loop has been blocked since the last renewal, in blocks of at least `minMs`. While it is blocked,
+   * no response can renew the lease.
    */
   blockedMs(minMs: number): number {
     return this.#blocks.totalMs(minMs);
@@ -62,27 +62,27 @@ export class SessionLease implements Lease {
     this.check();
   }
 
-  /** Extends the proof. The leader started the session's timeout at this moment or later. */
+  /** Extends the lease. The leader started the session's timeout at this moment or later. */
   extend(from: Moment, timeoutMs: number): void {
     this.renewedAtMs = from.ms;
     this.validUntilMs = from.ms + timeoutMs;
     this.endsAtMs = from.wallMs + timeoutMs;
-    this.#isDoubted = false;
+    this.#hasReportedJump = false;
     this.#blocks = new EventLoopBlocks();
     this.#watch(timeoutMs / CHECKS_PER_TIMEOUT);
     this.check();
     if (!this.isValid) return;
     const waiting = [...this.#waiting];
     this.#waiting.clear();
-    for (const proved of waiting) proved();
+    for (const callback of waiting) callback();
   }
 
-  /** Reports it if only the wall clock says that the proof has expired. */
+  /** Reports it if only the wall clock says that the lease has expired. */
   check(): void {
-    if (this.#isDoubted || this.isValid) return;
+    if (this.#hasReportedJump || this.isValid) return;
     if (this.validUntilMs - performance.now() < MIN_JUMP_MS) return;
-    this.#isDoubted = true;
-    this.#events.doubted();
+    this.#hasReportedJump = true;
+    this.#events.clockJumped();
   }
 
   end(): void {
@@ -101,7 +101,7 @@ export class SessionLease implements Lease {
         this.#watch(stepMs);
         return;
       }
-      // Wait one more turn: a response that is already in the socket may contain a newer proof.
+      // Wait one more turn: a response that is already in the socket may renew the lease.
       setImmediate(() => {
         if (this.validUntilMs !== 0 && this.isOver) this.#events.over();
       });

@@ -22,7 +22,7 @@ export function logEvents(events: Events, logger: Logger, membership: 'zookeeper
     const level = changed || fields.trigger !== 'interval' ? 'info' : 'debug';
     logger[level](message, fields);
   });
-  // Messages continue for as long as the session is proved alive, so that a server can restart.
+  // Messages continue for as long as the lease is valid, so that a server can restart.
   events.on('session:suspended', (fields) => logger.info(`no connection to ${server}`, fields));
   events.on('session:lost', ({ error }) => {
     logger.warn(`messages stop until ${renewal}`, { error });

@@ -40,7 +40,7 @@ export interface ConnectorEvents {
   };
   /** The partitions were released in order, during a rebalance or a shutdown. */
   'partitions:released': { readonly partitions: readonly TopicPartition[] };
-  /** The partitions were dropped without a commit, because the session can no longer be proved alive. */
+  /** The partitions were dropped without a commit, because the session has ended or its lease has expired. */
   'partitions:lost': { readonly partitions: readonly TopicPartition[] };
   'offsets:committed': { readonly offsets: readonly NextOffset[] };
   /**
@@ -65,7 +65,7 @@ export interface ConnectorEvents {
    * A partition has stopped until `seek` or the next rebalance. Its stream rejects with the same error.
    *
    * If the client is not authorized to read a topic, this event comes once for all its partitions, and reading
-   * continues by itself once the right is granted.
+   * continues by itself once the permission is granted.
    */
   'partition:failed': TopicPartition & { readonly error: ConnectorError };
   /** `error` is null after `shutdown()`. Only one error ends a connector: another process uses its `group.instance.id`. */
@@ -148,13 +148,13 @@ export class Events {
 
 /** A listener for a misspelt event would never be called. */
 function assertListening(event: unknown, listener: unknown): void {
-  const faults: string[] = [];
+  const problems: string[] = [];
   if (typeof event !== 'string' || !(EVENT_NAMES as readonly string[]).includes(event)) {
     const name = typeof event === 'string' ? event : '';
-    faults.push(`Unknown event ${shownValue(event)}${rightNames(name, EVENT_NAMES)}`);
+    problems.push(`Unknown event ${shownValue(event)}${rightNames(name, EVENT_NAMES)}`);
   }
   if (typeof listener !== 'function') {
-    faults.push(`the listener of an event must be a function, not ${shownValue(listener)}`);
+    problems.push(`the listener of an event must be a function, not ${shownValue(listener)}`);
   }
-  if (faults.length > 0) throw wrongArguments(faults);
+  if (problems.length > 0) throw wrongArguments(problems);
 }

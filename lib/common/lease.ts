@@ -1,4 +1,4 @@
-/** Proof that this member still owns its partitions. */
+/** How long this member is certain to own its partitions. */
 export interface Lease {
   /** Nothing is delivered after this time, compared with Date.now(). */
   readonly endsAtMs: number;
@@ -7,14 +7,14 @@ export interface Lease {
    * set back.
    */
   readonly isValid: boolean;
-  /** Calls back when there is a new proof. If there never is one, it does not call. */
+  /** Calls back when the lease is renewed, which may never happen. */
   whenValid(callback: () => void): void;
 }
 
 /**
  * - `connected`: requests are sent. Next states: `suspended`, `lost`, `closed`.
  * - `suspended`: there is no connection, but the session may be alive. Requests wait. Next states: all others.
- * - `lost`: final. The server has ended the session, or it can no longer be proved alive. Its ephemeral nodes may be
+ * - `lost`: final. The server has ended the session, or its lease has expired. Its ephemeral nodes may be
  *   gone.
  * - `closed`: final. `close` was called.
  */

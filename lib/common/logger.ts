@@ -23,8 +23,8 @@ const LEVELS = ['debug', 'info', 'warn', 'error'] as const;
 export function guarded(logger: Logger): Logger {
   const missing = LEVELS.filter((level) => typeof (logger as Partial<Logger> | null)?.[level] !== 'function');
   if (missing.length > 0) {
-    const fault = `logger must have the methods ${LEVELS.join(', ')}; it lacks ${missing.join(', ')}`;
-    throw new ConnectorError('CONFIG_INVALID', fault, { faults: [fault] });
+    const problem = `logger must have the methods ${LEVELS.join(', ')}; it lacks ${missing.join(', ')}`;
+    throw new ConnectorError('CONFIG_INVALID', problem, { faults: [problem] });
   }
   const guard =
     (level: keyof Logger) =>

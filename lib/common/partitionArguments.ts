@@ -16,8 +16,8 @@ export function partitionsGiven<T extends TopicPartition>(list: Iterable<T>, wan
     throw wrongArguments([`${wanted}, not ${shownValue(given)}`]);
   }
   const entries = [...list];
-  const faults = entries.flatMap((entry) => faultOf(entry, wanted));
-  if (faults.length > 0) throw wrongArguments(faults);
+  const problems = entries.flatMap((entry) => problemOf(entry, wanted));
+  if (problems.length > 0) throw wrongArguments(problems);
   return entries;
 }
 
@@ -38,7 +38,7 @@ export function assertOffset(
   throw new ConnectorError('OFFSET_INVALID', text, { topic, partition });
 }
 
-function faultOf(entry: unknown, wanted: string): string[] {
+function problemOf(entry: unknown, wanted: string): string[] {
   if (typeof entry === 'object' && entry !== null) {
     const { topic, partition } = entry as Partial<Record<keyof TopicPartition, unknown>>;
     if (typeof topic === 'string' && typeof partition === 'number') return [];

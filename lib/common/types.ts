@@ -110,7 +110,7 @@ export interface ForEachOptions<Item = Message, Raw = Message> extends LoopOptio
    * Default: 1,000. `forEachBatch` counts batches, and its default is 100.
    */
   maxAhead?: number;
-  /** How often failed work is tried again: after 100 ms, then twice as long each time, up to 30 s. Default: 0. */
+  /** How often failed work is tried again: after 100 ms, then about twice as long each time, up to 30 s. Default: 0. */
   retries?: number;
   /**
    * Called when the last attempt has failed, or with the raw message if a decoder throws. If it resolves, the message

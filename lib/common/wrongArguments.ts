@@ -4,8 +4,8 @@ import { shownValue } from './shownValue';
 import { didYouMean } from './unknownNames';
 
 /** The error for wrong arguments of an application, with everything that is wrong. */
-export function wrongArguments(faults: readonly string[]): ConnectorError {
-  return new ConnectorError('CONFIG_INVALID', faults.join('\n'), { faults });
+export function wrongArguments(problems: readonly string[]): ConnectorError {
+  return new ConnectorError('CONFIG_INVALID', problems.join('\n'), { faults: problems });
 }
 
 /**
@@ -14,7 +14,7 @@ export function wrongArguments(faults: readonly string[]): ConnectorError {
  * @param subject - such as `the options of the streams`
  * @throws ConnectorError CONFIG_INVALID if the value is not an object
  */
-export function faultsOfNames(given: unknown, known: readonly string[], subject: string): string[] {
+export function unknownNameProblems(given: unknown, known: readonly string[], subject: string): string[] {
   if (typeof given !== 'object' || given === null) {
     throw wrongArguments([`${subject} must be an object, not ${shownValue(given)}`]);
   }

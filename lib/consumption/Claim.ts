@@ -25,7 +25,7 @@ export interface Claim {
 
 /**
  * Identifies who has owned a partition. Each claim returns one. Comparing the tenures of two claims shows whether
- * another member has owned the partition in between; one of the two proofs is enough. The stored offset proves nothing,
+ * another member has owned the partition in between; one equal field is enough. The stored offset does not show it,
  * because the other owner may not have committed.
  */
 export interface Tenure {

@@ -1,7 +1,7 @@
 import { delay } from '../common/delay';
 import { ConnectorError } from '../common/errors';
 import { keyOf } from '../common/partitionNames';
-import { type OffsetStore, RIGHTS, isPending } from '../offsets/OffsetStore';
+import { type OffsetStore, AUTHORIZATION_ERRORS, isPending } from '../offsets/OffsetStore';
 import type { PartitionTopicInfo } from '../stream/PartitionTopicInfo';
 
 const PAUSE_MS = 5_000;
@@ -40,7 +40,11 @@ export async function readPendingPositions({
       const { failure: error, queue, revision, threadId, topic } = info;
       const key = `${topic}/${threadId}`;
       if (error === null || reported.has(key)) continue;
-      if (!RIGHTS.includes(error.context.brokerCode) && performance.now() - sinceMs < NEW_TOPIC_MS) continue;
+      if (
+        !AUTHORIZATION_ERRORS.includes(error.context.brokerCode) &&
+        performance.now() - sinceMs < NEW_TOPIC_MS
+      )
+        continue;
       reported.add(key);
       queue.put({ kind: 'unauthorized', info, revision, error });
     }

@@ -86,7 +86,7 @@ export interface BrokerFetcherSettings {
  */
 export class BrokerFetcher {
   /** The fetch that has no response yet, and when the broker stops waiting for messages, by performance.now(). */
-  pending: { broker: string; asked: readonly RequestedPartition[]; dueMs: number } | null = null;
+  pending: { broker: string; requested: readonly RequestedPartition[]; dueMs: number } | null = null;
   readonly #context: Context;
   readonly #settings: BrokerFetcherSettings;
   readonly #partitions = new FetchOrder();
@@ -142,9 +142,9 @@ export class BrokerFetcher {
       connection = await this.#connect(signal);
       this.#hasConnected = true;
       while (!signal.aborted) {
-        const hasAsked = await this.#round(connection, signal);
+        const hasRequested = await this.#round(connection, signal);
         // Brokers close connections that are idle for long, for example during a pause.
-        if (!hasAsked && connection.closed) connection = await this.#connect(signal);
+        if (!hasRequested && connection.closed) connection = await this.#connect(signal);
       }
     } catch (error) {
       if (!signal.aborted) this.#lostBroker(error);
@@ -182,8 +182,8 @@ export class BrokerFetcher {
     const { fetch, fetchNearest } = connection.versions;
     const version = source === 'nearest' || source === 'replica' ? (fetchNearest ?? fetch) : fetch;
     const pace = (this.#pace ??= paceFor(version, config));
-    const { asked, leftOut, enoughBytes } = this.#partitions.choose(version >= 3, pace.limitBytes);
-    if (asked.length === 0) {
+    const { requested, leftOut, enoughBytes } = this.#partitions.choose(version >= 3, pace.limitBytes);
+    if (requested.length === 0) {
       await this.#waitForWork(signal);
       return false;
     }
@@ -194,7 +194,7 @@ export class BrokerFetcher {
         ? fullWaitMs
         : backoff(leftOut === 'full' ? this.#emptyRounds : 0, { firstMs: SHORT_WAIT_MS, maxMs: fullWaitMs });
     const startedMs = performance.now();
-    this.pending = { broker, asked, dueMs: startedMs + fullWaitMs };
+    this.pending = { broker, requested, dueMs: startedMs + fullWaitMs };
     const response = await connection.request(
       fetchRequest(version, {
         maxWaitMs: waitMs,
@@ -202,7 +202,7 @@ export class BrokerFetcher {
         maxBytes: pace.limitBytes,
         isolationLevel: config['isolation.level'],
         rack: config['client.rack'] ?? '',
-        partitions: asked.map(({ info, offset, maxBytes }) => ({
+        partitions: requested.map(({ info, offset, maxBytes }) => ({
           topic: info.topic,
           partition: info.partition,
           offset,
@@ -212,7 +212,7 @@ export class BrokerFetcher {
       {
         signal,
         timeoutMs: config['socket.timeout.ms'],
-        ...(holdsBack(version) && { isHeldBack: () => this.#isHeldBack(startedMs, asked, signal) }),
+        ...(holdsBack(version) && { isHeldBack: () => this.#isHeldBack(startedMs, requested, signal) }),
       },
     );
     this.pending = null;
@@ -223,7 +223,7 @@ export class BrokerFetcher {
     events.measured('fetch', { durationMs, bytes, throttleMs });
     const throttledMs = pace.adapt({ throttleMs, tookMs: durationMs, bytes });
     if (throttleMs > 0) this.#settings.onThrottled(broker);
-    const moved = await this.#accept(asked, response, signal);
+    const moved = await this.#accept(requested, response, signal);
     this.#partitions.settle();
     this.#emptyRounds = moved ? 0 : this.#emptyRounds + 1;
     const tookMs = performance.now() - startedMs;
@@ -244,7 +244,7 @@ export class BrokerFetcher {
   ): Promise<ReadonlyMap<PartitionTopicInfo, ConnectorError>> {
     const { config, events } = this.#context;
     const { broker } = this.#settings;
-    const asked = infos.map((info) => ({ info, revision: info.revision }));
+    const requested = infos.map((info) => ({ info, revision: info.revision }));
     const timeFor = ({ isAdded, outOfRangeOffset }: PartitionTopicInfo): 'smallest' | 'largest' =>
       isAdded && outOfRangeOffset === null ? 'smallest' : config['auto.offset.reset'];
     const response = await connection.request(
@@ -257,7 +257,7 @@ export class BrokerFetcher {
     );
     const offsets = new Map(response.map((one) => [keyOf(one), one]));
     const failures = new Map<PartitionTopicInfo, ConnectorError>();
-    for (const { info, revision } of asked) {
+    for (const { info, revision } of requested) {
       if (info.revision !== revision) continue; // a seek has set the position
       const listed = offsets.get(keyOf(info));
       const { topic, partition, outOfRangeOffset: from } = info;
@@ -312,11 +312,11 @@ export class BrokerFetcher {
    * new.
    */
   async #accept(
-    asked: readonly RequestedPartition[],
+    requested: readonly RequestedPartition[],
     { partitions, isCut }: FetchResponse,
     signal: AbortSignal,
   ): Promise<boolean> {
-    const expected = new Map(asked.map((one) => [keyOf(one.info), one]));
+    const expected = new Map(requested.map((one) => [keyOf(one.info), one]));
     const errors = new Map<PartitionTopicInfo, ConnectorError>();
     let moved = false;
     await this.#unpinFetched();
@@ -372,10 +372,10 @@ export class BrokerFetcher {
   }
 
   /** Queues the fetched messages. Returns true if there were any. */
-  #enqueue(asked: RequestedPartition, fetched: FetchedPartition, isCut: boolean): boolean {
+  #enqueue(requested: RequestedPartition, fetched: FetchedPartition, isCut: boolean): boolean {
     const { config } = this.#context;
     const { codecs } = this.#settings;
-    const { info, offset, maxBytes } = asked;
+    const { info, offset, maxBytes } = requested;
     const { records, abortedTransactions } = fetched;
     if (records.length === 0) return false;
     const scan = scanMessageSet(records, fetched.highWatermark);

@@ -17,7 +17,7 @@ import { LeaderFinder } from './LeaderFinder';
 import { findEnds } from './logEnds';
 import { StalledPartitions, type Stall } from './StalledPartitions';
 
-/** How often we check whether a missing right has been granted. */
+/** How often we check whether a missing permission has been granted. */
 const REFUSED_PAUSE_MS = 5_000;
 
 export interface ConsumerFetcherManagerSettings {
@@ -90,13 +90,13 @@ export class ConsumerFetcherManager {
   get stalls(): Stall[] {
     const overdue = [...this.#fetchers.values()].flatMap(({ pending }) => {
       if (pending === null || pending.dueMs > performance.now()) return [];
-      const { broker, asked, dueMs } = pending;
+      const { broker, requested, dueMs } = pending;
       const error = new ConnectorError(
         'BROKER_UNREACHABLE',
         `broker ${broker} has not responded to a fetch`,
         { broker },
       );
-      return asked.map(({ info }) => ({ info, error, sinceMs: dueMs }));
+      return requested.map(({ info }) => ({ info, error, sinceMs: dueMs }));
     });
     const all = [...overdue, ...this.#stalled.all, ...this.#unauthorized.values()];
     return [...new Map(all.map((stall) => [stall.info, stall])).values()].filter(
@@ -210,7 +210,7 @@ export class ConsumerFetcherManager {
   }
 
   /**
-   * Reports the error to the stream, once for all partitions of the topic, and checks regularly whether the right has
+   * Reports the error to the stream, once for all partitions of the topic, and checks regularly whether the permission has
    * been granted.
    */
   #reportUnauthorized(info: PartitionTopicInfo, error: ConnectorError): void {

@@ -13,7 +13,7 @@ export interface RequestedPartition extends FetchAllowance {
 }
 
 export interface FetchChoice {
-  readonly asked: readonly RequestedPartition[];
+  readonly requested: readonly RequestedPartition[];
   readonly leftOut: LeftOut;
   /** The cap on `fetch.min.bytes`: the smallest request for a backlog that the memory limit has reduced. */
   readonly enoughBytes: number;
@@ -23,7 +23,7 @@ export interface FetchChoice {
 export class FetchOrder {
   readonly #partitions = new Map<string, PartitionTopicInfo>();
   /** The partitions of the current fetch. */
-  #asked: readonly RequestedPartition[] = [];
+  #requested: readonly RequestedPartition[] = [];
 
   get all(): PartitionTopicInfo[] {
     return [...this.#partitions.values()];
@@ -49,7 +49,7 @@ export class FetchOrder {
    * the broker serves the first ones first, so only partitions that returned messages move to the end.
    */
   choose(brokerLimits: boolean, limitBytes: number): FetchChoice {
-    const asked: RequestedPartition[] = [];
+    const requested: RequestedPartition[] = [];
     let leftOut: LeftOut = 'nothing';
     let sizeBytes = 0;
     let enoughBytes = Infinity;
@@ -65,23 +65,23 @@ export class FetchOrder {
       }
       const { maxBytes, loanBytes } = allowance;
       sizeBytes += maxBytes;
-      if (!brokerLimits && asked.length > 0 && sizeBytes > limitBytes) {
+      if (!brokerLimits && requested.length > 0 && sizeBytes > limitBytes) {
         leftOut = 'too-much';
         break;
       }
       if (isBehind && maxBytes < info.fetchSizeBytes) enoughBytes = Math.min(enoughBytes, maxBytes);
-      asked.push({ info, revision: info.revision, offset: info.fetchOffset, maxBytes, loanBytes });
+      requested.push({ info, revision: info.revision, offset: info.fetchOffset, maxBytes, loanBytes });
       info.queue.budget.borrowedBytes += loanBytes;
     }
-    if (!brokerLimits) for (const { info } of asked) this.moveToEnd(info);
-    this.#asked = asked;
-    return { asked, leftOut, enoughBytes };
+    if (!brokerLimits) for (const { info } of requested) this.moveToEnd(info);
+    this.#requested = requested;
+    return { requested, leftOut, enoughBytes };
   }
 
   /** The fetch has failed, or its chunks are counted by now. */
   settle(): void {
-    for (const { info, loanBytes } of this.#asked) info.queue.budget.borrowedBytes -= loanBytes;
-    this.#asked = [];
+    for (const { info, loanBytes } of this.#requested) info.queue.budget.borrowedBytes -= loanBytes;
+    this.#requested = [];
   }
 
   moveToEnd(info: PartitionTopicInfo): void {

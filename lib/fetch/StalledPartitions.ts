@@ -6,8 +6,8 @@ import type { Context } from '../config/Context';
 import type { PartitionTopicInfo, Selection } from '../stream/PartitionTopicInfo';
 
 /** An election or the restart of a broker takes less time. If messages stop for longer, the log must say why. */
-export const PATIENCE_MS = 5_000;
-const LOOK_MS = 500;
+export const WARN_AFTER_MS = 5_000;
+const CHECK_MS = 500;
 
 /** Why a partition cannot be fetched. */
 export interface Stall {
@@ -70,7 +70,7 @@ export class StalledPartitions {
     const isOver = (): boolean => signal.aborted;
     while (!isOver()) {
       if (this.#partitions.size === 0) await this.#wakeup.wait(signal);
-      await delay(LOOK_MS, signal);
+      await delay(CHECK_MS, signal);
       if (!isOver()) this.#log(performance.now());
     }
   }
@@ -86,7 +86,7 @@ export class StalledPartitions {
         if (this.#isServed(info)) this.remove(info);
       }
       const { wantedSinceMs, error, isLogged } = stall;
-      if (isLogged || nowMs - wantedSinceMs < PATIENCE_MS) continue;
+      if (isLogged || nowMs - wantedSinceMs < WARN_AFTER_MS) continue;
       stall.isLogged = true;
       const cause = `${error.code} ${error.context.broker} ${error.context.brokerCode}`;
       const alike = due.get(cause) ?? { infos: [], error };

@@ -9,7 +9,7 @@ import {
 import { errorName } from '../kafka/protocol/errorNames';
 import { lastOffsetOfCut } from '../kafka/records/messageSet';
 
-/** Whether the client is not authorized to read the topic. The right may be granted at any time. */
+/** Whether the client is not authorized to read the topic. The permission may be granted at any time. */
 export function isUnauthorized({ context }: ConnectorError): boolean {
   return context.brokerCode === TOPIC_AUTHORIZATION_FAILED;
 }

@@ -8,7 +8,7 @@ import { namesOf } from '../common/partitionNames';
 import type { ResolvedConfig } from '../config/configTable';
 import type { FetchedPartition } from '../kafka/protocol/fetch';
 import { END_UNKNOWN, NO_END, type PartitionTopicInfo } from '../stream/PartitionTopicInfo';
-import { PATIENCE_MS } from './StalledPartitions';
+import { WARN_AFTER_MS } from './StalledPartitions';
 
 const BACKOFF = { firstMs: 100, maxMs: 2_000 };
 
@@ -25,7 +25,7 @@ export async function findEnds(
   const warning = setTimeout(() => {
     const text = `a loop with until: 'end' is waiting for the end offsets of ${namesOf([...unknown])}`;
     logger.warn(text, { error });
-  }, PATIENCE_MS);
+  }, WARN_AFTER_MS);
   for (let attempt = 0; unknown.size > 0 && !signal.aborted; attempt += 1) {
     await lookUpOffsets([...unknown], {
       ...lookUp,

@@ -10,7 +10,7 @@ import {
 /** The longest pause between attempts that keep failing. */
 const MAX_BACKOFF_MS = 30_000;
 /** Members that join or leave need less time to settle. If messages stop for longer, the log must say why. */
-const PATIENCE_MS = 5_000;
+const WARN_AFTER_MS = 5_000;
 /**
  * The longest pause while servers are unavailable. Members continue within a second after these are available again.
  */
@@ -74,7 +74,7 @@ export function logFailure(logger: Logger, error: ConnectorError, failingMs: num
   // The loss of the session has already been logged. A coordinator needs a moment after it has been elected.
   const isRoutine =
     kindOfFailure(error) === 'contention' || error.code === 'SESSION_LOST' || isElection(error);
-  if (isRoutine && failingMs < PATIENCE_MS)
+  if (isRoutine && failingMs < WARN_AFTER_MS)
     logger.info('a rebalance attempt failed; trying again', { error });
   else logger.warn('the rebalance keeps failing; trying again until it succeeds', { error });
 }

@@ -23,22 +23,22 @@ export function subscriptionOf(
   const subscription = new Map<string, number>(
     types.isMap(topicCountMap) ? topicCountMap : Object.entries(topicCountMap),
   );
-  const faults: string[] = [];
+  const problems: string[] = [];
   let total = 0;
   for (const [topic, count] of subscription) {
     if (typeof topic !== 'string' || !isLegalTopicName(topic)) {
-      faults.push(
+      problems.push(
         `${show(topic)} is not a valid topic name: use 1 to 255 of the characters a-z A-Z 0-9 . _ -`,
       );
     }
-    const fault = faultOfCount(count, `the number of streams of ${show(topic)}`);
-    if (fault === null) total += count;
-    else faults.push(fault);
+    const problem = countProblem(count, `the number of streams of ${show(topic)}`);
+    if (problem === null) total += count;
+    else problems.push(problem);
   }
   if (total > MAX_STREAMS_PER_MEMBER) {
-    faults.push(tooManyStreams(total));
+    problems.push(tooManyStreams(total));
   }
-  if (faults.length > 0) throw wrongArguments(faults);
+  if (problems.length > 0) throw wrongArguments(problems);
   return { pattern: 'static', subscription };
 }
 
@@ -48,20 +48,20 @@ export function subscriptionOf(
  * @throws ConnectorError CONFIG_INVALID with all problems
  */
 export function filterSubscriptionOf(filter: TopicFilter, numStreams: number): Subscription {
-  const faults: string[] = [];
+  const problems: string[] = [];
   if (!isTopicFilter(filter)) {
-    faults.push(
+    problems.push(
       `the filter must be an unchanged Whitelist or Blacklist, not ${shownValue(filter)}; other members see only its regex`,
     );
   }
-  const fault = faultOfCount(numStreams, 'the number of streams');
-  if (fault !== null) faults.push(fault);
-  else if (numStreams > MAX_STREAMS_PER_MEMBER) faults.push(tooManyStreams(numStreams));
-  if (faults.length > 0) throw wrongArguments(faults);
+  const problem = countProblem(numStreams, 'the number of streams');
+  if (problem !== null) problems.push(problem);
+  else if (numStreams > MAX_STREAMS_PER_MEMBER) problems.push(tooManyStreams(numStreams));
+  if (problems.length > 0) throw wrongArguments(problems);
   return { pattern: filter.pattern, subscription: new Map([[filter.regex, numStreams]]) };
 }
 
-function faultOfCount(count: unknown, subject: string): string | null {
+function countProblem(count: unknown, subject: string): string | null {
   if (typeof count === 'number' && Number.isSafeInteger(count) && count >= 1) return null;
   return `${subject} must be a whole number from 1, not ${shownValue(count)}`;
 }

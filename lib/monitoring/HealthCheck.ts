@@ -57,10 +57,12 @@ export class HealthCheck {
       const { code, subject = '', sinceMs = nowMs } = symptom;
       const key = `${code} ${subject}`;
       const seen = this.#sightings.get(key);
-      const goesOn = seen !== undefined && (symptom.sinceMs ?? seen.sinceMs) === seen.sinceMs;
+      const continues = seen !== undefined && (symptom.sinceMs ?? seen.sinceMs) === seen.sinceMs;
       sightings.set(
         key,
-        goesOn ? { ...seen, symptom } : { symptom, sinceMs, since: new Date(Date.now() - (nowMs - sinceMs)) },
+        continues
+          ? { ...seen, symptom }
+          : { symptom, sinceMs, since: new Date(Date.now() - (nowMs - sinceMs)) },
       );
     }
     this.#sightings = sightings;
@@ -80,7 +82,7 @@ export class HealthCheck {
     this.sample();
     const nowMs = performance.now();
     const problems = [...this.#sightings.values()]
-      .filter(({ symptom, sinceMs }) => nowMs - sinceMs >= PROBLEMS[symptom.code].patienceMs)
+      .filter(({ symptom, sinceMs }) => nowMs - sinceMs >= PROBLEMS[symptom.code].thresholdMs)
       .sort((a, b) => a.sinceMs - b.sinceMs)
       .map(({ symptom: { code, message, partitions = [] }, since }) => ({
         code,

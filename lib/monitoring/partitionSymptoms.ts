@@ -50,7 +50,7 @@ export function* failureSymptoms(owned: readonly PartitionTopicInfo[]): Generato
   };
 }
 
-/** The subjects change whenever the application makes progress. A pause is deliberate, and an empty topic is no fault. */
+/** The subjects change whenever the application makes progress. A pause is deliberate, and an empty topic is no problem. */
 export function* streamSymptoms(
   streams: Iterable<ConnectorStream>,
   owned: readonly PartitionTopicInfo[],
@@ -60,7 +60,7 @@ export function* streamSymptoms(
     owned.filter((info) => !info.paused && info.failure === null && queuedIn(info) > 0),
     ({ queue }) => queue,
   );
-  for (const { threadId, topic, queue, askCount, isWaiting, activity } of streams) {
+  for (const { threadId, topic, queue, pollCount, isWaiting, activity } of streams) {
     const { hasLoop, hasMessage, isPaused, isLeftOut, oldestTasks } = activity;
     const name = topic === null ? `stream ${threadId}` : `stream ${threadId} of topic "${topic}"`;
     for (const at of oldestTasks) {
@@ -73,6 +73,6 @@ export function* streamSymptoms(
     if (oldestTasks.length > 0 || isPaused || isWaiting || !hasWork) continue;
     const what = hasLoop ? 'has not finished its current message' : 'has no loop that reads its messages';
     const consequence = isLeftOut ? ', and has lost its partitions after max.poll.interval.ms' : '';
-    yield { code, subject: `${name} ${askCount}`, partitions, message: `${name} ${what}${consequence}` };
+    yield { code, subject: `${name} ${pollCount}`, partitions, message: `${name} ${what}${consequence}` };
   }
 }

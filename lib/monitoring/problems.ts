@@ -44,46 +44,46 @@ export interface Symptom extends Pick<HealthProblem, 'code' | 'message'> {
 
 /** How long each symptom is normal, as in an election or a rebalance, and what to do after that. */
 export const PROBLEMS: Readonly<
-  Record<HealthProblemCode, { readonly patienceMs: number; readonly advice: string }>
+  Record<HealthProblemCode, { readonly thresholdMs: number; readonly advice: string }>
 > = {
   NOT_RUNNING: {
-    patienceMs: 0,
+    thresholdMs: 0,
     advice: 'Wait for createMessageStreams, or create a new connector if this one has ended.',
   },
   NO_SESSION: {
-    patienceMs: 0,
+    thresholdMs: 0,
     advice:
       'Check that the servers are running and reachable, and that nothing blocks the event loop. The connector reconnects by itself.',
   },
   REBALANCE_FAILED: {
-    patienceMs: 5_000,
+    thresholdMs: 5_000,
     advice:
       'Check the cause in the message. If the servers are up, "zkconsumer verify" finds the member or node that blocks it. The connector keeps trying.',
   },
-  NO_TOPIC: { patienceMs: 5_000, advice: 'Check its name, or create it.' },
+  NO_TOPIC: { thresholdMs: 5_000, advice: 'Check its name, or create it.' },
   NO_OWNER: {
-    patienceMs: 10_000,
+    thresholdMs: 10_000,
     advice: 'Run "zkconsumer verify", and look for a member that is slow, stuck or stale.',
   },
   NO_LEADER: {
-    patienceMs: 5_000,
+    thresholdMs: 5_000,
     advice: 'Start the brokers that have the replicas, and check that the topic still exists.',
   },
   BROKER_UNREACHABLE: {
-    patienceMs: 5_000,
+    thresholdMs: 5_000,
     advice:
       'Check that the broker is running, that its advertised address is reachable, and that it accepts this client without throttling it.',
   },
   PARTITION_FAILED: {
-    patienceMs: 0,
+    thresholdMs: 0,
     advice: 'Remove the cause or skip the message with seek(), and start a new loop.',
   },
   STREAM_STALLED: {
-    patienceMs: 30_000,
+    thresholdMs: 30_000,
     advice: 'Check that a loop reads the stream, and what its processing is waiting for.',
   },
   COMMIT_FAILED: {
-    patienceMs: 0,
+    thresholdMs: 0,
     advice:
       'Check the offset store and the permission to write to it. A crash now would repeat all messages since the last successful commit.',
   },

@@ -39,7 +39,7 @@ export interface KafkaOffsetStoreOptions {
   readonly clusterBrokers: () => Promise<readonly BrokerEndpoint[]>;
   readonly connect: Connect;
   readonly existingTopics: Cluster['existingTopics'];
-  /** Whether the session of the claim is proved alive. If not, nothing is written. */
+  /** Whether the lease of the claim is valid. If not, nothing is written. */
   readonly isValid: () => boolean;
   /** This member, if the coordinator manages the group. */
   readonly member?: CommittingMember;
@@ -56,7 +56,7 @@ interface Exchange<P, A> extends Pick<RequestLimits, 'signal'> {
   /** Null if the coordinator and this client have no common version. */
   readonly request: (versions: BrokerVersions, pending: readonly P[]) => KafkaRequest<readonly A[]> | null;
   /** Returns the pending partitions that are worth another try. Puts the outcome of the others into the results. */
-  readonly worthTrying: (
+  readonly toRetry: (
     pending: readonly P[],
     results: Map<string, A | ConnectorError>,
   ) => Promise<readonly P[]>;
@@ -131,8 +131,8 @@ export class KafkaOffsetStore implements OffsetStore {
       assertAllowed: () => undefined,
       request: ({ offsetFetch: version }, pending) =>
         version === null ? null : offsetFetchRequest(version, this.#options.group, pending),
-      worthTrying: (pending, unsettled) =>
-        this.#worthTrying(pending, unsettled, (at) => ({ ...at, errorCode: NONE, offset: -1n })),
+      toRetry: (pending, unsettled) =>
+        this.#toRetry(pending, unsettled, (at) => ({ ...at, errorCode: NONE, offset: -1n })),
       signal,
     });
     const positions = new Map<string, number | null | ConnectorError>();
@@ -162,8 +162,8 @@ export class KafkaOffsetStore implements OffsetStore {
         version === null
           ? null
           : offsetCommitRequest(version, this.#options.group, pending, generation ?? undefined),
-      worthTrying: (pending, unsettled) =>
-        this.#worthTrying(pending, unsettled, ({ topic, partition }) => {
+      toRetry: (pending, unsettled) =>
+        this.#toRetry(pending, unsettled, ({ topic, partition }) => {
           const text = `nothing can be committed for ${topic}/${partition}: the topic has been deleted`;
           return new ConnectorError('BROKER_ERROR', text, { topic, partition });
         }),
@@ -199,7 +199,7 @@ export class KafkaOffsetStore implements OffsetStore {
       for (const [key, result] of await this.#try(pending, { ...exchange, untilMs }))
         results.set(key, result);
       const unsettled = pending.filter((at) => isRetriable(results.get(keyOf(at))));
-      pending = unsettled.length === 0 ? [] : await exchange.worthTrying(unsettled, results);
+      pending = unsettled.length === 0 ? [] : await exchange.toRetry(unsettled, results);
       const [next] = pending;
       const isOver = tries === maxTries || performance.now() + backoffMs > untilMs;
       if (next === undefined || isOver) break;
@@ -226,7 +226,7 @@ export class KafkaOffsetStore implements OffsetStore {
    *
    * @param deletedResult - the result for a partition that has been deleted
    */
-  async #worthTrying<P extends TopicPartition, A>(
+  async #toRetry<P extends TopicPartition, A>(
     pending: readonly P[],
     results: Map<string, A | ConnectorError>,
     deletedResult: (at: TopicPartition) => A | ConnectorError,
@@ -250,25 +250,25 @@ export class KafkaOffsetStore implements OffsetStore {
     pending: readonly P[],
     exchange: Exchange<P, A> & RequestLimits,
   ): Promise<PartitionResults<A>> {
-    const results = await this.#ask(pending, exchange);
+    const results = await this.#request(pending, exchange);
     const moved = pending.filter((at) => hasMoved(results.get(keyOf(at))));
     if (moved.length === 0) return results;
-    return new Map([...results, ...(await this.#ask(moved, exchange))]);
+    return new Map([...results, ...(await this.#request(moved, exchange))]);
   }
 
-  async #ask<P extends TopicPartition, A extends PartitionResponse>(
+  async #request<P extends TopicPartition, A extends PartitionResponse>(
     pending: readonly P[],
     { name, assertAllowed, request, signal, untilMs }: Exchange<P, A> & RequestLimits,
   ): Promise<PartitionResults<A>> {
     let results: PartitionResults<A>;
     try {
       assertAllowed();
-      const { response, broker } = await this.#coordinator.ask(
+      const { response, broker } = await this.#coordinator.request(
         (versions) => {
           assertAllowed();
-          const asked = request(versions, pending);
-          if (asked === null) throw noVersion(name);
-          return asked;
+          const message = request(versions, pending);
+          if (message === null) throw noVersion(name);
+          return message;
         },
         { signal, untilMs },
       );
@@ -284,7 +284,7 @@ export class KafkaOffsetStore implements OffsetStore {
 
   #assertLeaseValid(): void {
     if (this.#options.isValid()) return;
-    const text = 'the session of this claim is no longer proved alive, so nothing is committed';
+    const text = 'the lease of the session has expired, so nothing is committed';
     throw new ConnectorError('SESSION_LOST', text);
   }
 }
@@ -324,7 +324,7 @@ type PartitionResults<A> = ReadonlyMap<string, A | ConnectorError>;
  * @throws ConnectorError BROKER_ERROR if the response contains a partition that was not requested, or one twice
  */
 function resultsOf<A extends PartitionResponse>(
-  asked: readonly TopicPartition[],
+  requested: readonly TopicPartition[],
   responses: readonly A[],
   {
     request,
@@ -333,7 +333,7 @@ function resultsOf<A extends PartitionResponse>(
   }: { readonly request: GroupRequest; readonly group: string; readonly broker: string },
 ): PartitionResults<A> {
   const results = new Map<string, A | ConnectorError>();
-  const missing = new Map(asked.map((at) => [keyOf(at), at]));
+  const missing = new Map(requested.map((at) => [keyOf(at), at]));
   const responded = `broker ${broker} responded to ${request} for group "${group}"`;
   for (const response of responses) {
     const key = keyOf(response);

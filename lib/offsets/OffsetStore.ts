@@ -15,8 +15,7 @@ export interface WriteOptions {
 }
 
 /**
- * Stores the positions of a group. One instance belongs to one claim, and writes only while the session of the claim is
- * proved alive.
+ * Stores the positions of a group. One instance belongs to one claim, and writes only while its lease is valid.
  */
 export interface OffsetStore {
   /** Whether the store deletes positions after a time, so that unchanged ones must be stored again, too. */
@@ -41,12 +40,15 @@ export interface OffsetStore {
   close(): void;
 }
 
-export const RIGHTS: readonly unknown[] = [TOPIC_AUTHORIZATION_FAILED, GROUP_AUTHORIZATION_FAILED];
+export const AUTHORIZATION_ERRORS: readonly unknown[] = [
+  TOPIC_AUTHORIZATION_FAILED,
+  GROUP_AUTHORIZATION_FAILED,
+];
 
 /**
- * Whether a stored position cannot be read yet, but may be later: the topic is new, or a missing right may still be
+ * Whether a stored position cannot be read yet, but may be later: the topic is new, or a missing permission may still be
  * granted.
  */
 export function isPending({ context: { brokerCode } }: ConnectorError): boolean {
-  return brokerCode === UNKNOWN_TOPIC_OR_PARTITION || RIGHTS.includes(brokerCode);
+  return brokerCode === UNKNOWN_TOPIC_OR_PARTITION || AUTHORIZATION_ERRORS.includes(brokerCode);
 }

@@ -52,7 +52,7 @@ export class ZookeeperOffsetStore implements OffsetStore {
   async #write({ topic, partition, nextOffset }: NextOffset): Promise<void> {
     const path = this.#paths.offset(topic, partition);
     if (!this.#session.isValid) {
-      const text = `the session that owned ${topic}/${partition} is no longer proved alive, so nothing is committed`;
+      const text = `the lease of the session that owned ${topic}/${partition} has expired, so nothing is committed`;
       throw new ConnectorError('SESSION_LOST', text, { path, topic, partition });
     }
     const data = encodeOffset(nextOffset);

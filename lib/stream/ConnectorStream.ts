@@ -6,7 +6,7 @@ export type ConnectorStream = Pick<
   | 'threadId'
   | 'topic'
   | 'queue'
-  | 'askCount'
+  | 'pollCount'
   | 'isWaiting'
   | 'activity'
   | 'setLeftOut'

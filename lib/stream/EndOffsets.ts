@@ -72,11 +72,11 @@ export class EndOffsets {
 /** Looks up the ends. A log may become shorter (a recreated topic, an unclean election), and then never reach its end. */
 async function keepEnds({ infos, findEnds }: Share, signal: AbortSignal): Promise<void> {
   while (!signal.aborted) {
-    const doubtful = infos.filter(
+    const uncertain = infos.filter(
       ({ endOffset, fetchOffset, highWatermark }) =>
         endOffset === END_UNKNOWN || (fetchOffset === highWatermark && highWatermark < endOffset),
     );
-    if (doubtful.length > 0) await findEnds(doubtful, setEnd, signal);
+    if (uncertain.length > 0) await findEnds(uncertain, setEnd, signal);
     await delay(REVIEW_MS, signal);
   }
 }

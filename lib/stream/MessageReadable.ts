@@ -8,7 +8,7 @@ import { Readable } from 'node:stream';
 export class MessageReadable extends Readable {
   readonly #loop: AsyncIterableIterator<unknown>;
   /** The reader has requested a message and not received one yet. */
-  #hasAsked = false;
+  #hasRequested = false;
 
   constructor(loop: AsyncIterableIterator<unknown>) {
     super({ objectMode: true, highWaterMark: 0 });
@@ -16,12 +16,12 @@ export class MessageReadable extends Readable {
   }
 
   override _read(): void {
-    this.#hasAsked = true;
+    this.#hasRequested = true;
     this.#loop.next().then(
       ({ value, done }) => {
         // After destroy() the loop ends as well. A pipeline must not take that for the end of the messages.
         if (this.destroyed) return;
-        this.#hasAsked = done === true;
+        this.#hasRequested = done === true;
         this.push(done === true ? null : value);
       },
       (error: unknown) => this.destroy(error as Error),
@@ -40,7 +40,7 @@ export class MessageReadable extends Readable {
    */
   override emit(event: string | symbol, ...args: unknown[]): boolean {
     const isHeard = super.emit(event, ...args);
-    if (event === 'readable' && this.readableLength === 0 && !this.#hasAsked && !this.destroyed) {
+    if (event === 'readable' && this.readableLength === 0 && !this.#hasRequested && !this.destroyed) {
       process.nextTick(() => this.emit('readable'));
     }
     return isHeard;

@@ -86,7 +86,7 @@ export class MessageStream<K, V> implements KafkaStream<K, V>, LoopSource {
   /** What ended the connector, if not shutdown(): every loop rejects with it. */
   #failure: ConnectorError | null = null;
   /** How many times the application has asked for a message. */
-  askCount = 0;
+  pollCount = 0;
 
   constructor(settings: MessageStreamSettings<K, V>) {
     this.#settings = settings;
@@ -159,11 +159,11 @@ export class MessageStream<K, V> implements KafkaStream<K, V>, LoopSource {
       delivery: this.#delivery,
       timeoutError: () => this.#timeoutError(),
       isAtEnd: () => this.#isAtEnd(),
-      onAsk: () => (this.askCount += 1),
+      onPoll: () => (this.pollCount += 1),
     });
     this.enter(loop, options);
     this.#forEach = loop;
-    this.askCount += 1;
+    this.pollCount += 1;
     this.#delivery.markProcessed();
     this.#delivery.putBack();
     this.wake();
@@ -206,9 +206,9 @@ export class MessageStream<K, V> implements KafkaStream<K, V>, LoopSource {
     this.#onDrained?.();
   }
 
-  ask<T>(owner: object, take: (nowMs: number) => T | undefined): Promise<IteratorResult<T, undefined>> {
+  poll<T>(owner: object, take: (nowMs: number) => T | undefined): Promise<IteratorResult<T, undefined>> {
     if (this.#waiter !== null) return Promise.reject(this.#busy('already has a pending call of next()'));
-    this.askCount += 1;
+    this.pollCount += 1;
     this.#delivery.markProcessed();
     this.#onDrained?.();
     if (this.#isOver()) {

@@ -7,7 +7,7 @@ export interface LoopSource {
   /** Makes this loop the current one. Throws STREAM_BUSY if there is another. */
   enter(loop: object, options: LoopOptions): void;
   /** Requests the next item. Done after the end. */
-  ask<T>(loop: object, take: (nowMs: number) => T | undefined): Promise<IteratorResult<T, undefined>>;
+  poll<T>(loop: object, take: (nowMs: number) => T | undefined): Promise<IteratorResult<T, undefined>>;
   /** Ends the loop. The item that it received last does not count as processed. */
   leave(loop: object): void;
 }
@@ -42,7 +42,7 @@ export class StreamLoop<T> implements AsyncIterableIterator<T> {
         return Promise.reject(error);
       }
     }
-    const result = this.#source.ask(this, this.#take);
+    const result = this.#source.poll(this, this.#take);
     if (this.#options.until === undefined) return result;
     // Once it is done, another call must not look for a new end.
     return result.then((step) => (step.done === true ? this.return() : step));

@@ -1,6 +1,6 @@
 import { shownValue } from '../common/shownValue';
 import type { KafkaStream, StreamOptions } from '../common/types';
-import { faultsOfNames, wrongArguments } from '../common/wrongArguments';
+import { unknownNameProblems, wrongArguments } from '../common/wrongArguments';
 
 export const DEFAULT_BATCH_MESSAGES = 1000;
 
@@ -46,35 +46,39 @@ const RULES: {
 
 /** Rejects options that would only fail at the first message, or silently have no effect. */
 export function assertStreamOptions(options: StreamOptions<unknown, unknown>): void {
-  const faults = faultsOfNames(options, STREAM_OPTION_NAMES, 'the options of the streams');
+  const problems = unknownNameProblems(options, STREAM_OPTION_NAMES, 'the options of the streams');
   for (const name of ['keyDecoder', 'valueDecoder'] as const) {
     const decoder: unknown = options[name];
     if (decoder === undefined || typeof decoder === 'function') continue;
-    faults.push(`${name} must be a function, such as decoders.utf8, not ${typeof decoder}`);
+    problems.push(`${name} must be a function, such as decoders.utf8, not ${typeof decoder}`);
   }
-  const signalFault = faultOfSignal(options.signal);
-  if (signalFault !== null) faults.push(signalFault);
-  if (faults.length > 0) throw wrongArguments(faults);
+  const wrongSignal = signalProblem(options.signal);
+  if (wrongSignal !== null) problems.push(wrongSignal);
+  if (problems.length > 0) throw wrongArguments(problems);
 }
 
 /** Rejects options that are not an object, invalid values, and names that this method does not know. */
 export function assertLoopOptions(loop: keyof OptionsOfLoops, options: object): void {
-  const faults = faultsOfNames(options, ['signal', ...Object.keys(RULES[loop])], `the options of ${loop}`);
+  const problems = unknownNameProblems(
+    options,
+    ['signal', ...Object.keys(RULES[loop])],
+    `the options of ${loop}`,
+  );
   for (const [name, rule] of Object.entries<Rule>(RULES[loop])) {
     const value: unknown = Reflect.get(options, name);
     const valid = value === undefined ? null : rule(value);
     if (valid === null) continue;
-    faults.push(
+    problems.push(
       `${loop}: ${name} must be ${valid}, not ${typeof value === 'number' ? value : shownValue(value)}`,
     );
   }
-  const signalFault = faultOfSignal(Reflect.get(options, 'signal'));
-  if (signalFault !== null) faults.push(signalFault);
-  if (faults.length > 0) throw wrongArguments(faults);
+  const wrongSignal = signalProblem(Reflect.get(options, 'signal'));
+  if (wrongSignal !== null) problems.push(wrongSignal);
+  if (problems.length > 0) throw wrongArguments(problems);
 }
 
 /** What is wrong with a signal. Checks for the method, because signals of another realm are valid, too. */
-export function faultOfSignal(signal: unknown): string | null {
+export function signalProblem(signal: unknown): string | null {
   if (signal === undefined) return null;
   const { addEventListener } = (signal ?? {}) as { addEventListener?: unknown };
   return typeof addEventListener === 'function'
@@ -95,9 +99,9 @@ export function assertNoOffsets(given: readonly unknown[]): void {
   ]);
 }
 
-function wholeFrom(least: number): Rule {
+function wholeFrom(min: number): Rule {
   return (value) =>
-    Number.isSafeInteger(value) && Number(value) >= least ? null : `a whole number from ${least}`;
+    Number.isSafeInteger(value) && Number(value) >= min ? null : `a whole number from ${min}`;
 }
 
 function oneOf(...choices: readonly string[]): Rule {

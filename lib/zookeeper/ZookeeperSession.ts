@@ -46,7 +46,7 @@ export class ZookeeperSession {
     over: () => this.#loseIfLeaseOver(),
     // If a server accepts the session on a new connection, the lease is renewed from that moment. A heartbeat would
     // renew it only from an earlier one.
-    doubted: () => {
+    clockJumped: () => {
       this.#options.logger.info(
         'the clock has changed: asking ZooKeeper whether the session is still alive',
         {

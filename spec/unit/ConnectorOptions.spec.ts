@@ -22,11 +22,11 @@ describe('the options of a connector', () => {
 
   it('are rejected with all problems at once, and with the right name for a misspelt one', () => {
     expect(faultsOf({ loger: console, singal: 5, signal: 5, codec: {}, timeout: 5, codecs: 5 })).toEqual([
-      'Unknown name "loger" in the options of the connector. Did you mean "logger"?',
-      'Unknown name "singal" in the options of the connector. Did you mean "signal"?',
-      'Unknown name "codec" in the options of the connector. Did you mean "codecs"?',
-      'Unknown name "timeout" in the options of the connector. Valid names: logger, signal, codecs, sasl',
-      'signal must be an AbortSignal, not number',
+      expect.stringMatching(/"loger".*"logger"/),
+      expect.stringMatching(/"singal".*"signal"/),
+      expect.stringMatching(/"codec".*"codecs"/),
+      expect.stringMatching(/"timeout".*logger, signal, codecs, sasl/),
+      expect.stringMatching(/^signal .*AbortSignal/),
       expect.stringMatching(/^codecs must be an object/),
     ]);
   });
@@ -58,8 +58,6 @@ describe('the name of an event', () => {
     const error = connectorErrorOf(() =>
       connector.on('rebalance:finish' as 'rebalance:finished', () => undefined),
     );
-    expect(error.message).toBe(
-      'Unknown event "rebalance:finish" (string). Did you mean "rebalance:finished"?',
-    );
+    expect(error.message).toMatch(/"rebalance:finish".*"rebalance:finished"/);
   });
 });

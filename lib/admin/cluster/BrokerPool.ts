@@ -19,7 +19,7 @@ const MIN_OLD_BROKER_MS = 3_000;
  */
 export class BrokerPool {
   readonly #connect: Connect;
-  readonly #patienceMs: number;
+  readonly #serverTimeoutMs: number;
   readonly #signal: AbortSignal;
   /** By address and time limit: the metadata may show that a silent bootstrap server is not of 0.9. */
   readonly #connections = new Map<string, Promise<BrokerConnection>>();
@@ -27,9 +27,9 @@ export class BrokerPool {
   readonly #failures = new Map<string, unknown>();
 
   /** @param signal - closes all connections; requests then reject with its reason */
-  constructor(connect: Connect, patienceMs: number, signal: AbortSignal) {
+  constructor(connect: Connect, serverTimeoutMs: number, signal: AbortSignal) {
     this.#connect = connect;
-    this.#patienceMs = patienceMs;
+    this.#serverTimeoutMs = serverTimeoutMs;
     this.#signal = signal;
   }
 
@@ -37,11 +37,14 @@ export class BrokerPool {
     return (await this.#connectionTo(broker)).versions;
   }
 
-  async ask<T>(broker: BrokerEndpoint, request: (versions: BrokerVersions) => KafkaRequest<T>): Promise<T> {
+  async request<T>(
+    broker: BrokerEndpoint,
+    request: (versions: BrokerVersions) => KafkaRequest<T>,
+  ): Promise<T> {
     const connection = await this.#connectionTo(broker);
-    const asked = request(connection.versions);
+    const message = request(connection.versions);
     try {
-      return await connection.request(asked, { timeoutMs: this.#patienceMs });
+      return await connection.request(message, { timeoutMs: this.#serverTimeoutMs });
     } catch (error) {
       const address = brokerAddress(broker);
       if (!this.#failures.has(address)) this.#failures.set(address, this.#signal.reason ?? error);
@@ -50,7 +53,7 @@ export class BrokerPool {
   }
 
   #connectionTo(broker: BrokerEndpoint): Promise<BrokerConnection> {
-    const limitMs = Math.max(this.#patienceMs, supportsApiVersions(broker) ? 0 : MIN_OLD_BROKER_MS);
+    const limitMs = Math.max(this.#serverTimeoutMs, supportsApiVersions(broker) ? 0 : MIN_OLD_BROKER_MS);
     const key = `${brokerAddress(broker)} ${limitMs}`;
     const connection = this.#connections.get(key) ?? this.#open(broker, limitMs);
     this.#connections.set(key, connection);

@@ -21,7 +21,7 @@ export interface AdminSetup extends ClientSetup {
   readonly signal: AbortSignal;
   readonly timeoutMs: number;
   /** How long one server may be silent. */
-  readonly patienceMs: number;
+  readonly serverTimeoutMs: number;
   readonly onProgress: (progress: Progress) => void;
 }
 
@@ -57,7 +57,7 @@ export async function withCluster<T>(
     const call = { ...setup, signal, connect: new ReachableListeners(setup.connect).connect };
     progressOf(call, 'connecting', 0);
     if (setup.usesZookeeper) zookeeper = await orError(openZookeeper(call));
-    const pool = new BrokerPool(call.connect, setup.patienceMs, signal);
+    const pool = new BrokerPool(call.connect, setup.serverTimeoutMs, signal);
     const topology = await orError(knownBrokers(call, zookeeper).then((known) => Topology.read(pool, known)));
     if (ConnectorError.is(topology) && orNull(zookeeper) === null) throw topology;
     return await work({ ...call, zookeeper, topology, pool });

@@ -1,4 +1,4 @@
-import { inOrderToAsk } from '../../cluster/metadataFromAnyOf';
+import { inOrderToTry } from '../../cluster/metadataFromAnyOf';
 import { ConnectorError } from '../../common/errors';
 import { excerpt } from '../../common/excerpt';
 import { keyOf } from '../../common/partitionNames';
@@ -45,11 +45,11 @@ export class Topology {
   /** Requests all topics, because brokers may create one that a request names. */
   static read(pool: BrokerPool, known: readonly BrokerEndpoint[]): Promise<Topology> {
     return firstToConnect({
-      among: inOrderToAsk(known),
+      among: inOrderToTry(known),
       headStartMs: HEAD_START_MS,
       discard: () => undefined,
       attempt: async (broker: BrokerEndpoint) => {
-        const metadata = await pool.ask(broker, (versions) => metadataRequest(versions.metadata, 'all'));
+        const metadata = await pool.request(broker, (versions) => metadataRequest(versions.metadata, 'all'));
         return new Topology(broker, await pool.versionsOf(broker), metadata, known);
       },
     });

@@ -42,7 +42,7 @@ export async function logOffsets(
   const offsets = new Map<string, number | null | ConnectorError>();
   const asked = Array.from(byLeader, async ([leader, led]) => {
     const ask = async (): Promise<void> => {
-      const response = await pool.ask(orThrow(leader), ({ listOffsets: version }) => {
+      const response = await pool.request(orThrow(leader), ({ listOffsets: version }) => {
         if (version === 0 && typeof time === 'number') {
           throw new ConnectorError(
             'BROKER_ERROR',

@@ -98,7 +98,7 @@ async function fetchFor(
   }));
   const limits = { maxWaitMs: 0, minBytes: 0, maxBytes: RESPONSE_BYTES };
   const response = await orError(
-    pool.ask(leader, ({ fetch }) =>
+    pool.request(leader, ({ fetch }) =>
       fetchRequest(fetch, { ...limits, isolationLevel: 'read_uncommitted', partitions }),
     ),
   );

@@ -63,7 +63,7 @@ export class Coordinators {
 
   async find(group: string): Promise<BrokerEndpoint> {
     const { contact } = this.#topology;
-    const { errorCode, coordinator } = await this.#pool.ask(contact, () => findCoordinatorRequest(group));
+    const { errorCode, coordinator } = await this.#pool.request(contact, () => findCoordinatorRequest(group));
     if (errorCode !== NONE) throw groupError(errorCode, 'FindCoordinator', contact, group);
     return this.#topology.broker(coordinator);
   }
@@ -84,7 +84,7 @@ export class Coordinators {
 
   async #listAt(broker: BrokerEndpoint): Promise<Listing['groups']> {
     if (this.#topology.versions.joinGroup === null) return new Map();
-    const { errorCode, groups } = await this.#pool.ask(broker, listGroupsRequest);
+    const { errorCode, groups } = await this.#pool.request(broker, listGroupsRequest);
     if (errorCode !== NONE) throw groupError(errorCode, 'ListGroups', broker);
     return new Map(groups.map(({ group, protocolType }) => [group, { broker, protocolType }]));
   }

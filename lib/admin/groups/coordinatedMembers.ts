@@ -31,7 +31,7 @@ export async function coordinatedMembers(
   const results = new Map<string, CoordinatedMembers | ConnectorError>();
   const versions = await pool.versionsOf(broker);
   if (versions.joinGroup === null) return results;
-  for (const described of await pool.ask(broker, () => describeGroupsRequest(groups))) {
+  for (const described of await pool.request(broker, () => describeGroupsRequest(groups))) {
     const { errorCode, group, state } = described;
     if (errorCode !== NONE) results.set(group, groupError(errorCode, 'DescribeGroups', broker, group));
     else if (state !== 'Dead') results.set(group, classicMembers(described));
@@ -39,7 +39,7 @@ export async function coordinatedMembers(
   // DescribeGroups calls a live group dead if it has a member of KIP-848.
   const dead = groups.filter((group) => !results.has(group));
   if (dead.length === 0 || versions.consumerGroupDescribe === null) return results;
-  for (const { errorCode, group, ...members } of await pool.ask(broker, () =>
+  for (const { errorCode, group, ...members } of await pool.request(broker, () =>
     consumerGroupDescribeRequest(dead),
   )) {
     // Kafka 3 knows the request, but refuses it unless the new protocol is enabled.

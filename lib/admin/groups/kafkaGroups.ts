@@ -1,3 +1,4 @@
+import { backoff } from '../../common/backoff';
 import { delay } from '../../common/delay';
 import { ConnectorError } from '../../common/errors';
 import { groupBy, slicesOf } from '../../common/groupBy';
@@ -19,7 +20,8 @@ import type { Scope, StoredOffset } from './zookeeperGroup';
 
 const GROUPS_PER_REQUEST = 200;
 /** A coordinator that has just been elected needs a moment. */
-const RETRY_PAUSES_MS = [100, 300, 900];
+const RETRIES = 4;
+const BACKOFF = { firstMs: 100, maxMs: 800 };
 const NO_MEMBERS: CoordinatedMembers = { state: 'Empty', assignor: '', members: [], isManaged: false };
 
 /** What the brokers hold of a group. */
@@ -69,9 +71,10 @@ export async function readKafkaGroups(
     await Promise.all(reads);
   };
   await read(groups, (group) => coordinators.of(group));
-  for (const pauseMs of RETRY_PAUSES_MS) {
+  for (let retries = 0; retries < RETRIES; retries += 1) {
+    const pauseMs = backoff(retries, BACKOFF);
     const moving = [...results].filter(([, result]) => ConnectorError.is(result) && isElection(result));
-    if (moving.length === 0 || pauseMs > access.patienceMs / 2) break;
+    if (moving.length === 0 || pauseMs > access.serverTimeoutMs / 2) break;
     await delay(pauseMs, access.signal);
     await read(
       moving.map(([group]) => group),
@@ -115,7 +118,7 @@ async function readOffsets(
   const { pool } = access;
   let stored: readonly StoredPartition[] = [];
   if ((await pool.versionsOf(broker)).offsetFetch === 2) {
-    const { errorCode, partitions } = await pool.ask(broker, () => allOffsetsRequest(group));
+    const { errorCode, partitions } = await pool.request(broker, () => allOffsetsRequest(group));
     if (errorCode !== NONE) throw groupError(errorCode, 'OffsetFetch', broker, group);
     stored = partitions;
   } else {
@@ -124,7 +127,7 @@ async function readOffsets(
       topology.partitionsOf(topic),
     );
     if (partitions.length > 0)
-      stored = await pool.ask(broker, () => offsetFetchRequest(1, group, partitions));
+      stored = await pool.request(broker, () => offsetFetchRequest(1, group, partitions));
   }
   return stored.flatMap((at) => {
     // Kafka 0.8.2 responds with this error if nothing is stored.

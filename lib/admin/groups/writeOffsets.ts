@@ -73,11 +73,11 @@ async function writeTo(
 }
 
 function kafkaStore(
-  { topology, connect, config, logger, timeoutMs, patienceMs }: ClusterAccess,
+  { topology, connect, config, logger, timeoutMs, serverTimeoutMs }: ClusterAccess,
   group: string,
 ): OffsetStore {
   // The first commit in a cluster waits for the offsets topic to be created. Time remains to report why it has failed.
-  const limitMs = timeoutMs - patienceMs;
+  const limitMs = timeoutMs - serverTimeoutMs;
   const limits = {
     'offsets.channel.backoff.ms': BACKOFF_MS,
     'offsets.channel.socket.timeout.ms': limitMs,

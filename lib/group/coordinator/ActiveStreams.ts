@@ -1,12 +1,12 @@
 import { delay } from '../../common/delay';
 
 /** What a stream shows of the application's work with it. */
-export interface AskedStream {
+export interface PolledStream {
   readonly threadId: string;
   /** Null for a stream of all topics that a filter selects. */
   readonly topic: string | null;
   /** How many times the application has asked for a message. */
-  readonly askCount: number;
+  readonly pollCount: number;
   /** Whether it is waiting for one now. */
   readonly isWaiting: boolean;
   /** Tells it whether it has to wait for a rebalance to get its share of the partitions. */
@@ -14,7 +14,7 @@ export interface AskedStream {
 }
 
 export interface ActiveStreamsOptions {
-  readonly streams: () => Iterable<AskedStream>;
+  readonly streams: () => Iterable<PolledStream>;
   /** `max.poll.interval.ms` */
   readonly limitMs: number;
   /** A stream has become silent, or active again. */
@@ -25,7 +25,7 @@ const MIN_INTERVAL_MS = 10;
 const MAX_INTERVAL_MS = 1_000;
 
 interface Silence {
-  askCount: number;
+  pollCount: number;
   ms: number;
 }
 
@@ -35,7 +35,7 @@ interface Silence {
  */
 export class ActiveStreams {
   readonly #options: ActiveStreamsOptions;
-  readonly #silences = new Map<AskedStream, Silence>();
+  readonly #silences = new Map<PolledStream, Silence>();
 
   constructor(options: ActiveStreamsOptions) {
     this.#options = options;
@@ -65,7 +65,7 @@ export class ActiveStreams {
   async watch(signal: AbortSignal): Promise<void> {
     const { streams, limitMs, onChange } = this.#options;
     const intervalMs = Math.min(MAX_INTERVAL_MS, Math.max(MIN_INTERVAL_MS, limitMs / 10));
-    for (const stream of streams()) this.#silences.set(stream, { askCount: stream.askCount, ms: 0 });
+    for (const stream of streams()) this.#silences.set(stream, { pollCount: stream.pollCount, ms: 0 });
     while (!signal.aborted) {
       const startedMs = performance.now();
       await delay(intervalMs, signal);
@@ -74,9 +74,9 @@ export class ActiveStreams {
       let hasChanged = false;
       for (const [stream, silence] of this.#silences) {
         const wasSilent = this.#isSilent(stream);
-        const hasAsked = stream.isWaiting || stream.askCount !== silence.askCount;
-        silence.ms = hasAsked ? 0 : silence.ms + passedMs;
-        silence.askCount = stream.askCount;
+        const hasRequested = stream.isWaiting || stream.pollCount !== silence.pollCount;
+        silence.ms = hasRequested ? 0 : silence.ms + passedMs;
+        silence.pollCount = stream.pollCount;
         if (this.#isSilent(stream)) stream.setLeftOut(true);
         if (this.#isSilent(stream) !== wasSilent) hasChanged = true;
       }
@@ -84,7 +84,7 @@ export class ActiveStreams {
     }
   }
 
-  #isSilent(stream: AskedStream): boolean {
+  #isSilent(stream: PolledStream): boolean {
     return (this.#silences.get(stream)?.ms ?? 0) >= this.#options.limitMs;
   }
 }

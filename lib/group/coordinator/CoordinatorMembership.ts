@@ -165,7 +165,7 @@ export class CoordinatorMembership implements GroupMembership {
     }
 
     this.#store.prepare(); // after the join, nobody reads our partitions until the offsets are known
-    await this.#newPartitions.look(wanted.topics);
+    await this.#newPartitions.recordExisting(wanted.topics);
     // If the next rebalance begins before the offsets are read, others may still change them. Then join again.
     for (;;) {
       // 2. Join the next generation.
@@ -175,7 +175,7 @@ export class CoordinatorMembership implements GroupMembership {
       this.#assigned = assigned;
 
       // 3. Read the offsets, which nobody else can change now, and start the fetchers.
-      const partitions = this.#toStreams(assigned, wanted);
+      const partitions = this.#assignToStreams(assigned, wanted);
       const hasStarted = await this.#handover.assign({
         partitions,
         owners: ownersOf(partitions),
@@ -197,7 +197,9 @@ export class CoordinatorMembership implements GroupMembership {
     if (this.#assigned === null) return this.#streams.areAllSilent && this.#session.generation === null;
     const isOutdated = wanted.topics.join() !== this.#topics.join() || (await this.#leader.mustAssignAgain());
     if (isOutdated) this.#assigned = null;
-    return this.#assigned !== null && this.#consumption.isConsuming(this.#toStreams(this.#assigned, wanted));
+    return (
+      this.#assigned !== null && this.#consumption.isConsuming(this.#assignToStreams(this.#assigned, wanted))
+    );
   }
 
   /** The coordinator waits until all members have joined. */
@@ -221,7 +223,7 @@ export class CoordinatorMembership implements GroupMembership {
   }
 
   /** Only the partitions of silent streams move. A loop that reads to the end must not lose those that it is reading. */
-  #toStreams({ partitions }: Assigned, { threadsOf, isActive }: WantedTopics): Claim['partitions'] {
+  #assignToStreams({ partitions }: Assigned, { threadsOf, isActive }: WantedTopics): Claim['partitions'] {
     const all = assignToStreams(partitions, threadsOf);
     const unread = all.filter((at) => !isActive(at.topic, at.threadId));
     return [

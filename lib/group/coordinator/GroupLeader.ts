@@ -85,7 +85,7 @@ export class GroupLeader {
     for (const [topic, found] of await this.#cluster.partitionsOf(topics)) {
       if (!ConnectorError.is(found)) partitions.set(topic, found);
       else {
-        this.#logger.warn(`${found.message}. Its partitions are not assigned anew until that is corrected`);
+        this.#logger.warn(`${found.message}. Its partitions are not reassigned until that is corrected`);
         partitions.set(topic, this.#assigned?.get(topic) ?? []);
       }
     }

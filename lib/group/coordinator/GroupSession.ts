@@ -43,8 +43,8 @@ interface Generation {
 }
 
 /**
- * This member as the coordinator of its group knows it: its member id, its generation with the heartbeats, and the proof that its
- * partitions are still its own.
+ * This member as the coordinator of its group knows it: its member id, its generation with the heartbeats, and the lease on its
+ * partitions.
  *
  * It has a generation from `enter` until `exit` (to join the next one) or until it is lost.
  */
@@ -55,7 +55,7 @@ export class GroupSession implements CommittingMember {
    */
   readonly lease = new SessionLease({
     over: () => this.#leaseIsOver(),
-    doubted: () => void this.#heartbeat(),
+    clockJumped: () => void this.#heartbeat(),
   });
   readonly #context: Context;
   readonly #options: GroupSessionOptions;
@@ -141,8 +141,8 @@ export class GroupSession implements CommittingMember {
     const generation = this.#generation;
     if (generation === null) return;
     generation.isAssigned = true;
-    this.#prove(sentAt, true);
-    // The response came when the leader had assigned, which may have taken long. A heartbeat proves more.
+    this.#extendLease(sentAt, true);
+    // The response came when the leader had assigned, which may have taken long. A heartbeat extends the lease.
     if (!this.lease.isValid) await this.#heartbeat();
     if (this.#generation === generation) this.#connected();
   }
@@ -222,7 +222,7 @@ export class GroupSession implements CommittingMember {
       );
       if (this.#generation !== generation) return true;
       if (outcome === 'accept' || outcome === 'rejoin') {
-        this.#prove(sentAt, outcome === 'accept');
+        this.#extendLease(sentAt, outcome === 'accept');
         if (generation.isAssigned && this.lease.isValid) this.#connected();
       }
       this.#react(outcome, generation);
@@ -239,14 +239,14 @@ export class GroupSession implements CommittingMember {
    * The coordinator removes a member that it has not heard from for the session timeout, and one that has not joined the next generation
    * within the rebalance timeout, whatever its heartbeats.
    */
-  #prove(sentAt: Moment, isSettled: boolean): void {
+  #extendLease(sentAt: Moment, isSettled: boolean): void {
     const { config } = this.#context;
     const sessionMs = config['session.timeout.ms'];
     const rebalanceMs = this.#requests.supportsRebalanceTimeout ? config['max.poll.interval.ms'] : sessionMs;
     if (isSettled) this.#settledAt = sentAt;
-    const provedMs = Math.min(sessionMs, this.#settledAt.ms + rebalanceMs - sentAt.ms);
-    // A response that took longer proves nothing any more, but does not end the session either.
-    if (sentAt.ms + provedMs > performance.now()) this.lease.extend(sentAt, provedMs);
+    const validMs = Math.min(sessionMs, this.#settledAt.ms + rebalanceMs - sentAt.ms);
+    // A response that took longer cannot extend the lease, but does not end the session either.
+    if (sentAt.ms + validMs > performance.now()) this.lease.extend(sentAt, validMs);
   }
 
   /** An error that belongs to an earlier generation says nothing about this one. */

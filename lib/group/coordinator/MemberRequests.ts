@@ -116,7 +116,7 @@ export class MemberRequests {
     const retryUntilMs = performance.now() + Math.min(limitMs, RETRY_LIMIT_MS);
     for (let retries = 0; ; retries += 1) {
       let sentAt = thisMoment();
-      const { response, broker } = await this.#ask(
+      const { response, broker } = await this.#request(
         name,
         (versions) => {
           this.#versions = versions;
@@ -126,7 +126,7 @@ export class MemberRequests {
         },
         { limitMs, signal },
       );
-      if (isFirstJoin) this.#abandoned.answered();
+      if (isFirstJoin) this.#abandoned.responded();
       let reaction = reactionTo(name, response.errorCode);
       if (reaction === 'stop' && this.#abandoned.takeOne()) reaction = 'join as a new member';
       if (reaction === 'find coordinator') this.#coordinator.drop();
@@ -152,13 +152,13 @@ export class MemberRequests {
    * that they remove, 0.9 loses requests that it reads together with ApiVersions, and connections die in silence. So it
    * is repeated on a new connection, instead of waiting for `max.poll.interval.ms`.
    */
-  async #ask<R>(
+  async #request<R>(
     name: MemberRequest,
     request: (versions: BrokerVersions) => KafkaRequest<R>,
     { limitMs, signal }: Limits,
   ): Promise<CoordinatorResponse<R>> {
     const untilMs = performance.now() + limitMs;
-    if (!HELD_BACK.has(name)) return this.#coordinator.ask(request, { signal, untilMs });
+    if (!HELD_BACK.has(name)) return this.#coordinator.request(request, { signal, untilMs });
 
     const { config, logger } = this.#context;
     for (;;) {
@@ -172,7 +172,7 @@ export class MemberRequests {
       };
       try {
         return await untilAnyAborted([signal, lost.signal], (ending) =>
-          this.#coordinator.ask(timed, {
+          this.#coordinator.request(timed, {
             signal: ending,
             untilMs,
             checkAfterMs: config['socket.timeout.ms'],

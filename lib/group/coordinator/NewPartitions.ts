@@ -27,7 +27,7 @@ export class NewPartitions {
   readonly #context: Context;
   readonly #cluster: BrokerView;
   readonly #store: OffsetStore;
-  /** Null before the first look, and if all partitions start at their first message anyway. */
+  /** Null before `recordExisting`, and if all partitions start at their first message anyway. */
   #known: KnownPartitions | null = null;
   #hasJoinedBefore = false;
 
@@ -38,11 +38,11 @@ export class NewPartitions {
   }
 
   /** Must be called before the first join, with the topics that this member subscribes to. */
-  async look(topics: readonly string[]): Promise<void> {
+  async recordExisting(topics: readonly string[]): Promise<void> {
     if (this.#context.config['auto.offset.reset'] !== 'largest' || this.#known !== null) return;
     const found = await this.#cluster.partitionsOf(topics);
     this.#known = new Map(
-      // What cannot be described is not taken for new.
+      // What cannot be described does not count as new.
       Array.from(found, ([topic, ids]) => [
         topic,
         ConnectorError.is(ids) ? Number.MAX_SAFE_INTEGER : ids.length,
@@ -71,15 +71,15 @@ export class NewPartitions {
       return report === null ? [] : [{ memberId, ...report }];
     });
     const merged = await this.#merge(members);
-    const isMistaken = ({ known }: PartitionReport, at: TopicPartition): boolean =>
+    const disagrees = ({ known }: PartitionReport, at: TopicPartition): boolean =>
       known.has(at.topic) && isNew(at, known) !== isNew(at, merged.known);
     const disputed = await this.#withoutOffset(
       [...existing]
         .flatMap(([topic, ids]) => ids.map((partition) => ({ topic, partition })))
-        .filter((at) => members.some((member) => isMistaken(member, at))),
+        .filter((at) => members.some((member) => disagrees(member, at))),
     );
-    const mistaken = members.filter((member) => disputed.some((at) => isMistaken(member, at)));
-    return new Map(mistaken.map(({ memberId }) => [memberId, encodeReport(merged)]));
+    const outdated = members.filter((member) => disputed.some((at) => disagrees(member, at)));
+    return new Map(outdated.map(({ memberId }) => [memberId, encodeReport(merged)]));
   }
 
   /** As a static leader that has restarted: partitions that it had not assigned were added while it was away. */

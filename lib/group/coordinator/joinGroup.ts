@@ -13,7 +13,7 @@ import { KAFKAJS_ASSIGNOR } from './assignors';
 import type { GroupSession } from './GroupSession';
 import { supported, type MemberResponse } from './MemberRequests';
 
-/** The coordinator responds to JoinGroup after the rebalance timeout at the latest; this is for the way. */
+/** The coordinator responds to JoinGroup after the rebalance timeout at the latest; this is a margin for network latency. */
 const MARGIN_MS = 5_000;
 /**
  * How long a shutdown waits for the response to the first join. Only that contains the member id, without which this member cannot

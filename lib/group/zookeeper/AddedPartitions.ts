@@ -53,11 +53,11 @@ export class AddedPartitions {
     // For some of them the stored offset is not known yet.
     const unread = plan.mine.filter((at) => typeof offsets.get(keyOf(at)) !== 'number');
     if (unread.length === 0) return NONE;
-    const madeBy = await member.cluster.partitionsMadeBy(unread);
+    const createdBy = await member.cluster.partitionsCreatedBy(unread);
     const isAdded =
-      madeBy === null
+      createdBy === null
         ? this.#isNewHere(this.#atFirst)
-        : this.#isYounger(plan, madeBy, await member.storesSince(new Set(unread.map(({ topic }) => topic))));
+        : this.#isNewer(plan, createdBy, await member.storesSince(new Set(unread.map(({ topic }) => topic))));
     return new Set(unread.filter(isAdded).map(keyOf));
   }
 
@@ -65,9 +65,9 @@ export class AddedPartitions {
     return (at) => !atFirst.has(keyOf(at));
   }
 
-  #isYounger(
+  #isNewer(
     { topics, members }: Plan,
-    madeBy: ReadonlyMap<string, bigint | null>,
+    createdBy: ReadonlyMap<string, bigint | null>,
     storesSince: ReadonlyMap<string, bigint | null>,
   ): (at: TopicPartition) => boolean {
     const threadsOf = new Map(topics.map(({ topic, subscribers }) => [topic, subscribers]));
@@ -85,7 +85,7 @@ export class AddedPartitions {
     };
     return (at) => {
       const since = earlierOf(storesSince.get(at.topic) ?? null, runsSince(threadsOf.get(at.topic) ?? []));
-      const made = madeBy.get(keyOf(at)) ?? null;
+      const made = createdBy.get(keyOf(at)) ?? null;
       // A partition that has never had a leader has no messages yet.
       return made === null || (since !== null && made > since);
     };

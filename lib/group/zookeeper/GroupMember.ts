@@ -38,7 +38,7 @@ export interface GroupMemberOptions {
   readonly connect: Connect;
   readonly openSession: OpenSession;
   /** How many owner nodes this member has created in all its sessions, by topic. */
-  readonly ownersMade: Map<string, number>;
+  readonly ownerNodesCreated: Map<string, number>;
   readonly onChange: GroupMemberEvents;
 }
 
@@ -96,7 +96,7 @@ export class GroupMember {
       protocol: config['security.protocol'],
       bootstrap: bootstrapBrokers(config),
     });
-    this.ownership = new PartitionOwnership(session, paths, options.ownersMade);
+    this.ownership = new PartitionOwnership(session, paths, options.ownerNodesCreated);
     this.offsets = offsetStoreOf(context, session, paths, this.cluster);
     this.#context = context;
     this.#options = options;

@@ -44,7 +44,7 @@ const MAX_WATCHED = 100;
  * - A release leaves a watch on the deleted node, sent directly after the deletion. If the watch has not fired when we
  *   create the node again on the same connection, nobody has owned the partition. Our own create makes it fire, too, so
  *   events after that request was sent are ignored. A member that claims in this moment is gone again before our single
- *   request is answered, so it cannot have read a message: it would have had to create the node, read the offset,
+ *   request gets its response, so it cannot have read a message: it would have had to create the node, read the offset,
  *   fetch, and delete the node, each with a separate request.
  * - A watch is lost when the connection or session ends. Then we compare how many nodes others have ever created below
  *   the topic. If the number is unchanged, nobody else has claimed any of its partitions, for example because this

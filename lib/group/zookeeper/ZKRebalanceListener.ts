@@ -56,7 +56,7 @@ export class ZKRebalanceListener implements GroupMembership {
       connect: (broker, signal) =>
         connect(broker.registrationVersion === 2 ? { ...broker, kafka09: 'likely' } : broker, signal),
       openSession,
-      ownersMade: new Map(),
+      ownerNodesCreated: new Map(),
       onChange: {
         membersChanged: () => this.trigger('members-changed'),
         topicChanged: () => this.trigger('topic-changed'),
@@ -120,7 +120,7 @@ export class ZKRebalanceListener implements GroupMembership {
     const member = await this.#currentMember();
     const { signal } = (this.#sessionEnds = new AbortController());
 
-    const before = await this.#lookAhead(member);
+    const before = await this.#planOrNull(member);
     const held = consumption.ownedPartitions();
     if (before !== null && (await this.#isUpToDate(member, before, held))) {
       this.#runs.finished({ trigger, startedMs, mine: held, changed: false });
@@ -171,9 +171,9 @@ export class ZKRebalanceListener implements GroupMembership {
   /**
    * The plan, or null if this member cannot evaluate a topic filter of the group. Other members may be able to, and
    * then need the partitions that this member owns. So it releases all of them before the attempt fails. If a
-   * registration is invalid for every member, the partitions are kept.
+   * registration is invalid forevery member, the partitions are kept.
    */
-  async #lookAhead(member: GroupMember): Promise<Plan | null> {
+  async #planOrNull(member: GroupMember): Promise<Plan | null> {
     try {
       return await member.plan();
     } catch (error) {

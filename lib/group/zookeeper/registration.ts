@@ -20,7 +20,7 @@ import {
  */
 export function encodeRegistration(registration: Subscription & { readonly timestampMs: number }): Buffer {
   const { subscription, pattern, timestampMs } = registration;
-  const wrong = streamCountFault(subscription);
+  const wrong = streamCountProblem(subscription);
   // A malformed registration blocks the rebalances of every member, so it must never be written.
   if (wrong !== undefined)
     throw new ConnectorError('REGISTRATION_INVALID', `The subscription of this member ${wrong}`);
@@ -46,7 +46,7 @@ export function decodeRegistration(data: ZnodeData, path: string): Registration 
     }
     subscription.set(topic, streams);
   }
-  const wrong = streamCountFault(subscription);
+  const wrong = streamCountProblem(subscription);
   if (wrong !== undefined) throw znodeError(subject, text, wrong);
   return { path, pattern: isKnownPattern(pattern) ? pattern : 'static', subscription };
 }
@@ -62,7 +62,7 @@ function isKnownPattern(pattern: string): pattern is SubscriptionPattern {
   return pattern === 'static' || pattern === 'white_list' || pattern === 'black_list';
 }
 
-function streamCountFault(subscription: ReadonlyMap<string, number>): string | undefined {
+function streamCountProblem(subscription: ReadonlyMap<string, number>): string | undefined {
   let total = 0;
   for (const [topic, streams] of subscription) {
     if (!Number.isSafeInteger(streams) || streams < 1) {

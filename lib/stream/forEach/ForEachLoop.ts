@@ -36,7 +36,7 @@ export interface ForEachSource {
   /** Whether `until: 'end'` is fulfilled; may throw. */
   readonly isAtEnd: () => boolean;
   /** Called when an attempt has ended, which is the same as asking for a message. */
-  readonly onAsk: () => void;
+  readonly onPoll: () => void;
   /** Called when a partition cannot be read. */
   readonly onFailure: (info: PartitionTopicInfo, error: ConnectorError) => void;
 }
@@ -79,8 +79,8 @@ export class ForEachLoop<Item, Raw> implements TaskOwner {
   /** How many of the running tasks have lost their partitions. The loop does not wait for them. */
   #abortedCount = 0;
   /** Whether anything has happened other than the end of a task. */
-  #hasNewChunks = true;
-  /** What the monotonic clock said about the lease at the last news, which includes each turn of the event loop. */
+  #mustCheckQueue = true;
+  /** What the monotonic clock said about the lease when the queue was last checked, which happens in each turn of the event loop. */
   #wasValid = false;
   /** Whether the event loop must turn before the next task starts. */
   #waitsForTurn = false;
@@ -131,9 +131,9 @@ export class ForEachLoop<Item, Raw> implements TaskOwner {
     try {
       await Promise.resolve();
       for (;;) {
-        if (this.#hasNewChunks) this.#drainQueue();
+        if (this.#mustCheckQueue) this.#checkQueue();
         this.#startTasks();
-        if (this.#hasNewChunks) continue;
+        if (this.#mustCheckQueue) continue;
         if (this.#drain !== null && this.#isDrained(this.#drain.which)) this.#drain.resolve();
         if (this.#isOver()) break;
         await new Promise(this.#sleep);
@@ -148,9 +148,9 @@ export class ForEachLoop<Item, Raw> implements TaskOwner {
     if (this.#failure !== null) throw this.#failure.error;
   }
 
-  /** Called for a new chunk, a seek, a resumed partition, or a new proof of the session. */
+  /** Called for a new chunk, a seek, a resumed partition, or a renewed lease. */
   wake(): void {
-    this.#hasNewChunks = true;
+    this.#mustCheckQueue = true;
     this.#continue();
   }
 
@@ -203,7 +203,7 @@ export class ForEachLoop<Item, Raw> implements TaskOwner {
   }
 
   attemptFailed(): void {
-    this.#source.onAsk();
+    this.#source.onPoll();
   }
 
   taskEnded(task: Task, partition: PartitionWork, outcome: Outcome): void {
@@ -217,14 +217,14 @@ export class ForEachLoop<Item, Raw> implements TaskOwner {
       if (this.#failure === null) this.#source.logger.warn(text, { error });
       this.#fail({ error, partition, index });
     }
-    this.#source.onAsk();
+    this.#source.onPoll();
     this.#enqueue(partition);
     this.#continue();
   }
 
-  #drainQueue(): void {
+  #checkQueue(): void {
     const { queue, delivery } = this.#source;
-    this.#hasNewChunks = false;
+    this.#mustCheckQueue = false;
     this.#wasValid = delivery.lease.isValid;
     while (!delivery.isStopped) {
       const chunk = queue.take();

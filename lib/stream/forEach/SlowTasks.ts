@@ -5,9 +5,9 @@ import type { Task } from './Task';
 
 export const SLOW_CHECK_MS = 250;
 /** A task is logged after this time if its partition has reached `maxAhead`, or else after the longer time. */
-const FULL_PATIENCE_MS = 1_000;
-const PATIENCE_MS = 10_000;
-const MAX_PATIENCE_MS = 300_000;
+const FULL_THRESHOLD_MS = 1_000;
+const WARN_AFTER_MS = 10_000;
+const MAX_THRESHOLD_MS = 300_000;
 
 interface Sighting {
   readonly task: Task;
@@ -39,8 +39,8 @@ export class SlowTasks {
       return;
     }
     seen.ms += SLOW_CHECK_MS;
-    const patienceMs = Math.max(partition.isFull ? FULL_PATIENCE_MS : PATIENCE_MS, 2 * this.#usualMs);
-    if (seen.isLogged || seen.ms < Math.min(patienceMs, MAX_PATIENCE_MS)) return;
+    const thresholdMs = Math.max(partition.isFull ? FULL_THRESHOLD_MS : WARN_AFTER_MS, 2 * this.#usualMs);
+    if (seen.isLogged || seen.ms < Math.min(thresholdMs, MAX_THRESHOLD_MS)) return;
     seen.isLogged = true;
     const { offset, lastError: error } = seen.task;
     const text =

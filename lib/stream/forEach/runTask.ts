@@ -13,7 +13,7 @@ export type Outcome = 'done' | 'split' | 'interrupted' | 'failed';
 
 /** What a task needs from its loop. */
 export interface TaskOwner {
-  /** Whether the partitions are proved to belong to this member. */
+  /** Whether the lease is valid. */
   readonly isValid: boolean;
   attemptFailed(): void;
   taskEnded(task: Task, partition: PartitionWork, outcome: Outcome): void;
@@ -65,7 +65,7 @@ export async function runTask<Item, Raw>(
   owner.taskEnded(task, partition, outcome);
 }
 
-/** Like a delivery, each further call needs a proved session. Resolves with false if there must be none. */
+/** Like a delivery, each further call needs a valid lease. Resolves with false if there must be none. */
 async function untilValid(task: Task, owner: TaskOwner): Promise<boolean> {
   while (!owner.isValid) if (!(await task.waitForRetry(LEASE_CHECK_MS))) return false;
   return !task.isVoid;

@@ -97,9 +97,9 @@ export const ASSIGNMENT_MUTATIONS: readonly Mutation[] = [
     edits: [
       {
         file: 'lib/group/zookeeper/ZKRebalanceListener.ts',
-        find: 'const before = await this.#lookAhead(member);',
+        find: 'const before = await this.#planOrNull(member);',
         replace:
-          "await this.#runs.step('stop-fetchers', () => consumption.stop(consumption.partitions));\n    const before = await this.#lookAhead(member);",
+          "await this.#runs.step('stop-fetchers', () => consumption.stop(consumption.partitions));\n    const before = await this.#planOrNull(member);",
       },
     ],
     spec: SPECS.malformedRegistration,

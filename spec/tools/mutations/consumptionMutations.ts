@@ -117,7 +117,7 @@ export const CONSUMPTION_MUTATIONS: readonly Mutation[] = [
     spec: SPECS.firstPosition,
   },
   {
-    fault: 'offsets are written although the session is not proved alive',
+    fault: 'offsets are written although the lease has expired',
     edits: [{ file: STORE, find: 'if (!this.#session.isValid) {', replace: 'if (Date.now() < 0) {' }],
     spec: SPECS.expiredLease,
   },

@@ -2,7 +2,7 @@ import type { Mutation } from './mutation';
 
 const file = 'unit/zookeeper/ZookeeperSession.recovery.spec.ts';
 
-/** Faults in the proof that a session is alive, and in the recovery from an outage. */
+/** Faults in the lease, and in the recovery from an outage. */
 export const SESSION_MUTATIONS: readonly Mutation[] = [
   {
     fault: 'a session counts as alive after the machine was suspended for longer than its timeout',

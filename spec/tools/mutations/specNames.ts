@@ -127,7 +127,7 @@ export const SPECS = {
   ),
   expiredLease: unit(
     'offsets/ZookeeperOffsetStore.spec.ts',
-    'sends nothing to ZooKeeper if the session of the claim is no longer proved alive',
+    'sends nothing to ZooKeeper if the lease has expired',
   ),
   listenerOrder: {
     file: 'integration/zookeeperGroup/rebalanceListener.spec.ts',

@@ -197,7 +197,7 @@ describe('the group coordinator', () => {
     async (how) => {
       await using broker = await ScriptedCoordinator.start();
       broker.fate = (name, nth) =>
-        name === 'OffsetCommit' && nth === 2 && how === 'dies when it is used' ? 'hang up' : 'answer';
+        name === 'OffsetCommit' && nth === 2 && how === 'dies when it is used' ? 'hang up' : 'respond';
       using store = kafkaStoreOf([broker.endpoint], { 'offsets.channel.backoff.ms': 60_000 });
       await store.write(AT, ONCE);
       if (how === 'has died idle') {
@@ -211,7 +211,7 @@ describe('the group coordinator', () => {
 
   it('uses up one attempt if its new connection is lost', async () => {
     await using broker = await ScriptedCoordinator.start();
-    broker.fate = (name, nth) => (name === 'OffsetCommit' && nth === 1 ? 'hang up' : 'answer');
+    broker.fate = (name, nth) => (name === 'OffsetCommit' && nth === 1 ? 'hang up' : 'respond');
     using store = kafkaStoreOf([broker.endpoint]);
     await expect(store.write(AT, ONCE)).resolves.toMatchObject(
       new Map([['t/0', { code: 'BROKER_UNREACHABLE' }]]),

@@ -24,7 +24,7 @@ it('a repeated problem is logged once, and again if it comes back after a round 
   expect(lines).toEqual(['warn: a', 'warn: b', 'warn: a']);
 });
 
-it('a failed round proves nothing, because a problem that it did not reach may persist', () => {
+it('a failed round ends no problem, because one that it did not reach may persist', () => {
   const { faults, lines } = parts();
   round(faults, ['a']);
   round(faults, ['b'], false);

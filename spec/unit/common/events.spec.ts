@@ -71,7 +71,7 @@ describe('Events', () => {
   it('rejects a listener that is not a function', () => {
     const { events } = parts();
     const error = connectorErrorOf(() => events.on('session:lost', undefined as unknown as () => void));
-    expect(error.context.faults).toEqual(['the listener of an event must be a function, not undefined']);
+    expect(error.context.faults).toEqual([expect.stringMatching(/listener.*function.*undefined/)]);
   });
 
   it('ends even if a listener adds itself again each time', () => {

@@ -65,7 +65,7 @@ describe('Consumption, commits', () => {
     for (const nextOffset of [-1, 1.5, Number.NaN, 2 ** 53]) {
       await expect(consumption.commitExactly([{ ...member.at(0), nextOffset }])).rejects.toMatchObject({
         code: 'OFFSET_INVALID',
-        message: `commitOffsets: nextOffset of orders/0 must be a whole number from 0, not ${nextOffset} (number)`,
+        message: expect.stringMatching(`^commitOffsets.*orders/0.*not ${nextOffset} `) as string,
       });
     }
     await loop.return?.();

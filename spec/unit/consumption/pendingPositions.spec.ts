@@ -7,7 +7,7 @@ import { MemoryOffsetStore } from '../offsets/support/MemoryOffsetStore';
 
 const noRight = new ConnectorError('BROKER_ERROR', 'the client needs Read permission', { brokerCode: 29 });
 
-it('if the client may not read the stored position of a partition, its stream gets an error, the others continue, and it starts there once the right is granted', async () => {
+it('if the client may not read the stored position of a partition, its stream gets an error, the others continue, and it starts there once the permission is granted', async () => {
   await using broker = await ScriptedBroker.start();
   broker.produce('orders', 0, 'a', 'b', 'c');
   broker.produce('orders', 1, 'd');

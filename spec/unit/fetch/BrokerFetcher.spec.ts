@@ -15,7 +15,7 @@ function askedIn({ partitions }: SeenFetch): string {
 }
 
 /**
- * Resolves when the broker has received this many more fetches. Those that were already running have been answered
+ * Resolves when the broker has received this many more fetches. Those that were already running have their responses
  * then.
  */
 async function fetchesMore(broker: ScriptedBroker, count: number): Promise<SeenFetch[]> {
@@ -252,7 +252,7 @@ describe('BrokerFetcher, the size of requests', () => {
     broker.produce('orders', 2, 'small');
     for (const partition of [0, 1, 2]) t.add(partition);
     t.run();
-    await until('the first answer', () => t.queue.size === 3);
+    await until('the first response', () => t.queue.size === 3);
     const cursors = new Map<number, Cursor>();
     for (let chunk = t.queue.take(); chunk?.kind === 'messages'; chunk = t.queue.take()) {
       cursors.set(chunk.info.partition, chunk.cursor);
@@ -264,7 +264,7 @@ describe('BrokerFetcher, the size of requests', () => {
     };
     const inResponseBytes = keptBytes(0);
     broker.produce('orders', 2, 'next');
-    await until('the next answer', () => t.queue.size === 1);
+    await until('the next response', () => t.queue.size === 1);
 
     expect(inResponseBytes).toBeGreaterThan(100_000);
     expect(keptBytes(0)).toBeLessThanOrEqual(8192);
@@ -284,7 +284,7 @@ describe('BrokerFetcher, the size of requests', () => {
         t.add(2, { queue: t.newQueue() });
       }
       t.run();
-      await until('the answer', () => t.queue.size === 2);
+      await until('the response', () => t.queue.size === 2);
       if (ends === 'a rest') {
         for (const info of infos) info.paused = true;
         await new Promise((resolve) => setTimeout(resolve, 400));

@@ -100,7 +100,7 @@ describe('ConsumerFetcherManager', () => {
     expect(t.got).toEqual(['0@0']);
   });
 
-  it('reports an unauthorized topic to its stream once, continues with the others, and reads it once the right is granted', async () => {
+  it('reports an unauthorized topic to its stream once, continues with the others, and reads it once the permission is granted', async () => {
     await using broker = await ScriptedBroker.start();
     for (const partition of [0, 1, 2]) broker.produce('t12', partition, 'a');
     broker.log('t12', 1).errorCode = broker.log('t12', 2).errorCode = TOPIC_AUTHORIZATION_FAILED;

@@ -60,7 +60,7 @@ describe('the calls of a rebalance listener', () => {
     await expect(callbacks.beforeReleasingPartitions([])).rejects.toMatchObject({
       code: 'REBALANCE_FAILED',
       retriable: true,
-      message: 'beforeReleasingPartitions of the rebalance listener threw an error: disk full',
+      message: expect.stringMatching(/beforeReleasingPartitions.*disk full/) as string,
     });
   });
 

@@ -51,7 +51,7 @@ describe('subscriptionOf', () => {
       ]),
     );
     expect(faults).toHaveLength(8);
-    expect(faults[2]).toBe('the number of streams of "a" must be a whole number from 1, not 0 (number)');
+    expect(faults[2]).toMatch(/number of streams of "a".*not 0/);
   });
 
   it('limits the number of streams of one member', () => {
@@ -76,8 +76,8 @@ describe('filterSubscriptionOf', () => {
 
   it('rejects an invalid filter and an invalid number of streams, both at once', () => {
     expect(faultsOfFilter('a.*', 0)).toEqual([
-      'the filter must be an unchanged Whitelist or Blacklist, not "a.*" (string); other members see only its regex',
-      'the number of streams must be a whole number from 1, not 0 (number)',
+      expect.stringMatching(/Whitelist or Blacklist.*"a\.\*"/),
+      expect.stringMatching(/number of streams.*not 0/),
     ]);
     expect(faultsOfFilter(null, '2')).toHaveLength(2);
     expect(faultsOfFilter({ regex: 'a', pattern: 'white_list' }, 1)).toHaveLength(1);

@@ -15,7 +15,7 @@ describe('close() of a KafkaOffsetStore', () => {
     async (name) => {
       await leavesNothing(async () => {
         await using broker = await ScriptedCoordinator.start();
-        broker.fate = (asked) => (asked === name ? 'silence' : 'answer');
+        broker.fate = (asked) => (asked === name ? 'silence' : 'respond');
         const store = kafkaStoreOf([broker.endpoint], { 'offsets.channel.socket.timeout.ms': 60_000 });
         const work = failureOf(name === 'OffsetFetch' ? store.read(AT, NO_END) : store.write(AT, AGAIN));
         await waitFor(() => broker.asked.at(-1)?.startsWith(name), { description: name });

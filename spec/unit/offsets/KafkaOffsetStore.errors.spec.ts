@@ -151,7 +151,7 @@ describe('a commit to Kafka', () => {
 
   it('waits at most offsets.channel.socket.timeout.ms for a response, and then looks up the coordinator again', async () => {
     await using broker = await ScriptedCoordinator.start();
-    broker.fate = (name, nth) => (name === 'OffsetCommit' && nth === 2 ? 'silence' : 'answer');
+    broker.fate = (name, nth) => (name === 'OffsetCommit' && nth === 2 ? 'silence' : 'respond');
     using store = kafkaStoreOf([broker.endpoint], { 'offsets.channel.socket.timeout.ms': 500 });
     await store.write(AT, AGAIN);
     const errors = await store.write(AT, AGAIN);
@@ -163,7 +163,7 @@ describe('a commit to Kafka', () => {
 
   it('ends after this time in total, including the look-up and the connection', async () => {
     await using broker = await ScriptedCoordinator.start();
-    broker.fate = (name) => (name === 'OffsetCommit' ? 'silence' : 'answer');
+    broker.fate = (name) => (name === 'OffsetCommit' ? 'silence' : 'respond');
     using store = kafkaStoreOf(
       [broker.endpoint],
       { 'offsets.channel.socket.timeout.ms': 2000 },
@@ -192,7 +192,7 @@ describe('a commit to Kafka', () => {
     expect(Number(leftMs)).toBeLessThanOrEqual(1400);
   });
 
-  it('is not sent once the session can no longer be proved alive, even if it was alive before the look-up', async () => {
+  it('is not sent once the lease has expired, even if it was valid before the look-up', async () => {
     await using broker = await ScriptedCoordinator.start();
     let isValid = false;
     using store = kafkaStoreOf([broker.endpoint], {}, { isValid: () => isValid });
@@ -202,13 +202,13 @@ describe('a commit to Kafka', () => {
     isValid = true;
     broker.fate = () => {
       isValid = false;
-      return 'answer';
+      return 'respond';
     };
     expect([...(await store.write(AT, AGAIN)).values()]).toMatchObject(lost);
     expect(broker.asked).toEqual(['FindCoordinator']);
   });
 
-  it('does not retry once the session is no longer proved alive', async () => {
+  it('does not retry once the lease has expired', async () => {
     await using broker = await ScriptedCoordinator.start();
     let isValid = true;
     broker.commitErrorCode = () => {
@@ -224,7 +224,7 @@ describe('a commit to Kafka', () => {
 
   it('fails for a partition that is missing in the response', async () => {
     await using broker = await ScriptedCoordinator.start();
-    broker.answered = (asked) => asked.slice(1);
+    broker.inResponse = (asked) => asked.slice(1);
     using store = kafkaStoreOf([broker.endpoint]);
     const errors = await store.write(AT, AGAIN);
     expect([...errors]).toMatchObject([
@@ -237,7 +237,7 @@ describe('a commit to Kafka', () => {
     ['names a partition twice', { topic: 't', partition: 0 }],
   ])('fails if the response %s', async (_, more) => {
     await using broker = await ScriptedCoordinator.start();
-    broker.answered = (asked) => [...asked, more];
+    broker.inResponse = (asked) => [...asked, more];
     using store = kafkaStoreOf([broker.endpoint]);
     const errors = await store.write(AT, AGAIN);
     expect([...errors.values()]).toMatchObject(AT.map(() => ({ code: 'BROKER_ERROR' })));
@@ -369,7 +369,7 @@ describe('reading offsets from Kafka', () => {
 
   it('returns an error for a partition that is missing in the response, and rejects if there is an unexpected one', async () => {
     await using broker = await ScriptedCoordinator.start();
-    broker.answered = (asked) => asked.slice(1);
+    broker.inResponse = (asked) => asked.slice(1);
     using store = kafkaStoreOf([broker.endpoint]);
     const read = await store.read(AT, NO_END);
     expect([...read]).toMatchObject([
@@ -377,11 +377,11 @@ describe('reading offsets from Kafka', () => {
       ['u/0', null],
       ['t/0', { code: 'BROKER_ERROR' }],
     ]);
-    broker.answered = (asked) => [...asked, { topic: 'v', partition: 0 }];
+    broker.inResponse = (asked) => [...asked, { topic: 'v', partition: 0 }];
     await expect(store.read(AT, NO_END)).rejects.toMatchObject({ code: 'BROKER_ERROR' });
   });
 
-  it('works even while the session of the claim is not proved alive, because it changes nothing', async () => {
+  it('works even after the lease has expired, because it changes nothing', async () => {
     await using broker = await ScriptedCoordinator.start();
     using store = kafkaStoreOf([broker.endpoint], {}, { isValid: () => false });
     await expect(store.read(AT.slice(0, 1), NO_END)).resolves.toEqual(new Map([['t/0', null]]));

@@ -29,7 +29,7 @@ it('writes the position even if somebody else creates the node at the same time'
   expect(fake.nodes.get(path)?.data.toString()).toBe('17');
 });
 
-it('sends nothing to ZooKeeper if the session of the claim is no longer proved alive', async () => {
+it('sends nothing to ZooKeeper if the lease has expired', async () => {
   const { fake, store } = make();
   fake.isValid = false;
   const errors = await store.write([{ ...at, nextOffset: 17 }]);

@@ -19,7 +19,7 @@ const step = fc.oneof(
     weight: 5,
     arbitrary: fc.record({ kind: fc.constant('fetch' as const), count: fc.integer({ min: 1, max: 6 }) }),
   },
-  { weight: 3, arbitrary: fc.record({ kind: fc.constant('answer' as const) }) },
+  { weight: 3, arbitrary: fc.record({ kind: fc.constant('response' as const) }) },
   { weight: 8, arbitrary: fc.record({ kind: fc.constant('message' as const) }) },
   {
     weight: 3,
@@ -71,12 +71,12 @@ class Model {
           this.asked.push({ info, revision: info.revision, from: info.fetchOffset ?? 0 });
         }
         return;
-      case 'answer':
+      case 'response':
         this.#respond();
         return;
       case 'message':
       case 'batch':
-        this.#ask(one.kind === 'batch' ? one.most : null);
+        this.#request(one.kind === 'batch' ? one.most : null);
         return;
       case 'pause':
       case 'resume':
@@ -100,8 +100,8 @@ class Model {
     for (const info of this.infos) info.paused = false;
     for (let idle = 0; idle < 3;) {
       this.do({ kind: 'fetch', count: 6 });
-      this.do({ kind: 'answer' });
-      idle = this.#ask(null) ? 0 : idle + 1;
+      this.do({ kind: 'response' });
+      idle = this.#request(null) ? 0 : idle + 1;
       for (const { failure, partition: failed } of this.infos) {
         if (failure === null) continue;
         this.do({ kind: 'seek', partition: failed, to: failure.context.nextOffset ?? -1 });
@@ -122,7 +122,7 @@ class Model {
   }
 
   /** Requests the next message or batch. Returns true if there was anything. */
-  #ask(most: number | null): boolean {
+  #request(most: number | null): boolean {
     if (this.inProgress !== null) this.processed[this.inProgress] = this.positions[this.inProgress] ?? -1;
     this.inProgress = null;
     this.delivery.markProcessed();

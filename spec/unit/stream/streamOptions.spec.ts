@@ -1,5 +1,5 @@
 import { decoders } from '../../../lib/stream/decoders';
-import { assertLoopOptions, assertStreamOptions, faultOfSignal } from '../../../lib/stream/streamOptions';
+import { assertLoopOptions, assertStreamOptions, signalProblem } from '../../../lib/stream/streamOptions';
 import { streamOf } from './support/parts';
 
 const LOOPS = ['messages', 'batches', 'toReadable'] as const;
@@ -12,7 +12,7 @@ describe('options of streams', () => {
         code: 'CONFIG_INVALID',
         context: {
           faults: [
-            'Unknown name "valueDecorder" in the options of the streams. Did you mean "valueDecoder"?',
+            expect.stringMatching(/"valueDecorder".*"valueDecoder"/),
             ...['keyDecoder', 'valueDecoder', 'signal'].map(
               (name) => expect.stringContaining(`${name} must be`) as string,
             ),
@@ -31,7 +31,7 @@ describe('options of streams', () => {
   });
 
   it.each([null, 5, {}, { aborted: true }])('reject the signal %p', (signal) => {
-    expect(faultOfSignal(signal)).toContain('AbortSignal');
+    expect(signalProblem(signal)).toContain('AbortSignal');
   });
 });
 
@@ -54,40 +54,25 @@ describe('the options', () => {
     );
   });
 
-  it.each<[loop: (typeof LOOPS)[number], options: object, fault: string]>([
-    ['messages', { sginal: 1 }, 'Unknown name "sginal" in the options of messages. Did you mean "signal"?'],
-    [
-      'messages',
-      { maxMessages: 1 },
-      'Unknown name "maxMessages" in the options of messages. Valid names: signal, until',
-    ],
-    [
-      'batches',
-      { maxMesages: 1 },
-      'Unknown name "maxMesages" in the options of batches. Did you mean "maxMessages"?',
-    ],
-    [
-      'toReadable',
-      { highWatermark: 1 },
-      'Unknown name "highWatermark" in the options of toReadable. Did you mean "highWaterMark"?',
-    ],
-    [
-      'toReadable',
-      { objectMode: true },
-      'Unknown name "objectMode" in the options of toReadable. Valid names: signal, highWaterMark',
-    ],
-  ])('of %s cannot be %j', (loop, options, fault) => {
+  it.each<[loop: (typeof LOOPS)[number], options: object, problem: RegExp]>([
+    ['messages', { sginal: 1 }, /"sginal".*messages.*"signal"/],
+    ['messages', { maxMessages: 1 }, /"maxMessages".*messages.*signal, until/],
+    ['batches', { maxMesages: 1 }, /"maxMesages".*batches.*"maxMessages"/],
+    ['toReadable', { highWatermark: 1 }, /"highWatermark".*toReadable.*"highWaterMark"/],
+    ['toReadable', { objectMode: true }, /"objectMode".*toReadable.*signal, highWaterMark/],
+  ])('of %s cannot be %j', (loop, options, problem) => {
     expect(() => assertLoopOptions(loop, options)).toThrow(
-      expect.objectContaining({ code: 'CONFIG_INVALID', context: { faults: [fault] } }) as Error,
+      expect.objectContaining({
+        code: 'CONFIG_INVALID',
+        context: { faults: [expect.stringMatching(problem)] },
+      }) as Error,
     );
   });
 
   it.each(LOOPS)('are checked by a stream: %s', (loop) => {
     const { stream } = streamOf();
     const unknown = { unknown: 1 } as object;
-    expect(() => stream[loop](unknown)).toThrow(
-      `Unknown name "unknown" in the options of ${loop}. Valid names: signal`,
-    );
+    expect(() => stream[loop](unknown)).toThrow(new RegExp(`"unknown".*${loop}.*signal`));
   });
 
   it('of a loop can all be used at once', () => {

@@ -1,9 +1,9 @@
 import { AbandonedJoins } from '../../../../lib/group/coordinator/AbandonedJoins';
 
-/** Only the last of these joins is answered. */
+/** Only the last of these joins gets a response. */
 function join(joins: AbandonedJoins, times: number): AbandonedJoins {
   for (let n = 0; n < times; n += 1) joins.sent();
-  joins.answered();
+  joins.responded();
   return joins;
 }
 

@@ -1,12 +1,12 @@
-import { ActiveStreams, type AskedStream } from '../../../../lib/group/coordinator/ActiveStreams';
+import { ActiveStreams, type PolledStream } from '../../../../lib/group/coordinator/ActiveStreams';
 import { waitFor } from '../../../support/waitFor';
 
-type Changing = { -readonly [K in keyof AskedStream]: AskedStream[K] };
+type Changing = { -readonly [K in keyof PolledStream]: PolledStream[K] };
 
 const streamOf = (threadId: string, isWaiting: boolean): Changing => ({
   threadId,
   topic: 't',
-  askCount: 0,
+  pollCount: 0,
   isWaiting,
   setLeftOut: () => undefined,
 });

@@ -29,15 +29,15 @@ function planOf(partitions: readonly number[], members: Readonly<Record<string, 
  *
  * @param storesSince - the transaction that first stored an offset of "t"
  */
-function clusterOf(...madeBy: readonly (bigint | null)[]): GroupMember {
-  return memberOf(madeBy, null);
+function clusterOf(...createdBy: readonly (bigint | null)[]): GroupMember {
+  return memberOf(createdBy, null);
 }
 
 /** @param storesSince - by which transaction the group first stored an offset of "t" */
-function memberOf(madeBy: readonly (bigint | null)[], storesSince: bigint | null): GroupMember {
-  const known = new Map(madeBy.map((by, partition) => [`t/${partition}`, by]));
+function memberOf(createdBy: readonly (bigint | null)[], storesSince: bigint | null): GroupMember {
+  const known = new Map(createdBy.map((by, partition) => [`t/${partition}`, by]));
   return {
-    cluster: { partitionsMadeBy: () => Promise.resolve(madeBy.length === 0 ? null : known) },
+    cluster: { partitionsCreatedBy: () => Promise.resolve(createdBy.length === 0 ? null : known) },
     storesSince: () => Promise.resolve(new Map([['t', storesSince]])),
   } as never;
 }

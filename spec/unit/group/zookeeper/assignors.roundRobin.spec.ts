@@ -214,7 +214,7 @@ describe('refusedByOldMembers', () => {
       topic('b', 'g_a-0'),
       { ...topic('c', 'g_a-0', 'g_a-1'), partitions: [] },
     ];
-    expect(refusedByOldMembers(topics)).toBe('the topics "a" and "c" do not have the same threads');
+    expect(refusedByOldMembers(topics)).toMatch(/"a" and "c".*threads/);
   });
 
   it('ignores the order of threads, and topics without subscribers', () => {

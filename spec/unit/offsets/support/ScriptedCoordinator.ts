@@ -35,7 +35,7 @@ export interface ScriptedPosition {
 }
 
 /** The reaction to a request: a response, no response, or the end of the connection. */
-export type Fate = 'answer' | 'silence' | 'hang up';
+export type Fate = 'respond' | 'silence' | 'hang up';
 
 export interface ScriptedCoordinatorOptions {
   readonly id?: number;
@@ -54,11 +54,11 @@ export class ScriptedCoordinator implements AsyncDisposable {
   findErrorCode = 0;
   coordinator: () => ScriptedCoordinator = () => this;
   /** The reaction to each request. Requests of each name count from 1. */
-  fate: (name: string, nth: number) => Fate = () => 'answer';
+  fate: (name: string, nth: number) => Fate = () => 'respond';
   /** The error codes of the partitions in the response to the nth commit. */
   commitErrorCode: (at: TopicPartition, nth: number) => number = () => 0;
   /** The partitions in the response to a commit or a fetch. */
-  answered: (asked: readonly TopicPartition[]) => readonly TopicPartition[] = (asked) => asked;
+  inResponse: (asked: readonly TopicPartition[]) => readonly TopicPartition[] = (asked) => asked;
   /** The partitions in the response to the nth fetch. */
   stored: (at: TopicPartition, nth: number) => ScriptedPosition = () => ({ offset: -1n, errorCode: 0 });
   /** The error code of the group in the response to a fetch. */
@@ -110,7 +110,7 @@ export class ScriptedCoordinator implements AsyncDisposable {
     this.askedMs.push(performance.now());
     const fate = this.fate(name, nth);
     if (fate === 'hang up') request.socket.destroy();
-    if (fate === 'answer') respond(request, parts);
+    if (fate === 'respond') respond(request, parts);
   }
 
   #read(request: ReceivedRequest, nth: number): { text: string; parts: readonly Buffer[] } {
@@ -129,7 +129,7 @@ export class ScriptedCoordinator implements AsyncDisposable {
         return reader.array(4, () => ({ topic, partition: reader.int32() }));
       });
       const partitions = asked.flat();
-      const topics = byTopic(this.answered(partitions), (at) => {
+      const topics = byTopic(this.inResponse(partitions), (at) => {
         const { offset, errorCode } = this.stored(at, nth);
         const bytes = Buffer.alloc(8);
         bytes.writeBigInt64BE(offset);
@@ -151,7 +151,7 @@ export class ScriptedCoordinator implements AsyncDisposable {
       });
     });
     const positions = asked.flat();
-    const topics = byTopic(this.answered(positions), (at) => [
+    const topics = byTopic(this.inResponse(positions), (at) => [
       int32(at.partition),
       int16(this.commitErrorCode(at, nth)),
     ]);

@@ -46,7 +46,7 @@ describe('forEach with work that fails', () => {
     expect(a.processedOffset).toBe(1);
   });
 
-  it('does not retry while the session is not proved', async () => {
+  it('does not retry while the lease has expired', async () => {
     jest.useFakeTimers();
     const lease = new FakeLease(Date.now() + 50);
     stream.start(lease);
@@ -170,7 +170,7 @@ describe('forEach with work that fails', () => {
     await until('all are done', () => a.processedOffset === 5);
   });
 
-  it('calls onFailure only with a proved session, and with the bytes from before the work changed the message', async () => {
+  it('calls onFailure only with a valid lease, and with the bytes from before the work changed the message', async () => {
     const lease = new FakeLease(Infinity);
     stream.start(lease);
     feed(a, 1);

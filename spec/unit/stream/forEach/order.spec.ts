@@ -110,7 +110,7 @@ describe('forEach', () => {
     expect(await calls.settled()).toEqual(['0@1', '1@2']);
   });
 
-  it('starts nothing while the session is not proved', async () => {
+  it('starts nothing while the lease has expired', async () => {
     const lease = new FakeLease(Infinity);
     stream.start(lease);
     feed(a, 2);

@@ -29,11 +29,11 @@ export class FakeLease implements Lease {
     this.isValid = true;
     const waiting = [...this.#waiting];
     this.#waiting.clear();
-    for (const proved of waiting) proved();
+    for (const callback of waiting) callback();
   }
 }
 
-/** A session that is always proved alive. */
+/** A lease that is always valid. */
 export const VALID_LEASE: Lease = new FakeLease(Number.POSITIVE_INFINITY);
 
 export function infoOf(
