@@ -1,7 +1,5 @@
 import { excerpt } from '../../common/excerpt';
 import { javaHashCode } from '../../common/javaString';
-import { excerpt } from '../../common/excerpt';
-import { javaHashCode } from '../../common/javaString';
 import type { ResolvedConfig } from '../../config/configTable';
 import { byTopic, oncePerList, type Assignor, type TopicToAssign } from '../Assignor';
 import { compareThreadIds } from '../consumerId';

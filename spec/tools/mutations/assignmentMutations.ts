@@ -53,8 +53,8 @@ export const ASSIGNMENT_MUTATIONS: readonly Mutation[] = [
     edits: [
       {
         file: 'lib/group/zookeeper/GroupMember.ts',
-        find: "const isRange = config['partition.assignment.strategy'].includes('range');",
-        replace: 'const isRange = Date.now() > 0;',
+        find: "assignorOf(config).name === 'range'",
+        replace: 'true',
       },
     ],
     spec: SPECS.topicsOfOthers,

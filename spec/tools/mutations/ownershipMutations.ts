@@ -84,7 +84,7 @@ export const OWNERSHIP_MUTATIONS: readonly Mutation[] = [
     edits: [
       {
         file: 'lib/group/zookeeper/GroupMember.ts',
-        find: '&& member.ownership.watchFired(path))\n        events.conflictGone();',
+        find: '&& member.ownership.watchFired(path))\n        onChange.conflictGone();',
         replace: '&& member.ownership.watchFired(path)) return;',
       },
     ],

@@ -65,7 +65,10 @@ describe.each(['0.8', '0.10.1'] as const)('BrokerFetcher and a broker of Kafka %
     const without = broker.fetches.filter((fetch) => askedIn(fetch) === '1').at(0);
     expect(without?.maxWaitMs).toBe(10);
     const later = (await fetchesMore(broker, 6)).at(-1);
-    expect([askedIn(later as SeenFetch), later?.maxWaitMs]).toEqual(['1', 100]);
+    expect(askedIn(later as SeenFetch)).toBe('1');
+    // fetch.wait.max.ms, less the jitter
+    expect(later?.maxWaitMs).toBeGreaterThanOrEqual(80);
+    expect(later?.maxWaitMs).toBeLessThanOrEqual(100);
     const rest: string[] = [];
     await until('all of the full one', () => rest.push(...takeAll(t.queue)) && rest.length === 8);
     const idle = (await fetchesMore(broker, 3)).at(-1);

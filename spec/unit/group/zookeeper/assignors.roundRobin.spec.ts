@@ -6,7 +6,7 @@ import { GroupSubscriptions } from '../../../../lib/group/GroupSubscriptions';
 import type { Registration } from '../../../../lib/group/subscription';
 import {
   refusedByOldMembers,
-  roundRobinAssign,
+  THREAD_ROUND_ROBIN,
   type RoundRobinTextOrder,
 } from '../../../../lib/group/zookeeper/assignors';
 
@@ -87,12 +87,12 @@ function expectEqualShares(topics: readonly TopicToAssign[], assignment: Assignm
   expect(Math.max(...counts) - Math.min(...counts)).toBeLessThanOrEqual(1);
 }
 
-describe.each(ORDERS)('roundRobinAssign in the order of %s', (order) => {
+describe.each(ORDERS)('roundrobin in the order of %s', (order) => {
   const sharesEqually = (groups: fc.Arbitrary<Group>): Promise<void> =>
     fc.assert(
       fc.asyncProperty(groups, partitionsByTopic, async (group, partitions) => {
         const topics = await inputOf(group, partitions);
-        const assignment = roundRobinAssign(topics, order);
+        const assignment = THREAD_ROUND_ROBIN[order].assign(topics);
         expectEachPartitionOnce(topics, assignment);
         expectEqualShares(topics, assignment);
         expect(refusedByOldMembers(topics)).toBeNull();
@@ -118,7 +118,7 @@ describe.each(ORDERS)('roundRobinAssign in the order of %s', (order) => {
     await fc.assert(
       fc.asyncProperty(unequalGroups, partitionsByTopic, async (group, partitions) => {
         const topics = await inputOf(group, partitions);
-        const assignment = roundRobinAssign(topics, order);
+        const assignment = THREAD_ROUND_ROBIN[order].assign(topics);
         expectEachPartitionOnce(topics, assignment);
         expect(assignment.size).toBe(TOPICS.length);
       }),
@@ -143,7 +143,9 @@ describe.each(ORDERS)('roundRobinAssign in the order of %s', (order) => {
           ...topic,
           subscribers: topic.subscribers.toReversed(),
         }));
-        expect(sorted(roundRobinAssign(others, order))).toEqual(sorted(roundRobinAssign(topics, order)));
+        expect(sorted(THREAD_ROUND_ROBIN[order].assign(others))).toEqual(
+          sorted(THREAD_ROUND_ROBIN[order].assign(topics)),
+        );
       }),
     );
   });
@@ -151,7 +153,7 @@ describe.each(ORDERS)('roundRobinAssign in the order of %s', (order) => {
   it('assigns the partitions of topics with equal hashes in the order of the topics', () => {
     const subscribers = ['g_a-0', 'g_b-0'];
     const topics = ['BB', 'Aa'].map((topic) => ({ topic, partitions: [0], subscribers }));
-    expect(sorted(roundRobinAssign(topics, order))).toEqual([
+    expect(sorted(THREAD_ROUND_ROBIN[order].assign(topics))).toEqual([
       ['Aa', [[0, 'g_a-0']]],
       ['BB', [[0, 'g_b-0']]],
     ]);
@@ -159,25 +161,25 @@ describe.each(ORDERS)('roundRobinAssign in the order of %s', (order) => {
 
   it('ignores duplicate partitions and threads', () => {
     const topic = { topic: 't', partitions: [1, 0, 1], subscribers: ['g_a-0', 'g_b-0', 'g_a-0'] };
-    const owners = roundRobinAssign([topic], order).get('t');
+    const owners = THREAD_ROUND_ROBIN[order].assign([topic]).get('t');
     expect([...(owners ?? [])]).toHaveLength(2);
     expect([...(owners?.values() ?? [])].sort()).toEqual(['g_a-0', 'g_b-0']);
   });
 
   it('assigns nothing without topics, threads or partitions', () => {
-    expect(roundRobinAssign([], order)).toEqual(new Map());
+    expect(THREAD_ROUND_ROBIN[order].assign([])).toEqual(new Map());
     const empty = [
       { topic: 'a', partitions: [0, 1], subscribers: [] },
       { topic: 'b', partitions: [], subscribers: ['g_a-0'] },
     ];
-    expect([...roundRobinAssign(empty, order).values()]).toEqual([new Map(), new Map()]);
+    expect([...THREAD_ROUND_ROBIN[order].assign(empty).values()]).toEqual([new Map(), new Map()]);
   });
 });
 
-describe('roundRobinAssign', () => {
+describe('roundrobin', () => {
   const subscribers = (...names: string[]): string[] => names.map((name) => threadId(`g_${name}`, 0));
   const walk = (topics: TopicToAssign[], order: RoundRobinTextOrder): string[] =>
-    [...roundRobinAssign(topics, order)].map(([, owners]) =>
+    [...THREAD_ROUND_ROBIN[order].assign(topics)].map(([, owners]) =>
       [...owners]
         .sort(([a], [b]) => a - b)
         .map(([, thread]) => thread.slice(2, -2))

@@ -1,9 +1,9 @@
 import type { Assignment, TopicToAssign } from '../../../../lib/group/Assignor';
 import { consumerIdString } from '../../../../lib/group/consumerId';
 import { GroupSubscriptions } from '../../../../lib/group/GroupSubscriptions';
-import { rangeAssign } from '../../../../lib/group/rangeAssignor';
+import { THREAD_RANGE } from '../../../../lib/group/rangeAssignor';
 import { decodeRegistration } from '../../../../lib/group/zookeeper/registration';
-import { refusedByOldMembers, roundRobinAssign } from '../../../../lib/group/zookeeper/assignors';
+import { refusedByOldMembers, THREAD_ROUND_ROBIN } from '../../../../lib/group/zookeeper/assignors';
 import { GroupPaths } from '../../../../lib/zookeeper/paths';
 import fixture from '../../../fixtures/assignor-vectors.json';
 
@@ -71,7 +71,7 @@ describe('the range assignments of the JVM classes', () => {
   it.each(vectors)(
     'are the same as ours for the group $group and release $release',
     async ({ group, made }) => {
-      expect(asMade(rangeAssign(await inputOf(group)))).toEqual(made);
+      expect(asMade(THREAD_RANGE.assign(await inputOf(group)))).toEqual(made);
     },
   );
 });
@@ -84,7 +84,7 @@ describe('the roundrobin assignments of the JVM classes', () => {
   it.each(made.filter((vector) => !isTie(vector)))(
     'are the same as ours for the group $group and release $release',
     async ({ group, release, made: owners }) => {
-      const assignment = roundRobinAssign(await inputOf(group), release === '1.1' ? '1.0' : '0.8');
+      const assignment = THREAD_ROUND_ROBIN[release === '1.1' ? '1.0' : '0.8'].assign(await inputOf(group));
       expect(asMade(assignment)).toEqual(owners);
     },
   );
@@ -92,7 +92,7 @@ describe('the roundrobin assignments of the JVM classes', () => {
   it.each(made.filter(isTie))(
     'differ only in the topics with equal hashes for the group $group and release $release',
     async ({ group, made: owners }) => {
-      const { Aa, BB, ...others } = asMade(roundRobinAssign(await inputOf(group), '0.8'));
+      const { Aa, BB, ...others } = asMade(THREAD_ROUND_ROBIN['0.8'].assign(await inputOf(group)));
       expect({ ...others, Aa: BB, BB: Aa }).toEqual(owners);
     },
   );

@@ -32,6 +32,7 @@ describe('forEach with work that fails', () => {
 
   it('retries with increasing delays, and waits for onFailure', async () => {
     jest.useFakeTimers();
+    const noJitter = jest.spyOn(Math, 'random').mockReturnValue(0);
     feed(a, 1);
     const times: number[] = [];
     void stream.forEach(() => (times.push(Date.now()), fails()), {
@@ -39,6 +40,7 @@ describe('forEach with work that fails', () => {
       onFailure: (message, _, context) => calls.work(message, context),
     });
     await jest.advanceTimersByTimeAsync(100_000);
+    noJitter.mockRestore();
     const delays = times.slice(1).map((ms, index) => ms - (times[index] ?? 0));
     expect(delays).toEqual([100, 200, 400, 800, 1600, 3200, 6400, 12_800, 25_600, 30_000]);
     expect(a.processedOffset).toBe(0);
