@@ -15,7 +15,7 @@ export const SESSION_MUTATIONS: readonly Mutation[] = [
     ],
     spec: {
       file,
-      test: 'when the wall clock changes forwards, the session is unproved until a server has accepted it again',
+      test: 'when the wall clock changes forwards, the lease is invalid until a server has accepted the session again',
     },
   },
   {
