@@ -1,29 +1,32 @@
 // Groups with other clients on real brokers.
 import { cluster, COORDINATORS, LATEST, useBrokers, useTappedBroker } from '../real/support/coordinators';
 import { joinJava } from '../support/clients/joinJava';
-import { flawsBesideKafkajs, joinKafkajs } from '../support/clients/joinKafkajs';
+import { joinKafkajs } from '../support/clients/joinKafkajs';
 import { joinKcat } from '../support/clients/joinKcat';
-import { FLAWLESS, GroupScene, type LeavingPeer } from '../support/members/GroupScene';
+import { coordinatorGroup, type LoadedGroup } from '../support/group/loadedGroup';
+import type { Member } from '../support/group/Member';
+import { leadInTurn } from '../support/group/scenarios';
+import { FLAWLESS } from '../support/group/TestGroup';
 import { isSince } from '../tools/matrix/releases';
 
 interface Client {
   readonly name: string;
   /** The oldest brokers that it supports. */
   readonly since: string;
-  readonly join: (scene: GroupScene, reset: 'earliest' | 'latest') => Promise<LeavingPeer>;
+  readonly join: (group: LoadedGroup, reset: 'earliest' | 'latest') => Promise<Member>;
 }
 
 const CLIENTS: readonly Client[] = [
   {
     name: 'Java',
     since: '0.9',
-    join: (scene, reset) => joinJava(scene, cluster.kafka, { 'auto.offset.reset': reset }),
+    join: (group, reset) => joinJava(group, cluster.kafka, { 'auto.offset.reset': reset }),
   },
   { name: 'kcat', since: '0.9', join: joinKcat },
   {
     name: 'kafkajs',
     since: '0.10',
-    join: (scene, reset) => joinKafkajs(scene, { fromBeginning: reset === 'earliest' }),
+    join: (group, reset) => joinKafkajs(group, { fromBeginning: reset === 'earliest' }),
   },
 ];
 
@@ -34,29 +37,29 @@ describe.each(COORDINATORS)('a mixed group on Kafka %s', (kafka) => {
   else useBrokers(kafka);
 
   it.each(clients)('shares the partitions with $name, whichever client leads', async ({ join }) => {
-    await using scene = await GroupScene.on(cluster);
-    await scene.leadInTurn(() => join(scene, 'earliest'));
-    expect(await flawsBesideKafkajs(scene)).toEqual(FLAWLESS);
+    await using group = await coordinatorGroup(cluster);
+    await leadInTurn(group, () => join(group, 'earliest'));
+    expect(await group.flaws()).toEqual(FLAWLESS);
   });
 
   it.each(clients)(
     'with auto.offset.reset=latest is led by our member, then by $name with all clients',
     async (client) => {
-      await using scene = await GroupScene.on(cluster, 12);
-      const first = await scene.join(LATEST);
-      await scene.untilShared(first);
-      await scene.countFromNow();
-      const leader = scene.add(await client.join(scene, 'latest'));
-      await scene.untilShared(first, leader);
+      await using group = await coordinatorGroup(cluster, 12);
+      const first = await group.join({ properties: LATEST });
+      await group.settle(first);
+      await group.countFromNow();
+      const leader = await client.join(group, 'latest');
+      await group.settle(first, leader);
       await first.stop();
-      await scene.untilShared(leader);
-      const members = [leader, await scene.join(LATEST)];
-      await scene.untilShared(...members);
+      await group.settle(leader);
+      const members = [leader, await group.join({ properties: LATEST })];
+      await group.settle(...members);
       for (const { join } of clients.filter((other) => other !== client)) {
-        members.push(scene.add(await join(scene, 'latest')));
-        await scene.untilShared(...members);
+        members.push(await join(group, 'latest'));
+        await group.settle(...members);
       }
-      expect(await flawsBesideKafkajs(scene)).toEqual(FLAWLESS);
+      expect(await group.flaws()).toEqual(FLAWLESS);
     },
   );
 });

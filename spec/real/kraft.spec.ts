@@ -1,13 +1,13 @@
 import { inspect } from 'node:util';
 
 import type { ConnectorConfig } from '../../lib';
+import { compareDeliveries } from '../support/checker/deliveries';
 import { settingsFor } from '../support/clientSecurity';
-import { RealCluster } from '../support/cluster/RealCluster';
 import type { BrokerAddress } from '../support/cluster/clusterFiles';
 import { freePorts } from '../support/cluster/freePorts';
 import { KraftCluster } from '../support/cluster/KraftCluster';
+import { RealCluster } from '../support/cluster/RealCluster';
 import type { ZookeeperAdmin } from '../support/cluster/ZookeeperAdmin';
-import { compareDeliveries } from '../support/deliveries';
 import { LocalMember } from '../support/members/LocalMember';
 import { Producer } from '../support/produce/Producer';
 import type { ProducedAt } from '../support/produce/SteadyLoad';

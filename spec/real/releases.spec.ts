@@ -13,12 +13,6 @@ describe('the version matrix', () => {
       const steps: string[] = [];
       const cell = await runCell(release, (step) => steps.push(step));
       expect({ reasons: redReasons(cell), steps }).toEqual({ reasons: [], steps });
-      const messages = Object.values(cell.codecs).reduce((sum, { delivered }) => sum + delivered, 0);
-      const repeated = Object.values<number>({ ...cell.repeated }).reduce((sum, one) => sum + one, 0);
-      process.stdout.write(
-        `    Kafka ${cell.kafka} with ZooKeeper ${cell.zookeeper}: ${messages} messages, ${repeated} of them repeated, ` +
-          `${cell.rebalances} rebalances, ${cell.durationMs} ms\n`,
-      );
     },
   );
 });

@@ -4,11 +4,13 @@ import { setTimeout as delay } from 'node:timers/promises';
 import type { SessionState } from '../../lib/common/lease';
 import { silentLogger } from '../../lib/common/logger';
 import { ZookeeperSession } from '../../lib/zookeeper/ZookeeperSession';
+import { lostSession } from '../support/checker/excuses';
 import { RealCluster } from '../support/cluster/RealCluster';
 import { ZookeeperAdmin } from '../support/cluster/ZookeeperAdmin';
 import { addressOf, rolesOf, serversWith, type Roles } from '../support/ensemble';
 import { MORE_WORDS } from '../support/fourLetterWord';
-import { GroupUnderLoad, sessionOf, unexplained } from '../support/members/GroupUnderLoad';
+import { FLAWLESS, TestGroup } from '../support/group/TestGroup';
+import { sessionOf } from '../support/members/LocalMember';
 import { NodeSights } from '../support/NodeSights';
 import { QuorumProxies } from '../support/proxies/QuorumProxies';
 import { TcpProxy, type Direction } from '../support/proxies/TcpProxy';
@@ -203,13 +205,18 @@ describe.each(['0.8.2.2', '3.9.1'])(
 
     it('delivers no message to its member once another session could claim the partitions; the member returns when the connection is restored', async () => {
       const leader = `${addressOf(cluster, roles.leader)}${CHROOT}`;
-      await using group = await GroupUnderLoad.begin(cluster, { zookeeperConnect: leader });
+      await using group = await TestGroup.on(cluster, { load: true, zookeeperConnect: leader });
       const properties = {
         'zookeeper.session.timeout.ms': 3 * TICK_MS,
         'auto.commit.interval.ms': 300,
       };
-      const member = await group.join(properties, `${addressOf(cluster, follower)}${CHROOT}`);
-      const other = await group.join(properties);
+      const member = await group.join({
+        properties,
+        zookeeperConnect: `${addressOf(cluster, follower)}${CHROOT}`,
+      });
+      await group.settle();
+      const other = await group.join({ properties });
+      await group.settle();
       const sessions = [member, other].map(sessionOf);
       expect(await serversWith(cluster, sessions[0] ?? '')).toEqual([follower]);
       await group.until('a commit', () => member.eventsOf('offsets:committed').length > 0);
@@ -217,11 +224,10 @@ describe.each(['0.8.2.2', '3.9.1'])(
       quorum.silence(follower, roles.leader, 'both');
       const cutMs = performance.now();
       await using sight = new NodeSights(admin, `/consumers/${group.name}/ids/${member.consumerId}`);
-      await group.owned([other]);
-      await group.progress();
+      await group.settle(other);
       // More messages than it would take to notice a wrong delivery.
-      const produced = group.producedCount;
-      await group.until('more messages', () => group.producedCount > produced + 200);
+      const produced = group.produced.length;
+      await group.until('more messages', () => group.produced.length > produced + 200);
       const lastMs = member.messages.at(-1)?.atMs ?? 0;
       const taken = other.messages.find(({ partition, atMs }) => atMs > cutMs && held.has(partition));
       const takenMs = taken?.atMs ?? 0;
@@ -238,13 +244,13 @@ describe.each(['0.8.2.2', '3.9.1'])(
 
       quorum.heal();
       const healedMs = performance.now();
-      await group.owned();
-      await group.progress();
+      await group.settle();
       expect(member.messages.filter(({ atMs }) => atMs > lastMs && atMs < healedMs)).toEqual([]);
       expect(sessionOf(member)).not.toBe(sessions[0]);
       expect(sessionOf(other)).toBe(sessions[1]);
       expect(other.eventsOf('session:lost')).toEqual([]);
-      expect(unexplained(await group.end(), member)).toEqual([]);
+      group.excuse(lostSession(member));
+      expect(await group.end()).toEqual(FLAWLESS);
       await group.untilStored();
     });
   },

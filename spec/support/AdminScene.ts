@@ -1,7 +1,7 @@
 import type { OffsetsStorage } from '../../lib/admin';
 import { cluster, producer, zookeeper } from './cluster/useCluster';
+import type { GroupKind } from './group/Member';
 import { GroupOffsets } from './GroupOffsets';
-import type { GroupKind } from './members/GroupScene';
 import { LocalMember, type LocalMemberOptions } from './members/LocalMember';
 import { zkconsumer } from './zkconsumer';
 

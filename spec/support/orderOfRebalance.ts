@@ -1,5 +1,6 @@
 import type { RebalanceTrigger } from '../../lib';
-import type { TracedGroup, TracedMember } from './members/TracedGroup';
+import type { TestGroup } from './group/TestGroup';
+import type { TracedMember } from './group/tracedMember';
 import type { ZookeeperRecord } from './proxies/ZookeeperProxy';
 
 export const STEPS = [
@@ -77,7 +78,7 @@ export class PartitionTrace {
   readonly #owner: string;
   readonly #offset: string;
 
-  constructor(group: TracedGroup, member: TracedMember, partition: number, { from, to }: Span) {
+  constructor(group: TestGroup, member: TracedMember, partition: number, { from, to }: Span) {
     this.#records = member.zookeeper.records.filter(({ sentAt }) => sentAt > from && sentAt < to);
     this.#owner = group.owner(partition);
     this.#offset = group.offset(partition);

@@ -1,7 +1,7 @@
 // The Scala connector 0.8.2.2 and ours in one group on the embedded cluster.
 import { EmbeddedCluster, type EmbeddedClusterOptions } from '../../../lib/testing';
+import { compareDeliveries } from '../../support/checker/deliveries';
 import { ZookeeperAdmin } from '../../support/cluster/ZookeeperAdmin';
-import { compareDeliveries } from '../../support/deliveries';
 import { JvmMember } from '../../support/jvm/JvmMember';
 import { NodeMember } from '../../support/members/NodeMember';
 import { untilRanges } from '../../support/ownership';

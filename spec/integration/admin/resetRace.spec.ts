@@ -1,5 +1,5 @@
 import { EmbeddedCluster } from '../../../lib/testing';
-import { CoordinatedGroup } from '../../support/members/CoordinatedGroup';
+import { committedOf, tappedGroup } from '../../support/group/embeddedGroup';
 import { LocalMember } from '../../support/members/LocalMember';
 import { ZookeeperProxy } from '../../support/proxies/ZookeeperProxy';
 import { containing, zkconsumer } from '../../support/zkconsumer';
@@ -28,7 +28,7 @@ describe('a member that joins during a reset', () => {
   });
 
   it('fails the command in a coordinator group, whose offsets stay as they were', async () => {
-    await using group = await CoordinatedGroup.withTap({ kafka: '3.9', topics: { t: 1 } });
+    await using group = await tappedGroup({ kafka: '3.9', topics: { t: 1 } });
     group.cluster.produce('t', ['unread']);
     const line = `reset-offsets --bootstrap-server ${group.tap.address} -G g --topic t --execute`;
     expect(await zkconsumer(`${line} --to-earliest`)).toMatchObject({ code: 0 });
@@ -36,13 +36,13 @@ describe('a member that joins during a reset', () => {
     const lookup = group.tap.hold('ListOffsets');
     const reset = zkconsumer(`${line} --to-latest`);
     await lookup.arrived;
-    await group.member('late', { consume: false });
+    await group.join({ name: 'late', consume: false });
     lookup.release();
     expect(await reset).toEqual({
       code: 1,
       stdout: '',
       stderr: containing('a group with this name has members'),
     });
-    expect(group.committed()).toEqual([0]);
+    expect(committedOf(group)).toEqual([0]);
   });
 });

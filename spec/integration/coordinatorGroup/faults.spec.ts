@@ -1,4 +1,13 @@
-import { CoordinatedGroup, numbered, valuesOf } from '../../support/members/CoordinatedGroup';
+import {
+  committedOf,
+  embeddedGroup,
+  generationOf,
+  memberIdsOf,
+  numbered,
+  tappedGroup,
+  untilReceived,
+  valuesOf,
+} from '../../support/group/embeddedGroup';
 import type { LocalMember } from '../../support/members/LocalMember';
 import { waitFor } from '../../support/waitFor';
 
@@ -10,8 +19,8 @@ const UNKNOWN_MEMBER_ID = 25;
 const REBALANCE_IN_PROGRESS = 27;
 
 /** Expects that all values are received, by these members together, and each value once. */
-async function expectOnce(group: CoordinatedGroup, members: LocalMember[], values: string[]): Promise<void> {
-  await group.untilReceived(members, values);
+async function expectOnce(members: LocalMember[], values: string[]): Promise<void> {
+  await untilReceived(members, values);
   expect(valuesOf(members).sort()).toEqual([...values].sort());
 }
 
@@ -31,70 +40,71 @@ describe('a temporary error of the coordinator', () => {
     ['OffsetCommit', '3.9'],
     ['OffsetFetch', '3.9'],
   ] as const)('in response to %s (%s) only repeats the request', async (api, kafka) => {
-    await using group = await CoordinatedGroup.start({ kafka, brokers: 2, topics: { t: 3 } });
+    await using group = await embeddedGroup({ kafka, brokers: 2, topics: { t: 3 } });
     const { cluster } = group;
     cluster.produce('t', numbered(30, 'a'));
-    const first = await group.member('first');
-    await group.untilReceived([first], numbered(30, 'a'));
+    const first = await group.join({ name: 'first' });
+    await untilReceived([first], numbered(30, 'a'));
     await first.stop();
     const failures = [LOADING, NOT_AVAILABLE, NOT_COORDINATOR].map((errorCode) =>
       cluster.failNextRequest({ api, errorCode }),
     );
-    const second = await group.member('second', { properties: { 'auto.commit.interval.ms': 50 } });
+    const second = await group.join({ name: 'second', properties: { 'auto.commit.interval.ms': 50 } });
     cluster.produce('t', numbered(30, 'b'));
     await waitFor(() => failures.every(({ timesLeft }) => timesLeft === 0), {
       description: `errors of ${api}`,
     });
-    await expectOnce(group, [first, second], [...numbered(30, 'a'), ...numbered(30, 'b')]);
+    await expectOnce([first, second], [...numbered(30, 'a'), ...numbered(30, 'b')]);
     expect(lostBy(second)).toBe(0);
-    expect(group.generation).toBeLessThanOrEqual(3);
+    expect(generationOf(group)).toBeLessThanOrEqual(3);
   });
 
   it('leads to the new coordinator when the group has moved, also for commits', async () => {
-    await using group = await CoordinatedGroup.start({ kafka: '3.9', brokers: 2, topics: { t: 2 } });
+    await using group = await embeddedGroup({ kafka: '3.9', brokers: 2, topics: { t: 2 } });
     const { cluster } = group;
-    const member = await group.member('member');
-    const generation = group.generation;
+    const member = await group.join({ name: 'member' });
+    const generation = generationOf(group);
     for (const { partition, leader } of cluster.describeTopic('__consumer_offsets')) {
       cluster.moveLeader('__consumer_offsets', partition, leader === 1 ? 2 : 1);
     }
     cluster.produce('t', numbered(10));
-    await group.untilReceived([member], numbered(10));
+    await untilReceived([member], numbered(10));
     await member.connector.commitOffsets();
-    expect(group.committed().reduce((sum = 0, offset = 0) => sum + offset, 0)).toBe(10);
+    expect(committedOf(group).reduce((sum = 0, offset = 0) => sum + offset, 0)).toBe(10);
     await member.stop();
-    expect(group.generation).toBeLessThanOrEqual(generation + 1);
+    expect(generationOf(group)).toBeLessThanOrEqual(generation + 1);
   });
 
   it('does not end the membership when the broker that coordinates the group stops', async () => {
-    await using group = await CoordinatedGroup.start({
+    await using group = await embeddedGroup({
       kafka: '1.1',
       brokers: 2,
       topics: { t: { partitions: 2, replicas: 2 } },
     });
     const { cluster } = group;
-    const first = await group.member('first');
-    const second = await group.member('second');
-    await group.untilShared([first, second]);
+    const first = await group.join({ name: 'first' });
+    const second = await group.join({ name: 'second' });
+    await group.settle(first, second);
     const leaders = cluster.describeTopic('__consumer_offsets').map(({ leader }) => leader);
     await cluster.stopBroker(leaders[0] ?? 1);
     cluster.produce('t', numbered(10));
-    await expectOnce(group, [first, second], numbered(10));
-    await group.untilShared([first, second]);
+    await expectOnce([first, second], numbered(10));
+    await group.settle(first, second);
     expect([lostBy(first), lostBy(second)]).toEqual([0, 0]);
   });
 });
 
 describe('a member that waits for the others to join', () => {
   it('finds the new coordinator if the old one disappears without closing the connection', async () => {
-    await using group = await CoordinatedGroup.start({
+    await using group = await embeddedGroup({
       kafka: '3.9',
       brokers: 2,
       topics: { t: { partitions: 2, replicas: 2 } },
     });
     const { cluster } = group;
     cluster.produce('t', numbered(2));
-    const busy = await group.member('busy', {
+    const busy = await group.join({
+      name: 'busy',
       consume: false,
       properties: { 'rebalance.drain.timeout.ms': 30_000 },
     });
@@ -108,14 +118,14 @@ describe('a member that waits for the others to join', () => {
     leaveTo(1);
     const loop = busy.stream('t').messages();
     await loop.next();
-    const starting = group.member('waiting', { properties: { 'socket.timeout.ms': 1_000 } });
-    await waitFor(() => group.memberIds.length === 2, { description: 'the waiting member' });
+    const starting = group.join({ name: 'waiting', properties: { 'socket.timeout.ms': 1_000 } });
+    await waitFor(() => memberIdsOf(group).length === 2, { description: 'the waiting member' });
     cluster.network.blackHole({ server: 'broker', number: 1, client: 'waiting' });
     leaveTo(2);
     await loop.return?.();
     busy.consume();
     const waiting = await starting;
-    await group.untilShared([busy, waiting]);
+    await group.settle(busy, waiting);
     expect(waiting.owned).toHaveLength(1);
     cluster.network.heal();
   });
@@ -123,22 +133,23 @@ describe('a member that waits for the others to join', () => {
 
 describe('a refused commit', () => {
   it('that was sent before a rebalance neither delays it nor is repeated', async () => {
-    await using group = await CoordinatedGroup.withTap({ kafka: '3.9', topics: { t: 4 } });
+    await using group = await tappedGroup({ kafka: '3.9', topics: { t: 4 } });
     const { cluster, tap } = group;
     cluster.produce('t', numbered(40));
-    const first = await group.member('first', {
+    const first = await group.join({
+      name: 'first',
       properties: { 'offsets.channel.socket.timeout.ms': 1_000 },
     });
-    await group.untilReceived([first], numbered(40));
+    await untilReceived([first], numbered(40));
     const held = tap.hold('OffsetCommit', 'first');
     const commit = first.connector.commitOffsets().catch((error: unknown) => error);
     await held.arrived;
-    const second = await group.member('second');
-    await group.untilShared([first, second]);
+    const second = await group.join({ name: 'second' });
+    await group.settle(first, second);
     held.release(REBALANCE_IN_PROGRESS);
     expect(codeOf(await commit)).toBe('COMMIT_FAILED');
     cluster.produce('t', numbered(40, 'later'));
-    await group.untilReceived([first, second], numbered(40, 'later'));
+    await untilReceived([first, second], numbered(40, 'later'));
   });
 
   it.each([
@@ -148,21 +159,22 @@ describe('a refused commit', () => {
   ])(
     'with error %s rejects clearly, is not repeated, and makes the member join at once',
     async (code, text) => {
-      await using group = await CoordinatedGroup.withTap({ kafka: '3.9', topics: { t: 2 } });
+      await using group = await tappedGroup({ kafka: '3.9', topics: { t: 2 } });
       const { cluster, tap } = group;
       cluster.produce('t', numbered(10));
-      const member = await group.member('member', {
+      const member = await group.join({
+        name: 'member',
         properties: { 'heartbeat.interval.ms': 60_000, 'session.timeout.ms': 300_000 },
       });
-      await group.untilReceived([member], numbered(10));
-      const [generation, commits] = [group.generation, tap.requests('OffsetCommit').length];
+      await untilReceived([member], numbered(10));
+      const [generation, commits] = [generationOf(group), tap.requests('OffsetCommit').length];
       const joins = tap.requests('JoinGroup').length;
       cluster.failNextRequest({ api: 'OffsetCommit', errorCode: code });
       const error: unknown = await member.connector.commitOffsets().catch((reason: unknown) => reason);
       expect(codeOf(error)).toBe('COMMIT_FAILED');
       expect((error as Error).message).toContain(text);
-      await waitFor(() => group.generation > generation, { description: 'the next generation' });
-      await group.untilShared([member]);
+      await waitFor(() => generationOf(group) > generation, { description: 'the next generation' });
+      await group.settle(member);
       const repeated = tap
         .requests('OffsetCommit')
         .slice(commits + 1)
@@ -172,78 +184,80 @@ describe('a refused commit', () => {
       const next = tap.requests('JoinGroup').slice(joins);
       expect(next[0]?.memberId === '').toBe(code === UNKNOWN_MEMBER_ID);
       cluster.produce('t', numbered(10, 'later'));
-      await group.untilReceived([member], numbered(10, 'later'));
+      await untilReceived([member], numbered(10, 'later'));
     },
   );
 
   it('of an earlier generation, or such a heartbeat, does not end the present one', async () => {
-    await using group = await CoordinatedGroup.withTap({ kafka: '3.9', topics: { t: 2 } });
+    await using group = await tappedGroup({ kafka: '3.9', topics: { t: 2 } });
     const { cluster, tap } = group;
     cluster.produce('t', numbered(10));
-    const first = await group.member('first', {
+    const first = await group.join({
+      name: 'first',
       properties: { 'offsets.channel.socket.timeout.ms': 1_000 },
     });
-    await group.untilReceived([first], numbered(10));
+    await untilReceived([first], numbered(10));
     const commit = tap.hold('OffsetCommit', 'first');
     const committing = first.connector.commitOffsets().catch((error: unknown) => error);
     await commit.arrived;
-    const second = await group.member('second');
-    await group.untilShared([first, second]);
-    const generation = group.generation;
+    const second = await group.join({ name: 'second' });
+    await group.settle(first, second);
+    const generation = generationOf(group);
     commit.release(UNKNOWN_MEMBER_ID);
     expect(codeOf(await committing)).toBe('COMMIT_FAILED');
     const beats = tap.requests('Heartbeat', 'first').length;
     await waitFor(() => tap.requests('Heartbeat', 'first').length > beats + 3, {
       description: 'more heartbeats',
     });
-    expect(group.generation).toBe(generation);
+    expect(generationOf(group)).toBe(generation);
     expect(lostBy(first)).toBe(0);
   });
 });
 
 describe('heartbeats', () => {
   it('go on after one that has failed for another reason', async () => {
-    await using group = await CoordinatedGroup.withTap({ kafka: '3.9', topics: { t: 2 } });
-    const member = await group.member('member');
-    const generation = group.generation;
+    await using group = await tappedGroup({ kafka: '3.9', topics: { t: 2 } });
+    const member = await group.join({ name: 'member' });
+    const generation = generationOf(group);
     const failure = group.cluster.failNextRequest({ api: 'Heartbeat', errorCode: -1 });
     await waitFor(() => failure.timesLeft === 0, { description: 'the failure' });
     const beats = group.tap.requests('Heartbeat').length;
     await waitFor(() => group.tap.requests('Heartbeat').length > beats + 3, {
       description: 'more heartbeats',
     });
-    expect(group.generation).toBe(generation);
+    expect(generationOf(group)).toBe(generation);
     expect(member.owned).toHaveLength(2);
   });
 
   it('whose responses are lost are repeated in time, and the partitions stay', async () => {
-    await using group = await CoordinatedGroup.withTap({ kafka: '3.9', topics: { t: 2 } });
-    const member = await group.member('member', {
+    await using group = await tappedGroup({ kafka: '3.9', topics: { t: 2 } });
+    const member = await group.join({
+      name: 'member',
       properties: { 'session.timeout.ms': 30_000, 'heartbeat.interval.ms': 300 },
     });
-    const generation = group.generation;
+    const generation = generationOf(group);
     const held = group.tap.hold('Heartbeat');
     await held.arrived;
     const beats = group.tap.requests('Heartbeat').length;
     await waitFor(() => group.tap.requests('Heartbeat').length > beats + 1, {
       description: 'more heartbeats',
     });
-    expect(group.generation).toBe(generation);
+    expect(generationOf(group)).toBe(generation);
     expect(lostBy(member)).toBe(0);
     held.release();
   });
 
   it('follow a SyncGroup whose response comes late', async () => {
-    await using group = await CoordinatedGroup.withTap({ kafka: '3.9', topics: { t: 2 } });
+    await using group = await tappedGroup({ kafka: '3.9', topics: { t: 2 } });
     const held = group.tap.hold('SyncGroup');
     const properties = { 'session.timeout.ms': 6_000 };
-    const starting = group.member('member', { properties });
+    const starting = group.join({ name: 'member', properties });
     await held.arrived;
     await new Promise((resolve) => setTimeout(resolve, 6_500)); // the coordinator has removed the member
     held.release();
     const member = await starting;
     group.cluster.produce('t', numbered(10));
-    await group.untilReceived([member], numbered(10));
+    await untilReceived([member], numbered(10));
     const beats = group.tap.requests('Heartbeat').length;
     await waitFor(() => group.tap.requests('Heartbeat').length > beats + 1, {
       description: 'more heartbeats',

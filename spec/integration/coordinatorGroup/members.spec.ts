@@ -1,10 +1,14 @@
 import { ConnectorError } from '../../../lib';
 import {
-  CoordinatedGroup,
+  embeddedGroup,
+  generationOf,
+  memberIdsOf,
   numbered,
+  tappedGroup,
+  untilReceived,
   valuesOf,
-  type CoordinatedMemberOptions,
-} from '../../support/members/CoordinatedGroup';
+} from '../../support/group/embeddedGroup';
+import type { JoinOptions } from '../../support/group/TestGroup';
 import type { LocalMember } from '../../support/members/LocalMember';
 import { waitFor } from '../../support/waitFor';
 
@@ -20,14 +24,14 @@ describe('members that join at once', () => {
     ['1.1', 20],
     ['3.9', 20],
   ] as const)('settle, and own each partition once (%s)', async (kafka, count) => {
-    await using group = await CoordinatedGroup.withTap({ kafka, topics: { t: 40 } });
-    const members = await Promise.all(numbered(count, 'm').map((name) => group.member(name)));
-    await group.untilShared(members);
-    const generation = group.generation;
+    await using group = await tappedGroup({ kafka, topics: { t: 40 } });
+    const members = await Promise.all(numbered(count, 'm').map((name) => group.join({ name })));
+    await group.settle(...members);
+    const generation = generationOf(group);
     group.cluster.produce('t', numbered(400));
-    await group.untilReceived(members, numbered(400));
+    await untilReceived(members, numbered(400));
     expect(valuesOf(members)).toHaveLength(400);
-    expect(group.generation).toBe(generation);
+    expect(generationOf(group)).toBe(generation);
     expect(members.map(({ owned }) => owned.length)).toEqual(members.map(() => 2));
     for (const { rebalanceTimeoutMs } of group.tap.requests('JoinGroup')) {
       expect(rebalanceTimeoutMs).toBe(300_000);
@@ -37,74 +41,76 @@ describe('members that join at once', () => {
 
 describe('a member that joins', () => {
   it('waits for a member that is still busy, without a ghost of its own', async () => {
-    await using group = await CoordinatedGroup.start({ kafka: '3.9', topics: { t: 2 } });
+    await using group = await embeddedGroup({ kafka: '3.9', topics: { t: 2 } });
     group.cluster.produce('t', numbered(2));
-    const busy = await group.member('busy', {
+    const busy = await group.join({
+      name: 'busy',
       consume: false,
       properties: { 'rebalance.drain.timeout.ms': 60_000, 'socket.timeout.ms': 500 },
     });
     const loop = busy.stream('t').messages();
     await loop.next();
-    const starting = group.member('second', { properties: { 'socket.timeout.ms': 500 } });
-    await waitFor(() => group.memberIds.length === 2, { description: 'the second member' });
+    const starting = group.join({ name: 'second', properties: { 'socket.timeout.ms': 500 } });
+    await waitFor(() => memberIdsOf(group).length === 2, { description: 'the second member' });
     await new Promise((resolve) => setTimeout(resolve, 1_500)); // longer than the request timeout
-    const generation = group.generation;
+    const generation = generationOf(group);
     const rest = loop.next();
     const second = await starting;
-    await group.untilShared([busy, second]);
-    expect(group.memberIds).toHaveLength(2);
-    expect(group.generation).toBe(generation + 1);
+    await group.settle(busy, second);
+    expect(memberIdsOf(group)).toHaveLength(2);
+    expect(generationOf(group)).toBe(generation + 1);
     await busy.connector.shutdown();
     await rest;
   });
 
   it('keeps the id that the coordinator gives it, even from a late response', async () => {
-    await using group = await CoordinatedGroup.withTap({ kafka: '3.9', topics: { t: 2 } });
+    await using group = await tappedGroup({ kafka: '3.9', topics: { t: 2 } });
     const held = group.tap.hold('JoinGroup');
-    const starting = group.member('first');
+    const starting = group.join({ name: 'first' });
     await held.arrived;
     held.release();
     await starting;
     const ids = group.tap.requests('JoinGroup').map(({ memberId }) => memberId);
     expect(ids.filter((id) => id === '')).toHaveLength(1);
-    expect(group.memberIds).toEqual([ids.at(-1)]);
+    expect(memberIdsOf(group)).toEqual([ids.at(-1)]);
   });
 
   it('replaces a leader that is gone before it has assigned the partitions', async () => {
     const short = { 'group.min.session.timeout.ms': '100' };
-    await using group = await CoordinatedGroup.withTap({
+    await using group = await tappedGroup({
       kafka: '3.9',
       brokerProperties: short,
       topics: { t: 4 },
     });
-    const first = await group.member('first', { properties: { 'session.timeout.ms': 2_000 } });
+    const first = await group.join({ name: 'first', properties: { 'session.timeout.ms': 2_000 } });
     // The leader gets no response to its next join, so it assigns nothing. It is cut off then, because it would
     // repeat the join just when its session ends.
     const cutOff = group.tap
       .hold('JoinGroup', 'first')
       .arrived.then(() => group.cluster.network.blackHole({ client: 'first' }));
-    const second = await group.member('second');
-    await group.untilShared([second]);
+    const second = await group.join({ name: 'second' });
+    await group.settle(second);
     (await cutOff).heal();
-    await group.untilShared([first, second]);
-    expect(group.memberIds).toHaveLength(2);
+    await group.settle(first, second);
+    expect(memberIdsOf(group)).toHaveLength(2);
   });
 });
 
 describe('a member whose application is slow', () => {
   it('stays in the group while a message takes longer than the session timeout', async () => {
     const short = { 'group.min.session.timeout.ms': '100' };
-    await using group = await CoordinatedGroup.start({
+    await using group = await embeddedGroup({
       kafka: '3.9',
       brokerProperties: short,
       topics: { t: 1 },
     });
     group.cluster.produce('t', numbered(3));
-    const member = await group.member('member', {
+    const member = await group.join({
+      name: 'member',
       consume: false,
       properties: { 'session.timeout.ms': 2_000 },
     });
-    const generation = group.generation;
+    const generation = generationOf(group);
     const seen: string[] = [];
     for await (const { value } of member.stream('t')) {
       seen.push(String(value));
@@ -112,18 +118,19 @@ describe('a member whose application is slow', () => {
       if (seen.length === 3) break;
     }
     expect(seen).toEqual(numbered(3));
-    expect(group.generation).toBe(generation);
+    expect(generationOf(group)).toBe(generation);
   });
 
   it('joins again after its event loop was blocked for longer, and says why', async () => {
     const short = { 'group.min.session.timeout.ms': '100' };
-    await using group = await CoordinatedGroup.start({
+    await using group = await embeddedGroup({
       kafka: '3.9',
       brokerProperties: short,
       topics: { t: 1 },
     });
     group.cluster.produce('t', numbered(3));
-    const member = await group.member('member', {
+    const member = await group.join({
+      name: 'member',
       consume: false,
       properties: { 'session.timeout.ms': 1_000 },
     });
@@ -139,12 +146,13 @@ describe('a member whose application is slow', () => {
 
   it('keeps its place while its rebalance listener takes longer than the session timeout', async () => {
     const short = { 'group.min.session.timeout.ms': '100' };
-    await using group = await CoordinatedGroup.start({
+    await using group = await embeddedGroup({
       kafka: '3.9',
       brokerProperties: short,
       topics: { t: 2 },
     });
-    const first = group.idleMember('first', {
+    const first = group.prepare({
+      name: 'first',
       properties: { 'session.timeout.ms': 2_000, 'rebalance.drain.timeout.ms': 60_000 },
     });
     first.connector.setConsumerRebalanceListener({
@@ -153,11 +161,11 @@ describe('a member whose application is slow', () => {
       },
     });
     await first.connector.createMessageStreams({ t: 1 });
-    const [[id], generation] = [group.memberIds, group.generation];
-    const second = await group.member('second');
-    await group.untilShared([first, second]);
-    expect(group.memberIds).toContain(id);
-    expect(group.generation).toBe(generation + 1);
+    const [[id], generation] = [memberIdsOf(group), generationOf(group)];
+    const second = await group.join({ name: 'second' });
+    await group.settle(first, second);
+    expect(memberIdsOf(group)).toContain(id);
+    expect(generationOf(group)).toBe(generation + 1);
     expect(lostBy(first)).toBe(0);
   });
 });
@@ -170,16 +178,16 @@ describe('a stream that asks for no message within max.poll.interval.ms', () => 
   };
 
   it('loses its partitions to the other streams of the topic', async () => {
-    await using group = await CoordinatedGroup.start({ kafka: '3.9', topics: { t: 2 } });
-    const member = await group.member('member', { consume: false, topics: { t: 2 }, properties });
-    const generation = group.generation;
+    await using group = await embeddedGroup({ kafka: '3.9', topics: { t: 2 } });
+    const member = await group.join({ name: 'member', consume: false, topics: { t: 2 }, properties });
+    const generation = generationOf(group);
     const seen: string[] = [];
     const reading = (async () => {
       for await (const { value } of member.stream('t', 1)) seen.push(String(value));
     })();
     group.cluster.produce('t', numbered(10));
     await waitFor(() => seen.length === 10, { description: 'all messages in one stream' });
-    expect(group.generation).toBe(generation);
+    expect(generationOf(group)).toBe(generation);
     const other = member.stream('t', 0).messages();
     const asking = other.next();
     await waitFor(
@@ -193,37 +201,37 @@ describe('a stream that asks for no message within max.poll.interval.ms', () => 
   });
 
   it('makes the member give up a topic that no other stream reads', async () => {
-    await using group = await CoordinatedGroup.start({ kafka: '3.9', topics: { t: 2, u: 2 } });
+    await using group = await embeddedGroup({ kafka: '3.9', topics: { t: 2, u: 2 } });
     const topics = { t: 1, u: 1 };
-    const half = await group.member('half', { consume: false, topics, properties });
+    const half = await group.join({ name: 'half', consume: false, topics, properties });
     const reading = half.stream('t').messages().next();
-    const other = await group.member('other', { topics });
+    const other = await group.join({ name: 'other', topics });
     await waitFor(() => half.owned.join() === 't/0' || half.owned.join() === 't/1', {
       description: 'only "t" for the member that does not read "u"',
       details: () => half.owned.join(),
     });
     group.cluster.produce('u', numbered(10));
-    await group.untilReceived([other], numbered(10));
+    await untilReceived([other], numbered(10));
     const asking = half.stream('u').messages().next();
     await waitFor(() => half.owned.some((at) => at.startsWith('u')), { description: '"u" again' });
-    await group.untilShared([half, other], ['t', 'u']);
-    expect(group.memberIds).toHaveLength(2);
+    await group.settle(half, other);
+    expect(memberIdsOf(group)).toHaveLength(2);
     await half.connector.shutdown();
     await Promise.all([reading, asking]);
   });
 
   it('makes the member leave the group until it asks again, if no stream is read', async () => {
-    await using group = await CoordinatedGroup.start({ kafka: '3.9', topics: { t: 2 } });
-    const other = await group.member('other');
-    const hung = await group.member('hung', { consume: false, properties });
+    await using group = await embeddedGroup({ kafka: '3.9', topics: { t: 2 } });
+    const other = await group.join({ name: 'other' });
+    const hung = await group.join({ name: 'hung', consume: false, properties });
     group.cluster.produce('t', numbered(10));
     const loop = hung.stream('t').messages();
     await loop.next();
-    await group.untilShared([other]);
-    await group.untilReceived([other], numbered(10));
-    expect(group.memberIds).toHaveLength(1);
+    await group.settle(other);
+    await untilReceived([other], numbered(10));
+    expect(memberIdsOf(group)).toHaveLength(1);
     const next = loop.next();
-    await group.untilShared([hung, other]);
+    await group.settle(hung, other);
     await hung.connector.shutdown();
     await next;
   });
@@ -231,77 +239,79 @@ describe('a stream that asks for no message within max.poll.interval.ms', () => 
 
 describe('shutdown of a member', () => {
   it('gives its partitions to the others at once, at whatever moment', async () => {
-    await using group = await CoordinatedGroup.start({ kafka: '3.9', topics: { t: 4 } });
-    const stays = await group.member('stays', { properties: { 'session.timeout.ms': 300_000 } });
+    await using group = await embeddedGroup({ kafka: '3.9', topics: { t: 4 } });
+    const stays = await group.join({ name: 'stays', properties: { 'session.timeout.ms': 300_000 } });
     group.cluster.network.delay(2, { client: /^brief/ });
     for (let waitMs = 0; waitMs < 100; waitMs += 5) {
-      const brief = group.idleMember(`brief${waitMs}`, { properties: { 'session.timeout.ms': 300_000 } });
+      const brief = group.prepare({ name: `brief${waitMs}`, properties: { 'session.timeout.ms': 300_000 } });
       const starting = brief.connector.createMessageStreams({ t: 1 }).catch((error: unknown) => error);
       await new Promise((resolve) => setTimeout(resolve, waitMs));
       await brief.connector.shutdown();
       await starting;
     }
     // Without LeaveGroup, the others would wait for the session timeout.
-    await group.untilShared([stays]);
-    expect(group.memberIds).toHaveLength(1);
+    await group.settle(stays);
+    expect(memberIdsOf(group)).toHaveLength(1);
   });
 
   it('does not wait for a join that others hold up', async () => {
-    await using group = await CoordinatedGroup.start({ kafka: '3.9', topics: { t: 2 } });
+    await using group = await embeddedGroup({ kafka: '3.9', topics: { t: 2 } });
     group.cluster.produce('t', numbered(2));
-    const busy = await group.member('busy', {
+    const busy = await group.join({
+      name: 'busy',
       consume: false,
       properties: { 'rebalance.drain.timeout.ms': 30_000 },
     });
     const loop = busy.stream('t').messages();
     await loop.next();
-    const waiting = group.idleMember('waiting');
+    const waiting = group.prepare({ name: 'waiting' });
     const starting = waiting.connector.createMessageStreams({ t: 1 });
-    await waitFor(() => group.memberIds.length === 2, { description: 'the waiting member' });
+    await waitFor(() => memberIdsOf(group).length === 2, { description: 'the waiting member' });
     await waiting.connector.shutdown();
     await starting;
-    expect(group.memberIds).toHaveLength(1);
+    expect(memberIdsOf(group)).toHaveLength(1);
     const next = loop.next();
-    await group.untilShared([busy]);
+    await group.settle(busy);
     await busy.connector.shutdown();
     await next;
   });
 });
 
 describe('static members', () => {
-  const asStatic = (id: string): CoordinatedMemberOptions => ({
+  const asStatic = (id: string): JoinOptions => ({
     properties: { 'group.instance.id': id, 'metadata.max.age.ms': 1_000 },
   });
 
   it('keep their partitions when they restart, also the leader, which still notices new partitions', async () => {
-    await using group = await CoordinatedGroup.start({ kafka: '3.9', topics: { t: 4 } });
+    await using group = await embeddedGroup({ kafka: '3.9', topics: { t: 4 } });
     const [one, two] = [
-      await group.member('one', asStatic('one')),
-      await group.member('two', asStatic('two')),
+      await group.join({ name: 'one', ...asStatic('one') }),
+      await group.join({ name: 'two', ...asStatic('two') }),
     ];
-    await group.untilShared([one, two]);
-    const [generation, ofOne, ofTwo] = [group.generation, one.owned, two.owned];
+    await group.settle(one, two);
+    const [generation, ofOne, ofTwo] = [generationOf(group), one.owned, two.owned];
     await Promise.all([one.stop(), two.stop()]);
     group.cluster.produce('t', numbered(10));
     const [one2, two2] = [
-      await group.member('one', asStatic('one')),
-      await group.member('two', asStatic('two')),
+      await group.join({ name: 'one', ...asStatic('one') }),
+      await group.join({ name: 'two', ...asStatic('two') }),
     ];
-    await group.untilShared([one2, two2]);
+    await group.settle(one2, two2);
     expect([one2.owned, two2.owned]).toEqual([ofOne, ofTwo]);
-    expect(group.generation).toBe(generation);
-    await group.untilReceived([one2, two2], numbered(10));
-    group.cluster.addPartitions('t', 6);
+    expect(generationOf(group)).toBe(generation);
+    await untilReceived([one2, two2], numbered(10));
+    await group.addPartitions(6);
     group.cluster.produce('t', [
       { value: 'added', partition: 4 },
       { value: 'too', partition: 5 },
     ]);
-    await group.untilReceived([one2, two2], [...numbered(10), 'added', 'too']);
+    await untilReceived([one2, two2], [...numbered(10), 'added', 'too']);
   });
 
   it('that leave the group while nobody reads them come back as the same member', async () => {
-    await using group = await CoordinatedGroup.start({ kafka: '3.9', topics: { t: 2 } });
-    const member = await group.member('member', {
+    await using group = await embeddedGroup({ kafka: '3.9', topics: { t: 2 } });
+    const member = await group.join({
+      name: 'member',
       consume: false,
       properties: {
         'group.instance.id': 'same',
@@ -309,20 +319,21 @@ describe('static members', () => {
         'rebalance.drain.timeout.ms': 50,
       },
     });
-    const ids = group.memberIds;
+    const ids = memberIdsOf(group);
     await waitFor(() => member.owned.length === 0, { description: 'the release of the partitions' });
     member.consume();
-    await group.untilShared([member]);
+    await group.settle(member);
     group.cluster.produce('t', numbered(10));
-    await group.untilReceived([member], numbered(10));
-    expect(group.memberIds).toEqual(ids);
+    await untilReceived([member], numbered(10));
+    expect(memberIdsOf(group)).toEqual(ids);
     expect(member.errors).toEqual([]);
   });
 
   it('go on if a join that they had given up arrives after the next one', async () => {
-    await using group = await CoordinatedGroup.withTap({ kafka: '3.9', topics: { t: 2 } });
+    await using group = await tappedGroup({ kafka: '3.9', topics: { t: 2 } });
     const late = group.tap.delay('JoinGroup', 'member');
-    const member = await group.member('member', {
+    const member = await group.join({
+      name: 'member',
       properties: {
         'group.instance.id': 'same',
         'max.poll.interval.ms': 1_000,
@@ -332,14 +343,14 @@ describe('static members', () => {
     await late.deliver();
     await waitFor(() => lostBy(member) > 0, { description: 'the loss of the partitions' });
     group.cluster.produce('t', numbered(10));
-    await group.untilReceived([member], numbered(10));
+    await untilReceived([member], numbered(10));
     expect(member.errors).toEqual([]);
   });
 
   it('stop for good, with a clear error, when another process takes their group.instance.id', async () => {
-    await using group = await CoordinatedGroup.start({ kafka: '3.9', topics: { t: 2 } });
-    const first = await group.member('first', asStatic('same'));
-    const second = await group.member('second', asStatic('same'));
+    await using group = await embeddedGroup({ kafka: '3.9', topics: { t: 2 } });
+    const first = await group.join({ name: 'first', ...asStatic('same') });
+    const second = await group.join({ name: 'second', ...asStatic('same') });
     await waitFor(() => first.eventsOf('connector:closed').length > 0, {
       description: 'the end of the first one',
     });
@@ -348,7 +359,7 @@ describe('static members', () => {
     expect(ConnectorError.is(error) && error.message).toContain('group.instance.id');
     expect(first.eventsOf('connector:closed')).toEqual([{ error }]);
     group.cluster.produce('t', numbered(10));
-    await group.untilReceived([second], numbered(10));
+    await untilReceived([second], numbered(10));
     expect(second.errors).toEqual([]);
   });
 });

@@ -1,18 +1,18 @@
 import { setTimeout as delay } from 'node:timers/promises';
 
-import { CoordinatedGroup } from '../../support/members/CoordinatedGroup';
+import { embeddedGroup, memberIdsOf, tappedGroup } from '../../support/group/embeddedGroup';
 import { waitFor } from '../../support/waitFor';
 
 describe('a broker is not mistaken for Kafka 0.9', () => {
   const headers = [{ key: 'h', value: Buffer.from('v') }];
 
   it.each(['late', 'cut off'])('if its response to ApiVersions is %s', async (fault) => {
-    await using group = await CoordinatedGroup.start({ kafka: '3.9', topics: { t: 1 } });
+    await using group = await embeddedGroup({ kafka: '3.9', topics: { t: 1 } });
     const { cluster } = group;
     cluster.produce('t', [{ value: 'a', headers }]);
     if (fault === 'cut off') cluster.network.cutNextAnswer(6);
     else cluster.network.blackHole({ server: 'broker' }, 'answers');
-    const starting = group.member('member', { consume: false });
+    const starting = group.join({ name: 'member', consume: false });
     if (fault === 'late') await delay(2_500).then(() => cluster.network.heal());
     const loop = (await starting).stream('t').messages();
     const { value } = (await loop.next()) as { value: unknown };
@@ -24,14 +24,14 @@ describe('a broker is not mistaken for Kafka 0.9', () => {
 
 describe('a member whose request gets no response from a healthy coordinator', () => {
   it.each(['JoinGroup', 'SyncGroup'] as const)('repeats %s after a session timeout', async (api) => {
-    await using group = await CoordinatedGroup.withTap({ kafka: '3.9', topics: { t: 2 } });
-    const member = await group.member('member', { properties: { 'session.timeout.ms': 6_000 } });
+    await using group = await tappedGroup({ kafka: '3.9', topics: { t: 2 } });
+    const member = await group.join({ name: 'member', properties: { 'session.timeout.ms': 6_000 } });
     const held = group.tap.hold(api);
     group.cluster.failNextRequest({ api: 'Heartbeat', errorCode: 'REBALANCE_IN_PROGRESS' });
     await held.arrived;
     expect(member.owned).toEqual([]);
     await waitFor(() => member.owned.length > 0, { description: 'the next assignment' });
     expect(member.owned).toEqual(['t/0', 't/1']);
-    expect(group.memberIds).toHaveLength(1);
+    expect(memberIdsOf(group)).toHaveLength(1);
   });
 });

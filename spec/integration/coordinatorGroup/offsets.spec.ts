@@ -1,35 +1,42 @@
-import { CoordinatedGroup, numbered, valuesOf } from '../../support/members/CoordinatedGroup';
+import {
+  committedOf,
+  embeddedGroup,
+  numbered,
+  tappedGroup,
+  untilReceived,
+  valuesOf,
+} from '../../support/group/embeddedGroup';
 import { waitFor } from '../../support/waitFor';
 
 describe.each(['0.9', '0.10.2', '1.1', '3.9'] as const)('a group that brokers of %s coordinate', (kafka) => {
   it('shares the partitions, and orderly changes neither lose nor repeat messages', async () => {
-    await using group = await CoordinatedGroup.start({ kafka, brokers: 2, topics: { t: 6 } });
+    await using group = await embeddedGroup({ kafka, brokers: 2, topics: { t: 6 } });
     const { cluster } = group;
     cluster.produce('t', numbered(300, 'a'));
-    const first = await group.member('first');
-    await group.untilShared([first]);
-    const second = await group.member('second');
-    await group.untilShared([first, second]);
+    const first = await group.join({ name: 'first' });
+    await group.settle(first);
+    const second = await group.join({ name: 'second' });
+    await group.settle(first, second);
     cluster.produce('t', numbered(300, 'b'));
-    await group.untilReceived([first, second], [...numbered(300, 'a'), ...numbered(300, 'b')]);
+    await untilReceived([first, second], [...numbered(300, 'a'), ...numbered(300, 'b')]);
     await first.stop();
-    await group.untilShared([second]);
+    await group.settle(second);
     cluster.produce('t', numbered(300, 'c'));
     const all = ['a', 'b', 'c'].flatMap((prefix) => numbered(300, prefix));
-    await group.untilReceived([first, second], all);
+    await untilReceived([first, second], all);
     expect(valuesOf([first, second]).sort()).toEqual(all.sort());
   });
 });
 
 describe('the offsets of a coordinated group', () => {
   it('are read before a gained partition is fetched, again after an error', async () => {
-    await using group = await CoordinatedGroup.withTap({ topics: { t: 4 } });
+    await using group = await tappedGroup({ topics: { t: 4 } });
     const { cluster, tap } = group;
     cluster.produce('t', numbered(100, 'old'));
-    const first = await group.member('first');
-    const second = await group.member('second');
-    await group.untilShared([first, second]);
-    await group.untilReceived([first, second], numbered(100, 'old'));
+    const first = await group.join({ name: 'first' });
+    const second = await group.join({ name: 'second' });
+    await group.settle(first, second);
+    await untilReceived([first, second], numbered(100, 'old'));
     const [late, refused] = [tap.hold('OffsetFetch', 'first'), tap.hold('OffsetFetch', 'first')];
     await second.stop();
     cluster.produce('t', numbered(100, 'new'));
@@ -38,83 +45,87 @@ describe('the offsets of a coordinated group', () => {
     late.release(14);
     await refused.arrived;
     refused.release(-1);
-    await group.untilReceived([first, second], [...numbered(100, 'old'), ...numbered(100, 'new')]);
+    await untilReceived([first, second], [...numbered(100, 'old'), ...numbered(100, 'new')]);
     expect(valuesOf([first, second])).toHaveLength(200);
     expect(first.eventsOf('offset:reset').filter(({ why }) => why === 'out-of-range')).toEqual([]);
   });
 
   it('are committed before a member joins again, so the next owner repeats nothing', async () => {
-    await using group = await CoordinatedGroup.start({ kafka: '1.1', topics: { t: 4 } });
+    await using group = await embeddedGroup({ kafka: '1.1', topics: { t: 4 } });
     group.cluster.produce('t', numbered(1_000));
-    const first = await group.member('first');
-    await group.untilReceived([first], numbered(1_000));
-    const second = await group.member('second');
-    await group.untilShared([first, second]);
+    const first = await group.join({ name: 'first' });
+    await untilReceived([first], numbered(1_000));
+    const second = await group.join({ name: 'second' });
+    await group.settle(first, second);
     group.cluster.produce('t', numbered(100, 'later'));
-    await group.untilReceived([first, second], [...numbered(1_000), ...numbered(100, 'later')]);
+    await untilReceived([first, second], [...numbered(1_000), ...numbered(100, 'later')]);
     expect(valuesOf([first, second])).toHaveLength(1_100);
   });
 
   it('are committed when the streams have stopped, so that no message comes after the commit', async () => {
-    await using group = await CoordinatedGroup.withTap({ kafka: '3.9', topics: { t: 2 } });
+    await using group = await tappedGroup({ kafka: '3.9', topics: { t: 2 } });
     const { cluster, tap } = group;
     cluster.produce('t', numbered(10));
-    const first = await group.member('first');
-    await group.untilReceived([first], numbered(10));
+    const first = await group.join({ name: 'first' });
+    await untilReceived([first], numbered(10));
     const held = tap.hold('OffsetCommit', 'first');
-    const starting = group.member('second');
+    const starting = group.join({ name: 'second' });
     await held.arrived;
     cluster.produce('t', numbered(10, 'later'));
     await new Promise((resolve) => setTimeout(resolve, 300)); // in which they would come
     expect(valuesOf([first])).toHaveLength(10);
     held.release();
     const second = await starting;
-    await group.untilReceived([first, second], [...numbered(10), ...numbered(10, 'later')]);
+    await untilReceived([first, second], [...numbered(10), ...numbered(10, 'later')]);
     expect(valuesOf([first, second])).toHaveLength(20);
   });
 
   it('are stored when a member starts at the newest message, so nothing is skipped after a restart', async () => {
-    await using group = await CoordinatedGroup.start({ kafka: '3.9', topics: { t: 2 } });
+    await using group = await embeddedGroup({ kafka: '3.9', topics: { t: 2 } });
     group.cluster.produce('t', numbered(10, 'old'));
     const properties = { 'auto.offset.reset': 'largest' } as const;
-    const first = await group.member('first', { properties });
+    const first = await group.join({ name: 'first', properties });
     await first.stop();
     group.cluster.produce('t', numbered(10, 'missed'));
-    const second = await group.member('second', { properties });
-    const third = await group.member('third', { properties });
-    await group.untilShared([second, third]);
-    await group.untilReceived([second, third], numbered(10, 'missed'));
+    const second = await group.join({ name: 'second', properties });
+    const third = await group.join({ name: 'third', properties });
+    await group.settle(second, third);
+    await untilReceived([second, third], numbered(10, 'missed'));
     expect(valuesOf([first, second, third]).sort()).toEqual(numbered(10, 'missed').sort());
   });
 
   it('never go back when a member marks a message of a partition that it has lost and regained', async () => {
-    await using group = await CoordinatedGroup.start({ kafka: '3.9', topics: { t: 1 } });
+    await using group = await embeddedGroup({ kafka: '3.9', topics: { t: 1 } });
     const { cluster } = group;
     cluster.produce('t', numbered(10));
-    const slow = await group.member('slow', { consume: false, properties: { 'max.poll.interval.ms': 500 } });
+    const slow = await group.join({
+      name: 'slow',
+      consume: false,
+      properties: { 'max.poll.interval.ms': 500 },
+    });
     const loop = slow.stream('t').messages();
     await loop.next(); // stays in progress until the member has lost the partition
-    const other = await group.member('other');
-    await group.untilReceived([other], numbered(10));
+    const other = await group.join({ name: 'other' });
+    await untilReceived([other], numbered(10));
     await other.stop();
-    expect(group.committed()).toEqual([10]);
+    expect(committedOf(group)).toEqual([10]);
     const next = loop.next(); // marks the first message as processed
-    await group.untilShared([slow]);
+    await group.settle(slow);
     await slow.connector.commitOffsets();
-    expect(group.committed()).toEqual([10]);
+    expect(committedOf(group)).toEqual([10]);
     cluster.produce('t', ['later']);
     const { value: message } = (await next) as IteratorResult<{ value: Buffer }, undefined>;
     expect(String(message?.value)).toBe('later');
   });
 
   it('of a partition without new messages are committed again, because old brokers delete them after a time', async () => {
-    await using group = await CoordinatedGroup.withTap({ kafka: '1.1', topics: { t: 2 } });
+    await using group = await tappedGroup({ kafka: '1.1', topics: { t: 2 } });
     group.cluster.produce('t', [
       { value: 'a', partition: 0 },
       { value: 'b', partition: 1 },
     ]);
-    const member = await group.member('member', { properties: { 'auto.commit.interval.ms': 20 } });
-    await group.untilReceived([member], ['a', 'b']);
+    const member = await group.join({ name: 'member', properties: { 'auto.commit.interval.ms': 20 } });
+    await untilReceived([member], ['a', 'b']);
     const commits = (partition: number): number =>
       group.tap
         .requests('OffsetCommit')
@@ -124,17 +135,17 @@ describe('the offsets of a coordinated group', () => {
     await waitFor(() => commits(0) > 3 && commits(1) > 3, {
       description: 'repeated commits of both partitions',
     });
-    expect(group.committed()).toEqual([1, 1]);
+    expect(committedOf(group)).toEqual([1, 1]);
   });
 });
 
 describe('a revoked partition of a coordinated group', () => {
   it('delivers nothing more, even if it comes straight back', async () => {
-    await using group = await CoordinatedGroup.start({ kafka: '3.9', topics: { t: 4 } });
+    await using group = await embeddedGroup({ kafka: '3.9', topics: { t: 4 } });
     const { cluster } = group;
     const values = numbered(2_000);
     cluster.produce('t', values);
-    const first = await group.member('first', { consume: false });
+    const first = await group.join({ name: 'first', consume: false });
     const seen: string[] = [];
     let started = 0;
     const read = async (): Promise<void> => {
@@ -148,9 +159,9 @@ describe('a revoked partition of a coordinated group', () => {
     };
     const reading = read();
     await waitFor(() => seen.length > 50, { description: 'the first messages' });
-    const second = await group.member('second');
+    const second = await group.join({ name: 'second' });
     await second.stop();
-    await group.untilShared([first]);
+    await group.settle(first);
     await waitFor(() => new Set([...seen, ...valuesOf([second])]).size === values.length, {
       description: 'all messages',
     });

@@ -1,4 +1,10 @@
-import { CoordinatedGroup, numbered, valuesOf } from '../../support/members/CoordinatedGroup';
+import {
+  committedOf,
+  embeddedGroup,
+  numbered,
+  untilReceived,
+  valuesOf,
+} from '../../support/group/embeddedGroup';
 import { waitFor } from '../../support/waitFor';
 
 const short = { 'group.min.session.timeout.ms': '100' };
@@ -8,28 +14,28 @@ describe('a member of a coordinated group whose process', () => {
   it.each(['in the loop body', 'between two turns'] as const)(
     'stands still for longer than its session (%s) delivers and commits nothing until it has joined again',
     async (place) => {
-      await using group = await CoordinatedGroup.start({
+      await using group = await embeddedGroup({
         kafka: '3.9',
         brokerProperties: short,
         topics: { t: 4 },
       });
       const { cluster } = group;
-      const other = await group.member('other', { properties });
-      const still = await group.processMember('still', { properties, workMs: 5 });
+      const other = await group.join({ name: 'other', properties });
+      const still = await group.joinProcess({ name: 'still', properties, workMs: 5 });
       await waitFor(() => still.owned.size === 2 && other.owned.length === 2, { description: 'two members' });
       const first = numbered(1_000, 'first');
       cluster.produce('t', first);
       await waitFor(() => still.messages.length > 20, { description: 'messages', details: () => still.log });
       await still.pauseAt(place);
       const [lines, before] = [still.lineCount, still.messages.length];
-      await group.untilShared([other]);
+      await group.settle(other);
       const received = (): (string | null)[] => [
         ...valuesOf([other]),
         ...still.messages.map(({ value }) => value),
       ];
       await waitFor(() => new Set(received()).size === first.length, { description: 'all messages' });
       expect(still.lineCount).toBe(lines);
-      const committed = group.committed();
+      const committed = committedOf(group);
       still.resume();
       await waitFor(() => still.owned.size === 2 && other.owned.length === 2, {
         description: 'two members again',
@@ -43,23 +49,23 @@ describe('a member of a coordinated group whose process', () => {
       const afterwards = still.messages.slice(before).map(({ value }) => value);
       expect(afterwards.filter((value) => value?.startsWith('first') === true)).toEqual([]);
       for (const [partition, offset] of committed.entries()) {
-        expect(group.committed()[partition] ?? -1).toBeGreaterThanOrEqual(offset ?? 0);
+        expect(committedOf(group)[partition] ?? -1).toBeGreaterThanOrEqual(offset ?? 0);
       }
     },
   );
 
   it('is killed loses its partitions to the others after its session timeout', async () => {
-    await using group = await CoordinatedGroup.start({
+    await using group = await embeddedGroup({
       kafka: '1.1',
       brokerProperties: short,
       topics: { t: 4 },
     });
-    const killed = await group.processMember('killed', { properties });
-    const other = await group.member('other', { properties });
+    const killed = await group.joinProcess({ name: 'killed', properties });
+    const other = await group.join({ name: 'other', properties });
     await waitFor(() => killed.owned.size === 2 && other.owned.length === 2, { description: 'two members' });
     await killed.kill();
     group.cluster.produce('t', numbered(100));
-    await group.untilReceived([other], numbered(100));
+    await untilReceived([other], numbered(100));
     expect(valuesOf([other])).toHaveLength(100);
   });
 });

@@ -1,6 +1,12 @@
 import { silentLogger } from '../../../lib/common/logger';
 import { decodeAssignment } from '../../../lib/kafka/protocol/consumerProtocol';
-import { CoordinatedGroup, numbered, valuesOf } from '../../support/members/CoordinatedGroup';
+import {
+  embeddedGroup,
+  numbered,
+  tappedGroup,
+  untilReceived,
+  valuesOf,
+} from '../../support/group/embeddedGroup';
 import { waitFor } from '../../support/waitFor';
 
 /** `metadata.max.age.ms` is how often members look for changes. */
@@ -8,18 +14,18 @@ const properties = { 'metadata.max.age.ms': 1_000 };
 
 describe('a coordinated group', () => {
   it('reads partitions that are added to a topic which its leader does not read', async () => {
-    await using group = await CoordinatedGroup.start({ kafka: '3.9', topics: { t: 2, u: 2 } });
-    const leader = await group.member('leader', { properties, topics: { t: 1 } });
-    const other = await group.member('other', { properties, topics: { u: 1 } });
+    await using group = await embeddedGroup({ kafka: '3.9', topics: { t: 2, u: 2 } });
+    const leader = await group.join({ name: 'leader', properties, topics: { t: 1 } });
+    const other = await group.join({ name: 'other', properties, topics: { u: 1 } });
     await waitFor(() => leader.owned.length === 2 && other.owned.length === 2, {
       description: 'both topics',
     });
-    group.cluster.addPartitions('u', 4);
+    await group.addPartitions(4, 'u');
     group.cluster.produce(
       'u',
       numbered(4).map((value, partition) => ({ value, partition })),
     );
-    await group.untilReceived([other], numbered(4));
+    await untilReceived([other], numbered(4));
     expect(leader.owned).toEqual(['t/0', 't/1']);
     expect(valuesOf([leader])).toEqual([]);
   });
@@ -27,12 +33,12 @@ describe('a coordinated group', () => {
   it.each(['1.1', '3.9'] as const)(
     'with auto.offset.reset=largest, reads new partitions and topics from their first message (%s)',
     async (kafka) => {
-      await using group = await CoordinatedGroup.start({ kafka, topics: { t: 1, other: 1 } });
+      await using group = await embeddedGroup({ kafka, topics: { t: 1, other: 1 } });
       const { cluster } = group;
       cluster.produce('t', ['too early']);
       const largest = { ...properties, 'auto.offset.reset': 'largest' } as const;
-      const first = await group.member('first', { properties: largest, filter: { whitelist: 't.*' } });
-      cluster.addPartitions('t', 3);
+      const first = await group.join({ name: 'first', properties: largest, filter: { whitelist: 't.*' } });
+      await group.addPartitions(3);
       cluster.produce('t', [
         { value: 'a', partition: 1 },
         { value: 'b', partition: 2 },
@@ -42,68 +48,68 @@ describe('a coordinated group', () => {
         { value: 'c', partition: 0 },
         { value: 'd', partition: 1 },
       ]);
-      await group.untilReceived([first], ['a', 'b', 'c', 'd']);
+      await untilReceived([first], ['a', 'b', 'c', 'd']);
       expect(valuesOf([first]).sort()).toEqual(['a', 'b', 'c', 'd']);
     },
   );
 
   it('with auto.offset.reset=largest, also reads them so if a member gets them that has just joined', async () => {
-    await using group = await CoordinatedGroup.start({ kafka: '3.9', topics: { t: 1 } });
+    await using group = await embeddedGroup({ kafka: '3.9', topics: { t: 1 } });
     const { cluster } = group;
     cluster.produce('t', ['too early']);
     const largest = { 'auto.offset.reset': 'largest' } as const;
-    const first = await group.member('first', { properties: largest });
-    cluster.addPartitions('t', 12);
+    const first = await group.join({ name: 'first', properties: largest });
+    await group.addPartitions(12);
     const values = numbered(11);
     cluster.produce(
       't',
       values.map((value, n) => ({ value, partition: n + 1 })),
     );
-    const second = await group.member('second', { properties: largest });
-    await group.untilShared([first, second]);
-    await group.untilReceived([first, second], values);
+    const second = await group.join({ name: 'second', properties: largest });
+    await group.settle(first, second);
+    await untilReceived([first, second], values);
     expect(valuesOf([first, second])).toHaveLength(11);
   });
 
   it('with auto.offset.reset=largest, reads a partition from its first message that was added while nobody was there', async () => {
-    await using group = await CoordinatedGroup.start({ kafka: '3.9', topics: { t: 1 } });
+    await using group = await embeddedGroup({ kafka: '3.9', topics: { t: 1 } });
     const { cluster } = group;
     cluster.produce('t', ['too early']);
     const largest = { 'auto.offset.reset': 'largest' } as const;
-    const first = await group.member('first', { properties: largest });
+    const first = await group.join({ name: 'first', properties: largest });
     await first.stop();
-    cluster.addPartitions('t', 2);
+    await group.addPartitions(2);
     cluster.produce('t', [{ value: 'a', partition: 1 }]);
-    const second = await group.member('second', { properties: largest });
-    await group.untilReceived([second], ['a']);
+    const second = await group.join({ name: 'second', properties: largest });
+    await untilReceived([second], ['a']);
     expect(valuesOf([first, second])).toEqual(['a']);
   });
 
   it('with auto.offset.reset=largest, also reads one so that was added while its static leader restarted', async () => {
-    await using group = await CoordinatedGroup.start({ kafka: '3.9', topics: { t: 1 } });
+    await using group = await embeddedGroup({ kafka: '3.9', topics: { t: 1 } });
     const asStatic = {
       ...properties,
       'auto.offset.reset': 'largest',
       'group.instance.id': 'one',
       'session.timeout.ms': 300_000,
     } as const;
-    const first = await group.member('first', { properties: asStatic });
+    const first = await group.join({ name: 'first', properties: asStatic });
     await first.stop();
-    group.cluster.addPartitions('t', 2);
+    await group.addPartitions(2);
     group.cluster.produce('t', [{ value: 'a', partition: 1 }]);
-    const second = await group.member('second', { properties: asStatic });
-    await group.untilReceived([second], ['a']);
+    const second = await group.join({ name: 'second', properties: asStatic });
+    await untilReceived([second], ['a']);
     expect(second.owned).toEqual(['t/0', 't/1']);
   });
 
   it('has no user data in its assignments once the added partitions have offsets', async () => {
-    await using group = await CoordinatedGroup.withTap({ kafka: '3.9', topics: { t: 1 } });
+    await using group = await tappedGroup({ kafka: '3.9', topics: { t: 1 } });
     const largest = { ...properties, 'auto.offset.reset': 'largest' } as const;
-    const first = await group.member('first', { properties: largest });
-    group.cluster.addPartitions('t', 2);
+    const first = await group.join({ name: 'first', properties: largest });
+    await group.addPartitions(2);
     group.cluster.produce('t', [{ value: 'a', partition: 1 }]);
-    await group.untilReceived([first], ['a']);
-    await group.untilShared([first, await group.member('second', { properties: largest })]);
+    await untilReceived([first], ['a']);
+    await group.settle(first, await group.join({ name: 'second', properties: largest }));
     const sent = group.tap.requests('SyncGroup').flatMap(({ assignments }) => assignments);
     expect(new Set(sent.map(({ assignment }) => String(decodeAssignment(assignment).userData)))).toEqual(
       new Set(['']),
@@ -111,11 +117,11 @@ describe('a coordinated group', () => {
   });
 
   it('logs one warning for a misspelt topic, and one for a filter that selects nothing', async () => {
-    await using group = await CoordinatedGroup.start({ kafka: '3.9', topics: { orders: 1 } });
+    await using group = await embeddedGroup({ kafka: '3.9', topics: { orders: 1 } });
     const warnings: string[] = [];
     const logger = { ...silentLogger, warn: (message: string) => void warnings.push(message) };
-    const member = await group.member('member', { properties, logger, topics: { orders: 1, ordres: 1 } });
-    await group.member('filter', { properties, logger, filter: { whitelist: 'logs*' } });
+    const member = await group.join({ name: 'member', properties, logger, topics: { orders: 1, ordres: 1 } });
+    await group.join({ name: 'filter', properties, logger, filter: { whitelist: 'logs*' } });
     await waitFor(() => member.eventsOf('rebalance:finished').some(({ trigger }) => trigger === 'interval'), {
       description: 'the periodic check',
     });

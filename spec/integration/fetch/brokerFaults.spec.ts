@@ -2,13 +2,12 @@ import { performance } from 'node:perf_hooks';
 import { setTimeout as delay } from 'node:timers/promises';
 
 import type { ConnectorConfig } from '../../../lib';
+import { compareDeliveries, disorderOf } from '../../support/checker/deliveries';
 import { freePorts } from '../../support/cluster/freePorts';
 import type { TestCluster } from '../../support/cluster/TestCluster';
 import { cluster, useCluster, zookeeper } from '../../support/cluster/useCluster';
-import { compareDeliveries, disorderOf } from '../../support/deliveries';
 import { LocalMember } from '../../support/members/LocalMember';
-import { PartitionLoads } from '../../support/produce/PartitionLoads';
-import type { ProducedAt } from '../../support/produce/SteadyLoad';
+import { SteadyLoad, type ProducedAt } from '../../support/produce/SteadyLoad';
 import { BrokerProxies, type BrokerProxy } from '../../support/proxies/BrokerProxy';
 import { BUSY_MS, waitFor } from '../../support/waitFor';
 
@@ -22,7 +21,7 @@ const ALL = [0, 1, 2, 3];
 /** A member that collects its messages, and the load that it reads. */
 interface Reader extends AsyncDisposable {
   readonly member: LocalMember;
-  readonly load: PartitionLoads;
+  readonly load: SteadyLoad;
 }
 
 /**
@@ -74,7 +73,7 @@ describe.each(['0.8.2.2', '3.9.1'])('with brokers of Kafka %s', (kafka) => {
   } = {}): Promise<Reader> {
     const topic = `faults-${(made += 1)}`;
     await cluster.createTopic(topic, { partitions: 4, replicas });
-    const load = new PartitionLoads(cluster, topic, ALL, { paddingBytes, pauseMs });
+    const load = new SteadyLoad(cluster, topic, ALL.length, { paddingBytes, pauseMs });
     const member = await LocalMember.start({
       zookeeperConnect: cluster.zookeeperConnect,
       group: topic,

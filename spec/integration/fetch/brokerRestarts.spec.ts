@@ -1,5 +1,5 @@
+import { compareDeliveries } from '../../support/checker/deliveries';
 import { cluster, producer, zookeeper } from '../../support/cluster/useCluster';
-import { compareDeliveries } from '../../support/deliveries';
 import { LocalMember } from '../../support/members/LocalMember';
 import type { ProducedAt } from '../../support/produce/SteadyLoad';
 import { waitFor } from '../../support/waitFor';

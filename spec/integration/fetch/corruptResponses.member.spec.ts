@@ -6,7 +6,7 @@ import { byCorrelationId, byXid, MutatingProxy } from '../../support/corruption/
 import { SubjectProcess } from '../../support/corruption/SubjectProcess';
 import { zookeeperCorruptions } from '../../support/corruption/zookeeperCorruptions';
 import { range } from '../../support/members/readOn';
-import { PartitionLoads } from '../../support/produce/PartitionLoads';
+import { SteadyLoad } from '../../support/produce/SteadyLoad';
 import { advertising } from '../../support/proxies/BrokerProxy';
 import { waitFor } from '../../support/waitFor';
 
@@ -81,7 +81,7 @@ describe.each(['0.8.2.2', '3.9.1'])('connectors on Kafka %s', (kafka) => {
     const mutate = (isMutating: boolean): void => proxies.forEach((proxy) => (proxy.isMutating = isMutating));
     try {
       await cluster.createTopic(TOPIC, { partitions: PARTITIONS.length });
-      await using load = new PartitionLoads(cluster, TOPIC, PARTITIONS, { pauseMs: 30, paddingBytes: 50 });
+      await using load = new SteadyLoad(cluster, TOPIC, PARTITIONS.length, { pauseMs: 30, paddingBytes: 50 });
       const options: MemberSubjectOptions = {
         zookeeperConnect: `${zookeeperProxy.address}/kafka`,
         topic: TOPIC,

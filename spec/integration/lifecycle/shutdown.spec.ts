@@ -1,8 +1,7 @@
 import { ZookeeperConsumerConnector, type RebalanceStep } from '../../../lib';
 import { cluster, zookeeper } from '../../support/cluster/useCluster';
 import { timeoutOf } from '../../support/ensemble';
-import { sessionOf } from '../../support/members/GroupUnderLoad';
-import { LocalMember } from '../../support/members/LocalMember';
+import { LocalMember, sessionOf } from '../../support/members/LocalMember';
 import { BUSY_MS, waitFor } from '../../support/waitFor';
 import {
   configOf,

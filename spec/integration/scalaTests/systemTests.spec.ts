@@ -1,8 +1,8 @@
 import { setTimeout as delay } from 'node:timers/promises';
 
+import { compareDeliveries } from '../../support/checker/deliveries';
 import { startCluster } from '../../support/cluster/startCluster';
 import type { TestCluster } from '../../support/cluster/TestCluster';
-import { compareDeliveries } from '../../support/deliveries';
 import { LocalMember } from '../../support/members/LocalMember';
 import { Producer } from '../../support/produce/Producer';
 import { SteadyLoad, type ProducedAt } from '../../support/produce/SteadyLoad';

@@ -1,10 +1,10 @@
 import { decoders, type KafkaStream, type Message, type PartitionOwner } from '../../../lib';
+import { compareDeliveries, type DeliveryReport, type Receiver } from '../../support/checker/deliveries';
 import type { TestCluster } from '../../support/cluster/TestCluster';
-import { compareDeliveries, type DeliveryReport, type Receiver } from '../../support/deliveries';
 import { LocalMember, type LocalMemberOptions } from '../../support/members/LocalMember';
+import { offsetsIn, range } from '../../support/members/readOn';
 import { Producer } from '../../support/produce/Producer';
 import type { ProducedAt } from '../../support/produce/SteadyLoad';
-import { offsetsIn, range } from '../../support/members/readOn';
 import { waitFor } from '../../support/waitFor';
 import { LIMIT_MS, PROPERTIES, sendMessages, startTwoBrokers, untilOwners } from './setUp';
 

@@ -2,8 +2,8 @@ import { performance } from 'node:perf_hooks';
 import { inspect } from 'node:util';
 
 import { ConnectorError, ZookeeperConsumerConnector, type ConnectorConfig } from '../../../lib';
+import { compareDeliveries, type Receiver } from '../../support/checker/deliveries';
 import { cluster, producer, useCluster, zookeeper } from '../../support/cluster/useCluster';
-import { compareDeliveries, type Receiver } from '../../support/deliveries';
 import type { LocalMemberOptions } from '../../support/members/LocalMember';
 import type { ProducedAt } from '../../support/produce/SteadyLoad';
 import { TcpProxy } from '../../support/proxies/TcpProxy';

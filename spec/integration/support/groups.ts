@@ -1,6 +1,6 @@
+import { compareDeliveries, type Receiver } from '../../support/checker/deliveries';
 import { cluster, producer, zookeeper } from '../../support/cluster/useCluster';
 import type { ZookeeperAdmin } from '../../support/cluster/ZookeeperAdmin';
-import { compareDeliveries, type Receiver } from '../../support/deliveries';
 import type { LocalMemberOptions } from '../../support/members/LocalMember';
 import { NodeMember, type NodeMemberOptions } from '../../support/members/NodeMember';
 import { asText, ownersOf, rangeOf } from '../../support/ownership';

@@ -1,20 +1,17 @@
 import { producer } from '../../support/cluster/useCluster';
-import { TracedGroup, type TracedMember } from '../../support/members/TracedGroup';
+import type { TestGroup } from '../../support/group/TestGroup';
+import type { TracedMember } from '../../support/group/tracedMember';
 import type { ZookeeperRecord } from '../../support/proxies/ZookeeperProxy';
 
 /** Produces `count` messages to each partition, with values such as "partition#n". */
-export async function produce(
-  group: TracedGroup,
-  count: number,
-  partitions = group.partitions,
-): Promise<void> {
+export async function produce(group: TestGroup, count: number, partitions = group.partitions): Promise<void> {
   for (const partition of partitions) {
     const messages = Array.from({ length: count }, (_, n) => ({ value: `${partition}#${n}` }));
     await producer.send(group.topic, partition, messages);
   }
 }
 
-export function isCommit(group: TracedGroup, { op, path, error }: ZookeeperRecord): boolean {
+export function isCommit(group: TestGroup, { op, path, error }: ZookeeperRecord): boolean {
   return (
     (op === 'setData' || op === 'create') && path?.startsWith(group.paths.offsets) === true && error === 0
   );
@@ -27,7 +24,7 @@ export function changes(member: TracedMember, since: number): string[] {
     .map(({ op, path }) => `${op} ${path ?? ''}`);
 }
 
-export async function untilRebalanced(group: TracedGroup, member: TracedMember, since: number) {
+export async function untilRebalanced(group: TestGroup, member: TracedMember, since: number) {
   return group.until(`a rebalance of ${member.name}`, () =>
     member.timedEventsOf('rebalance:finished').find(({ at }) => at > since),
   );

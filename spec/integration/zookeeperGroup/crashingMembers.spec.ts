@@ -1,6 +1,5 @@
 import { EmbeddedCluster } from '../../../lib/testing';
-import { sessionOf } from '../../support/members/GroupUnderLoad';
-import { LocalMember } from '../../support/members/LocalMember';
+import { LocalMember, sessionOf } from '../../support/members/LocalMember';
 import { rangeOf } from '../../support/ownership';
 import { randomOf } from '../../support/randomOf';
 import { waitFor } from '../../support/waitFor';

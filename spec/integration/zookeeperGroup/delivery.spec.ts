@@ -1,6 +1,6 @@
 import type { ConnectorConfig, Message } from '../../../lib';
+import { compareDeliveries } from '../../support/checker/deliveries';
 import { cluster, producer, useCluster, zookeeper } from '../../support/cluster/useCluster';
-import { compareDeliveries } from '../../support/deliveries';
 import { LocalMember, type LocalMemberOptions } from '../../support/members/LocalMember';
 import { offsetsIn, range } from '../../support/members/readOn';
 import { storedOffset } from '../../support/ownership';

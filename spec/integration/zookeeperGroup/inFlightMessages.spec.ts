@@ -1,8 +1,10 @@
 import { encodeRegistration } from '../../../lib/group/zookeeper/registration';
+import type { TestCluster } from '../../support/cluster/TestCluster';
 import { cluster, useCluster, zookeeper } from '../../support/cluster/useCluster';
+import { TestGroup } from '../../support/group/TestGroup';
+import { joinTraced, tracedMember } from '../../support/group/tracedMember';
 import type { CollectedMessage } from '../../support/members/LocalMember';
 import { offsetsIn, range } from '../../support/members/readOn';
-import { TracedGroup } from '../../support/members/TracedGroup';
 import { nextInOrder } from '../../support/order';
 import { NODE_EXISTS } from '../../support/proxies/zookeeperFrames';
 import type { ZookeeperRecord } from '../../support/proxies/ZookeeperProxy';
@@ -16,21 +18,21 @@ describe('on Kafka 0.8.2.2', () => {
 
   describe('a message being processed when a rebalance starts', () => {
     /** A is still processing offset 4 of partition 1, which B will take over, and has fetched more of both. */
-    async function stuck(group: TracedGroup, drainMs: number) {
+    async function stuck(group: TestGroup<TestCluster>, drainMs: number) {
       await produce(group, 10);
       let free: () => void = () => undefined;
       const freed = new Promise<void>((resolve) => (free = resolve));
       const handle = ({ partition, offset }: CollectedMessage): Promise<void> | undefined =>
         partition === 1 && offset === 4 ? freed : undefined;
       const properties = { 'rebalance.drain.timeout.ms': drainMs, 'rebalance.backoff.ms': 100 };
-      const a = await group.member('a', { handle, properties });
+      const a = await tracedMember(group, 'a', { handle, properties });
       await a.start();
       await group.until('the slow message', () => offsetsIn(a.messages, 1).includes(4));
       await produce(group, 10, [0]);
       await group.until('the fetch of more messages', () =>
         a.connector.ownedPartitions().some(({ highWatermark }) => highWatermark === 20),
       );
-      const b = await group.member('b', { properties });
+      const b = await tracedMember(group, 'b', { properties });
       const starting = b.start();
       const conflicts = (): ZookeeperRecord[] =>
         b.zookeeper.of('create', group.owner(1)).filter(({ error }) => error === NODE_EXISTS);
@@ -42,7 +44,7 @@ describe('on Kafka 0.8.2.2', () => {
     }
 
     it('delays the rebalance, counts as processed, and is not repeated by the next owner', async () => {
-      await using group = await TracedGroup.create(cluster, { partitions: 2 });
+      await using group = await TestGroup.on(cluster, { partitions: 2 });
       await using scene = await stuck(group, ENDLESS_MS);
       const { a, b, starting, free, conflicts } = scene;
       // B has tried twice: A keeps the partition while it processes the message.
@@ -62,7 +64,7 @@ describe('on Kafka 0.8.2.2', () => {
     });
 
     it('delays the rebalance by at most rebalance.drain.timeout.ms, and is not committed if it finishes later', async () => {
-      await using group = await TracedGroup.create(cluster, { partitions: 2 });
+      await using group = await TestGroup.on(cluster, { partitions: 2 });
       await using scene = await stuck(group, 300);
       const { a, b, starting, free } = scene;
       await starting;
@@ -85,7 +87,7 @@ describe('on Kafka 0.8.2.2', () => {
     });
 
     it('delays the assignment, which includes members that join in the meantime', async () => {
-      await using group = await TracedGroup.create(cluster, { partitions: 2 });
+      await using group = await TestGroup.on(cluster, { partitions: 2 });
       await using scene = await stuck(group, ENDLESS_MS);
       const { a, b, starting, free } = scene;
       const seen = await group.until('a rebalance of A', () =>
@@ -112,7 +114,7 @@ describe('on Kafka 0.8.2.2', () => {
     });
 
     it('does not delay the release of a lost session’s partitions, and is never committed', async () => {
-      await using group = await TracedGroup.create(cluster, { partitions: 2, startAt: 0 });
+      await using group = await TestGroup.on(cluster, { partitions: 2, startAt: 0 });
       await using scene = await stuck(group, ENDLESS_MS);
       const { a, b, starting, free, conflicts } = scene;
       await group.until('a conflict of B', () => conflicts().length > 0);
@@ -133,12 +135,12 @@ describe('on Kafka 0.8.2.2', () => {
 
   describe('a commit during a rebalance', () => {
     it('waits until the rebalance ends, and is rejected for a partition that has moved', async () => {
-      await using group = await TracedGroup.create(cluster, { partitions: 2, startAt: 0 });
+      await using group = await TestGroup.on(cluster, { partitions: 2, startAt: 0 });
       await produce(group, 10);
-      const a = await (await group.member('a')).start();
+      const a = await joinTraced(group, 'a');
       await group.until('the messages', () => a.messages.length === 20);
       const hold = a.zookeeper.hold(({ op, path }) => op === 'create' && path === group.owner(0));
-      const b = await (await group.member('b')).start();
+      const b = await joinTraced(group, 'b');
       await hold.held;
       await group.untilOwned(b, [1]);
       const since = nextInOrder();

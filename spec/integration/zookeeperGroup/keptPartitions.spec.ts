@@ -1,8 +1,9 @@
+import type { TestCluster } from '../../support/cluster/TestCluster';
 import { cluster, useCluster } from '../../support/cluster/useCluster';
-import { sessionOf } from '../../support/members/GroupUnderLoad';
-import { LocalMember } from '../../support/members/LocalMember';
+import { TestGroup } from '../../support/group/TestGroup';
+import { joinTraced, type TracedMember } from '../../support/group/tracedMember';
+import { LocalMember, sessionOf } from '../../support/members/LocalMember';
 import { offsetsIn, range } from '../../support/members/readOn';
-import { TracedGroup, type TracedMember } from '../../support/members/TracedGroup';
 import { TcpProxy } from '../../support/proxies/TcpProxy';
 import { produce } from '../support/rebalances';
 
@@ -10,13 +11,13 @@ const MANUAL = { 'auto.commit.enable': false, 'rebalance.backoff.ms': 100 } as c
 
 useCluster({ kafka: '1.1.1' });
 
-async function started(group: TracedGroup, name: string): Promise<TracedMember> {
-  return (await group.member(name, { properties: MANUAL })).start();
+async function started(group: TestGroup<TestCluster>, name: string): Promise<TracedMember> {
+  return joinTraced(group, name, { properties: MANUAL });
 }
 
 describe('without automatic commits, a partition that is released and claimed again', () => {
   it('continues at the committed offset if another member read it without committing during failed attempts', async () => {
-    await using group = await TracedGroup.create(cluster, { partitions: 1 });
+    await using group = await TestGroup.on(cluster, { partitions: 1 });
     await produce(group, 30);
     const first = await started(group, 'b');
     await first.untilReceived(30);
@@ -35,7 +36,7 @@ describe('without automatic commits, a partition that is released and claimed ag
   });
 
   it('continues at the committed offset if another member read it without committing after the session was lost', async () => {
-    await using group = await TracedGroup.create(cluster, { partitions: 1 });
+    await using group = await TestGroup.on(cluster, { partitions: 1 });
     await produce(group, 30);
     const [server = { host: '', port: 0 }] = cluster.zookeeperServers;
     await using proxy = await TcpProxy.to(server);
@@ -58,7 +59,7 @@ describe('without automatic commits, a partition that is released and claimed ag
   });
 
   it('repeats no messages if it stays with its member while several others join and leave', async () => {
-    await using group = await TracedGroup.create(cluster, { partitions: 8 });
+    await using group = await TestGroup.on(cluster, { partitions: 8 });
     await produce(group, 10);
     const first = await started(group, 'a');
     await first.untilReceived(80);
@@ -75,7 +76,7 @@ describe('without automatic commits, a partition that is released and claimed ag
   });
 
   it('repeats no messages if attempts fail in between because another member still owns another partition', async () => {
-    await using group = await TracedGroup.create(cluster, { partitions: 2 });
+    await using group = await TestGroup.on(cluster, { partitions: 2 });
     await produce(group, 10);
     const member = await started(group, 'a');
     await member.untilReceived(20);
@@ -92,7 +93,7 @@ describe('without automatic commits, a partition that is released and claimed ag
   });
 
   it('repeats no messages after the session of the only member expires', async () => {
-    await using group = await TracedGroup.create(cluster, { partitions: 2 });
+    await using group = await TestGroup.on(cluster, { partitions: 2 });
     await produce(group, 10);
     const member = await started(group, 'a');
     await member.untilReceived(20);

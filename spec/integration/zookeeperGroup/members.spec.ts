@@ -1,7 +1,7 @@
 import { performance } from 'node:perf_hooks';
 
+import { compareDeliveries } from '../../support/checker/deliveries';
 import { cluster, producer, useCluster, zookeeper } from '../../support/cluster/useCluster';
-import { compareDeliveries } from '../../support/deliveries';
 import { timeoutOf } from '../../support/ensemble';
 import { ownersOf } from '../../support/ownership';
 import { SteadyLoad } from '../../support/produce/SteadyLoad';

@@ -1,14 +1,11 @@
-import { performance } from 'node:perf_hooks';
-
+import { compareDeliveries } from '../../support/checker/deliveries';
+import { committedBy, uncommitted } from '../../support/checker/excuses';
 import { cluster, useCluster, zookeeper } from '../../support/cluster/useCluster';
-import { compareDeliveries } from '../../support/deliveries';
+import { FLAWLESS, TestGroup } from '../../support/group/TestGroup';
 import { LocalMember } from '../../support/members/LocalMember';
 import { NodeMember } from '../../support/members/NodeMember';
-import { ownersOf } from '../../support/ownership';
-import { SteadyLoad, type ProducedAt } from '../../support/produce/SteadyLoad';
-import { report } from '../../support/report';
-import { waitFor } from '../../support/waitFor';
-import { complete, LIMIT_MS, local, member, owned, produceTo, progress, storedOf } from '../support/groups';
+import type { ProducedAt } from '../../support/produce/SteadyLoad';
+import { complete, local, owned, produceTo } from '../support/groups';
 
 describe.each([
   { kafka: '0.8.2.2', brokers: 3 },
@@ -17,131 +14,44 @@ describe.each([
   useCluster({ kafka, brokers });
 
   it('loses and repeats no messages while members join and shut down cleanly', async () => {
-    await cluster.createTopic('orderly', { partitions: 12 });
-    const options = member('orderly', { orderly: 1 });
-    await using load = new SteadyLoad(cluster, 'orderly', 12);
-    await using first = await NodeMember.start(options);
-    await using second = await NodeMember.start(options);
-    await owned('orderly', 'orderly', 12, [first, second]);
-    await progress(12, [first, second]);
-    await using third = await NodeMember.start(options);
-    await owned('orderly', 'orderly', 12, [first, second, third]);
-    await progress(12, [first, second, third]);
-    await second.stop();
-    await owned('orderly', 'orderly', 12, [first, third]);
-    await progress(12, [first, third]);
-    await using fourth = await NodeMember.start(options);
-    await owned('orderly', 'orderly', 12, [first, third, fourth]);
-    await progress(12, [first, third, fourth]);
-    await first.stop();
-    await third.stop();
-    await owned('orderly', 'orderly', 12, [fourth]);
-    await progress(12, [fourth]);
+    await using group = await TestGroup.on(cluster, { partitions: 12, load: true });
+    const join = (): Promise<NodeMember> =>
+      group.joinProcess({ properties: { 'auto.commit.interval.ms': 600_000 } });
+    const [first, second] = [await join(), await join()];
+    await group.settle();
+    const third = await join();
+    await group.settle();
+    await group.leave(second);
+    await group.settle();
+    const fourth = await join();
+    await group.settle();
+    await group.leave(first);
+    await group.leave(third);
+    await group.settle();
 
-    const produced = await load.stop();
-    const members = [first, second, third, fourth];
-    await complete(produced, members);
-    await fourth.stop();
-    const { missing, repeated, takenOver } = compareDeliveries(produced, members);
-    expect(missing).toEqual([]);
-    expect(repeated).toEqual([]);
-    expect(members.flatMap(({ errors }) => errors)).toEqual([]);
-
-    // Partitions really moved under load.
-    expect(produced.length).toBeGreaterThan(100);
-    expect(members.reduce((sum, { messages }) => sum + messages.length, 0)).toBe(produced.length);
-    for (const { messages, rebalances } of members) {
-      expect(messages.length).toBeGreaterThan(0);
-      expect(rebalances).toBeGreaterThan(0);
-    }
+    expect(await group.end()).toEqual(FLAWLESS);
+    await group.untilStored();
+    expectPartitionsMoved(group, [first, second, third, fourth]);
     expect(first.rebalances).toBeGreaterThanOrEqual(3);
-    expect(takenOver.size).toBe(12);
-
-    // All offsets are committed, and the members leave no nodes.
-    const ends = new Map<number, number>();
-    for (const { partition, offset } of produced) {
-      ends.set(partition, Math.max(ends.get(partition) ?? 0, offset + 1));
-    }
-    const stored = await storedOf(zookeeper, 'orderly', 'orderly');
-    expect([...stored].sort(([a], [b]) => a - b)).toEqual([...ends].sort(([a], [b]) => a - b));
-    await expect(zookeeper.children('/consumers/orderly/ids')).resolves.toEqual([]);
-    await expect(ownersOf(zookeeper, 'orderly', ['orderly'])).resolves.toEqual(new Map());
   });
 
   it('loses no messages when members are killed, and repeats only those that they had not committed', async () => {
-    await cluster.createTopic('violent', { partitions: 12 });
-    const options = {
-      ...member('violent', { violent: 1 }),
-      properties: { 'zookeeper.session.timeout.ms': 2000, 'auto.commit.interval.ms': 300 },
-    };
-    await using load = new SteadyLoad(cluster, 'violent', 12);
-    /** The killed members, with the offsets that were committed when their partitions were taken over. */
-    const killed = new Map<string, { owned: ReadonlySet<string>; stored: Map<number, number> }>();
-
-    /** Kills the member and waits until its session has expired. */
+    const properties = { 'zookeeper.session.timeout.ms': 2000, 'auto.commit.interval.ms': 300 };
+    await using group = await TestGroup.on(cluster, { partitions: 12, load: true, properties });
     const kill = async (victim: NodeMember): Promise<void> => {
-      await waitFor(() => victim.eventsOf('offsets:committed').length > 0, {
-        timeoutMs: LIMIT_MS,
-        description: 'a commit by the member to be killed',
-        details: () => victim.log,
-      });
-      await victim.kill();
-      const ownedThen = new Set(victim.owned.keys());
-      expect(ownedThen.size).toBeGreaterThan(0);
-      // Until its session expires, its owner nodes keep other members from committing for its partitions.
-      let stored = new Map<number, number>();
-      await waitFor(
-        async () => {
-          const now = await storedOf(zookeeper, 'violent', 'violent');
-          if (!(await zookeeper.exists(`/consumers/violent/ids/${victim.consumerId}`))) return true;
-          stored = now;
-          return false;
-        },
-        { timeoutMs: LIMIT_MS, description: 'the session expiry of the killed member' },
-      );
-      expect(stored.size).toBeGreaterThan(0);
-      killed.set(victim.consumerId, { owned: ownedThen, stored });
+      await group.until('a commit', () => victim.eventsOf('offsets:committed').length > 0);
+      await group.kill(victim);
+      await group.settle();
     };
-
-    await using first = await NodeMember.start(options);
-    await using second = await NodeMember.start(options);
-    await owned('violent', 'violent', 12, [first, second]);
-    await progress(12, [first, second]);
+    const [first, second] = [await group.joinProcess(), await group.joinProcess()];
+    await group.settle();
     await kill(second);
-    await owned('violent', 'violent', 12, [first]);
-    await using third = await NodeMember.start(options);
-    await using fourth = await NodeMember.start(options);
-    await owned('violent', 'violent', 12, [first, third, fourth]);
-    await progress(12, [first, third, fourth]);
+    const later = [await group.joinProcess(), await group.joinProcess()];
+    await group.settle();
     await kill(first);
-    await owned('violent', 'violent', 12, [third, fourth]);
-    await progress(12, [third, fourth]);
 
-    const produced = await load.stop();
-    const members = [first, second, third, fourth];
-    await complete(produced, members);
-    await third.stop();
-    await fourth.stop();
-    const { missing, repeated, takenOver } = compareDeliveries(produced, members);
-    expect(missing).toEqual([]);
-    expect(takenOver.size).toBe(12);
-    expect(produced.length).toBeGreaterThan(100);
-    for (const { messages, rebalances } of members) {
-      expect(messages.length).toBeGreaterThan(0);
-      expect(rebalances).toBeGreaterThan(0);
-    }
-
-    const unexplained = repeated.filter(({ topic, partition, offset, by }) => {
-      // All members that received it, except the last, must have been killed before they committed it.
-      const excused = by.slice().filter((id) => {
-        const one = killed.get(id);
-        if (one?.owned.has(`${topic}/${partition}`) !== true) return false;
-        return offset >= (one.stored.get(partition) ?? 0);
-      });
-      return excused.length < by.length - 1 || new Set(by).size < by.length;
-    });
-    expect(unexplained).toEqual([]);
-    report(`${repeated.length} of ${produced.length} messages were repeated after two kills`);
+    expect(await group.end()).toEqual(FLAWLESS);
+    expectPartitionsMoved(group, [first, second, ...later]);
   });
 
   it('keeps surplus members idle, and gives them partitions when an owner leaves', async () => {
@@ -255,39 +165,27 @@ describe.each([
   });
 
   it('lets a member return after a pause longer than its session timeout without disturbing the others', async () => {
-    await cluster.createTopic('suspended', { partitions: 4 });
-    const options = {
-      ...member('suspended', { suspended: 1 }),
-      properties: { 'zookeeper.session.timeout.ms': 4000, 'auto.commit.interval.ms': 200 },
-    };
-    await using load = new SteadyLoad(cluster, 'suspended', 4);
-    await using first = await NodeMember.start(options);
-    await using second = await NodeMember.start(options);
-    await owned('suspended', 'suspended', 4, [first, second]);
-    await progress(4, [first, second]);
+    const properties = { 'auto.commit.interval.ms': 200 };
+    await using group = await TestGroup.on(cluster, { load: true, properties });
+    const [first, second] = [await group.joinProcess(), await group.joinProcess()];
+    await group.settle();
     second.pause();
-    await owned('suspended', 'suspended', 4, [first]);
-    await progress(4, [first]);
-    const resumedMs = performance.now();
+    await group.settle(first);
+    // It must not deliver messages afterwards that it had fetched before.
+    group.excuse(uncommitted([...second.messages], committedBy(second)));
     second.resume();
-    await owned('suspended', 'suspended', 4, [first, second]);
-    await progress(4, [first, second]);
-    const produced = await load.stop();
-    await complete(produced, [first, second]);
+    await group.settle();
+
+    expect(await group.end()).toEqual(FLAWLESS);
     expect(second.eventsOf('partitions:lost')).toHaveLength(1);
-    await first.stop();
-    await second.stop();
-    const { missing, repeated } = compareDeliveries(produced, [first, second]);
-    expect(missing).toEqual([]);
-    // Only messages delivered before the pause and not yet committed are repeated. Afterwards, the member must not
-    // deliver messages that it had fetched before.
-    for (const { by } of repeated)
-      expect([...by].sort()).toEqual([first, second].map((one) => one.consumerId).sort());
-    const repeatedAt = new Set(repeated.map(({ partition, offset }) => `${partition}@${offset}`));
-    const late = second.messages.filter(
-      ({ partition, offset, readMs }) => readMs >= resumedMs && repeatedAt.has(`${partition}@${offset}`),
-    );
-    expect(late).toEqual([]);
-    report(`${repeated.length} of ${produced.length} messages were repeated after the pause`);
   });
 });
+
+function expectPartitionsMoved(group: TestGroup, members: readonly NodeMember[]): void {
+  expect(group.produced.length).toBeGreaterThan(100);
+  expect(compareDeliveries([], members).takenOver.size).toBe(group.partitions.length);
+  for (const { messages, rebalances } of members) {
+    expect(messages.length).toBeGreaterThan(0);
+    expect(rebalances).toBeGreaterThan(0);
+  }
+}

@@ -1,8 +1,9 @@
 import { encodeRegistration } from '../../../lib/group/zookeeper/registration';
 import { cluster, producer, useCluster, zookeeper } from '../../support/cluster/useCluster';
 import type { ZookeeperAdmin } from '../../support/cluster/ZookeeperAdmin';
-import { sessionOf } from '../../support/members/GroupUnderLoad';
-import { TracedGroup, type TracedMember } from '../../support/members/TracedGroup';
+import { TestGroup } from '../../support/group/TestGroup';
+import { joinTraced, tracedMember, type TracedMember } from '../../support/group/tracedMember';
+import { sessionOf } from '../../support/members/LocalMember';
 import { nextInOrder } from '../../support/order';
 import { SteadyLoad } from '../../support/produce/SteadyLoad';
 import { NO_NODE, NODE_EXISTS } from '../../support/proxies/zookeeperFrames';
@@ -27,17 +28,13 @@ afterEach(async () => {
 });
 
 /** Creates an owner node in the other session. */
-async function occupy(
-  group: TracedGroup,
-  partition: number,
-  data = `${group.name}_foreign-0`,
-): Promise<void> {
+async function occupy(group: TestGroup, partition: number, data = `${group.name}_foreign-0`): Promise<void> {
   await zookeeper.mkdirp(group.paths.ownersOf(group.topic));
   await foreign.create(group.owner(partition), data, { ephemeral: true });
 }
 
 /** The data of each owner node of the topic, by partition. */
-async function ownersOf(group: TracedGroup, topic = group.topic): Promise<Record<string, string>> {
+async function ownersOf(group: TestGroup, topic = group.topic): Promise<Record<string, string>> {
   const tree = await zookeeper.tree(group.paths.ownersOf(topic));
   const prefix = `${group.paths.ownersOf(topic)}/`;
   return Object.fromEntries(
@@ -59,7 +56,7 @@ function firstPauseMs(member: TracedMember): number {
 }
 
 /** Owner nodes that the member had created and not removed, by the responses received before `at`. */
-function standing(member: TracedMember, group: TracedGroup, at: number): number {
+function standing(member: TracedMember, group: TestGroup, at: number): number {
   const done = (op: ZookeeperRecord['op']): number =>
     member.zookeeper.records.filter(
       (one) =>
@@ -73,10 +70,10 @@ function standing(member: TracedMember, group: TracedGroup, at: number): number 
 
 describe('an owner node of another session', () => {
   it('delays the first rebalance, which is retried until it succeeds and keeps no claims between attempts', async () => {
-    await using group = await TracedGroup.create(cluster, { partitions: 3 });
+    await using group = await TestGroup.on(cluster, { partitions: 3 });
     await occupy(group, 1);
     const properties = { 'rebalance.backoff.ms': 150, 'rebalance.max.retries': 3 } as const;
-    const a = await group.member('a', { properties });
+    const a = await tracedMember(group, 'a', { properties });
     await a.start();
     expect(failures(a).length).toBe(3);
     expect(a.connector.state).toBe('rebalancing');
@@ -100,10 +97,10 @@ describe('an owner node of another session', () => {
   });
 
   it('delays the next attempt by the reported pause if nothing changes', async () => {
-    await using group = await TracedGroup.create(cluster, { partitions: 2 });
+    await using group = await TestGroup.on(cluster, { partitions: 2 });
     await occupy(group, 1);
     const properties = { 'rebalance.backoff.ms': 400, 'rebalance.max.retries': 3 } as const;
-    const a = await (await group.member('a', { properties })).start();
+    const a = await joinTraced(group, 'a', { properties });
     const failed = failures(a).slice(0, 2);
     const pauses = failed.map(({ atMs, attempt }) => {
       const next = a
@@ -116,10 +113,10 @@ describe('an owner node of another session', () => {
   });
 
   it('shortens only the pause after the claim that it blocked', async () => {
-    await using group = await TracedGroup.create(cluster, { partitions: 2 });
+    await using group = await TestGroup.on(cluster, { partitions: 2 });
     await occupy(group, 1);
     const properties = { 'rebalance.backoff.ms': 400, 'rebalance.max.retries': 1 } as const;
-    const a = await (await group.member('a', { properties })).start();
+    const a = await joinTraced(group, 'a', { properties });
     const bad = group.paths.id(`${group.name}_bad`);
     await zookeeper.create(bad, '{"version":1');
     await foreign.remove(group.owner(1));
@@ -132,9 +129,9 @@ describe('an owner node of another session', () => {
   });
 
   it('is watched: when it is removed, its partition is claimed immediately, not after the pause', async () => {
-    await using group = await TracedGroup.create(cluster, { partitions: 2 });
+    await using group = await TestGroup.on(cluster, { partitions: 2 });
     await occupy(group, 1);
-    const a = await (await group.member('a', { properties: LONG_BACKOFF })).start();
+    const a = await joinTraced(group, 'a', { properties: LONG_BACKOFF });
     await group.until('a watch on the owner node', () =>
       a.zookeeper.of('exists', group.owner(1)).some(({ watch, error }) => watch && error === 0),
     );
@@ -145,9 +142,9 @@ describe('an owner node of another session', () => {
   });
 
   it('is checked before the pause, which is skipped if the node is already gone', async () => {
-    await using group = await TracedGroup.create(cluster, { partitions: 2 });
+    await using group = await TestGroup.on(cluster, { partitions: 2 });
     await occupy(group, 1);
-    const a = await group.member('a', { properties: LONG_BACKOFF });
+    const a = await tracedMember(group, 'a', { properties: LONG_BACKOFF });
     const hold = a.zookeeper.hold(({ op, path }) => op === 'getData' && path === group.owner(1));
     const starting = a.start();
     await hold.held;
@@ -160,9 +157,9 @@ describe('an owner node of another session', () => {
   });
 
   it('does not fail the attempt if it is removed while the member checks it: the claim is repeated immediately', async () => {
-    await using group = await TracedGroup.create(cluster, { partitions: 2 });
+    await using group = await TestGroup.on(cluster, { partitions: 2 });
     await occupy(group, 1);
-    const a = await group.member('a', { properties: LONG_BACKOFF });
+    const a = await tracedMember(group, 'a', { properties: LONG_BACKOFF });
     const hold = a.zookeeper.hold(
       ({ op, path, error }) => op === 'create' && path === group.owner(1) && error === NODE_EXISTS,
     );
@@ -176,8 +173,8 @@ describe('an owner node of another session', () => {
   });
 
   it('does not count as the member’s claim even with the same thread id: it belongs to an earlier session and will expire', async () => {
-    await using group = await TracedGroup.create(cluster, { partitions: 2 });
-    const a = await group.member('a', { properties: { 'rebalance.backoff.ms': 100 } });
+    await using group = await TestGroup.on(cluster, { partitions: 2 });
+    const a = await tracedMember(group, 'a', { properties: { 'rebalance.backoff.ms': 100 } });
     await occupy(group, 1, `${a.consumerId}-0`);
     const starting = a.start();
     await group.until('the end of the attempt', () =>
@@ -194,8 +191,8 @@ describe('an owner node of another session', () => {
 
 describe('the owner nodes of a member that shuts down', () => {
   it('may already be gone', async () => {
-    await using group = await TracedGroup.create(cluster, { partitions: 3 });
-    const a = await (await group.member('a')).start();
+    await using group = await TestGroup.on(cluster, { partitions: 3 });
+    const a = await joinTraced(group, 'a');
     await zookeeper.remove(group.owner(1));
     await a.stop();
     await expect(a.connector.closed).resolves.toBeUndefined();
@@ -207,8 +204,8 @@ describe('the owner nodes of a member that shuts down', () => {
   it.each(['different data', 'the same data'])(
     'are not removed if they now belong to another session, with %s',
     async (text) => {
-      await using group = await TracedGroup.create(cluster, { partitions: 3 });
-      const a = await (await group.member('a')).start();
+      await using group = await TestGroup.on(cluster, { partitions: 3 });
+      const a = await joinTraced(group, 'a');
       const data = text === 'the same data' ? `${a.consumerId}-0` : `${group.name}_foreign-0`;
       await zookeeper.remove(group.owner(1));
       await occupy(group, 1, data);
@@ -221,8 +218,8 @@ describe('the owner nodes of a member that shuts down', () => {
 
 describe('a connection that breaks', () => {
   it('before the response to a claim has no effect: the member recognizes its own node', async () => {
-    await using group = await TracedGroup.create(cluster, { partitions: 2 });
-    const a = await group.member('a', { properties: LONG_BACKOFF });
+    await using group = await TestGroup.on(cluster, { partitions: 2 });
+    const a = await tracedMember(group, 'a', { properties: LONG_BACKOFF });
     const hold = a.zookeeper.hold(
       ({ op, path, error }) => op === 'create' && path === group.owner(1) && error === 0,
     );
@@ -239,10 +236,10 @@ describe('a connection that breaks', () => {
   });
 
   it('before the response to a release does not remove the node of the next owner', async () => {
-    await using group = await TracedGroup.create(cluster, { partitions: 2 });
-    const a = await (await group.member('a')).start();
+    await using group = await TestGroup.on(cluster, { partitions: 2 });
+    const a = await joinTraced(group, 'a');
     const hold = a.zookeeper.hold(({ op, path }) => op === 'delete' && path === group.owner(1));
-    const b = await (await group.member('b')).start();
+    const b = await joinTraced(group, 'b');
     await hold.held;
     await group.untilOwned(b, [1]);
     a.zookeeper.cut();
@@ -256,16 +253,16 @@ describe('a connection that breaks', () => {
 
 describe('the registrations of other members', () => {
   it('count only for their topics', async () => {
-    await using group = await TracedGroup.create(cluster, { partitions: 2 });
+    await using group = await TestGroup.on(cluster, { partitions: 2 });
     const other = `${group.topic}-other`;
     await cluster.createTopic(other, { partitions: 2 });
-    const a = await group.member('a', { topics: { [group.topic]: 1 } });
-    const b = await group.member('b', { topics: { [other]: 1 } });
+    const a = await tracedMember(group, 'a', { topics: { [group.topic]: 1 } });
+    const b = await tracedMember(group, 'b', { topics: { [other]: 1 } });
     await Promise.all([a.start(), b.start()]);
     await group.untilOwned(a, [0, 1]);
     await group.until('b to own its topic', () => b.owned.join(' ') === `${other}/0 ${other}/1`);
 
-    const c = await (await group.member('c', { topics: { [group.topic]: 1, [other]: 1 } })).start();
+    const c = await joinTraced(group, 'c', { topics: { [group.topic]: 1, [other]: 1 } });
     // In string order, "-" comes before "/".
     await group.until('c to own its share', () => c.owned.join(' ') === `${other}/1 ${group.topic}/1`);
     await group.untilOwned(a, [0]);
@@ -274,8 +271,8 @@ describe('the registrations of other members', () => {
   });
 
   it('are left out if they vanish between the listing and the reading, without a failed attempt or a release', async () => {
-    await using group = await TracedGroup.create(cluster, { partitions: 2 });
-    const a = await (await group.member('a')).start();
+    await using group = await TestGroup.on(cluster, { partitions: 2 });
+    const a = await joinTraced(group, 'a');
     const other = group.paths.id(`${group.name}_z`);
     const listing = a.zookeeper.hold(({ op, path }) => op === 'getChildren' && path === group.paths.ids);
     const subscription = new Map([[group.topic, 1]]);
@@ -291,8 +288,8 @@ describe('the registrations of other members', () => {
   });
 
   it('do not stop consumption when malformed: the error is reported, and a rebalance follows when they are removed', async () => {
-    await using group = await TracedGroup.create(cluster, { partitions: 2 });
-    const a = await (await group.member('a', { properties: LONG_BACKOFF })).start();
+    await using group = await TestGroup.on(cluster, { partitions: 2 });
+    const a = await joinTraced(group, 'a', { properties: LONG_BACKOFF });
     const since = nextInOrder();
     const bad = group.paths.id(`${group.name}_bad`);
     await zookeeper.create(bad, '{"version":1');
@@ -309,15 +306,15 @@ describe('the registrations of other members', () => {
     await group.until('a rebalance', () =>
       a.timedEventsOf('rebalance:finished').some(({ at }) => at > since),
     );
-    const b = await (await group.member('b')).start();
+    const b = await joinTraced(group, 'b');
     await group.untilOwned(a, [0]);
     await group.untilOwned(b, [1]);
   });
 
   it('let ten members that start at once share twelve partitions, each with one owner', async () => {
-    await using group = await TracedGroup.create(cluster, { partitions: 12 });
+    await using group = await TestGroup.on(cluster, { partitions: 12 });
     await using load = new SteadyLoad(cluster, group.topic, 12);
-    const members = await Promise.all(Array.from({ length: 10 }, (_, n) => group.member(`m${n}`)));
+    const members = await Promise.all(Array.from({ length: 10 }, (_, n) => tracedMember(group, `m${n}`)));
     await Promise.all(members.map((member) => member.start()));
     // The range assignor with 12 partitions and 10 threads gives one more to each of the first two.
     const share = (n: number): number[] => (n < 2 ? [2 * n, 2 * n + 1] : [n + 2]);
@@ -338,7 +335,7 @@ describe('the registrations of other members', () => {
 });
 
 describe('a member’s registration', () => {
-  function occupyId(group: TracedGroup, member: TracedMember): Promise<void> {
+  function occupyId(group: TestGroup, member: TracedMember): Promise<void> {
     const subscription = new Map([[group.topic, 1]]);
     const data = encodeRegistration({ subscription, pattern: 'static', timestampMs: 0 });
     return zookeeper
@@ -346,14 +343,14 @@ describe('a member’s registration', () => {
       .then(() => foreign.create(group.paths.id(member.consumerId), data, { ephemeral: true }));
   }
 
-  const refused = (group: TracedGroup, member: TracedMember): ZookeeperRecord[] =>
+  const refused = (group: TestGroup, member: TracedMember): ZookeeperRecord[] =>
     member.zookeeper
       .of('create', group.paths.id(member.consumerId))
       .filter(({ error }) => error === NODE_EXISTS);
 
   it('waits for the node of the previous process to expire after a crash and restart', async () => {
-    await using group = await TracedGroup.create(cluster, { partitions: 2 });
-    const a = await group.member('a');
+    await using group = await TestGroup.on(cluster, { partitions: 2 });
+    const a = await tracedMember(group, 'a');
     await occupyId(group, a);
     const starting = a.start();
     await group.until('two tries', () => refused(group, a).length >= 2);
@@ -366,8 +363,8 @@ describe('a member’s registration', () => {
   });
 
   it('fails if another member keeps using the id, and can be retried later', async () => {
-    await using group = await TracedGroup.create(cluster, { partitions: 2 });
-    const a = await group.member('a', { properties: { 'zookeeper.session.timeout.ms': 2_000 } });
+    await using group = await TestGroup.on(cluster, { partitions: 2 });
+    const a = await tracedMember(group, 'a', { properties: { 'zookeeper.session.timeout.ms': 2_000 } });
     await occupyId(group, a);
     await expect(withDeadline(a.start(), 20_000, 'the rejection')).rejects.toMatchObject({
       code: 'CONSUMER_ID_IN_USE',
@@ -384,8 +381,8 @@ describe('a member’s registration', () => {
   });
 
   it('is created again when it is removed, with a full rebalance', async () => {
-    await using group = await TracedGroup.create(cluster, { partitions: 2 });
-    const a = await (await group.member('a')).start();
+    await using group = await TestGroup.on(cluster, { partitions: 2 });
+    const a = await joinTraced(group, 'a');
     const since = nextInOrder();
     await zookeeper.remove(group.paths.id(a.consumerId));
     const finished = await group.until('a rebalance', () =>

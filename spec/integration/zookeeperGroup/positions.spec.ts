@@ -1,7 +1,7 @@
 import { performance } from 'node:perf_hooks';
 
+import { compareDeliveries } from '../../support/checker/deliveries';
 import { cluster, producer, useCluster, zookeeper } from '../../support/cluster/useCluster';
-import { compareDeliveries } from '../../support/deliveries';
 import { LocalMember } from '../../support/members/LocalMember';
 import type { ProducedAt } from '../../support/produce/SteadyLoad';
 import { BUSY_MS, waitFor } from '../../support/waitFor';

@@ -1,8 +1,9 @@
 import { BrokerConnection } from '../../../lib/kafka/connection/BrokerConnection';
 import { FETCH_API_KEY } from '../../../lib/kafka/protocol/fetch';
 import { cluster, useCluster, zookeeper } from '../../support/cluster/useCluster';
+import { TestGroup } from '../../support/group/TestGroup';
+import { joinTraced, tracedMember, type TracedMember } from '../../support/group/tracedMember';
 import { offsetsIn, range } from '../../support/members/readOn';
-import { TracedGroup, type TracedMember } from '../../support/members/TracedGroup';
 import { nextInOrder } from '../../support/order';
 import {
   attemptsOf,
@@ -39,7 +40,7 @@ function recordFetches(): void {
 }
 
 /** The members together receive every message of the load exactly once. */
-async function untilAllOnce(group: TracedGroup, load: SteadyLoad, members: TracedMember[]): Promise<void> {
+async function untilAllOnce(group: TestGroup, load: SteadyLoad, members: TracedMember[]): Promise<void> {
   const produced = await load.stop();
   const taken = (): number => members.reduce((sum, { messages }) => sum + messages.length, 0);
   await group.until('all produced messages', () => taken() >= produced.length);
@@ -51,7 +52,7 @@ async function untilAllOnce(group: TracedGroup, load: SteadyLoad, members: Trace
 }
 
 /** Commits after the member has received messages of all its partitions, then waits for more of each. */
-async function commitInBetween(group: TracedGroup, member: TracedMember, partitions: number): Promise<void> {
+async function commitInBetween(group: TestGroup, member: TracedMember, partitions: number): Promise<void> {
   const untilAll = (since: number) =>
     group.until('messages of all partitions', () => {
       const fresh = member.messages.filter(({ at }) => at > since);
@@ -63,7 +64,7 @@ async function commitInBetween(group: TracedGroup, member: TracedMember, partiti
 }
 
 /** Checks the order of all steps in which A releases partitions to B and claims the others again. */
-function expectStrictOrder(group: TracedGroup, a: TracedMember, b: TracedMember, half: number): void {
+function expectStrictOrder(group: TestGroup, a: TracedMember, b: TracedMember, half: number): void {
   const spanA = rebalanceTo(a, range(0, half));
   const spanB = rebalanceTo(b, range(half, 2 * half));
   if (spanA === undefined || spanB === undefined) throw new Error('The rebalances have not finished');
@@ -127,14 +128,14 @@ function expectStrictOrder(group: TracedGroup, a: TracedMember, b: TracedMember,
 
 function handsOverInOrder(): void {
   it('commits, releases, claims and reads offsets in this order, for partitions that move and for those that stay', async () => {
-    await using group = await TracedGroup.create(cluster, { partitions: 6 });
+    await using group = await TestGroup.on(cluster, { partitions: 6 });
     recordFetches();
     await using load = new SteadyLoad(cluster, group.topic, 6);
-    const a = await group.member('a');
+    const a = await tracedMember(group, 'a');
     await a.start();
     await commitInBetween(group, a, 6);
 
-    const b = await group.member('b');
+    const b = await tracedMember(group, 'b');
     await b.start();
     await group.until('messages of all partitions from their new owners', () => {
       const since = rebalanceTo(a, [0, 1, 2])?.to ?? Infinity;
@@ -161,15 +162,15 @@ describe('on Kafka 0.8.2.2', () => {
     handsOverInOrder();
 
     it('releases partitions only after every commit is confirmed, however late', async () => {
-      await using group = await TracedGroup.create(cluster, { partitions: 4 });
+      await using group = await TestGroup.on(cluster, { partitions: 4 });
       recordFetches();
       await using load = new SteadyLoad(cluster, group.topic, 4);
-      const a = await group.member('a', { properties: { 'zookeeper.session.timeout.ms': 30_000 } });
+      const a = await tracedMember(group, 'a', { properties: { 'zookeeper.session.timeout.ms': 30_000 } });
       await a.start();
       await commitInBetween(group, a, 4);
       a.zookeeper.delay(({ op, path }) => op === 'setData' && path === group.offset(3), 2_000);
 
-      const b = await group.member('b');
+      const b = await tracedMember(group, 'b');
       await b.start();
       await group.untilOwned(a, [0, 1]);
       await group.untilOwned(b, [2, 3]);
@@ -184,10 +185,10 @@ describe('on Kafka 0.8.2.2', () => {
     });
 
     it('reports the steps of every attempt in order', async () => {
-      await using group = await TracedGroup.create(cluster, { partitions: 4 });
-      const a = await (await group.member('a')).start();
+      await using group = await TestGroup.on(cluster, { partitions: 4 });
+      const a = await joinTraced(group, 'a');
       await group.untilOwned(a, [0, 1, 2, 3]);
-      const b = await (await group.member('b')).start();
+      const b = await joinTraced(group, 'b');
       await group.untilOwned(b, [2, 3]);
       await group.untilOwned(a, [0, 1]);
       for (const attempt of [...attemptsOf(a), ...attemptsOf(b)]) {
@@ -200,10 +201,10 @@ describe('on Kafka 0.8.2.2', () => {
     });
 
     it('delivers nothing below the stored offset of a gained partition while the application keeps pausing and resuming', async () => {
-      await using group = await TracedGroup.create(cluster, { partitions: 1, startAt: 500 });
+      await using group = await TestGroup.on(cluster, { partitions: 1, startAt: 500 });
       await produce(group, 500);
-      const a = await (await group.member('a')).start();
-      const b = await (await group.member('b')).start();
+      const a = await joinTraced(group, 'a');
+      const b = await joinTraced(group, 'b');
       const toggle = (): void => {
         const owned = b.connector.ownedPartitions();
         b.stream().pause();
@@ -226,12 +227,12 @@ describe('on Kafka 0.8.2.2', () => {
     });
 
     it('also commits initial positions, so that the next owner delivers no older messages', async () => {
-      await using group = await TracedGroup.create(cluster, { partitions: 4 });
+      await using group = await TestGroup.on(cluster, { partitions: 4 });
       await produce(group, 5);
       const properties = { 'auto.offset.reset': 'largest' } as const;
-      const a = await (await group.member('a', { properties })).start();
+      const a = await joinTraced(group, 'a', { properties });
       await group.until('the positions of A', () => a.eventsOf('offset:reset').length === 4);
-      const b = await (await group.member('b', { properties })).start();
+      const b = await joinTraced(group, 'b', { properties });
       await group.untilOwned(b, [2, 3]);
       await group.untilOwned(a, [0, 1]);
       for (const partition of group.partitions) {
@@ -244,9 +245,9 @@ describe('on Kafka 0.8.2.2', () => {
     });
 
     it('at shutdown follows a commit, a release and the end of the session, and continues at the committed offsets', async () => {
-      await using group = await TracedGroup.create(cluster, { partitions: 4 });
-      const a = await (await group.member('a')).start();
-      const b = await (await group.member('b')).start();
+      await using group = await TestGroup.on(cluster, { partitions: 4 });
+      const a = await joinTraced(group, 'a');
+      const b = await joinTraced(group, 'b');
       await group.untilOwned(a, [0, 1]);
       await group.untilOwned(b, [2, 3]);
       await using load = new SteadyLoad(cluster, group.topic, 4);

@@ -1,13 +1,14 @@
 import { encodeRegistration } from '../../../lib/group/zookeeper/registration';
 import { cluster, useCluster, zookeeper } from '../../support/cluster/useCluster';
+import { TestGroup } from '../../support/group/TestGroup';
+import { joinTraced } from '../../support/group/tracedMember';
 import { offsetsIn, range } from '../../support/members/readOn';
-import { TracedGroup } from '../../support/members/TracedGroup';
 import { nextInOrder } from '../../support/order';
 import { namesInOrder, rebalanceTo, STEPS, stepsIn } from '../../support/orderOfRebalance';
 import { changes, isCommit, produce, untilRebalanced } from '../support/rebalances';
 
 /** Triggers the topic's watches without changing anything. */
-async function touchTopic(group: TracedGroup): Promise<void> {
+async function touchTopic(group: TestGroup): Promise<void> {
   const path = `/brokers/topics/${group.topic}`;
   const node = await zookeeper.get(path);
   await zookeeper.set(path, node?.data ?? '');
@@ -18,9 +19,9 @@ describe('on Kafka 0.8.2.2', () => {
 
   describe('a rebalance with an unchanged assignment', () => {
     it('leaves everything as it is when a topic node is rewritten with the same data', async () => {
-      await using group = await TracedGroup.create(cluster, { partitions: 3, startAt: 0 });
+      await using group = await TestGroup.on(cluster, { partitions: 3, startAt: 0 });
       await produce(group, 5);
-      const a = await (await group.member('a')).start();
+      const a = await joinTraced(group, 'a');
       await group.until('the messages', () => a.messages.length === 15);
       const since = nextInOrder();
       await touchTopic(group);
@@ -34,8 +35,8 @@ describe('on Kafka 0.8.2.2', () => {
     });
 
     it('leaves everything as it is when a member joined and left before anyone noticed', async () => {
-      await using group = await TracedGroup.create(cluster, { partitions: 3, startAt: 0 });
-      const a = await (await group.member('a')).start();
+      await using group = await TestGroup.on(cluster, { partitions: 3, startAt: 0 });
+      const a = await joinTraced(group, 'a');
       const since = nextInOrder();
       const hold = a.zookeeper.hold(({ op, path }) => op === 'event' && path === group.paths.ids);
       const other = group.paths.id(`${group.name}_other`);
@@ -50,8 +51,8 @@ describe('on Kafka 0.8.2.2', () => {
     });
 
     it('runs all steps when an owner node is missing', async () => {
-      await using group = await TracedGroup.create(cluster, { partitions: 3, startAt: 0 });
-      const a = await (await group.member('a')).start();
+      await using group = await TestGroup.on(cluster, { partitions: 3, startAt: 0 });
+      const a = await joinTraced(group, 'a');
       const { ephemeralOwner } = (await zookeeper.get(group.owner(0))) ?? {};
       await zookeeper.remove(group.owner(1));
       const since = nextInOrder();
@@ -66,11 +67,11 @@ describe('on Kafka 0.8.2.2', () => {
     const properties = { 'auto.commit.enable': false } as const;
 
     it('continues at the same position, even if nothing was ever committed', async () => {
-      await using group = await TracedGroup.create(cluster, { partitions: 2 });
+      await using group = await TestGroup.on(cluster, { partitions: 2 });
       await produce(group, 10);
-      const a = await (await group.member('a', { properties })).start();
+      const a = await joinTraced(group, 'a', { properties });
       await group.until('the messages', () => a.messages.length === 20);
-      const b = await (await group.member('b', { properties })).start();
+      const b = await joinTraced(group, 'b', { properties });
       await group.untilOwned(a, [0]);
       await group.until('the messages of B', () => offsetsIn(b.messages, 1).length === 10);
       await produce(group, 5);
@@ -86,13 +87,13 @@ describe('on Kafka 0.8.2.2', () => {
     });
 
     it('continues at the stored position if another client has changed it', async () => {
-      await using group = await TracedGroup.create(cluster, { partitions: 2 });
+      await using group = await TestGroup.on(cluster, { partitions: 2 });
       await produce(group, 10);
-      const a = await (await group.member('a', { properties })).start();
+      const a = await joinTraced(group, 'a', { properties });
       await group.until('the messages', () => a.messages.length === 20);
       await zookeeper.mkdirp(group.offset(0));
       await zookeeper.set(group.offset(0), '7');
-      const b = await (await group.member('b', { properties })).start();
+      const b = await joinTraced(group, 'b', { properties });
       await group.untilOwned(a, [0]);
       await group.until('the messages of A again', () => offsetsIn(a.messages, 0).length >= 13);
       expect(offsetsIn(a.messages, 0)).toEqual([...range(0, 10), ...range(7, 10)]);
@@ -102,9 +103,9 @@ describe('on Kafka 0.8.2.2', () => {
 
   describe('a session that the server has expired', () => {
     it('commits nothing and owns nothing, and the next session continues without repeating a message', async () => {
-      await using group = await TracedGroup.create(cluster, { partitions: 2, startAt: 0 });
+      await using group = await TestGroup.on(cluster, { partitions: 2, startAt: 0 });
       await produce(group, 10);
-      const a = await (await group.member('a')).start();
+      const a = await joinTraced(group, 'a');
       await group.until('the messages', () => a.messages.length === 20);
       let owned: readonly unknown[] = ['not called'];
       a.connector.on('partitions:lost', () => (owned = a.connector.ownedPartitions()));

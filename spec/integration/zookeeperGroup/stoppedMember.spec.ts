@@ -1,11 +1,11 @@
 import type { ConnectorEvents } from '../../../lib';
+import { compareDeliveries } from '../../support/checker/deliveries';
 import { cluster, useCluster, zookeeper } from '../../support/cluster/useCluster';
-import { compareDeliveries } from '../../support/deliveries';
 import { LocalMember } from '../../support/members/LocalMember';
 import type { StopPlace } from '../../support/members/memberProcess';
 import { NodeMember, type NodeMessage } from '../../support/members/NodeMember';
 import { asText, ownersOf, rangeOf } from '../../support/ownership';
-import { PartitionLoads } from '../../support/produce/PartitionLoads';
+import { SteadyLoad } from '../../support/produce/SteadyLoad';
 import { report } from '../../support/report';
 import { waitFor } from '../../support/waitFor';
 
@@ -56,7 +56,7 @@ describe.each(['0.8.2.2', '3.9.1'])('with three ZooKeeper servers and Kafka %s,'
         );
       };
       await untilOwnedBy(other, still);
-      await using load = new PartitionLoads(cluster, name, PARTITIONS);
+      await using load = new SteadyLoad(cluster, name, PARTITIONS.length, { pauseMs: 20 });
       const backlog = (): number =>
         load.countOf([2, 3]) - still.messages.filter(({ partition }) => partition >= 2).length;
       await until('a commit and a backlog', () => committedBy(still).size === 2 && backlog() > 50);

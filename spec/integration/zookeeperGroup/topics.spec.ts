@@ -1,12 +1,11 @@
 import { performance } from 'node:perf_hooks';
 
+import { compareDeliveries, disorderOf, type Receiver } from '../../support/checker/deliveries';
 import { roundRobin, writeMorePartitions, writeTopic } from '../../support/cluster/topics';
 import { cluster, producer, useCluster, zookeeper } from '../../support/cluster/useCluster';
-import { compareDeliveries, disorderOf, type Receiver } from '../../support/deliveries';
 import { LocalMember } from '../../support/members/LocalMember';
 import { asText, ownersOf, rangeOf } from '../../support/ownership';
-import { PartitionLoads } from '../../support/produce/PartitionLoads';
-import type { ProducedAt } from '../../support/produce/SteadyLoad';
+import { SteadyLoad, type ProducedAt } from '../../support/produce/SteadyLoad';
 import { BrokerProxies } from '../../support/proxies/BrokerProxy';
 import { waitFor } from '../../support/waitFor';
 
@@ -102,19 +101,15 @@ describe.each(['0.8.2.2', '3.9.1'])('topics on Kafka %s', (kafka) => {
   it('that get more partitions under load are read completely by both members, from the first message', async () => {
     const [group, topic] = ['growers', 'live'];
     await cluster.createTopic(topic, { partitions: 4 });
-    await using load = new PartitionLoads(cluster, topic, [0, 1, 2, 3]);
+    await using load = new SteadyLoad(cluster, topic, 4, { pauseMs: 20 });
     await using a = await start(group, 'a', { [topic]: 1 });
     await using b = await start(group, 'b', { [topic]: 1 });
     const members = [a, b];
     await owned(group, topic, 4, members);
-    for (const [before, total] of [
-      [4, 7],
-      [7, 11],
-    ] as const) {
+    for (const total of [7, 11]) {
       const runs = members.map((member) => member.eventsOf('rebalance:started').length);
-      const added = Array.from({ length: total - before }, (_, n) => before + n);
       await writeMorePartitions(zookeeper, topic, total, BROKERS);
-      load.add(added); // before any member, or even any broker, has noticed
+      load.grow(total); // before any member, or even any broker, has noticed
       await waitFor(
         () =>
           members.every((member, index) =>

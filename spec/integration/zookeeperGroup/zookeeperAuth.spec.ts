@@ -1,9 +1,10 @@
 import type { ConnectorConfig } from '../../../lib';
+import { lostSession } from '../../support/checker/excuses';
 import { cluster, producer, useCluster, zookeeper } from '../../support/cluster/useCluster';
 import { digestOf, ZookeeperAcls } from '../../support/cluster/ZookeeperAcls';
-import { GroupUnderLoad, rebalancesOf, sessionOf, unexplained } from '../../support/members/GroupUnderLoad';
-import { LocalMember } from '../../support/members/LocalMember';
-import { TracedGroup } from '../../support/members/TracedGroup';
+import { FLAWLESS, TestGroup } from '../../support/group/TestGroup';
+import { tracedMember } from '../../support/group/tracedMember';
+import { LocalMember, rebalancesOf, sessionOf } from '../../support/members/LocalMember';
 import { storedOffset } from '../../support/ownership';
 import { SteadyLoad } from '../../support/produce/SteadyLoad';
 import { BUSY_MS, waitFor } from '../../support/waitFor';
@@ -62,10 +63,12 @@ describe.each(['0.8.2.2', '3.9.1'])('with the ZooKeeper of Kafka %s, digest cred
   }
 
   it('let only members that have them join a group and take over partitions, while everyone can read its nodes', async () => {
-    await using group = await GroupUnderLoad.begin(cluster);
+    await using group = await TestGroup.on(cluster, { load: true });
     const properties = { ...SECURED, 'auto.commit.interval.ms': 300 };
-    const first = await group.join(properties);
-    const second = await group.join(properties);
+    const first = await group.join({ properties });
+    await group.settle();
+    const second = await group.join({ properties });
+    await group.settle();
     const root = `/consumers/${group.name}`;
     await group.until('commits of both', () =>
       [first, second].every((member) => member.eventsOf('offsets:committed').length > 0),
@@ -74,8 +77,8 @@ describe.each(['0.8.2.2', '3.9.1'])('with the ZooKeeper of Kafka %s, digest cred
     for (const path of [
       ...[root, `${root}/ids`, `${root}/ids/${first.consumerId}`, `${root}/owners`, `${root}/offsets`],
       ...[0, 1, 2, 3].flatMap((n) => [
-        `${root}/owners/${group.name}/${n}`,
-        `${root}/offsets/${group.name}/${n}`,
+        `${root}/owners/${group.topic}/${n}`,
+        `${root}/offsets/${group.topic}/${n}`,
       ]),
     ]) {
       expect([path, found.get(path)]).toEqual([path, SECURED_ACL]);
@@ -87,28 +90,27 @@ describe.each(['0.8.2.2', '3.9.1'])('with the ZooKeeper of Kafka %s, digest cred
     for (const wrong of [{}, { 'zookeeper.auth': 'digest:billing:wrong' }]) {
       const properties = { 'consumer.id': 'stranger', ...wrong };
       const path = `${root}/ids/${group.name}_stranger`;
-      const error = await rejected(group.name, group.name, properties);
+      const error = await rejected(group.name, group.topic, properties);
       expect(error).toMatchObject({ code: 'NO_AUTH', context: { path } });
       expect(String(error)).toContain(path);
       expect(String(error)).toContain('zookeeper.auth');
       expect(String(error)).not.toContain('wrong');
     }
     expect([first, second].map(rebalancesOf)).toEqual(before);
-    await group.owned();
+    await group.settle();
 
     // The first member's session ends: the other one takes over with the same credentials, and the first one joins
     // again.
     const session = sessionOf(first);
     await cluster.expireSession(session);
     await group.until('a new session', () => sessionOf(first) !== session);
-    await group.owned();
-    await group.progress();
+    await group.settle();
     expect(second.eventsOf('session:lost')).toEqual([]);
-    await first.stop();
-    await group.owned([second]);
-    await group.progress();
+    await group.leave(first);
+    await group.settle();
     expect([...(await aclsBelow(root))].filter(([, acl]) => String(acl) !== String(SECURED_ACL))).toEqual([]);
-    expect(unexplained(await group.end(), first)).toEqual([]);
+    group.excuse(lostSession(first));
+    expect(await group.end()).toEqual(FLAWLESS);
     await group.untilStored();
   });
 
@@ -142,8 +144,8 @@ describe.each(['0.8.2.2', '3.9.1'])('with the ZooKeeper of Kafka %s, digest cred
   });
 
   it('are sent on each connection before any other request', async () => {
-    await using group = await TracedGroup.create(cluster, { partitions: 2 });
-    const member = await group.member('a', { properties: SECURED });
+    await using group = await TestGroup.on(cluster, { partitions: 2 });
+    const member = await tracedMember(group, 'a', { properties: SECURED });
     await member.start();
     await group.untilOwned(member, [0, 1]);
     const { zookeeper: door } = member;

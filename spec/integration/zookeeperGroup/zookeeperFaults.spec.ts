@@ -1,51 +1,24 @@
 import { performance } from 'node:perf_hooks';
 
+import { compareDeliveries, disorderOf } from '../../support/checker/deliveries';
+import { committedBy, lostAt, lostSession } from '../../support/checker/excuses';
 import { startCluster } from '../../support/cluster/startCluster';
 import type { TestCluster } from '../../support/cluster/TestCluster';
-import { compareDeliveries, disorderOf, type Repetition } from '../../support/deliveries';
 import { timeoutOf } from '../../support/ensemble';
 import { connectionsOf, fourLetterWord, MORE_WORDS } from '../../support/fourLetterWord';
-import {
-  committedAtLoss,
-  GroupUnderLoad,
-  rebalancesOf,
-  sessionOf,
-} from '../../support/members/GroupUnderLoad';
-import type { LocalMember } from '../../support/members/LocalMember';
-import { TracedGroup, type TracedMember } from '../../support/members/TracedGroup';
-import { storedOffset } from '../../support/ownership';
-import { PartitionLoads } from '../../support/produce/PartitionLoads';
-import { Producer } from '../../support/produce/Producer';
+import { FLAWLESS, TestGroup } from '../../support/group/TestGroup';
+import { joinTraced, type TracedMember } from '../../support/group/tracedMember';
+import { rebalancesOf, sessionOf, type LocalMember } from '../../support/members/LocalMember';
+import { SteadyLoad } from '../../support/produce/SteadyLoad';
 import { TcpProxy } from '../../support/proxies/TcpProxy';
 import { randomOf } from '../../support/randomOf';
 import { BUSY_MS } from '../../support/waitFor';
 
 const ALL = [0, 1, 2, 3];
 
-/** Right after the members have stopped, the stored positions are the ends of the logs. */
-async function expectStoredEnds(cluster: TestCluster, group: string): Promise<void> {
-  await using producer = new Producer({ brokers: cluster.brokers });
-  await using zookeeper = await cluster.zookeeper();
-  for (const partition of ALL) {
-    expect(Number(await storedOffset(zookeeper, group, group, partition))).toBe(
-      await producer.offset(group, partition),
-    );
-  }
-}
-
 function proxyTo(server: TestCluster['zookeeperServers'][number] | undefined): Promise<TcpProxy> {
   if (server === undefined) throw new Error('the ZooKeeper server does not exist');
   return TcpProxy.to(server);
-}
-
-/** Repeated messages, except those that a member had read but not committed when it lost its session. */
-function unexplained(repeated: readonly Repetition[], losers: readonly LocalMember[]): Repetition[] {
-  const committed = new Map(losers.map((member) => [member.consumerId, committedAtLoss(member)]));
-  return repeated.filter(({ partition, offset, by }) => {
-    const [first = ''] = by;
-    const stored = committed.get(first);
-    return by.length !== 2 || stored === undefined || offset < (stored.get(partition) ?? 0);
-  });
 }
 
 describe.each(['0.8.2.2', '3.9.1'])('with Kafka %s', (kafka) => {
@@ -60,41 +33,43 @@ describe.each(['0.8.2.2', '3.9.1'])('with Kafka %s', (kafka) => {
   });
 
   it('a ZooKeeper restart within the session timeout has no effect: session, partitions, delivery and commits continue', async () => {
-    await using scene = await GroupUnderLoad.begin(cluster);
-    const member = await scene.join({ 'zookeeper.session.timeout.ms': 20_000 });
+    await using group = await TestGroup.on(cluster, { load: true });
+    const member = await group.join({ properties: { 'zookeeper.session.timeout.ms': 20_000 } });
+    await group.settle();
     const sessionId = sessionOf(member);
     const rebalances = rebalancesOf(member);
     await member.connector.commitOffsets();
     await cluster.stopZookeeper();
     let committing: Promise<void>;
     try {
-      await scene.until('the suspension', () => member.eventsOf('session:suspended').length === 1);
+      await group.until('the suspension', () => member.eventsOf('session:suspended').length === 1);
       expect(member.connector.state).toBe('suspended');
       // The member keeps its partitions as long as its session is proved alive.
-      await scene.progress();
+      await group.progress();
       committing = member.connector.commitOffsets();
       committing.catch(() => undefined); // checked below
     } finally {
       await cluster.startZookeeper();
     }
-    await scene.until('the reconnect', () => member.eventsOf('session:connected').length === 2);
+    await group.until('the reconnect', () => member.eventsOf('session:connected').length === 2);
     await expect(committing).resolves.toBeUndefined();
-    await scene.progress();
-    await scene.owned();
+    await group.progress();
+    await group.settle();
     expect(sessionOf(member)).toBe(sessionId);
     expect((await cluster.sessions()).filter(({ id }) => id === sessionId)).toHaveLength(1);
     expect(member.eventsOf('session:lost')).toEqual([]);
     await expect(member.connector.commitOffsets()).resolves.toBeUndefined();
     expect(rebalancesOf(member)).toEqual(rebalances);
 
-    expect(await scene.end()).toEqual([]);
-    expect(disorderOf(scene.members.flatMap(({ messages }) => messages))).toEqual([]);
-    await expectStoredEnds(cluster, scene.name);
+    expect(await group.end()).toEqual(FLAWLESS);
+    expect(disorderOf(group.members.flatMap(({ messages }) => messages))).toEqual([]);
+    await group.untilStored();
   });
 
   it('a ZooKeeper outage longer than the session timeout stops delivery in time, and the member recovers afterwards', async () => {
-    await using scene = await GroupUnderLoad.begin(cluster);
-    const member = await scene.join({ 'zookeeper.session.timeout.ms': 2000 });
+    await using group = await TestGroup.on(cluster, { load: true });
+    const member = await group.join({ properties: { 'zookeeper.session.timeout.ms': 2000 } });
+    await group.settle();
     const sessionId = sessionOf(member);
     const timeoutMs = await timeoutOf(cluster, sessionId);
     await member.connector.commitOffsets();
@@ -103,12 +78,12 @@ describe.each(['0.8.2.2', '3.9.1'])('with Kafka %s', (kafka) => {
     await cluster.stopZookeeper();
     const stoppedMs = performance.now();
     try {
-      await scene.until('the loss of the session', () => lostMs > 0);
+      await group.until('the loss of the session', () => lostMs > 0);
       expect(member.eventsOf('session:suspended')).toHaveLength(1);
       expect(lostMs - stoppedMs).toBeLessThan(timeoutMs + BUSY_MS);
       // For a while, more messages are produced that could be delivered.
-      const produced = scene.producedCount;
-      await scene.until('more messages', () => scene.producedCount > produced + 300);
+      const produced = group.produced.length;
+      await group.until('more messages', () => group.produced.length > produced + 300);
       const after = (ms: number): number => member.messages.filter(({ atMs }) => atMs > ms).length;
       expect(after(lostMs)).toBe(0);
       expect(after(stoppedMs + timeoutMs)).toBe(0);
@@ -119,48 +94,48 @@ describe.each(['0.8.2.2', '3.9.1'])('with Kafka %s', (kafka) => {
     } finally {
       await cluster.startZookeeper();
     }
-    await scene.owned();
-    await scene.progress();
+    await group.settle();
     expect(sessionOf(member)).not.toBe(sessionId);
     {
       await using zookeeper = await cluster.zookeeper();
-      const owners = `/consumers/${scene.name}/owners/${scene.name}`;
+      const owners = `/consumers/${group.name}/owners/${group.topic}`;
       const paths = [
-        `/consumers/${scene.name}/ids/${member.consumerId}`,
+        `/consumers/${group.name}/ids/${member.consumerId}`,
         ...ALL.map((partition) => `${owners}/${partition}`),
       ];
       const nodes = await Promise.all(paths.map((path) => zookeeper.get(path)));
       expect(nodes.map((node) => node?.ephemeralOwner)).toEqual(paths.map(() => sessionOf(member)));
     }
     // No other client has changed its stored positions, so it continues where it was.
-    expect(await scene.end()).toEqual([]);
+    expect(await group.end()).toEqual(FLAWLESS);
     expect(disorderOf(member.messages)).toEqual([]);
-    await expectStoredEnds(cluster, scene.name);
+    await group.untilStored();
   });
 
   it('a ZooKeeper outage longer than the session timeout makes two members repeat only messages that they had not committed', async () => {
-    await using scene = await GroupUnderLoad.begin(cluster);
+    await using group = await TestGroup.on(cluster, { load: true });
     const properties = { 'zookeeper.session.timeout.ms': 1500, 'auto.commit.interval.ms': 300 };
-    const a = await scene.join(properties);
-    const b = await scene.join(properties);
+    const a = await group.join({ properties });
+    await group.settle();
+    const b = await group.join({ properties });
+    await group.settle();
     const sessions = [a, b].map(sessionOf);
-    await scene.until('commits of both', () =>
+    await group.until('commits of both', () =>
       [a, b].every((member) => member.eventsOf('offsets:committed').length > 0),
     );
     await cluster.stopZookeeper();
     try {
-      await scene.until('the loss of both sessions', () =>
+      await group.until('the loss of both sessions', () =>
         [a, b].every((member) => member.eventsOf('session:lost').length === 1),
       );
     } finally {
       await cluster.startZookeeper();
     }
-    await scene.owned();
-    await scene.progress();
+    await group.settle();
     expect([a, b].map(sessionOf).filter((id) => sessions.includes(id))).toEqual([]);
-    const repeated = await scene.end();
-    expect(unexplained(repeated, [a, b])).toEqual([]);
-    await expectStoredEnds(cluster, scene.name);
+    for (const member of [a, b]) group.excuse(lostSession(member));
+    expect(await group.end()).toEqual(FLAWLESS);
+    await group.untilStored();
   });
 
   it('ten ZooKeeper restarts in a row leave each connector with one connection', async () => {
@@ -169,24 +144,29 @@ describe.each(['0.8.2.2', '3.9.1'])('with Kafka %s', (kafka) => {
     await using first = await proxyTo(server);
     await using second = await proxyTo(server);
     const proxies = [first, second];
-    await using scene = await GroupUnderLoad.begin(cluster);
+    await using group = await TestGroup.on(cluster, { load: true });
+    const members: LocalMember[] = [];
     for (const proxy of proxies) {
-      await scene.join({ 'zookeeper.session.timeout.ms': 30_000 }, `${proxy.address}/kafka`);
+      const member = await group.join({
+        properties: { 'zookeeper.session.timeout.ms': 30_000 },
+        zookeeperConnect: `${proxy.address}/kafka`,
+      });
+      members.push(member);
+      await group.settle();
     }
-    const { members } = scene;
     const before = members.map((member) => ({ id: sessionOf(member), rebalances: rebalancesOf(member) }));
     for (let round = 1; round <= 10; round += 1) {
       await cluster.stopZookeeper();
-      await scene.until(`suspension ${round} of both`, () =>
+      await group.until(`suspension ${round} of both`, () =>
         members.every((member) => member.eventsOf('session:suspended').length === round),
       );
       await cluster.startZookeeper();
-      await scene.until(`connection ${round} of both`, () =>
+      await group.until(`connection ${round} of both`, () =>
         members.every((member) => member.eventsOf('session:connected').length === round + 1),
       );
       expect(proxies.map(({ openCount }) => openCount)).toEqual([1, 1]);
     }
-    await scene.progress();
+    await group.progress();
     for (const [index, member] of members.entries()) {
       const { id, rebalances } = before[index] ?? { id: '', rebalances: null };
       expect(sessionOf(member)).toBe(id);
@@ -196,39 +176,40 @@ describe.each(['0.8.2.2', '3.9.1'])('with Kafka %s', (kafka) => {
       await expect(member.connector.commitOffsets()).resolves.toBeUndefined();
     }
     expect(proxies.map(({ openCount }) => openCount)).toEqual([1, 1]);
-    expect(await scene.end()).toEqual([]);
-    await scene.until('no connection', () => proxies.every(({ openCount }) => openCount === 0));
+    expect(await group.end()).toEqual(FLAWLESS);
+    await group.until('no connection', () => proxies.every(({ openCount }) => openCount === 0));
   });
 
   it('a session that expires under load loses no message, and only messages that its member had not committed are repeated', async () => {
-    await using scene = await GroupUnderLoad.begin(cluster);
+    await using group = await TestGroup.on(cluster, { load: true });
     const properties = { 'zookeeper.session.timeout.ms': 6000, 'auto.commit.interval.ms': 300 };
-    const a = await scene.join(properties);
-    const b = await scene.join(properties);
+    const a = await group.join({ properties });
+    await group.settle();
+    const b = await group.join({ properties });
+    await group.settle();
     const sessions = [a, b].map(sessionOf);
-    await scene.until('a commit', () => a.eventsOf('offsets:committed').length > 0);
-    await scene.progress();
+    await group.until('a commit', () => a.eventsOf('offsets:committed').length > 0);
+    await group.progress();
     await cluster.expireSession(sessions[0] ?? '');
-    await scene.until('the loss of the session', () => a.eventsOf('partitions:lost').length === 1);
-    await scene.until('the new session', () => a.eventsOf('session:connected').length > 1);
-    await scene.owned();
-    await scene.progress();
+    await group.until('the loss of the session', () => a.eventsOf('partitions:lost').length === 1);
+    await group.until('the new session', () => a.eventsOf('session:connected').length > 1);
+    await group.settle();
     expect(sessionOf(a)).not.toBe(sessions[0]);
     expect(sessionOf(b)).toBe(sessions[1]);
     expect(a.eventsOf('session:lost')).toHaveLength(1);
     expect(b.eventsOf('session:lost')).toEqual([]);
-    const repeated = await scene.end();
-    expect(unexplained(repeated, [a])).toEqual([]);
+    group.excuse(lostSession(a));
+    expect(await group.end()).toEqual(FLAWLESS);
     // The member had committed offsets before the loss, or this check would prove nothing.
-    expect(committedAtLoss(a).size).toBeGreaterThan(0);
-    await expectStoredEnds(cluster, scene.name);
+    expect(committedBy(a, lostAt(a)).size).toBeGreaterThan(0);
+    await group.untilStored();
   });
 
   it('20 broken connections during rebalances never move stored offsets back or repeat messages below them', async () => {
-    await using group = await TracedGroup.create(cluster, { partitions: 4 });
-    await using load = new PartitionLoads(cluster, group.topic, ALL);
-    const a = await (await group.member('a')).start();
-    const b = await (await group.member('c')).start();
+    await using group = await TestGroup.on(cluster, { partitions: 4 });
+    group.addLoad(new SteadyLoad(cluster, group.topic, ALL.length, { pauseMs: 20 }));
+    const a = await joinTraced(group, 'a');
+    const b = await joinTraced(group, 'c');
     const members = [a, b];
     await group.untilOwned(a, [0, 1]);
     await group.untilOwned(b, [2, 3]);
@@ -297,18 +278,11 @@ describe.each(['0.8.2.2', '3.9.1'])('with Kafka %s', (kafka) => {
     await group.untilOwned(a, [0, 1]);
     await group.untilOwned(b, [2, 3]);
     await untilRead(b, 2);
-    const produced = await load.stop();
-    const receivers = members.map(({ consumerId, messages }) => ({ consumerId, messages }));
-    await group.until('all messages', () => compareDeliveries(produced, receivers).missing.length === 0);
-    await Promise.all(members.map((member) => member.stop()));
-    expect(members.flatMap((member) => member.eventsOf('session:lost'))).toEqual([]);
-    expect(members.flatMap(({ errors }) => errors)).toEqual([]);
-
-    const report = compareDeliveries(produced, receivers);
-    expect(report.missing).toEqual([]);
     // Both sessions survived, so every position was stored before its partition was released.
-    expect(report.repeated).toEqual([]);
-    expect([...report.takenOver]).toContain(`${group.topic}/2`);
+    expect(await group.end()).toEqual(FLAWLESS);
+    expect(members.flatMap((member) => member.eventsOf('session:lost'))).toEqual([]);
+    expect([...compareDeliveries([], members).takenOver]).toContain(`${group.topic}/2`);
+
     let writes = 0;
     for (const partition of ALL) {
       const path = group.offset(partition);
@@ -355,9 +329,13 @@ describe.each(['0.8.2.2', '3.9.1'])('an ensemble of three ZooKeeper servers with
     await using second = await proxyTo(servers[1]);
     await using third = await proxyTo(servers[2]);
     const proxies = [first, second, third];
-    await using scene = await GroupUnderLoad.begin(cluster);
+    await using group = await TestGroup.on(cluster, { load: true });
     const connect = `${proxies.map(({ address }) => address).join(',')}/kafka`;
-    const member = await scene.join({ 'zookeeper.session.timeout.ms': 20_000 }, connect);
+    const member = await group.join({
+      properties: { 'zookeeper.session.timeout.ms': 20_000 },
+      zookeeperConnect: connect,
+    });
+    await group.settle();
     const sessionId = sessionOf(member);
     const rebalances = rebalancesOf(member);
     /** The number of the server that has the member's connection, and whether it is the leader. */
@@ -372,7 +350,7 @@ describe.each(['0.8.2.2', '3.9.1'])('an ensemble of three ZooKeeper servers with
     };
     for (const leads of [false, true]) {
       const role = leads ? 'the leader' : 'a follower';
-      const server = await scene.until(`a connection to ${role}`, async () => {
+      const server = await group.until(`a connection to ${role}`, async () => {
         const found = await serverNow();
         if (found === null || found.leads === leads) return found;
         proxies[found.number - 1]?.cut(); // the member reconnects to another server
@@ -381,12 +359,12 @@ describe.each(['0.8.2.2', '3.9.1'])('an ensemble of three ZooKeeper servers with
       const connections = member.eventsOf('session:connected').length;
       await cluster.stopZookeeper(server.number);
       try {
-        await scene.until(
+        await group.until(
           'a connection to another one',
           () => member.eventsOf('session:connected').length > connections,
         );
-        await scene.progress();
-        const next = await scene.until('its new server', serverNow);
+        await group.progress();
+        const next = await group.until('its new server', serverNow);
         expect(next.number).not.toBe(server.number);
         await expect(member.connector.commitOffsets()).resolves.toBeUndefined();
       } finally {
@@ -398,8 +376,8 @@ describe.each(['0.8.2.2', '3.9.1'])('an ensemble of three ZooKeeper servers with
     expect(new Set(sessions)).toEqual(new Set([sessionId]));
     expect(member.eventsOf('session:lost')).toEqual([]);
     expect(rebalancesOf(member)).toEqual(rebalances);
-    await scene.owned();
-    expect(await scene.end()).toEqual([]);
-    await expectStoredEnds(cluster, scene.name);
+    await group.settle();
+    expect(await group.end()).toEqual(FLAWLESS);
+    await group.untilStored();
   });
 });

@@ -1,6 +1,8 @@
 import { LATEST } from '../../real/support/coordinators';
 import { joinJava } from '../../support/clients/joinJava';
-import { FLAWLESS, GroupScene } from '../../support/members/GroupScene';
+import { onEmbeddedBrokers, onRealBrokers } from '../../support/group/loadedGroup';
+import { leadInTurn } from '../../support/group/scenarios';
+import { FLAWLESS } from '../../support/group/TestGroup';
 import { isFull } from '../support/isFull';
 
 interface Cell {
@@ -22,31 +24,31 @@ describe('a group of our members and Java consumers', () => {
   it.each(CELLS.filter(({ consumer }) => isFull() || ALWAYS.includes(consumer)))(
     'shares the partitions with Java $consumer on embedded brokers of $kafka, whichever client leads, and loses and repeats nothing',
     async ({ consumer, kafka }) => {
-      await using scene = await GroupScene.embedded(kafka);
-      await scene.leadInTurn(() => joinJava(scene, consumer));
-      expect(await scene.flaws()).toEqual(FLAWLESS);
+      await using group = await onEmbeddedBrokers(kafka);
+      await leadInTurn(group, () => joinJava(group, consumer));
+      expect(await group.flaws()).toEqual(FLAWLESS);
     },
   );
 
   it.each(isFull() ? ['4.0.0', '4.4.0'] : ['4.4.0'])(
     'shares the partitions on Kafka %s while consumers with group.protocol=consumer come and go',
     async (kafka) => {
-      await using scene = await GroupScene.real(kafka);
+      await using group = await onRealBrokers(kafka);
       // The broker has to take over a group that our member leads, which it refuses if an assignment has user data.
-      let ours = await scene.join(LATEST);
-      await scene.untilShared(ours);
-      await scene.countFromNow();
+      let ours = await group.join({ properties: LATEST });
+      await group.settle(ours);
+      await group.countFromNow();
       for (let turn = 0; turn < (isFull() ? 3 : 1); turn += 1) {
-        const java = scene.add(await joinJava(scene, '4.4.0', { 'group.protocol': 'consumer' }));
-        await scene.untilShared(ours, java);
+        const java = await joinJava(group, '4.4.0', { 'group.protocol': 'consumer' });
+        await group.settle(ours, java);
         await ours.stop();
-        await scene.untilShared(java);
-        ours = await scene.join(LATEST);
-        await scene.untilShared(ours, java);
+        await group.settle(java);
+        ours = await group.join({ properties: LATEST });
+        await group.settle(ours, java);
         await java.stop();
-        await scene.untilShared(ours);
+        await group.settle(ours);
       }
-      expect(await scene.flaws()).toEqual(FLAWLESS);
+      expect(await group.flaws()).toEqual(FLAWLESS);
     },
   );
 });

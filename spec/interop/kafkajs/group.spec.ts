@@ -1,6 +1,8 @@
 // Groups of our members and kafkajs consumers.
-import { flawsBesideKafkajs, joinKafkajs } from '../../support/clients/joinKafkajs';
-import { FLAWLESS, GroupScene } from '../../support/members/GroupScene';
+import { joinKafkajs } from '../../support/clients/joinKafkajs';
+import { onEmbeddedBrokers } from '../../support/group/loadedGroup';
+import { leadInTurn } from '../../support/group/scenarios';
+import { FLAWLESS } from '../../support/group/TestGroup';
 
 describe('a group of our members and kafkajs consumers', () => {
   it.each([
@@ -9,9 +11,9 @@ describe('a group of our members and kafkajs consumers', () => {
   ] as const)(
     'shares the partitions on embedded brokers of $kafka with $strategy, whichever client leads, and loses nothing',
     async ({ kafka, strategy }) => {
-      await using scene = await GroupScene.embedded(kafka);
-      await scene.leadInTurn(() => joinKafkajs(scene, { strategy }));
-      expect(await flawsBesideKafkajs(scene)).toEqual(FLAWLESS);
+      await using group = await onEmbeddedBrokers(kafka);
+      await leadInTurn(group, () => joinKafkajs(group, { strategy }));
+      expect(await group.flaws()).toEqual(FLAWLESS);
     },
   );
 });

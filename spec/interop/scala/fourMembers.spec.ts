@@ -1,6 +1,6 @@
+import { compareDeliveries, type Receiver } from '../../support/checker/deliveries';
 import { RealCluster } from '../../support/cluster/RealCluster';
 import type { ZookeeperAdmin } from '../../support/cluster/ZookeeperAdmin';
-import { compareDeliveries, type Receiver } from '../../support/deliveries';
 import { JvmMember } from '../../support/jvm/JvmMember';
 import { NodeMember } from '../../support/members/NodeMember';
 import { untilRanges, type OwningMember } from '../../support/ownership';

@@ -2,9 +2,9 @@ import { once } from 'node:events';
 
 import zookeeperClient, { type ACL, type Client, type Exception, type Stat } from 'node-zookeeper-client';
 
+import { compareDeliveries, type Receiver } from '../../support/checker/deliveries';
 import { RealCluster } from '../../support/cluster/RealCluster';
 import type { ZookeeperAdmin, ZookeeperNodeState } from '../../support/cluster/ZookeeperAdmin';
-import { compareDeliveries, type Receiver } from '../../support/deliveries';
 import { JvmMember, type JvmMemberOptions } from '../../support/jvm/JvmMember';
 import { NodeMember, type NodeMemberOptions } from '../../support/members/NodeMember';
 import { asText, ownersOf, rangeOf, untilRanges, type OwningMember } from '../../support/ownership';

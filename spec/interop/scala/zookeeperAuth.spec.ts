@@ -1,7 +1,7 @@
+import { compareDeliveries } from '../../support/checker/deliveries';
 import { RealCluster } from '../../support/cluster/RealCluster';
 import { ZookeeperAcls } from '../../support/cluster/ZookeeperAcls';
 import type { ZookeeperAdmin } from '../../support/cluster/ZookeeperAdmin';
-import { compareDeliveries } from '../../support/deliveries';
 import { JvmMember } from '../../support/jvm/JvmMember';
 import { NodeMember } from '../../support/members/NodeMember';
 import { untilRanges } from '../../support/ownership';

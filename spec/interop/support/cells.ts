@@ -1,6 +1,6 @@
+import type { Strategy } from '../../support/group/assignments';
 import type { JvmRelease } from '../../support/jvm/JvmMember';
 import { isFull } from './isFull';
-import type { Sharing } from './MixedGroup';
 import { doubleEscapes, equalSubscriptions, filters, silentPeers, staticTopics, type Scene } from './scenes';
 
 /** One scene with one connector release on one broker release. */
@@ -9,7 +9,7 @@ export interface Cell {
   readonly scene: string;
   readonly connector: JvmRelease;
   readonly kafka: string;
-  readonly sharing: Sharing;
+  readonly strategy: Strategy;
   readonly isJvmSilent: boolean;
   readonly play: Scene;
 }
@@ -30,7 +30,9 @@ export function brokerPropertiesOf(kafka: string): Record<string, string> {
  */
 const ALWAYS: readonly string[] = [
   '0.8.2.2 on 0.8.2.2: roundrobin',
+  '0.8.2.2 on 0.8.2.2: static',
   '1.1.1 on 0.8.2.2: silent',
+  '0.8.2.2 on 3.9.1: static',
   '0.8.2.2 on 3.9.1: filters',
   '0.10.2.2 on 3.9.1: roundrobin',
   '1.1.1 on 3.9.1: static',
@@ -54,20 +56,20 @@ function cellsOf(connector: JvmRelease, kafka: string): Cell[] {
   const place = { connector, kafka };
   // Since 0.10 the connector always sends Fetch v3. Brokers before 0.10.1 close the connection or never respond.
   if (connector !== '0.8.2.2' && ['0.8.1.1', '0.8.2.2', '0.9.0.1'].includes(kafka)) {
-    return [{ ...place, scene: 'silent', sharing: 'range', isJvmSilent: true, play: silentPeers }];
+    return [{ ...place, scene: 'silent', strategy: 'range', isJvmSilent: true, play: silentPeers }];
   }
   // Members of 1.1.1 misread their own regex if it contains backslashes.
   const filtered = filters(connector === '1.1.1' ? '[.]' : '\\.');
   const roundRobin = { textOrder: connector === '1.1.1' ? '1.0' : '0.8' } as const;
   const play = connector === '0.8.2.2' ? equalSubscriptions : staticTopics;
   const cells: Cell[] = [
-    { ...place, scene: 'static', sharing: 'range', isJvmSilent: false, play: staticTopics },
-    { ...place, scene: 'filters', sharing: 'range', isJvmSilent: false, play: filtered },
-    { ...place, scene: 'roundrobin', sharing: roundRobin, isJvmSilent: false, play },
+    { ...place, scene: 'static', strategy: 'range', isJvmSilent: false, play: staticTopics },
+    { ...place, scene: 'filters', strategy: 'range', isJvmSilent: false, play: filtered },
+    { ...place, scene: 'roundrobin', strategy: roundRobin, isJvmSilent: false, play },
   ];
   if (connector !== '1.1.1') return cells;
   return [
     ...cells,
-    { ...place, scene: 'escapes', sharing: 'range', isJvmSilent: false, play: doubleEscapes },
+    { ...place, scene: 'escapes', strategy: 'range', isJvmSilent: false, play: doubleEscapes },
   ];
 }

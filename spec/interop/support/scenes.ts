@@ -1,40 +1,30 @@
-import type { MixedGroup, Reading } from './MixedGroup';
+import { joinScala } from '../../support/clients/joinScala';
+import type { Reading } from '../../support/group/Member';
+import { replacePairs } from '../../support/group/scenarios';
+import type { TestGroup } from '../../support/group/TestGroup';
+import type { JvmRelease } from '../../support/jvm/JvmMember';
 
-/** What happens to a group. After each step, every member has its share and receives messages from it. */
-export type Scene = (group: MixedGroup) => Promise<void>;
+/** What happens to a group of Node members and Scala members of one release. */
+export type Scene = (group: TestGroup, release: JvmRelease) => Promise<void>;
 
-/**
- * Members of both kinds join and leave, and one of each kind is killed. The readings alternate between JVM and Node
- * members.
- */
-async function play(
-  group: MixedGroup,
+/** Members of both kinds join and leave, and one of each kind is killed. The readings alternate between Scala and Node. */
+function play(
+  group: TestGroup,
+  release: JvmRelease,
   [first, second, third, fourth]: readonly [Reading, Reading, Reading, Reading],
-  between: () => Promise<void> = () => Promise.resolve(),
+  between?: () => Promise<void>,
 ): Promise<void> {
-  const [jvm, node] = await Promise.all([group.joinJvm(first), group.joinNode(second)]);
-  await group.settle();
-  const [secondJvm, secondNode] = await Promise.all([group.joinJvm(third), group.joinNode(fourth)]);
-  await group.settle();
-  await group.leave(node);
-  await group.settle();
-  await group.leave(jvm);
-  await group.settle();
-  await between();
-  await Promise.all([group.joinJvm(first), group.joinNode(second)]);
-  await group.settle();
-  await group.kill(secondJvm);
-  await group.settle();
-  await group.kill(secondNode);
-  await group.settle();
+  const scala = (reading: Reading) => () => joinScala(group, { ...reading, release });
+  const node = (reading: Reading) => () => group.joinProcess(reading);
+  return replacePairs(group, [scala(first), node(second), scala(third), node(fourth)], between);
 }
 
 /** Two topics, with several streams of each. */
-export const staticTopics: Scene = async (group) => {
+export const staticTopics: Scene = async (group, release) => {
   const left = `${group.name}.left`;
   const right = `${group.name}.right`;
   await group.createTopics({ [left]: 5, [right]: 4 });
-  await play(group, [
+  await play(group, release, [
     { topics: { [left]: 2, [right]: 1 } },
     { topics: { [left]: 1, [right]: 2 } },
     { topics: { [left]: 1, [right]: 3 } },
@@ -43,17 +33,17 @@ export const staticTopics: Scene = async (group) => {
 };
 
 /** Each member has the same number of streams for both topics, which members before 0.10.2 require for roundrobin. */
-export const equalSubscriptions: Scene = async (group) => {
+export const equalSubscriptions: Scene = async (group, release) => {
   const left = `${group.name}.left`;
   const right = `${group.name}.right`;
   await group.createTopics({ [left]: 5, [right]: 4 });
   const both = (streams: number): Reading => ({ topics: { [left]: streams, [right]: streams } });
-  await play(group, [both(2), both(1), both(1), both(3)]);
+  await play(group, release, [both(2), both(1), both(1), both(3)]);
 };
 
 /** A white list with a literal dot, a black list, members with fixed topics, and a topic that is created later. */
 export function filters(dot: '\\.' | '[.]'): Scene {
-  return async (group) => {
+  return async (group, release) => {
     const topic = (rest: string): string => `${group.name}${rest}`;
     const text = group.name.replaceAll('.', dot);
     await group.createTopics({ [topic('.x1')]: 4, [topic('.y')]: 3, [topic('-x')]: 2 });
@@ -67,8 +57,11 @@ export function filters(dot: '\\.' | '[.]'): Scene {
       matches: [topic('.y'), topic('-x')],
     };
     const fixed: Reading = { topics: { [topic('.x1')]: 1, [topic('-x')]: 1 } };
-    await play(group, [white, black, black, white], async () => {
-      const [jvm, node] = await Promise.all([group.joinJvm(fixed), group.joinNode(fixed)]);
+    await play(group, release, [white, black, black, white], async () => {
+      const [jvm, node] = await Promise.all([
+        joinScala(group, { ...fixed, release }),
+        group.joinProcess(fixed),
+      ]);
       await group.settle();
       await group.createTopics({ [topic('.x2')]: 3 });
       await group.settle();
@@ -82,18 +75,18 @@ export function filters(dot: '\\.' | '[.]'): Scene {
  * JVM members of 1.1.1 write each backslash of their regex twice and read it back that way, so they miss topics with an
  * escaped dot. Our members must interpret those registrations the same way, and their own correctly.
  */
-export const doubleEscapes: Scene = async (group) => {
+export const doubleEscapes: Scene = async (group, release) => {
   const dotted = `${group.name}.x`;
   const plain = `${group.name}-x`;
   await group.createTopics({ [dotted]: 3, [plain]: 4 });
   const filter = { whitelist: `${group.name.replaceAll('.', '[.]')}(\\.x|-x)`, streams: 2 };
   const [jvm, , node] = await Promise.all([
-    group.joinJvm({ filter, matches: [plain] }),
-    group.joinJvm({ filter, matches: [plain] }),
-    group.joinNode({ filter, matches: [dotted, plain] }),
+    joinScala(group, { filter, matches: [plain], release }),
+    joinScala(group, { filter, matches: [plain], release }),
+    group.joinProcess({ filter, matches: [dotted, plain] }),
   ]);
   await group.settle();
-  await group.joinNode({ filter, matches: [dotted, plain] });
+  await group.joinProcess({ filter, matches: [dotted, plain] });
   await group.settle();
   await group.leave(node);
   await group.settle();
@@ -102,22 +95,22 @@ export const doubleEscapes: Scene = async (group) => {
 };
 
 /** JVM members that own a share, but cannot read from these brokers. */
-export const silentPeers: Scene = async (group) => {
+export const silentPeers: Scene = async (group, release) => {
   const left = `${group.name}.left`;
   const right = `${group.name}.right`;
   await group.createTopics({ [left]: 5, [right]: 4 });
   const [node, jvm, secondJvm] = await Promise.all([
-    group.joinNode({ topics: { [left]: 2, [right]: 1 } }),
-    group.joinJvm({ topics: { [left]: 1, [right]: 2 } }),
-    group.joinJvm({ topics: { [left]: 1, [right]: 1 } }),
+    group.joinProcess({ topics: { [left]: 2, [right]: 1 } }),
+    joinScala(group, { topics: { [left]: 1, [right]: 2 }, release, isSilent: true }),
+    joinScala(group, { topics: { [left]: 1, [right]: 1 }, release, isSilent: true }),
   ]);
   await group.settle();
-  await group.joinNode({ topics: { [right]: 2 } });
+  await group.joinProcess({ topics: { [right]: 2 } });
   await group.settle();
   await group.leave(jvm);
   await group.settle();
   await group.leave(node);
-  await group.joinNode({ topics: { [left]: 1 } });
+  await group.joinProcess({ topics: { [left]: 1 } });
   await group.settle();
   await group.kill(secondJvm);
   await group.settle();

@@ -12,8 +12,9 @@ import { usesZookeeper } from '../../support/cluster/kafkaJars';
 import { KraftCluster } from '../../support/cluster/KraftCluster';
 import { RealCluster } from '../../support/cluster/RealCluster';
 import { GroupOffsets } from '../../support/GroupOffsets';
-import { FLAWLESS, GroupScene } from '../../support/members/GroupScene';
 import { waitFor } from '../../support/waitFor';
+import { coordinatorGroup } from '../../support/group/loadedGroup';
+import { FLAWLESS } from '../../support/group/TestGroup';
 import { cluster, COORDINATORS, LATEST, LONG_SESSION, tap, useTappedBroker } from '../support/coordinators';
 
 const TEMPORARY = [COORDINATOR_LOAD_IN_PROGRESS, COORDINATOR_NOT_AVAILABLE, NOT_COORDINATOR];
@@ -24,9 +25,9 @@ describe.each(COORDINATORS)('a member on Kafka %s', (kafka) => {
   useTappedBroker(kafka);
 
   it('goes on at the committed offsets after temporary errors of each request', async () => {
-    await using scene = await GroupScene.on(cluster);
-    const first = await scene.join({ ...LONG_SESSION, 'client.id': 'refused' });
-    await scene.untilShared(first);
+    await using group = await coordinatorGroup(cluster);
+    const first = await group.join({ name: 'refused', properties: LONG_SESSION });
+    await group.settle(first);
     const apis = ['Heartbeat', 'OffsetCommit', 'JoinGroup', 'SyncGroup', 'OffsetFetch'] as const;
     const refusals = apis.flatMap((api) =>
       [...TEMPORARY, ...(api === 'Heartbeat' ? [UNKNOWN_SERVER_ERROR] : [])].map((code) => {
@@ -35,81 +36,84 @@ describe.each(COORDINATORS)('a member on Kafka %s', (kafka) => {
         return held.arrived;
       }),
     );
-    const second = await scene.join(LONG_SESSION);
+    const second = await group.join({ properties: LONG_SESSION });
     await Promise.all(refusals);
-    await scene.untilShared(first, second);
-    expect(await scene.flaws()).toEqual(FLAWLESS);
+    await group.settle(first, second);
+    expect(await group.flaws()).toEqual(FLAWLESS);
   });
 
   it('reports a commit that is refused for good, and joins again', async () => {
-    await using scene = await GroupScene.on(cluster);
-    const member = await scene.join({ ...LONG_SESSION, 'client.id': 'removed' });
-    await scene.untilShared(member);
+    await using group = await coordinatorGroup(cluster);
+    const member = await group.join({ name: 'removed', properties: LONG_SESSION });
+    await group.settle(member);
     for (const code of [ILLEGAL_GENERATION, UNKNOWN_MEMBER_ID]) {
       tap.hold('OffsetCommit', 'removed').release(code);
       await expect(member.connector.commitOffsets()).rejects.toMatchObject({ code: 'COMMIT_FAILED' });
-      await scene.untilShared(member);
+      await group.settle(member);
     }
     expect(member.eventsOf('session:lost')).toHaveLength(2);
-    expect(await scene.flaws()).toMatchObject({ missing: [], errors: [] });
+    expect(await group.flaws()).toMatchObject({ missing: [], wrong: [], errors: [] });
   });
 
   it('with auto.offset.reset=latest skips nothing in a restart, or in added partitions', async () => {
-    await using scene = await GroupScene.on(cluster);
+    await using group = await coordinatorGroup(cluster);
     const properties = { ...LONG_SESSION, ...LATEST, 'metadata.max.age.ms': 1_000 };
-    await scene.countFromNow(async () => {
-      await (await scene.join(properties)).stop();
+    await group.countFromNow(async () => {
+      await (await group.join({ properties })).stop();
     });
-    const first = await scene.join(properties);
-    await scene.addPartitions(8);
-    await scene.untilShared(first);
-    await scene.addPartitions(10);
-    await scene.untilShared(first, await scene.join(properties));
-    expect(await scene.flaws()).toEqual(FLAWLESS);
+    const first = await group.join({ properties });
+    await group.addPartitions(8);
+    await group.settle(first);
+    await group.addPartitions(10);
+    await group.settle(first, await group.join({ properties }));
+    expect(await group.flaws()).toEqual(FLAWLESS);
   });
 
   it('keeps its place during a slow message, for which a new member waits', async () => {
-    await using scene = await GroupScene.on(cluster);
+    await using group = await coordinatorGroup(cluster);
     let work: Promise<void> | undefined;
-    const slow = await scene.join({}, { handle: () => (work ??= delay(BEYOND_SESSION_MS)) });
-    await scene.until('the first message', () => work !== undefined);
+    const slow = await group.join({ handle: () => (work ??= delay(BEYOND_SESSION_MS)) });
+    await group.until('the first message', () => work !== undefined);
     // In a rebalance, these brokers wait only for the session timeout.
     if (kafka === '0.9.0.1') await work;
-    await scene.untilShared(slow, await scene.join({ ...LONG_SESSION, 'socket.timeout.ms': 3_000 }));
+    await group.settle(
+      slow,
+      await group.join({ properties: { ...LONG_SESSION, 'socket.timeout.ms': 3_000 } }),
+    );
     expect(slow.eventsOf('session:lost')).toEqual([]);
-    expect(await scene.flaws()).toEqual(FLAWLESS);
+    expect(await group.flaws()).toEqual(FLAWLESS);
   });
 
   it('gives up its partitions while a message hangs, and does not commit old offsets afterwards', async () => {
-    await using scene = await GroupScene.on(cluster);
+    await using group = await coordinatorGroup(cluster);
     let isStuck = true;
-    const hung = await scene.join(
-      { ...LONG_SESSION, 'max.poll.interval.ms': 5_000, 'rebalance.drain.timeout.ms': 500 },
-      { handle: () => scene.until('the end of the pause', () => !isStuck) },
-    );
-    await scene.until('the first message', () => hung.messages.length > 0);
-    const other = await scene.join(LONG_SESSION);
-    await scene.untilShared(other);
+    const hung = await group.join({
+      properties: { ...LONG_SESSION, 'max.poll.interval.ms': 5_000, 'rebalance.drain.timeout.ms': 500 },
+      handle: () => group.until('the end of the pause', () => !isStuck),
+    });
+    await group.until('the first message', () => hung.messages.length > 0);
+    const other = await group.join({ properties: LONG_SESSION });
+    await group.settle(other);
     isStuck = false;
-    await scene.untilShared(hung, other);
-    expect(await scene.flaws()).toMatchObject({ ...FLAWLESS, repeated: [{ offset: 0 }] });
+    await group.settle(hung, other);
+    expect(await group.flaws()).toMatchObject({ ...FLAWLESS, repeated: [{ offset: 0 }] });
   });
 
   it('can be shut down at any moment of its start', async () => {
-    await using scene = await GroupScene.on(cluster);
-    const stays = await scene.join({ ...LONG_SESSION, 'heartbeat.interval.ms': 100 });
+    await using group = await coordinatorGroup(cluster);
+    const stays = await group.join({ properties: { ...LONG_SESSION, 'heartbeat.interval.ms': 100 } });
     for (const api of ['JoinGroup', 'SyncGroup', 'OffsetFetch', 'Fetch'] as const) {
       const held = tap.hold(api, `brief-${api}`);
-      const brief = scene.prepare({ ...LONG_SESSION, 'client.id': `brief-${api}` });
+      const brief = group.prepare({ name: `brief-${api}`, properties: LONG_SESSION });
       const starting = brief.start();
       await held.arrived;
       const stopping = brief.stop();
       held.release();
       await Promise.all([starting, stopping]);
       expect(tap.requests('LeaveGroup', `brief-${api}`)).toHaveLength(1);
-      await scene.untilShared(stays);
+      await group.settle(stays);
     }
-    expect(await scene.flaws()).toEqual(FLAWLESS);
+    expect(await group.flaws()).toEqual(FLAWLESS);
   });
 });
 
@@ -117,11 +121,11 @@ describe('a join that Kafka 0.9.0.1 has lost', () => {
   useTappedBroker('0.9.0.1');
 
   it('is repeated long before max.poll.interval.ms is over', async () => {
-    await using scene = await GroupScene.on(cluster);
+    await using group = await coordinatorGroup(cluster);
     tap.delay('JoinGroup', 'lost');
-    const member = scene.prepare({ 'client.id': 'lost', 'max.poll.interval.ms': 3_600_000 });
-    await Promise.all([member.start(), scene.untilShared(member)]);
-    expect(await scene.flaws()).toEqual(FLAWLESS);
+    const member = group.prepare({ name: 'lost', properties: { 'max.poll.interval.ms': 3_600_000 } });
+    await Promise.all([member.start(), group.settle(member)]);
+    expect(await group.flaws()).toEqual(FLAWLESS);
   });
 });
 
@@ -130,14 +134,14 @@ describe('a group whose coordinator stops', () => {
     const brokerProperties = { 'offsets.topic.replication.factor': '2' };
     const options = { kafka, brokers: 2, brokerProperties };
     await using brokers = await (usesZookeeper(kafka) ? RealCluster : KraftCluster).start(options);
-    await using scene = await GroupScene.on(brokers);
-    const group = brokers instanceof KraftCluster ? await groupAwayFromController(brokers) : scene.group;
-    const properties = { ...LONG_SESSION, 'group.id': group };
-    const first = await scene.join(properties);
-    await scene.untilShared(first);
-    await scene.whileQuiet(async () => {
+    await using group = await coordinatorGroup(brokers);
+    const name = brokers instanceof KraftCluster ? await groupAwayFromController(brokers) : group.name;
+    const properties = { ...LONG_SESSION, 'group.id': name };
+    const first = await group.join({ properties });
+    await group.settle(first);
+    await group.whileQuiet(async () => {
       await first.connector.commitOffsets();
-      const offsets = new GroupOffsets(brokers.brokers, group);
+      const offsets = new GroupOffsets(brokers.brokers, name);
       const { id } = await offsets.coordinator();
       await brokers.stopBroker(id);
       await waitFor(async () => (await offsets.coordinator()).id !== id, {
@@ -145,9 +149,9 @@ describe('a group whose coordinator stops', () => {
       });
       await brokers.startBroker(id);
     });
-    await scene.untilShared(first);
-    await scene.untilShared(first, await scene.join(properties));
-    expect(await scene.flaws()).toEqual(FLAWLESS);
+    await group.settle(first);
+    await group.settle(first, await group.join({ properties }));
+    expect(await group.flaws()).toEqual(FLAWLESS);
   });
 });
 

@@ -1,7 +1,8 @@
 // Brokers before Kafka 2.1 delete an offset some time after its last commit, even while its group is running.
 import { RealCluster } from '../../support/cluster/RealCluster';
+import { coordinatorGroup } from '../../support/group/loadedGroup';
+import { FLAWLESS } from '../../support/group/TestGroup';
 import { GroupOffsets } from '../../support/GroupOffsets';
-import { FLAWLESS, GroupScene } from '../../support/members/GroupScene';
 import { Producer } from '../../support/produce/Producer';
 import { waitFor } from '../../support/waitFor';
 import { LONG_SESSION } from '../support/coordinators';
@@ -15,11 +16,11 @@ describe('partitions without new messages', () => {
     async (kafka) => {
       await using cluster = await RealCluster.start({ kafka, brokerProperties });
       await using producer = new Producer({ brokers: cluster.brokers });
-      await using scene = await GroupScene.on(cluster, 2);
-      const { group, topic } = scene;
-      const member = await scene.join({ ...LONG_SESSION, 'auto.commit.interval.ms': 5_000 });
-      await scene.untilShared(member);
-      await scene.whileQuiet(async () => {
+      await using group = await coordinatorGroup(cluster, 2);
+      const { name, topic } = group;
+      const member = await group.join({ properties: { ...LONG_SESSION, 'auto.commit.interval.ms': 5_000 } });
+      await group.settle(member);
+      await group.whileQuiet(async () => {
         await member.connector.commitOffsets();
         // This offset is younger, and nobody commits it again.
         const witness = new GroupOffsets(cluster.brokers, 'witness');
@@ -32,13 +33,13 @@ describe('partitions without new messages', () => {
           },
           { description: 'the end of the retention', timeoutMs: 180_000, intervalMs: 1_000 },
         );
-        expect(await new GroupOffsets(cluster.brokers, group).stored(topic, 0)).toBe(
+        expect(await new GroupOffsets(cluster.brokers, name).stored(topic, 0)).toBe(
           await producer.offset(topic, 0),
         );
         await member.stop();
       });
-      await scene.untilShared(await scene.join(LONG_SESSION));
-      expect(await scene.flaws()).toEqual(FLAWLESS);
+      await group.settle(await group.join({ properties: LONG_SESSION }));
+      expect(await group.flaws()).toEqual(FLAWLESS);
     },
   );
 });

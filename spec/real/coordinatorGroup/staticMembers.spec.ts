@@ -1,5 +1,6 @@
 // Members with a group.instance.id on real brokers.
-import { FLAWLESS, GroupScene } from '../../support/members/GroupScene';
+import { coordinatorGroup } from '../../support/group/loadedGroup';
+import { FLAWLESS } from '../../support/group/TestGroup';
 import { cluster, tap, useTappedBroker } from '../support/coordinators';
 
 const STATIC = { 'group.instance.id': 'one', 'session.timeout.ms': 120_000 };
@@ -13,79 +14,79 @@ describe.each(['2.8.2', '3.9.1', '4.0.0', '4.4.0'])('a static member on Kafka %s
   it.each(['before', 'after'])(
     'that leads and is killed assigns partitions that are added %s its restart',
     async (when) => {
-      await using scene = await GroupScene.on(cluster);
+      await using group = await coordinatorGroup(cluster);
       const properties = { ...STATIC, 'metadata.max.age.ms': 1_000, 'auto.offset.reset': 'largest' } as const;
-      const killed = await scene.joinProcess(properties);
-      await scene.untilShared(killed);
-      await scene.until('a commit', () => killed.eventsOf('offsets:committed').length > 0);
-      await scene.countFromNow();
+      const killed = await group.joinProcess({ properties });
+      await group.settle(killed);
+      await group.until('a commit', () => killed.eventsOf('offsets:committed').length > 0);
+      await group.countFromNow();
       await killed.kill();
-      if (when === 'before') await scene.addPartitions(8);
-      const restarted = await scene.join(properties);
-      if (when === 'after') await scene.addPartitions(8);
-      await scene.untilShared(restarted);
-      expect(await scene.flaws()).toMatchObject({ missing: [], errors: [] });
+      if (when === 'before') await group.addPartitions(8);
+      const restarted = await group.join({ properties });
+      if (when === 'after') await group.addPartitions(8);
+      await group.settle(restarted);
+      expect(await group.flaws()).toMatchObject({ missing: [], wrong: [], errors: [] });
     },
   );
 
   it('restarts without a rebalance, also if it leads', async () => {
-    await using scene = await GroupScene.on(cluster);
-    const leader = await scene.join(STATIC);
-    const other = await scene.join({ 'client.id': 'undisturbed', 'session.timeout.ms': 30_000 });
-    await scene.untilShared(leader, other);
+    await using group = await coordinatorGroup(cluster);
+    const leader = await group.join({ properties: STATIC });
+    const other = await group.join({ name: 'undisturbed', properties: { 'session.timeout.ms': 30_000 } });
+    await group.settle(leader, other);
     const joins = tap.requests('JoinGroup', 'undisturbed').length;
     await leader.stop();
-    const restarted = await scene.join({ ...STATIC, 'metadata.max.age.ms': 1_000 });
-    await scene.until('a look for new partitions', () =>
+    const restarted = await group.join({ properties: { ...STATIC, 'metadata.max.age.ms': 1_000 } });
+    await group.until('a look for new partitions', () =>
       restarted.eventsOf('rebalance:finished').some(({ trigger }) => trigger === 'interval'),
     );
-    await scene.untilShared(restarted, other);
+    await group.settle(restarted, other);
     expect(tap.requests('JoinGroup', 'undisturbed')).toHaveLength(joins);
-    expect(await scene.flaws()).toEqual(FLAWLESS);
+    expect(await group.flaws()).toEqual(FLAWLESS);
   });
 
   it('gets its partitions if the response to its first join never comes', async () => {
-    await using scene = await GroupScene.on(cluster);
+    await using group = await coordinatorGroup(cluster);
     tap.hold('JoinGroup', 'unanswered');
-    await scene.untilShared(await scene.join({ ...IMPATIENT, 'client.id': 'unanswered' }));
-    expect(await scene.flaws()).toEqual(FLAWLESS);
+    await group.settle(await group.join({ name: 'unanswered', properties: IMPATIENT }));
+    expect(await group.flaws()).toEqual(FLAWLESS);
   });
 
   it('goes on if its first join arrives after the second one, and still yields to another process', async () => {
-    await using scene = await GroupScene.on(cluster);
+    await using group = await coordinatorGroup(cluster);
     const late = tap.delay('JoinGroup', 'overtaken');
-    const member = await scene.join({ ...IMPATIENT, 'client.id': 'overtaken' });
-    await scene.untilShared(member);
+    const member = await group.join({ name: 'overtaken', properties: IMPATIENT });
+    await group.settle(member);
     await late.deliver();
-    await scene.until(
+    await group.until(
       'a new member id, or the end',
       () => member.eventsOf('session:connected').length + member.errors.length > 1,
     );
     expect(member.errors).toEqual([]);
-    await scene.untilShared(member);
+    await group.settle(member);
 
-    const second = await scene.join(STATIC);
-    await scene.until('the end of the first member', () => member.errors.length > 0);
-    await scene.untilShared(second);
+    const second = await group.join({ properties: STATIC });
+    await group.until('the end of the first member', () => member.errors.length > 0);
+    await group.settle(second);
     expect(String(member.errors[0])).toContain('group.instance.id');
-    expect(await scene.flaws()).toMatchObject({ missing: [], errors: member.errors });
+    expect(await group.flaws()).toMatchObject({ missing: [], wrong: [], errors: member.errors });
   });
 
   it('keeps its id if it subscribes again, and that join arrives after the next one', async () => {
-    await using scene = await GroupScene.on(cluster);
+    await using group = await coordinatorGroup(cluster);
     let isStuck = true;
-    const handle = (): Promise<void> => scene.until('the end of the pause', () => !isStuck);
-    const member = await scene.join({ ...IMPATIENT, 'client.id': 'returning' }, { handle });
-    await scene.until('the release of the partitions', () => member.owned.length === 0);
+    const handle = (): Promise<boolean> => group.until('the end of the pause', () => !isStuck);
+    const member = await group.join({ name: 'returning', properties: IMPATIENT, handle });
+    await group.until('the release of the partitions', () => member.owned.length === 0);
     const joins = tap.requests('JoinGroup', 'returning').length;
     const late = tap.delay('JoinGroup', 'returning');
     isStuck = false;
     await late.sent;
-    await scene.untilShared(member);
+    await group.settle(member);
     await late.deliver();
-    await scene.until('the next join', () => tap.requests('JoinGroup', 'returning').length > joins + 2);
-    await scene.untilShared(member);
+    await group.until('the next join', () => tap.requests('JoinGroup', 'returning').length > joins + 2);
+    await group.settle(member);
     expect(new Set(member.eventsOf('session:connected').map(({ sessionId }) => sessionId)).size).toBe(1);
-    expect(await scene.flaws()).toMatchObject({ missing: [], errors: [] });
+    expect(await group.flaws()).toMatchObject({ missing: [], wrong: [], errors: [] });
   });
 });

@@ -1,4 +1,5 @@
 import type { ConnectorConfig } from '../../../lib';
+import { lostSession } from '../../support/checker/excuses';
 import { certificates } from '../../support/cluster/certificates';
 import { HOST } from '../../support/cluster/clusterFiles';
 import {
@@ -8,8 +9,8 @@ import {
   SecuredZookeeper,
 } from '../../support/cluster/SecuredZookeeper';
 import { aclOf, useSessions, writeAfterReconnect } from '../../support/cluster/useSessions';
-import { GroupUnderLoad, sessionOf } from '../../support/members/GroupUnderLoad';
-import { LocalMember } from '../../support/members/LocalMember';
+import { FLAWLESS, TestGroup } from '../../support/group/TestGroup';
+import { LocalMember, sessionOf } from '../../support/members/LocalMember';
 import { TcpProxy, type Link } from '../../support/proxies/TcpProxy';
 import { ZookeeperProxy } from '../../support/proxies/ZookeeperProxy';
 import { waitFor } from '../../support/waitFor';
@@ -99,19 +100,22 @@ describe('ZooKeeper 3.8 with TLS and optional SASL', () => {
   });
 
   it('serves a group whose nodes belong to its identities, through a lost connection and an expired session', async () => {
-    await using group = await GroupUnderLoad.begin(server.cluster);
-    const member = await group.join({ ...tls, ...login, 'zookeeper.session.timeout.ms': 30_000 });
+    await using group = await TestGroup.on(server.cluster, { load: true });
+    const member = await group.join({
+      properties: { ...tls, ...login, 'zookeeper.session.timeout.ms': 30_000 },
+    });
+    await group.settle();
     const first = sessionOf(member);
     await server.cluster.dropConnection(first);
     await group.until('a new connection', () => member.eventsOf('session:connected').length > 1);
     expect(sessionOf(member)).toBe(first);
     await server.cluster.expireSession(first);
     await group.until('a new session', () => sessionOf(member) !== first);
-    await group.owned();
-    await group.progress();
-    await group.end();
+    await group.settle();
+    group.excuse(lostSession(member));
+    expect(await group.end()).toEqual(FLAWLESS);
     await group.untilStored();
-    expect(await aclOf(server.cluster, `/consumers/${group.name}/offsets/${group.name}/0`)).toEqual([
+    expect(await aclOf(server.cluster, `/consumers/${group.name}/offsets/${group.topic}/0`)).toEqual([
       'sasl app: 31',
       'world anyone: 1',
       'x509 CN=client of the specs: 31',

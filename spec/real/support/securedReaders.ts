@@ -1,14 +1,14 @@
 import { performance } from 'node:perf_hooks';
 import { inspect } from 'node:util';
 
-import { type ConnectorConfig, ConnectorError, type Logger } from '../../../lib';
+import { ConnectorError, type ConnectorConfig, type Logger } from '../../../lib';
 import type { SecurityProtocol } from '../../../lib/security/connectionSecurity';
-import { type Access, ALL_ACCESSES } from '../../support/clientSecurity';
+import { compareDeliveries, disorderOf } from '../../support/checker/deliveries';
+import { ALL_ACCESSES, type Access } from '../../support/clientSecurity';
 import { RealCluster } from '../../support/cluster/RealCluster';
 import { writeScramUser } from '../../support/cluster/scramUsers';
 import { securedBrokers, USER } from '../../support/cluster/securedBrokers';
 import type { BrokerProperties } from '../../support/cluster/TestCluster';
-import { compareDeliveries, disorderOf } from '../../support/deliveries';
 import { LocalMember } from '../../support/members/LocalMember';
 import { Producer } from '../../support/produce/Producer';
 import type { ProducedAt } from '../../support/produce/SteadyLoad';

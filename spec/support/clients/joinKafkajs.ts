@@ -1,10 +1,9 @@
 import { Kafka, logLevel, PartitionAssigners, type PartitionAssigner } from 'kafkajs';
 
-import type { Delivered } from '../deliveries';
-import type { Flaws, GroupScene, LeavingPeer } from '../members/GroupScene';
+import { Delivered, messageOf } from '../checker/deliveries';
+import type { Member } from '../group/Member';
+import type { TestGroup } from '../group/TestGroup';
 import { nextInOrder } from '../order';
-
-const CONSUMER_ID = 'kafkajs';
 
 export interface KafkajsOptions {
   /** Default: `range`. */
@@ -23,14 +22,15 @@ const range: PartitionAssigner = (options) => ({ ...PartitionAssigners.roundRobi
 
 /** A kafkajs consumer. */
 export async function joinKafkajs(
-  { group, topic, bootstrapServers }: GroupScene,
+  group: TestGroup,
   { strategy = 'range', fromBeginning = true }: KafkajsOptions = {},
-): Promise<LeavingPeer> {
+): Promise<Member> {
+  const { name, topic, bootstrapServers } = group;
   const kafka = new Kafka({ brokers: bootstrapServers.split(','), logLevel: logLevel.NOTHING });
   // kafkajs notices a rebalance only between two fetches.
   const quick = { heartbeatInterval: 200, maxWaitTimeInMs: 200 };
   const consumer = kafka.consumer({
-    groupId: group,
+    groupId: name,
     sessionTimeout: 6000,
     ...quick,
     ...(strategy === 'range' && { partitionAssigners: [range] }),
@@ -50,8 +50,18 @@ export async function joinKafkajs(
     },
   });
   const stop = (): Promise<void> => consumer.disconnect();
-  return {
-    consumerId: CONSUMER_ID,
+  // kafkajs does not always commit before it joins again, so a message may be repeated if it was the first to get it.
+  group.excuse((repetition) => {
+    const receiptOf = (all: readonly Delivered[]): number => {
+      const found = all.find((one) => messageOf(one) === messageOf(repetition));
+      // Clients in other processes have no place in the order.
+      return found !== undefined && 'at' in found ? Number(found.at) : Infinity;
+    };
+    const at = receiptOf(messages);
+    return at < Infinity && group.members.every((member) => receiptOf(member.messages) >= at) ? Infinity : 0;
+  });
+  return group.add({
+    consumerId: 'kafkajs',
     messages,
     errors: [],
     get owned() {
@@ -62,23 +72,5 @@ export async function joinKafkajs(
     },
     stop,
     [Symbol.asyncDispose]: stop,
-  };
-}
-
-/**
- * Finishes the scene. kafkajs does not always commit before it joins again, so a message may be repeated if kafkajs was
- * the first to receive it.
- */
-export async function flawsBesideKafkajs(scene: GroupScene): Promise<Flaws> {
-  const flaws = await scene.flaws();
-  const repeated = flaws.repeated.filter(({ partition, offset }) => {
-    const receipts = scene.members.flatMap(({ consumerId, messages }) =>
-      messages
-        .filter((one) => one.partition === partition && one.offset === offset)
-        // Clients in other processes have no place in the order.
-        .map((one) => ({ consumerId, at: 'at' in one ? Number(one.at) : Number.MAX_SAFE_INTEGER })),
-    );
-    return receipts.sort((a, b) => a.at - b.at)[0]?.consumerId !== CONSUMER_ID;
   });
-  return { ...flaws, repeated };
 }

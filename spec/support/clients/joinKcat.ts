@@ -1,6 +1,7 @@
-import type { Delivered } from '../deliveries';
+import type { Delivered } from '../checker/deliveries';
+import type { LoadedGroup } from '../group/loadedGroup';
+import type { Member } from '../group/Member';
 import { LineProcess } from '../LineProcess';
-import type { GroupScene, LeavingPeer } from '../members/GroupScene';
 
 /** Ends kcat in the clean way at the end of stdin, which kcat itself does not read. */
 const SHELL = 'kcat "$@" & read line; kill $!; wait $!';
@@ -13,9 +14,9 @@ const SETTINGS = [
 /** librdkafka detects the versions that a broker supports only since 0.10. */
 const SETTINGS_OF_09 = ['api.version.request=false', 'broker.version.fallback=0.9.0'];
 
-/** kcat (librdkafka) as a member of the scene's group. */
-export function joinKcat(scene: GroupScene, reset: 'earliest' | 'latest' = 'earliest'): Promise<LeavingPeer> {
-  const { cluster, group, topic, bootstrapServers } = scene;
+/** kcat (librdkafka) as a member of a coordinator group. */
+export function joinKcat(group: LoadedGroup, reset: 'earliest' | 'latest' = 'earliest'): Promise<Member> {
+  const { cluster, name, topic, bootstrapServers } = group;
   const messages: Delivered[] = [];
   let owned: readonly string[] = [];
   const all = [
@@ -27,7 +28,7 @@ export function joinKcat(scene: GroupScene, reset: 'earliest' | 'latest' = 'earl
   const format = ['-u', '-f', '%p %o %s\n'];
   const kcat = new LineProcess({
     command: '/bin/sh',
-    args: ['-c', SHELL, 'kcat', '-b', bootstrapServers, ...settings, ...format, '-G', group, topic],
+    args: ['-c', SHELL, 'kcat', '-b', bootstrapServers, ...settings, ...format, '-G', name, topic],
     onLine: (line) => {
       const [partition, offset, value] = line.split(' ');
       messages.push({ topic, partition: Number(partition), offset: Number(offset), value });
@@ -41,7 +42,7 @@ export function joinKcat(scene: GroupScene, reset: 'earliest' | 'latest' = 'earl
     },
   });
   const end = (): Promise<void> => kcat.stop(LEAVE_LIMIT_MS);
-  return Promise.resolve({
+  const member: Member = {
     consumerId: 'kcat',
     messages,
     errors: [],
@@ -52,7 +53,8 @@ export function joinKcat(scene: GroupScene, reset: 'earliest' | 'latest' = 'earl
       return `kcat owns ${owned.join(' ')}, has ${messages.length} messages. ${kcat.logTail()}`;
     },
     // If a message arrives just after the signal, kcat commits it without printing it, and nobody ever receives it.
-    stop: () => scene.whileQuiet(end),
+    stop: () => group.whileQuiet(end),
     [Symbol.asyncDispose]: end,
-  });
+  };
+  return Promise.resolve(group.add(member));
 }

@@ -1,8 +1,8 @@
 import path from 'node:path';
 
+import type { Delivered } from '../checker/deliveries';
 import { JavaProcess } from '../cluster/JavaProcess';
 import { compileJava, kafkaJars } from '../cluster/kafkaJars';
-import type { Delivered } from '../deliveries';
 import { withDeadline } from '../waitFor';
 
 const SOURCES = ['JavaConsumer', 'JsonLines'];

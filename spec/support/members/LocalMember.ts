@@ -141,6 +141,12 @@ export class LocalMember<K = Buffer, V = Buffer> implements AsyncDisposable {
       .sort();
   }
 
+  /** Thread ids by "topic/partition". */
+  get threads(): Map<string, string> {
+    const owned = this.connector.ownedPartitions();
+    return new Map(owned.map(({ topic, partition, threadId }) => [`${topic}/${partition}`, threadId]));
+  }
+
   /** What it owns and its last events, for error messages. */
   get log(): string {
     const last = this.events
@@ -213,4 +219,17 @@ export class LocalMember<K = Buffer, V = Buffer> implements AsyncDisposable {
 function textOf(value: unknown): string | null {
   if (value === null || typeof value === 'string') return value;
   return Buffer.isBuffer(value) ? value.toString() : JSON.stringify(value);
+}
+
+/** The member's current session. */
+export function sessionOf(member: Pick<LocalMember, 'eventsOf'>): string {
+  return member.eventsOf('session:connected').at(-1)?.sessionId ?? '';
+}
+
+/** Rebalances with a specific trigger, and those that changed something whatever their trigger was. */
+export function rebalancesOf(member: LocalMember): { readonly caused: number; readonly changed: number } {
+  return {
+    caused: member.eventsOf('rebalance:started').filter(({ trigger }) => trigger !== 'interval').length,
+    changed: member.eventsOf('rebalance:finished').filter(({ changed }) => changed).length,
+  };
 }

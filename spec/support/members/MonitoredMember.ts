@@ -1,5 +1,5 @@
 import { EmbeddedCluster } from '../../../lib/testing';
-import type { GroupKind } from './GroupScene';
+import type { GroupKind } from '../group/Member';
 import { LocalMember, type LocalMemberOptions } from './LocalMember';
 
 export interface MonitoredMember extends AsyncDisposable {

@@ -1,6 +1,5 @@
-import { setTimeout as delay } from 'node:timers/promises';
-
 import type { TopicPartition } from '../../../lib';
+import { delay } from '../../../lib/common/delay';
 import type { TestCluster } from '../cluster/TestCluster';
 import { Producer, type ProducerOptions } from './Producer';
 
@@ -9,59 +8,91 @@ export interface ProducedAt extends TopicPartition {
   readonly value: string;
 }
 
+export interface SteadyLoadOptions extends Pick<ProducerOptions, 'magic' | 'attemptMs'> {
+  /** The pause between two sends to one partition. By default the topic gets 200 messages per second. */
+  readonly pauseMs?: number;
+  /** Additional bytes in each value. */
+  readonly paddingBytes?: number;
+}
+
 const MESSAGES_PER_SEND = 3;
-const PAUSE_MS = 15;
+const PAUSE_PER_PARTITION_MS = 15;
+/** Long enough to stop and restart a broker. */
+const LIMIT_MS = 90_000;
 
 /**
- * Produces different values to all partitions of a topic, one after the other, until it is stopped. Brokers must not
- * be stopped meanwhile, because a retried send may be in the log twice.
+ * Produces different values to all partitions of a topic until it is stopped. Each partition has its own loop, so an
+ * unavailable broker delays only its own partitions. A send is retried until a broker confirms it, so some values may
+ * be in the log twice; `produced` contains one offset for each.
  */
 export class SteadyLoad implements AsyncDisposable {
   /** All messages that the brokers have confirmed. */
   readonly produced: ProducedAt[] = [];
+  readonly #topic: string;
   readonly #producer: Producer;
-  readonly #stopping = new AbortController();
-  readonly #running: Promise<void>;
+  readonly #pauseMs: number;
+  readonly #padding: string;
+  readonly #loops: Promise<void>[] = [];
+  readonly #stops: AbortController[] = [];
 
   constructor(
-    cluster: Pick<TestCluster, 'brokers'>,
+    { brokers }: Pick<TestCluster, 'brokers'>,
     topic: string,
     partitions: number,
-    options: Omit<ProducerOptions, 'brokers'> = {},
+    { pauseMs = partitions * PAUSE_PER_PARTITION_MS, paddingBytes = 0, ...options }: SteadyLoadOptions = {},
   ) {
-    this.#producer = new Producer({ brokers: cluster.brokers, ...options });
-    this.#running = this.#run(topic, partitions);
-    this.#running.catch(() => undefined); // stop() reports it
+    this.#topic = topic;
+    this.#producer = new Producer({ brokers, timeoutMs: LIMIT_MS, ...options });
+    this.#pauseMs = pauseMs;
+    this.#padding = '.'.repeat(paddingBytes);
+    this.grow(partitions);
   }
 
-  /** Ends the load and resolves with everything that was produced. */
+  /** Produces to this many partitions from now on. They may be so new that they have no leader yet. */
+  grow(partitions: number): void {
+    for (let partition = this.#loops.length; partition < partitions; partition += 1) {
+      const stop = new AbortController();
+      const loop = this.#run(partition, (this.#pauseMs * partition) / partitions, stop.signal);
+      loop.catch(() => undefined); // stop() reports it
+      this.#loops.push(loop);
+      this.#stops.push(stop);
+    }
+  }
+
+  /** The number of confirmed messages in these partitions. */
+  countOf(partitions: readonly number[]): number {
+    return this.produced.filter(({ partition }) => partitions.includes(partition)).length;
+  }
+
+  /** Ends the load and resolves with everything that was produced. All leaders must be available. */
   async stop(): Promise<readonly ProducedAt[]> {
-    this.#stopping.abort();
+    for (const stop of this.#stops) stop.abort();
     try {
-      await this.#running;
+      await Promise.all(this.#loops);
     } finally {
       this.#producer.close();
     }
     return this.produced;
   }
 
+  /** Does not wait for the brokers: the spec has ended, perhaps with a failure. */
   async [Symbol.asyncDispose](): Promise<void> {
-    await this.stop();
+    this.#producer.close();
+    await this.stop().catch(() => undefined);
   }
 
-  async #run(topic: string, partitions: number): Promise<void> {
-    for (let count = 0; !this.#stopping.signal.aborted; count += 1) {
-      const partition = count % partitions;
-      const values = Array.from(
-        { length: MESSAGES_PER_SEND },
-        (_, index) => `${topic}/${partition}#${count}.${index}`,
-      );
-      const messages = values.map((value) => ({ value }));
+  async #run(partition: number, startMs: number, signal: AbortSignal): Promise<void> {
+    const topic = this.#topic;
+    await delay(startMs, signal);
+    for (let count = 0; !signal.aborted; count += 1) {
+      const messages = Array.from({ length: MESSAGES_PER_SEND }, (_, index) => ({
+        value: `${topic}/${partition}#${count}.${index}${this.#padding}`,
+      }));
       const base = await this.#producer.send(topic, partition, messages);
-      for (const [index, value] of values.entries()) {
+      for (const [index, { value }] of messages.entries()) {
         this.produced.push({ topic, partition, offset: base + index, value });
       }
-      await delay(PAUSE_MS);
+      await delay(this.#pauseMs, signal);
     }
   }
 }

@@ -1,7 +1,9 @@
 import { setTimeout as delay } from 'node:timers/promises';
 
+import type { Produced } from '../../support/checker/deliveries';
 import type { ServerAddress } from '../../support/cluster/clusterFiles';
 import type { RealCluster } from '../../support/cluster/RealCluster';
+import type { Load, TestGroup } from '../../support/group/TestGroup';
 import { JvmProducer } from '../../support/jvm/JvmProducer';
 import { isSince, type Codec } from './releases';
 
@@ -24,15 +26,15 @@ const LINGER = { 'linger.ms': '20' };
  * A topic whose messages are compressed with one codec, written by the producer of that Kafka release. Failed
  * requests are retried until the brokers accept them, so the log may contain some values twice.
  */
-export class CodecLoad implements AsyncDisposable {
+export class CodecLoad implements Load {
   readonly codec: Codec;
   readonly topic: string;
   readonly partitions: readonly number[];
+  /** In the order of sending. The old producer does not learn the offsets. */
+  readonly produced: Produced[] = [];
   /** Why the load ended early. */
   readonly errors: string[] = [];
   readonly #producer: JvmProducer;
-  /** The values that the brokers have accepted, in order, by partition. */
-  readonly #values: readonly string[][];
   readonly #stopping = new AbortController();
   /** True when nothing more can be sent. */
   #isClosed = false;
@@ -44,28 +46,25 @@ export class CodecLoad implements AsyncDisposable {
     this.topic = topicOf(codec);
     this.partitions = Array.from({ length: partitions }, (_, partition) => partition);
     this.#producer = producer;
-    this.#values = this.partitions.map(() => []);
   }
 
-  /** Creates the topic on all brokers of the cluster. The producer connects to `brokers`. */
+  /** Creates the topic on all brokers of the group's cluster. The producer connects to `brokers`. */
   static async create(
-    cluster: RealCluster,
+    group: TestGroup<RealCluster>,
     brokers: readonly ServerAddress[],
     codec: Codec,
     partitions: number,
   ): Promise<CodecLoad> {
-    const { kafka } = cluster;
-    await cluster.createTopic(topicOf(codec), { partitions, replicas: cluster.brokers.length });
+    const { kafka } = group.cluster;
+    await group.createTopics({ [topicOf(codec)]: { partitions, replicas: brokers.length } });
     const properties = {
       ...(isSince(kafka, '0.10') ? {} : ACK_TIMEOUT),
       ...(kafka.startsWith('0.8.2.') ? LINGER : {}),
     };
     const producer = await JvmProducer.start({ kafka, brokers, codec, properties });
-    return new CodecLoad(codec, partitions, producer);
-  }
-
-  valuesOf(partition: number): readonly string[] {
-    return this.#values[partition] ?? [];
+    const load = new CodecLoad(codec, partitions, producer);
+    group.addLoad(load);
+    return load;
   }
 
   /** One large compressed set for each partition. */
@@ -101,17 +100,17 @@ export class CodecLoad implements AsyncDisposable {
   }
 
   async #send(partition: number, count: number): Promise<void> {
-    const taken = this.#values[partition] ?? [];
+    const { topic, produced } = this;
     const values = Array.from(
       { length: count },
-      (_, index) => `${this.topic}/${partition}#${taken.length + index} ${'one more word '.repeat(4)}`,
+      (_, index) => `${topic}/${partition}#${produced.length + index} ${'one more word '.repeat(4)}`,
     );
     const messages = values.map((value) => ({ value }));
     const end = performance.now() + LIMIT_MS;
     for (;;) {
       try {
         await this.#producer.send(this.topic, partition, messages);
-        taken.push(...values);
+        produced.push(...values.map((value) => ({ topic, partition, value })));
         return;
       } catch (error) {
         if (this.#isClosed || performance.now() > end) throw error;

@@ -1,5 +1,5 @@
-import { CODECS, codecsOf, versionsIn } from './releases';
-import type { GroupCell, MatrixCell, MatrixResults } from './results';
+import { codecsOf, versionsIn } from './releases';
+import type { GroupCell, MatrixResults } from './results';
 import { verdictsOf, type Verdict } from './verdict';
 
 const HEAD = `# Compatibility
@@ -7,39 +7,29 @@ const HEAD = `# Compatibility
 The package works with Kafka 0.8.1 to 4.4, with all message formats and codecs, also with
 [KRaft clusters](#kraft-clusters). [Coordinator groups](#coordinator-groups) need Kafka 0.9 or later.
 
-Each row of the first two tables is a test run of a ZooKeeper group with real servers: one ZooKeeper server, two brokers, a chroot, and
-the JVM producer of the same release, which writes throughout the run. There is a topic with four partitions for each
-codec that this producer supports. During the run, a second member joins, a broker restarts, a session expires, the
-original Scala connector (0.8.2.2) joins and leaves, and a member is killed.
+## ZooKeeper groups
 
-A run passes (✅) if
+Each row is tested with real servers: two brokers, a ZooKeeper server with a chroot, and the JVM producer of the same
+release, which writes with every codec that it supports. Meanwhile a second member joins, a broker restarts, a session
+expires, the original Scala connector (0.8.2.2) joins and leaves, and a member is killed. ✅ means that
 
 - every message was delivered with the right value and in the order of its partition, and nothing else was delivered,
 - each message that was delivered twice has a cause that [delivery.md](delivery.md) describes,
 - the brokers did not have to convert any messages,
 - the stored offsets were at the end of the logs when the run finished.
 
-In the repository, \`npm run matrix\` repeats all runs, and \`npm run matrix -- 2.8.2\` those of one release. Both update
-this page.
+"Format" is the message format that the brokers send, and "Fetch" the version of the fetch requests. A release appears
+twice if it is also tested with a ZooKeeper version other than the one that it ships with.
+`;
+
+const REPEAT = `In the repository, \`npm run matrix\` repeats the tests of both tables, and \`npm run matrix -- 2.8.2\` those of one
+release. Both update this page.
 `;
 
 const GREEN = '✅';
 const RED = '❌';
-/** Shown for a codec that the release does not support. */
+/** Shown for what a release does not support, or what is not tested here. */
 const NONE = '–';
-
-const MESSAGES = `## Messages
-
-The number of messages that were produced and delivered, by codec. "Format" is the message format that the brokers sent,
-and "Fetch" the version of the fetch requests. A release appears twice if it was also tested with a ZooKeeper version
-other than the one that it ships with.
-`;
-
-const GROUP = `## Rebalances and repeated messages
-
-"Rebalances" counts the rebalances of the Node members that changed something, and "Scala" the messages that the Scala
-connector received. The "Repeated" columns count the messages that were delivered more than once, by cause.
-`;
 
 const COORDINATOR = `## Coordinator groups
 
@@ -65,9 +55,9 @@ Some features need later brokers:
 | Reading from the nearest replica (\`client.rack\`), in both kinds of groups               | 2.4 or later    |
 `;
 
-const GROUPS = `Each row below is a test run with two real brokers and a steady load. A second member joins, the first one leaves, and a
-third one joins and is killed. A run passes if every message is delivered, and only messages that the killed member had
-not committed are repeated. Kafka 4 runs without ZooKeeper, so its ZooKeeper groups use a separate one.
+const GROUPS = `Each row below is tested with two real brokers and a steady load. A second member joins, the first one leaves, and a
+third one joins and is killed. ✅ means that every message was delivered, and that only messages which the killed member
+had not committed were repeated. Kafka 4 runs without ZooKeeper, so its ZooKeeper groups use a separate one.
 `;
 
 const KRAFT = `## KRaft clusters
@@ -106,7 +96,7 @@ ZooKeeper groups were tested with KRaft clusters of Kafka 3.9.1, 4.0.0 and 4.4.0
 export function compatibilityMarkdown(results: MatrixResults, releases: readonly string[]): string {
   const { rows, lacks } = verdictsOf(results, releases);
   const { groups = [] } = results;
-  const parts = [HEAD];
+  const parts = [HEAD, table([COLUMNS, ...rows.map(releaseRow)])];
   const wrong = [
     ...rows.flatMap(({ release, reasons }) => reasons.map((reason) => `${release}: ${reason}`)),
     ...groups.flatMap(({ kafka, membership, errors }) =>
@@ -115,60 +105,35 @@ export function compatibilityMarkdown(results: MatrixResults, releases: readonly
     ...lacks.map((lack) => `${lack}: no run covers it`),
   ];
   if (wrong.length > 0) parts.push('## Failures\n', wrong.map((text) => `- ${RED} ${text}\n`).join(''));
-  parts.push(
-    MESSAGES,
-    table([['', 'Kafka', 'ZooKeeper', ...CODECS, 'Format', 'Fetch'], ...rows.map(messagesRow)]),
-  );
-  const ran = rows.flatMap(({ cell }) => (cell === null ? [] : [groupRow(cell)]));
-  parts.push(GROUP, table([GROUP_COLUMNS, ...ran]), COORDINATOR);
-  if (groups.length > 0) parts.push(GROUPS, table([GROUPS_COLUMNS, ...groups.map(playedRow)]));
-  parts.push(KRAFT);
+  parts.push(COORDINATOR, GROUPS, table([GROUP_COLUMNS, ...groupRows(groups)]), REPEAT, KRAFT);
   return parts.join('\n');
 }
 
-function messagesRow({ release, cell, reasons }: Verdict): string[] {
+const COLUMNS = ['', 'Kafka', 'ZooKeeper', 'Codecs', 'Format', 'Fetch'];
+
+function releaseRow({ release, cell, reasons }: Verdict): string[] {
   const named = versionsIn(release);
   const { kafka, zookeeper } = cell ?? named;
-  const counts = CODECS.map((codec) => {
-    if (!codecsOf(named.kafka).includes(codec)) return NONE;
-    return count(cell?.codecs[codec]?.delivered ?? 0);
-  });
   const results = Object.values(cell?.codecs ?? {});
   const all = (texts: readonly string[]): string => [...new Set(texts)].join(', ');
   return [
-    ...[reasons.length === 0 ? GREEN : RED, kafka || named.kafka, zookeeper ?? NONE, ...counts],
+    ...[reasons.length === 0 ? GREEN : RED, kafka || named.kafka, zookeeper ?? NONE],
+    all(codecsOf(named.kafka).filter((codec) => codec !== 'none')),
     ...[all(results.map(({ format }) => format)), all(results.map(({ fetch }) => fetch))],
   ];
 }
 
-const GROUP_COLUMNS = [
-  ...['Kafka', 'ZooKeeper', 'Rebalances', 'Scala'],
-  ...['Repeated: session lost', 'Repeated: member killed', 'Repeated: Scala member'],
-  ...['Seconds', 'Date', 'Commit', 'Node'],
-];
+const GROUP_COLUMNS = ['Kafka', 'Coordinator group', 'ZooKeeper group'];
 
-function groupRow({ kafka, zookeeper, rebalances, jvmDelivered, repeated, ...cell }: MatrixCell): string[] {
-  return [
-    ...[kafka, zookeeper, count(rebalances), count(jvmDelivered)],
-    ...[repeated.sessionLost, repeated.memberKilled, repeated.jvmMember].map(count),
-    ...[String(Math.round(cell.durationMs / 1000)), cell.date, cell.commit, cell.node],
-  ];
-}
-
-const GROUPS_COLUMNS = [
-  ...['', 'Kafka', '`group.membership`', 'Messages', 'Repeated'],
-  ...['Seconds', 'Date', 'Commit', 'Node'],
-];
-
-function playedRow({ kafka, membership, produced, repeated, errors, ...cell }: GroupCell): string[] {
-  return [
-    ...[errors.length === 0 ? GREEN : RED, kafka, membership, count(produced), count(repeated)],
-    ...[String(Math.round(cell.durationMs / 1000)), cell.date, cell.commit, cell.node],
-  ];
-}
-
-function count(number: number): string {
-  return number.toLocaleString('en');
+function groupRows(groups: readonly GroupCell[]): string[][] {
+  return [...new Set(groups.map(({ kafka }) => kafka))].map((kafka) => {
+    const markOf = (membership: GroupCell['membership']): string => {
+      const found = groups.find((one) => one.kafka === kafka && one.membership === membership);
+      if (found === undefined) return membership === 'zookeeper' ? 'see above' : NONE;
+      return found.errors.length === 0 ? GREEN : RED;
+    };
+    return [kafka, markOf('coordinator'), markOf('zookeeper')];
+  });
 }
 
 /** Pads columns to their longest text, as Prettier does. */

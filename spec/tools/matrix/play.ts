@@ -1,79 +1,83 @@
+import { lostSession } from '../../support/checker/excuses';
+import { joinScala } from '../../support/clients/joinScala';
+import type { RealCluster } from '../../support/cluster/RealCluster';
+import type { Flaws, TestGroup } from '../../support/group/TestGroup';
+import { sessionOf } from '../../support/members/LocalMember';
 import type { NodeMember } from '../../support/members/NodeMember';
-import type { CellScene } from './CellScene';
+import type { CodecLoad } from './CodecLoad';
+import type { FetchTaps } from './FetchTaps';
 import type { Codec } from './releases';
-import type { Allowance } from './RepeatedMessages';
 
 /** The only codec that the original connector of 0.8.2.2 does not support. */
 const UNKNOWN_TO_JVM: Codec = 'zstd';
+/** Positions are stored rarely enough that a crash causes repeated messages. */
+const PROPERTIES = { 'rebalance.backoff.ms': 300, 'auto.commit.interval.ms': 1000 };
 
-/**
- * The steps of a cell, during which messages are produced continuously. After each step all partitions must
- * deliver new messages, and the messages that the step has repeated are counted. Most steps may not repeat
- * any.
- */
-export async function play(scene: CellScene, next: (step: string) => void): Promise<void> {
-  const { cluster, loads, group } = scene;
+export interface Cell {
+  readonly group: TestGroup<RealCluster>;
+  readonly loads: readonly CodecLoad[];
+  readonly taps: FetchTaps;
+}
+
+/** The steps of a cell, during which messages are produced continuously. */
+export async function play(cell: Cell, next: (step: string) => void): Promise<Flaws> {
+  const { group, loads, taps } = cell;
+  const { cluster } = group;
+  const joinNode = (): Promise<NodeMember> =>
+    group.joinProcess({ topics: topicsOf(loads), properties: PROPERTIES });
 
   next('one member reads everything');
   for (const load of loads) await load.fill();
-  const first = await group.joinNode();
-  const filled = await scene.ends();
-  await group.until('everything in the logs', () => scene.hasAll(filled));
+  const first = await joinNode();
+  await group.until('everything in the logs', () => first.messages.length >= group.produced.length);
   for (const load of loads) load.start();
-  await settle(scene);
+  await group.settle();
 
   next('a second member joins');
-  const second = await group.joinNode();
-  await settle(scene);
+  const second = await joinNode();
+  await group.settle();
 
   next('a broker stops');
-  await untilState(scene, 'both brokers in sync', ({ isr }) => isr.length === cluster.brokers.length);
-  await scene.stopBroker(1);
-  await untilState(scene, 'the other broker as leader', ({ leader }) => leader === 2);
-  await settle(scene);
+  await untilState(cell, 'both brokers in sync', ({ isr }) => isr.length === cluster.brokers.length);
+  await cluster.stopBroker(1);
+  taps.hangUp(1);
+  await untilState(cell, 'the other broker as leader', ({ leader }) => leader === 2);
+  await group.settle();
+
   next('the broker is available again');
   await cluster.startBroker(1);
-  await settle(scene);
+  await group.settle();
 
   next('a session expires');
   const session = sessionOf(first);
   await cluster.expireSession(session);
   await group.until('a new session', () => sessionOf(first) !== session);
-  await settle(scene, { reason: 'sessionLost', member: first.consumerId });
+  group.excuse(lostSession(first));
+  await group.settle();
 
   next('a JVM member joins');
-  const jvm = await group.joinJvm(
-    loads.filter(({ codec }) => codec !== UNKNOWN_TO_JVM).map(({ topic }) => topic),
-  );
-  await settle(scene, { reason: 'jvmMember', member: jvm.consumerId });
+  const jvm = await joinScala(group, {
+    topics: topicsOf(loads.filter(({ codec }) => codec !== UNKNOWN_TO_JVM)),
+  });
+  await group.settle();
+
   next('the JVM member leaves');
   await group.leave(jvm);
-  await settle(scene, { reason: 'jvmMember', member: jvm.consumerId });
+  await group.settle();
 
   next('a member is killed');
   await group.kill(second);
-  await settle(scene, { reason: 'memberKilled', member: second.consumerId });
+  await group.settle();
 
-  next('the load ends');
+  next('the load ends, and the last member leaves');
   for (const load of loads) await load.stop();
-  const ends = await scene.ends();
-  await group.until('everything that was sent', () => scene.hasAll(ends));
-  next('the last member leaves');
-  await group.leave(first);
-  scene.repeated.count(group.members, null);
-  scene.account(ends);
-  await group.untilStored(ends);
-  await group.untilEmpty();
+  const flaws = await group.end(await group.ends());
+  await group.untilStored();
+  return flaws;
 }
 
-/**
- * Waits until each member has its share and all partitions make progress, then checks that repeated messages
- * are explained.
- */
-async function settle({ group, repeated }: CellScene, allowance: Allowance | null = null): Promise<void> {
-  await group.share();
-  await group.progress();
-  repeated.count(group.members, allowance);
+function topicsOf(loads: readonly CodecLoad[]): Record<string, number> {
+  return Object.fromEntries(loads.map(({ topic }) => [topic, 1]));
 }
 
 /**
@@ -81,11 +85,11 @@ async function settle({ group, repeated }: CellScene, allowance: Allowance | nul
  * writes.
  */
 async function untilState(
-  { cluster, loads, group }: CellScene,
+  { loads, group }: Cell,
   description: string,
   condition: (state: { readonly leader: number; readonly isr: readonly number[] }) => boolean,
 ): Promise<void> {
-  await using zookeeper = await cluster.zookeeper();
+  await using zookeeper = await group.cluster.zookeeper();
   for (const { topic, partitions } of loads) {
     for (const partition of partitions) {
       await group.until(`${description} for ${topic}/${partition}`, async () => {
@@ -94,8 +98,4 @@ async function untilState(
       });
     }
   }
-}
-
-function sessionOf(member: NodeMember): string {
-  return member.eventsOf('session:connected').at(-1)?.sessionId ?? '';
 }

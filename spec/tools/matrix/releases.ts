@@ -1,4 +1,4 @@
-import type { GroupKind } from '../../support/members/GroupScene';
+import type { GroupKind } from '../../support/group/Member';
 
 /** Compression codecs, in the order of their numbers in the protocol. */
 export const CODECS = ['none', 'gzip', 'snappy', 'lz4', 'zstd'] as const;

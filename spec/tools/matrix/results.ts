@@ -1,4 +1,4 @@
-import type { GroupKind } from '../../support/members/GroupScene';
+import type { GroupKind } from '../../support/group/Member';
 import type { Codec } from './releases';
 
 /** The results for the messages of one codec. */
@@ -15,13 +15,6 @@ export interface CodecResult {
   readonly fetch: string;
 }
 
-/** Messages that were delivered more than once, by the reason in docs/delivery.md. */
-export interface RepeatedResult {
-  readonly sessionLost: number;
-  readonly memberKilled: number;
-  readonly jvmMember: number;
-}
-
 /** The results of one run against one real cluster. */
 export interface MatrixCell {
   /** The folder of jars in spec/support/cluster/jars. */
@@ -35,10 +28,8 @@ export interface MatrixCell {
   readonly codecs: Readonly<Partial<Record<Codec, CodecResult>>>;
   /** Messages that the JVM member received. */
   readonly jvmDelivered: number;
-  readonly repeated: RepeatedResult;
   /** Rebalances of the Node members that changed something. */
   readonly rebalances: number;
-  readonly durationMs: number;
   readonly date: string;
   /** The commit of the code, with "+changes" if lib has uncommitted changes. */
   readonly commit: string;
@@ -50,14 +41,11 @@ export interface MatrixCell {
 /** The results that the run itself determines. */
 export type CellFindings = Omit<MatrixCell, 'date' | 'commit' | 'node'>;
 
-/** The results of one group without other clients (spec/support/members/playGroup.ts) on real brokers. */
+/** The results of one group without other clients (`joinLeaveKill`) on real brokers. */
 export interface GroupCell {
   readonly kafka: string;
   readonly membership: GroupKind;
-  readonly produced: number;
-  /** Messages that a killed member had not committed. */
-  readonly repeated: number;
-  readonly durationMs: number;
+
   readonly date: string;
   readonly commit: string;
   readonly node: string;

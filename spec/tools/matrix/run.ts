@@ -43,7 +43,7 @@ async function main(args: readonly string[]): Promise<number> {
     }
     for (const membership of membershipsOn(release)) {
       say(`a group with group.membership=${membership}`);
-      const group = { ...(await runGroup(release, membership)), ...state };
+      const group = { kafka: release, membership, errors: await runGroup(release, membership), ...state };
       judge(group.errors);
       writeResults(withGroup(readResults(), group));
     }

@@ -1,13 +1,16 @@
 import { RealCluster } from '../../support/cluster/RealCluster';
-import { CLIENT_IDS } from './CellGroup';
-import { CellScene } from './CellScene';
+import { TestGroup } from '../../support/group/TestGroup';
+import { CodecLoad } from './CodecLoad';
 import { FetchTaps } from './FetchTaps';
+import { findingsOf, linesOf } from './findings';
 import { play } from './play';
 import { codecsOf, versionsIn } from './releases';
 import type { CellFindings } from './results';
 import { jarVersions, zookeeperVersion } from './versions';
 
 const BROKERS = 2;
+/** For each topic: two partitions for each of two members. */
+const PARTITIONS = 4;
 const CHROOT = '/matrix/cell';
 /**
  * A broker that is unavailable delays producers only briefly, a replica that is out of sync never becomes
@@ -24,7 +27,6 @@ export async function runCell(
   release: string,
   say: (text: string) => void = () => undefined,
 ): Promise<CellFindings> {
-  const startedMs = performance.now();
   const { kafka } = versionsIn(release);
   let step = 'starting the cluster';
   const next = (text: string): void => say((step = text));
@@ -34,9 +36,9 @@ export async function runCell(
     say(text);
     errors.push(`${step}: ${text.split('\n')[0] ?? ''}`);
   };
-  let findings: Omit<CellFindings, 'durationMs'> = nothing(release);
+  let findings: CellFindings = nothing(release);
   try {
-    await using taps = new FetchTaps(kafka, CLIENT_IDS);
+    await using taps = new FetchTaps(kafka, 'member');
     const brokerProperties: typeof taps.advertise = async (broker) => ({
       ...BROKER,
       ...(await taps.advertise(broker)),
@@ -53,17 +55,19 @@ export async function runCell(
       zookeeper: await zookeeperVersion(cluster.zookeeperServers[0]),
     };
     next('starting the producers');
-    await using scene = await CellScene.on(cluster, codecsOf(kafka), taps);
-    await play(scene, next).catch(failed);
-    findings = { ...findings, ...scene.findings() };
+    await using group = await TestGroup.on(cluster, { topics: {} });
+    const loads: CodecLoad[] = [];
+    for (const codec of codecsOf(kafka))
+      loads.push(await CodecLoad.create(group, taps.addresses, codec, PARTITIONS));
+    await play({ group, loads, taps }, next).then((flaws) => errors.push(...linesOf(flaws)), failed);
+    findings = { ...findings, ...findingsOf({ group, loads, taps }) };
   } catch (error) {
     failed(error);
   }
-  const durationMs = Math.round(performance.now() - startedMs);
-  return { ...findings, errors: [...errors, ...findings.errors], durationMs };
+  return { ...findings, errors: [...errors, ...findings.errors] };
 }
 
-function nothing(release: string): Omit<CellFindings, 'durationMs'> {
+function nothing(release: string): CellFindings {
   return {
     release,
     kafka: '',
@@ -71,7 +75,7 @@ function nothing(release: string): Omit<CellFindings, 'durationMs'> {
     producer: '',
     codecs: {},
     jvmDelivered: 0,
-    repeated: { sessionLost: 0, memberKilled: 0, jvmMember: 0 },
+
     rebalances: 0,
     errors: [],
   };

@@ -1,7 +1,13 @@
 import { EmbeddedCluster } from '../../../lib/testing';
-import { ZookeeperAdmin } from '../../support/cluster/ZookeeperAdmin';
 import { writeTopic } from '../../support/cluster/topics';
-import { CoordinatedGroup, numbered, valuesOf } from '../../support/members/CoordinatedGroup';
+import { ZookeeperAdmin } from '../../support/cluster/ZookeeperAdmin';
+import {
+  committedOf,
+  embeddedGroup,
+  numbered,
+  untilReceived,
+  valuesOf,
+} from '../../support/group/embeddedGroup';
 
 const HOUR_MS = 3_600_000;
 
@@ -9,33 +15,33 @@ describe('an embedded cluster of Kafka 4', () => {
   it.each(['zookeeper', 'coordinator'] as const)(
     'delivers each message once to a %s group whose members change',
     async (membership) => {
-      await using group = await CoordinatedGroup.start({
+      await using group = await embeddedGroup({
+        membership,
         kafka: '4',
         brokers: 2,
         topics: { t: { partitions: 4, replicas: 2 } },
       });
       const { cluster } = group;
-      const properties = { 'group.membership': membership, 'zookeeper.connect': cluster.zookeeperConnect };
       const values = numbered(24);
       cluster.produce('t', values.slice(0, 8));
-      const a = await group.member('a', { properties });
-      await group.untilReceived([a], values.slice(0, 8));
+      const a = await group.join({ name: 'a' });
+      await untilReceived([a], values.slice(0, 8));
 
-      const b = await group.member('b', { properties });
-      await group.untilShared([a, b]);
+      const b = await group.join({ name: 'b' });
+      await group.settle(a, b);
       cluster.produce('t', values.slice(8, 16), { compression: 'gzip' });
-      await group.untilReceived([a, b], values.slice(0, 16));
+      await untilReceived([a, b], values.slice(0, 16));
 
       await a.stop();
       cluster.moveLeader('t', 0, 2);
       cluster.produce('t', values.slice(16));
-      await group.untilReceived([a, b], values);
+      await untilReceived([a, b], values);
       await b.stop();
 
       expect(valuesOf([a, b]).sort()).toEqual([...values].sort());
       expect([...a.errors, ...b.errors]).toEqual([]);
       const inZookeeper = [...cluster.znodes('/consumers/g/offsets/t').values()].slice(1).map(Number);
-      expect(membership === 'zookeeper' ? inZookeeper : group.committed()).toEqual([6, 6, 6, 6]);
+      expect(membership === 'zookeeper' ? inZookeeper : committedOf(group)).toEqual([6, 6, 6, 6]);
     },
   );
 

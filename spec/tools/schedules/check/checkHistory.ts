@@ -4,7 +4,7 @@ import {
   onlyOwnersCommit,
   onlyProcessedIsCommitted,
 } from './commitRules';
-import { inOrder, nothingIsLost, nothingIsRepeated, oneReaderAtATime } from './deliveryRules';
+import { inOrder, nothingIsLostOrRepeated, oneReaderAtATime } from './deliveryRules';
 import type { History } from './History';
 import { claimsAreRolledBack, cleanProcesses, shutdownInTime } from './memberRules';
 import { partitionHistories } from './partitionHistories';
@@ -15,8 +15,7 @@ const GROUP_RULES = [settles, claimsAreRolledBack, shutdownInTime, cleanProcesse
 const PARTITION_RULES = [
   oneReaderAtATime,
   inOrder,
-  nothingIsLost,
-  nothingIsRepeated,
+  nothingIsLostOrRepeated,
   lastOwnerCommits,
   onlyOwnersCommit,
   onlyProcessedIsCommitted,

@@ -54,7 +54,7 @@ export function* offsetsNeverGoBack(history: History, partition: PartitionHistor
   const late = commits.filter((commit) => isLate(history, partition, commit));
   const timely = commits.filter((commit) => commit.outcome === 'stored' && !late.includes(commit));
   for (const commit of timely) {
-    // The order of two commits is known only if one was answered before the other arrived.
+    // The order of two commits is known only if one got its response before the other arrived.
     const before = timely.findLast(({ store, atMs }) => store === commit.store && atMs < commit.arrivedMs);
     if (before === undefined || before.offset <= commit.offset) continue;
     const isAfterLate = late.some(

@@ -1,4 +1,5 @@
 import { groupBy } from '../../../../lib/common/groupBy';
+import { compareDeliveries, type Excuse } from '../../../support/checker/deliveries';
 import { isLate, isLostOwner, wasEvicted, wasInProgress } from './exceptions';
 import type { History } from './History';
 import {
@@ -49,44 +50,56 @@ export function* inOrder(history: History, { deliveries }: PartitionHistory): It
   }
 }
 
-export function* nothingIsLost(
-  history: History,
-  { name, deliveries, produced }: PartitionHistory,
-): Iterable<Violation> {
-  for (const delivery of deliveries) {
-    // A producer that repeats a request does not learn the offsets of the first one.
-    const value = produced.get(delivery.offset) ?? delivery.value;
-    if (value !== delivery.value)
-      yield violation('nothing is lost', delivery, `with "${delivery.value}" instead of "${value}"`);
-  }
+/** Applies the checker of all group specs. The history supplies the excuses, and the times of the findings. */
+export function* nothingIsLostOrRepeated(history: History, partition: PartitionHistory): Iterable<Violation> {
+  const { name, deliveries, produced } = partition;
+  const [topic = '', number] = name.split('/');
+  const at = { topic, partition: Number(number) };
   const survey = history.all('survey').at(-1);
-  const probe = survey?.partitions.find(({ partition }) => partition === name)?.probe ?? -1;
-  const missing = firstUnprocessed(deliveries, Infinity);
-  if (survey !== undefined && missing <= probe) {
-    yield {
-      rule: 'nothing is lost',
-      atMs: survey.atMs,
-      text: `nobody has processed ${name} at offset ${missing}`,
-    };
+  const probe = survey?.partitions.find((one) => one.partition === name)?.probe ?? -1;
+  const byOffset = groupBy(deliveries, ({ offset }) => offset);
+  const due = [...produced].filter(([offset]) => offset <= probe || byOffset.has(offset));
+  const excuse: Excuse = ({ offset }) => excusedRepeats(history, partition, byOffset.get(offset) ?? []);
+
+  const { missing, wrong, repeated } = compareDeliveries(
+    due.map(([offset, value]) => ({ ...at, offset, value })),
+    // Work may run concurrently, so `inOrder` judges the order, and each delivery stands alone here.
+    deliveries.map(({ member, offset, value }) => ({
+      consumerId: member,
+      messages: [{ ...at, offset, value }],
+    })),
+    { excuses: [excuse] },
+  );
+  const atMs = survey?.atMs ?? deliveries.at(-1)?.atMs ?? 0;
+  const lost = [...missing.map((message) => `${message} was not delivered with its value`), ...wrong];
+  const unprocessed = firstUnprocessed(deliveries, Infinity);
+  if (unprocessed <= probe) lost.push(`nobody has processed ${name} at offset ${unprocessed}`);
+  for (const text of lost) yield { rule: 'nothing is lost', atMs, text };
+  for (const { offset } of repeated) {
+    const all = byOffset.get(offset) ?? [];
+    const owners = all.map(
+      ({ member, tenure }) => `${member} (end of that ownership: ${tenure?.end ?? 'none'})`,
+    );
+    const text = `${name} at offset ${offset} was delivered by ${owners.join(' and ')}`;
+    yield { rule: 'nothing is repeated', atMs: all.at(-1)?.atMs ?? atMs, text };
   }
 }
 
-export function* nothingIsRepeated(history: History, partition: PartitionHistory): Iterable<Violation> {
-  const last = new Map<number, Tenure>();
-  for (const delivery of partition.deliveries) {
-    const { offset, tenure } = delivery;
-    if (tenure === undefined) continue;
-    const before = last.get(offset);
-    // If an older owner delivers after a newer one, the rule about readers decides.
-    if (before !== undefined && before.fromMs > tenure.fromMs) continue;
-    last.set(offset, tenure);
-    if (before === undefined || offset >= firstRepeatable(history, partition, before, tenure)) continue;
-    yield violation(
-      'nothing is repeated',
-      delivery,
-      `although ${before.member} had already delivered it (end of that ownership: ${before.end ?? 'none'})`,
-    );
+/** How many of the deliveries of one message are allowed in addition to the first. */
+function excusedRepeats(
+  history: History,
+  partition: PartitionHistory,
+  deliveries: readonly Delivery[],
+): number {
+  let excused = deliveries.length - 1;
+  let before: Tenure | undefined;
+  for (const { offset, tenure } of deliveries) {
+    // If a member delivers without owning, or after a newer owner, the rule about readers decides.
+    if (tenure === undefined || (before !== undefined && before.fromMs > tenure.fromMs)) continue;
+    if (before !== undefined && offset < firstRepeatable(history, partition, before, tenure)) excused -= 1;
+    before = tenure;
   }
+  return excused;
 }
 
 /** The first offset of an earlier owner that a later one may deliver again. */

@@ -1,0 +1,79 @@
+import { setTimeout as delay } from 'node:timers/promises';
+
+import { ZookeeperAdmin } from '../cluster/ZookeeperAdmin';
+import { partitionOf, type Excuse } from './deliveries';
+
+const POLL_MS = 5;
+
+interface PartitionHistory {
+  /** A gap between two versions means that a write was missed. */
+  readonly stored: { readonly zxid: bigint; readonly version: number; readonly nextOffset: number }[];
+  readonly claims: { readonly zxid: bigint; readonly thread: string }[];
+}
+
+/** Polls the offsets and owner nodes of a group, and orders them by their ZooKeeper transactions. */
+export class ClaimHistory implements AsyncDisposable {
+  readonly #partitions = new Map<string, PartitionHistory>();
+  readonly #stopping = new AbortController();
+  readonly #polling: Promise<void>;
+
+  /** @param partitions - returns each "topic/partition" that exists at the moment */
+  constructor(zookeeperConnect: string, group: string, partitions: () => readonly string[]) {
+    this.#polling = this.#run(zookeeperConnect, `/consumers/${group}`, partitions);
+    this.#polling.catch(() => undefined); // reported when it is disposed
+  }
+
+  /** How often "topic/partition" was claimed so far. */
+  countOf(partition: string): number {
+    return this.#partitions.get(partition)?.claims.length ?? 0;
+  }
+
+  /**
+   * A Scala member reads the offset before it claims the partition. It may therefore start at the offset that was
+   * stored before the release, and may repeat the one message it had already peeked at.
+   */
+  readBeforeClaim(consumerId: string): Excuse {
+    return (repetition) => {
+      const { offset, by } = repetition;
+      const { stored = [], claims = [] } = this.#partitions.get(partitionOf(repetition)) ?? {};
+      const isExplained = claims.some(({ zxid, thread }) => {
+        if (!thread.startsWith(`${consumerId}-`)) return false;
+        const at = stored.findLastIndex((one) => one.zxid < zxid);
+        const [before, last, after] = [stored[at - 1], stored[at], stored[at + 1]];
+        // If a write was missed, the next one that was seen is the best known limit.
+        const isMissed = after !== undefined && last !== undefined && after.version > last.version + 1;
+        return offset >= (before?.nextOffset ?? 0) && offset <= ((isMissed ? after : last)?.nextOffset ?? 0);
+      });
+      return isExplained ? by.filter((id) => id === consumerId).length : 0;
+    };
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    this.#stopping.abort();
+    await this.#polling;
+  }
+
+  async #run(zookeeperConnect: string, root: string, partitions: () => readonly string[]): Promise<void> {
+    await using zookeeper = await ZookeeperAdmin.connect(zookeeperConnect);
+    while (!this.#stopping.signal.aborted) {
+      await Promise.all(partitions().map((at) => this.#poll(zookeeper, root, at)));
+      await delay(POLL_MS);
+    }
+  }
+
+  async #poll(zookeeper: ZookeeperAdmin, root: string, at: string): Promise<void> {
+    const history = this.#partitions.get(at) ?? { stored: [], claims: [] };
+    this.#partitions.set(at, history);
+    const [offset, owner] = await Promise.all([
+      zookeeper.get(`${root}/offsets/${at}`),
+      zookeeper.get(`${root}/owners/${at}`),
+    ]);
+    if (offset !== null && offset.modifiedZxid !== history.stored.at(-1)?.zxid) {
+      const { modifiedZxid: zxid, version, data } = offset;
+      history.stored.push({ zxid, version, nextOffset: Number(data?.toString()) });
+    }
+    if (owner !== null && owner.createdZxid !== history.claims.at(-1)?.zxid) {
+      history.claims.push({ zxid: owner.createdZxid, thread: String(owner.data) });
+    }
+  }
+}

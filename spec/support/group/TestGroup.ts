@@ -1,0 +1,451 @@
+import { GroupPaths } from '../../../lib/zookeeper/paths';
+import { ClaimHistory } from '../checker/ClaimHistory';
+import {
+  compareDeliveries,
+  partitionOf,
+  type DeliveryReport,
+  type Excuse,
+  type Expectations,
+  type Produced,
+} from '../checker/deliveries';
+import { committedBy, uncommitted, type Recorded } from '../checker/excuses';
+import type { BrokerAddress } from '../cluster/clusterFiles';
+import { usesZookeeper } from '../cluster/kafkaJars';
+import type { TopicOptions } from '../cluster/TestCluster';
+import { ZookeeperAdmin } from '../cluster/ZookeeperAdmin';
+import { LocalMember, type LocalMemberOptions } from '../members/LocalMember';
+import { NodeMember, type NodeMemberOptions } from '../members/NodeMember';
+import { asText, ownersOf } from '../ownership';
+import { Producer } from '../produce/Producer';
+import { SteadyLoad } from '../produce/SteadyLoad';
+import { BUSY_MS, waitFor } from '../waitFor';
+import { agreeWith, expectedOwners, isShared, type GroupState, type Strategy } from './assignments';
+import { ownedBy, type GroupKind, type Member, type Reading } from './Member';
+
+/** Enough for a busy machine, but over before the connector's regular check, which repairs much. */
+const LIMIT_MS = 90_000;
+
+/** What a group needs from a real or embedded cluster. */
+export interface Cluster {
+  readonly kafka?: string;
+  readonly brokers: readonly BrokerAddress[];
+  readonly zookeeperConnect?: string;
+  createTopic(topic: string, options: TopicOptions): unknown;
+  addPartitions(topic: string, total: number): unknown;
+}
+
+/** The topics to create, each with its options or its number of partitions. */
+export type Topics = Readonly<Record<string, number | TopicOptions>>;
+
+export interface TestGroupOptions {
+  /** Default: a new one. */
+  readonly name?: string;
+  /** Default: 'zookeeper'. */
+  readonly membership?: GroupKind;
+  /** Default: 'range'. */
+  readonly strategy?: Strategy;
+  /** Default: one new topic with `partitions`, which default to 4. */
+  readonly topics?: Topics;
+  readonly partitions?: number;
+  /** Whether the topics get a steady load from the start. */
+  readonly load?: boolean;
+  /** An offset to store in ZooKeeper for each partition, so that no member looks up and stores a first one. */
+  readonly startAt?: number;
+  /** Default: that of the cluster. */
+  readonly zookeeperConnect?: string;
+  /** For all of our members. */
+  readonly properties?: LocalMemberOptions['properties'];
+}
+
+/** By default a member has one stream of the group's first topic. Its name is its consumer.id and client.id. */
+export type JoinOptions<Options = LocalMemberOptions> = Partial<Omit<Options, 'group'>> &
+  Reading & { readonly name?: string };
+
+/** Produces messages until it is stopped. */
+export interface Load extends AsyncDisposable {
+  readonly produced: readonly Produced[];
+  stop(): Promise<unknown>;
+}
+
+export interface Flaws extends Omit<DeliveryReport, 'takenOver'> {
+  readonly errors: readonly unknown[];
+}
+
+export const FLAWLESS: Flaws = { missing: [], repeated: [], wrong: [], errors: [] };
+
+let created = 0;
+
+/** A consumer group of either kind, with its topics, their load, and members of any client. */
+export class TestGroup<C extends Cluster = Cluster> implements AsyncDisposable {
+  readonly cluster: C;
+  readonly name: string;
+  readonly membership: GroupKind;
+  readonly strategy: Strategy;
+  readonly zookeeperConnect: string;
+  readonly paths: GroupPaths;
+  readonly #properties: TestGroupOptions['properties'];
+  /** The number of partitions of each topic. */
+  readonly #topics = new Map<string, number>();
+  readonly #readings = new Map<Member, Reading>();
+  /** The members that have not left through `leave` or `kill`. */
+  readonly #present = new Set<Member>();
+  readonly #excuses: Excuse[] = [];
+  /** The running loads by topic; null while the topics get none. */
+  #running: Map<string, SteadyLoad> | null = null;
+  /** All loads whose messages the group must receive. */
+  #loads: Load[] = [];
+  readonly #cleanUps: (() => PromiseLike<unknown>)[] = [];
+  #claims: ClaimHistory | undefined;
+  #names = 0;
+
+  private constructor(cluster: C, name: string, options: TestGroupOptions) {
+    this.cluster = cluster;
+    this.name = name;
+    this.membership = options.membership ?? 'zookeeper';
+    this.strategy = options.strategy ?? 'range';
+    this.zookeeperConnect = options.zookeeperConnect ?? cluster.zookeeperConnect ?? 'unused:2181';
+    this.paths = new GroupPaths(name);
+    this.#properties = options.properties;
+  }
+
+  /** Creates the topics. The group has no members yet. */
+  static async on<C extends Cluster>(cluster: C, options: TestGroupOptions = {}): Promise<TestGroup<C>> {
+    created += 1;
+    const { name = `group-${created}`, topics = { [`shared-${created}`]: options.partitions ?? 4 } } =
+      options;
+    const group = new TestGroup(cluster, name, options);
+    await group.createTopics(topics);
+    if (options.startAt !== undefined) await group.#store(options.startAt);
+    if (options.load === true) group.#startLoad();
+    return group;
+  }
+
+  /** The first topic. */
+  get topic(): string {
+    return [...this.#topics.keys()][0] ?? '';
+  }
+
+  /** Those of the first topic. */
+  get partitions(): number[] {
+    return Array.from({ length: this.#topics.get(this.topic) ?? 0 }, (_, partition) => partition);
+  }
+
+  get bootstrapServers(): string {
+    return this.cluster.brokers.map(({ host, port }) => `${host}:${port}`).join();
+  }
+
+  /** Every member that ever joined. */
+  get members(): Member[] {
+    return [...this.#readings.keys()];
+  }
+
+  /** The messages that the brokers have accepted so far. */
+  get produced(): Produced[] {
+    return this.#loads.flatMap(({ produced }) => produced);
+  }
+
+  /** Who has claimed which partition of a ZooKeeper group. The recording begins with the first use. */
+  get claims(): ClaimHistory {
+    return (this.#claims ??= new ClaimHistory(this.zookeeperConnect, this.name, () => this.#allPartitions));
+  }
+
+  /** The path of the owner node of a partition of the first topic. */
+  owner(partition: number): string {
+    return this.paths.owner(this.topic, partition);
+  }
+
+  /** The path of its offset. */
+  offset(partition: number): string {
+    return this.paths.offset(this.topic, partition);
+  }
+
+  // Topics and load
+
+  async createTopics(topics: Topics): Promise<void> {
+    for (const [topic, given] of Object.entries(topics)) {
+      const options = typeof given === 'number' ? { partitions: given } : given;
+      await this.cluster.createTopic(topic, options);
+      this.#topics.set(topic, options.assignment?.length ?? options.partitions ?? 1);
+      if (this.#running !== null) this.#startLoad();
+    }
+  }
+
+  /** Under load, resolves when the new partitions have their first messages. */
+  async addPartitions(total: number, topic = this.topic): Promise<void> {
+    await this.cluster.addPartitions(topic, total);
+    this.#topics.set(topic, total);
+    const load = this.#running?.get(topic);
+    load?.grow(total);
+    await this.until('messages in the new partitions', () => load?.countOf([total - 1]) !== 0);
+  }
+
+  /** A load from another producer, whose messages the group must receive. */
+  addLoad(load: Load): void {
+    this.#loads.push(load);
+  }
+
+  /** The group need not receive what was produced so far, as with `auto.offset.reset=latest`. Nothing is produced during `first`. */
+  async countFromNow(first?: () => Promise<void>): Promise<void> {
+    await this.#stopLoad();
+    await first?.();
+    this.#loads = [];
+    this.#startLoad();
+  }
+
+  /** Does the work while nothing is produced, and no message is on its way to a member. */
+  async whileQuiet(work: () => Promise<void>): Promise<void> {
+    await this.#drain();
+    await work();
+    this.#startLoad();
+  }
+
+  // Members
+
+  /** One of our members, in this process. Resolves when it has its streams. */
+  join(options?: JoinOptions): Promise<LocalMember> {
+    return this.prepare(options).start();
+  }
+
+  /** Like `join`, but the spec starts the member. */
+  prepare(options: JoinOptions = {}): LocalMember {
+    const all = this.#withDefaults(options);
+    return this.add(new LocalMember(all), all);
+  }
+
+  /** One of our members in a process that can be paused and killed. It also commits at short intervals. */
+  async joinProcess(options: JoinOptions<NodeMemberOptions> = {}): Promise<NodeMember> {
+    const all = this.#withDefaults(options);
+    const properties = { 'auto.commit.interval.ms': 500, ...all.properties };
+    return this.add(await NodeMember.start({ ...all, properties }), all);
+  }
+
+  /** A member of any client that has joined the group. */
+  add<M extends Member>(member: M, reading: Reading = { topics: { [this.topic]: 1 } }): M {
+    this.#readings.set(member, reading);
+    this.#present.add(member);
+    return member;
+  }
+
+  async leave(member: Member): Promise<void> {
+    this.#present.delete(member);
+    await member.stop();
+  }
+
+  /** The messages that it has not committed may then be repeated. */
+  async kill(member: Member & Partial<Pick<Recorded, 'events'>> & { kill(): Promise<void> }): Promise<void> {
+    this.#present.delete(member);
+    const committed = this.membership === 'zookeeper' ? await this.#stored() : new Map<string, number>();
+    await member.kill();
+    for (const [at, offset] of committedBy({ events: member.events ?? [] })) {
+      committed.set(at, Math.max(offset, committed.get(at) ?? 0));
+    }
+    const owned = ownedBy(member);
+    const received = member.messages.filter((message) => owned.includes(partitionOf(message)));
+    this.excuse(uncommitted(received, committed));
+  }
+
+  // Waiting
+
+  /** Resolves with the first truthy value; the error says what the members did last. */
+  until<T>(description: string, condition: () => T | Promise<T>): ReturnType<typeof waitFor<T>> {
+    const details = (): string => this.members.map(({ log }) => log).join('\n');
+    return waitFor(condition, { timeoutMs: LIMIT_MS, description, details });
+  }
+
+  /** Resolves when the member owns exactly these partitions of the first topic. */
+  async untilOwned(member: Member, partitions: readonly number[]): Promise<void> {
+    const wanted = partitions.map((partition) => `${this.topic}/${partition}`).join(' ');
+    await this.until(`${member.consumerId} owns ${wanted}`, () => ownedBy(member).join(' ') === wanted);
+  }
+
+  /**
+   * Resolves when these members, by default all that are present, have their shares. Under load, each partition must
+   * then deliver new messages to its owner, and the owners must still be the same.
+   */
+  async settle(...members: readonly Member[]): Promise<void> {
+    const state = this.#stateOf(members);
+    await this.#untilAssigned(state);
+    if (this.#loads.length === 0) return;
+    await this.progress(...members);
+    await this.#untilAssigned(state);
+  }
+
+  /** Resolves when each partition has delivered a message to its owner that nobody had received before. */
+  async progress(...members: readonly Member[]): Promise<void> {
+    const state = this.#stateOf(members);
+    const highest = new Map<string, number>();
+    for (const message of this.members.flatMap(({ messages }) => messages)) {
+      highest.set(partitionOf(message), Math.max(message.offset, highest.get(partitionOf(message)) ?? -1));
+    }
+    const counts = state.members.map(([{ messages }]) => messages.length);
+    const wanted = [...expectedOwners(state).keys()];
+    await this.until('new messages of each partition', () => {
+      const read = state.members.flatMap(([member, { isSilent }], n) => {
+        const { owned, messages } = member;
+        if (isSilent === true) return ownedBy(member);
+        return messages.slice(counts[n]).flatMap(({ threadId, ...message }) => {
+          const at = partitionOf(message);
+          const isOwner = 'get' in owned ? owned.get(at) === threadId : owned.includes(at);
+          return isOwner && message.offset > (highest.get(at) ?? -1) ? [at] : [];
+        });
+      });
+      return wanted.every((at) => read.includes(at));
+    });
+  }
+
+  /** Resolves when the offsets in ZooKeeper are the ends of the logs, as they are once all members have left. */
+  async untilStored(): Promise<void> {
+    const ends = await this.ends();
+    await this.until(`the offsets ${JSON.stringify([...ends])}`, async () => {
+      const stored = await this.#stored();
+      return [...ends].every(([at, end]) => stored.get(at) === end);
+    });
+  }
+
+  // Checking
+
+  /** Allows the repeated messages that it explains. */
+  excuse(excuse: Excuse): void {
+    this.#excuses.push(excuse);
+  }
+
+  /** The end offsets of the logs, by "topic/partition". */
+  async ends(): Promise<Map<string, number>> {
+    await using producer = new Producer({ brokers: this.cluster.brokers, magic: this.#magic });
+    const ends = new Map<string, number>();
+    for (const [topic, count] of this.#topics) {
+      for (let n = 0; n < count; n += 1) ends.set(`${topic}/${n}`, await producer.offset(topic, n));
+    }
+    return ends;
+  }
+
+  /** Ends the load, waits for its messages, and resolves with all that went wrong. Compare it with `FLAWLESS`. */
+  async flaws(ends?: Expectations['ends']): Promise<Flaws> {
+    await this.#drain(ends);
+    const { missing, repeated, wrong } = this.#compare(ends);
+    return { missing, repeated, wrong, errors: this.members.flatMap(({ errors }) => errors) };
+  }
+
+  /** Like `flaws`, but all members also leave. A ZooKeeper group must then have no registrations and no owners. */
+  async end(ends?: Expectations['ends']): Promise<Flaws> {
+    await this.#drain(ends);
+    await Promise.all([...this.#present].map((member) => this.leave(member)));
+    if (this.membership === 'zookeeper') {
+      await using zookeeper = await ZookeeperAdmin.connect(this.zookeeperConnect);
+      await this.until('a group without members and owners', async () => {
+        const ids = await zookeeper.children(this.paths.ids);
+        return ids.length === 0 && (await ownersOf(zookeeper, this.name)).size === 0;
+      });
+    }
+    await this.#claims?.[Symbol.asyncDispose]();
+    return this.flaws(ends);
+  }
+
+  /** Runs when the group is disposed of, after its members have ended. */
+  defer(cleanUp: () => PromiseLike<unknown>): this {
+    this.#cleanUps.push(cleanUp);
+    return this;
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    // `flaws` reports their errors.
+    await Promise.allSettled([...this.#loads, this.#claims].map(async (one) => one?.[Symbol.asyncDispose]()));
+    const ended = await Promise.allSettled(this.members.map(async (one) => one[Symbol.asyncDispose]()));
+    for (const cleanUp of this.#cleanUps) await cleanUp();
+    for (const result of ended) if (result.status === 'rejected') throw result.reason;
+  }
+
+  get #magic(): 0 | 2 {
+    return usesZookeeper(this.cluster.kafka ?? '') ? 0 : 2;
+  }
+
+  get #allPartitions(): string[] {
+    return [...this.#topics].flatMap(([topic, length]) => Array.from({ length }, (_, n) => `${topic}/${n}`));
+  }
+
+  #withDefaults<O extends JoinOptions>(options: O): O & LocalMemberOptions {
+    const { name = `member${this.#names++}` } = options;
+    const { strategy, membership } = this;
+    return {
+      zookeeperConnect: this.zookeeperConnect,
+      group: this.name,
+      ...(options.filter === undefined && { topics: { [this.topic]: 1 } }),
+      ...options,
+      properties: {
+        'consumer.id': name,
+        'client.id': name,
+        'group.membership': membership,
+        ...(membership === 'coordinator' && { 'bootstrap.servers': this.bootstrapServers }),
+        ...(strategy !== 'range' && {
+          'partition.assignment.strategy': 'roundrobin',
+          'roundrobin.text.order': strategy.textOrder,
+        }),
+        ...this.#properties,
+        ...options.properties,
+      },
+    };
+  }
+
+  #stateOf(members: readonly Member[]): GroupState {
+    const all = members.length > 0 ? members : [...this.#present];
+    const readings = all.map((member) => [member, this.#readings.get(member) ?? {}] as const);
+    return { topics: this.#topics, members: readings, strategy: this.strategy };
+  }
+
+  async #untilAssigned(state: GroupState): Promise<void> {
+    if (this.membership === 'coordinator') {
+      await this.until(`a share for each of ${state.members.length} members`, () => isShared(state));
+      return;
+    }
+    const wanted = expectedOwners(state);
+    await using zookeeper = await ZookeeperAdmin.connect(this.zookeeperConnect);
+    await this.until(`owners ${asText(wanted)}`, async () => {
+      return agreeWith(wanted, state) && asText(await ownersOf(zookeeper, this.name)) === asText(wanted);
+    });
+  }
+
+  #startLoad(): void {
+    const running = (this.#running ??= new Map<string, SteadyLoad>());
+    // Kafka 0.9 may lose a request when a member starts, see docs/compatibility.md.
+    const options = { magic: this.#magic, attemptMs: BUSY_MS };
+    for (const [topic, partitions] of this.#topics) {
+      if (running.has(topic)) continue;
+      const load = new SteadyLoad(this.cluster, topic, partitions, options);
+      running.set(topic, load);
+      this.addLoad(load);
+    }
+  }
+
+  async #stopLoad(): Promise<void> {
+    this.#running = null;
+    await Promise.all(this.#loads.map((load) => load.stop()));
+  }
+
+  async #drain(ends?: Expectations['ends']): Promise<void> {
+    await this.#stopLoad();
+    await this.until(`all of ${this.produced.length} messages`, () => {
+      const { missing } = this.#compare(ends);
+      if (missing.length > 0) throw new Error(`${missing.length} missing: ${missing.slice(0, 10).join(' ')}`);
+      return true;
+    });
+  }
+
+  #compare(ends: Expectations['ends']): DeliveryReport {
+    return compareDeliveries(this.produced, this.members, { excuses: this.#excuses, ends });
+  }
+
+  async #stored(): Promise<Map<string, number>> {
+    await using zookeeper = await ZookeeperAdmin.connect(this.zookeeperConnect);
+    const reads = this.#allPartitions.map(async (at) => {
+      const node = await zookeeper.get(`${this.paths.offsets}/${at}`);
+      return node === null ? [] : [[at, Number(String(node.data))] as const];
+    });
+    return new Map((await Promise.all(reads)).flat());
+  }
+
+  async #store(offset: number): Promise<void> {
+    await using zookeeper = await ZookeeperAdmin.connect(this.zookeeperConnect);
+    await zookeeper.mkdirp(this.paths.offsetsOf(this.topic));
+    for (const partition of this.partitions) await zookeeper.create(this.offset(partition), String(offset));
+  }
+}

@@ -1,0 +1,52 @@
+/** What the members of a settled group must own, computed without the code under test. */
+import { LocalMember } from '../members/LocalMember';
+import { asText, rangeOf, roundRobinOf } from '../ownership';
+import { ownedBy, streamsOf, type Member, type Reading } from './Member';
+
+/** The assignment strategy of all members: `range`, or `roundrobin` with one of its two text orders. */
+export type Strategy = 'range' | { readonly textOrder: '0.8' | '1.0' };
+
+export interface GroupState {
+  /** The number of partitions of each topic. */
+  readonly topics: ReadonlyMap<string, number>;
+  readonly members: readonly (readonly [Member, Reading])[];
+  readonly strategy: Strategy;
+}
+
+/** The thread id of each "topic/partition" that a member subscribes to, as a ZooKeeper group assigns them. */
+export function expectedOwners({ topics, members, strategy }: GroupState): Map<string, string> {
+  const read = Array.from(topics, ([topic, partitions]) => {
+    const threads = members.flatMap(([{ consumerId }, reading]) =>
+      Array.from({ length: streamsOf(reading, topic) }, (_, n) => `${consumerId}-${n}`),
+    );
+    return { topic, partitions, threads };
+  }).filter(({ threads }) => threads.length > 0);
+  if (strategy !== 'range') return roundRobinOf(read, strategy.textOrder);
+  return new Map(read.flatMap(({ topic, partitions, threads }) => [...rangeOf(topic, partitions, threads)]));
+}
+
+/** Whether each member of a ZooKeeper group reports exactly its part of these owners. */
+export function agreeWith(owners: ReadonlyMap<string, string>, { members, strategy }: GroupState): boolean {
+  const part = (isIn: (at: string, thread: string) => boolean): Map<string, string> =>
+    new Map([...owners].filter(([at, thread]) => isIn(at, thread)));
+  return members.every(([member, reading]) => {
+    const own = part((_, thread) => thread.startsWith(`${member.consumerId}-`));
+    const threads = member instanceof LocalMember ? member.threads : member.owned;
+    if (!('get' in threads)) return threads.toSorted().join() === [...own.keys()].sort().join();
+    // With `range`, a member computes only the topics that it reads.
+    const known = part((at) => strategy !== 'range' || streamsOf(reading, at.replace(/\/\d+$/, '')) > 0);
+    return asText(threads) === asText(own) && asText(member.assigned ?? known) === asText(known);
+  });
+}
+
+/**
+ * In a coordinator group, the leader's client decides who gets what. So this only requires one owner for each
+ * partition, some for each member, and even shares if there is a single topic.
+ */
+export function isShared(state: GroupState): boolean {
+  const all = [...expectedOwners(state).keys()];
+  const shares = state.members.map(([member]) => ownedBy(member));
+  const isOneTopic = new Set(all.map((at) => at.replace(/\/\d+$/, ''))).size === 1;
+  const min = isOneTopic ? Math.floor(all.length / shares.length) : 1;
+  return shares.every(({ length }) => length >= min) && shares.flat().sort().join() === all.sort().join();
+}

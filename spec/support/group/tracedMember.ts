@@ -1,0 +1,27 @@
+import type { TestCluster } from '../cluster/TestCluster';
+import type { LocalMember } from '../members/LocalMember';
+import { ZookeeperProxy } from '../proxies/ZookeeperProxy';
+import type { JoinOptions, TestGroup } from './TestGroup';
+
+const DEFAULTS = { 'zookeeper.session.timeout.ms': 10_000, 'rebalance.backoff.ms': 300 } as const;
+
+/** A member whose requests to ZooKeeper are recorded in one order with its events, see `nextInOrder`. */
+export type TracedMember = LocalMember & { readonly name: string; readonly zookeeper: ZookeeperProxy };
+
+/** Such a member that has not started yet. */
+export async function tracedMember(
+  group: TestGroup<TestCluster>,
+  name: string,
+  options: JoinOptions = {},
+): Promise<TracedMember> {
+  const zookeeper = await ZookeeperProxy.start(group.cluster);
+  group.defer(() => zookeeper[Symbol.asyncDispose]());
+  const properties = { ...DEFAULTS, ...options.properties };
+  const member = group.prepare({ ...options, name, zookeeperConnect: zookeeper.connectString, properties });
+  return Object.assign(member, { name, zookeeper });
+}
+
+/** Resolves when such a member has its streams. */
+export async function joinTraced(...args: Parameters<typeof tracedMember>): Promise<TracedMember> {
+  return (await tracedMember(...args)).start();
+}
