@@ -3,7 +3,7 @@ import { DEFAULT_SEEDS } from '../tools/schedules/command/readOptions';
 import { runSeeds } from '../tools/schedules/command/runSeeds';
 import type { Result } from '../tools/schedules/play/serveSeeds';
 
-// embedded.spec.ts shows that the same seeds pass without a defect.
+// The schedules in spec/integration show that the same seeds pass without a defect.
 it.each(DEFECTS)('the schedules find the defect "$name"', async (defect) => {
   const isFound = ({ violations }: Result): boolean => violations.some(({ rule }) => rule === defect.rule);
   const search = async (from: number, count: number): Promise<boolean> => {

@@ -1,27 +1,8 @@
-import { readFileSync } from 'node:fs';
-
-import { DEFAULT_SEEDS } from '../tools/schedules/command/readOptions';
 import { hasFailed, runSeeds } from '../tools/schedules/command/runSeeds';
 
-describe('random schedules on embedded servers', () => {
-  it('break no rule', async () => {
-    const results = await runSeeds({
-      cluster: 'embedded',
-      from: 1,
-      count: DEFAULT_SEEDS.embedded,
-      parallel: 1,
-    });
-    expect(results.filter(hasFailed)).toEqual([]);
-    expect(results.filter(({ deliveries }) => deliveries > 0)).toHaveLength(DEFAULT_SEEDS.embedded);
-  });
-
-  it('have the same history whether a seed runs alone or after another', async () => {
-    const lastTrace = async (from: number, count: number): Promise<string[]> => {
-      const results = await runSeeds({ cluster: 'embedded', from, count, parallel: 1, keepsTraces: true });
-      return readFileSync(results.at(-1)?.traceFile ?? '', 'utf8').split('\n');
-    };
-    const alone = await lastTrace(3, 1);
-    expect(alone.length).toBeGreaterThan(1000);
-    expect(await lastTrace(2, 2)).toEqual(alone);
-  });
+// schedules.moreSeeds.spec.ts continues from here.
+it('the first ten random schedules on embedded servers break no rule', async () => {
+  const results = await runSeeds({ cluster: 'embedded', from: 1, count: 10, parallel: 1 });
+  expect(results.filter(hasFailed)).toEqual([]);
+  expect(results.filter(({ deliveries }) => deliveries > 0)).toHaveLength(10);
 });

@@ -1,11 +1,11 @@
-import { copyFile, mkdir, mkdtemp, readdir, rm, writeFile } from 'node:fs/promises';
+import { copyFile, mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 
 import { EmbeddedCluster } from '../../lib/testing';
 import { gitAddress } from './support/gitAddress';
 import { LIMIT_MS, npmInstall, ROOT, run } from './support/commands';
-import { pack, type Tarball } from './support/tarball';
+import { filesIn, packedFiles, TARBALL } from './support/tarball';
 
 /** The oldest that is supported, and the newest of each line. */
 const NODES = ['20.0.0', '20.20.2', '22.23.5', '24.22.3'];
@@ -43,15 +43,13 @@ describe('the package, installed in an empty folder', () => {
   let folder: string;
   /** Beside the other one, whose packages would be found from inside it. */
   let folderForGit: string;
-  let tarball: Tarball;
   const nodeBinary = (version: string): string =>
     path.join(folder, 'nodes', 'node_modules', `node-${version}`, 'bin', 'node');
 
   beforeAll(async () => {
     folder = await mkdtemp(path.join(tmpdir(), 'package-'));
     folderForGit = await mkdtemp(path.join(tmpdir(), 'package-git-'));
-    tarball = await pack(folder);
-    await npmInstall(folder, [tarball.file, ...TYPES]);
+    await npmInstall(folder, [TARBALL, ...TYPES]);
     const platform = `${process.platform}-${process.arch}`;
     await mkdir(path.join(folder, 'nodes'));
     const nodes = NODES.map((version) => `node-${version}@npm:node-${platform}@${version}`);
@@ -140,13 +138,7 @@ describe('the package, installed in an empty folder', () => {
       // npm 12 installs from git only with this option. Older versions do not know it and ignore it.
       await npmInstall(project, ['--allow-git=root', await gitAddress(folderForGit)]);
       const installed = path.join(project, 'node_modules', 'zookeeper-consumer-connector');
-      const entries = await readdir(installed, { recursive: true, withFileTypes: true });
-      const files = entries
-        .filter((entry) => entry.isFile())
-        .map((entry) => path.relative(installed, path.join(entry.parentPath, entry.name)));
-      expect(files.map((file) => file.replaceAll(path.sep, '/')).sort()).toEqual(
-        [...tarball.contents].sort(),
-      );
+      expect(await filesIn(installed)).toEqual(await packedFiles());
       await copyPrograms(project);
       expect(JSON.parse(await run(process.execPath, ['load.mjs'], project))).toEqual(LOADED);
     },

@@ -1,12 +1,12 @@
 import { spawn } from 'node:child_process';
-import { mkdir, mkdtemp, readFile, rm, symlink, writeFile } from 'node:fs/promises';
+import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 
 import { EmbeddedCluster } from '../../lib/testing';
 import { waitFor, withDeadline } from '../support/waitFor';
-import { ROOT, run } from './support/commands';
-import { pack } from './support/tarball';
+import { ROOT } from './support/commands';
+import { unpackInto } from './support/tarball';
 
 const PAGES = [
   'README.md',
@@ -56,12 +56,7 @@ describe('the programs on the pages', () => {
 
   beforeAll(async () => {
     folder = await mkdtemp(path.join(tmpdir(), 'programs-'));
-    const { file } = await pack(folder);
-    await mkdir(path.join(folder, 'node_modules'));
-    await run('tar', ['-xzf', file, '-C', path.join(folder, 'node_modules')], folder);
-    const installed = path.join(folder, 'node_modules', 'package');
-    await symlink(path.join(ROOT, 'node_modules'), path.join(installed, 'node_modules'));
-    await symlink(installed, path.join(folder, 'node_modules', 'zookeeper-consumer-connector'));
+    await unpackInto(folder);
     cluster = await EmbeddedCluster.start({ kafka: '1.1', topics: { orders: 1, images: 1 } });
     cluster.produce('orders', [MESSAGE]);
     cluster.produce('images', [MESSAGE]);

@@ -3,8 +3,8 @@ import { mkdtemp, readdir, readFile, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 
-import { ROOT, run } from './support/commands';
-import { pack, type Tarball } from './support/tarball';
+import { ROOT } from './support/commands';
+import { packedFiles, unpackInto } from './support/tarball';
 
 /** For those who work on the package: only in the repository. */
 const FOR_CONTRIBUTORS = ['architecture.md', 'contributing.md', 'schedules.md'];
@@ -21,12 +21,14 @@ const EXAMPLES = [
 
 describe('the tarball', () => {
   let folder: string;
-  let tarball: Tarball;
+  let unpacked: string;
+  /** Without the bundled packages. */
+  let contents: string[];
 
   beforeAll(async () => {
     folder = await mkdtemp(path.join(tmpdir(), 'package-'));
-    tarball = await pack(folder);
-    await run('tar', ['-xzf', tarball.file], folder);
+    unpacked = await unpackInto(folder);
+    contents = (await packedFiles()).filter((file) => !file.startsWith('node_modules/'));
   });
 
   afterAll(() => rm(folder, { recursive: true, force: true }));
@@ -38,16 +40,16 @@ describe('the tarball', () => {
     const top = ['CHANGELOG.md', 'LICENSE', 'README.md', 'package.json'];
     const pages = (await readdir(path.join(ROOT, 'docs'))).filter((name) => !FOR_CONTRIBUTORS.includes(name));
     const docs = pages.map((name) => `docs/${name}`);
-    expect([...tarball.contents].sort()).toEqual(
+    expect(contents).toEqual(
       [...top, ...docs, ...EXAMPLES, 'examples/grafana-dashboard.json', ...built].sort(),
     );
   });
 
   it('contains what its pages link to, or they say that it is "in the repository"', async () => {
-    const pages = tarball.contents.filter((name) => name.endsWith('.md'));
+    const pages = contents.filter((name) => name.endsWith('.md'));
     const links: { page: string; target: string; block: string }[] = [];
     for (const page of pages) {
-      const text = await readFile(path.join(folder, 'package', page), 'utf8');
+      const text = await readFile(path.join(unpacked, page), 'utf8');
       // A paragraph, or a row of a table.
       for (const block of text.split(/\n(?=\n|\|)/)) {
         for (const [, link = ''] of block.matchAll(/\]\(([^)#]+)(?:#[^)]*)?\)/g)) {
@@ -57,7 +59,7 @@ describe('the tarball', () => {
       }
     }
     expect(links.length).toBeGreaterThan(10);
-    const outside = links.filter(({ target }) => !tarball.contents.includes(target));
+    const outside = links.filter(({ target }) => !contents.includes(target));
     const unexplained = outside.filter(({ block }) => !/in\s+the\s+repository/i.test(block));
     expect(unexplained.map(({ page, target }) => `${page} -> ${target}`)).toEqual([]);
     expect(outside.filter(({ target }) => !existsSync(path.join(ROOT, target)))).toEqual([]);
@@ -76,7 +78,7 @@ describe('the tarball', () => {
       }
     };
     for (const entry of ['index.d.ts', 'admin/index.d.ts', 'testing/index.d.ts']) {
-      await visit(path.join(folder, 'package', 'dist', entry));
+      await visit(path.join(unpacked, 'dist', entry));
     }
     expect(reached.size).toBeGreaterThan(5);
     expect([...imported].filter((name) => !name.startsWith('node:'))).toEqual([]);

@@ -1,9 +1,9 @@
-import { mkdir, mkdtemp, readFile, rm, symlink, writeFile } from 'node:fs/promises';
+import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 
 import { ROOT, run } from './support/commands';
-import { pack } from './support/tarball';
+import { unpackInto } from './support/tarball';
 
 const JEST = path.join(ROOT, 'node_modules', 'jest', 'bin', 'jest.js');
 const TSC = path.join(ROOT, 'node_modules', 'typescript', 'bin', 'tsc');
@@ -32,12 +32,7 @@ describe('the test that docs/testing.md shows', () => {
 
   beforeAll(async () => {
     folder = await mkdtemp(path.join(tmpdir(), 'page-'));
-    const { file } = await pack(folder);
-    await mkdir(path.join(folder, 'node_modules'));
-    await run('tar', ['-xzf', file, '-C', path.join(folder, 'node_modules')], folder);
-    const installed = path.join(folder, 'node_modules', 'package');
-    await symlink(path.join(ROOT, 'node_modules'), path.join(installed, 'node_modules'));
-    await symlink(installed, path.join(folder, 'node_modules', 'zookeeper-consumer-connector'));
+    await unpackInto(folder);
     const page = await readFile(path.join(ROOT, 'docs', 'testing.md'), 'utf8');
     const blocks = Array.from(page.matchAll(/^```ts\n(.*?)^```$/gms), ([, code = '']) => code);
     const tests = blocks.filter((code) => code.includes("\ntest('"));

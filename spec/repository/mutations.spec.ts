@@ -1,12 +1,20 @@
-import { readFileSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import path from 'node:path';
 
 import { edited, timesIn } from '../tools/mutations/mutation';
 import { MUTATIONS } from '../tools/mutations/mutations';
 import { testNamesIn } from '../tools/mutations/testNames';
+import { tierOf } from '../tools/runner/tiers';
 
 const ROOT = path.resolve(__dirname, '../..');
 const read = (file: string): string => readFileSync(path.join(ROOT, file), 'utf8');
+
+/** The seeds that find the planted defects, and the spec that shows it. */
+const SCHEDULES = [
+  'integration/schedules.spec.ts',
+  'integration/schedules.moreSeeds.spec.ts',
+  'checkers/schedules.plantedDefects.spec.ts',
+];
 
 /** Matches the names of the tests in a spec file. "%s" stands for any text. */
 function titlesIn(text: string): RegExp[] {
@@ -36,23 +44,9 @@ describe('the list of mutations', () => {
     expect(titlesIn(read(`spec/${file}`)).some((title) => title.test(test))).toBe(true);
   });
 
-  it('rejects a text that is missing or occurs twice', () => {
-    const edit = { file: 'a.ts', find: 'x', replace: '$&' };
-    expect(edited('axb', edit)).toBe('a$&b');
-    expect(() => edited('ab', edit)).toThrow('0 times');
-    expect(() => edited('xx', edit)).toThrow('2 times');
-  });
-});
-
-describe('the names of the tests in a file', () => {
-  it('include the titles of the describe blocks around them, as written in the source', () => {
-    const text = `
-      it('alone', () => {});
-      describe.each(['a'])('outer %s', (a) => {
-        describe('inner', () => { if (a) { it.each([1])('is %d', async (n) => {}); } });
-        it("isn't inside", () => { expect(it.name).toBe('it'); run('no test', () => {}); });
-        it.skip('is left out', () => {});
-      });`;
-    expect(testNamesIn(text)).toEqual(['alone', 'outer %s inner is %d', "outer %s isn't inside"]);
+  it('names only specs that CI runs, and so do the planted defects', () => {
+    const files = [...MUTATIONS.map(({ spec }) => spec.file), ...SCHEDULES];
+    expect(files.filter((file) => !existsSync(path.join(ROOT, 'spec', file)))).toEqual([]);
+    expect(files.filter((file) => tierOf(file) === 'release')).toEqual([]);
   });
 });

@@ -1,7 +1,7 @@
-/** Marks a line with figures in the output of a run. */
-export const REPORT_MARK = '# ';
+import path from 'node:path';
 
-/** Reports what a spec has measured. `npm test` prints it below the result of the file. */
+/** Prints what a spec has measured. The line names the spec file, because several of them run at once. */
 export function report(text: string): void {
-  process.stdout.write(`${REPORT_MARK}${text}\n`);
+  const file = path.relative(path.join(__dirname, '..'), expect.getState().testPath ?? '');
+  process.stdout.write(`# ${file}: ${text}\n`);
 }

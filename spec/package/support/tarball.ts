@@ -1,23 +1,34 @@
+import { mkdir, readdir, symlink } from 'node:fs/promises';
 import path from 'node:path';
 
+import { dependencies, name, version } from '../../../package.json';
 import { ROOT, run } from './commands';
 
-export interface Tarball {
-  readonly file: string;
-  /** Paths in the package. */
-  readonly contents: readonly string[];
+export const TARBALL = path.join(ROOT, 'build', 'package', `${name}-${version}.tgz`);
+
+/** The paths of the files in the tarball. */
+export async function packedFiles(): Promise<string[]> {
+  const lines = (await run('tar', ['-tzf', TARBALL], ROOT)).trim().split(/\r?\n/);
+  return lines.map((line) => line.replace(/^package\//, '')).sort();
 }
 
-/** What `npm publish` would upload, built anew. */
-export async function pack(folder: string): Promise<Tarball> {
-  const report = await run('npm', ['pack', '--json', '--pack-destination', folder], ROOT);
-  // In front of it stands what the build printed.
-  const packed: unknown = JSON.parse(report.slice(report.search(/^[[{]/m)));
-  // npm 12 gives an object by package name, those before a list.
-  const [entry] = Object.values(packed as Record<string, { filename: string; files: { path: string }[] }>);
-  if (entry === undefined) throw new Error(`npm pack packed nothing: ${report}`);
-  return {
-    file: path.join(folder, entry.filename),
-    contents: entry.files.map((file) => file.path),
-  };
+/** The paths of the files below a folder. */
+export async function filesIn(folder: string): Promise<string[]> {
+  const entries = await readdir(folder, { recursive: true, withFileTypes: true });
+  return entries
+    .filter((entry) => entry.isFile())
+    .map((entry) => path.relative(folder, path.join(entry.parentPath, entry.name)).replaceAll(path.sep, '/'))
+    .sort();
+}
+
+/** Puts the package into a project without npm: what it does not bundle is linked from this clone. Returns its folder. */
+export async function unpackInto(project: string): Promise<string> {
+  const modules = path.join(project, 'node_modules');
+  const unpacked = path.join(modules, name);
+  await mkdir(unpacked, { recursive: true });
+  await run('tar', ['-xzf', TARBALL, '--strip-components=1'], unpacked);
+  for (const dependency of Object.keys(dependencies)) {
+    await symlink(path.join(ROOT, 'node_modules', dependency), path.join(modules, dependency));
+  }
+  return unpacked;
 }

@@ -7,7 +7,7 @@ export interface Edit {
 
 /** The test that must fail. */
 export interface NamedSpec {
-  /** Path below spec/. Its first folder is the name of the jest project. */
+  /** Path below spec/. */
   readonly file: string;
   /** Full name: the titles of the describe blocks and of the test, joined by blanks. */
   readonly test: string;

@@ -1,5 +1,5 @@
 import { cp, mkdtemp, readFile, rm, symlink, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { availableParallelism, tmpdir } from 'node:os';
 import path from 'node:path';
 import { parseArgs } from 'node:util';
 
@@ -11,6 +11,8 @@ const ROOT = path.resolve(__dirname, '../../..');
 /** The files that jest needs: these are copied, everything else is linked. */
 const COPIED = ['lib', 'spec', 'package.json', 'jest.config.js'];
 const LINKED = ['node_modules', '.cluster'];
+/** The tests mostly wait, a test that notices a fault often until its time limit. */
+const COPIES = Math.min(12, 3 * availableParallelism());
 
 interface Outcome {
   readonly word: 'caught' | 'NOT CAUGHT' | 'broken' | 'no such test' | 'fails anyway';
@@ -25,40 +27,57 @@ async function main(wanted: string, isVerbose: boolean): Promise<number> {
     process.stderr.write(`No fault contains "${wanted}". "npm run mutations:docs" prints all faults.\n`);
     return 1;
   }
-  const folder = await mkdtemp(path.join(tmpdir(), 'mutations-'));
+  const parent = await mkdtemp(path.join(tmpdir(), 'mutations-'));
   try {
-    for (const name of COPIED) await cp(path.join(ROOT, name), path.join(folder, name), { recursive: true });
-    for (const name of LINKED) await symlink(path.join(ROOT, name), path.join(folder, name));
-    const wrong = await namesThatDoNotPass(folder, mutations);
+    const copies = mutations.slice(0, COPIES).map((_, index) => path.join(parent, String(index)));
+    for (const copy of copies) {
+      for (const name of COPIED) await cp(path.join(ROOT, name), path.join(copy, name), { recursive: true });
+      for (const name of LINKED) await symlink(path.join(ROOT, name), path.join(copy, name));
+    }
+    const wrong = await namesThatDoNotPass(copies, mutations);
     let caught = 0;
-    for (const mutation of mutations) {
-      const outcome = wrong.get(mutation.spec.test) ?? (await outcomeOf(folder, mutation));
+    await inCopies(copies, mutations, async (copy, mutation) => {
+      const outcome = wrong.get(mutation.spec.test) ?? (await outcomeOf(copy, mutation));
       if (outcome.word === 'caught') caught += 1;
       process.stdout.write(`${outcome.word.padEnd(12)} ${mutation.fault}\n  -> ${mutation.spec.test}\n`);
       if (isVerbose) process.stdout.write(`${outcome.failure.replace(/^/gm, '     | ')}\n`);
-    }
+    });
     process.stdout.write(`${caught} of ${mutations.length} faults are caught\n`);
     return caught === mutations.length ? 0 : 1;
   } finally {
-    await rm(folder, { recursive: true, force: true });
+    await rm(parent, { recursive: true, force: true });
   }
+}
+
+/** Works on all copies of the code at once, with one item at a time in each. */
+async function inCopies<T>(
+  copies: readonly string[],
+  items: Iterable<T>,
+  work: (copy: string, item: T) => Promise<void>,
+): Promise<void> {
+  const shared = [...items].values();
+  await Promise.all(
+    copies.map(async (copy) => {
+      for (const item of shared) await work(copy, item);
+    }),
+  );
 }
 
 /** Runs the tests without any fault: they must exist and pass. */
 async function namesThatDoNotPass(
-  folder: string,
+  copies: readonly string[],
   mutations: readonly Mutation[],
 ): Promise<Map<string, Outcome>> {
   const wrong = new Map<string, Outcome>();
   const byFile = new Map<string, NamedSpec[]>();
   for (const { spec } of mutations) byFile.set(spec.file, [...(byFile.get(spec.file) ?? []), spec]);
-  for (const [file, specs] of byFile) {
-    const results = await runJest(folder, file, new Set(specs.map(({ test }) => test)));
+  await inCopies(copies, byFile, async (copy, [file, specs]) => {
+    const results = await runJest(copy, file, new Set(specs.map(({ test }) => test)));
     for (const { test } of specs) {
       const { status, failure = '' } = results.get(test) ?? {};
       if (status !== 'passed') wrong.set(test, { word: status ? 'fails anyway' : 'no such test', failure });
     }
-  }
+  });
   return wrong;
 }
 
@@ -72,7 +91,7 @@ async function outcomeOf(folder: string, { edits, spec }: Mutation): Promise<Out
       await writeFile(file, edited(text, edit));
     }
     const result = (await runJest(folder, spec.file, new Set([spec.test]))).get(spec.test);
-    // Without a result the code could not be loaded, which proves nothing.
+    // Without a result the code could not be loaded, which shows nothing.
     if (result === undefined) return { word: 'broken', failure: '' };
     return { word: result.status === 'failed' ? 'caught' : 'NOT CAUGHT', failure: result.failure };
   } finally {

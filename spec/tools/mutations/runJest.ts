@@ -34,7 +34,6 @@ export async function runJest(
     process.execPath,
     [
       path.join(folder, 'node_modules/jest/bin/jest.js'),
-      `--selectProjects=${file.split('/', 1)[0] ?? ''}`,
       ...['--runInBand', '--forceExit', '--json', `--outputFile=${report}`],
       `--testNamePattern=${pattern}`,
       ...['--runTestsByPath', path.join(folder, 'spec', file)],

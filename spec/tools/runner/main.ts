@@ -1,117 +1,109 @@
-import { availableParallelism } from 'node:os';
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { availableParallelism, tmpdir } from 'node:os';
+import path from 'node:path';
+import { parseArgs } from 'node:util';
 
-import { CommandRun } from './CommandRun';
-import { describeFailures } from './failures';
-import { inLanes, type Task } from './inLanes';
-import { describeLeftOut } from './leftOut';
-import { countsLine, describeOutcome, sum, type Outcome } from './outcome';
-import { plannedRuns, type PlannedRun } from './plannedRuns';
+import { CLUSTER_KINDS } from '../../support/cluster/clusterKinds';
+import { allRuns, isInTier, onClusters, type Run } from './plan';
 import { usesJava, whatLacks } from './requirements';
-import { PROCESS_LIMIT_MS, runJest } from './runJest';
-import { readArguments, UsageError, type RunnerArguments } from './runnerArguments';
-import { projectOf } from './specFiles';
+import { tierOf } from './tiers';
 
-async function runCheck(): Promise<Outcome> {
-  const startedAt = performance.now();
-  const run = new CommandRun('npm', ['run', '--silent', 'check']);
-  const faults: string[] = [];
-  const callOff = run.killAfter(PROCESS_LIMIT_MS, () =>
-    faults.push(`the checks did not finish within ${PROCESS_LIMIT_MS / 1000} s`),
-  );
-  const exit = await run.exited;
-  callOff();
-  if (exit.code !== 0) faults.push(`"npm run check" ended with ${exit.text}:\n${run.output.trimEnd()}`);
-  const counts = { passed: 0, failed: faults.length > 0 ? 1 : 0, skipped: 0 };
-  return {
-    name: 'check',
-    counts,
-    faults,
-    failures: [],
-    reports: [],
-    durationMs: performance.now() - startedAt,
-  };
-}
+/** The programs in spec/tools that `npm run test:release` runs after the specs. Each counts as one test. */
+const RELEASE_TOOLS = ['matrix', 'mutations'];
+const MAX_WORKERS = 12;
 
-/** Returns the outcomes in the order in which the processes ended. */
-async function runAll(runs: readonly PlannedRun[], withCheck: boolean): Promise<Outcome[]> {
-  const outcomes: Outcome[] = [];
-  const taskOf = (run: () => Promise<Outcome>): Task => {
-    return async () => {
-      const outcome = await run();
-      outcomes.push(outcome);
-      console.log(describeOutcome(outcome));
-    };
-  };
-  const tasksOf = (some: readonly PlannedRun[]): Task[] =>
-    some.map(({ name, selection, env }) => taskOf(() => runJest(name, selection, { env })));
-  // The checks and the package specs all write dist/, so they are one task, which other lanes cannot split.
-  const packing = runs.filter(({ name }) => projectOf(name) === 'package');
-  const building: Task = async () => {
-    if (withCheck) await taskOf(runCheck)();
-    for (const task of tasksOf(packing)) await task();
-  };
-  const withoutJava = tasksOf(runs.filter((run) => !usesJava(run.needs) && !packing.includes(run)));
-  const withJava = tasksOf(runs.filter(({ needs }) => usesJava(needs)));
-  // Most specs wait for timeouts more than they compute, so two cores serve five lanes. The empty ones help the others.
-  const lanes = [[building], withoutJava, withJava, [], []];
-  await inLanes(availableParallelism() > 1 ? lanes : [lanes.flat()]);
-  return outcomes;
-}
+const total = { passed: 0, failed: 0, skipped: 0 };
 
-/**
- * `npm test [PATTERN...] [-- --clusters embedded|real|both] [--full]` runs everything that must pass. Without
- * patterns these are the checks of the sources and of the package, the unit project in one jest process, and
- * each spec file of the other projects in its own process. With patterns it runs only the spec files whose
- * path, such as integration/zookeeperGroup/ownership.spec.ts, contains one of them. Integration specs run on embedded
- * clusters by default, on real ones, or on both. With `--full`, the interop specs run all combinations of
- * releases. With two or more cores, five processes run in parallel. Specs that cannot
- * run on this machine are left out and listed at the end; with CI=true they count as failed.
- */
-async function main(args: RunnerArguments): Promise<number> {
-  const { patterns } = args;
-  const runs = await plannedRuns(args);
-  const leftOut = runs.flatMap(({ name, needs }) => {
-    const lack = whatLacks(needs);
-    return lack === null ? [] : [{ name, lack }];
+/** Runs Node, and then kills whatever it has left behind. Returns whether it succeeded. */
+async function runNode(args: readonly string[], env: NodeJS.ProcessEnv = {}): Promise<boolean> {
+  const hasGroups = process.platform !== 'win32';
+  const child = spawn(process.execPath, args, {
+    detached: hasGroups,
+    stdio: ['ignore', 'inherit', 'inherit'],
+    env: { ...process.env, ...env },
   });
-  const outcomes = await runAll(
-    runs.filter(({ needs }) => whatLacks(needs) === null),
-    patterns.length === 0,
+  const killAll = (): void => {
+    try {
+      if (child.pid !== undefined) process.kill(hasGroups ? -child.pid : child.pid, 'SIGKILL');
+    } catch {
+      // Nothing was left.
+    }
+  };
+  process.once('exit', killAll);
+  await once(child, 'exit');
+  process.off('exit', killAll);
+  killAll();
+  return child.exitCode === 0;
+}
+
+async function runJest(runs: readonly Run[], options: readonly string[], isFull: boolean): Promise<void> {
+  const folder = mkdtempSync(path.join(tmpdir(), 'specs-'));
+  process.once('exit', () => rmSync(folder, { recursive: true, force: true }));
+  const [planFile, resultsFile] = [path.join(folder, 'plan.json'), path.join(folder, 'results.json')];
+  writeFileSync(planFile, JSON.stringify(runs));
+  // Most specs wait more than they compute. JVMs need more of the processor.
+  const workers = Math.min(MAX_WORKERS, availableParallelism() * (runs.some(usesJava) ? 2 : 4));
+  const hasPassed = await runNode(
+    [
+      ...[require.resolve('jest/bin/jest'), '--config', path.join(__dirname, 'jest.config.js'), '--ci'],
+      ...[`--maxWorkers=${workers}`, '--json', `--outputFile=${resultsFile}`, ...options],
+    ],
+    { SPEC_PLAN: planFile, ...(isFull && { INTEROP: 'full' }) },
   );
-
-  const total = sum(outcomes.map(({ counts }) => counts));
-  if (total.passed + total.failed + total.skipped === 0) {
-    if (runs.length === 0) console.log(`No tests were run: no spec file matches ${patterns.join(' or ')}`);
-    total.failed = 1;
-  }
-  if (leftOut.length > 0) {
-    console.log(describeLeftOut(leftOut));
-    if (process.env['CI'] === 'true') total.failed += leftOut.length;
-  }
-  if (outcomes.some(({ counts }) => counts.failed + counts.skipped > 0))
-    console.log(describeFailures(outcomes));
-  console.log(`\n${countsLine(total)}`);
-  return total.failed === 0 && total.skipped === 0 ? 0 : 1;
+  const results: unknown = existsSync(resultsFile) ? JSON.parse(readFileSync(resultsFile, 'utf8')) : {};
+  const count = (name: string): number => (results as Partial<Record<string, number>>)[name] ?? 0;
+  total.passed += count('numPassedTests');
+  total.failed += Math.max(count('numFailedTests') + count('numRuntimeErrorTestSuites'), hasPassed ? 0 : 1);
+  total.skipped += count('numPendingTests') + count('numTodoTests');
 }
 
-async function start(args: readonly string[]): Promise<number> {
-  try {
-    return await main(readArguments(args));
-  } catch (error) {
-    if (!(error instanceof UsageError)) throw error;
-    console.error(error.message);
-    return 2;
-  }
-}
-
-for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) {
-  process.on(signal, () => {
-    process.exit(1);
+/** The commands and their options are described in docs/contributing.md. */
+async function main(): Promise<void> {
+  const { values, positionals } = parseArgs({
+    options: {
+      tier: { type: 'string' },
+      clusters: { type: 'string', default: 'embedded' },
+      full: { type: 'boolean', default: false },
+      coverage: { type: 'boolean', default: false },
+    },
+    allowPositionals: true,
   });
+  const { tier, clusters, full, coverage } = values;
+  if (tier !== undefined && tier !== 'ci' && tier !== 'release') throw new Error(`Unknown tier "${tier}"`);
+  const kinds = CLUSTER_KINDS.filter((kind) => clusters === kind || clusters === 'both');
+  if (kinds.length === 0) throw new Error(`--clusters must be embedded, real or both, not "${clusters}"`);
+  const patterns = positionals.map((pattern) => pattern.replace(/^(\.\/)?spec\//, ''));
+  const matches = (name: string): boolean =>
+    patterns.length === 0 || patterns.some((one) => name.includes(one));
+
+  const matching = allRuns().filter(({ file }) => matches(file));
+  const runs = tier
+    ? matching.filter((run) => isInTier(run, tier))
+    : onClusters(matching, kinds).filter(({ file }) => patterns.length > 0 || tierOf(file) === 'test');
+  const tools = tier === 'release' ? RELEASE_TOOLS.filter(matches) : [];
+  if (runs.length + tools.length === 0) throw new Error(`No spec file matches ${patterns.join(' or ')}`);
+
+  const possible = runs.filter((run) => whatLacks(run) === null);
+  if (possible.length > 0)
+    await runJest(possible, coverage ? ['--coverage'] : [], full || tier === 'release');
+  for (const tool of tools) {
+    const hasPassed = await runNode(['--import', 'tsx', path.join(__dirname, '..', tool, 'run.ts')]);
+    total[hasPassed ? 'passed' : 'failed'] += 1;
+  }
+  for (const lack of new Set(runs.flatMap((run) => whatLacks(run) ?? []))) {
+    const files = runs.filter((run) => whatLacks(run) === lack).map(({ file }) => `  ${file}`);
+    console.log(['\nSkipped:', ...files, lack].join('\n'));
+    total.skipped += files.length;
+  }
+  // Other programs read this line, which is the last one.
+  console.log(`${total.passed} passed, ${total.failed} failed, ${total.skipped} skipped`);
+  process.exitCode = total.failed + total.skipped > 0 ? 1 : 0;
 }
-process.on('exit', () => {
-  CommandRun.killAll();
-});
-void start(process.argv.slice(2)).then((code) => {
-  process.exitCode = code;
+
+for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(signal, () => process.exit(1));
+main().catch((error: unknown) => {
+  console.error(error instanceof Error ? error.message : error);
+  process.exitCode = 2;
 });

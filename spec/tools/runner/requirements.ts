@@ -1,23 +1,21 @@
 import { isInPath, whatJavaLacks } from '../../support/cluster/javaTools';
 import { whatKerberosLacks } from '../../support/kerberos/kerberosTools';
+import type { Run } from './plan';
 
-/** What a spec file needs: only Node; a JDK with Maven, for JVM servers and clients; these and a KDC; or kcat. */
-export type Requirement = 'node' | 'java' | 'kerberos' | 'kcat';
+const WITH_JAVA = /^(real|interop|differential)\//;
+const WITHOUT_JAVA = /^(interop\/(kafkajs|kcat)\/group|differential\/clients\/(kafkajs|kcat))\./;
+const WITH_KCAT = /kcat|mixedClients/;
+const WITH_KERBEROS = /^real\/.*kerberos/i;
 
-export function usesJava(requirement: Requirement): boolean {
-  return requirement === 'java' || requirement === 'kerberos';
+export function usesJava({ file, clusters }: Run): boolean {
+  return clusters === 'real' || (WITH_JAVA.test(file) && !WITHOUT_JAVA.test(file));
 }
 
-/** What is missing on this machine, and how to install it; null if nothing is missing. */
-export function whatLacks(requirement: Requirement, env: NodeJS.ProcessEnv = process.env): string | null {
-  switch (requirement) {
-    case 'node':
-      return null;
-    case 'java':
-      return whatJavaLacks(env);
-    case 'kerberos':
-      return whatJavaLacks(env) ?? whatKerberosLacks(env);
-    case 'kcat':
-      return isInPath('kcat', env) ? null : '"kcat" is not in PATH. Install it, e.g. "apt-get install kcat".';
+/** What this machine lacks for a run, and how to install it; null if nothing is missing. */
+export function whatLacks(run: Run): string | null {
+  if (WITH_KCAT.test(run.file) && !isInPath('kcat')) {
+    return '"kcat" is not in PATH. Install it, e.g. "apt-get install kcat".';
   }
+  if (!usesJava(run)) return null;
+  return whatJavaLacks() ?? (WITH_KERBEROS.test(run.file) ? whatKerberosLacks() : null);
 }

@@ -1,0 +1,24 @@
+import { readFileSync } from 'node:fs';
+
+import { DEFAULT_SEEDS } from '../tools/schedules/command/readOptions';
+import { hasFailed, runSeeds } from '../tools/schedules/command/runSeeds';
+
+describe('random schedules on embedded servers', () => {
+  // schedules.spec.ts has the first ten.
+  it('break no rule from the eleventh seed on', async () => {
+    const count = DEFAULT_SEEDS.embedded - 10;
+    const results = await runSeeds({ cluster: 'embedded', from: 11, count, parallel: 1 });
+    expect(results.filter(hasFailed)).toEqual([]);
+    expect(results.filter(({ deliveries }) => deliveries > 0)).toHaveLength(count);
+  });
+
+  it('have the same history whether a seed runs alone or after another', async () => {
+    const lastTrace = async (from: number, count: number): Promise<string[]> => {
+      const results = await runSeeds({ cluster: 'embedded', from, count, parallel: 1, keepsTraces: true });
+      return readFileSync(results.at(-1)?.traceFile ?? '', 'utf8').split('\n');
+    };
+    const alone = await lastTrace(3, 1);
+    expect(alone.length).toBeGreaterThan(1000);
+    expect(await lastTrace(2, 2)).toEqual(alone);
+  });
+});

@@ -1,0 +1,13 @@
+import { mkdirSync, rmSync } from 'node:fs';
+import path from 'node:path';
+
+import { ROOT, run } from './commands';
+import { TARBALL } from './tarball';
+
+/** Builds and packs what `npm publish` would upload. Jest calls this once, before the specs of this folder. */
+export default async function pack(): Promise<void> {
+  const folder = path.dirname(TARBALL);
+  rmSync(folder, { recursive: true, force: true });
+  mkdirSync(folder, { recursive: true });
+  await run('npm', ['pack', '--pack-destination', folder], ROOT);
+}

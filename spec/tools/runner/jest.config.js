@@ -1,0 +1,23 @@
+const path = require('node:path');
+
+const base = require('../../../jest.config.js');
+
+const rootDir = path.resolve(__dirname, '../../..');
+const on = (clusters, project) => ({
+  ...project,
+  rootDir,
+  testEnvironmentOptions: { env: { CLUSTERS: clusters } },
+});
+
+/** What main.ts adds to the configuration: a project that repeats specs on real servers, and the choice of files. */
+module.exports = {
+  ...base,
+  rootDir,
+  projects: [
+    ...base.projects.map((project) => on('embedded', project)),
+    on('real', { ...base.projects[0], displayName: 'real servers' }),
+  ],
+  testSequencer: require.resolve('./sequencer.js'),
+  // Also makes jest use a worker for a single file, so that a leak cannot keep jest itself alive.
+  workerIdleMemoryLimit: '600MB',
+};

@@ -1,0 +1,61 @@
+import { existsSync, readdirSync, readFileSync } from 'node:fs';
+import path from 'node:path';
+
+import type { ClusterKind } from '../../support/cluster/clusterKinds';
+import { ENTRIES, entryOf, REAL_IN_CI, tierOf, type Tier } from './tiers';
+
+const SPEC = path.resolve(__dirname, '../..');
+const RELATIVE_IMPORT = /\b(?:from |import |import\()'(\.[^']*)'/g;
+
+/** One run of a spec file. */
+export interface Run {
+  /** Path below spec/. */
+  readonly file: string;
+  /** What `startCluster` starts. */
+  readonly clusters: ClusterKind;
+}
+
+/** Every run there is: each spec file, and again on real servers each integration spec that lets the runner choose. */
+export function allRuns(): Run[] {
+  const files = readdirSync(SPEC, { recursive: true, encoding: 'utf8' })
+    .filter((file) => file.endsWith('.spec.ts'))
+    .map((file) => file.replaceAll(path.sep, '/'))
+    .sort((a, b) => ENTRIES.indexOf(entryOf(a)) - ENTRIES.indexOf(entryOf(b)) || a.localeCompare(b));
+  const repeated = files.filter(
+    (file) => file.startsWith('integration/') && imports(file, 'support/cluster/startCluster.ts'),
+  );
+  const stale = [
+    ...ENTRIES.filter((entry) => !files.some((file) => entryOf(file) === entry)),
+    ...REAL_IN_CI.filter((file) => !repeated.includes(file)),
+  ];
+  if (stale.length > 0) throw new Error(`No spec for these entries of tiers.ts: ${stale.join(', ')}`);
+  return [
+    ...repeated.map((file): Run => ({ file, clusters: 'real' })),
+    ...files.map((file): Run => ({ file, clusters: 'embedded' })),
+  ];
+}
+
+/** Each run is in one tier. Only specs of which CI runs a selection of releases come again in full for a release. */
+export function isInTier({ file, clusters }: Run, tier: Tier): boolean {
+  if (clusters === 'real') return tier === (REAL_IN_CI.includes(file) ? 'ci' : 'release');
+  return tier === tierOf(file) || (tier === 'release' && imports(file, 'interop/support/isFull.ts'));
+}
+
+/** The runs on these kinds of clusters. A file that has no choice runs once in any case. */
+export function onClusters(runs: readonly Run[], kinds: readonly ClusterKind[]): Run[] {
+  const hasChoice = (file: string): boolean => runs.filter((run) => run.file === file).length > 1;
+  return runs.filter(({ file, clusters }) => kinds.includes(clusters) || !hasChoice(file));
+}
+
+/** Whether a file imports a helper, directly or through other helpers. Both are paths below spec/. */
+function imports(file: string, helper: string): boolean {
+  const reached = new Set([path.join(SPEC, file)]);
+  for (const module of reached) {
+    for (const [, name = ''] of readFileSync(module, 'utf8').matchAll(RELATIVE_IMPORT)) {
+      const target = path.resolve(path.dirname(module), name);
+      const found = [`${target}.ts`, path.join(target, 'index.ts')].find((one) => existsSync(one));
+      if (found?.startsWith(SPEC + path.sep)) reached.add(found);
+    }
+  }
+  return reached.has(path.join(SPEC, helper));
+}

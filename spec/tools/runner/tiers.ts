@@ -1,0 +1,44 @@
+/**
+ * Which specs run when. An entry is the start of a path below spec/, and the longest entry that matches a file decides.
+ * Files without an entry belong to `npm run test:release`. Files start in the order of their entries: slow ones first.
+ */
+export const TIERS = {
+  /** `npm test`: needs only Node. */
+  test: ['integration/', 'unit/', 'repository/'],
+  /** `npm run test:ci` */
+  ci: [
+    'package/',
+    'real/coordinatorGroup/releases.spec.ts',
+    'real/security/brokers.spec.ts',
+    'real/security/zookeeper.spec.ts',
+    'interop/scala/twoMembers.spec.ts',
+    'interop/java/group.spec.ts',
+    'integration/schedules.moreSeeds.spec.ts',
+    'checkers/',
+    'integration/examples/',
+    'integration/fetch/corruptResponses',
+    'integration/fetch/load.spec.ts',
+    'integration/fetch/memory.spec.ts',
+    'integration/lifecycle/processExit.spec.ts',
+    'unit/testing/',
+  ],
+};
+
+/** The integration specs that `npm run test:ci` repeats on real servers. `npm run test:release` repeats the others. */
+export const REAL_IN_CI = [
+  'integration/zookeeperGroup/rebalanceOrder.spec.ts',
+  'integration/scalaTests/zookeeperConsumerConnector.spec.ts',
+];
+
+export type Tier = keyof typeof TIERS | 'release';
+
+export const ENTRIES = Object.values(TIERS).flat();
+
+export function entryOf(file: string): string {
+  return ENTRIES.filter((entry) => file.startsWith(entry)).sort((a, b) => b.length - a.length)[0] ?? '';
+}
+
+export function tierOf(file: string): Tier {
+  if (TIERS.test.includes(entryOf(file))) return 'test';
+  return TIERS.ci.includes(entryOf(file)) ? 'ci' : 'release';
+}
