@@ -1,4 +1,4 @@
-/** Ways to process a stream that lose no message in a crash. docs/consuming.md explains them. */
+/** Ways to process a stream that lose no message in a crash. The pages in docs/ explain them. */
 import type { KafkaStream, Message, WorkContext } from 'zookeeper-consumer-connector';
 
 type Order = Message<Buffer, unknown>;

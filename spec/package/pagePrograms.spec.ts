@@ -10,9 +10,13 @@ import { unpackInto } from './support/tarball';
 
 const PAGES = [
   'README.md',
+  'docs/commits.md',
   'docs/consuming.md',
   'docs/coordinator-groups.md',
+  'docs/decoding.md',
   'docs/moving-from-kafka-node.md',
+  'docs/positions.md',
+  'docs/shutdown.md',
 ];
 const ZOOKEEPER_ADDRESS = 'zk1:2181,zk2:2181/kafka';
 const BROKER_ADDRESS = 'kafka1:9092,kafka2:9092';

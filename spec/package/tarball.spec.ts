@@ -7,7 +7,7 @@ import { ROOT } from './support/commands';
 import { packedFiles, unpackInto } from './support/tarball';
 
 /** For those who work on the package: only in the repository. */
-const FOR_CONTRIBUTORS = ['architecture.md', 'contributing.md', 'schedules.md'];
+const FOR_CONTRIBUTORS = ['architecture.md', 'contributing.md', 'decisions.md', 'schedules.md'];
 /** Those that can be copied. */
 const EXAMPLES = [
   'ConsumerGroupExample',

@@ -71,12 +71,13 @@ describe('the recipes', () => {
     expect(await withDeadline(last.exited, LIMIT_MS, 'the end')).toBe('exit code 0');
   }
 
-  it('are the ones in docs/consuming.md, each under 15 lines', () => {
+  it('are the ones in the docs, each under 15 lines', () => {
+    const pages = ['commits', 'concurrency', 'positions'].map((name) => read(`docs/${name}.md`)).join('');
     const functions = [...read('examples/recipes.ts').matchAll(/^export async function .*?\n(.*?)^}$/gms)];
     expect(functions).toHaveLength(NAMES.length);
     for (const [whole, body = ''] of functions) {
       expect(whole.split('\n').length).toBeLessThan(15);
-      expect(read('docs/consuming.md')).toContain(body.replace(/^ {2}/gm, ''));
+      expect(pages).toContain(body.replace(/^ {2}/gm, ''));
     }
   });
 

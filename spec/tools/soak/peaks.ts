@@ -1,4 +1,4 @@
-/** Prints the table of docs/memory.md: what 30 streams need for highly compressed sets, by limit, loop and speed. */
+/** Prints a table of bench/results/memory.md: what 30 streams need for highly compressed sets. */
 import { EmbeddedCluster } from '../../../lib/testing';
 import { inMib, MIB } from './figures';
 import { MeasuredMember } from './MeasuredMember';
