@@ -1,5 +1,7 @@
 import { isUtf8 } from 'node:buffer';
+
 import { Properties } from 'properties-file/parser';
+
 import { isSecretProperty, looksStray, shownName } from './misplacedSecrets';
 import { isKnownName } from './propertyNames';
 import { syntaxAdvice } from './settingText';

@@ -4,8 +4,8 @@ import { backoff } from '../common/backoff';
 import { addressShares, type AddressShares } from '../common/hosts';
 import { thisMoment, type Moment } from '../common/lease';
 import type { Logger } from '../common/logger';
-import { probeServer } from './probeServer';
 import { ConnectionLogin } from './ConnectionLogin';
+import { probeServer } from './probeServer';
 import {
   HANG_UPS,
   ServerFailures,

@@ -1,6 +1,6 @@
 import type { InflatedSet } from './InflatedSet';
-import { MessageReadError } from './MessageReadError';
 import { NO_HEADERS, type MessageFields, type MessageHeader, type MessageRun } from './MessageFields';
+import { MessageReadError } from './MessageReadError';
 
 /** The fields of a batch that apply to all of its records. */
 export interface RecordBase {

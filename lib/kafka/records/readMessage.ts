@@ -1,7 +1,7 @@
 import { crc32 } from './crc32';
-import { MessageReadError } from './MessageReadError';
 import { NO_HEADERS, type MessageFields } from './MessageFields';
 import { APPEND_TIME_BIT, ATTRIBUTES_AT, CODEC_BITS, MAGIC_AT, readInt64 } from './messageFormat';
+import { MessageReadError } from './MessageReadError';
 
 /* Positions inside an entry. */
 const CRC_AT = 12;

@@ -1,7 +1,7 @@
 import { ByteWriter } from '../../support/produce/bytes';
 import { waitFor } from '../../support/waitFor';
-import type { Fields, Value } from './definitions/messageDefinition';
 import type { RawConnection } from '../RawConnection';
+import type { Fields, Value } from './definitions/messageDefinition';
 import { coordinatorOf } from './scripts/coordinator';
 import type { Stage } from './Stage';
 

@@ -1,6 +1,6 @@
+import { changed, goOn, ints, framed, type Corruption } from './corruption';
 import { apiOf, fetchedParts } from './fetchedParts';
 import { EXTREMES, frameCorruptions } from './frameCorruptions';
-import { changed, goOn, ints, framed, type Corruption } from './corruption';
 import { recordCorruptions } from './recordCorruptions';
 
 const API_VERSIONS = 18;

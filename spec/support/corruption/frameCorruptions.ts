@@ -37,7 +37,8 @@ function withInts(frame: Buffer, count: number, chance: Chance): Buffer | null {
   });
 }
 
-const orNull = (bytes: Buffer | null): ReturnType<Corruption['apply']> => (bytes === null ? null : goOn(bytes));
+const orNull = (bytes: Buffer | null): ReturnType<Corruption['apply']> =>
+  bytes === null ? null : goOn(bytes);
 
 /** Corruptions that work for any response with a length, whatever its content. */
 export const frameCorruptions: readonly Corruption[] = [

@@ -1,6 +1,6 @@
+import { changed, framed, goOn, ints, type Chance, type Corruption } from './corruption';
 import { fetchedParts, type FetchedPart } from './fetchedParts';
 import { EXTREMES } from './frameCorruptions';
-import { changed, framed, goOn, ints, type Chance, type Corruption } from './corruption';
 import {
   attributesAt,
   checkedFrom,

@@ -1,5 +1,5 @@
-import { EXTREMES, frameCorruptions } from './frameCorruptions';
 import { changed, framed, goOn, ints, type Response, type Chance, type Corruption } from './corruption';
+import { EXTREMES, frameCorruptions } from './frameCorruptions';
 
 /* Places in a response after its length: xid, an 8-byte transaction id, the error code, the body. */
 const XID_AT = 4;
@@ -66,7 +66,9 @@ function ofBody(
 }
 
 function event(type: number, chance: Chance): Buffer {
-  const path = Buffer.from(chance.of(['', '/', '/kafka', '/kafka/corrupted/1', 'constructor', '/other', '//']));
+  const path = Buffer.from(
+    chance.of(['', '/', '/kafka', '/kafka/corrupted/1', 'constructor', '/other', '//']),
+  );
   const length = chance.isTrue(0.6) ? path.length : chance.of(EXTREMES);
   return framed(ints(EVENT_XID, 0, 1, 0, type, chance.of([3, 0, -112, 7]), length), path);
 }

@@ -1,5 +1,5 @@
-import type { AbortedTransaction } from './fetchResponse';
 import { DecodingError } from './DecodingError';
+import type { AbortedTransaction } from './fetchResponse';
 import { openCompressed, type ZstdReader } from './openCompressed';
 import { isOldDamage, lastOffsetOf, readBatch } from './referenceBatch';
 import { readEntry, readInnerSet, type TimeOfWrapper } from './referenceMessage';

@@ -8,9 +8,9 @@ import {
 import { readResponse } from '../../support/records/readResponse';
 import type { Sample } from '../../support/records/sampleResponses';
 import { Unreadable } from '../../support/records/SlowReader';
-import { fixChecksums } from './corruptions/entries';
 import type { ByteCorruption, FuzzCorruption, CorruptionContext } from './corruptions/corruption';
 import { FUZZ_CORRUPTIONS } from './corruptions/corruptions';
+import { fixChecksums } from './corruptions/entries';
 
 /** How often the checksums are updated after the corruptions. */
 const FIXED_CHECKSUMS_SHARE = 0.8;

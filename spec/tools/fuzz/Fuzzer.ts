@@ -10,11 +10,11 @@ import { sampleResponses, type Sample } from '../../support/records/sampleRespon
 import { AllocationMeter } from './AllocationMeter';
 import { checkResponse } from './checkResponse';
 import { checkSet } from './checkSet';
+import { entriesIn } from './corruptions/entries';
 import { makeCase, type FuzzCase } from './FuzzCase';
 import { FuzzFailure, must } from './FuzzFailure';
 import { FuzzReport } from './FuzzReport';
 import { MAX_CASE_MS } from './limits';
-import { entriesIn } from './corruptions/entries';
 import { mustBeOriginal } from './originals';
 
 /** Cases share a timer because it costs as much as several of them. */

@@ -1,10 +1,10 @@
 import { readResponse } from '../../support/records/readResponse';
 import { decodeByReference, type ReferenceMessage } from '../../support/records/referenceDecoder';
 import type { Sample } from '../../support/records/sampleResponses';
+import { entriesIn } from './corruptions/entries';
 import type { FuzzCase } from './FuzzCase';
 import { must } from './FuzzFailure';
 import { MAX_INFLATED_BYTES, zstdOfLib } from './limits';
-import { entriesIn } from './corruptions/entries';
 
 /** The content of a response before it is damaged. */
 interface Content {

@@ -1,4 +1,5 @@
 import { inspect } from 'node:util';
+
 import { CONFIG_TABLE } from '../../../lib/config/configTable';
 import { loadConsumerProperties } from '../../../lib/config/loadConsumerProperties';
 import { resolveConfig } from '../../../lib/config/resolveConfig';

@@ -3,8 +3,8 @@
  * ZooKeeper, later versions with the group's coordinator.
  * Leaves out: retention (offsets never expire), transactions, member epochs (KIP-848) and quotas.
  */
-import { coordinatorPartition } from '../groups/GroupCoordinator';
 import type { Group } from '../groups/Group';
+import { coordinatorPartition } from '../groups/GroupCoordinator';
 import { storeInZookeeper } from '../groups/OffsetStore';
 import type { Api, RequestOf } from '../protocol/Api';
 import {

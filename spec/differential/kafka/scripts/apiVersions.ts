@@ -1,6 +1,6 @@
-import { CLIENT_ID, SILENCE_MS, type Stage } from '../Stage';
 import type { Part } from '../definitions/PartReader';
 import type { Script } from '../script';
+import { CLIENT_ID, SILENCE_MS, type Stage } from '../Stage';
 
 const SOFTWARE = { clientSoftwareName: 'spec', clientSoftwareVersion: '1.0' };
 

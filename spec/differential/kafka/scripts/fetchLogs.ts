@@ -7,8 +7,8 @@ import { compressedFields, isRecompressed } from '../records/compressedFields';
 import { recordSet, someMessages, type Format } from '../records/sets';
 import type { Script } from '../script';
 import type { Stage } from '../Stage';
-import { produceFields } from './produce';
 import { createTopic, learnTopicId } from '../topics';
+import { produceFields } from './produce';
 
 const NO_CODEC = 0;
 const SETS = 3;

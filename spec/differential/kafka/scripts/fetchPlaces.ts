@@ -2,9 +2,9 @@ import type { Fields, Value } from '../definitions/messageDefinition';
 import { recordSet, someMessages } from '../records/sets';
 import type { Script } from '../script';
 import { isEdge, type Stage } from '../Stage';
+import { createTopic } from '../topics';
 import { fetchFields, fillTopic } from './fetchLogs';
 import { produceFields } from './produce';
-import { createTopic } from '../topics';
 
 const TOPIC = 'fetch-places';
 const EMPTY = 2;

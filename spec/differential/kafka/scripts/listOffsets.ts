@@ -2,8 +2,8 @@ import type { Fields } from '../definitions/messageDefinition';
 import { FIRST_TIME } from '../records/sets';
 import type { Script } from '../script';
 import type { Stage } from '../Stage';
-import { fillTopic } from './fetchLogs';
 import { createTopic } from '../topics';
+import { fillTopic } from './fetchLogs';
 
 const TOPIC = 'list-offsets';
 const LATEST = -1;

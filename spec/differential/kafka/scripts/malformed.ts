@@ -1,9 +1,9 @@
 import { ByteWriter } from '../../../support/produce/bytes';
 import { framed, writeHeader } from '../definitions/writeRequest';
 import type { Script } from '../script';
-import { expectedFor } from './coordinator';
 import { CLIENT_ID, SILENCE_MS, type Stage } from '../Stage';
 import { createTopic } from '../topics';
+import { expectedFor } from './coordinator';
 
 const TOPIC = 'malformed';
 const METADATA = 3;

@@ -1,6 +1,6 @@
 import type { Fields } from '../definitions/messageDefinition';
-import { CLIENT_ID, type Stage } from '../Stage';
 import type { Script } from '../script';
+import { CLIENT_ID, type Stage } from '../Stage';
 import { createTopic, learnTopicId } from '../topics';
 
 const KNOWN = 'meta-one';

@@ -1,9 +1,9 @@
 import type { Fields, Value } from '../definitions/messageDefinition';
 import type { Script } from '../script';
 import { SILENCE_MS, type Stage } from '../Stage';
+import { createTopic } from '../topics';
 import { coordinatorOf } from './coordinator';
 import { notePaths } from './nodes';
-import { createTopic } from '../topics';
 
 const TOPIC = 'offsets';
 const OTHER = 'offsets-other';

@@ -7,9 +7,9 @@ import { compressedFields } from '../records/compressedFields';
 import { FIRST_TIME, recordSet, someMessages } from '../records/sets';
 import type { Script } from '../script';
 import type { Stage } from '../Stage';
+import { createTopic, learnTopicId } from '../topics';
 import { fetchFields } from './fetchLogs';
 import { formatOfProduce, produceFields } from './produce';
-import { createTopic, learnTopicId } from '../topics';
 
 const TOPIC = 'producers';
 const APPEND_TIME = 'append-time';

@@ -1,7 +1,7 @@
 import type { Script } from '../script';
 import type { Stage } from '../Stage';
-import { notePaths } from './nodes';
 import { addPartition, createTopic, deleteTopic } from '../topics';
+import { notePaths } from './nodes';
 
 const TOPIC = 'nodes';
 const CONFIGURED = 'nodes-configured';

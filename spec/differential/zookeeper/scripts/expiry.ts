@@ -1,6 +1,6 @@
 import { create, exists, getChildren, ping, setData } from '../requests';
-import type { Script } from '../Stage';
 import type { ScriptClient } from '../ScriptClient';
+import type { Script } from '../Stage';
 
 const NAMES = [
   'one',

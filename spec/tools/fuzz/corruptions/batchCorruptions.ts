@@ -9,9 +9,9 @@ import {
   varint,
 } from '../../../support/records/encodeBatch';
 import { SlowReader } from '../../../support/records/SlowReader';
+import { changed, replaced, type RecordCorruption } from './corruption';
 import { isBatch, openedPayload, payloadOf } from './entries';
 import { ofEntry } from './entryCorruptions';
-import { changed, replaced, type RecordCorruption } from './corruption';
 import { putWrongInt32, putWrongInt64, wrongInt32, wrongInt64 } from './wrongNumbers';
 
 /** The position and value of a varint. */

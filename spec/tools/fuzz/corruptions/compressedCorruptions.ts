@@ -1,9 +1,9 @@
 import { CODECS, compress, GZIP, LZ4, SNAPPY, ZSTD } from '../../../support/records/compress';
 import { lz4HeaderChecksum } from '../../../support/records/writeLz4';
 import { BLIND_CHANGES } from './byteCorruptions';
+import { changed, type RecordCorruption, type CorruptionContext } from './corruption';
 import { isBatch, fixChecksums, openedPayload, payloadOf, type Payload } from './entries';
 import { ofEntry } from './entryCorruptions';
-import { changed, type RecordCorruption, type CorruptionContext } from './corruption';
 import { flipBit, wrongInt32 } from './wrongNumbers';
 
 const XERIAL_HEADER_BYTES = 16;

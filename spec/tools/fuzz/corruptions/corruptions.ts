@@ -1,9 +1,9 @@
 import { batchCorruptions } from './batchCorruptions';
 import { responseCorruptions, blindRecordCorruptions } from './byteCorruptions';
 import { compressedCorruptions, insideCorruption, nestedCorruption } from './compressedCorruptions';
+import type { FuzzCorruption, RecordCorruption } from './corruption';
 import { headerCorruptions, messageCorruptions, rowCorruptions } from './entryCorruptions';
 import { fieldCorruptions } from './fieldCorruptions';
-import type { FuzzCorruption, RecordCorruption } from './corruption';
 
 const recordCorruptions: readonly RecordCorruption[] = [
   ...blindRecordCorruptions,

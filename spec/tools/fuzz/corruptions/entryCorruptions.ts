@@ -1,3 +1,4 @@
+import { changed, replaced, type ChangeEntry, type RecordCorruption } from './corruption';
 import {
   attributesAt,
   changeOne,
@@ -9,7 +10,6 @@ import {
   SIZE_AT,
   sized,
 } from './entries';
-import { changed, replaced, type ChangeEntry, type RecordCorruption } from './corruption';
 import { flipBit, putWrongInt32, putWrongInt64 } from './wrongNumbers';
 
 /** Changes one entry: any that the change applies to. */

@@ -1,4 +1,5 @@
 import { tmpdir } from 'node:os';
+
 import { withKeywords } from '../../../support/keywords';
 import { resolveTls, tlsProblemsOf } from '../support/securitySettings';
 import { fixture, fixturePath, StoreFiles } from '../support/tlsFixtures';

@@ -1,4 +1,5 @@
 import fc from 'fast-check';
+
 import { isTooLarge } from '../../../../lib/kafka/compression/codecs';
 import { keywords } from '../../../support/keywords';
 import { errorOf, inflate } from './support/inflate';

@@ -1,5 +1,5 @@
-import { zstdInJs } from '../../../../lib/kafka/compression/zstd';
 import { isTooLarge } from '../../../../lib/kafka/compression/codecs';
+import { zstdInJs } from '../../../../lib/kafka/compression/zstd';
 import { errorOf, inflate } from './support/inflate';
 import { vectors, vectorsOf } from './support/vectors';
 

@@ -1,5 +1,7 @@
 import * as zlib from 'node:zlib';
+
 import fc from 'fast-check';
+
 import { isTooLarge } from '../../../../lib/kafka/compression/codecs';
 import { zstd, zstdNative, zstdInJs } from '../../../../lib/kafka/compression/zstd';
 import { keywords } from '../../../support/keywords';

@@ -1,4 +1,5 @@
 import { gzipSync } from 'node:zlib';
+
 import { MessageCursor } from '../../../../lib/kafka/records/MessageCursor';
 import { SNAPPY } from '../../../support/records/compress';
 import { snappyBlock, snappyXerial } from '../../../support/records/writeSnappy';

@@ -1,4 +1,5 @@
 import fc from 'fast-check';
+
 import { scanMessageSet } from '../../../../lib/kafka/records/messageSet';
 import { entry, slowCrc32, wrapper, type SpecMessage } from '../support/encodeMessageSet';
 import { readAll } from '../support/readAll';

@@ -1,6 +1,6 @@
+import { FUZZ_CORRUPTIONS } from '../../../tools/fuzz/corruptions/corruptions';
 import { failureText } from '../../../tools/fuzz/failureText';
 import { Fuzzer, type FailedCase } from '../../../tools/fuzz/Fuzzer';
-import { FUZZ_CORRUPTIONS } from '../../../tools/fuzz/corruptions/corruptions';
 
 const SEED = 6;
 const CASES = 20_000;

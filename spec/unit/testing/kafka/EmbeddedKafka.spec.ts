@@ -1,5 +1,5 @@
-import { connect } from 'node:net';
 import { once } from 'node:events';
+import { connect } from 'node:net';
 
 import { GENERATIONS } from '../../../../lib/testing/kafka/protocol/Generation';
 import { metadata } from '../../../../lib/testing/kafka/requests/metadata';

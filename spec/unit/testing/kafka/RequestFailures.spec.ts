@@ -1,10 +1,10 @@
+import type { RequestFailure } from '../../../../lib/testing/kafka/RequestFailures';
 import { fetch } from '../../../../lib/testing/kafka/requests/fetch';
 import { findCoordinator } from '../../../../lib/testing/kafka/requests/findCoordinator';
 import { joinGroup } from '../../../../lib/testing/kafka/requests/joinGroup';
 import { metadata } from '../../../../lib/testing/kafka/requests/metadata';
 import { offsetFetch } from '../../../../lib/testing/kafka/requests/offsetFetch';
 import { produce } from '../../../../lib/testing/kafka/requests/produce';
-import type { RequestFailure } from '../../../../lib/testing/kafka/RequestFailures';
 import { keywords } from '../../../support/keywords';
 import { batchOf, fetchOf, produceOf } from './support/records';
 import { TestBrokers } from './support/TestBrokers';

@@ -1,4 +1,3 @@
-import { TestEnsemble } from './support/TestEnsemble';
 import {
   create,
   EPHEMERAL,
@@ -10,6 +9,7 @@ import {
   set,
   statAt,
 } from './support/operations';
+import { TestEnsemble } from './support/TestEnsemble';
 
 describe.each(['3.4', '3.8'] as const)('nodes of ZooKeeper %s', (release) => {
   let zookeeper: TestEnsemble;

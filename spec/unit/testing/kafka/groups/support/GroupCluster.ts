@@ -1,14 +1,14 @@
 import { BrokerProperties } from '../../../../../../lib/testing/kafka/cluster/BrokerProperties';
-import { LEADER_NOT_AVAILABLE } from '../../../../../../lib/testing/kafka/protocol/errorCodes';
-import type { Generation } from '../../../../../../lib/testing/kafka/protocol/Generation';
-import { GroupCoordinator } from '../../../../../../lib/testing/kafka/groups/GroupCoordinator';
 import type { KafkaState } from '../../../../../../lib/testing/kafka/cluster/KafkaState';
 import { logOptionsOf } from '../../../../../../lib/testing/kafka/cluster/Topic';
+import { Topic } from '../../../../../../lib/testing/kafka/cluster/Topic';
+import { GroupCoordinator } from '../../../../../../lib/testing/kafka/groups/GroupCoordinator';
+import { LEADER_NOT_AVAILABLE } from '../../../../../../lib/testing/kafka/protocol/errorCodes';
+import type { Generation } from '../../../../../../lib/testing/kafka/protocol/Generation';
 import type {
   RequestContext,
   RequestHandler,
 } from '../../../../../../lib/testing/kafka/requests/RequestHandler';
-import { Topic } from '../../../../../../lib/testing/kafka/cluster/Topic';
 import { EmbeddedNetwork } from '../../../../../../lib/testing/network/EmbeddedNetwork';
 import { RandomNumbers } from '../../../../../../lib/testing/util/RandomNumbers';
 import { ZookeeperEnsemble } from '../../../../../../lib/testing/zookeeper/ZookeeperEnsemble';

@@ -1,5 +1,5 @@
-import { joinGroupHandler } from '../../../../../../lib/testing/kafka/requests/joinGroup';
 import { heartbeatHandler } from '../../../../../../lib/testing/kafka/requests/heartbeat';
+import { joinGroupHandler } from '../../../../../../lib/testing/kafka/requests/joinGroup';
 import { leaveGroupHandler } from '../../../../../../lib/testing/kafka/requests/leaveGroup';
 import { syncGroupHandler } from '../../../../../../lib/testing/kafka/requests/syncGroup';
 import type { Asked, GroupCluster } from './GroupCluster';
