@@ -1,4 +1,4 @@
-import type { Moment, Lease } from './lease';
+import type { Lease, Moment } from './lease';
 
 /** The two clocks may differ by less than this at the end of a lease without a clock change. */
 const MIN_JUMP_MS = 50;

@@ -45,7 +45,14 @@ export class Handover {
   readonly #callbacks: RebalanceCallbacks;
   readonly #consumerId: string;
 
-  constructor(runs: RebalanceRuns, { consumption, callbacks, consumerId }: GroupMembershipOptions) {
+  constructor(
+    runs: RebalanceRuns,
+    {
+      consumption,
+      callbacks,
+      consumerId,
+    }: Pick<GroupMembershipOptions, 'consumption' | 'callbacks' | 'consumerId'>,
+  ) {
     this.#context = runs.context;
     this.#runs = runs;
     this.#consumption = consumption;

@@ -6,6 +6,26 @@ import { wrongArguments } from '../common/wrongArguments';
 import { isTopicFilter, type TopicFilter } from '../topicFilter/TopicFilter';
 import { isLegalTopicName } from '../zookeeper/paths';
 
+export type SubscriptionPattern = 'static' | 'white_list' | 'black_list';
+
+/** The subscription of a member. */
+export interface Subscription {
+  readonly pattern: SubscriptionPattern;
+  /** The number of streams per topic. With the other patterns the only key is a regex for topics. */
+  readonly subscription: ReadonlyMap<string, number>;
+}
+
+/**
+ * The registration of a member, read from a child of `ids`. An unknown pattern counts as `static`, as for JVM members.
+ */
+export interface Registration extends Subscription {
+  /** The node it was read from, for error messages. */
+  readonly path: string;
+}
+
+/** Every member keeps a thread id for each stream in memory. A larger sum is a mistake or an attack. */
+export const MAX_STREAMS_PER_MEMBER = 100_000;
+
 /**
  * Checks a subscription to topics by name. An invalid one would be registered and block everyone's rebalance.
  *
@@ -78,26 +98,6 @@ function isRecordOrMap(given: unknown): boolean {
 function show(value: unknown): string {
   return typeof value === 'string' ? JSON.stringify(value) : shownValue(value);
 }
-
-export type SubscriptionPattern = 'static' | 'white_list' | 'black_list';
-
-/** The subscription of a member. */
-export interface Subscription {
-  readonly pattern: SubscriptionPattern;
-  /** The number of streams per topic. With the other patterns the only key is a regex for topics. */
-  readonly subscription: ReadonlyMap<string, number>;
-}
-
-/**
- * The registration of a member, read from a child of `ids`. An unknown pattern counts as `static`, as for JVM members.
- */
-export interface Registration extends Subscription {
-  /** The node it was read from, for error messages. */
-  readonly path: string;
-}
-
-/** Every member keeps a thread id for each stream in memory. A larger sum is a mistake or an attack. */
-export const MAX_STREAMS_PER_MEMBER = 100_000;
 
 /** A topic may be created later, but a misspelt name would look the same. */
 export function warnOfAbsentTopics(logger: Logger, topics: readonly string[]): void {

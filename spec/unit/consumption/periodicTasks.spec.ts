@@ -13,7 +13,7 @@ function parts(consumption: Partial<Consumption>): { warnings: string[]; end: ()
     signal: ending.signal,
   });
   const idle: Partial<Consumption> = { unreadStreams: () => [], commitProcessed: () => Promise.resolve() };
-  startPeriodicTasks(context, { ...idle, ...consumption } as Consumption, () => undefined);
+  startPeriodicTasks(context, { ...idle, ...consumption } as unknown as Consumption, () => undefined);
   return { warnings, end: () => ending.abort() };
 }
 

@@ -1,13 +1,16 @@
 import { setImmediate as turn } from 'node:timers/promises';
 
 import type { Cluster } from '../../../../lib/cluster/Cluster';
+import type { ConsumerRebalanceListener } from '../../../../lib/common/ConsumerRebalanceListener';
 import type { Lease } from '../../../../lib/common/lease';
 import { silentLogger } from '../../../../lib/common/logger';
 import { keyOf } from '../../../../lib/common/partitionNames';
-import type { ResolvedConfig } from '../../../../lib/config/configTable';
 import type { ConnectorConfig } from '../../../../lib/config/ConnectorConfig';
 import type { Tenure } from '../../../../lib/consumption/Claim';
 import { Consumption } from '../../../../lib/consumption/Consumption';
+import { Handover, type NewClaim } from '../../../../lib/group/Handover';
+import { RebalanceCallbacks } from '../../../../lib/group/RebalanceCallbacks';
+import { RebalanceRuns } from '../../../../lib/group/RebalanceRuns';
 import { builtInCodecs } from '../../../../lib/kafka/compression/codecs';
 import { EventLoopTurn } from '../../../../lib/stream/EventLoopTurn';
 import { MessageStream } from '../../../../lib/stream/MessageStream';
@@ -21,11 +24,14 @@ export interface MemberOptions {
   readonly threads?: number;
   readonly store?: MemoryOffsetStore;
   readonly topic?: string;
+  readonly listener?: ConsumerRebalanceListener;
 }
 
 /** A member without a registration in ZooKeeper. The spec decides which partitions it claims. */
 export class MemberUnderTest implements AsyncDisposable {
   readonly consumption: Consumption;
+  readonly runs: RebalanceRuns;
+  readonly handover: Handover;
   readonly streams: readonly MessageStream<Buffer, Buffer>[];
   readonly store: MemoryOffsetStore;
   readonly recorded: RecordedEvent[];
@@ -34,23 +40,33 @@ export class MemberUnderTest implements AsyncDisposable {
   lease: Lease = VALID_LEASE;
   /** The tenure of the next claim. While it is the same, nobody else has owned a partition. */
   tenure: Tenure = { watched: Symbol('first'), othersInTopic: null };
-  readonly #config: ResolvedConfig;
   readonly #cluster: Cluster;
 
-  constructor(cluster: Cluster, { settings, threads = 1, store, topic = 'orders' }: MemberOptions = {}) {
+  constructor(
+    cluster: Cluster,
+    { settings, threads = 1, store, topic = 'orders', listener = {} }: MemberOptions = {},
+  ) {
     const { events, recorded } = recordedEvents();
     this.recorded = recorded;
     this.topic = topic;
     this.store = store ?? new MemoryOffsetStore();
     this.#cluster = cluster;
-    this.#config = configOf({
+    const config = configOf({
       'auto.offset.reset': 'smallest',
       'refresh.leader.backoff.ms': 20,
       'rebalance.drain.timeout.ms': 100,
       ...settings,
     });
     const logger = { ...silentLogger, warn: (text: string) => this.warnings.push(text) };
-    this.consumption = new Consumption(contextOf({ config: this.#config, events, logger }), builtInCodecs);
+    const context = contextOf({ config, events, logger });
+    this.consumption = new Consumption(context, builtInCodecs);
+    const callbacks = new RebalanceCallbacks(listener, 60_000, logger);
+    this.runs = new RebalanceRuns(context, {
+      callbacks,
+      rebalance: () => Promise.resolve(),
+      pauseFor: (ms) => Promise.resolve(ms),
+    });
+    this.handover = new Handover(this.runs, { consumption: this.consumption, callbacks, consumerId: 'g_a' });
     const turn = new EventLoopTurn();
     this.streams = Array.from({ length: threads }, (_, thread) => {
       const stream = new MessageStream<Buffer, Buffer>({
@@ -60,7 +76,7 @@ export class MemberUnderTest implements AsyncDisposable {
         logger,
         commit: (queue) =>
           this.consumption.commitProcessed(this.consumption.partitionsOf(queue), { retryOnFailure: true }),
-        maxChunks: this.#config['queued.max.message.chunks'],
+        maxChunks: config['queued.max.message.chunks'],
         timeoutMs: -1,
         onFailure: () => undefined,
       });
@@ -77,31 +93,29 @@ export class MemberUnderTest implements AsyncDisposable {
     return { topic: this.topic, partition };
   }
 
-  /** Releases the partitions in order, as a rebalance does. */
-  async release(): Promise<void> {
-    await this.consumption.stop(this.consumption.partitions);
-    if (this.#config['auto.commit.enable'])
-      await this.consumption.commitProcessed(this.consumption.partitions, { retryOnFailure: true });
-    await this.consumption.release(this.consumption.partitions);
+  release(): Promise<void> {
+    return this.handover.revoke(this.consumption.partitions, { reason: 'rebalance' });
   }
 
-  /** Claims these partitions, by thread. */
-  async claim(...byThread: readonly (readonly number[])[]): Promise<void> {
+  /** A claim of these partitions, by thread. */
+  claimOf(...byThread: readonly (readonly number[])[]): NewClaim {
     const partitions = byThread.flatMap((numbers, thread) =>
       numbers.map((partition) => ({ ...this.at(partition), threadId: `g_a-${thread}` })),
     );
-    const offsets = await this.store.read(partitions);
-    const tenures = new Map(partitions.map((at) => [keyOf(at), this.tenure]));
-    this.consumption.claim({
-      tenures,
+    return {
       partitions,
-      offsets,
-      added: new Set(),
+      owners: new Map([[this.topic, new Map(partitions.map((at) => [at.partition, at.threadId]))]]),
+      tenures: new Map(partitions.map((at) => [keyOf(at), this.tenure])),
       store: this.store,
       cluster: this.#cluster,
       lease: this.lease,
-    });
-    this.consumption.start();
+      signal: new AbortController().signal,
+      findAdded: () => new Set(),
+    };
+  }
+
+  async claim(...byThread: readonly (readonly number[])[]): Promise<void> {
+    await this.handover.assign(this.claimOf(...byThread));
   }
 
   async rebalance(...byThread: readonly (readonly number[])[]): Promise<void> {

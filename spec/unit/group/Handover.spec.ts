@@ -1,0 +1,107 @@
+import { ConnectorError } from '../../../lib/common/errors';
+import { brokerWith, range } from '../fetch/support/consumption';
+import { MemberUnderTest, Reader } from '../fetch/support/MemberUnderTest';
+import { clusterOf } from '../fetch/support/parts';
+
+const OUTAGE = new ConnectorError('ZOOKEEPER_UNREACHABLE', 'no server responds');
+
+function beginShutdown({ runs }: MemberUnderTest): Promise<void> {
+  return runs.close(() => Promise.resolve(), { limitMs: 60_000, giveUp: () => undefined });
+}
+
+describe('revoke', () => {
+  it('commits, announces and releases only the given partitions, while the others are read', async () => {
+    await using broker = await brokerWith(3, 2);
+    const calls: unknown[] = [];
+    await using member: MemberUnderTest = new MemberUnderTest(clusterOf([broker]), {
+      listener: {
+        beforeReleasingPartitions: (owned) => void calls.push(owned, new Map(member.store.stored)),
+      },
+    });
+    const reader = new Reader(member.stream);
+    await member.claim([0, 1]);
+    await reader.until(6);
+
+    const release = (): Promise<void> =>
+      Promise.resolve(void calls.push(member.consumption.ownedPartitions()));
+    await member.handover.revoke(new Set([member.at(1)]), { reason: 'rebalance', release });
+    expect(calls).toEqual([
+      new Map([['orders', new Set([1])]]),
+      new Map(Object.entries({ 'orders/0': 0, 'orders/1': 3 })),
+      [expect.objectContaining(member.at(0))],
+    ]);
+
+    for (const partition of [1, 0]) broker.produce('orders', partition, 'new');
+    await reader.until(7);
+    expect(reader.seen.slice(6)).toEqual(['0@3']);
+    await member.claim([1]);
+    await reader.until(8);
+    expect(reader.seen.sort()).toEqual([...range(0, 0, 3), ...range(1, 0, 3)]);
+  });
+
+  it('keeps the partitions in a rebalance if ZooKeeper does not take the offsets, but not in a shutdown', async () => {
+    await using broker = await brokerWith(3);
+    const listener = { beforeReleasingPartitions: jest.fn() };
+    await using member = new MemberUnderTest(clusterOf([broker]), { listener });
+    const reader = new Reader(member.stream);
+    await member.claim([0]);
+    await reader.until(3);
+    member.store.rejection = OUTAGE;
+    const { partitions } = member.consumption;
+    const release = jest.fn(() => Promise.resolve());
+
+    await expect(member.handover.revoke(partitions, { reason: 'rebalance', release })).rejects.toMatchObject({
+      code: 'COMMIT_FAILED',
+    });
+    expect(release).not.toHaveBeenCalled();
+    expect(member.consumption.ownedPartitions()).toHaveLength(1);
+
+    await beginShutdown(member);
+    await member.handover.revoke(partitions, { reason: 'shutdown', release });
+    expect(release).toHaveBeenCalledTimes(1);
+    expect(member.consumption.ownedPartitions()).toEqual([]);
+    expect(listener.beforeReleasingPartitions).not.toHaveBeenCalled();
+  });
+});
+
+describe('assign', () => {
+  it.each([
+    ['arrive', null],
+    ['cannot be read', OUTAGE],
+  ])('claims nothing if the claim ends before the offsets %s', async (_, rejection) => {
+    const listener = { beforeStartingFetchers: jest.fn() };
+    await using member = new MemberUnderTest(clusterOf([]), { listener });
+    member.store.rejection = rejection;
+    const ending = new AbortController();
+    const assigned = member.handover.assign({ ...member.claimOf([0]), signal: ending.signal });
+    ending.abort();
+    expect(await assigned).toBe(false);
+    expect(member.consumption.isClaimed).toBe(false);
+    expect(listener.beforeStartingFetchers).not.toHaveBeenCalled();
+  });
+
+  it('releases the partitions without calling the listener once a shutdown has begun', async () => {
+    const listener = { beforeStartingFetchers: jest.fn() };
+    await using member = new MemberUnderTest(clusterOf([]), { listener });
+    const release = jest.fn(() => Promise.resolve());
+    const assigned = member.handover.assign({ ...member.claimOf([0]), release });
+    void beginShutdown(member);
+    await expect(assigned).rejects.toMatchObject({ code: 'CONNECTOR_CLOSED' });
+    expect(listener.beforeStartingFetchers).not.toHaveBeenCalled();
+    expect(release).toHaveBeenCalledTimes(1);
+    expect(member.consumption.isClaimed).toBe(false);
+  });
+
+  it('releases only the new partitions if the listener throws', async () => {
+    await using broker = await brokerWith(0, 2);
+    const beforeStartingFetchers = jest.fn();
+    await using member = new MemberUnderTest(clusterOf([broker]), { listener: { beforeStartingFetchers } });
+    const reader = new Reader(member.stream);
+    await member.claim([0]);
+    beforeStartingFetchers.mockRejectedValueOnce(new Error('no database'));
+    await expect(member.claim([1])).rejects.toMatchObject({ code: 'REBALANCE_FAILED' });
+    expect(member.consumption.ownedPartitions()).toMatchObject([member.at(0)]);
+    broker.produce('orders', 0, 'new');
+    await reader.until(1);
+  });
+});
