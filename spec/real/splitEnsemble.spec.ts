@@ -12,11 +12,12 @@ import { MORE_WORDS } from '../support/fourLetterWord';
 import { FLAWLESS, TestGroup } from '../support/group/TestGroup';
 import { sessionOf } from '../support/members/LocalMember';
 import { NodeSights } from '../support/NodeSights';
-import { QuorumProxies } from '../support/proxies/QuorumProxies';
-import { TcpProxy, type Direction } from '../support/proxies/TcpProxy';
+import { FaultProxy } from '../support/proxy/FaultProxy';
+import type { Direction } from '../support/proxy/Link';
 import { randomOf } from '../support/randomOf';
 import { report } from '../support/report';
 import { waitFor } from '../support/waitFor';
+import { QuorumNetwork } from './support/QuorumNetwork';
 
 // Real servers: the specs cut the connections between their quorum ports, which embedded servers do not have.
 
@@ -36,7 +37,7 @@ interface Watched {
 describe.each(['0.8.2.2', '3.9.1'])(
   'a ZooKeeper follower that is cut off from its leader, on Kafka %s',
   (kafka) => {
-    let quorum: QuorumProxies;
+    let quorum: QuorumNetwork;
     let cluster: RealCluster;
     let roles: Roles;
     /** The follower that is cut off. */
@@ -46,7 +47,7 @@ describe.each(['0.8.2.2', '3.9.1'])(
     const watched: Watched[] = [];
 
     beforeAll(async () => {
-      quorum = new QuorumProxies();
+      quorum = new QuorumNetwork();
       cluster = await RealCluster.start({
         kafka,
         zookeepers: 3,
@@ -109,7 +110,7 @@ describe.each(['0.8.2.2', '3.9.1'])(
       return states.find(({ state }) => state === 'lost')?.atMs ?? 0;
     }
 
-    it.each<{ trial: number; direction: Direction; how: string }>([
+    it.each<{ trial: number; direction: Direction | 'both'; how: string }>([
       { trial: 1, direction: 'both', how: 'with both directions cut' },
       { trial: 2, direction: 'requests', how: 'with only the requests to the leader cut' },
       { trial: 3, direction: 'responses', how: 'with only the responses to the follower cut' },
@@ -256,7 +257,7 @@ describe.each(['0.8.2.2', '3.9.1'])(
   },
 );
 
-function proxyTo(address = ''): Promise<TcpProxy> {
+function proxyTo(address = ''): Promise<FaultProxy> {
   const [host = '', port = ''] = address.split(':');
-  return TcpProxy.to({ host, port: Number(port) });
+  return FaultProxy.to({ host, port: Number(port) });
 }

@@ -1,7 +1,7 @@
 import type { RebalanceTrigger } from '../../lib';
 import type { TestGroup } from './group/TestGroup';
 import type { TracedMember } from './group/tracedMember';
-import type { ZookeeperRecord } from './proxies/ZookeeperProxy';
+import type { ZookeeperRecord } from './proxy/ZookeeperTap';
 
 export const STEPS = [
   'stop-fetchers',

@@ -1,16 +1,16 @@
 import { EmbeddedCluster } from '../../../lib/testing';
 import { committedOf, tappedGroup } from '../../support/group/embeddedGroup';
 import { LocalMember } from '../../support/members/LocalMember';
-import { ZookeeperProxy } from '../../support/proxies/ZookeeperProxy';
+import { ZookeeperTap } from '../../support/proxy/ZookeeperTap';
 import { containing, zkconsumer } from '../../support/zkconsumer';
 
 describe('a member that joins during a reset', () => {
   it('fails the command in a ZooKeeper group, because it may have read the old offsets', async () => {
     await using cluster = await EmbeddedCluster.start({ kafka: '3.9', topics: { t: 1 } });
-    await using proxy = await ZookeeperProxy.start(cluster);
-    const writing = proxy.hold(({ op }) => op === 'setData');
+    await using tap = await ZookeeperTap.start(cluster);
+    const writing = tap.hold(({ op }) => op === 'setData');
     const reset = zkconsumer(
-      `reset-offsets --zookeeper ${proxy.connectString} -G g --topic t --to-latest --execute`,
+      `reset-offsets --zookeeper ${tap.connectString} -G g --topic t --to-latest --execute`,
     );
     await writing.held;
     await using member = await LocalMember.start({
@@ -30,7 +30,7 @@ describe('a member that joins during a reset', () => {
   it('fails the command in a coordinator group, whose offsets stay as they were', async () => {
     await using group = await tappedGroup({ kafka: '3.9', topics: { t: 1 } });
     group.cluster.produce('t', ['unread']);
-    const line = `reset-offsets --bootstrap-server ${group.tap.address} -G g --topic t --execute`;
+    const line = `reset-offsets --bootstrap-server ${group.tap.proxy.address} -G g --topic t --execute`;
     expect(await zkconsumer(`${line} --to-earliest`)).toMatchObject({ code: 0 });
     // The command asks for the ends of the log after it has found the group empty.
     const lookup = group.tap.hold('ListOffsets');

@@ -4,14 +4,14 @@ import type { ConnectorConfig } from '../../../lib';
 import { producer } from '../../support/cluster/useCluster';
 import { flipped } from '../../support/flipped';
 import { offsetsIn, range, readOn } from '../../support/members/readOn';
-import type { Tampered } from '../../support/proxies/BrokerProxy';
+import type { Tampered } from '../../support/proxy/KafkaTap';
 import { waitFor } from '../../support/waitFor';
 import { memberOf } from '../support/streams';
 import {
   LIMIT_MS,
   newTopic,
-  proxy,
   sendEach,
+  tap,
   untilRead,
   useTamperedBroker,
   valueAtOn,
@@ -93,7 +93,7 @@ describe.each([{ kafka: '0.8.2.2' }, { kafka: '3.9.1' }])('on Kafka $kafka', ({ 
         const topic = await newTopic({ partitions: 2 });
         for (const partition of [0, 1]) await producer.send(topic, partition, VALUES);
         let spoilt = 0;
-        proxy.tamper = (response) => {
+        tap.tamper = (response) => {
           if (spoilt === 3 || !response.includes('good-')) return response;
           spoilt += 1;
           return tamper(response);
@@ -114,7 +114,9 @@ describe.each([{ kafka: '0.8.2.2' }, { kafka: '3.9.1' }])('on Kafka $kafka', ({ 
         expect(member.eventsOf('partition:failed')).toEqual([]);
         const failures = member.eventsOf('fetch:failed');
         expect(failures.map(({ error }) => error.code)).toEqual([code, code, code]);
-        expect(new Set(failures.map(({ broker }) => broker))).toEqual(new Set([`127.0.0.1:${proxy.port}`]));
+        expect(new Set(failures.map(({ broker }) => broker))).toEqual(
+          new Set([`127.0.0.1:${tap.proxy.port}`]),
+        );
         // The back-off separates the leader lookups, of which each of the three failures had one.
         expect((failedMs.at(-1) ?? 0) - startedMs).toBeGreaterThan(2 * BACKOFF_MS - TIMERS_EARLY_MS);
         expect(failures.map(({ retryInMs }) => retryInMs)).toEqual([BACKOFF_MS, BACKOFF_MS, BACKOFF_MS]);
@@ -135,14 +137,14 @@ describe.each([{ kafka: '0.8.2.2' }, { kafka: '3.9.1' }])('on Kafka $kafka', ({ 
     /** Measures fetches and processor time while the member is idle. */
     async function quiet(): Promise<{ fetchesASecond: number; cpu: number }> {
       await passed(UNDER_WAY_MS);
-      const fetches = proxy.fetchCount;
+      const fetches = tap.fetchCount;
       const cpu = process.cpuUsage();
       const startedMs = performance.now();
       await passed(WATCH_MS);
       const tookMs = performance.now() - startedMs;
       const { user, system } = process.cpuUsage(cpu);
       return {
-        fetchesASecond: ((proxy.fetchCount - fetches) * 1000) / tookMs,
+        fetchesASecond: ((tap.fetchCount - fetches) * 1000) / tookMs,
         cpu: (user + system) / 1000 / tookMs,
       };
     }
@@ -156,7 +158,7 @@ describe.each([{ kafka: '0.8.2.2' }, { kafka: '3.9.1' }])('on Kafka $kafka', ({ 
     ])('causes few fetches and little CPU load: $what', async ({ partitions, fault, least }) => {
       const topic = await newTopic({ partitions });
       await sendEach(topic, VALUES);
-      proxy.tamper = (response) => {
+      tap.tamper = (response) => {
         if (fault === 'corrupt') return flipped(response, 'to-be-damaged');
         if (fault === 'codec') return withCodec(response, 5, valueAt);
         if (fault === 'garbage') return withLength(response, -1);

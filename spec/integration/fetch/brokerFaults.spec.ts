@@ -8,7 +8,8 @@ import type { TestCluster } from '../../support/cluster/TestCluster';
 import { cluster, useCluster, zookeeper } from '../../support/cluster/useCluster';
 import { LocalMember } from '../../support/members/LocalMember';
 import { SteadyLoad, type ProducedAt } from '../../support/produce/SteadyLoad';
-import { BrokerProxies, type BrokerProxy } from '../../support/proxies/BrokerProxy';
+import { BrokerTaps } from '../../support/proxy/BrokerTaps';
+import type { KafkaTap } from '../../support/proxy/KafkaTap';
 import { BUSY_MS, waitFor } from '../../support/waitFor';
 
 const LIMIT_MS = 90_000;
@@ -28,10 +29,10 @@ interface Reader extends AsyncDisposable {
  * Cuts every second fetch response of at least `minBytes` in the middle, up to `most` of them, by turns with a reset
  * and with a normal close.
  */
-function cutInside(proxy: BrokerProxy, most: number, minBytes: number): { readonly count: number } {
+function cutInside(tap: KafkaTap, most: number, minBytes: number): { readonly count: number } {
   const cuts = { count: 0 };
   let large = 0;
-  proxy.tamper = (response) => {
+  tap.tamper = (response) => {
     if (cuts.count === most || response.length < minBytes || ++large % 2 === 0) return response;
     cuts.count += 1;
     return { last: response.subarray(0, response.length / 2), isReset: cuts.count % 2 === 1 };
@@ -40,19 +41,19 @@ function cutInside(proxy: BrokerProxy, most: number, minBytes: number): { readon
 }
 
 describe.each(['0.8.2.2', '3.9.1'])('with brokers of Kafka %s', (kafka) => {
-  const proxies = new BrokerProxies(kafka);
+  const taps = new BrokerTaps(kafka);
   let made = 0;
 
-  const advertise: typeof proxies.advertise = async (broker) => ({
+  const advertise: typeof taps.advertise = async (broker) => ({
     // Producers do not wait long for a stopped broker.
     'replica.lag.time.max.ms': '1000',
-    // Brokers stop as if they had failed: a controlled shutdown would have to connect through the proxies.
+    // Brokers stop as if they had failed: a controlled shutdown would have to connect through the taps.
     'controlled.shutdown.enable': 'false',
-    ...(await proxies.advertise(broker)),
+    ...(await taps.advertise(broker)),
   });
   useCluster({ kafka, brokers: 2, brokerProperties: advertise });
 
-  afterAll(() => proxies[Symbol.asyncDispose]());
+  afterAll(() => taps[Symbol.asyncDispose]());
 
   /** Starts a load on a new topic and a member with two streams, and waits for messages from each partition. */
   async function start({
@@ -158,7 +159,7 @@ describe.each(['0.8.2.2', '3.9.1'])('with brokers of Kafka %s', (kafka) => {
           await progress(reader, OF_SECOND);
         } finally {
           const [port = 0] = await freePorts(1);
-          // It advertises its real address, which the member does not know yet, instead of the proxy's.
+          // It advertises its real address, which the member does not know yet, instead of the tap's.
           if (which === 'another') await cluster.startBrokerOn(port, 1);
           else await cluster.startBroker(1);
         }
@@ -172,7 +173,7 @@ describe.each(['0.8.2.2', '3.9.1'])('with brokers of Kafka %s', (kafka) => {
         expect(load.countOf(OF_FIRST)).toBeGreaterThan(taken);
         if (which === 'another') {
           await cluster.stopBroker(1);
-          await cluster.startBrokerOn(cluster.brokers[0]?.port ?? 0, 1, await proxies.advertise(brokerOf(1)));
+          await cluster.startBrokerOn(cluster.brokers[0]?.port ?? 0, 1, await taps.advertise(brokerOf(1)));
         }
       },
     );
@@ -181,13 +182,14 @@ describe.each(['0.8.2.2', '3.9.1'])('with brokers of Kafka %s', (kafka) => {
       await using reader = await start({ replicas: 2 });
       const { member, load } = reader;
       const rebalances = rebalancesOf(member);
-      const proxy = proxies.of(1);
+      const tap = taps.of(1);
       // Only the member cannot reach it, so the metadata still names it as the leader.
-      const before = proxies.metadataRequests.length;
-      await proxy.refuse();
+      const before = taps.metadataRequests.length;
+      tap.isRefusing = true;
+      tap.proxy.cut();
       try {
         await failed(reader, 4);
-        expect(proxies.metadataRequests.length - before).toBeGreaterThanOrEqual(4);
+        expect(taps.metadataRequests.length - before).toBeGreaterThanOrEqual(4);
         await progress(reader, OF_SECOND);
         const taken = load.countOf(OF_FIRST);
         await cluster.stopBroker(1);
@@ -198,7 +200,7 @@ describe.each(['0.8.2.2', '3.9.1'])('with brokers of Kafka %s', (kafka) => {
         await progress(reader, ALL);
         expect(rebalancesOf(member)).toEqual(rebalances);
       } finally {
-        await proxy.accept();
+        tap.isRefusing = false;
         await cluster.startBroker(1).catch(() => undefined);
       }
       await inSync(member.topics, 1);
@@ -254,13 +256,13 @@ describe.each(['0.8.2.2', '3.9.1'])('with brokers of Kafka %s', (kafka) => {
       const { member } = reader;
       const rebalances = rebalancesOf(member);
       // Half of such a response contains at least one whole message, because each send has three.
-      const cuts = proxies.all.map((proxy) => cutInside(proxy, 20, 3 * 5000));
+      const cuts = taps.all.map((tap) => cutInside(tap, 20, 3 * 5000));
       await waitFor(() => cuts.every(({ count }) => count === 20), {
         timeoutMs: LIMIT_MS,
         description: '20 broken responses from each broker',
         details: () => cuts.map(({ count }) => count).join(' '),
       });
-      for (const proxy of proxies.all) proxy.tamper = (response) => response;
+      for (const tap of taps.all) tap.tamper = (response) => response;
       await progress(reader, ALL);
       const failures = member.eventsOf('fetch:failed');
       expect(failures).toHaveLength(40);
@@ -273,12 +275,12 @@ describe.each(['0.8.2.2', '3.9.1'])('with brokers of Kafka %s', (kafka) => {
       await using reader = await start({ properties: { 'socket.timeout.ms': timeoutMs } });
       const { member } = reader;
       const rebalances = rebalancesOf(member);
-      const proxy = proxies.of(1);
+      const tap = taps.of(1);
       const silentMs = performance.now();
       let firstFailureMs = 0;
       member.connector.on('fetch:failed', () => (firstFailureMs ||= performance.now()));
-      proxy.blackHole();
-      const oldLinks = proxy.fetchersOf(`member-${Object.keys(member.topics).join('')}`, 'all').length;
+      tap.proxy.blackHole();
+      const oldLinks = tap.fetchersOf(`member-${Object.keys(member.topics).join('')}`, 'all').length;
       try {
         await progress(reader, OF_SECOND);
         await failed(reader);
@@ -300,10 +302,10 @@ describe.each(['0.8.2.2', '3.9.1'])('with brokers of Kafka %s', (kafka) => {
         expect(length).toBeLessThanOrEqual(2 * (elapsedMs / timeoutMs + 1));
         expect(ofFirst()).toBe(before);
       } finally {
-        proxy.heal();
+        tap.proxy.heal();
       }
       await progress(reader, ALL);
-      const links = proxy.fetchersOf(`member-${Object.keys(member.topics).join('')}`, 'all').length;
+      const links = tap.fetchersOf(`member-${Object.keys(member.topics).join('')}`, 'all').length;
       expect(links).toBeGreaterThan(oldLinks);
       await check(reader, rebalances);
     });
@@ -313,10 +315,10 @@ describe.each(['0.8.2.2', '3.9.1'])('with brokers of Kafka %s', (kafka) => {
       await using reader = await start({ properties: { 'socket.timeout.ms': 20_000 } });
       const { member, load } = reader;
       const rebalances = rebalancesOf(member);
-      const proxy = proxies.of(1);
+      const tap = taps.of(1);
       const clientId = `member-${Object.keys(member.topics).join('')}`;
-      const [links, slowMs] = [proxy.fetchersOf(clientId, 'all'), performance.now()];
-      proxy.delayMs = delayMs;
+      const [links, slowMs] = [tap.fetchersOf(clientId, 'all'), performance.now()];
+      tap.proxy.delayMs = delayMs;
       try {
         for (let round = 0; round < 4; round += 1) await progress(reader, OF_FIRST);
         const tookMs = performance.now() - slowMs;
@@ -330,12 +332,12 @@ describe.each(['0.8.2.2', '3.9.1'])('with brokers of Kafka %s', (kafka) => {
         expect(rounds(OF_FIRST)).toBeLessThanOrEqual(4 * (tookMs / (2 * delayMs) + 2));
         expect(rounds(OF_SECOND)).toBeGreaterThan(rounds(OF_FIRST));
       } finally {
-        proxy.delayMs = 0;
+        tap.proxy.delayMs = 0;
       }
       expect(load.produced.length).toBeGreaterThan(0);
       await check(reader, rebalances);
       expect(member.eventsOf('fetch:failed')).toEqual([]);
-      expect(proxy.fetchersOf(clientId, 'all')).toEqual(links);
+      expect(tap.fetchersOf(clientId, 'all')).toEqual(links);
     });
   });
 

@@ -2,20 +2,20 @@ import { SHORT_SESSIONS, startCluster } from '../../support/cluster/startCluster
 import { brokerCorruptions } from '../../support/corruption/brokerCorruptions';
 import { clientIdOf } from '../../support/corruption/fetchedParts';
 import type { MemberSubjectOptions } from '../../support/corruption/memberSubject';
-import { byCorrelationId, byXid, MutatingProxy } from '../../support/corruption/MutatingProxy';
 import { SubjectProcess } from '../../support/corruption/SubjectProcess';
 import { zookeeperCorruptions } from '../../support/corruption/zookeeperCorruptions';
 import { range } from '../../support/members/readOn';
 import { SteadyLoad } from '../../support/produce/SteadyLoad';
-import { advertising } from '../../support/proxies/BrokerProxy';
+import { advertising } from '../../support/proxy/BrokerTaps';
+import { byCorrelationId, byXid, Corruptor } from '../../support/proxy/Corruptor';
 import { waitFor } from '../../support/waitFor';
 
 const SEED = 20_151_130;
 /** The minimum that must arrive. */
 const RESPONSES = { zookeeper: 250, broker: 150 };
 /**
- * A member that has lost its session rarely gets through a whole rebalance while ZooKeeper's responses are mutated, and
- * sends nothing to the broker until then. So these mutations pause while they are this far ahead of the broker's.
+ * A member that has lost its session rarely gets through a whole rebalance while ZooKeeper's responses are corrupted, and
+ * sends nothing to the broker until then. So these corruptions pause while they are this far ahead of the broker's.
  */
 const MAX_LEAD = 0.25;
 const MIB = 1024 * 1024;
@@ -28,10 +28,10 @@ const LIMIT_MS = 240_000;
 const STOP_LIMIT_MS = 90_000;
 const GROUPS = 4;
 const PARTITIONS = range(0, 4);
-const TOPIC = 'mutated';
+const TOPIC = 'corrupted';
 const CLIENT = 'member';
 
-/** Short timeouts, since every fourth mutation is silence or has the same effect. */
+/** Short timeouts, since every fourth corruption is silence or has the same effect. */
 const PROPERTIES = {
   'client.id': CLIENT,
   'zookeeper.session.timeout.ms': 1500,
@@ -46,66 +46,67 @@ const PROPERTIES = {
 } as const;
 
 describe.each(['0.8.2.2', '3.9.1'])('connectors on Kafka %s', (kafka) => {
-  it('survive mutated responses from ZooKeeper and the broker at the same time, then read everything and shut down in time', async () => {
-    const brokers: MutatingProxy[] = [];
+  it('survive corrupted responses from ZooKeeper and the broker at the same time, then read everything and shut down in time', async () => {
+    const brokers: Corruptor[] = [];
     await using cluster = await startCluster({
       kafka,
       zookeeperProperties: SHORT_SESSIONS,
       brokerProperties: async (broker): Promise<Record<string, string>> => {
-        const proxy = await MutatingProxy.start({
+        const corruptor = await Corruptor.start({
           target: broker,
           seed: SEED,
-          mutations: brokerCorruptions.filter(({ isPlausible }) => isPlausible !== true),
+          corruptions: brokerCorruptions.filter(({ isPlausible }) => isPlausible !== true),
           share: ({ request }) => (clientIdOf(request) === CLIENT ? 0.4 : 0),
           isResponse: byCorrelationId,
         });
-        brokers.push(proxy);
-        return advertising(kafka, proxy);
+        brokers.push(corruptor);
+        return advertising(kafka, corruptor.proxy);
       },
     });
     // If a first start of the cluster failed because a port was taken, it has added a proxy too.
-    const brokerProxy = brokers.at(-1);
+    const ofBroker = brokers.at(-1);
     const [target] = cluster.zookeeperServers;
-    if (brokerProxy === undefined || target === undefined) throw new Error('no server');
-    await using zookeeperProxy: MutatingProxy = await MutatingProxy.start({
+    if (ofBroker === undefined || target === undefined) throw new Error('no server');
+    await using ofZookeeper: Corruptor = await Corruptor.start({
       target,
       seed: SEED,
-      mutations: zookeeperCorruptions().filter(({ isPlausible }) => isPlausible !== true),
+      corruptions: zookeeperCorruptions().filter(({ isPlausible }) => isPlausible !== true),
       share: () => {
-        const brokerPart = brokerProxy.log.deliveredCount / RESPONSES.broker;
-        return zookeeperProxy.log.deliveredCount / RESPONSES.zookeeper < brokerPart + MAX_LEAD ? 0.15 : 0;
+        const brokerPart = ofBroker.log.deliveredCount / RESPONSES.broker;
+        return ofZookeeper.log.deliveredCount / RESPONSES.zookeeper < brokerPart + MAX_LEAD ? 0.15 : 0;
       },
       isResponse: byXid,
     });
-    const proxies = [zookeeperProxy, brokerProxy];
-    const mutate = (isMutating: boolean): void => proxies.forEach((proxy) => (proxy.isMutating = isMutating));
+    const corruptors = [ofZookeeper, ofBroker];
+    const corrupt = (isCorrupting: boolean): void =>
+      corruptors.forEach((corruptor) => (corruptor.isCorrupting = isCorrupting));
     try {
       await cluster.createTopic(TOPIC, { partitions: PARTITIONS.length });
       await using load = new SteadyLoad(cluster, TOPIC, PARTITIONS.length, { pauseMs: 30, paddingBytes: 50 });
       const options: MemberSubjectOptions = {
-        zookeeperConnect: `${zookeeperProxy.address}/kafka`,
+        zookeeperConnect: `${ofZookeeper.proxy.address}/kafka`,
         topic: TOPIC,
         groups: GROUPS,
         properties: PROPERTIES,
       };
-      const logs = proxies.map(({ log }) => log);
+      const logs = corruptors.map(({ log }) => log);
       await using subject = new SubjectProcess('memberSubject.ts', options, logs, LIMITS);
       await subject.command('start', LIMIT_MS);
       await waitFor(
         async () => ((await subject.command('counts', LIMIT_MS)) as number[]).every((n) => n > 50),
-        { timeoutMs: LIMIT_MS, description: 'messages before the mutations' },
+        { timeoutMs: LIMIT_MS, description: 'messages before the corruptions' },
       );
       subject.startCounting();
       await subject.command('heal', STOP_LIMIT_MS);
-      mutate(true);
+      corrupt(true);
       await subject.until(
         () =>
-          zookeeperProxy.log.deliveredCount >= RESPONSES.zookeeper &&
-          brokerProxy.log.deliveredCount >= RESPONSES.broker,
-        `${RESPONSES.zookeeper} mutated responses from ZooKeeper and ${RESPONSES.broker} from the broker`,
+          ofZookeeper.log.deliveredCount >= RESPONSES.zookeeper &&
+          ofBroker.log.deliveredCount >= RESPONSES.broker,
+        `${RESPONSES.zookeeper} corrupted responses from ZooKeeper and ${RESPONSES.broker} from the broker`,
         LIMIT_MS,
       );
-      mutate(false);
+      corrupt(false);
       const produced = await load.stop();
       await waitFor(
         async () =>
@@ -123,7 +124,7 @@ describe.each(['0.8.2.2', '3.9.1'])('connectors on Kafka %s', (kafka) => {
       await subject.command('stop', STOP_LIMIT_MS);
       await subject.end();
     } finally {
-      await Promise.all(brokers.map((proxy) => proxy[Symbol.asyncDispose]()));
+      await Promise.all(brokers.map((corruptor) => corruptor[Symbol.asyncDispose]()));
     }
   });
 });

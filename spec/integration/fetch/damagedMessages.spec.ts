@@ -8,8 +8,8 @@ import { craftedSet, craftedWrapper, GZIP, SNAPPY } from '../../support/produce/
 import { memberOf, stored } from '../support/streams';
 import {
   newTopic,
-  proxy,
   sendEach,
+  tap,
   untilErrors,
   untilRead,
   useTamperedBroker,
@@ -33,7 +33,7 @@ describe.each([{ kafka: '0.8.2.2' }, { kafka: '3.9.1' }])('on Kafka $kafka', ({ 
         1,
         VALUES.map((_, n) => ({ value: String(n) })),
       );
-      proxy.tamper = (response) => flipped(response, 'to-be-damaged');
+      tap.tamper = (response) => flipped(response, 'to-be-damaged');
       await using member = await memberOf(topic);
       const read = readOn(member);
       await untilErrors(read, 1);
@@ -51,7 +51,7 @@ describe.each([{ kafka: '0.8.2.2' }, { kafka: '3.9.1' }])('on Kafka $kafka', ({ 
       expect(member.eventsOf('partition:failed')).toEqual([{ topic, partition: 0, error: read.errors[0] }]);
       expect(member.eventsOf('fetch:failed')).toEqual([]);
 
-      proxy.tamper = (response) => response;
+      tap.tamper = (response) => response;
       await member.connector.seek({ topic, partition: 0, nextOffset: 5 });
       await untilRead(read, 0, range(0, 10));
       await member.stop();
@@ -65,7 +65,7 @@ describe.each([{ kafka: '0.8.2.2' }, { kafka: '3.9.1' }])('on Kafka $kafka', ({ 
     it('also stops the next member, until that member seeks past it', async () => {
       const topic = await newTopic();
       await sendEach(topic, VALUES);
-      proxy.tamper = (response) => flipped(response, 'to-be-damaged');
+      tap.tamper = (response) => flipped(response, 'to-be-damaged');
       await using first = await memberOf(topic);
       const read = readOn(first);
       await untilErrors(read, 1);
@@ -87,7 +87,7 @@ describe.each([{ kafka: '0.8.2.2' }, { kafka: '3.9.1' }])('on Kafka $kafka', ({ 
   it('a message with an impossible size causes MESSAGE_CORRUPT after the messages before it are delivered', async () => {
     const topic = await newTopic();
     await sendEach(topic, VALUES);
-    proxy.tamper = (response) => {
+    tap.tamper = (response) => {
       const at = response.indexOf('to-be-damaged') - valueAt;
       return at < 0 ? response : changed(response, (copy) => copy.writeInt32BE(-1, at + 8));
     };
@@ -121,7 +121,7 @@ describe.each([{ kafka: '0.8.2.2' }, { kafka: '3.9.1' }])('on Kafka $kafka', ({ 
       const topic = await newTopic({ partitions: 2 });
       await sendEach(topic, VALUES);
       await producer.send(topic, 1, VALUES.slice(6));
-      proxy.tamper = (response) => withCodec(response, 5, valueAt);
+      tap.tamper = (response) => withCodec(response, 5, valueAt);
       await using member = await memberOf(topic);
       const read = readOn(member);
       await untilErrors(read, 1);
@@ -207,7 +207,7 @@ describe.each([{ kafka: '0.8.2.2' }, { kafka: '3.9.1' }])('on Kafka $kafka', ({ 
       const topic = await newTopic();
       await producer.send(topic, 0, VALUES, { magic: 1 });
       await producer.send(topic, 0, VALUES.slice(0, 2), { magic: 1 });
-      proxy.tamper = (response) => flipped(response, 'to-be-damaged');
+      tap.tamper = (response) => flipped(response, 'to-be-damaged');
       await using member = await memberOf(topic);
       const read = readOn(member);
       await untilErrors(read, 1);

@@ -11,7 +11,7 @@ import type { LoadOptions, LoadReport } from '../../support/members/loadProcess'
 import { LocalMember } from '../../support/members/LocalMember';
 import { offsetsIn, range, readOn } from '../../support/members/readOn';
 import { Producer } from '../../support/produce/Producer';
-import { BrokerProxies } from '../../support/proxies/BrokerProxy';
+import { BrokerTaps } from '../../support/proxy/BrokerTaps';
 import { report } from '../../support/report';
 import { waitFor, withDeadline } from '../../support/waitFor';
 
@@ -114,9 +114,9 @@ describe.each([{ kafka: '0.8.2.2' }, { kafka: '3.9.1' }])('under load from Kafka
 describe('a full queue', () => {
   it('stops fetching until there is room again', async () => {
     const kafka = '0.8.2.2';
-    await using proxies = new BrokerProxies(kafka);
-    await using cluster = await startCluster({ kafka, brokerProperties: proxies.advertise });
-    const proxy = proxies.of(1);
+    await using taps = new BrokerTaps(kafka);
+    await using cluster = await startCluster({ kafka, brokerProperties: taps.advertise });
+    const tap = taps.of(1);
     await using producer = new Producer({ brokers: cluster.brokers });
     await cluster.createTopic('full', { partitions: 2 });
     for (const partition of [0, 1]) {
@@ -141,8 +141,8 @@ describe('a full queue', () => {
       let sinceMs = 0;
       await waitFor(
         () => {
-          if (proxy.fetchCount !== count) sinceMs = performance.now();
-          count = proxy.fetchCount;
+          if (tap.fetchCount !== count) sinceMs = performance.now();
+          count = tap.fetchCount;
           return performance.now() - sinceMs > 1500;
         },
         { timeoutMs: LIMIT_MS, description: 'the end of the fetches', details: () => `${count} fetches` },
@@ -155,7 +155,7 @@ describe('a full queue', () => {
     const read = readOn(member);
     await waitFor(() => read.messages.length === 4000, { timeoutMs: LIMIT_MS, description: 'all messages' });
     for (const partition of [0, 1]) expect(offsetsIn(read.messages, partition)).toEqual(range(0, 2000));
-    expect(proxy.fetchCount).toBeGreaterThan(full + 10);
+    expect(tap.fetchCount).toBeGreaterThan(full + 10);
   });
 });
 

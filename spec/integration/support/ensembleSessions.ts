@@ -8,14 +8,14 @@ import { cluster, useCluster, zookeeper } from '../../support/cluster/useCluster
 import type { ZookeeperNodeState } from '../../support/cluster/ZookeeperAdmin';
 import { serversWith } from '../../support/ensemble';
 import { MORE_WORDS } from '../../support/fourLetterWord';
-import { ZookeeperProxy } from '../../support/proxies/ZookeeperProxy';
+import { ZookeeperTap } from '../../support/proxy/ZookeeperTap';
 import { waitFor } from '../../support/waitFor';
 
 const CHROOT = '/kafka';
 export const LIMIT = { timeoutMs: 90_000 };
 
-/** One proxy for each server, in the same order. */
-export let proxies: ZookeeperProxy[];
+/** One tap for each server, in the same order. */
+export let taps: ZookeeperTap[];
 /** The timeout of the session under test. */
 export let states: SessionState[];
 const sessions: ZookeeperSession[] = [];
@@ -33,11 +33,11 @@ export function useEnsemble(kafka: string): void {
   });
 
   beforeAll(async () => {
-    proxies = await Promise.all([1, 2, 3].map((server) => ZookeeperProxy.start(cluster, server)));
+    taps = await Promise.all([1, 2, 3].map((server) => ZookeeperTap.start(cluster, server)));
     await zookeeper.mkdirp('/test');
   });
 
-  afterAll(() => Promise.all(proxies.map((proxy) => proxy[Symbol.asyncDispose]())));
+  afterAll(() => Promise.all(taps.map((tap) => tap[Symbol.asyncDispose]())));
 
   beforeEach(() => {
     states = [];
@@ -70,8 +70,8 @@ export async function open(
   return session;
 }
 
-export const addresses = (): string => proxies.map(({ address }) => address).join(',');
-export const openCount = (): number => proxies.reduce((sum, proxy) => sum + proxy.openCount, 0);
+export const addresses = (): string => taps.map(({ proxy }) => proxy.address).join(',');
+export const openCount = (): number => taps.reduce((sum, tap) => sum + tap.proxy.openCount, 0);
 
 /** The number of the server that the session is connected to. */
 export function homeOf(session: ZookeeperSession): Promise<number> {

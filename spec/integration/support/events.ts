@@ -6,7 +6,7 @@ import { compareDeliveries, type Receiver } from '../../support/checker/deliveri
 import { cluster, producer, useCluster, zookeeper } from '../../support/cluster/useCluster';
 import type { LocalMemberOptions } from '../../support/members/LocalMember';
 import type { ProducedAt } from '../../support/produce/SteadyLoad';
-import { TcpProxy } from '../../support/proxies/TcpProxy';
+import { FaultProxy } from '../../support/proxy/FaultProxy';
 import { waitFor, withDeadline } from '../../support/waitFor';
 
 let groups = 0;
@@ -59,14 +59,14 @@ export function local(
 }
 
 /** "host:port/chroot" through a proxy. */
-export function through(proxy: TcpProxy): string {
+export function through(proxy: FaultProxy): string {
   return `${proxy.address}/kafka`;
 }
 
-export async function proxyToZookeeper(): Promise<TcpProxy> {
+export async function proxyToZookeeper(): Promise<FaultProxy> {
   const [server] = cluster.zookeeperServers;
   if (server === undefined) throw new Error('the cluster has no ZooKeeper');
-  return TcpProxy.to(server);
+  return FaultProxy.to(server);
 }
 
 /** How many milliseconds the work takes, and its outcome. */

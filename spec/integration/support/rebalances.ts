@@ -1,7 +1,7 @@
 import { producer } from '../../support/cluster/useCluster';
 import type { TestGroup } from '../../support/group/TestGroup';
 import type { TracedMember } from '../../support/group/tracedMember';
-import type { ZookeeperRecord } from '../../support/proxies/ZookeeperProxy';
+import type { ZookeeperRecord } from '../../support/proxy/ZookeeperTap';
 
 /** Produces `count` messages to each partition, with values such as "partition#n". */
 export async function produce(group: TestGroup, count: number, partitions = group.partitions): Promise<void> {

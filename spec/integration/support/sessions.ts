@@ -6,13 +6,13 @@ import { silentLogger } from '../../../lib/common/logger';
 import { ZookeeperSession, type SessionOptions } from '../../../lib/zookeeper/ZookeeperSession';
 import { SHORT_SESSIONS } from '../../support/cluster/startCluster';
 import { cluster, useCluster, zookeeper } from '../../support/cluster/useCluster';
-import { TcpProxy } from '../../support/proxies/TcpProxy';
+import { FaultProxy } from '../../support/proxy/FaultProxy';
 import { WAIT_LIMIT_MS, waitFor } from '../../support/waitFor';
 
 const CHROOT = '/kafka';
 export const SESSION_TIMEOUT_MS = 4_000;
 
-export let proxy: TcpProxy;
+export let proxy: FaultProxy;
 /** The timeout of the session under test. */
 export let states: { readonly state: SessionState; readonly atMs: number }[];
 export let watches: string[];
@@ -26,7 +26,7 @@ export function useSessions(): void {
   beforeEach(async () => {
     states = [];
     watches = [];
-    proxy = await TcpProxy.to(server());
+    proxy = await FaultProxy.to(server());
   });
 
   afterEach(async () => {

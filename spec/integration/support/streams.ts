@@ -58,7 +58,7 @@ export async function topicWith(
 }
 
 /**
- * A member alone in its group. Nothing reads its streams yet. Proxies of brokers affect it, see `BrokerProxy`.
+ * A member alone in its group. Nothing reads its streams yet. Proxies of brokers affect it, see `KafkaTap`.
  */
 export function memberOf<K = Buffer, V = Buffer>(
   topic: string,

@@ -4,27 +4,28 @@ import { changed } from '../../support/corruption/corruption';
 import { attributesAt, entriesOf, withChecksum } from '../../support/corruption/recordEntries';
 import { offsetsIn, range, type ReadOn } from '../../support/members/readOn';
 import type { ProducedMessage } from '../../support/produce/Producer';
-import { BrokerProxies, type BrokerProxy } from '../../support/proxies/BrokerProxy';
+import { BrokerTaps } from '../../support/proxy/BrokerTaps';
+import type { KafkaTap } from '../../support/proxy/KafkaTap';
 import { waitFor } from '../../support/waitFor';
 
-export let proxy: BrokerProxy;
+export let tap: KafkaTap;
 let topics = 0;
 
-/** A broker whose responses to fetches a test can change with `proxy.tamper`. */
+/** A broker whose responses to fetches a test can change with `tap.tamper`. */
 export function useTamperedBroker(kafka: string): void {
-  const proxies = new BrokerProxies(kafka);
+  const taps = new BrokerTaps(kafka);
 
-  useCluster({ kafka, brokerProperties: proxies.advertise });
+  useCluster({ kafka, brokerProperties: taps.advertise });
 
   beforeAll(() => {
-    proxy = proxies.of(1);
+    tap = taps.of(1);
   });
 
   afterEach(() => {
-    proxy.tamper = (response) => response;
+    tap.tamper = (response) => response;
   });
 
-  afterAll(() => proxies[Symbol.asyncDispose]());
+  afterAll(() => taps[Symbol.asyncDispose]());
 }
 
 export const LIMIT_MS = 90_000;

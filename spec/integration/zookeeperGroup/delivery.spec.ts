@@ -5,7 +5,7 @@ import { LocalMember, type LocalMemberOptions } from '../../support/members/Loca
 import { offsetsIn, range } from '../../support/members/readOn';
 import { storedOffset } from '../../support/ownership';
 import { SteadyLoad } from '../../support/produce/SteadyLoad';
-import { TcpProxy } from '../../support/proxies/TcpProxy';
+import { FaultProxy } from '../../support/proxy/FaultProxy';
 import { waitFor } from '../../support/waitFor';
 
 const LIMIT_MS = 90_000;
@@ -239,7 +239,7 @@ describe('a network that goes silent for longer than the session', () => {
     const topic = `topic-${topics}`;
     await cluster.createTopic(topic, { partitions: 4 });
     const [server] = cluster.zookeeperServers;
-    await using proxy = await TcpProxy.to(server ?? { host: '', port: 0 });
+    await using proxy = await FaultProxy.to(server ?? { host: '', port: 0 });
     const properties = { 'zookeeper.session.timeout.ms': 2000, 'auto.commit.interval.ms': 300 };
     await using load = new SteadyLoad(cluster, topic, 4);
     await using cutOff = await memberOf(topic, properties, { zookeeperConnect: `${proxy.address}/kafka` });

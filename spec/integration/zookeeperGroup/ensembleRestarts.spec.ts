@@ -4,14 +4,14 @@ import { rolesOf, serversWith } from '../../support/ensemble';
 import { MORE_WORDS } from '../../support/fourLetterWord';
 import { FLAWLESS, TestGroup } from '../../support/group/TestGroup';
 import { rebalancesOf, sessionOf, type LocalMember } from '../../support/members/LocalMember';
-import { TcpProxy } from '../../support/proxies/TcpProxy';
+import { FaultProxy } from '../../support/proxy/FaultProxy';
 import { report } from '../../support/report';
 
 const SESSION = { 'zookeeper.session.timeout.ms': 20_000 };
 
 describe.each(['0.8.2.2', '3.9.1'])('a ZooKeeper ensemble of Kafka %s under load', (kafka) => {
   /** One proxy for each server, in the same order, so that a spec can choose the servers of the members. */
-  let doors: TcpProxy[];
+  let doors: FaultProxy[];
   let connect: string;
 
   useCluster({
@@ -23,7 +23,7 @@ describe.each(['0.8.2.2', '3.9.1'])('a ZooKeeper ensemble of Kafka %s under load
   });
 
   beforeAll(async () => {
-    doors = await Promise.all(cluster.zookeeperServers.map((server) => TcpProxy.to(server)));
+    doors = await Promise.all(cluster.zookeeperServers.map((server) => FaultProxy.to(server)));
     connect = `${doors.map(({ address }) => address).join(',')}/kafka`;
   });
 

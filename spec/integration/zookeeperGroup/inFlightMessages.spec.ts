@@ -6,8 +6,8 @@ import { joinTraced, tracedMember } from '../../support/group/tracedMember';
 import type { CollectedMessage } from '../../support/members/LocalMember';
 import { offsetsIn, range } from '../../support/members/readOn';
 import { nextInOrder } from '../../support/order';
-import { NODE_EXISTS } from '../../support/proxies/zookeeperFrames';
-import type { ZookeeperRecord } from '../../support/proxies/ZookeeperProxy';
+import { NODE_EXISTS } from '../../support/proxy/zookeeperFrames';
+import type { ZookeeperRecord } from '../../support/proxy/ZookeeperTap';
 import { changes, isCommit, produce, untilRebalanced } from '../support/rebalances';
 
 /** Longer than any wait of these specs. */

@@ -4,7 +4,7 @@ import { TestGroup } from '../../support/group/TestGroup';
 import { joinTraced, type TracedMember } from '../../support/group/tracedMember';
 import { LocalMember, sessionOf } from '../../support/members/LocalMember';
 import { offsetsIn, range } from '../../support/members/readOn';
-import { TcpProxy } from '../../support/proxies/TcpProxy';
+import { FaultProxy } from '../../support/proxy/FaultProxy';
 import { produce } from '../support/rebalances';
 
 const MANUAL = { 'auto.commit.enable': false, 'rebalance.backoff.ms': 100 } as const;
@@ -39,7 +39,7 @@ describe('without automatic commits, a partition that is released and claimed ag
     await using group = await TestGroup.on(cluster, { partitions: 1 });
     await produce(group, 30);
     const [server = { host: '', port: 0 }] = cluster.zookeeperServers;
-    await using proxy = await TcpProxy.to(server);
+    await using proxy = await FaultProxy.to(server);
     await using first = await LocalMember.start({
       zookeeperConnect: `${proxy.address}/kafka`,
       group: group.name,

@@ -6,8 +6,8 @@ import { joinTraced, tracedMember, type TracedMember } from '../../support/group
 import { sessionOf } from '../../support/members/LocalMember';
 import { nextInOrder } from '../../support/order';
 import { SteadyLoad } from '../../support/produce/SteadyLoad';
-import { NO_NODE, NODE_EXISTS } from '../../support/proxies/zookeeperFrames';
-import type { ZookeeperRecord } from '../../support/proxies/ZookeeperProxy';
+import { NO_NODE, NODE_EXISTS } from '../../support/proxy/zookeeperFrames';
+import type { ZookeeperRecord } from '../../support/proxy/ZookeeperTap';
 import { BUSY_MS, withDeadline } from '../../support/waitFor';
 import { untilRebalanced } from '../support/rebalances';
 
@@ -225,7 +225,7 @@ describe('a connection that breaks', () => {
     );
     const starting = a.start();
     await hold.held;
-    a.zookeeper.cut();
+    a.zookeeper.proxy.cut();
     hold.release();
     await starting;
     await group.untilOwned(a, [0, 1]);
@@ -242,7 +242,7 @@ describe('a connection that breaks', () => {
     const b = await joinTraced(group, 'b');
     await hold.held;
     await group.untilOwned(b, [1]);
-    a.zookeeper.cut();
+    a.zookeeper.proxy.cut();
     hold.release();
     await group.untilOwned(a, [0]);
     expect((await zookeeper.get(group.owner(1)))?.ephemeralOwner).toBe(sessionOf(b));

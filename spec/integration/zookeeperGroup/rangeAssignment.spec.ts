@@ -6,7 +6,7 @@ import { cluster, producer, useCluster, zookeeper } from '../../support/cluster/
 import { dataWatchesOf, MORE_WORDS } from '../../support/fourLetterWord';
 import { LocalMember } from '../../support/members/LocalMember';
 import { asText, ownersOf } from '../../support/ownership';
-import { BrokerProxies } from '../../support/proxies/BrokerProxy';
+import { BrokerTaps } from '../../support/proxy/BrokerTaps';
 import { waitFor } from '../../support/waitFor';
 
 const LIMIT_MS = 90_000;
@@ -93,14 +93,14 @@ describe.each([
   { kafka: '0.8.2.2', ...ALL },
   { kafka: '3.9.1', ...MAIN },
 ])('twelve partitions on three brokers of Kafka $kafka', ({ kafka, alone, together }) => {
-  const proxies = new BrokerProxies(kafka);
+  const taps = new BrokerTaps(kafka);
   let groups = 0;
 
   useCluster({
     kafka,
     brokers: 3,
     chroot: CHROOT,
-    brokerProperties: proxies.advertise,
+    brokerProperties: taps.advertise,
     zookeeperProperties: MORE_WORDS,
   });
 
@@ -108,7 +108,7 @@ describe.each([
     await cluster.createTopic(TOPIC, { partitions: 12 });
   });
 
-  afterAll(() => proxies[Symbol.asyncDispose]());
+  afterAll(() => taps[Symbol.asyncDispose]());
 
   const newGroup = (): string => `seed-${(groups += 1)}`;
 
@@ -189,12 +189,12 @@ describe.each([
       for (const [broker, led] of FETCHED) {
         const texts = led.filter((partition) => own.includes(partition)).map((p) => `${TOPIC}/${p}`);
         const clientId = `member-${consumerId.replace('_', '-')}`;
-        const proxy = proxies.of(broker);
-        await waitFor(() => proxy.openOf(clientId) === (texts.length > 0 ? 1 : 0), {
+        const tap = taps.of(broker);
+        await waitFor(() => tap.openOf(clientId) === (texts.length > 0 ? 1 : 0), {
           timeoutMs: LIMIT_MS,
           description: `a single connection of ${clientId} to broker ${broker}`,
         });
-        expect(proxy.fetchersOf(clientId)).toEqual(texts.length > 0 ? [texts.join(' ')] : []);
+        expect(tap.fetchersOf(clientId)).toEqual(texts.length > 0 ? [texts.join(' ')] : []);
       }
     }
 
@@ -308,11 +308,11 @@ describe.each([
           }
           const wanted = served.filter((own) => own.length > 0).map((own) => own.join(' '));
           const clientId = `member-${group}-f`;
-          const proxy = proxies.of(broker);
-          expect(proxy.fetchersOf(clientId)).toEqual(wanted.sort());
+          const tap = taps.of(broker);
+          expect(tap.fetchersOf(clientId)).toEqual(wanted.sort());
           // No fetcher was ever replaced, and the leader finder leaves no connection open.
-          expect(proxy.fetchersOf(clientId, 'all')).toEqual(wanted);
-          await waitFor(() => proxy.openOf(clientId) === wanted.length, {
+          expect(tap.fetchersOf(clientId, 'all')).toEqual(wanted);
+          await waitFor(() => tap.openOf(clientId) === wanted.length, {
             timeoutMs: LIMIT_MS,
             description: `${wanted.length} connections to broker ${broker}`,
           });
@@ -321,7 +321,7 @@ describe.each([
         expect(member.messages).toHaveLength(72);
         expect(member.eventsOf('fetch:failed')).toEqual([]);
         // Every fetcher of every broker was used, so the result does not match by chance.
-        const all = proxies.all.flatMap((proxy) => proxy.fetchersOf(`member-${group}-f`, 'all'));
+        const all = taps.all.flatMap((tap) => tap.fetchersOf(`member-${group}-f`, 'all'));
         expect(all).toHaveLength(3 * fetchers);
       },
     );

@@ -6,7 +6,7 @@ import { cluster, producer, useCluster, zookeeper } from '../../support/cluster/
 import { LocalMember } from '../../support/members/LocalMember';
 import { asText, ownersOf, rangeOf } from '../../support/ownership';
 import { SteadyLoad, type ProducedAt } from '../../support/produce/SteadyLoad';
-import { BrokerProxies } from '../../support/proxies/BrokerProxy';
+import { BrokerTaps } from '../../support/proxy/BrokerTaps';
 import { waitFor } from '../../support/waitFor';
 
 const LIMIT_MS = 90_000;
@@ -15,7 +15,7 @@ const NOTICE_MS = 2000;
 const BROKERS = 2;
 
 describe.each(['0.8.2.2', '3.9.1'])('topics on Kafka %s', (kafka) => {
-  const proxies = new BrokerProxies(kafka);
+  const taps = new BrokerTaps(kafka);
 
   // auto.create.topics.enable is true on these brokers: a metadata request for a topic creates it.
   useCluster({
@@ -23,12 +23,12 @@ describe.each(['0.8.2.2', '3.9.1'])('topics on Kafka %s', (kafka) => {
     brokers: BROKERS,
     // Brokers before 1.0 delete no topic by default.
     brokerProperties: async (broker) => ({
-      ...(await proxies.advertise(broker)),
+      ...(await taps.advertise(broker)),
       'delete.topic.enable': 'true',
     }),
   });
 
-  afterAll(() => proxies[Symbol.asyncDispose]());
+  afterAll(() => taps[Symbol.asyncDispose]());
 
   function start(
     group: string,
@@ -165,7 +165,7 @@ describe.each(['0.8.2.2', '3.9.1'])('topics on Kafka %s', (kafka) => {
       description: 'both members to run',
     });
     // Members that wait for a topic send no metadata request for it, which would create it.
-    expect(proxies.metadataRequests.filter(({ clientId }) => clientId.startsWith(`member-${group}`))).toEqual(
+    expect(taps.metadataRequests.filter(({ clientId }) => clientId.startsWith(`member-${group}`))).toEqual(
       [],
     );
     await expect(zookeeper.exists(`/brokers/topics/${topic}`)).resolves.toBe(false);
@@ -195,7 +195,7 @@ describe.each(['0.8.2.2', '3.9.1'])('topics on Kafka %s', (kafka) => {
   describe('that are deleted while they are read', () => {
     /** The topics of each metadata request since `sinceMs`. */
     const requestsOf = (group: string, sinceMs = 0): string[][] =>
-      proxies.metadataRequests
+      taps.metadataRequests
         .filter(({ clientId, atMs }) => clientId.startsWith(`member-${group}`) && atMs >= sinceMs)
         .map(({ topics }) => [...topics]);
 
@@ -229,7 +229,7 @@ describe.each(['0.8.2.2', '3.9.1'])('topics on Kafka %s', (kafka) => {
       );
       const names = ['a', 'b'];
       const isFetching = (name: string): boolean =>
-        proxies.all.some((proxy) => proxy.fetchersOf(`member-${group}-${name}`).length > 0);
+        taps.all.some((tap) => tap.fetchersOf(`member-${group}-${name}`).length > 0);
       /**
        * Makes both leader finders look for the partitions of the other topic, and resolves when they have sent
        * requests.
@@ -240,7 +240,7 @@ describe.each(['0.8.2.2', '3.9.1'])('topics on Kafka %s', (kafka) => {
           description: `fetchers before round ${round}`,
         });
         const rounds = names.map((name) => requestsOf(`${group}-${name}`).length);
-        for (const proxy of proxies.all) proxy.cut();
+        for (const tap of taps.all) tap.proxy.cut();
         await waitFor(
           () => names.every((name, n) => requestsOf(`${group}-${name}`).length > (rounds[n] ?? 0)),
           { timeoutMs: LIMIT_MS, description: `round ${round} of both leader finders` },

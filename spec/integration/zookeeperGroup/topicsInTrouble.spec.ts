@@ -4,7 +4,7 @@ import type { TestCluster, TestClusterOptions } from '../../support/cluster/Test
 import type { ZookeeperAdmin } from '../../support/cluster/ZookeeperAdmin';
 import { LocalMember, type LocalMemberOptions } from '../../support/members/LocalMember';
 import { Producer } from '../../support/produce/Producer';
-import { BrokerProxies } from '../../support/proxies/BrokerProxy';
+import { BrokerTaps } from '../../support/proxy/BrokerTaps';
 import { waitFor } from '../../support/waitFor';
 
 const LIMIT_MS = 90_000;
@@ -67,13 +67,13 @@ describe('a topic marked for deletion', () => {
   });
 
   it('is not created again by a member that looks for its leaders during the deletion', async () => {
-    await using proxies = new BrokerProxies('0.8.2.2');
+    await using taps = new BrokerTaps('0.8.2.2');
     await using scene = await Scene.start({
       kafka: '0.8.2.2',
       brokers: 2,
       brokerProperties: async (broker) => ({
         'delete.topic.enable': 'true',
-        ...(await proxies.advertise(broker)),
+        ...(await taps.advertise(broker)),
       }),
     });
     await scene.cluster.createTopic('going', { partitions: 2 });
@@ -84,17 +84,17 @@ describe('a topic marked for deletion', () => {
     // One of its partitions is on a stopped broker, so the deletion starts but cannot finish.
     await scene.cluster.stopBroker(2);
     await scene.zookeeper.create('/admin/delete_topics/going');
-    const { metadataRequests } = proxies.of(1);
+const tap = taps.of(1);
     const isAboutAll = ({ topics }: { readonly topics: readonly string[] }): boolean => topics.length === 0;
     const lookUps = async (count: number): Promise<void> => {
-      const before = metadataRequests.filter(isAboutAll).length;
-      await waitFor(() => metadataRequests.filter(isAboutAll).length >= before + count, {
+      const before = tap.metadataRequests.filter(isAboutAll).length;
+      await waitFor(() => tap.metadataRequests.filter(isAboutAll).length >= before + count, {
         timeoutMs: LIMIT_MS,
         description: `${count} metadata requests that name no topic`,
       });
     };
     await lookUps(3);
-    const named = metadataRequests.filter(({ topics }) => topics.includes('going')).length;
+    const named = tap.metadataRequests.filter(({ topics }) => topics.includes('going')).length;
     await lookUps(3);
     await scene.cluster.startBroker(2);
     await waitFor(async () => !(await scene.zookeeper.exists('/admin/delete_topics/going')), {
@@ -102,7 +102,7 @@ describe('a topic marked for deletion', () => {
       description: 'the end of the deletion',
     });
     await waitFor(() => member.owned.length === 0, { timeoutMs: LIMIT_MS, description: 'no partitions' });
-    expect(metadataRequests.filter(({ topics }) => topics.includes('going'))).toHaveLength(named);
+    expect(tap.metadataRequests.filter(({ topics }) => topics.includes('going'))).toHaveLength(named);
     await expect(scene.zookeeper.exists('/brokers/topics/going')).resolves.toBe(false);
   });
 });

@@ -151,7 +151,7 @@ describe.each(['0.8.2.2', '3.9.1'])('with the ZooKeeper of Kafka %s, digest cred
     const { zookeeper: door } = member;
     const topic = group.topic;
     for (let round = 1; round <= 5; round += 1) {
-      door.cut();
+      door.proxy.cut();
       // Requested after the cut and before the next connection, so it is sent on that one.
       const committing = member.connector.commitOffsets([{ topic, partition: 0, nextOffset: round }]);
       await group.until(

@@ -10,15 +10,15 @@ import { FLAWLESS, TestGroup } from '../../support/group/TestGroup';
 import { joinTraced, type TracedMember } from '../../support/group/tracedMember';
 import { rebalancesOf, sessionOf, type LocalMember } from '../../support/members/LocalMember';
 import { SteadyLoad } from '../../support/produce/SteadyLoad';
-import { TcpProxy } from '../../support/proxies/TcpProxy';
+import { FaultProxy } from '../../support/proxy/FaultProxy';
 import { randomOf } from '../../support/randomOf';
 import { BUSY_MS } from '../../support/waitFor';
 
 const ALL = [0, 1, 2, 3];
 
-function proxyTo(server: TestCluster['zookeeperServers'][number] | undefined): Promise<TcpProxy> {
+function proxyTo(server: TestCluster['zookeeperServers'][number] | undefined): Promise<FaultProxy> {
   if (server === undefined) throw new Error('the ZooKeeper server does not exist');
-  return TcpProxy.to(server);
+  return FaultProxy.to(server);
 }
 
 describe.each(['0.8.2.2', '3.9.1'])('with Kafka %s', (kafka) => {
@@ -231,7 +231,7 @@ describe.each(['0.8.2.2', '3.9.1'])('with Kafka %s', (kafka) => {
         if (!armed.delete(member)) return;
         setTimeout(() => {
           cuts += 1;
-          member.zookeeper.cut();
+          member.zookeeper.proxy.cut();
         }, random() * 8);
       };
       member.connector.on('rebalance:started', () => random() < 0.3 && strike());

@@ -2,7 +2,8 @@ import { performance } from 'node:perf_hooks';
 
 import { ZookeeperSession } from '../../../lib/zookeeper/ZookeeperSession';
 import { cluster, zookeeper } from '../../support/cluster/useCluster';
-import { FlappingProxy, type Flap } from '../../support/proxies/FlappingProxy';
+import { FaultProxy } from '../../support/proxy/FaultProxy';
+import { flapping, type Flap } from '../../support/proxy/flapping';
 import { randomOf } from '../../support/randomOf';
 import { report } from '../../support/report';
 import { BUSY_MS, waitFor } from '../../support/waitFor';
@@ -13,8 +14,8 @@ import {
   open,
   options,
   renewed,
-  proxies,
   states,
+  taps,
   useEnsemble,
 } from '../support/ensembleSessions';
 
@@ -66,11 +67,11 @@ describe.each(['0.8.2.2', '3.9.1'])('a session on the ZooKeeper of Kafka %s', (k
     };
 
     it('survives with two healthy servers, respects the back-off, and leaves no connection open', async () => {
-      await using flapping = await FlappingProxy.start(target(), flapsOf(20_250_500, [...MUTE, ...LATER]));
+      await using proxy = await FaultProxy.to(target(), flapping(flapsOf(20_250_500, [...MUTE, ...LATER])));
       const sockets = socketCount();
-      const healthy = proxies.slice(1);
+      const healthy = taps.slice(1).map((tap) => tap.proxy);
       const acceptedBefore = healthy.map(({ acceptedAtMs }) => acceptedAtMs.length);
-      const servers = [flapping, ...healthy].map(({ address }) => address).join(',');
+      const servers = [proxy, ...healthy].map(({ address }) => address).join(',');
       const session = await open(servers);
       const { id } = session;
       await session.create('/test/mine', Buffer.from('mine'), 'ephemeral');
@@ -80,8 +81,8 @@ describe.each(['0.8.2.2', '3.9.1'])('a session on the ZooKeeper of Kafka %s', (k
       // reaches the flapping one.
       await waitFor(
         () => {
-          if (session.state === 'connected') for (const proxy of healthy) proxy.cut();
-          return flapping.acceptedAtMs.length >= FLAPS;
+          if (session.state === 'connected') for (const tap of healthy) tap.proxy.cut();
+          return proxy.acceptedAtMs.length >= FLAPS;
         },
         { ...LIMIT, description: `${FLAPS} flaps`, intervalMs: 5 },
       );
@@ -92,28 +93,28 @@ describe.each(['0.8.2.2', '3.9.1'])('a session on the ZooKeeper of Kafka %s', (k
       expect(states).not.toContain('lost');
       expect(await zookeeper.get('/test/mine')).toEqual(node);
       expect(await session.remove('/test/mine')).toBe('removed');
-      expect(maxPerSecond(flapping.acceptedAtMs)).toBeLessThan(MAX_PER_SECOND);
+      expect(maxPerSecond(proxy.acceptedAtMs)).toBeLessThan(MAX_PER_SECOND);
       const made = healthy.map(
         ({ acceptedAtMs }, index) => acceptedAtMs.length - (acceptedBefore[index] ?? 0),
       );
       const perSecond = (made.reduce((sum, count) => sum + count, FLAPS) / tookMs) * 1000;
       expect(perSecond).toBeLessThan(MEAN_PER_SECOND);
       await session.close();
-      await waitFor(() => flapping.openCount === 0, { ...LIMIT, description: 'the end of all connections' });
+      await waitFor(() => proxy.openCount === 0, { ...LIMIT, description: 'the end of all connections' });
       await noSocketsMoreThan(sockets);
       report(`${FLAPS} flaps and ${made.join('+')} healthy connections in ${Math.round(tookMs)} ms`);
     });
 
     it('survives on that server alone if it can sometimes reconnect, and no request hangs', async () => {
-      await using flapping = await FlappingProxy.start(target(), flapsOf(20_250_600, LATER));
+      await using proxy = await FaultProxy.to(target(), flapping(flapsOf(20_250_600, LATER)));
       const sockets = socketCount();
-      const session = await open(flapping.address);
+      const session = await open(proxy.address);
       const { id } = session;
       const startMs = performance.now();
       let answered = 0;
       const failures: unknown[] = [];
       let longestMs = 0;
-      while (flapping.acceptedAtMs.length < FLAPS) {
+      while (proxy.acceptedAtMs.length < FLAPS) {
         const askedMs = performance.now();
         try {
           await session.read('/test');
@@ -130,24 +131,27 @@ describe.each(['0.8.2.2', '3.9.1'])('a session on the ZooKeeper of Kafka %s', (k
       expect(session.id).toBe(id);
       expect(longestMs).toBeLessThan(session.timeoutMs + BUSY_MS);
       expect(answered).toBeGreaterThan(0);
-      expect(maxPerSecond(flapping.acceptedAtMs)).toBeLessThan(MAX_PER_SECOND);
+      expect(maxPerSecond(proxy.acceptedAtMs)).toBeLessThan(MAX_PER_SECOND);
       await session.close();
       expect(session.state).toBe('closed');
-      await waitFor(() => flapping.openCount === 0, { ...LIMIT, description: 'the end of all connections' });
+      await waitFor(() => proxy.openCount === 0, { ...LIMIT, description: 'the end of all connections' });
       await noSocketsMoreThan(sockets);
       const tookMs = Math.round(performance.now() - startMs);
       report(
-        `${FLAPS} flaps in ${tookMs} ms, at most ${maxPerSecond(flapping.acceptedAtMs)} a second; ` +
+        `${FLAPS} flaps in ${tookMs} ms, at most ${maxPerSecond(proxy.acceptedAtMs)} a second; ` +
           `${answered} reads answered, ${failures.length} failed, the longest took ${Math.round(longestMs)} ms`,
       );
     });
 
     it('is lost in time if it cannot reconnect, and closes in time without leaving a socket open', async () => {
       let flaps: () => Flap = () => ({ afterMs: 3_600_000 });
-      await using flapping = await FlappingProxy.start(target(), () => flaps());
+      await using proxy = await FaultProxy.to(
+        target(),
+        flapping(() => flaps()),
+      );
       const sockets = socketCount();
       let lostMs = 0;
-      const session = await open(flapping.address, {
+      const session = await open(proxy.address, {
         onState: (state) => {
           states.push(state);
           if (state === 'lost') lostMs = performance.now();
@@ -156,47 +160,47 @@ describe.each(['0.8.2.2', '3.9.1'])('a session on the ZooKeeper of Kafka %s', (k
       await renewed(session);
       const { validUntilMs } = session;
       flaps = flapsOf(20_250_700, MUTE);
-      const accepted = flapping.acceptedAtMs.length;
-      flapping.cut();
+      const accepted = proxy.acceptedAtMs.length;
+      proxy.cut();
       await waitFor(() => lostMs > 0, { ...LIMIT, description: 'the loss of the session' });
       expect(lostMs).toBeGreaterThanOrEqual(validUntilMs);
       expect(lostMs).toBeLessThan(validUntilMs + BUSY_MS);
       await expect(session.read('/test')).rejects.toMatchObject({ code: 'SESSION_LOST' });
       await session.close();
       expect(performance.now() - lostMs).toBeLessThan(session.timeoutMs + BUSY_MS);
-      const tried = flapping.acceptedAtMs.slice(accepted);
+      const tried = proxy.acceptedAtMs.slice(accepted);
       expect(tried.length).toBeGreaterThan(10);
       report(
         `${tried.length} attempts, lost ${Math.round(lostMs - validUntilMs)} ms after the proof expired`,
       );
       expect(maxPerSecond(tried)).toBeLessThan(MAX_PER_SECOND);
-      await waitFor(() => flapping.openCount === 0, { ...LIMIT, description: 'the end of all connections' });
+      await waitFor(() => proxy.openCount === 0, { ...LIMIT, description: 'the end of all connections' });
       await noSocketsMoreThan(sockets);
       // One connection may have been on its way when the session was closed.
-      expect(flapping.acceptedAtMs.length - accepted - tried.length).toBeLessThanOrEqual(1);
+      expect(proxy.acceptedAtMs.length - accepted - tried.length).toBeLessThanOrEqual(1);
     });
 
     it('fails with ZOOKEEPER_UNREACHABLE in time if it cannot connect, and limits its attempts', async () => {
-      await using flapping = await FlappingProxy.start(target(), flapsOf(20_250_800, MUTE));
+      await using proxy = await FaultProxy.to(target(), flapping(flapsOf(20_250_800, MUTE)));
       const sockets = socketCount();
       const startMs = performance.now();
       await expect(
-        ZookeeperSession.open(options(flapping.address, { connectionTimeoutMs: 3000 })),
+        ZookeeperSession.open(options(proxy.address, { connectionTimeoutMs: 3000 })),
       ).rejects.toMatchObject({
         code: 'ZOOKEEPER_UNREACHABLE',
         retriable: true,
-        message: expect.stringContaining(flapping.address) as string,
+        message: expect.stringContaining(proxy.address) as string,
       });
       expect(performance.now() - startMs).toBeLessThan(3000 + BUSY_MS);
-      expect(flapping.acceptedAtMs.length).toBeGreaterThan(10);
-      expect(maxPerSecond(flapping.acceptedAtMs)).toBeLessThan(MAX_PER_SECOND);
-      await waitFor(() => flapping.openCount === 0, { ...LIMIT, description: 'the end of all connections' });
+      expect(proxy.acceptedAtMs.length).toBeGreaterThan(10);
+      expect(maxPerSecond(proxy.acceptedAtMs)).toBeLessThan(MAX_PER_SECOND);
+      await waitFor(() => proxy.openCount === 0, { ...LIMIT, description: 'the end of all connections' });
       await noSocketsMoreThan(sockets);
     });
   });
 });
 
-/** TCP sockets of this process: the clients' and both sides of the proxies'. */
+/** TCP sockets of this process: the clients' and both sides of the taps'. */
 function socketCount(): number {
   return process.getActiveResourcesInfo().filter((name) => name === 'TCPSocketWrap').length;
 }

@@ -1,7 +1,7 @@
 import { setTimeout as delay } from 'node:timers/promises';
 
 import { cluster, zookeeper } from '../../support/cluster/useCluster';
-import { TcpProxy } from '../../support/proxies/TcpProxy';
+import { FaultProxy } from '../../support/proxy/FaultProxy';
 import { BUSY_MS, waitFor } from '../../support/waitFor';
 import {
   open,
@@ -96,7 +96,7 @@ describe('a broken connection', () => {
   });
 
   it('that still looks open is replaced by a connection to another server', async () => {
-    const second = await TcpProxy.to(server());
+    const second = await FaultProxy.to(server());
     const session = await open({ servers: `${proxy.address},${second.address}` });
     await session.createWithParents('/test/e', null, 'ephemeral');
     const silent = proxy.openCount === 1 ? proxy : second;

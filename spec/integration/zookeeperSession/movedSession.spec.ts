@@ -6,7 +6,7 @@ import { createClient, type Client } from 'node-zookeeper-client';
 import { ZookeeperSession } from '../../../lib/zookeeper/ZookeeperSession';
 import { cluster, zookeeper } from '../../support/cluster/useCluster';
 import { addressOf } from '../../support/ensemble';
-import type { SessionKey } from '../../support/proxies/zookeeperFrames';
+import type { SessionKey } from '../../support/proxy/zookeeperFrames';
 import { report } from '../../support/report';
 import { waitFor } from '../../support/waitFor';
 import {
@@ -16,8 +16,8 @@ import {
   nodeOf,
   open,
   renewed,
-  proxies,
   states,
+  taps,
   useEnsemble,
 } from '../support/ensembleSessions';
 
@@ -80,8 +80,8 @@ describe.each(['0.8.2.2', '3.9.1'])('a session on three ZooKeeper servers of Kaf
 });
 
 function keyOf(session: ZookeeperSession): SessionKey {
-  const key = proxies.map(({ sessions: seen }) => seen.get(session.id)).find((found) => found !== undefined);
-  if (key === undefined) throw new Error(`no proxy has seen the key of ${session.id}`);
+  const key = taps.map(({ sessions: seen }) => seen.get(session.id)).find((found) => found !== undefined);
+  if (key === undefined) throw new Error(`no tap has seen the key of ${session.id}`);
   return key;
 }
 

@@ -2,7 +2,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 
 import { ZookeeperSession } from '../../../lib/zookeeper/ZookeeperSession';
 import { cluster, zookeeper } from '../../support/cluster/useCluster';
-import { TcpProxy } from '../../support/proxies/TcpProxy';
+import { FaultProxy } from '../../support/proxy/FaultProxy';
 import { BUSY_MS, waitFor } from '../../support/waitFor';
 import {
   elapsedMs,
@@ -74,7 +74,7 @@ describe('opening a session', () => {
 
   it('skips unavailable and silent servers', async () => {
     const mute = await muteServer();
-    await using dead = await TcpProxy.to(server());
+    await using dead = await FaultProxy.to(server());
     await dead.refuse();
     // Servers are tried in random order. In four rounds the working one is unlikely to be first every time.
     for (let round = 0; round < 4; round += 1) {

@@ -5,7 +5,7 @@ import { JvmMember } from '../../support/jvm/JvmMember';
 import { LocalMember } from '../../support/members/LocalMember';
 import { ownersOf, rangeOf } from '../../support/ownership';
 import { Producer } from '../../support/produce/Producer';
-import { ZookeeperProxy } from '../../support/proxies/ZookeeperProxy';
+import { ZookeeperTap } from '../../support/proxy/ZookeeperTap';
 import { waitFor } from '../../support/waitFor';
 
 const LIMIT_MS = 90_000;
@@ -86,10 +86,10 @@ describe.each([{ kafka: '0.8.2.2' }, { kafka: '3.9.1' }])(
       const [theirs, own] = ['doomed-jvm', 'doomed-ours'];
       for (const topic of [theirs, own]) await cluster.createTopic(topic, { partitions: 2 });
       await using jvm = await JvmMember.start(optionsOf(theirs));
-      await using proxy = await ZookeeperProxy.start(cluster);
+      await using tap = await ZookeeperTap.start(cluster);
       await using ours = await LocalMember.start({
         ...optionsOf(own),
-        zookeeperConnect: proxy.connectString,
+        zookeeperConnect: tap.connectString,
       });
       await shared(theirs, 2, [jvm]);
       await shared(own, 2, [ours]);
@@ -101,8 +101,7 @@ describe.each([{ kafka: '0.8.2.2' }, { kafka: '3.9.1' }])(
       await zookeeper.create(invalid, 'not JSON');
       await until('a failed rebalance', () => ours.eventsOf('rebalance:failed').length > 0);
       await cluster.deleteTopic(own); // would fail if our member recreated it
-      const looks = (): number =>
-        proxy.records.filter(({ path }) => path === `/brokers/topics/${own}`).length;
+      const looks = (): number => tap.records.filter(({ path }) => path === `/brokers/topics/${own}`).length;
       const before = looks();
       await zookeeper.create(`/admin/delete_topics/${theirs}`);
       await until(

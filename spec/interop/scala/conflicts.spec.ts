@@ -5,8 +5,8 @@ import { LocalMember } from '../../support/members/LocalMember';
 import { range } from '../../support/members/readOn';
 import { ownersOf } from '../../support/ownership';
 import { Producer } from '../../support/produce/Producer';
-import { NODE_EXISTS } from '../../support/proxies/zookeeperFrames';
-import { ZookeeperProxy } from '../../support/proxies/ZookeeperProxy';
+import { NODE_EXISTS } from '../../support/proxy/zookeeperFrames';
+import { ZookeeperTap } from '../../support/proxy/ZookeeperTap';
 import { waitFor } from '../../support/waitFor';
 
 const LIMIT_MS = 90_000;
@@ -37,19 +37,19 @@ const ownerPath = (group: string, topic: string, partition: number): string =>
   `/consumers/${group}/owners/${topic}/${partition}`;
 
 /** Number of times that the member failed to create this node because it existed. */
-const conflictsAt = (proxy: ZookeeperProxy, path: string): number =>
-  proxy.of('create', path).filter(({ error }) => error === NODE_EXISTS).length;
+const conflictsAt = (tap: ZookeeperTap, path: string): number =>
+  tap.of('create', path).filter(({ error }) => error === NODE_EXISTS).length;
 
 describe('an owner node that another session holds', () => {
   it('only delays a claim if it disappears between attempts; if it outlasts them all, the JVM member stays without partitions, while ours claims them when the node disappears', async () => {
     const topic = 'held';
     await cluster.createTopic(topic, { partitions: 4 });
-    await using proxy = await ZookeeperProxy.start(cluster);
+    await using tap = await ZookeeperTap.start(cluster);
     const [theirs, ours] = ['held-jvm', 'held-ours'];
     const settings = { 'rebalance.backoff.ms': BACKOFF_MS, 'rebalance.max.retries': RETRIES };
     const texts = { 'rebalance.backoff.ms': String(BACKOFF_MS), 'rebalance.max.retries': String(RETRIES) };
     await using jvm = await JvmMember.start({
-      zookeeperConnect: proxy.connectString,
+      zookeeperConnect: tap.connectString,
       group: theirs,
       topics: { [topic]: 1 },
       properties: texts,
@@ -88,11 +88,11 @@ describe('an owner node that another session holds', () => {
       }
     };
 
-    await heldUntil(4, () => conflictsAt(proxy, ownerPath(theirs, topic, 4)) >= 1 && failures() >= 1);
+    await heldUntil(4, () => conflictsAt(tap, ownerPath(theirs, topic, 4)) >= 1 && failures() >= 1);
     await untilOwned(5);
 
     const [path, before] = [ownerPath(theirs, topic, 5), failures()];
-    await heldUntil(5, () => conflictsAt(proxy, path) === RETRIES && failures() >= before + RETRIES + 2);
+    await heldUntil(5, () => conflictsAt(tap, path) === RETRIES && failures() >= before + RETRIES + 2);
     await until('our member to own all six partitions', async () => (await ownedBy(ours)) === 6);
     const read = { jvm: jvm.messages.length, ours: node.messages.length };
     for (const partition of range(0, 6)) await producer.send(topic, partition, [{ value: 'v' }]);
@@ -100,7 +100,7 @@ describe('an owner node that another session holds', () => {
     // The JVM member is registered, but owns nothing, receives nothing and does not retry.
     expect(await ownedBy(theirs)).toBe(0);
     expect(jvm.messages).toHaveLength(read.jvm);
-    expect(conflictsAt(proxy, path)).toBe(RETRIES);
+    expect(conflictsAt(tap, path)).toBe(RETRIES);
     await expect(zookeeper.children(`/consumers/${theirs}/ids`)).resolves.toEqual([jvm.consumerId]);
     // Any change that triggers a rebalance revives it.
     await zookeeper.create(
@@ -158,12 +158,12 @@ describe('a second member with a consumer.id that is in use', () => {
 
   it('waits until our member has left, if it is a JVM member of 0.8.2.2', async () => {
     const group = 'twice-waits';
-    await using proxy = await ZookeeperProxy.start(cluster);
+    await using tap = await ZookeeperTap.start(cluster);
     await using first = await LocalMember.start(optionsOf(group));
-    const starting = JvmMember.start({ ...optionsOf(group), zookeeperConnect: proxy.connectString });
+    const starting = JvmMember.start({ ...optionsOf(group), zookeeperConnect: tap.connectString });
     starting.catch(() => undefined); // awaited below
     await whileIdIsInUse(group, async () => {
-      await until('two attempts to register', () => conflictsAt(proxy, idPath(group)) >= 2);
+      await until('two attempts to register', () => conflictsAt(tap, idPath(group)) >= 2);
     });
     await first.stop();
     await using second = await starting;

@@ -9,7 +9,7 @@ import { nextInOrder } from '../../support/order';
 import { namesInOrder } from '../../support/orderOfRebalance';
 import { asText, ownersOf, rangeOf } from '../../support/ownership';
 import { Producer } from '../../support/produce/Producer';
-import { ZookeeperProxy, type ZookeeperRecord } from '../../support/proxies/ZookeeperProxy';
+import { ZookeeperTap, type ZookeeperRecord } from '../../support/proxy/ZookeeperTap';
 import { waitFor } from '../../support/waitFor';
 
 const LIMIT_MS = 90_000;
@@ -45,17 +45,17 @@ function kindOf({ op, path, error, ephemeral }: ZookeeperRecord): Kind | null {
 const serverOf = ({ zookeeperServers: [server] }: RealCluster): { host: string; port: number } =>
   server ?? { host: '', port: 0 };
 
-function lastOf({ records }: ZookeeperProxy, kind: Kind, end: string): ZookeeperRecord {
+function lastOf({ records }: ZookeeperTap, kind: Kind, end: string): ZookeeperRecord {
   const last = records.findLast((record) => kindOf(record) === kind && record.path?.endsWith(end) === true);
   if (last === undefined) throw new Error(`No ${kind} found for ${end}`);
   return last;
 }
 
-/** A member that connects through a recording proxy. At first it is alone in its group. */
+/** A member that connects through a recording tap. At first it is alone in its group. */
 interface Traced {
   readonly kind: 'jvm' | 'ours';
   readonly group: string;
-  readonly proxy: ZookeeperProxy;
+  readonly tap: ZookeeperTap;
   readonly member: JvmMember | LocalMember;
 }
 
@@ -68,13 +68,13 @@ describe.each(['0.8.2.2', '0.10.2.2', '1.1.1'] as const)(
     let both: readonly Traced[] = [];
     async function traced(kind: Traced['kind']): Promise<Traced> {
       const group = `g-${kind}`;
-      const proxy = await ZookeeperProxy.start(cluster);
-      const options = { zookeeperConnect: proxy.connectString, group, topics: STREAMS };
+      const tap = await ZookeeperTap.start(cluster);
+      const options = { zookeeperConnect: tap.connectString, group, topics: STREAMS };
       const member =
         kind === 'jvm'
           ? await JvmMember.start({ ...options, release, properties: PROPERTIES })
           : await LocalMember.start({ ...options, properties: PROPERTIES });
-      return { kind, group, proxy, member };
+      return { kind, group, tap, member };
     }
 
     beforeAll(async () => {
@@ -86,9 +86,9 @@ describe.each(['0.8.2.2', '0.10.2.2', '1.1.1'] as const)(
     });
 
     afterAll(async () => {
-      for (const { member, proxy } of both) {
+      for (const { member, tap } of both) {
         await member[Symbol.asyncDispose]();
-        await proxy[Symbol.asyncDispose]();
+        await tap[Symbol.asyncDispose]();
       }
       producer.close();
       await zookeeper.close();
@@ -98,8 +98,8 @@ describe.each(['0.8.2.2', '0.10.2.2', '1.1.1'] as const)(
     const each = <T>(of: (traced: Traced) => T | Promise<T>): Promise<T[]> => Promise.all(both.map(of));
 
     /** The phases since that moment; consecutive operations of the same kind count as one. */
-    function phases({ proxy }: Traced, since = 0): Kind[] {
-      const kinds = proxy.records.filter(({ sentAt }) => sentAt > since).map(kindOf);
+    function phases({ tap }: Traced, since = 0): Kind[] {
+      const kinds = tap.records.filter(({ sentAt }) => sentAt > since).map(kindOf);
       return kinds.filter((kind) => kind !== null).filter((kind, n, all) => kind !== all[n - 1]);
     }
 
@@ -166,8 +166,8 @@ describe.each(['0.8.2.2', '0.10.2.2', '1.1.1'] as const)(
 
     it('watches only the children of ids and the data of its topics', async () => {
       const topics = NAMES.map((topic) => `/brokers/topics/${topic}`);
-      const [jvm = [], ours = []] = await each(({ group, proxy }) => {
-        const watches = proxy.records.filter(({ watch }) => watch);
+      const [jvm = [], ours = []] = await each(({ group, tap }) => {
+        const watches = tap.records.filter(({ watch }) => watch);
         const asked = watches.map(({ op, path }) => `${op} ${path?.replaceAll(group, 'GROUP') ?? ''}`);
         return [...new Set(asked)].sort();
       });
@@ -193,25 +193,25 @@ describe.each(['0.8.2.2', '0.10.2.2', '1.1.1'] as const)(
       };
       const joinedAt = nextInOrder();
       const others = await each(async ({ group }) => {
-        const proxy = await ZookeeperProxy.start(cluster);
+        const tap = await ZookeeperTap.start(cluster);
         const properties = { ...PROPERTIES, 'consumer.id': 'other' };
-        const options = { zookeeperConnect: proxy.connectString, group, topics: STREAMS, properties };
-        return { proxy, member: await LocalMember.start(options) };
+        const options = { zookeeperConnect: tap.connectString, group, topics: STREAMS, properties };
+        return { tap, member: await LocalMember.start(options) };
       });
       try {
         await each((one) => untilOwned(one, ['me', 'other']));
         for (const [n, one] of both.entries()) {
           await untilPhases(one, joinedAt, orders[one.kind]);
-          const other = others[n]?.proxy;
+          const other = others[n]?.tap;
           if (other === undefined) throw new Error('no other member has joined');
           // The last partition of each topic has moved. In both groups its new owner is one of our members.
           for (const topic of NAMES) {
-            const of = (proxy: ZookeeperProxy, kind: Kind): ZookeeperRecord =>
-              lastOf(proxy, kind, `/${topic}/${TOPICS[topic] - 1}`);
-            const [commit, read] = [of(one.proxy, 'commit'), of(other, 'read')];
+            const of = (tap: ZookeeperTap, kind: Kind): ZookeeperRecord =>
+              lastOf(tap, kind, `/${topic}/${TOPICS[topic] - 1}`);
+            const [commit, read] = [of(one.tap, 'commit'), of(other, 'read')];
             const order = {
               'commit response': commit.respondedAt,
-              'release request': of(one.proxy, 'release').sentAt,
+              'release request': of(one.tap, 'release').sentAt,
               'claim response': of(other, 'claim').respondedAt,
               'offset read request': read.sentAt,
             };
@@ -226,7 +226,7 @@ describe.each(['0.8.2.2', '0.10.2.2', '1.1.1'] as const)(
         await each((one) => untilPhases(one, leftAt, orders[one.kind]));
       } finally {
         for (const { member } of others) await member.stop();
-        for (const { proxy } of others) await proxy[Symbol.asyncDispose]();
+        for (const { tap } of others) await tap[Symbol.asyncDispose]();
       }
       await produceAndRead();
       const endedAt = nextInOrder();

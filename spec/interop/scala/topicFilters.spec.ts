@@ -4,7 +4,7 @@ import { JvmMember } from '../../support/jvm/JvmMember';
 import { LocalMember } from '../../support/members/LocalMember';
 import { asText, ownersOf, rangeOf } from '../../support/ownership';
 import { Producer } from '../../support/produce/Producer';
-import { ZookeeperProxy } from '../../support/proxies/ZookeeperProxy';
+import { ZookeeperTap } from '../../support/proxy/ZookeeperTap';
 import { waitFor } from '../../support/waitFor';
 
 const LIMIT_MS = 90_000;
@@ -73,20 +73,20 @@ describe.each([
       return node?.data?.toString().replace(/"\d{13}"/, '"MILLISECONDS"') ?? '';
     };
 
-    const watchesOf = (proxy: ZookeeperProxy, ops: readonly string[]): string[] => {
-      const watches = proxy.records.filter(({ op, watch }) => watch && ops.includes(op));
+    const watchesOf = (tap: ZookeeperTap, ops: readonly string[]): string[] => {
+      const watches = tap.records.filter(({ op, watch }) => watch && ops.includes(op));
       return [...new Set(watches.map(({ path }) => path ?? ''))].sort();
     };
 
     it('leads to the same registration, topics and watches; only 1.1.1 escapes twice and misses a topic that our member reads', async () => {
       const [theirs, own] = [`alone-jvm-${release}`, `alone-ours-${release}`];
-      await using jvmProxy = await ZookeeperProxy.start(cluster);
-      await using ourProxy = await ZookeeperProxy.start(cluster);
+      await using jvmTap = await ZookeeperTap.start(cluster);
+      await using ourTap = await ZookeeperTap.start(cluster);
       await using jvm = await JvmMember.start({
-        ...optionsOf(theirs, 'me', jvmProxy.connectString),
+        ...optionsOf(theirs, 'me', jvmTap.connectString),
         release,
       });
-      await using ours = await LocalMember.start(optionsOf(own, 'me', ourProxy.connectString));
+      await using ours = await LocalMember.start(optionsOf(own, 'me', ourTap.connectString));
       const readByBoth = { [other]: { partitions: 3, names: ['me'] } };
       const all = { ...readByBoth, 'b.x': { partitions: 2, names: ['me'] } };
       expect([...jvm.errors, ...ours.errors]).toEqual([]);
@@ -99,11 +99,11 @@ describe.each([
       expect(await registered(theirs)).toBe(readsItself ? text : text.replaceAll('\\', '\\\\'));
 
       const children = ['/brokers/topics', `/consumers/${own}/ids`];
-      expect(watchesOf(ourProxy, ['getChildren'])).toEqual(children);
-      expect(watchesOf(jvmProxy, ['getChildren'])).toEqual(children.map((path) => path.replace(own, theirs)));
+      expect(watchesOf(ourTap, ['getChildren'])).toEqual(children);
+      expect(watchesOf(jvmTap, ['getChildren'])).toEqual(children.map((path) => path.replace(own, theirs)));
       const data = ['/brokers/topics/b.x', `/brokers/topics/${other}`].sort();
-      expect(watchesOf(ourProxy, ['getData', 'exists'])).toEqual(data);
-      expect(watchesOf(jvmProxy, ['getData'])).toEqual(readsItself ? data : [`/brokers/topics/${other}`]);
+      expect(watchesOf(ourTap, ['getData', 'exists'])).toEqual(data);
+      expect(watchesOf(jvmTap, ['getData'])).toEqual(readsItself ? data : [`/brokers/topics/${other}`]);
     });
 
     it('works the same for both in one group, also for a topic that is created later', async () => {

@@ -11,8 +11,8 @@ import {
 import { aclOf, useSessions, writeAfterReconnect } from '../../support/cluster/useSessions';
 import { FLAWLESS, TestGroup } from '../../support/group/TestGroup';
 import { LocalMember, sessionOf } from '../../support/members/LocalMember';
-import { TcpProxy, type Link } from '../../support/proxies/TcpProxy';
-import { ZookeeperProxy } from '../../support/proxies/ZookeeperProxy';
+import { FaultProxy, passBytes, type Carrier } from '../../support/proxy/FaultProxy';
+import { ZookeeperTap } from '../../support/proxy/ZookeeperTap';
 import { waitFor } from '../../support/waitFor';
 
 const SET_ACL = { 'zookeeper.set.acl': true } as const;
@@ -56,15 +56,15 @@ function itLogsIn(rejection: string): void {
   it.each([1, 2])(
     'gets a new login after a cut connection, and after a cut in step %i of that login',
     async (step) => {
-      await using proxy = await ZookeeperProxy.start(server.cluster);
-      const session = await open({ 'zookeeper.connect': proxy.connectString, ...login });
+      await using tap = await ZookeeperTap.start(server.cluster);
+      const session = await open({ 'zookeeper.connect': tap.connectString, ...login });
       await session.exists('/watched', { watch: true });
       const result = await writeAfterReconnect(session, async () => {
         let steps = 0;
-        const hold = proxy.hold(({ op }) => op === SASL_OP && ++steps === step);
-        proxy.cut();
+        const hold = tap.hold(({ op }) => op === SASL_OP && ++steps === step);
+        tap.proxy.cut();
         await hold.held;
-        proxy.cut();
+        tap.proxy.cut();
       });
       expect(result).toBe('written');
       await session.create('/watched', null, 'ephemeral');
@@ -74,16 +74,16 @@ function itLogsIn(rejection: string): void {
   );
 
   it('removes the nodes of a lost session whose logins keep failing', async () => {
-    await using proxy = await ZookeeperProxy.start(server.cluster);
+    await using tap = await ZookeeperTap.start(server.cluster);
     const observer = await open({ ...server.plain, ...login });
     const timeouts = { 'zookeeper.session.timeout.ms': 6000, ...ENDLESS_WAIT };
-    const session = await open({ 'zookeeper.connect': proxy.connectString, ...login, ...timeouts });
+    const session = await open({ 'zookeeper.connect': tap.connectString, ...login, ...timeouts });
     await session.create('/owner', null, 'ephemeral');
-    proxy.hold(({ op }) => {
-      if (op === SASL_OP) proxy.cut();
+    tap.hold(({ op }) => {
+      if (op === SASL_OP) tap.proxy.cut();
       return false;
     });
-    proxy.cut();
+    tap.proxy.cut();
     await waitFor(async () => (await observer.exists('/owner')) === null, {
       description: 'the removal',
       intervalMs: 200,
@@ -136,7 +136,7 @@ describe('ZooKeeper 3.8 with TLS and optional SASL', () => {
   });
 
   it('is found by the search for a server, while an attempt hangs', async () => {
-    await using proxy = await FirstConnectionHangs.start(server.tlsPort);
+    await using proxy = await FaultProxy.to({ host: HOST, port: server.tlsPort }, hangFirstConnection());
     const session = await open({
       ...tls,
       'zookeeper.connect': `localhost:${proxy.port}`,
@@ -206,7 +206,7 @@ describe('ZooKeeper 3.8 that requires SASL, with a certificate for another host'
   });
 
   it('closes a session that has no connection, over a new one with TLS and a login', async () => {
-    await using proxy = await TcpProxy.to({ host: HOST, port: server.tlsPort });
+    await using proxy = await FaultProxy.to({ host: HOST, port: server.tlsPort });
     const settings = { ...(await server.tls()), ...login, ...ANY_NAME };
     const observer = await open(settings);
     // The session outlasts the wait below unless it is closed.
@@ -231,13 +231,10 @@ describe('ZooKeeper 3.4 with SASL', () => {
   itLogsIn('it closed the connection during the login');
 });
 
-class FirstConnectionHangs extends TcpProxy {
-  static start(port: number): Promise<TcpProxy> {
-    return new FirstConnectionHangs({ host: HOST, port }).listen();
-  }
-
-  protected override carry(link: Link): void {
-    link.isMuted = this.acceptedAtMs.length === 1;
-    super.carry(link);
-  }
+function hangFirstConnection(): Carrier {
+  let count = 0;
+  return (link) => {
+    link.isMuted = ++count === 1;
+    passBytes(link);
+  };
 }

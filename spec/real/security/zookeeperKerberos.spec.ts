@@ -1,7 +1,7 @@
 import { digestEntry, SecuredZookeeper } from '../../support/cluster/SecuredZookeeper';
 import { aclOf, useSessions, writeAfterReconnect } from '../../support/cluster/useSessions';
 import { Kdc } from '../../support/kerberos/Kdc';
-import { ZookeeperProxy } from '../../support/proxies/ZookeeperProxy';
+import { ZookeeperTap } from '../../support/proxy/ZookeeperTap';
 
 describe('ZooKeeper with Kerberos', () => {
   const { open, failureOf } = useSessions();
@@ -41,19 +41,19 @@ describe('ZooKeeper with Kerberos', () => {
   });
 
   it('gets a new login after a cut in each of its steps, without new tickets from the KDC', async () => {
-    await using proxy = await ZookeeperProxy.start(server.cluster);
+    await using tap = await ZookeeperTap.start(server.cluster);
     const session = await open({
       ...(await settingsOf('once')),
-      'zookeeper.connect': `localhost:${proxy.port}`,
+      'zookeeper.connect': `localhost:${tap.proxy.port}`,
     });
     await kdc.administer('modprinc', '-allow_tix', 'once');
     for (const step of [1, 2, 3]) {
       const result = await writeAfterReconnect(session, async () => {
         let steps = 0;
-        const hold = proxy.hold(({ op }) => op === 'op 102' && ++steps === step);
-        proxy.cut();
+        const hold = tap.hold(({ op }) => op === 'op 102' && ++steps === step);
+        tap.proxy.cut();
         await hold.held;
-        proxy.cut();
+        tap.proxy.cut();
       });
       expect(result).toBe('written');
     }

@@ -1,5 +1,5 @@
 import { startRealBrokers, type Brokers } from '../../support/cluster/startRealBrokers';
-import { GroupTap } from '../../support/proxies/GroupTap';
+import { KafkaTap } from '../../support/proxy/KafkaTap';
 
 /** The releases on which coordinator groups are tested. */
 export const COORDINATORS = ['0.9.0.1', '0.10.2.2', '1.1.1', '3.9.1', '4.0.0', '4.4.0'];
@@ -11,7 +11,7 @@ export const LATEST = { 'auto.offset.reset': 'largest' } as const;
 
 /** The cluster of the current tests, and the tap in front of it. `useBrokers` or `useTappedBroker` sets them. */
 export let cluster: Brokers;
-export let tap: GroupTap;
+export let tap: KafkaTap;
 
 /** Starts two real brokers before all tests of the describe block, and stops them afterwards. */
 export function useBrokers(kafka: string): void {
@@ -24,14 +24,14 @@ export function useBrokers(kafka: string): void {
 /** The same with one broker, which clients reach through the tap. */
 export function useTappedBroker(kafka: string): void {
   beforeAll(async () => {
-    tap = await GroupTap.listen('3.9'); // knows all versions that our members send
-    const brokerProperties = { 'advertised.listeners': `PLAINTEXT://${tap.address}` };
+    tap = await KafkaTap.start();
+    const brokerProperties = { 'advertised.listeners': `PLAINTEXT://${tap.proxy.address}` };
     const real = await startRealBrokers({ kafka, brokerProperties });
-    tap.target = real.brokers[0]?.port ?? 0;
+    tap.proxy.target = real.brokers[0] ?? tap.proxy.target;
     tap.dropsApiVersions = kafka.startsWith('0.9.');
     cluster = {
       kafka,
-      brokers: real.brokers.map((broker) => ({ ...broker, port: tap.port })),
+      brokers: real.brokers.map((broker) => ({ ...broker, port: tap.proxy.port })),
       createTopic: (topic, options) => real.createTopic(topic, options),
       addPartitions: (topic, total) => real.addPartitions(topic, total),
       stop: () => real.stop(),

@@ -1,7 +1,7 @@
 /** A group `g` with an embedded cluster of its own, whose messages the spec produces itself. */
 import { EmbeddedCluster, type EmbeddedClusterOptions } from '../../../lib/testing';
 import type { LocalMember } from '../members/LocalMember';
-import { GroupTap } from '../proxies/GroupTap';
+import { KafkaTap } from '../proxy/KafkaTap';
 import { waitFor } from '../waitFor';
 import type { GroupKind } from './Member';
 import { TestGroup, type Topics } from './TestGroup';
@@ -20,12 +20,12 @@ export function embeddedGroup(options: Options): Promise<EmbeddedGroup> {
 }
 
 /** With one broker whose requests and responses the spec can see and hold back. */
-export async function tappedGroup(options: Options): Promise<EmbeddedGroup & { readonly tap: GroupTap }> {
-  const tap = await GroupTap.listen(options.kafka ?? '3.9');
-  const advertised = { 'advertised.listeners': `PLAINTEXT://${tap.address}` };
+export async function tappedGroup(options: Options): Promise<EmbeddedGroup & { readonly tap: KafkaTap }> {
+  const tap = await KafkaTap.start();
+  const advertised = { 'advertised.listeners': `PLAINTEXT://${tap.proxy.address}` };
   const brokerProperties = { ...options.brokerProperties, ...advertised };
-  const group = await start({ ...options, brokerProperties }, tap.address);
-  tap.target = group.cluster.brokers[0]?.port ?? 0;
+  const group = await start({ ...options, brokerProperties }, tap.proxy.address);
+  tap.proxy.target = group.cluster.brokers[0] ?? tap.proxy.target;
   return Object.assign(
     group.defer(() => tap[Symbol.asyncDispose]()),
     { tap },

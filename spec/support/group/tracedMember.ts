@@ -1,12 +1,12 @@
 import type { TestCluster } from '../cluster/TestCluster';
 import type { LocalMember } from '../members/LocalMember';
-import { ZookeeperProxy } from '../proxies/ZookeeperProxy';
+import { ZookeeperTap } from '../proxy/ZookeeperTap';
 import type { JoinOptions, TestGroup } from './TestGroup';
 
 const DEFAULTS = { 'zookeeper.session.timeout.ms': 10_000, 'rebalance.backoff.ms': 300 } as const;
 
 /** A member whose requests to ZooKeeper are recorded in one order with its events, see `nextInOrder`. */
-export type TracedMember = LocalMember & { readonly name: string; readonly zookeeper: ZookeeperProxy };
+export type TracedMember = LocalMember & { readonly name: string; readonly zookeeper: ZookeeperTap };
 
 /** Such a member that has not started yet. */
 export async function tracedMember(
@@ -14,7 +14,7 @@ export async function tracedMember(
   name: string,
   options: JoinOptions = {},
 ): Promise<TracedMember> {
-  const zookeeper = await ZookeeperProxy.start(group.cluster);
+  const zookeeper = await ZookeeperTap.start(group.cluster);
   group.defer(() => zookeeper[Symbol.asyncDispose]());
   const properties = { ...DEFAULTS, ...options.properties };
   const member = group.prepare({ ...options, name, zookeeperConnect: zookeeper.connectString, properties });

@@ -27,7 +27,7 @@ export function linesOf({ repeated, errors, ...flaws }: Flaws): string[] {
 export function findingsOf(
   cell: Cell,
 ): Pick<CellFindings, 'codecs' | 'jvmDelivered' | 'rebalances' | 'errors'> {
-  const { group, loads, taps } = cell;
+  const { group, loads, fetches } = cell;
   const nodes = group.members.filter((member) => member instanceof NodeMember);
   const jvms = group.members.filter((member) => member instanceof JvmMember);
   return {
@@ -36,23 +36,22 @@ export function findingsOf(
     rebalances: nodes.reduce((sum, { rebalances }) => sum + rebalances, 0),
     errors: [
       ...nodes.flatMap(complaintsOf),
-      ...taps.errors,
+      ...fetches.errors,
       ...loads.flatMap(({ topic, codec, errors }) => {
-        const others = [...taps.fetchesOf(topic).codecs].filter((one) => one !== codec);
+        const others = fetches.valuesOf(topic, 'codec').filter((one) => one !== codec);
         return [...errors, ...others.map((one) => `messages of ${topic} arrived with the codec ${one}`)];
       }),
     ],
   };
 }
 
-function resultOf({ topic, produced }: CodecLoad, { group, taps }: Cell): CodecResult {
-  const { versions, formats } = taps.fetchesOf(topic);
+function resultOf({ topic, produced }: CodecLoad, { group, fetches }: Cell): CodecResult {
   return {
     produced: produced.length,
     delivered: produced.length - compareDeliveries(produced, group.members).missing.length,
-    format: [...formats].sort().join(', '),
-    fetch: [...versions]
-      .sort((a, b) => a - b)
+    format: fetches.valuesOf(topic, 'format').join(', '),
+    fetch: fetches
+      .valuesOf(topic, 'version')
       .map((version) => `v${version}`)
       .join(', '),
   };

@@ -4,8 +4,9 @@ import type { RealCluster } from '../../support/cluster/RealCluster';
 import type { Flaws, TestGroup } from '../../support/group/TestGroup';
 import { sessionOf } from '../../support/members/LocalMember';
 import type { NodeMember } from '../../support/members/NodeMember';
+import type { BrokerTaps } from '../../support/proxy/BrokerTaps';
 import type { CodecLoad } from './CodecLoad';
-import type { FetchTaps } from './FetchTaps';
+import type { Fetches } from './Fetches';
 import type { Codec } from './releases';
 
 /** The only codec that the original connector of 0.8.2.2 does not support. */
@@ -16,7 +17,8 @@ const PROPERTIES = { 'rebalance.backoff.ms': 300, 'auto.commit.interval.ms': 100
 export interface Cell {
   readonly group: TestGroup<RealCluster>;
   readonly loads: readonly CodecLoad[];
-  readonly taps: FetchTaps;
+  readonly taps: BrokerTaps;
+  readonly fetches: Fetches;
 }
 
 /** The steps of a cell, during which messages are produced continuously. */
@@ -40,7 +42,8 @@ export async function play(cell: Cell, next: (step: string) => void): Promise<Fl
   next('a broker stops');
   await untilState(cell, 'both brokers in sync', ({ isr }) => isr.length === cluster.brokers.length);
   await cluster.stopBroker(1);
-  taps.hangUp(1);
+  // In a JVM that keeps running, Kafka 0.8.1 leaves its connections open.
+  taps.of(1).proxy.cut();
   await untilState(cell, 'the other broker as leader', ({ leader }) => leader === 2);
   await group.settle();
 

@@ -1,7 +1,8 @@
 import { RealCluster } from '../../support/cluster/RealCluster';
 import { TestGroup } from '../../support/group/TestGroup';
+import { BrokerTaps } from '../../support/proxy/BrokerTaps';
 import { CodecLoad } from './CodecLoad';
-import { FetchTaps } from './FetchTaps';
+import { Fetches } from './Fetches';
 import { findingsOf, linesOf } from './findings';
 import { play } from './play';
 import { codecsOf, versionsIn } from './releases';
@@ -38,7 +39,7 @@ export async function runCell(
   };
   let findings: CellFindings = nothing(release);
   try {
-    await using taps = new FetchTaps(kafka, 'member');
+    await using taps = new BrokerTaps(kafka, '');
     const brokerProperties: typeof taps.advertise = async (broker) => ({
       ...BROKER,
       ...(await taps.advertise(broker)),
@@ -57,10 +58,12 @@ export async function runCell(
     next('starting the producers');
     await using group = await TestGroup.on(cluster, { topics: {} });
     const loads: CodecLoad[] = [];
+    const addresses = taps.all.map(({ proxy }) => proxy);
     for (const codec of codecsOf(kafka))
-      loads.push(await CodecLoad.create(group, taps.addresses, codec, PARTITIONS));
-    await play({ group, loads, taps }, next).then((flaws) => errors.push(...linesOf(flaws)), failed);
-    findings = { ...findings, ...findingsOf({ group, loads, taps }) };
+      loads.push(await CodecLoad.create(group, addresses, codec, PARTITIONS));
+    const cell = { group, loads, taps, fetches: new Fetches(taps.all) };
+    await play(cell, next).then((flaws) => errors.push(...linesOf(flaws)), failed);
+    findings = { ...findings, ...findingsOf(cell) };
   } catch (error) {
     failed(error);
   }

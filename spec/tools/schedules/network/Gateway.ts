@@ -1,13 +1,12 @@
-import { once } from 'node:events';
-import net, { type AddressInfo, type Server } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 
-import { HOST, type BrokerAddress, type ServerAddress } from '../../../support/cluster/clusterFiles';
+import type { BrokerAddress, ServerAddress } from '../../../support/cluster/clusterFiles';
 import { Draw } from '../../../support/Draw';
+import { FaultProxy } from '../../../support/proxy/FaultProxy';
 import type { WireFact } from '../check/History';
 import type { Latency, MemberPlan, NetworkFault, Target } from '../plan/Schedule';
+import { FaultyConnection, RESEND_MS } from './FaultyConnection';
 import { kafkaProtocol } from './kafkaProtocol';
-import { Link, RESEND_MS } from './Link';
 import type { Routes } from './redirect';
 import { zookeeperProtocol } from './zookeeperProtocol';
 
@@ -16,8 +15,8 @@ export class Gateway {
   #latency: Latency;
   readonly #draw: Draw;
   readonly #record: (fact: WireFact) => void;
-  readonly #proxies: Server[] = [];
-  #links: Link[] = [];
+  readonly #proxies: FaultProxy[] = [];
+  #connections: FaultyConnection[] = [];
   #faults: NetworkFault[] = [];
 
   constructor({ seed, latency }: MemberPlan, record: (fact: WireFact) => void) {
@@ -38,7 +37,7 @@ export class Gateway {
   /** Resolves when the frames that the fault has delayed have arrived. */
   async remove(fault: NetworkFault): Promise<void> {
     this.#faults = this.#faults.filter((one) => one !== fault);
-    for (const link of this.#links) link.faultIsOver();
+    for (const connection of this.#connections) connection.faultIsOver();
     if (fault.kind === 'silence') await sleep(RESEND_MS);
     if (fault.kind === 'slow') await sleep(fault.delayMs);
   }
@@ -47,9 +46,8 @@ export class Gateway {
     this.#latency = { frameMs: 0, writeMs: 0 };
   }
 
-  close(): void {
-    for (const proxy of this.#proxies) proxy.close();
-    for (const link of this.#links) link.reset();
+  async close(): Promise<void> {
+    await Promise.all(this.#proxies.map((proxy) => proxy[Symbol.asyncDispose]()));
   }
 
   async #openProxy(server: ServerAddress | BrokerAddress): Promise<number> {
@@ -60,18 +58,14 @@ export class Gateway {
       draw: this.#draw,
       record: this.#record,
     };
-    const proxy = net.createServer({ noDelay: true }, (member) => {
+    const proxy = await FaultProxy.to(server, (link) => {
       const spared = this.#faults.filter((fault) => fault.kind === 'silence' && fault.sparesNew);
       const faults = (): NetworkFault[] =>
         this.#faults.filter((fault) => names.includes(fault.target) && !spared.includes(fault));
-      const link = new Link(member, net.connect({ host: HOST, port: server.port, noDelay: true }), {
-        ...options,
-        faults,
-      });
-      this.#links = [...this.#links.filter(({ isClosed }) => !isClosed), link];
+      const connection = new FaultyConnection(link, { ...options, faults });
+      this.#connections = [...this.#connections.filter(({ isClosed }) => !isClosed), connection];
     });
     this.#proxies.push(proxy);
-    await once(proxy.listen(0, HOST), 'listening');
-    return (proxy.address() as AddressInfo).port;
+    return proxy.port;
   }
 }

@@ -3,7 +3,7 @@ import type { WireFact } from '../check/History';
 
 export type Journey = Pick<Extract<WireFact, { type: 'commit' }>, 'sentMs' | 'arrivedMs' | 'isAbandoned'>;
 
-/** What a link must understand of its frames, which come without their lengths. */
+/** What a faulty connection must understand of its frames, which come without their lengths. */
 export interface Protocol {
   /** Whether a connection begins with a request and a response that have no id. */
   readonly hasHandshake: boolean;

@@ -1,8 +1,7 @@
-import { readHeader, readRequest, writeResponse } from '../../../../lib/testing/kafka/protocol/Api';
 import { errorCodeOf, type KafkaErrorName } from '../../../../lib/testing/kafka/protocol/errorCodes';
-import { HANDLERS, HANDLERS_BY_KEY } from '../../../../lib/testing/kafka/requests/handlers';
-import type { RequestContext } from '../../../../lib/testing/kafka/requests/RequestHandler';
+import { HANDLERS } from '../../../../lib/testing/kafka/requests/handlers';
 import { ByteReader } from '../../../support/produce/bytes';
+import { KafkaRequest, type ApiName } from '../../../support/proxy/kafkaFrames';
 import type { Protocol } from './Protocol';
 
 const OF_LEADERS: KafkaErrorName[] = [
@@ -16,7 +15,7 @@ const OF_COORDINATORS: KafkaErrorName[] = [
   'COORDINATOR_LOAD_IN_PROGRESS',
 ];
 
-const ERRORS: Readonly<Record<string, readonly KafkaErrorName[]>> = {
+const ERRORS: Partial<Record<ApiName, readonly KafkaErrorName[]>> = {
   Fetch: OF_LEADERS,
   ListOffsets: OF_LEADERS,
   FindCoordinator: ['COORDINATOR_NOT_AVAILABLE'],
@@ -40,26 +39,19 @@ export const kafkaProtocol: Protocol = {
 
   isWrite: (request) => request.readInt16BE(0) === HANDLERS.OffsetCommit.api.key,
 
-  refusalOf(request, draw) {
-    const handler = HANDLERS_BY_KEY.get(request.readInt16BE(0));
-    const errors = handler && ERRORS[handler.api.name];
-    if (handler === undefined || errors === undefined) return null;
-    const { api } = handler;
-    const { header, body } = readHeader(request, () => api.flexibleSince);
-    // The errors of these requests do not depend on the state of a cluster.
-    const context = { header } as RequestContext;
-    const fields = readRequest(api, header.version, body);
-    return writeResponse(api, header, handler.fail(fields, errorCodeOf(draw.one(errors)), context));
+  refusalOf(frame, draw) {
+    const request = new KafkaRequest(frame);
+    const errors = request.api && ERRORS[request.api];
+    return errors === undefined ? null : request.refusal(errorCodeOf(draw.one(errors)));
   },
 
-  factsOf(request, response, journey) {
-    if (journey.isAbandoned && request.readInt16BE(0) === HANDLERS.JoinGroup.api.key)
-      return [{ type: 'abandoned join' }];
-    const { api } = HANDLERS.OffsetCommit;
-    if (!this.isWrite(request)) return [];
-    const { header, body } = readHeader(request, () => api.flexibleSince);
+  factsOf(frame, response, journey) {
+    const request = new KafkaRequest(frame);
+    if (journey.isAbandoned && request.api === 'JoinGroup') return [{ type: 'abandoned join' }];
+    const commit = request.as('OffsetCommit');
+    if (commit === null) return [];
     const codes = new Map(response === null ? [] : codesIn(response));
-    return readRequest(api, header.version, body).topics.flatMap(({ name, partitions }) =>
+    return commit.topics.flatMap(({ name, partitions }) =>
       partitions.map(({ partitionIndex, committedOffset }) => {
         const partition = `${name}/${partitionIndex}`;
         const code = codes.get(partition) ?? -1;

@@ -1,4 +1,5 @@
 import type { Generation } from '../../../../lib/testing/kafka/protocol/Generation';
+import type { Direction } from '../../../support/proxy/Link';
 
 export const GROUP = 'scheduled';
 export const BROKERS = [1, 2, 3];
@@ -42,7 +43,6 @@ export interface MemberPlan {
 
 /** Selects connections of a member: all, those to one kind of server, or those to the broker with this id. */
 export type Target = 'all' | 'zookeeper' | 'brokers' | number;
-export type Direction = 'requests' | 'responses';
 
 export type NetworkFault = { readonly member: string; readonly target: Target } &
   /** With `sparesNew`, only open connections fall silent, as when a firewall forgets them. */

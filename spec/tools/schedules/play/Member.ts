@@ -54,6 +54,6 @@ export class Member {
 
   async close(): Promise<void> {
     await (await this.process).kill();
-    this.gateway.close();
+    await this.gateway.close();
   }
 }

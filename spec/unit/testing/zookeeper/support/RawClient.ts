@@ -1,7 +1,7 @@
 import { once } from 'node:events';
 import { connect, type Socket } from 'node:net';
 
-import { FrameSplitter, withLength } from '../../../../support/proxies/frames';
+import { FrameSplitter, withLength } from '../../../../support/proxy/frames';
 import { WAIT_LIMIT_MS, waitFor, withDeadline } from '../../../../support/waitFor';
 import { pack, type Field } from './pack';
 import { Unpacker } from './Unpacker';

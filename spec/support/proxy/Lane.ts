@@ -10,7 +10,7 @@ export class Lane {
 
   send(delayMs: number, arrive: () => void): void {
     this.#waiting.push({ dueMs: performance.now() + delayMs, arrive });
-    if (this.#waiting.length === 1) this.#flush();
+    if (this.#waiting.length === 1) this.flush();
   }
 
   /** Lets frames that were held back arrive after this time, as TCP does when it sends them again. */
@@ -18,7 +18,7 @@ export class Lane {
     if (this.#waiting.length === 0) return;
     this.#timer ??= setTimeout(() => {
       this.#timer = undefined;
-      this.#flush();
+      this.flush();
     }, ms);
   }
 
@@ -28,7 +28,8 @@ export class Lane {
     this.#timer = undefined;
   }
 
-  #flush(): void {
+  /** Lets the frames arrive that are due, unless the lane is silent. */
+  flush(): void {
     for (let next = this.#waiting[0]; next !== undefined && !this.#isSilent(); next = this.#waiting[0]) {
       const waitMs = next.dueMs - performance.now();
       if (waitMs > 0) {

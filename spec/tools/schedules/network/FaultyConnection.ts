@@ -2,16 +2,16 @@ import type { Socket } from 'node:net';
 
 import { resetSocket } from '../../../../lib/testing/network/resetSocket';
 import type { Draw } from '../../../support/Draw';
-import { FrameSplitter, withLength } from '../../../support/proxies/frames';
+import { withLength } from '../../../support/proxy/frames';
+import type { Direction, Link } from '../../../support/proxy/Link';
 import { nowMs, type WireFact } from '../check/History';
-import type { Direction, Latency, NetworkFault } from '../plan/Schedule';
-import { Lane } from './Lane';
+import type { Latency, NetworkFault } from '../plan/Schedule';
 import type { Protocol } from './Protocol';
 
 /** After a silence, held frames arrive within this time. So those of an old connection may follow those of a new one. */
 export const RESEND_MS = 500;
 
-export interface LinkOptions {
+export interface ConnectionOptions {
   readonly protocol: Protocol;
   readonly latency: () => Latency;
   /** The faults that affect this connection at the moment. */
@@ -29,30 +29,36 @@ interface Pending {
   readonly refusal: Buffer | null;
 }
 
-/** One connection between a member and a server. Applies the network faults, and records what the member writes. */
-export class Link {
+/** Carries one connection between a member and a server. Applies the schedule's faults, and records what the member writes. */
+export class FaultyConnection {
+  readonly #link: Link;
   readonly #member: Socket;
   readonly #server: Socket;
-  readonly #options: LinkOptions;
-  readonly #lanes = { requests: this.#newLane('requests'), responses: this.#newLane('responses') };
+  readonly #options: ConnectionOptions;
+
   /** Requests without a response, oldest first. */
   readonly #pending: Pending[] = [];
   #isHandshake: boolean;
 
-  constructor(member: Socket, server: Socket, options: LinkOptions) {
+  constructor(link: Link, options: ConnectionOptions) {
+    const { client: member, server } = link;
+    this.#link = link;
     this.#member = member;
     this.#server = server;
     this.#options = options;
     this.#isHandshake = options.protocol.hasHandshake;
-    onFrames(member, (request) => {
+    link.isSilent = (direction) =>
+      options.faults().some((fault) => fault.kind === 'silence' && fault.directions.includes(direction));
+    link.onFrames('requests', (request) => {
       const sentMs = nowMs();
       this.#send('requests', () => this.#requestArrives(request, sentMs), options.protocol.isWrite(request));
     });
-    onFrames(server, (response) => this.#serverResponds(response));
+    link.onFrames('responses', (response) => this.#serverResponds(response));
+    for (const socket of [member, server]) socket.on('end', () => socket.end());
     // What a member has sent is still on its way when it closes the connection, or dies.
     member.on('close', () => this.#send('requests', () => server.end()));
     server.on('close', () => {
-      this.#lanes.requests.clear();
+      this.#link.lanes.requests.clear();
       for (const pending of this.#pending.splice(0))
         if (pending.refusal === null) this.#record(pending, null);
       this.#send('responses', () => member.end());
@@ -60,15 +66,15 @@ export class Link {
   }
 
   get isClosed(): boolean {
-    return this.#member.destroyed && this.#server.destroyed;
+    return this.#link.isClosed;
   }
 
   faultIsOver(): void {
-    for (const lane of Object.values(this.#lanes)) lane.resumeIn(this.#options.draw.number(RESEND_MS));
+    for (const lane of Object.values(this.#link.lanes)) lane.resumeIn(this.#options.draw.number(RESEND_MS));
   }
 
-  reset(): void {
-    for (const lane of Object.values(this.#lanes)) lane.clear();
+  #reset(): void {
+    for (const lane of Object.values(this.#link.lanes)) lane.clear();
     resetSocket(this.#member);
     this.#server.end();
   }
@@ -76,7 +82,7 @@ export class Link {
   #requestArrives(request: Buffer, sentMs: number): void {
     if (!this.#server.writable) return;
     if (this.#happens('break')) {
-      this.reset();
+      this.#reset();
       return;
     }
     const { protocol, draw } = this.#options;
@@ -112,7 +118,7 @@ export class Link {
       const bytes = withLength(response);
       const isCut = this.#happens('break');
       this.#member.write(isCut ? bytes.subarray(0, this.#options.draw.between(1, bytes.length)) : bytes);
-      if (isCut) this.reset();
+      if (isCut) this.#reset();
     });
   }
 
@@ -130,25 +136,11 @@ export class Link {
       (ms, fault) => (fault.kind === 'slow' ? Math.max(ms, fault.delayMs) : ms),
       latencyMs,
     );
-    this.#lanes[direction].send(draw.between(0, longestMs), arrive);
+    this.#link.lanes[direction].send(draw.between(0, longestMs), arrive);
   }
 
   #happens(kind: 'break' | 'fail requests'): boolean {
     const { faults, draw } = this.#options;
     return faults().some((fault) => fault.kind === kind && draw.chance(fault.share));
   }
-
-  #newLane(direction: Direction): Lane {
-    return new Lane(() =>
-      this.#options
-        .faults()
-        .some((fault) => fault.kind === 'silence' && fault.directions.includes(direction)),
-    );
-  }
-}
-
-function onFrames(socket: Socket, receive: (frame: Buffer) => void): void {
-  const splitter = new FrameSplitter();
-  socket.on('data', (chunk: Buffer) => splitter.push(chunk).forEach(receive));
-  socket.on('error', () => undefined); // 'close' follows
 }

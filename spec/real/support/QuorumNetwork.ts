@@ -1,19 +1,20 @@
-import { HOST, type QuorumRoute } from '../cluster/clusterFiles';
-import { TcpProxy, type Direction } from './TcpProxy';
+import { HOST, type QuorumRoute } from '../../support/cluster/clusterFiles';
+import { FaultProxy } from '../../support/proxy/FaultProxy';
+import type { Direction } from '../../support/proxy/Link';
 
 /** The two connections between ZooKeeper servers. */
 interface Route {
   /** A follower's connection to its leader. */
-  readonly quorum: TcpProxy;
+  readonly quorum: FaultProxy;
   /** Votes. The direction of this connection does not show which server leads. */
-  readonly election: TcpProxy;
+  readonly election: FaultProxy;
 }
 
 /**
  * The network between the servers of an ensemble: one proxy per direction between two servers. It can separate a
  * follower from its leader while clients still reach it.
  */
-export class QuorumProxies implements AsyncDisposable {
+export class QuorumNetwork implements AsyncDisposable {
   /** By "from>to". */
   readonly #routes = new Map<string, Route>();
 
@@ -22,8 +23,8 @@ export class QuorumProxies implements AsyncDisposable {
     // If a port is already taken, the cluster starts again on other ports.
     await this.#dispose(`${from}>${to}`);
     const route = {
-      quorum: await TcpProxy.to({ host: HOST, port: quorum }),
-      election: await TcpProxy.to({ host: HOST, port: election }),
+      quorum: await FaultProxy.to({ host: HOST, port: quorum }),
+      election: await FaultProxy.to({ host: HOST, port: election }),
     };
     this.#routes.set(`${from}>${to}`, route);
     return { client, quorum: route.quorum.port, election: route.election.port };
@@ -34,7 +35,7 @@ export class QuorumProxies implements AsyncDisposable {
    * ('responses'), or in both directions. No connection is closed. Votes are always blocked in both directions, so
    * that the follower cannot return.
    */
-  silence(follower: number, leader: number, direction: Direction): void {
+  silence(follower: number, leader: number, direction: Direction | 'both'): void {
     this.#routes.get(`${follower}>${leader}`)?.quorum.blackHole(direction);
     for (const { election } of this.#between(follower, leader)) election.blackHole();
   }

@@ -1,21 +1,22 @@
 import type { ServerAddress } from '../cluster/clusterFiles';
-import { FrameSplitter, withLength } from '../proxies/frames';
-import { TcpProxy, type Link } from '../proxies/TcpProxy';
-import { Chance, Deck, type Response, type Corruption } from './corruption';
-import { CorruptionLog, type LoggedLink } from './CorruptionLog';
+import { Chance, Deck, type Corruption, type Response } from '../corruption/corruption';
+import { CorruptionLog, type LoggedLink } from '../corruption/CorruptionLog';
+import { FaultProxy } from './FaultProxy';
+import { withLength } from './frames';
+import type { Link } from './Link';
 
 const XID_AT = 4;
 const CORRELATION_AT = { request: 8, response: 4 };
 
-export interface MutatingProxyOptions {
+export interface CorruptorOptions {
   readonly target: ServerAddress;
   readonly seed: number;
-  readonly mutations: readonly Corruption[];
-  /** The share of such responses that is mutated. */
+  readonly corruptions: readonly Corruption[];
+  /** The share of such responses that is corrupted. */
   readonly share: (response: Response) => number;
   /** Whether a response belongs to a request. Both include their lengths. */
   readonly isResponse: (request: Buffer, frame: Buffer) => boolean;
-  /** Returns a response to mutate when the server closes the connection without one. */
+  /** Returns a response to corrupt when the server closes the connection without one. */
   readonly instead?: (request: Buffer) => Buffer;
 }
 
@@ -29,7 +30,7 @@ export function byCorrelationId(request: Buffer, frame: Buffer): boolean {
   return request.readInt32BE(CORRELATION_AT.request) === frame.readInt32BE(CORRELATION_AT.response);
 }
 
-/** A connection with the state that mutations need. */
+/** A connection with the state that corruptions need. */
 interface Carried {
   readonly link: Link;
   readonly logged: LoggedLink;
@@ -40,51 +41,55 @@ interface Carried {
   held: { readonly kind: string; readonly bytes: Buffer } | null;
 }
 
-/** A proxy between clients and a real ZooKeeper or Kafka server that mutates the server's responses. */
-export class MutatingProxy extends TcpProxy {
+/** Corrupts the responses that pass a proxy in front of a ZooKeeper or Kafka server. */
+export class Corruptor implements AsyncDisposable {
+  readonly proxy: FaultProxy;
   /** Initially false: all responses pass unchanged. */
-  isMutating = false;
+  isCorrupting = false;
   /** The number of responses so far. */
   passedCount = 0;
   readonly log: CorruptionLog;
-  readonly #options: MutatingProxyOptions;
+  readonly #options: CorruptorOptions;
   readonly #chance: Chance;
   readonly #deck: Deck;
 
-  private constructor(options: MutatingProxyOptions) {
-    super(options.target);
+  private constructor(options: CorruptorOptions) {
+    this.proxy = new FaultProxy(options.target, (link) => this.#carry(link));
     this.#options = options;
     this.log = new CorruptionLog(options.seed);
     this.#chance = new Chance(options.seed);
-    this.#deck = new Deck(options.mutations, this.#chance);
+    this.#deck = new Deck(options.corruptions, this.#chance);
   }
 
-  static start(options: MutatingProxyOptions): Promise<MutatingProxy> {
-    return new MutatingProxy(options).listen();
+  static async start(options: CorruptorOptions): Promise<Corruptor> {
+    const corruptor = new Corruptor(options);
+    await corruptor.proxy.listen();
+    return corruptor;
   }
 
-  protected override carry(link: Link): void {
-    const { near, far } = link;
-    const logged = this.log.connected(near.remotePort ?? 0);
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.proxy[Symbol.asyncDispose]();
+  }
+
+  #carry(link: Link): void {
+    const logged = this.log.connected(link.client.remotePort ?? 0);
     const carried: Carried = { link, logged, requests: [], previous: null, held: null };
-    const requests = new FrameSplitter();
-    near.on('data', (chunk: Buffer) => {
-      for (const frame of requests.push(chunk)) carried.requests.push(withLength(frame));
-      this.pass(link, 'requests', () => far.write(chunk));
+    link.onFrames('requests', (frame) => {
+      const request = withLength(frame);
+      carried.requests.push(request);
+      link.pass('requests', () => link.server.write(request));
     });
-    const responses = new FrameSplitter();
-    far.on('data', (chunk: Buffer) => {
-      for (const frame of responses.push(chunk)) {
-        this.pass(link, 'responses', () => this.#respond(carried, withLength(frame)));
-      }
-    });
-    far.on('end', () => {
-      this.pass(link, 'responses', () => {
+    link.onFrames('responses', (frame) =>
+      link.pass('responses', () => this.#respond(carried, withLength(frame))),
+    );
+    link.server.on('end', () => {
+      link.pass('responses', () => {
         const [request] = carried.requests;
         const { instead } = this.#options;
-        if (instead && request && this.isMutating) this.#respond(carried, instead(request));
+        if (instead && request && this.isCorrupting) this.#respond(carried, instead(request));
       });
     });
+    link.passEnds();
   }
 
   #respond(carried: Carried, frame: Buffer): void {
@@ -100,26 +105,27 @@ export class MutatingProxy extends TcpProxy {
       this.#send(carried, held.kind, { bytes: held.bytes, then: 'go-on' });
       return;
     }
-    const isChosen = this.isMutating && this.#chance.isTrue(this.#options.share(response));
+    const isChosen = this.isCorrupting && this.#chance.isTrue(this.#options.share(response));
     const dealt = isChosen ? this.#deck.deal(response) : null;
     if (dealt === null) this.#write(carried, frame);
-    else if (dealt.corrupted.then === 'hold') carried.held = { kind: dealt.kind, bytes: dealt.corrupted.bytes };
+    else if (dealt.corrupted.then === 'hold')
+      carried.held = { kind: dealt.kind, bytes: dealt.corrupted.bytes };
     else this.#send(carried, dealt.kind, dealt.corrupted);
   }
 
-  #send(carried: Carried, kind: string, mutated: Parameters<CorruptionLog['sent']>[2]): void {
+  #send(carried: Carried, kind: string, corrupted: Parameters<CorruptionLog['sent']>[2]): void {
     const { link, logged } = carried;
-    if (!link.near.writable) return;
-    this.log.sent(logged, kind, mutated);
-    this.#write(carried, mutated.bytes);
-    if (mutated.then === 'go-on') return;
+    if (!link.client.writable) return;
+    this.log.sent(logged, kind, corrupted);
+    this.#write(carried, corrupted.bytes);
+    if (corrupted.then === 'go-on') return;
     link.isMuted = true;
-    if (mutated.then === 'end') link.near.end();
+    if (corrupted.then === 'end') link.client.end();
   }
 
   #write({ link, logged }: Carried, bytes: Buffer): void {
-    if (!link.near.writable) return;
+    if (!link.client.writable) return;
     logged.sentBytes += bytes.length;
-    link.near.write(bytes);
+    link.client.write(bytes);
   }
 }

@@ -3,20 +3,10 @@ import { performance } from 'node:perf_hooks';
 import type { ServerAddress } from '../cluster/clusterFiles';
 import type { TestCluster } from '../cluster/TestCluster';
 import { nextInOrder } from '../order';
-import { FrameSplitter, withLength } from './frames';
-import { TcpProxy, type Link } from './TcpProxy';
-import {
-  connectRequest,
-  dataOf,
-  decodeReply,
-  decodeRequest,
-  eventOf,
-  sessionOf,
-  type DecodedReply,
-  type DecodedRequest,
-  type SessionKey,
-  type ZookeeperOp,
-} from './zookeeperFrames';
+import { FaultProxy } from './FaultProxy';
+import { withLength } from './frames';
+import type { Link } from './Link';
+import { connectRequest, dataOf, decodeReply, decodeRequest, eventOf, sessionOf, type DecodedReply, type DecodedRequest, type SessionKey, type ZookeeperOp } from './zookeeperFrames';
 
 /** One request with its response, or one watch event (which has no request). */
 export interface ZookeeperRecord {
@@ -51,8 +41,9 @@ interface Rule {
   readonly until: (record: ZookeeperRecord) => Promise<unknown>;
 }
 
-/** Records the requests to a ZooKeeper server with their responses, and can hold responses back. */
-export class ZookeeperProxy extends TcpProxy {
+/** Reads the connections of a proxy in front of a ZooKeeper server: records requests, and holds responses back. */
+export class ZookeeperTap implements AsyncDisposable {
+  readonly proxy: FaultProxy;
   /** In the order in which they were sent. */
   readonly records: ZookeeperRecord[] = [];
   /** Every session that the server has opened or resumed here, by its id as ZooKeeper writes it. */
@@ -61,23 +52,25 @@ export class ZookeeperProxy extends TcpProxy {
   readonly #rules = new Set<Rule>();
 
   private constructor(target: ServerAddress, chroot: string) {
-    super(target);
+    this.proxy = new FaultProxy(target, (link) => this.#carry(link));
     this.#chroot = chroot;
   }
 
   /** In front of one server of the cluster; they count from 1. */
-  static start(
+  static async start(
     { zookeeperServers, zookeeperConnect }: Pick<TestCluster, 'zookeeperServers' | 'zookeeperConnect'>,
     server = 1,
-  ): Promise<ZookeeperProxy> {
+  ): Promise<ZookeeperTap> {
     const target = zookeeperServers[server - 1];
     if (target === undefined) throw new Error(`unknown ZooKeeper server ${server}`);
-    return new ZookeeperProxy(target, zookeeperConnect.replace(/^[^/]*/, '')).listen();
+    const tap = new ZookeeperTap(target, zookeeperConnect.replace(/^[^/]*/, ''));
+    await tap.proxy.listen();
+    return tap;
   }
 
   /** For `zookeeper.connect`. */
   get connectString(): string {
-    return `${this.address}${this.#chroot}`;
+    return `${this.proxy.address}${this.#chroot}`;
   }
 
   /** The records of one operation on one path. */
@@ -109,35 +102,34 @@ export class ZookeeperProxy extends TcpProxy {
     return this.#addRule(matches, () => new Promise((resolve) => setTimeout(resolve, ms)));
   }
 
-  protected override carry(link: Link): void {
-    const { near, far } = link;
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.proxy[Symbol.asyncDispose]();
+  }
+
+  #carry(link: Link): void {
     /** Requests without a response, oldest first. */
     const pending: { readonly xid: number | null; readonly record: ZookeeperRecord }[] = [];
     let isFirstRequest = true;
-    const requests = new FrameSplitter();
-    near.on('data', (chunk: Buffer) => {
-      for (const frame of requests.push(chunk)) {
-        const request = isFirstRequest ? connectRequest() : decodeRequest(frame);
-        isFirstRequest = false;
-        pending.push({ xid: request.xid, record: this.#add(request) });
-        this.pass(link, 'requests', () => far.write(withLength(frame)));
-      }
+    link.onFrames('requests', (frame) => {
+      const request = isFirstRequest ? connectRequest() : decodeRequest(frame);
+      isFirstRequest = false;
+      pending.push({ xid: request.xid, record: this.#add(request) });
+      link.pass('requests', () => link.server.write(withLength(frame)));
     });
     let isFirstResponse = true;
-    const responses = new FrameSplitter();
+
     let passed = Promise.resolve();
-    far.on('data', (chunk: Buffer) => {
-      for (const frame of responses.push(chunk)) {
-        const reply = isFirstResponse ? null : decodeReply(frame);
-        if (isFirstResponse) this.#addSession(frame);
-        isFirstResponse = false;
-        const event = reply && eventOf(reply);
-        const record = event
-          ? this.#add({ ...connectRequest(), op: 'event', path: event.path })
-          : takeBy(pending, reply?.xid ?? null);
-        passed = passed.then(() => this.#respond(link, frame, record, reply));
-      }
+    link.onFrames('responses', (frame) => {
+      const reply = isFirstResponse ? null : decodeReply(frame);
+      if (isFirstResponse) this.#addSession(frame);
+      isFirstResponse = false;
+      const event = reply && eventOf(reply);
+      const record = event
+        ? this.#add({ ...connectRequest(), op: 'event', path: event.path })
+        : takeBy(pending, reply?.xid ?? null);
+      passed = passed.then(() => this.#respond(link, frame, record, reply));
     });
+    link.passEnds();
   }
 
   async #respond(
@@ -151,13 +143,13 @@ export class ZookeeperProxy extends TcpProxy {
       if (reply !== null && record.op === 'getData') record.data = dataOf(reply);
       for (const rule of this.#rules) if (rule.matches(record)) await rule.until(record);
     }
-    this.pass(link, 'responses', () => {
-      if (!link.near.writable) return;
+    link.pass('responses', () => {
+      if (!link.client.writable) return;
       if (record !== undefined) {
         record.respondedAt = nextInOrder();
         record.respondedMs = performance.now();
       }
-      link.near.write(withLength(frame));
+      link.client.write(withLength(frame));
     });
   }
 

@@ -1,0 +1,130 @@
+import { once } from 'node:events';
+import net, { type AddressInfo, type Server } from 'node:net';
+
+import { HeldPort } from '../../../lib/testing/network/HeldPort';
+import { HOST, type ServerAddress } from '../cluster/clusterFiles';
+import { Link, type Direction, type Faults } from './Link';
+
+/** Passes on the data of a new connection, and its end. */
+export type Carrier = (link: Link) => void;
+
+/** Passes on everything unchanged. */
+export const passBytes: Carrier = (link) => {
+  link.client.on('data', (chunk: Buffer) => link.pass('requests', () => link.server.write(chunk)));
+  link.server.on('data', (chunk: Buffer) => link.pass('responses', () => link.client.write(chunk)));
+  link.passEnds();
+};
+
+/**
+ * A network that can fail, between clients and a server on this machine. It knows no protocol: its carrier can read,
+ * hold back or change the frames.
+ */
+export class FaultProxy implements Faults, AsyncDisposable {
+  readonly host = HOST;
+  /** Where new connections go. */
+  target: ServerAddress;
+  /** `performance.now()` when each connection was accepted. */
+  readonly acceptedAtMs: number[] = [];
+  delayMs = 0;
+  silenced: readonly Direction[] = [];
+  readonly #carry: Carrier;
+  readonly #links = new Set<Link>();
+  #server: Server;
+  #port = 0;
+  /** Keeps the port while new connections are refused. Another program could take it otherwise. */
+  #heldPort: HeldPort | null = null;
+
+  /** A carrier's owner needs the proxy before it listens. Others use `to`. */
+  constructor(target: ServerAddress, carry: Carrier) {
+    this.target = target;
+    this.#carry = carry;
+    this.#server = this.#createServer();
+  }
+
+  static to(target: ServerAddress, carry = passBytes): Promise<FaultProxy> {
+    return new FaultProxy(target, carry).listen();
+  }
+
+  get port(): number {
+    return this.#port;
+  }
+
+  get address(): string {
+    return `${HOST}:${this.#port}`;
+  }
+
+  /** The number of open client connections. */
+  get openCount(): number {
+    return [...this.#links].filter(({ client }) => !client.destroyed).length;
+  }
+
+  async listen(): Promise<this> {
+    await once(this.#server.listen(this.#port, HOST), 'listening');
+    this.#port = (this.#server.address() as AddressInfo).port;
+    return this;
+  }
+
+  /** From now on, bytes in that direction do not arrive, and nobody is notified. New connections are still accepted. */
+  blackHole(direction: Direction | 'both' = 'both'): void {
+    this.#silence(direction === 'both' ? ['requests', 'responses'] : [direction]);
+  }
+
+  /** Ends a black hole. Everything sent in the meantime arrives, as after TCP's retransmission. */
+  heal(): void {
+    this.#silence([]);
+  }
+
+  /** Resets the connections; clients may connect again. */
+  cut(): void {
+    for (const link of this.#links) if (!link.isSpared) link.reset();
+  }
+
+  /** Resets the connections and refuses new ones, as if nothing listened there. */
+  async refuse(): Promise<void> {
+    this.cut();
+    this.#heldPort = await HeldPort.of(this.#server);
+    this.#server.close();
+  }
+
+  /** After `refuse`: listens on the same port again. */
+  async accept(): Promise<void> {
+    await this.#releasePort();
+    this.#server = this.#createServer();
+    await this.listen();
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    if (this.#heldPort !== null) return this.#releasePort();
+    if (!this.#server.listening) return;
+    const closed = once(this.#server, 'close');
+    this.#server.close();
+    for (const link of this.#links) link.reset();
+    await closed;
+  }
+
+  #silence(directions: readonly Direction[]): void {
+    this.silenced = directions;
+    for (const { lanes } of this.#links) for (const lane of Object.values(lanes)) lane.flush();
+  }
+
+  async #releasePort(): Promise<void> {
+    const closed = once(this.#server, 'close');
+    this.#heldPort?.release();
+    this.#heldPort = null;
+    await closed;
+  }
+
+  #createServer(): Server {
+    const options = { allowHalfOpen: true, noDelay: true };
+    return net.createServer(options, (client) => {
+      this.acceptedAtMs.push(performance.now());
+      const { host, port } = this.target;
+      const link = new Link(client, net.connect({ host, port, ...options }), this);
+      this.#links.add(link);
+      for (const socket of [client, link.server])
+        socket.on('close', () => link.isClosed && this.#links.delete(link));
+      this.#carry(link);
+      if (!this.#server.listening) link.reset(); // accepted just before the end of the proxy
+    });
+  }
+}

@@ -1,0 +1,204 @@
+import { once } from 'node:events';
+import { connect } from 'node:net';
+
+import { resetSocket } from '../../../lib/testing/network/resetSocket';
+import { HOST, type ServerAddress } from '../cluster/clusterFiles';
+import { FaultProxy } from './FaultProxy';
+import { withLength } from './frames';
+import { KafkaRequest, type ApiName, type Fields } from './kafkaFrames';
+import type { Link } from './Link';
+
+/** A response that is held back. */
+export interface HeldResponse {
+  /** Resolves when the broker has sent it. */
+  readonly arrived: Promise<void>;
+  /** Lets it pass; with an error code, as a response with that error. */
+  release(errorCode?: number): void;
+}
+
+/** A request that is still on its way to the broker. */
+export interface DelayedRequest {
+  /** Resolves when the client has sent it. */
+  readonly sent: Promise<void>;
+  /** Lets it arrive. Resolves when the broker has responded, which the client never learns. */
+  deliver(): Promise<void>;
+}
+
+/** The data that a client receives for a fetch, and whether the connection ends after it. */
+export type Tampered = Buffer | { readonly last: Buffer; readonly isReset?: boolean };
+
+export interface MetadataRequest {
+  readonly clientId: string;
+  readonly topics: readonly string[];
+  /** `performance.now()` when it arrived. */
+  readonly atMs: number;
+}
+
+interface Rule {
+  readonly api: ApiName;
+  readonly clientId: string | undefined;
+}
+
+interface Hold extends Rule {
+  readonly arrived: () => void;
+  readonly released: Promise<number | undefined>;
+}
+
+/** Reads the connections of a proxy in front of a broker: records requests, and holds back or changes frames. */
+export class KafkaTap implements AsyncDisposable {
+  readonly proxy: FaultProxy;
+  /** Called with each response to a fetch, including its length. */
+  tamper: (response: Buffer, version: number, clientId: string) => Tampered = (response) => response;
+  /** Whether connections are reset at their next request. */
+  isRefusing = false;
+  /** Whether ApiVersions is kept from the broker. A real one of 0.9 does not respond to it, and loses other requests over it. */
+  dropsApiVersions = false;
+  readonly #clients: string;
+  readonly #seen: { readonly request: KafkaRequest; readonly link: Link; readonly atMs: number }[] = [];
+  readonly #holds: Hold[] = [];
+  readonly #delays: (Rule & { readonly keep: (frame: Buffer) => void })[] = [];
+
+  private constructor(target: ServerAddress, clients: string) {
+    this.proxy = new FaultProxy(target, (link) => this.#carry(link));
+    this.#clients = clients;
+  }
+
+  /**
+   * @param target - if the broker does not run yet, set `proxy.target` later
+   * @param clients - only clients whose id starts with this are recorded, and affected by the faults of tap and proxy
+   */
+  static async start(target: ServerAddress = { host: HOST, port: 0 }, clients = ''): Promise<KafkaTap> {
+    const tap = new KafkaTap(target, clients);
+    await tap.proxy.listen();
+    return tap;
+  }
+
+  /** The requests of this kind so far, of one client or of all. */
+  requests<A extends ApiName>(api: A, clientId?: string): Fields<A>[] {
+    return this.#seen.flatMap(({ request }) => {
+      const fields = matches({ api, clientId }, request) ? request.as(api) : null;
+      return fields === null ? [] : [fields];
+    });
+  }
+
+  get fetchCount(): number {
+    return this.#seen.filter(({ request }) => request.api === 'Fetch').length;
+  }
+
+  get metadataRequests(): MetadataRequest[] {
+    return this.#seen.flatMap(({ request, atMs }) => {
+      const fields = request.as('Metadata');
+      if (fields === null) return [];
+      const topics = (fields.topics ?? []).map(({ name }) => name ?? '');
+      return [{ clientId: request.header.clientId ?? '', topics, atMs }];
+    });
+  }
+
+  /** The fetched partitions of each connection of this client that has fetched, as sorted and joined text. */
+  fetchersOf(clientId: string, which: 'open' | 'all' = 'open'): string[] {
+    const fetched = new Map<Link, Set<string>>();
+    for (const { request, link } of this.#seen) {
+      if (request.header.clientId !== clientId || (which === 'open' && link.client.destroyed)) continue;
+      for (const { topic, partitions } of request.as('Fetch')?.topics ?? []) {
+        const known = fetched.get(link) ?? new Set();
+        for (const { partition } of partitions) fetched.set(link, known.add(`${topic}/${partition}`));
+      }
+    }
+    const { compare } = new Intl.Collator('en', { numeric: true });
+    return Array.from(fetched.values(), (partitions) => [...partitions].sort(compare).join(' ')).sort();
+  }
+
+  /** The number of open connections of this client. */
+  openOf(clientId: string): number {
+    const own = this.#seen.filter(({ request }) => request.header.clientId === clientId);
+    return new Set(own.map(({ link }) => link).filter(({ client }) => !client.destroyed)).size;
+  }
+
+  /** Holds back the next response of this kind, and those after it on the same connection. */
+  hold(api: ApiName, clientId?: string): HeldResponse {
+    let release: HeldResponse['release'] = () => undefined;
+    const released = new Promise<number | undefined>((resolve) => (release = resolve));
+    const arrived = new Promise<void>((resolve) =>
+      this.#holds.push({ api, clientId, arrived: resolve, released }),
+    );
+    return { arrived, release };
+  }
+
+  /** Keeps the next request of this kind from the broker, also after the client has given up its connection. */
+  delay(api: ApiName, clientId: string): DelayedRequest {
+    const frame = new Promise<Buffer>((keep) => this.#delays.push({ api, clientId, keep }));
+    return {
+      sent: frame.then(() => undefined),
+      deliver: async () => {
+        const bytes = withLength(await frame);
+        const socket = connect(this.proxy.target.port, HOST);
+        socket.write(bytes);
+        await once(socket, 'data');
+        socket.destroy();
+      },
+    };
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.proxy[Symbol.asyncDispose]();
+  }
+
+  #carry(link: Link): void {
+    /** Brokers respond in the order of the requests. */
+    const pending: { readonly request: KafkaRequest; readonly hold: Hold | undefined }[] = [];
+    link.isSpared = this.#clients !== '';
+    link.onFrames('requests', (frame) => {
+      const request = new KafkaRequest(frame);
+      link.isSpared = !(request.header.clientId ?? '').startsWith(this.#clients);
+      if (!link.isSpared) this.#seen.push({ request, link, atMs: performance.now() });
+      if (this.dropsApiVersions && request.api === 'ApiVersions') return;
+      const [hold, delay] = [take(this.#holds, request), take(this.#delays, request)];
+      if (this.isRefusing && !link.isSpared) resetSocket(link.client);
+      else if (delay !== undefined) delay.keep(frame);
+      else {
+        pending.push({ request, hold });
+        link.pass('requests', () => link.server.write(withLength(frame)));
+      }
+    });
+
+    let held: Promise<void> | undefined;
+    link.onFrames('responses', (frame) => {
+      const { request, hold } = pending.shift() ?? {};
+      const respond = (errorCode?: number): void => {
+        const response =
+          errorCode === undefined || request === undefined ? frame : request.refusal(errorCode);
+        link.pass('responses', () => this.#respond(link, withLength(response), request));
+      };
+      hold?.arrived();
+      if (hold === undefined && held === undefined) respond();
+      else held = Promise.all([hold?.released, held]).then(([errorCode]) => respond(errorCode));
+    });
+    link.passEnds();
+  }
+
+  #respond(link: Link, response: Buffer, request: KafkaRequest | undefined): void {
+    const { client } = link;
+    if (!client.writable) return;
+    const tampered =
+      request?.api === 'Fetch' && !link.isSpared
+        ? this.tamper(response, request.header.version, request.header.clientId ?? '')
+        : response;
+    if (Buffer.isBuffer(tampered)) {
+      client.write(tampered);
+      return;
+    }
+    link.isMuted = true;
+    if (tampered.isReset === true) client.write(tampered.last, () => resetSocket(client));
+    else client.end(tampered.last, () => client.destroy());
+  }
+}
+
+function matches({ api, clientId }: Rule, request: KafkaRequest): boolean {
+  return api === request.api && (clientId === undefined || clientId === request.header.clientId);
+}
+
+/** Removes the first rule for this request. */
+function take<R extends Rule>(rules: R[], request: KafkaRequest): R | undefined {
+  const index = rules.findIndex((rule) => matches(rule, request));
+  return index < 0 ? undefined : rules.splice(index, 1)[0];
+}

@@ -1,0 +1,77 @@
+import type { Socket } from 'node:net';
+
+import { resetSocket } from '../../../lib/testing/network/resetSocket';
+import { FrameSplitter } from './frames';
+import { Lane } from './Lane';
+
+export type Direction = 'requests' | 'responses';
+
+/** The faults that a proxy has at the moment. */
+export interface Faults {
+  /** Latency added in each direction. */
+  readonly delayMs: number;
+  readonly silenced: readonly Direction[];
+}
+
+/** A client's connection to the proxy, and the proxy's connection to the server. */
+export class Link {
+  readonly client: Socket;
+  readonly server: Socket;
+  /** If set, the client receives neither further bytes nor the end of the connection. */
+  isMuted = false;
+  /** If set, the faults of the proxy do not affect this connection. */
+  isSpared = false;
+  /** Whether this connection alone is silent at the moment. */
+  isSilent: (direction: Direction) => boolean = () => false;
+  readonly lanes = { requests: this.#newLane('requests'), responses: this.#newLane('responses') };
+  readonly #faults: Faults;
+
+  constructor(client: Socket, server: Socket, faults: Faults) {
+    this.client = client;
+    this.server = server;
+    this.#faults = faults;
+    for (const socket of [client, server]) socket.on('error', () => undefined); // 'close' follows
+  }
+
+  get isClosed(): boolean {
+    return this.client.destroyed && this.server.destroyed;
+  }
+
+  /** Kafka and ZooKeeper both prefix each frame with its length, which the listener does not get. */
+  onFrames(direction: Direction, listener: (frame: Buffer) => void): void {
+    const splitter = new FrameSplitter();
+    const from = direction === 'requests' ? this.client : this.server;
+    from.on('data', (chunk: Buffer) => splitter.push(chunk).forEach((frame) => listener(frame)));
+  }
+
+  /** Acts after everything that was passed before in that direction: at once, or after latency and silence. */
+  pass(direction: Direction, arrive: () => void): void {
+    this.lanes[direction].send(this.isSpared ? 0 : this.#faults.delayMs, arrive);
+  }
+
+  /** Lets each side see the end of the other side's connection. */
+  passEnds(): void {
+    for (const [direction, from, to] of [
+      ['requests', this.client, this.server],
+      ['responses', this.server, this.client],
+    ] as const) {
+      from.on('end', () => this.pass(direction, () => to.end()));
+      from.on('close', () => this.pass(direction, () => to.destroy()));
+    }
+  }
+
+  reset(): void {
+    for (const lane of Object.values(this.lanes)) lane.clear();
+    resetSocket(this.client);
+    resetSocket(this.server);
+  }
+
+  #newLane(direction: Direction): Lane {
+    return new Lane(
+      () =>
+        (direction === 'responses' && this.isMuted) ||
+        (!this.isSpared && this.#faults.silenced.includes(direction)) ||
+        this.isSilent(direction),
+    );
+  }
+}

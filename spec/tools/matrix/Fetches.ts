@@ -1,0 +1,32 @@
+import type { KafkaTap } from '../../support/proxy/KafkaTap';
+import { fetchedSets, type FetchedSet } from './fetchedSets';
+
+/** How the messages arrived that the Node members have fetched. */
+export class Fetches {
+  /** Responses that could not be decoded. */
+  readonly errors: string[] = [];
+  readonly #sets: (FetchedSet & { readonly version: number })[] = [];
+
+  constructor(taps: readonly KafkaTap[]) {
+    for (const tap of taps) {
+      tap.tamper = (response, version, clientId) => {
+        if (clientId.startsWith('member')) this.#record(version, response.subarray(4));
+        return response;
+      };
+    }
+  }
+
+  /** The different values that the message sets of a topic had, in ascending order. */
+  valuesOf(topic: string, field: 'version' | 'format' | 'codec'): string[] {
+    const values = this.#sets.filter((set) => set.topic === topic).map((set) => String(set[field]));
+    return [...new Set(values)].sort((a, b) => a.localeCompare(b, 'en', { numeric: true }));
+  }
+
+  #record(version: number, frame: Buffer): void {
+    try {
+      for (const set of fetchedSets(version, frame)) this.#sets.push({ ...set, version });
+    } catch (error) {
+      this.errors.push(`cannot decode a response to Fetch v${version}: ${String(error)}`);
+    }
+  }
+}
