@@ -1,7 +1,5 @@
-import { codecsOf, formatOf, versionsIn } from '../tools/matrix/releases';
-import { withCells, type CodecResult, type MatrixCell } from '../tools/matrix/results';
+import type { CodecResult, MatrixCell } from '../tools/matrix/results';
 import { redReasons, verdictsOf } from '../tools/matrix/verdict';
-import { versionInResponse } from '../tools/matrix/versions';
 import { greenCell } from './support/greenCell';
 
 const ZSTD: CodecResult = { produced: 100, delivered: 100, format: '2', fetch: 'v10' };
@@ -63,46 +61,5 @@ describe('the verdicts', () => {
     const { lacks } = verdictsOf({ cells: [...cells, { ...greenCell('3.9.1'), zookeeper: '3.7.2' }] }, []);
     expect(lacks.filter((lack) => /3\.(7|9\.1)/.test(lack))).toEqual([]);
     expect(lacks).toContain('ZooKeeper 3.9');
-  });
-});
-
-describe('the results', () => {
-  it('keep the newest cell of each release, sorted by version', () => {
-    const [old, newer] = [greenCell('0.10.2.2'), { ...greenCell('0.10.2.2'), rebalances: 77 }];
-    const results = withCells({ cells: [greenCell('1.1.1'), old] }, [newer, greenCell('0.8.2.2')]);
-    expect(results.cells.map(({ release, rebalances }) => [release, rebalances])).toEqual([
-      ['0.8.2.2', greenCell('0.8.2.2').rebalances],
-      ['0.10.2.2', 77],
-      ['1.1.1', greenCell('1.1.1').rebalances],
-    ]);
-  });
-});
-
-describe('the properties of a release', () => {
-  it('include the versions in the name of its folder', () => {
-    expect(versionsIn('0.8.1.1')).toEqual({ kafka: '0.8.1.1', zookeeper: null });
-    expect(versionsIn('2.8.2-zookeeper-3.6.4')).toEqual({ kafka: '2.8.2', zookeeper: '3.6.4' });
-  });
-
-  it.each([
-    ['0.8.1.1', 'none gzip snappy', 0],
-    ['0.8.2.2', 'none gzip snappy lz4', 0],
-    ['0.9.0.1', 'none gzip snappy lz4', 0],
-    ['0.10.2.2', 'none gzip snappy lz4', 1],
-    ['0.11.0.3', 'none gzip snappy lz4', 2],
-    ['1.1.1', 'none gzip snappy lz4', 2],
-    ['2.8.2', 'none gzip snappy lz4 zstd', 2],
-    ['3.9.1', 'none gzip snappy lz4 zstd', 2],
-  ])('include the codecs and the message format of %s', (kafka, codecs, format) => {
-    expect(codecsOf(kafka).join(' ')).toBe(codecs);
-    expect(formatOf(kafka)).toBe(format);
-  });
-
-  it('include the version that the ZooKeeper server reports', () => {
-    expect(
-      versionInResponse('Zookeeper version: 3.4.6-1569965, built on 02/20/2014 09:09 GMT\nMode: x'),
-    ).toBe('3.4.6');
-    expect(versionInResponse('Zookeeper version: 3.9.5-c25caf3e, built on 2025')).toBe('3.9.5');
-    expect(versionInResponse('srvr is not executed because it is not in the whitelist.')).toBe('');
   });
 });

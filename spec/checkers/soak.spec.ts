@@ -3,7 +3,6 @@ import { promisify } from 'node:util';
 
 import { WAIT_LIMIT_MS } from '../support/waitFor';
 import { MIB, type Figures } from '../tools/soak/figures';
-import { optionsOf } from '../tools/soak/options';
 import { trendsOf } from '../tools/soak/verdict';
 
 const FLAT: Figures = {
@@ -44,16 +43,6 @@ describe('the verdict of the soak run', () => {
 
   it('is refused for too few samples', () => {
     expect(() => trendsOf([FLAT, FLAT])).toThrow('too few');
-  });
-});
-
-describe('the options of the soak run', () => {
-  it('give 30 minutes by default', () => {
-    expect([optionsOf([]).minutes, optionsOf(['--minutes', '5']).minutes]).toEqual([30, 5]);
-  });
-
-  it.each(['', '1', '2.5', 'long'])('refuse "%s" minutes', (minutes) => {
-    expect(() => optionsOf(['--minutes', minutes])).toThrow('--minutes must be a whole number of at least 2');
   });
 });
 

@@ -6,7 +6,7 @@ import { PassThrough, type Writable } from 'node:stream';
 import { runCommandLine } from '../../lib/cli/runCommandLine';
 
 /** Specs that are not about the time limit must hold on a busy machine. */
-export const PATIENT = { timeoutMs: 120_000, logger: null } as const;
+export const LONG_TIMEOUT = { timeoutMs: 120_000, logger: null } as const;
 
 export interface Printed {
   readonly stdout: string;
@@ -26,7 +26,7 @@ export function startZkconsumer(
 ): RunningCommand {
   const args = typeof line === 'string' ? line.split(' ') : line;
   const limit =
-    args[0] === 'consume' || args.includes('--timeout') ? [] : ['--timeout', String(PATIENT.timeoutMs)];
+    args[0] === 'consume' || args.includes('--timeout') ? [] : ['--timeout', String(LONG_TIMEOUT.timeoutMs)];
   const printed = { stdout: '', stderr: '' };
   const output = (name: keyof Printed): Writable =>
     Object.assign(new PassThrough({ encoding: 'utf8' }), { isTTY: options.isTTY }).on(

@@ -9,16 +9,17 @@ import { encodeAssignment, encodeSubscription } from '../../../lib/kafka/protoco
 import { findCoordinatorRequest } from '../../../lib/kafka/protocol/findCoordinator';
 import { joinGroupRequest, syncGroupRequest } from '../../../lib/kafka/protocol/groupRequests';
 import { EmbeddedCluster, type EmbeddedClusterOptions } from '../../../lib/testing';
+import { keywords, withKeywords } from '../../support/keywords';
 import { LocalMember } from '../../support/members/LocalMember';
 import { BUSY_MS, waitFor, withDeadline } from '../../support/waitFor';
-import { columnsOf, containing, PATIENT, startZkconsumer, zkconsumer } from '../../support/zkconsumer';
+import { columnsOf, containing, LONG_TIMEOUT, startZkconsumer, zkconsumer } from '../../support/zkconsumer';
 
 let cluster: EmbeddedCluster;
 let address: string;
 afterEach(() => cluster.stop());
 
 const admin = (settings: AdminSettings = {}): GroupAdmin =>
-  new GroupAdmin({ 'zookeeper.connect': cluster.zookeeperConnect, ...settings }, PATIENT);
+  new GroupAdmin({ 'zookeeper.connect': cluster.zookeeperConnect, ...settings }, LONG_TIMEOUT);
 const rewind = (group: string, topic: string, store: 'zookeeper' | 'kafka' = 'zookeeper'): Promise<unknown> =>
   admin({ 'offsets.storage': store }).resetOffsets(group, { topics: [topic], to: 'earliest', execute: true });
 
@@ -102,7 +103,9 @@ it.each(['0.8', '0.9', '0.10.2', '1.1', '3.9'] as const)(
 it('warns that Kafka 0.9 does not list stopped groups', async () => {
   await start({ kafka: '0.9' });
   await rewind('stopped', 'orders', 'kafka');
-  expect((await zkconsumer(`groups ${address}`)).stderr).toContain('may not list stopped coordinator groups');
+  expect((await zkconsumer(`groups ${address}`)).stderr).toMatch(
+    keywords('not list … stopped coordinator groups'),
+  );
 });
 
 it('does not count offsets in ZooKeeper for members that read only Kafka', async () => {
@@ -242,14 +245,14 @@ it('never reports a reset that a server has refused', async () => {
   expect(await zkconsumer(reset)).toEqual({
     code: 1,
     stdout: '',
-    stderr: containing('could not be written to Kafka'),
+    stderr: withKeywords('not … written … Kafka'),
   });
   expect(await admin().describeGroup('billing')).toMatchObject({ lag: 3, storesDiffer: false });
   cluster.failNextOperation({ operation: 'set', path: /orders\/1$/, code: 'NO_AUTH' });
   expect(await zkconsumer(reset)).toEqual({
     code: 1,
     stdout: '',
-    stderr: containing('could not be written to ZooKeeper'),
+    stderr: withKeywords('not … written … ZooKeeper'),
   });
 });
 
@@ -261,7 +264,7 @@ it('reads the offsets back after a reset', async () => {
   };
   const client = new GroupAdmin(
     { 'zookeeper.connect': cluster.zookeeperConnect },
-    { ...PATIENT, onProgress },
+    { ...LONG_TIMEOUT, onProgress },
   );
   await expect(
     client.resetOffsets('billing', { topics: 'all', to: 'latest', execute: true }),

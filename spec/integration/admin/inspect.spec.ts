@@ -2,11 +2,12 @@ import { GroupAdmin, type GroupDescription, type Verification } from '../../../l
 import { AdminScene, HOUR_MS } from '../../support/AdminScene';
 import { cluster, producer, useCluster, zookeeper } from '../../support/cluster/useCluster';
 import { waitFor } from '../../support/waitFor';
-import { columnsOf, containing, PATIENT, startZkconsumer, zkconsumer } from '../../support/zkconsumer';
+import { columnsOf, containing, LONG_TIMEOUT, startZkconsumer, zkconsumer } from '../../support/zkconsumer';
 
 useCluster({ kafka: '1.1.1', brokers: 2 });
 
-const admin = (): GroupAdmin => new GroupAdmin({ 'zookeeper.connect': cluster.zookeeperConnect }, PATIENT);
+const admin = (): GroupAdmin =>
+  new GroupAdmin({ 'zookeeper.connect': cluster.zookeeperConnect }, LONG_TIMEOUT);
 const hours = (seconds: number | null): number | null =>
   seconds === null ? null : Math.round(seconds / 3600);
 
@@ -143,7 +144,7 @@ it('lists groups of both kinds, the worst first, each with its own age', async (
   await scene.commit([9, 9, 9]);
   const inKafka = new GroupAdmin(
     { 'zookeeper.connect': cluster.zookeeperConnect, 'offsets.storage': 'kafka' },
-    PATIENT,
+    LONG_TIMEOUT,
   );
   await inKafka.resetOffsets('worst', { topics: [scene.topic], to: { offset: 2 }, execute: true });
   await admin().resetOffsets('best', { topics: [scene.topic], to: 'latest', execute: true });

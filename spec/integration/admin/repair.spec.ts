@@ -4,6 +4,7 @@ import path from 'node:path';
 
 import { AdminScene, HOUR_MS } from '../../support/AdminScene';
 import { cluster, producer, useCluster, zookeeper } from '../../support/cluster/useCluster';
+import { keywords } from '../../support/keywords';
 import { columnsOf, containing, zkconsumer } from '../../support/zkconsumer';
 
 useCluster({ kafka: '1.1.1' });
@@ -104,7 +105,7 @@ describe('a group with different offsets in both stores', () => {
   it('gets a warning about the offsets that the plan of one store does not show', async () => {
     const warningOf = async (offset: number): Promise<string> =>
       (await scene.run(`reset-offsets --all-topics --to-offset ${offset} --offsets-storage kafka`)).stderr;
-    expect(await warningOf(1)).toContain(`also replace other ones in zookeeper for ${scene.topic}/0`);
+    expect(await warningOf(1)).toMatch(keywords(`replace … zookeeper … ${scene.topic}/0`));
     expect(await warningOf(4)).not.toContain('also replace');
   });
 

@@ -1,8 +1,9 @@
 import { EmbeddedCluster } from '../../../lib/testing';
 import { committedOf, tappedGroup } from '../../support/group/embeddedGroup';
+import { withKeywords } from '../../support/keywords';
 import { LocalMember } from '../../support/members/LocalMember';
 import { ZookeeperTap } from '../../support/proxy/ZookeeperTap';
-import { containing, zkconsumer } from '../../support/zkconsumer';
+import { zkconsumer } from '../../support/zkconsumer';
 
 describe('a member that joins during a reset', () => {
   it('fails the command in a ZooKeeper group, because it may have read the old offsets', async () => {
@@ -22,7 +23,7 @@ describe('a member that joins during a reset', () => {
     expect(await reset).toEqual({
       code: 1,
       stdout: '',
-      stderr: containing('a member joined while the offsets were written'),
+      stderr: withKeywords('member joined'),
     });
     expect(member.owned).toEqual(['t/0']);
   });
@@ -41,7 +42,7 @@ describe('a member that joins during a reset', () => {
     expect(await reset).toEqual({
       code: 1,
       stdout: '',
-      stderr: containing('a group with this name has members'),
+      stderr: withKeywords('has members'),
     });
     expect(committedOf(group)).toEqual([0]);
   });

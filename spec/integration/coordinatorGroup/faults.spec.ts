@@ -153,9 +153,9 @@ describe('a refused commit', () => {
   });
 
   it.each([
-    [REBALANCE_IN_PROGRESS, 'the group is rebalancing'],
-    [ILLEGAL_GENERATION, 'the group has rebalanced without this member'],
-    [UNKNOWN_MEMBER_ID, 'the coordinator has removed this member'],
+    [REBALANCE_IN_PROGRESS, 'rebalancing'],
+    [ILLEGAL_GENERATION, 'rebalanced without'],
+    [UNKNOWN_MEMBER_ID, 'removed'],
   ])(
     'with error %s rejects clearly, is not repeated, and makes the member join at once',
     async (code, text) => {

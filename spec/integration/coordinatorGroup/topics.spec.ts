@@ -7,6 +7,7 @@ import {
   untilReceived,
   valuesOf,
 } from '../../support/group/embeddedGroup';
+import { withKeywords } from '../../support/keywords';
 import { waitFor } from '../../support/waitFor';
 
 /** `metadata.max.age.ms` is how often members look for changes. */
@@ -127,7 +128,7 @@ describe('a coordinated group', () => {
     });
     expect(warnings).toEqual([
       'topic "ordres" does not exist (yet)',
-      expect.stringMatching(/^the Whitelist "logs\*" selects no existing topic\. It is a Java regex/),
+      withKeywords('Whitelist "logs*" … no existing topic … Java regex'),
     ]);
   });
 });

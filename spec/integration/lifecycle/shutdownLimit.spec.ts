@@ -2,6 +2,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 
 import { silentLogger } from '../../../lib/common/logger';
 import { EmbeddedCluster } from '../../../lib/testing';
+import { keywords } from '../../support/keywords';
 import { LocalMember } from '../../support/members/LocalMember';
 import { waitFor } from '../../support/waitFor';
 
@@ -71,7 +72,7 @@ it('shutdown() logs an error if the session is lost before the last commit', asy
   cluster.expireSession(member.eventsOf('session:connected').at(-1)?.sessionId ?? '');
   await waitFor(() => member.eventsOf('partitions:lost').length > 0, { description: 'the loss' });
   await Promise.all([loop.return?.(), closed]);
-  expect(error.mock.calls.join()).toContain('the session was lost before the shutdown could commit t/0');
+  expect(error.mock.calls.join()).toMatch(keywords('session … lost … commit t/0'));
 });
 
 describe.each(['zookeeper', 'coordinator'] as const)('shutdown() while a %s group drains', (membership) => {

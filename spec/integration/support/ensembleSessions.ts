@@ -85,14 +85,14 @@ export function homeOf(session: ZookeeperSession): Promise<number> {
 }
 
 /**
- * Resolves when the session has been proved twice from now on. Only the second heartbeat is certain to have been sent
+ * Resolves when the lease has been renewed twice from now on. Only the second heartbeat is certain to have been sent
  * after this call.
  */
 export async function renewed(session: ZookeeperSession): Promise<void> {
   const atMs = performance.now();
   await waitFor(() => session.validUntilMs > atMs + session.timeoutMs, {
     ...LIMIT,
-    description: 'a proof of a later moment',
+    description: 'a later renewal',
   });
 }
 

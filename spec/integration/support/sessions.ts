@@ -73,10 +73,10 @@ export async function watched(path: string): Promise<void> {
   await waitFor(() => watches.includes(path), { description: `watch on ${path}` });
 }
 
-/** Resolves when the session has been proved alive after this call. */
-export async function proved(session: ZookeeperSession): Promise<void> {
+/** Resolves when the session's lease has been renewed after this call. */
+export async function untilRenewed(session: ZookeeperSession): Promise<void> {
   const before = session.validUntilMs;
-  await waitFor(() => session.validUntilMs > before, { description: 'next proof', intervalMs: 2 });
+  await waitFor(() => session.validUntilMs > before, { description: 'the next renewal', intervalMs: 2 });
 }
 
 export async function elapsedMs(work: () => Promise<unknown>): Promise<number> {

@@ -1,7 +1,7 @@
 import { compareDeliveries } from '../../support/checker/deliveries';
 import { committedBy, uncommitted } from '../../support/checker/excuses';
 import { cluster, useCluster, zookeeper } from '../../support/cluster/useCluster';
-import { FLAWLESS, TestGroup } from '../../support/group/TestGroup';
+import { FLAWLESS, NO_AUTO_COMMIT, TestGroup } from '../../support/group/TestGroup';
 import { LocalMember } from '../../support/members/LocalMember';
 import { NodeMember } from '../../support/members/NodeMember';
 import type { ProducedAt } from '../../support/produce/SteadyLoad';
@@ -15,8 +15,7 @@ describe.each([
 
   it('loses and repeats no messages while members join and shut down cleanly', async () => {
     await using group = await TestGroup.on(cluster, { partitions: 12, load: true });
-    const join = (): Promise<NodeMember> =>
-      group.joinProcess({ properties: { 'auto.commit.interval.ms': 600_000 } });
+    const join = (): Promise<NodeMember> => group.joinProcess({ properties: NO_AUTO_COMMIT });
     const [first, second] = [await join(), await join()];
     await group.settle();
     const third = await join();

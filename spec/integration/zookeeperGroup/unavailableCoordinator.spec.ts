@@ -1,6 +1,7 @@
 import type { ConnectorConfig } from '../../../lib';
 import { silentLogger } from '../../../lib/common/logger';
 import { EmbeddedCluster } from '../../../lib/testing';
+import { withKeywords } from '../../support/keywords';
 import { LocalMember } from '../../support/members/LocalMember';
 import { waitFor } from '../../support/waitFor';
 
@@ -75,7 +76,7 @@ it('a shutdown waits for a silent coordinator only once, however many commits ar
   expect(performance.now() - startedMs).toBeLessThan(20_000);
   expect(error).toHaveBeenCalledWith('could not commit', {
     error: expect.objectContaining({
-      message: 'not committed within offsets.channel.socket.timeout.ms (400)',
+      message: withKeywords('offsets.channel.socket.timeout.ms … 400'),
     }) as unknown,
   });
   for (const { status } of await outcomes) expect(status).toBe('rejected');

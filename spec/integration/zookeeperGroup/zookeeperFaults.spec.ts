@@ -44,7 +44,7 @@ describe.each(['0.8.2.2', '3.9.1'])('with Kafka %s', (kafka) => {
     try {
       await group.until('the suspension', () => member.eventsOf('session:suspended').length === 1);
       expect(member.connector.state).toBe('suspended');
-      // The member keeps its partitions as long as its session is proved alive.
+      // The member keeps its partitions as long as its lease is valid.
       await group.progress();
       committing = member.connector.commitOffsets();
       committing.catch(() => undefined); // checked below
@@ -200,7 +200,7 @@ describe.each(['0.8.2.2', '3.9.1'])('with Kafka %s', (kafka) => {
     expect(b.eventsOf('session:lost')).toEqual([]);
     group.excuse(lostSession(a));
     expect(await group.end()).toEqual(FLAWLESS);
-    // The member had committed offsets before the loss, or this check would prove nothing.
+    // The member had committed offsets before the loss, or this check would show nothing.
     expect(committedBy(a, lostAt(a)).size).toBeGreaterThan(0);
     await group.untilStored();
   });

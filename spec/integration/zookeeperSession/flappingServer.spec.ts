@@ -81,7 +81,7 @@ describe.each(['0.8.2.2', '3.9.1'])('a session on the ZooKeeper of Kafka %s', (k
       // reaches the flapping one.
       await waitFor(
         () => {
-          if (session.state === 'connected') for (const tap of healthy) tap.proxy.cut();
+          if (session.state === 'connected') for (const other of healthy) other.cut();
           return proxy.acceptedAtMs.length >= FLAPS;
         },
         { ...LIMIT, description: `${FLAPS} flaps`, intervalMs: 5 },
@@ -111,14 +111,14 @@ describe.each(['0.8.2.2', '3.9.1'])('a session on the ZooKeeper of Kafka %s', (k
       const session = await open(proxy.address);
       const { id } = session;
       const startMs = performance.now();
-      let answered = 0;
+      let succeeded = 0;
       const failures: unknown[] = [];
       let longestMs = 0;
       while (proxy.acceptedAtMs.length < FLAPS) {
         const askedMs = performance.now();
         try {
           await session.read('/test');
-          answered += 1;
+          succeeded += 1;
         } catch (error) {
           failures.push(error);
         }
@@ -130,7 +130,7 @@ describe.each(['0.8.2.2', '3.9.1'])('a session on the ZooKeeper of Kafka %s', (k
       }
       expect(session.id).toBe(id);
       expect(longestMs).toBeLessThan(session.timeoutMs + BUSY_MS);
-      expect(answered).toBeGreaterThan(0);
+      expect(succeeded).toBeGreaterThan(0);
       expect(maxPerSecond(proxy.acceptedAtMs)).toBeLessThan(MAX_PER_SECOND);
       await session.close();
       expect(session.state).toBe('closed');
@@ -139,7 +139,7 @@ describe.each(['0.8.2.2', '3.9.1'])('a session on the ZooKeeper of Kafka %s', (k
       const tookMs = Math.round(performance.now() - startMs);
       report(
         `${FLAPS} flaps in ${tookMs} ms, at most ${maxPerSecond(proxy.acceptedAtMs)} a second; ` +
-          `${answered} reads answered, ${failures.length} failed, the longest took ${Math.round(longestMs)} ms`,
+          `${succeeded} reads succeeded, ${failures.length} failed, the longest took ${Math.round(longestMs)} ms`,
       );
     });
 
@@ -171,7 +171,7 @@ describe.each(['0.8.2.2', '3.9.1'])('a session on the ZooKeeper of Kafka %s', (k
       const tried = proxy.acceptedAtMs.slice(accepted);
       expect(tried.length).toBeGreaterThan(10);
       report(
-        `${tried.length} attempts, lost ${Math.round(lostMs - validUntilMs)} ms after the proof expired`,
+        `${tried.length} attempts, lost ${Math.round(lostMs - validUntilMs)} ms after the lease expired`,
       );
       expect(maxPerSecond(tried)).toBeLessThan(MAX_PER_SECOND);
       await waitFor(() => proxy.openCount === 0, { ...LIMIT, description: 'the end of all connections' });

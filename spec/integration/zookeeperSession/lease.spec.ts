@@ -5,12 +5,12 @@ import { FaultProxy } from '../../support/proxy/FaultProxy';
 import { BUSY_MS, waitFor } from '../../support/waitFor';
 import {
   open,
-  proved,
   proxy,
   reached,
   server,
   SESSION_TIMEOUT_MS,
   states,
+  untilRenewed,
   useSessions,
 } from '../support/sessions';
 
@@ -125,17 +125,17 @@ describe('a broken connection', () => {
 describe('the session lease', () => {
   it('is extended by heartbeats, even if the checked node is missing', async () => {
     const session = await open();
-    await proved(session);
+    await untilRenewed(session);
     session.setHeartbeatPath('/test/not/there');
-    for (let beat = 0; beat < 4; beat += 1) await proved(session);
+    for (let beat = 0; beat < 4; beat += 1) await untilRenewed(session);
     expect(session.isValid).toBe(true);
     expect(states).toEqual([]);
   });
 
-  it('ends by the local clock in a silent network, one timeout after the last proof, and pending requests are rejected', async () => {
+  it('ends by the local clock in a silent network, one timeout after the last renewal, and pending requests are rejected', async () => {
     const session = await open();
     await session.createWithParents('/test/e', null, 'ephemeral');
-    await proved(session);
+    await untilRenewed(session);
     const lastMomentMs = performance.now();
     proxy.blackHole();
     await delay(100);
@@ -156,7 +156,7 @@ describe('the session lease', () => {
   it('that has ended also ends on the server as soon as it can be reached, so that a successor can claim', async () => {
     const session = await open({ sessionTimeoutMs: 4_000 });
     await session.createWithParents('/test/e', null, 'ephemeral');
-    await proved(session);
+    await untilRenewed(session);
     proxy.blackHole();
     await reached('lost');
     proxy.heal();
@@ -172,7 +172,7 @@ describe('the session lease', () => {
 
   it('ends even while the event loop is blocked', async () => {
     const session = await open({ sessionTimeoutMs: 1_000 });
-    await proved(session);
+    await untilRenewed(session);
     proxy.blackHole();
     const until = performance.now() + 1_100;
     while (performance.now() < until);

@@ -2,15 +2,15 @@ import { once } from 'node:events';
 
 import zookeeperClient, { type ACL, type Client, type Exception, type Stat } from 'node-zookeeper-client';
 
-import { compareDeliveries, type Receiver } from '../../support/checker/deliveries';
+import type { Receiver } from '../../support/checker/deliveries';
+import { joinScala } from '../../support/clients/joinScala';
 import { RealCluster } from '../../support/cluster/RealCluster';
 import type { ZookeeperAdmin, ZookeeperNodeState } from '../../support/cluster/ZookeeperAdmin';
+import { FLAWLESS, NO_AUTO_COMMIT, TestGroup } from '../../support/group/TestGroup';
 import { JvmMember, type JvmMemberOptions } from '../../support/jvm/JvmMember';
 import { NodeMember, type NodeMemberOptions } from '../../support/members/NodeMember';
-import { asText, ownersOf, rangeOf, untilRanges, type OwningMember } from '../../support/ownership';
+import { asText, ownersOf, rangeOf } from '../../support/ownership';
 import { Producer } from '../../support/produce/Producer';
-import { SteadyLoad } from '../../support/produce/SteadyLoad';
-import { report } from '../../support/report';
 import { waitFor, withDeadline } from '../../support/waitFor';
 
 const LIMIT_MS = 90_000;
@@ -21,8 +21,6 @@ function start(
 ): Promise<JvmMember | NodeMember> {
   return kind === 'jvm' ? JvmMember.start(options) : NodeMember.start(options);
 }
-
-type Member = Receiver & { readonly log: string };
 
 /** The client's types do not describe the contents of an ACL. */
 function textOf(acl: unknown): string {
@@ -89,103 +87,25 @@ describe.each([
     return state;
   }
 
-  const rangesOf = (group: string, members: readonly OwningMember[]): Promise<void> =>
-    untilRanges(zookeeper, { group, topic: group, partitions: PARTITIONS }, members);
-
-  /** Resolves when new messages of every partition have arrived, and at least one at each member. */
-  async function progress(members: readonly Member[]): Promise<void> {
-    const before = members.map(({ messages }) => messages.length);
-    await waitFor(
-      () => {
-        const fresh = members.map(({ messages }, index) => messages.slice(before[index]));
-        const read = new Set(fresh.flat().map(({ partition }) => partition));
-        return read.size === PARTITIONS && fresh.every((messages) => messages.length > 0);
-      },
-      {
-        timeoutMs: LIMIT_MS,
-        description: `new messages of all partitions on ${members.length} members`,
-        details: () => members.map(({ log }) => log).join('\n'),
-      },
-    );
-  }
-
   it('share the partitions and lose nothing while each of them joins, leaves and crashes', async () => {
-    const group = 'mixed';
-    await cluster.createTopic(group, { partitions: PARTITIONS });
-    await using load = new SteadyLoad(cluster, group, PARTITIONS);
-    const everyone: (JvmMember | NodeMember)[] = [];
-    const join = async <M extends JvmMember | NodeMember>(starting: Promise<M>): Promise<M> => {
-      const member = await starting;
-      everyone.push(member);
-      return member;
-    };
+    await using group = await TestGroup.on(cluster, { partitions: PARTITIONS, load: true });
+    const jvm = await joinScala(group);
+    await group.settle();
+    const node = await group.joinProcess({ properties: NO_AUTO_COMMIT });
+    await group.settle();
+    await group.leave(node);
+    await group.settle();
+    await group.joinProcess({ properties: NO_AUTO_COMMIT });
+    await group.settle();
+    await group.leave(jvm);
+    await group.settle();
+    const killed = await joinScala(group);
+    await group.settle();
+    await group.kill(killed);
+    await group.settle();
 
-    await using jvm = await join(JvmMember.start(options(group)));
-    await rangesOf(group, [jvm]);
-    await using node = await join(NodeMember.start(options(group)));
-    await rangesOf(group, [jvm, node]);
-    await progress([jvm, node]);
-
-    await node.stop();
-    await rangesOf(group, [jvm]);
-    await progress([jvm]);
-
-    await using secondNode = await join(NodeMember.start(options(group)));
-    await rangesOf(group, [jvm, secondNode]);
-    await progress([jvm, secondNode]);
-
-    await jvm.stop();
-    await rangesOf(group, [secondNode]);
-    await progress([secondNode]);
-
-    await using secondJvm = await join(JvmMember.start(options(group)));
-    await rangesOf(group, [secondJvm, secondNode]);
-    await progress([secondJvm, secondNode]);
-    const ownedByJvm = new Set(secondJvm.owned.keys());
-    await secondJvm.kill();
-    await rangesOf(group, [secondNode]);
-    await progress([secondNode]);
-
-    const produced = await load.stop();
-    await waitFor(() => compareDeliveries(produced, everyone).missing.length === 0, {
-      timeoutMs: LIMIT_MS,
-      description: 'all produced messages',
-      details: () => compareDeliveries(produced, everyone).missing.slice(0, 20).join(' '),
-    });
-    await secondNode.stop();
-
-    const { missing, repeated, takenOver } = compareDeliveries(produced, everyone);
-    expect(missing).toEqual([]);
-    expect(produced.length).toBeGreaterThan(100);
-    expect(takenOver.size).toBe(PARTITIONS);
-    for (const { messages, errors } of everyone) {
-      expect(messages.length).toBeGreaterThan(0);
-      expect(errors).toEqual([]);
-    }
-    const jvms = new Set([jvm.consumerId, secondJvm.consumerId]);
-    // Two members of this package must not repeat anything between them. A JVM member may: it reads offsets before it
-    // claims, it delivers messages that it has already peeked at, and when it is killed, its uncommitted messages come
-    // again.
-    const ownFault = repeated.filter(({ by }) => !by.some((id) => jvms.has(id)));
-    expect(ownFault).toEqual([]);
-    const afterKill = repeated.filter(
-      ({ by, topic, partition }) =>
-        by.join() === [secondJvm, secondNode].map(({ consumerId }) => consumerId).join() ||
-        (by.includes(secondJvm.consumerId) &&
-          by.includes(secondNode.consumerId) &&
-          ownedByJvm.has(`${topic}/${partition}`)),
-    );
-    report(
-      `${repeated.length} of ${produced.length} messages were repeated, ` +
-        `${afterKill.length} of them after the crash; each of them once: ${repeated.every(({ by }) => by.length === 2)}`,
-    );
-    // The stored offsets are the ends of the logs, and no member is left.
-    for (let partition = 0; partition < PARTITIONS; partition += 1) {
-      const stored = await zookeeper.get(`/consumers/${group}/offsets/${group}/${partition}`);
-      expect(Number(stored?.data?.toString())).toBe(await producer.offset(group, partition));
-    }
-    await expect(zookeeper.children(`/consumers/${group}/ids`)).resolves.toEqual([]);
-    await expect(ownersOf(zookeeper, group, [group])).resolves.toEqual(new Map());
+    expect(await group.end()).toEqual(FLAWLESS);
+    await group.untilStored();
   });
 
   it('assign partitions to several streams each, sorted by thread id as text', async () => {

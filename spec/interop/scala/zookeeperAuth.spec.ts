@@ -1,12 +1,8 @@
-import { compareDeliveries } from '../../support/checker/deliveries';
+import { joinScala } from '../../support/clients/joinScala';
 import { RealCluster } from '../../support/cluster/RealCluster';
 import { ZookeeperAcls } from '../../support/cluster/ZookeeperAcls';
 import type { ZookeeperAdmin } from '../../support/cluster/ZookeeperAdmin';
-import { JvmMember } from '../../support/jvm/JvmMember';
-import { NodeMember } from '../../support/members/NodeMember';
-import { untilRanges } from '../../support/ownership';
-import { SteadyLoad } from '../../support/produce/SteadyLoad';
-import { waitFor } from '../../support/waitFor';
+import { FLAWLESS, TestGroup } from '../../support/group/TestGroup';
 
 const CREDENTIALS = 'billing:secret:with colon';
 const AUTH = { 'zookeeper.auth': `digest:${CREDENTIALS}` } as const;
@@ -30,36 +26,19 @@ describe.each(['0.8.2.2', '3.9.1'])('digest credentials with the ZooKeeper of Ka
   });
 
   it('leave the group open unless zookeeper.set.acl is set: a JVM member without credentials can share it', async () => {
-    const topic = 'mixed';
-    await cluster.createTopic(topic, { partitions: 4 });
-    await using load = new SteadyLoad(cluster, topic, 4);
-    const options = { zookeeperConnect: cluster.zookeeperConnect, group: topic, topics: { [topic]: 1 } };
+    await using group = await TestGroup.on(cluster, { load: true, properties: AUTH });
     // The first member creates the group's nodes.
-    await using node = await NodeMember.start({ ...options, properties: AUTH });
-    await using jvm = await JvmMember.start(options);
-    const place = { group: topic, topic, partitions: 4 };
-    await untilRanges(zookeeper, place, [node, jvm]);
-    await waitFor(() => jvm.messages.length > 20 && node.messages.length > 20, {
-      timeoutMs: 20_000,
-      description: 'messages on both members',
-      details: () => node.log + jvm.log,
-    });
-    const paths = [...(await zookeeper.tree(`/consumers/${topic}`)).keys()];
+    const node = await group.joinProcess();
+    await joinScala(group);
+    await group.settle();
+    const paths = [...(await zookeeper.tree(`/consumers/${group.name}`)).keys()];
     const found = await Promise.all(paths.map((each) => acls.get(each)));
     expect(found).toEqual(paths.map(() => OPEN_ACL));
-    await node.stop();
-    await untilRanges(zookeeper, place, [jvm]);
-    await using next = await NodeMember.start({ ...options, properties: AUTH });
-    await untilRanges(zookeeper, place, [jvm, next]);
-    const produced = await load.stop();
-    const members = [node, jvm, next];
-    await waitFor(() => compareDeliveries(produced, members).missing.length === 0, {
-      timeoutMs: 20_000,
-      description: 'everything',
-      details: () => next.log + jvm.log,
-    });
-    expect(members.flatMap(({ errors }) => errors as unknown[])).toEqual([]);
-    await jvm.stop();
-    await next.stop();
+
+    await group.leave(node);
+    await group.settle();
+    await group.joinProcess();
+    await group.settle();
+    expect(await group.end()).toEqual(FLAWLESS);
   });
 });

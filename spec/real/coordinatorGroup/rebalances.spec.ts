@@ -15,7 +15,7 @@ import { ByteWriter } from '../../support/produce/bytes';
 import { cluster, COORDINATORS, LONG_SESSION, tap, useTappedBroker } from '../support/coordinators';
 
 /** The member must still be waiting when the tap releases the response to its commit. */
-const PATIENT = { ...LONG_SESSION, 'offsets.channel.socket.timeout.ms': 90_000 };
+const LONG_COMMIT_TIMEOUT = { ...LONG_SESSION, 'offsets.channel.socket.timeout.ms': 90_000 };
 const WATCHFUL = { ...LONG_SESSION, 'metadata.max.age.ms': 1_000 };
 const BEYOND_SESSION_MS = 8_000;
 const BACKLOG_SENDS = 100;
@@ -34,7 +34,7 @@ describe.each(COORDINATORS)('a rebalance on Kafka %s', (kafka) => {
 
   it('goes on when an open commit is refused, and does not repeat it', async () => {
     await using group = await coordinatorGroup(cluster);
-    const first = await group.join({ name: 'open', properties: PATIENT });
+    const first = await group.join({ name: 'open', properties: LONG_COMMIT_TIMEOUT });
     await group.settle(first);
     const before = tap.requests('OffsetCommit', 'open').length;
     const held = tap.hold('OffsetCommit', 'open');
@@ -152,7 +152,7 @@ describe.each(COORDINATORS)('a rebalance on Kafka %s', (kafka) => {
   ] as const)('does not follow when %s of the previous generation is refused', async (api, other, text) => {
     await using group = await coordinatorGroup(cluster);
     const client = `late-${api}`;
-    const member = await group.join({ name: client, properties: PATIENT });
+    const member = await group.join({ name: client, properties: LONG_COMMIT_TIMEOUT });
     await group.settle(member);
     const [late, ending] = [tap.hold(api, client), tap.hold(other, client)];
     const commit = member.connector.commitOffsets().catch((error: unknown) => error);

@@ -42,12 +42,12 @@ describe.each(isFull() ? COORDINATORS : ALWAYS)('a group of our members on Kafka
 
   it('does not rebalance if the response to a heartbeat is lost', async () => {
     await using group = await coordinatorGroup(cluster);
-    const member = await group.join({ name: 'unanswered', properties: { 'session.timeout.ms': 15_000 } });
-    const joins = tap.requests('JoinGroup', 'unanswered').length;
-    await tap.hold('Heartbeat', 'unanswered').arrived;
-    await group.until('an answered heartbeat', () => member.eventsOf('session:connected').length > 1);
+    const member = await group.join({ name: 'waiting', properties: { 'session.timeout.ms': 15_000 } });
+    const joins = tap.requests('JoinGroup', 'waiting').length;
+    await tap.hold('Heartbeat', 'waiting').arrived;
+    await group.until('the response to a heartbeat', () => member.eventsOf('session:connected').length > 1);
     await group.settle(member);
-    expect(tap.requests('JoinGroup', 'unanswered')).toHaveLength(joins);
+    expect(tap.requests('JoinGroup', 'waiting')).toHaveLength(joins);
     expect(await group.flaws()).toEqual(FLAWLESS);
   });
 

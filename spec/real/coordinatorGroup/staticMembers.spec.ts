@@ -5,7 +5,7 @@ import { cluster, tap, useTappedBroker } from '../support/coordinators';
 
 const STATIC = { 'group.instance.id': 'one', 'session.timeout.ms': 120_000 };
 /** A join is given up five seconds after `max.poll.interval.ms`. */
-const IMPATIENT = { ...STATIC, 'max.poll.interval.ms': 3_000, 'rebalance.drain.timeout.ms': 50 };
+const SHORT_JOIN_TIMEOUT = { ...STATIC, 'max.poll.interval.ms': 3_000, 'rebalance.drain.timeout.ms': 50 };
 
 // Brokers before 3.2 do not tell a leader that has restarted that it still leads.
 describe.each(['2.8.2', '3.9.1', '4.0.0', '4.4.0'])('a static member on Kafka %s', (kafka) => {
@@ -47,15 +47,15 @@ describe.each(['2.8.2', '3.9.1', '4.0.0', '4.4.0'])('a static member on Kafka %s
 
   it('gets its partitions if the response to its first join never comes', async () => {
     await using group = await coordinatorGroup(cluster);
-    tap.hold('JoinGroup', 'unanswered');
-    await group.settle(await group.join({ name: 'unanswered', properties: IMPATIENT }));
+    tap.hold('JoinGroup', 'waiting');
+    await group.settle(await group.join({ name: 'waiting', properties: SHORT_JOIN_TIMEOUT }));
     expect(await group.flaws()).toEqual(FLAWLESS);
   });
 
   it('goes on if its first join arrives after the second one, and still yields to another process', async () => {
     await using group = await coordinatorGroup(cluster);
     const late = tap.delay('JoinGroup', 'overtaken');
-    const member = await group.join({ name: 'overtaken', properties: IMPATIENT });
+    const member = await group.join({ name: 'overtaken', properties: SHORT_JOIN_TIMEOUT });
     await group.settle(member);
     await late.deliver();
     await group.until(
@@ -76,7 +76,7 @@ describe.each(['2.8.2', '3.9.1', '4.0.0', '4.4.0'])('a static member on Kafka %s
     await using group = await coordinatorGroup(cluster);
     let isStuck = true;
     const handle = (): Promise<boolean> => group.until('the end of the pause', () => !isStuck);
-    const member = await group.join({ name: 'returning', properties: IMPATIENT, handle });
+    const member = await group.join({ name: 'returning', properties: SHORT_JOIN_TIMEOUT, handle });
     await group.until('the release of the partitions', () => member.owned.length === 0);
     const joins = tap.requests('JoinGroup', 'returning').length;
     const late = tap.delay('JoinGroup', 'returning');

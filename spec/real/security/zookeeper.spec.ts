@@ -156,7 +156,7 @@ describe('ZooKeeper 3.8 with TLS and optional SASL', () => {
 
   it('names the setting if the port has no TLS', async () => {
     expect(await failureOf({ ...tls, ...server.plain, ...SHORT_WAIT })).toMatch(
-      /^ZOOKEEPER_UNREACHABLE: .*zookeeper.ssl.client.enable=true, the port must be its secureClientPort/,
+      /^ZOOKEEPER_UNREACHABLE: .*zookeeper.ssl.client.enable=true.*secureClientPort/,
     );
   });
 

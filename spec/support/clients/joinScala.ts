@@ -5,7 +5,7 @@ import { JvmMember, type JvmMemberOptions } from '../jvm/JvmMember';
 /** The original connector as a member of a ZooKeeper group. */
 export async function joinScala(
   group: TestGroup,
-  options: Reading & Pick<JvmMemberOptions, 'release'>,
+  options: Reading & Pick<JvmMemberOptions, 'release'> = { topics: { [group.topic]: 1 } },
 ): Promise<JvmMember> {
   const { zookeeperConnect, name, strategy, claims } = group;
   const properties = { 'partition.assignment.strategy': strategy === 'range' ? 'range' : 'roundrobin' };

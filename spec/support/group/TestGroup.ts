@@ -73,6 +73,9 @@ export interface Flaws extends Omit<DeliveryReport, 'takenOver'> {
 
 export const FLAWLESS: Flaws = { missing: [], repeated: [], wrong: [], errors: [] };
 
+/** For a member in a process, so that a spec sees what a rebalance or shutdown forgets to commit. */
+export const NO_AUTO_COMMIT = { 'auto.commit.interval.ms': 600_000 };
+
 let created = 0;
 
 /** A consumer group of either kind, with its topics, their load, and members of any client. */
@@ -234,7 +237,7 @@ export class TestGroup<C extends Cluster = Cluster> implements AsyncDisposable {
   /** The messages that it has not committed may then be repeated. */
   async kill(member: Member & Partial<Pick<Recorded, 'events'>> & { kill(): Promise<void> }): Promise<void> {
     this.#present.delete(member);
-    const committed = this.membership === 'zookeeper' ? await this.#stored() : new Map<string, number>();
+    const committed = this.membership === 'zookeeper' ? await this.stored() : new Map<string, number>();
     await member.kill();
     for (const [at, offset] of committedBy({ events: member.events ?? [] })) {
       committed.set(at, Math.max(offset, committed.get(at) ?? 0));
@@ -297,7 +300,7 @@ export class TestGroup<C extends Cluster = Cluster> implements AsyncDisposable {
   async untilStored(): Promise<void> {
     const ends = await this.ends();
     await this.until(`the offsets ${JSON.stringify([...ends])}`, async () => {
-      const stored = await this.#stored();
+      const stored = await this.stored();
       return [...ends].every(([at, end]) => stored.get(at) === end);
     });
   }
@@ -317,6 +320,16 @@ export class TestGroup<C extends Cluster = Cluster> implements AsyncDisposable {
       for (let n = 0; n < count; n += 1) ends.set(`${topic}/${n}`, await producer.offset(topic, n));
     }
     return ends;
+  }
+
+  /** The offsets in ZooKeeper, by "topic/partition". */
+  async stored(): Promise<Map<string, number>> {
+    await using zookeeper = await ZookeeperAdmin.connect(this.zookeeperConnect);
+    const reads = this.#allPartitions.map(async (at) => {
+      const node = await zookeeper.get(`${this.paths.offsets}/${at}`);
+      return node === null ? [] : [[at, Number(String(node.data))] as const];
+    });
+    return new Map((await Promise.all(reads)).flat());
   }
 
   /** Ends the load, waits for its messages, and resolves with all that went wrong. Compare it with `FLAWLESS`. */
@@ -432,15 +445,6 @@ export class TestGroup<C extends Cluster = Cluster> implements AsyncDisposable {
 
   #compare(ends: Expectations['ends']): DeliveryReport {
     return compareDeliveries(this.produced, this.members, { excuses: this.#excuses, ends });
-  }
-
-  async #stored(): Promise<Map<string, number>> {
-    await using zookeeper = await ZookeeperAdmin.connect(this.zookeeperConnect);
-    const reads = this.#allPartitions.map(async (at) => {
-      const node = await zookeeper.get(`${this.paths.offsets}/${at}`);
-      return node === null ? [] : [[at, Number(String(node.data))] as const];
-    });
-    return new Map((await Promise.all(reads)).flat());
   }
 
   async #store(offset: number): Promise<void> {

@@ -36,10 +36,10 @@ public final class AssignorOracle {
   public static void main(String[] args) throws Exception {
     BufferedReader in = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
     AssignorOracle[] oracle = new AssignorOracle[1];
-    Answers.answer(() -> oracle[0] = new AssignorOracle(connect(args[0])));
+    Responses.respond(() -> oracle[0] = new AssignorOracle(connect(args[0])));
     for (String line; (line = in.readLine()) != null; ) {
       String[] words = line.split("\t");
-      Answers.answer(() -> oracle[0].assign(words[0], Arrays.copyOfRange(words, 1, words.length)));
+      Responses.respond(() -> oracle[0].assign(words[0], Arrays.copyOfRange(words, 1, words.length)));
     }
     Runtime.getRuntime().halt(0);
   }
@@ -65,9 +65,9 @@ public final class AssignorOracle {
       try {
         Map<String, String> owners = new TreeMap<>();
         for (AssignmentContext context : contexts) addOwners(owners, assigned(strategy, context));
-        owners.forEach((partition, thread) -> Answers.say("item " + strategy + "\t" + partition + "\t" + thread));
+        owners.forEach((partition, thread) -> Responses.say("item " + strategy + "\t" + partition + "\t" + thread));
       } catch (RuntimeException refused) {
-        Answers.say("item " + strategy + "\t" + refused.toString().replaceAll("\\s+", " "));
+        Responses.say("item " + strategy + "\t" + refused.toString().replaceAll("\\s+", " "));
       }
     }
   }

@@ -25,17 +25,17 @@ public final class ConfigOracle {
 
   public static void main(String[] args) throws Exception {
     BufferedReader in = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.US_ASCII));
-    Answers.answer(() -> {});
+    Responses.respond(() -> {});
     for (String line; (line = in.readLine()) != null; ) {
       int blank = line.indexOf(' ');
       String command = line.substring(0, blank);
       byte[] bytes = Base64.getDecoder().decode(line.substring(blank + 1));
-      Answers.answer(() -> {
+      Responses.respond(() -> {
         try {
           if (command.equals("load")) sayProperties(load(bytes));
           else sayValues(new ConsumerConfig(load(bytes)));
         } catch (RuntimeException refused) {
-          Answers.say("item " + base64(refused));
+          Responses.say("item " + base64(refused));
         }
       });
     }
@@ -49,7 +49,7 @@ public final class ConfigOracle {
   }
 
   private static void sayProperties(Properties properties) {
-    properties.forEach((name, value) -> Answers.say("item " + base64(name) + " " + base64(value)));
+    properties.forEach((name, value) -> Responses.say("item " + base64(name) + " " + base64(value)));
   }
 
   private static void sayValues(ConsumerConfig config) throws Exception {
@@ -58,7 +58,7 @@ public final class ConfigOracle {
       if (!VALUE_TYPES.contains(type) || getter.getParameterCount() > 0 || Modifier.isStatic(getter.getModifiers())) continue;
       Object value = getter.invoke(config);
       if (value instanceof Option) value = ((Option<?>) value).isEmpty() ? null : ((Option<?>) value).get();
-      if (value != null) Answers.say("item " + base64(getter.getName()) + " " + base64(value));
+      if (value != null) Responses.say("item " + base64(getter.getName()) + " " + base64(value));
     }
   }
 

@@ -28,13 +28,13 @@ public final class JvmProducer {
 
   public static void main(String[] args) throws Exception {
     Sender sender = (Sender) Class.forName(args[0]).getDeclaredConstructor().newInstance();
-    Answers.answer(() -> sender.open(properties(args)));
+    Responses.respond(() -> sender.open(properties(args)));
     JvmProducer producer = new JvmProducer(sender);
     for (String line; (line = IN.readLine()) != null; ) {
       String[] words = line.split(" ");
       // Reads all lines of the command before anything can fail, so that the next line is a command again.
       List<Sender.Outgoing> messages = words[0].equals("send") ? producer.readMessages(words) : null;
-      Answers.answer(() -> producer.run(words, messages));
+      Responses.respond(() -> producer.run(words, messages));
     }
     Runtime.getRuntime().halt(0);
   }
@@ -51,7 +51,7 @@ public final class JvmProducer {
   private void run(String[] words, List<Sender.Outgoing> messages) throws Exception {
     switch (words[0]) {
       case "send":
-        for (Sender.Sent sent : sender.send(messages)) Answers.say("item " + sent.offset + " " + sent.timestamp);
+        for (Sender.Sent sent : sender.send(messages)) Responses.say("item " + sent.offset + " " + sent.timestamp);
         break;
       case "fill":
         sender.sendAll(new Filling(words[1], Integer.parseInt(words[2]), Long.parseLong(words[3]),

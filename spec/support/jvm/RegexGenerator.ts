@@ -83,7 +83,7 @@ const NOISE = [
 
 /**
  * Generates random regexes, which are the same for the same seed. They use all features of Java's syntax, and some
- * contain faults.
+ * contain errors.
  */
 export class RegexGenerator {
   readonly #draw: Draw;

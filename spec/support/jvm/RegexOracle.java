@@ -27,13 +27,13 @@ public final class RegexOracle {
   public static void main(String[] topics) throws Exception {
     RegexOracle oracle = new RegexOracle(topics);
     BufferedReader in = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.US_ASCII));
-    Answers.say("ok");
+    Responses.say("ok");
     for (String count = in.readLine(); count != null; count = in.readLine()) {
       int regexes = Integer.parseInt(count);
-      Answers.answer(() -> {
+      Responses.respond(() -> {
         for (int i = 0; i < regexes; i++) {
           byte[] regex = Base64.getDecoder().decode(in.readLine());
-          Answers.say("item " + oracle.evaluate(new String(regex, StandardCharsets.UTF_8)));
+          Responses.say("item " + oracle.evaluate(new String(regex, StandardCharsets.UTF_8)));
         }
       });
     }

@@ -23,7 +23,7 @@ export async function startOracle({
   args = [],
 }: OracleOptions): Promise<JvmCommands> {
   const jars = release === null ? [] : await kafkaJars(release);
-  const sources = ['../cluster/java/Answers.java', `${mainClass}.java`].map((name) =>
+  const sources = ['../cluster/java/Responses.java', `${mainClass}.java`].map((name) =>
     path.join(__dirname, name),
   );
   const classes = await compileJava(`${mainClass}-${release ?? 'jdk'}`, sources, jars);

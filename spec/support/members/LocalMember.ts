@@ -19,7 +19,7 @@ import { subscribe, type MemberSubscription } from './subscription';
 const LIMIT_MS = 90_000;
 
 /**
- * Automatic commits come too seldom to hide a fault, so that a spec sees what a rebalance or shutdown forgets
+ * Automatic commits come too seldom to hide a bug, so that a spec sees what a rebalance or shutdown forgets
  * to commit.
  */
 const DEFAULTS = {

@@ -11,7 +11,7 @@ const SCRIPT = path.join(__dirname, 'memberProcess.ts');
 const LIMIT_MS = 90_000;
 
 /**
- * Automatic commits come too seldom to hide a fault, so that a spec sees what a rebalance or shutdown forgets
+ * Automatic commits come too seldom to hide a bug, so that a spec sees what a rebalance or shutdown forgets
  * to commit.
  */
 const DEFAULTS = {

@@ -7,7 +7,7 @@ import { listOffsetsRequest, metadataRequest, produceRequest, type Request } fro
 export type { MessageSetOptions, ProducedMessage } from './messageSet';
 
 /** Temporary errors while the cluster settles: unknown topic, no leader, not the leader, too few replicas. */
-const PASSING_ERRORS: ReadonlySet<number> = new Set([3, 5, 6, 19]);
+const RETRIABLE_ERRORS: ReadonlySet<number> = new Set([3, 5, 6, 19]);
 
 const RETRY_DELAY_MS = 30;
 
@@ -102,12 +102,12 @@ export class Producer implements AsyncDisposable {
           const code = errorCodeOf(response);
           if (code === 0) return { response };
           const error = new Error(`The broker responded for ${name} with error ${code}`);
-          return { error, passing: PASSING_ERRORS.has(code) };
+          return { error, isRetriable: RETRIABLE_ERRORS.has(code) };
         },
-        (error: unknown) => ({ error, passing: true }),
+        (error: unknown) => ({ error, isRetriable: true }),
       );
       if ('response' in failure) return failure.response;
-      if (!failure.passing || this.#closed) throw failure.error;
+      if (!failure.isRetriable || this.#closed) throw failure.error;
       this.#leaders.delete(name);
       if (Date.now() + RETRY_DELAY_MS > end) {
         throw new Error(`No success with ${name} within ${this.#timeoutMs} ms`, { cause: failure.error });

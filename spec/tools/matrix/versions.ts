@@ -26,6 +26,6 @@ export async function zookeeperVersion(server: ServerAddress | undefined): Promi
 }
 
 /** Reads the version from a response to `srvr`, such as "Zookeeper version: 3.4.6-1569965, built on ..." */
-export function versionInResponse(response: string): string {
+function versionInResponse(response: string): string {
   return /^Zookeeper version: (\d+(?:\.\d+)+)/.exec(response)?.[1] ?? '';
 }

@@ -39,10 +39,10 @@ public final class ClusterMain {
     BlockingQueue<String> commands = new LinkedBlockingQueue<>();
     readCommands(commands, directory);
     ClusterMain cluster = new ClusterMain();
-    Answers.answer(() -> cluster.startZookeepers(directory.toFile()));
+    Responses.respond(() -> cluster.startZookeepers(directory.toFile()));
     while (true) {
       String line = commands.take();
-      Answers.answer(() -> cluster.run(directory.toFile(), line.trim().split("\\s+")));
+      Responses.respond(() -> cluster.run(directory.toFile(), line.trim().split("\\s+")));
     }
   }
 
@@ -79,7 +79,7 @@ public final class ClusterMain {
         find(zookeepers, argument).start();
         find(zookeepers, argument).awaitServing();
         break;
-      case "sessions": for (String session : Sessions.list()) Answers.say("item " + session); break;
+      case "sessions": for (String session : Sessions.list()) Responses.say("item " + session); break;
       case "expire": Sessions.invoke("terminateSession", argument); break;
       case "drop": Sessions.invoke("terminateConnection", argument); break;
       case "quit": Runtime.getRuntime().halt(0); break;

@@ -8,7 +8,7 @@ import type { MemberFilter } from '../../support/members/subscription';
 import { storedOffset } from '../../support/ownership';
 import { Producer } from '../../support/produce/Producer';
 import { waitFor } from '../../support/waitFor';
-import { LIMIT_MS, PROPERTIES, sendMessages, startTwoBrokers } from './setUp';
+import { LIMIT_MS, PROPERTIES, sendMessages, startTwoBrokers } from '../support/originalSetUp';
 
 const NO_TIMER = { ...PROPERTIES, 'auto.commit.interval.ms': 600_000 };
 

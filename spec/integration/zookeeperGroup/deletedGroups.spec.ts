@@ -3,8 +3,8 @@ import type { ZookeeperAdmin } from '../../support/cluster/ZookeeperAdmin';
 import { LocalMember } from '../../support/members/LocalMember';
 import { Producer } from '../../support/produce/Producer';
 import { waitFor } from '../../support/waitFor';
-import { deleteGroup, deleteGroupTopic, deleteTopicOfAllGroups } from './deleteGroups';
-import { LIMIT_MS, PROPERTIES, sendMessages, startTwoBrokers, untilOwners } from './setUp';
+import { deleteGroup, deleteGroupTopic, deleteTopicOfAllGroups } from '../support/deleteGroups';
+import { LIMIT_MS, PROPERTIES, sendMessages, startTwoBrokers, untilOwners } from '../support/originalSetUp';
 
 /** The nodes of a topic with two partitions after a member has read both up to offset 3 and shut down. */
 const LEFT = {

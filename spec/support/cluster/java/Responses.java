@@ -1,13 +1,13 @@
 /** The responses to the process that controls this program: any number of items, then one line with the outcome. */
-final class Answers {
-  private Answers() {}
+final class Responses {
+  private Responses() {}
 
   interface Step {
     void run() throws Exception;
   }
 
   /** Runs the step and reports "ok", or "failed" with the reason. */
-  static void answer(Step step) {
+  static void respond(Step step) {
     try {
       step.run();
       say("ok");

@@ -6,7 +6,7 @@ import { offsetsIn, range } from '../../support/members/readOn';
 import { Producer } from '../../support/produce/Producer';
 import type { ProducedAt } from '../../support/produce/SteadyLoad';
 import { waitFor } from '../../support/waitFor';
-import { LIMIT_MS, PROPERTIES, sendMessages, startTwoBrokers, untilOwners } from './setUp';
+import { LIMIT_MS, PROPERTIES, sendMessages, startTwoBrokers, untilOwners } from '../support/originalSetUp';
 
 const GROUP = 'group1';
 
@@ -104,10 +104,10 @@ it('a member times out twice on an empty topic; later members share the partitio
   await cluster.createTopic('basic', { partitions: 2 });
   const waiting = options('consumer0', { basic: 1 }, { consume: false });
   const properties = { ...waiting.properties, 'consumer.timeout.ms': 200 };
-  await using impatient = await LocalMember.start({ ...waiting, properties });
-  await expect(take(impatient.stream(), 1)).rejects.toMatchObject({ code: 'CONSUMER_TIMEOUT' });
-  await expect(take(impatient.stream(), 1)).rejects.toMatchObject({ code: 'CONSUMER_TIMEOUT' });
-  await impatient.stop();
+  await using timingOut = await LocalMember.start({ ...waiting, properties });
+  await expect(take(timingOut.stream(), 1)).rejects.toMatchObject({ code: 'CONSUMER_TIMEOUT' });
+  await expect(take(timingOut.stream(), 1)).rejects.toMatchObject({ code: 'CONSUMER_TIMEOUT' });
+  await timingOut.stop();
   expect(await joinOneAfterTheOther('basic', false)).toEqual({
     missing: [],
     repeated: [],

@@ -3,7 +3,7 @@ import { getEventListeners } from 'node:events';
 import { ZookeeperConsumerConnector } from '../../../lib';
 import type { TestCluster } from '../../support/cluster/TestCluster';
 import { waitFor } from '../../support/waitFor';
-import { LIMIT_MS, PROPERTIES, startTwoBrokers } from './setUp';
+import { LIMIT_MS, PROPERTIES, startTwoBrokers } from '../support/originalSetUp';
 
 const ROUNDS = 5;
 /** Resources that a connector could leak and that keep a process alive. */
