@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 
 import { compareDeliveries, type Delivered, type Excuse, type Receiver } from '../support/checker/deliveries';
-import { lostSession, uncommitted } from '../support/checker/excuses';
+import { lostSessions, uncommitted } from '../support/checker/excuses';
 
 const at = { topic: 't', partition: 0 };
 const ANY_REPEAT: Excuse = () => Infinity;
@@ -139,6 +139,6 @@ describe('a repeated message', () => {
       { at: 15, event: 'session:lost', payload: {} },
       { at: 25, event: 'offsets:committed', payload: commit(3) },
     ];
-    expect(unexcused([lostSession({ consumerId: 'm0', messages, events })], messages, ALL)).toEqual([0, 2]);
+    expect(unexcused([lostSessions({ consumerId: 'm0', messages, events })], messages, ALL)).toEqual([0, 2]);
   });
 });

@@ -4,7 +4,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import type { SessionState } from '../../lib/common/lease';
 import { silentLogger } from '../../lib/common/logger';
 import { ZookeeperSession } from '../../lib/zookeeper/ZookeeperSession';
-import { lostSession } from '../support/checker/excuses';
+import { lostSessions } from '../support/checker/excuses';
 import { RealCluster } from '../support/cluster/RealCluster';
 import { ZookeeperAdmin } from '../support/cluster/ZookeeperAdmin';
 import { addressOf, rolesOf, serversWith, type Roles } from '../support/ensemble';
@@ -250,7 +250,7 @@ describe.each(['0.8.2.2', '3.9.1'])(
       expect(sessionOf(member)).not.toBe(sessions[0]);
       expect(sessionOf(other)).toBe(sessions[1]);
       expect(other.eventsOf('session:lost')).toEqual([]);
-      group.excuse(lostSession(member));
+      group.excuse(lostSessions(member));
       expect(await group.end()).toEqual(FLAWLESS);
       await group.untilStored();
     });

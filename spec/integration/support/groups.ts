@@ -2,7 +2,7 @@ import { compareDeliveries, type Receiver } from '../../support/checker/deliveri
 import { cluster, producer, zookeeper } from '../../support/cluster/useCluster';
 import type { ZookeeperAdmin } from '../../support/cluster/ZookeeperAdmin';
 import type { LocalMemberOptions } from '../../support/members/LocalMember';
-import { NodeMember, type NodeMemberOptions } from '../../support/members/NodeMember';
+import type { NodeMemberOptions } from '../../support/members/NodeMember';
 import { asText, ownersOf, rangeOf } from '../../support/ownership';
 import type { ProducedAt } from '../../support/produce/SteadyLoad';
 import { waitFor } from '../../support/waitFor';
@@ -53,23 +53,6 @@ export async function owned(
     timeoutMs: LIMIT_MS,
     description: `owners of ${topic} to be ${wanted}`,
   });
-}
-
-/** Resolves when the members have received new messages from every partition, and each member some. */
-export async function progress(partitions: number, members: readonly NodeMember[]): Promise<void> {
-  const before = members.map(({ messages }) => messages.length);
-  await waitFor(
-    () => {
-      const fresh = members.map(({ messages }, index) => messages.slice(before[index]));
-      const read = new Set(fresh.flat().map(({ partition }) => partition));
-      return read.size === partitions && fresh.every((messages) => messages.length > 0);
-    },
-    {
-      timeoutMs: LIMIT_MS,
-      description: `new messages of each partition on ${members.length} members`,
-      details: () => members.map(({ log }) => log).join('\n'),
-    },
-  );
 }
 
 /** Resolves when all produced messages have been received. */

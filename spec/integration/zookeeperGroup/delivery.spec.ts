@@ -1,10 +1,10 @@
 import type { ConnectorConfig, Message } from '../../../lib';
-import { compareDeliveries } from '../../support/checker/deliveries';
+import { lostSessions } from '../../support/checker/excuses';
 import { cluster, producer, useCluster, zookeeper } from '../../support/cluster/useCluster';
+import { FLAWLESS, TestGroup } from '../../support/group/TestGroup';
 import { LocalMember, type LocalMemberOptions } from '../../support/members/LocalMember';
 import { offsetsIn, range } from '../../support/members/readOn';
 import { storedOffset } from '../../support/ownership';
-import { SteadyLoad } from '../../support/produce/SteadyLoad';
 import { FaultProxy } from '../../support/proxy/FaultProxy';
 import { waitFor } from '../../support/waitFor';
 
@@ -235,65 +235,31 @@ describe('a commit while a message is being processed, followed by a simulated c
 
 describe('a network that goes silent for longer than the session', () => {
   it('causes no message loss; the new owner repeats only messages delivered since the last commit', async () => {
-    topics += 1;
-    const topic = `topic-${topics}`;
-    await cluster.createTopic(topic, { partitions: 4 });
     const [server] = cluster.zookeeperServers;
     await using proxy = await FaultProxy.to(server ?? { host: '', port: 0 });
-    const properties = { 'zookeeper.session.timeout.ms': 2000, 'auto.commit.interval.ms': 300 };
-    await using load = new SteadyLoad(cluster, topic, 4);
-    await using cutOff = await memberOf(topic, properties, { zookeeperConnect: `${proxy.address}/kafka` });
-    await using other = await memberOf(topic, properties);
-    const halves = (): boolean => cutOff.owned.length === 2 && other.owned.length === 2;
-    await waitFor(halves, { timeoutMs: LIMIT_MS, description: 'two partitions each' });
+    await using group = await TestGroup.on(cluster, {
+      load: true,
+      properties: { 'auto.commit.interval.ms': 300 },
+    });
+    const cutOff = await group.join({
+      zookeeperConnect: `${proxy.address}/kafka`,
+      properties: { 'zookeeper.session.timeout.ms': 2000 },
+    });
+    const other = await group.join();
+    await group.settle();
     const commits = cutOff.eventsOf('offsets:committed').length;
-    await waitFor(() => cutOff.eventsOf('offsets:committed').length > commits + 1, {
-      timeoutMs: LIMIT_MS,
-      description: 'commits',
-    });
-    const owned = cutOff.connector.ownedPartitions().map(({ partition }) => partition);
+    await group.until('commits', () => cutOff.eventsOf('offsets:committed').length > commits + 1);
+
     proxy.blackHole();
-    await waitFor(() => cutOff.eventsOf('partitions:lost').length === 1, {
-      timeoutMs: LIMIT_MS,
-      description: 'the loss of the partitions',
-    });
+    await group.until('the loss of the partitions', () => cutOff.eventsOf('partitions:lost').length > 0);
     // From here on, the cut-off member commits and delivers nothing.
     const had = cutOff.messages.length;
-    await waitFor(() => other.owned.length === 4, {
-      timeoutMs: LIMIT_MS,
-      description: 'all partitions at the other member',
-    });
-    const claimed = new Map(other.messages.map(({ partition }) => [partition, 0]));
-    await waitFor(
-      () => owned.every((partition) => other.messages.some((message) => message.partition === partition)),
-      { timeoutMs: LIMIT_MS, description: 'messages from the partitions that were taken over' },
-    );
-    for (const partition of owned) claimed.set(partition, offsetsIn(other.messages, partition)[0] ?? 0);
+    await group.settle(other);
     expect(cutOff.messages).toHaveLength(had);
+
     proxy.heal();
-    await waitFor(halves, { timeoutMs: LIMIT_MS, description: 'two partitions each again' });
-    const since = cutOff.messages.length;
-    await waitFor(() => new Set(cutOff.messages.slice(since).map(({ partition }) => partition)).size === 2, {
-      timeoutMs: LIMIT_MS,
-      description: 'messages after the reconnection',
-    });
-    const produced = await load.stop();
-    await waitFor(() => compareDeliveries(produced, [cutOff, other]).missing.length === 0, {
-      timeoutMs: LIMIT_MS,
-      description: 'all produced messages',
-    });
-    await cutOff.stop();
-    await other.stop();
-    const { missing, repeated } = compareDeliveries(produced, [cutOff, other]);
-    expect(missing).toEqual([]);
-    const before = new Set(cutOff.messages.slice(0, had).map((at) => `${at.partition}@${at.offset}`));
-    for (const { partition, offset, by } of repeated) {
-      expect(owned).toContain(partition);
-      expect([...by].sort()).toEqual([cutOff.consumerId, other.consumerId].sort());
-      // It was delivered before the loss, and the other member started at or before it.
-      expect(before).toContain(`${partition}@${offset}`);
-      expect(offset).toBeGreaterThanOrEqual(claimed.get(partition) ?? 0);
-    }
-    process.stdout.write(`    ${repeated.length} of ${produced.length} messages were repeated\n`);
+    await group.settle();
+    group.excuse(lostSessions(cutOff));
+    expect(await group.end()).toEqual(FLAWLESS);
   });
 });

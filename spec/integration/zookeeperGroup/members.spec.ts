@@ -3,6 +3,7 @@ import { performance } from 'node:perf_hooks';
 import { compareDeliveries } from '../../support/checker/deliveries';
 import { cluster, producer, useCluster, zookeeper } from '../../support/cluster/useCluster';
 import { timeoutOf } from '../../support/ensemble';
+import { FLAWLESS, TestGroup } from '../../support/group/TestGroup';
 import { ownersOf } from '../../support/ownership';
 import { SteadyLoad } from '../../support/produce/SteadyLoad';
 import { waitFor } from '../../support/waitFor';
@@ -105,51 +106,25 @@ describe('an owner node held by another client', () => {
 
 describe('a registration that was deleted by hand', () => {
   it('is created again with the same id and subscription, and no message is lost or repeated', async () => {
-    const group = 'deleted';
-    await cluster.createTopic(group, { partitions: 4 });
-    await using load = new SteadyLoad(cluster, group, 4);
-    await using a = await memberOf(group, 'a').start();
-    await using b = await memberOf(group, 'b').start();
-    await untilOwned(a, group, [0, 1]);
-    await untilOwned(b, group, [2, 3]);
-    const progress = async (): Promise<void> => {
-      const before = [a, b].map(({ messages }) => messages.length);
-      await waitFor(
-        () =>
-          [a, b].every(({ messages }, n) => {
-            const fresh = messages.slice(before[n]);
-            return new Set(fresh.map(({ partition }) => partition)).size === 2;
-          }),
-        { timeoutMs: LIMIT_MS, description: 'new messages of all partitions' },
-      );
-    };
-    const path = idPath(group, 'a');
+    await using group = await TestGroup.on(cluster, { load: true });
+    const a = await group.join();
+    await group.join();
+    await group.settle();
+    const path = group.paths.id(a.consumerId);
     const read = async (): Promise<{ subscription: string; owner: string }> => {
       const node = await zookeeper.get(path);
       const text = node?.data?.toString() ?? '';
       return { subscription: text.replace(/"timestamp":"\d+"/, ''), owner: node?.ephemeralOwner ?? '' };
     };
     const before = await read();
-    expect(before.subscription).toContain('"subscription":{"deleted":1}');
+    expect(before.subscription).toContain(`"subscription":{"${group.topic}":1}`);
     for (let times = 1; times <= 3; times += 1) {
-      await progress();
       await zookeeper.remove(path);
       await waitFor(() => zookeeper.exists(path), { timeoutMs: LIMIT_MS, description: 'the registration' });
       await expect(read()).resolves.toEqual(before);
-      await untilOwned(a, group, [0, 1]);
-      await untilOwned(b, group, [2, 3]);
+      await group.settle();
     }
-    await progress();
-    const produced = await load.stop();
-    await waitFor(() => compareDeliveries(produced, [a, b]).missing.length === 0, {
-      timeoutMs: LIMIT_MS,
-      description: 'all produced messages',
-    });
-    await a.stop();
-    await b.stop();
-    const { missing, repeated } = compareDeliveries(produced, [a, b]);
-    expect({ missing, repeated }).toEqual({ missing: [], repeated: [] });
-    expect([...a.errors, ...b.errors]).toEqual([]);
+    expect(await group.end()).toEqual(FLAWLESS);
     expect(a.eventsOf('session:lost')).toEqual([]);
   });
 });

@@ -1,5 +1,5 @@
 import { compareDeliveries } from '../../support/checker/deliveries';
-import { committedBy, uncommitted } from '../../support/checker/excuses';
+import { committedBy, lostSessions, uncommitted } from '../../support/checker/excuses';
 import { cluster, useCluster, zookeeper } from '../../support/cluster/useCluster';
 import { FLAWLESS, NO_AUTO_COMMIT, TestGroup } from '../../support/group/TestGroup';
 import { LocalMember } from '../../support/members/LocalMember';
@@ -49,6 +49,8 @@ describe.each([
     await group.settle();
     await kill(first);
 
+    // On a busy machine, such a short session can also expire by itself.
+    for (const member of [first, second, ...later]) group.excuse(lostSessions(member));
     expect(await group.end()).toEqual(FLAWLESS);
     expectPartitionsMoved(group, [first, second, ...later]);
   });

@@ -81,7 +81,11 @@ describe('an owner node of another session', () => {
 
     const failed = failures(a).slice(0, 5);
     expect(failed.map(({ attempt }) => attempt)).toEqual([1, 2, 3, 4, 5]);
-    expect(failed.map(({ retryInMs }) => retryInMs)).toEqual([150, 150, 150, 300, 600]);
+    // Jitter shortens the pauses after the first three by up to a fifth.
+    for (const [n, [minMs = 0, maxMs = minMs]] of [[150], [150], [150], [240, 300], [480, 600]].entries()) {
+      expect(failed[n]?.retryInMs).toBeGreaterThanOrEqual(minMs);
+      expect(failed[n]?.retryInMs).toBeLessThanOrEqual(maxMs);
+    }
     for (const { error } of failed) {
       expect(error).toMatchObject({ code: 'REBALANCE_FAILED', context: { path: group.owner(1) } });
     }

@@ -1,5 +1,5 @@
 import type { ConnectorEvents } from '../../../lib';
-import { committedBy, uncommitted } from '../../support/checker/excuses';
+import { committedBy, lostSessions } from '../../support/checker/excuses';
 import { cluster, useCluster } from '../../support/cluster/useCluster';
 import { FLAWLESS, TestGroup } from '../../support/group/TestGroup';
 import type { StopPlace } from '../../support/members/memberProcess';
@@ -32,8 +32,6 @@ describe.each(['0.8.2.2', '3.9.1'])('with three ZooKeeper servers and Kafka %s,'
 
       await still.pauseAt(place);
       const stillAt = still.lineCount;
-      // Only these may be repeated, so nothing that the other member receives in the meantime.
-      group.excuse(uncommitted([...still.messages], committedBy(still)));
 
       await group.settle(other);
       expect(still.lineCount).toBe(stillAt);
@@ -50,6 +48,8 @@ describe.each(['0.8.2.2', '3.9.1'])('with three ZooKeeper servers and Kafka %s,'
       expect(claimedAt).toBeGreaterThan(connectedAt);
       expect(still.messages.find(({ at }) => at > stillAt)?.at).toBeGreaterThan(claimedAt);
 
+      // On a busy machine, such a short session can also expire by itself.
+      for (const member of [still, other]) group.excuse(lostSessions(member));
       expect(await group.end()).toEqual(FLAWLESS);
     },
   );

@@ -1,5 +1,5 @@
 import type { ConnectorConfig } from '../../../lib';
-import { lostSession } from '../../support/checker/excuses';
+import { lostSessions } from '../../support/checker/excuses';
 import { cluster, producer, useCluster, zookeeper } from '../../support/cluster/useCluster';
 import { digestOf, ZookeeperAcls } from '../../support/cluster/ZookeeperAcls';
 import { FLAWLESS, TestGroup } from '../../support/group/TestGroup';
@@ -109,7 +109,7 @@ describe.each(['0.8.2.2', '3.9.1'])('with the ZooKeeper of Kafka %s, digest cred
     await group.leave(first);
     await group.settle();
     expect([...(await aclsBelow(root))].filter(([, acl]) => String(acl) !== String(SECURED_ACL))).toEqual([]);
-    group.excuse(lostSession(first));
+    group.excuse(lostSessions(first));
     expect(await group.end()).toEqual(FLAWLESS);
     await group.untilStored();
   });

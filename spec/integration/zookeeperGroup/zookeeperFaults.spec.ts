@@ -1,7 +1,7 @@
 import { performance } from 'node:perf_hooks';
 
 import { compareDeliveries, disorderOf } from '../../support/checker/deliveries';
-import { committedBy, lostAt, lostSession } from '../../support/checker/excuses';
+import { committedBy, lostSessions } from '../../support/checker/excuses';
 import { startCluster } from '../../support/cluster/startCluster';
 import type { TestCluster } from '../../support/cluster/TestCluster';
 import { timeoutOf } from '../../support/ensemble';
@@ -133,7 +133,7 @@ describe.each(['0.8.2.2', '3.9.1'])('with Kafka %s', (kafka) => {
     }
     await group.settle();
     expect([a, b].map(sessionOf).filter((id) => sessions.includes(id))).toEqual([]);
-    for (const member of [a, b]) group.excuse(lostSession(member));
+    for (const member of [a, b]) group.excuse(lostSessions(member));
     expect(await group.end()).toEqual(FLAWLESS);
     await group.untilStored();
   });
@@ -198,10 +198,10 @@ describe.each(['0.8.2.2', '3.9.1'])('with Kafka %s', (kafka) => {
     expect(sessionOf(b)).toBe(sessions[1]);
     expect(a.eventsOf('session:lost')).toHaveLength(1);
     expect(b.eventsOf('session:lost')).toEqual([]);
-    group.excuse(lostSession(a));
+    group.excuse(lostSessions(a));
     expect(await group.end()).toEqual(FLAWLESS);
     // The member had committed offsets before the loss, or this check would show nothing.
-    expect(committedBy(a, lostAt(a)).size).toBeGreaterThan(0);
+    expect(committedBy(a, a.timedEventsOf('session:lost')[0]?.at ?? 0).size).toBeGreaterThan(0);
     await group.untilStored();
   });
 

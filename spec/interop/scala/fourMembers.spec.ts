@@ -1,5 +1,5 @@
 import { compareDeliveries, messageOf, partitionOf } from '../../support/checker/deliveries';
-import { lostSession } from '../../support/checker/excuses';
+import { lostSessions } from '../../support/checker/excuses';
 import { joinScala } from '../../support/clients/joinScala';
 import { RealCluster } from '../../support/cluster/RealCluster';
 import { FLAWLESS, NO_AUTO_COMMIT, TestGroup } from '../../support/group/TestGroup';
@@ -75,7 +75,7 @@ describe.each([
     await group.until('a new session', () => sessionOf(node) !== sessionId);
     await group.settle();
 
-    group.excuse(lostSession(node));
+    group.excuse(lostSessions(node));
     expect(await group.end()).toEqual(FLAWLESS);
     expect(node.eventsOf('partitions:lost')).toHaveLength(1);
     expect(node.eventsOf('session:lost')).toMatchObject([{ sessionId }]);

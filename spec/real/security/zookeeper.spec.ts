@@ -1,5 +1,5 @@
 import type { ConnectorConfig } from '../../../lib';
-import { lostSession } from '../../support/checker/excuses';
+import { lostSessions } from '../../support/checker/excuses';
 import { certificates } from '../../support/cluster/certificates';
 import { HOST } from '../../support/cluster/clusterFiles';
 import {
@@ -112,7 +112,7 @@ describe('ZooKeeper 3.8 with TLS and optional SASL', () => {
     await server.cluster.expireSession(first);
     await group.until('a new session', () => sessionOf(member) !== first);
     await group.settle();
-    group.excuse(lostSession(member));
+    group.excuse(lostSessions(member));
     expect(await group.end()).toEqual(FLAWLESS);
     await group.untilStored();
     expect(await aclOf(server.cluster, `/consumers/${group.name}/offsets/${group.topic}/0`)).toEqual([

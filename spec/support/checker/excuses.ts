@@ -15,17 +15,14 @@ export function uncommitted(messages: readonly Delivered[], committed: ReadonlyM
   return (repetition) => Number(names.has(messageOf(repetition)));
 }
 
-/** For the messages that the member had not committed when it first lost its session. */
-export function lostSession(member: Recorded): Excuse {
-  const received = member.messages.filter(({ at }) => at < lostAt(member));
-  return uncommitted(received, committedBy(member, lostAt(member)));
-}
-
-/** The position of the member's first `session:lost` among its events. */
-export function lostAt({ consumerId, events }: Recorded): number {
-  const lost = events.find(({ event }) => event === 'session:lost');
-  if (lost === undefined) throw new Error(`${consumerId} has not lost its session`);
-  return lost.at;
+/** For the messages that the member had not committed when it lost a session, each time so far. */
+export function lostSessions(member: Recorded): Excuse {
+  const losses = member.events.filter(({ event }) => event === 'session:lost').map(({ at }) => at);
+  const excuses = losses.map((lostAt, n) => {
+    const received = member.messages.filter(({ at }) => at > (losses[n - 1] ?? -1) && at < lostAt);
+    return uncommitted(received, committedBy(member, lostAt));
+  });
+  return (repetition) => excuses.reduce((sum, excuse) => sum + excuse(repetition), 0);
 }
 
 /** The offsets that a member has committed last, by "topic/partition". */

@@ -1,4 +1,4 @@
-import { lostSession } from '../../support/checker/excuses';
+import { lostSessions } from '../../support/checker/excuses';
 import { joinScala } from '../../support/clients/joinScala';
 import type { RealCluster } from '../../support/cluster/RealCluster';
 import type { Flaws, TestGroup } from '../../support/group/TestGroup';
@@ -55,7 +55,7 @@ export async function play(cell: Cell, next: (step: string) => void): Promise<Fl
   const session = sessionOf(first);
   await cluster.expireSession(session);
   await group.until('a new session', () => sessionOf(first) !== session);
-  group.excuse(lostSession(first));
+  group.excuse(lostSessions(first));
   await group.settle();
 
   next('a JVM member joins');

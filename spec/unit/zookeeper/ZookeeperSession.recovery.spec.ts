@@ -56,7 +56,7 @@ function until(description: string, condition: () => boolean): Promise<unknown> 
 }
 
 /** A session that is lost here, while its server is unavailable and keeps it. */
-async function lostSession(): Promise<ZookeeperSession> {
+async function lostSessions(): Promise<ZookeeperSession> {
   zookeeper.timeoutMs = 300;
   const session = await open();
   zookeeper.onConnect = () => 'hang up';
@@ -118,7 +118,7 @@ describe('a server whose name has several addresses', () => {
 
 describe('a session that is lost while no server is available', () => {
   it('is ended by the first available server, however long that takes', async () => {
-    const session = await lostSession();
+    const session = await lostSessions();
     await new Promise((resolve) => setTimeout(resolve, 3 * session.timeoutMs));
     expect(zookeeper.countOf(OP.close)).toBe(0);
     zookeeper.onConnect = () => 'let in';
@@ -136,14 +136,14 @@ describe('a session that is lost while no server is available', () => {
   });
 
   it('is ended before the next one can be used', async () => {
-    const opening = open({}, await lostSession());
+    const opening = open({}, await lostSessions());
     zookeeper.onConnect = () => 'let in';
     await opening;
     expect(zookeeper.countOf(OP.close)).toBe(1);
   });
 
   it('keeps trying if the next one cannot be opened, until it is closed', async () => {
-    const session = await lostSession();
+    const session = await lostSessions();
     await expect(open({ connectionTimeoutMs: 50 }, session)).rejects.toMatchObject({
       code: 'ZOOKEEPER_UNREACHABLE',
     });
