@@ -1,8 +1,11 @@
-import { copyFile, mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { copyFile, mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 
+import { build } from 'esbuild';
+
 import { EmbeddedCluster } from '../../lib/testing';
+import { report } from '../support/report';
 import { gitAddress } from './support/gitAddress';
 import { LIMIT_MS, npmInstall, ROOT, run } from './support/commands';
 import { filesIn, packedFiles, TARBALL } from './support/tarball';
@@ -39,16 +42,38 @@ const copyPrograms = async (folder: string): Promise<void> => {
     await copyFile(path.join(FIXTURES, name), path.join(folder, name));
 };
 
+const MAX_PACKAGES = 50;
+const MANIFEST = /(^|\/)node_modules\/(@[^/]+\/)?[^/]+\/package\.json$/;
+
+/** The packages in a project, this one included, and the dependencies that would run something when installed. */
+async function installedIn(project: string): Promise<{ count: number; withScripts: string[] }> {
+  const files = await filesIn(project);
+  const manifests = files.filter((file) => MANIFEST.test(file));
+  const withScripts = files.filter((file) => file.endsWith('/binding.gyp'));
+  for (const file of manifests) {
+    const { scripts = {} } = JSON.parse(await readFile(path.join(project, file), 'utf8')) as {
+      scripts?: object;
+    };
+    if (['preinstall', 'install', 'postinstall'].some((name) => name in scripts)) withScripts.push(file);
+  }
+  const bundled = manifests.filter((file) => file.includes('/zookeeper-consumer-connector/node_modules/'));
+  report(`${manifests.length} packages are installed, ${bundled.length} of them inside this one`);
+  return { count: manifests.length, withScripts };
+}
+
 describe('the package, installed in an empty folder', () => {
   let folder: string;
   /** Beside the other one, whose packages would be found from inside it. */
   let folderForGit: string;
+  let fromTarball: Awaited<ReturnType<typeof installedIn>>;
   const nodeBinary = (version: string): string =>
     path.join(folder, 'nodes', 'node_modules', `node-${version}`, 'bin', 'node');
 
   beforeAll(async () => {
     folder = await mkdtemp(path.join(tmpdir(), 'package-'));
     folderForGit = await mkdtemp(path.join(tmpdir(), 'package-git-'));
+    await npmInstall(folder, [TARBALL]);
+    fromTarball = await installedIn(folder);
     await npmInstall(folder, [TARBALL, ...TYPES]);
     const platform = `${process.platform}-${process.arch}`;
     await mkdir(path.join(folder, 'nodes'));
@@ -59,6 +84,30 @@ describe('the package, installed in an empty folder', () => {
 
   afterAll(async () => {
     for (const made of [folder, folderForGit]) await rm(made, { recursive: true, force: true });
+  });
+
+  it('brings at most 50 packages, bundled ones included, and no install script', () => {
+    expect(fromTarball.count).toBeLessThanOrEqual(MAX_PACKAGES);
+    expect(fromTarball.withScripts).toEqual([]);
+  });
+
+  it.each(['', '/admin', '/testing'])('does not load kafka-node with the entry point "%s"', async (entry) => {
+    const program = `require('zookeeper-consumer-connector${entry}'); Object.keys(require.cache).join('\\n')`;
+    const loaded = await run(process.execPath, ['-p', program], folder);
+    expect(loaded).toContain('zookeeper-consumer-connector');
+    expect(loaded).not.toContain('kafka-node');
+  });
+
+  it('works in a bundle, far from any node_modules', async () => {
+    const outfile = path.join(folderForGit, 'bundle.cjs');
+    await build({
+      entryPoints: [path.join(folder, 'load.cjs')],
+      outfile,
+      bundle: true,
+      platform: 'node',
+      logLevel: 'error',
+    });
+    expect(JSON.parse(await run(process.execPath, [outfile], folderForGit))).toEqual(LOADED);
   });
 
   describe.each(NODES)('on Node %s', (version) => {
@@ -131,7 +180,7 @@ describe('the package, installed in an empty folder', () => {
   });
 
   it(
-    'comes from a git address with the same files, which npm builds, and works',
+    'comes from a git address with the same files, which npm builds, and as few packages, and works',
     async () => {
       const project = path.join(folderForGit, 'project');
       await mkdir(project);
@@ -139,6 +188,7 @@ describe('the package, installed in an empty folder', () => {
       await npmInstall(project, ['--allow-git=root', await gitAddress(folderForGit)]);
       const installed = path.join(project, 'node_modules', 'zookeeper-consumer-connector');
       expect(await filesIn(installed)).toEqual(await packedFiles());
+      expect(await installedIn(project)).toEqual(fromTarball);
       await copyPrograms(project);
       expect(JSON.parse(await run(process.execPath, ['load.mjs'], project))).toEqual(LOADED);
     },

@@ -17,3 +17,9 @@ it.each(['package-lock.json', 'bench/package-lock.json'])(
     expect(installed.filter(([, { integrity }]) => integrity === undefined)).toEqual([]);
   },
 );
+
+// spec/dependencies.md says how to take it out again.
+it("package-lock.json leaves out kafka-node's optional snappy, which would be built and bundled", () => {
+  const { packages } = JSON.parse(readFileSync(path.join(ROOT, 'package-lock.json'), 'utf8')) as LockFile;
+  expect(Object.keys(packages).filter((name) => name.endsWith('/snappy'))).toEqual([]);
+});

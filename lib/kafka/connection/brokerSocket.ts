@@ -2,8 +2,6 @@ import type { LookupAddress } from 'node:dns';
 import type { OnReadOpts, Socket, TcpNetConnectOpts } from 'node:net';
 import type { ConnectionOptions } from 'node:tls';
 
-import { KafkaClient } from 'kafka-node';
-
 import { ConnectorError } from '../../common/errors';
 import { errorText, isHangUp } from '../../common/errorText';
 import { addressesOf } from '../../common/hosts';
@@ -73,21 +71,32 @@ const HEAD_START_MS = 250;
 const noop = (): void => undefined;
 
 /**
+ * Loads kafka-node's client, which takes longer than a program that never connects should have to wait. `import()` would
+ * fail in jest, and bundlers follow a `require` with a literal name. It blocks the event loop once, so call it before
+ * starting a timeout.
+ */
+export function loadSocketSource(): SocketSourceClass {
+  // eslint-disable-next-line @typescript-eslint/no-require-imports
+  return require('kafka-node/lib/kafkaClient') as SocketSourceClass;
+}
+
+/**
  * Opens a connection to a broker through whichever address of its host is reachable. Node itself would try them one after the
  * other and allow each but the last only 250 ms, whatever the timeout is.
  */
 export async function openBrokerSocket(options: BrokerSocketOptions): Promise<BrokerSocket> {
+  const Source = loadSocketSource();
   const { host, timeoutMs: limitMs, signal } = options;
   const late = (): Error => new Error(`${host} is not resolved`);
   const addresses = await withinTime({ limitMs, late, ...(signal && { signal }) }, () =>
     addressesOf(host),
   ).catch(() => []);
-  if (addresses.length < 2) return openSocket(options);
+  if (addresses.length < 2) return openSocket(Source, options);
   return firstToConnect({
     among: addresses,
     headStartMs: HEAD_START_MS,
     signal,
-    attempt: (address, ending) => openSocket({ ...options, signal: ending }, address),
+    attempt: (address, ending) => openSocket(Source, { ...options, signal: ending }, address),
     discard: ({ socket }) => socket.destroy(),
   });
 }
@@ -97,7 +106,11 @@ export async function openBrokerSocket(options: BrokerSocketOptions): Promise<Br
  * After that, kafka-node no longer touches the socket: it neither writes to it, reads from it nor reconnects. Its parser does
  * not limit the length of a response and fails on malformed ones, and its retries would continue unnoticed.
  */
-function openSocket(options: BrokerSocketOptions, address?: LookupAddress): Promise<BrokerSocket> {
+function openSocket(
+  Source: SocketSourceClass,
+  options: BrokerSocketOptions,
+  address?: LookupAddress,
+): Promise<BrokerSocket> {
   const { timeoutMs, tls, signal } = options;
   const broker = brokerAddress(options);
   const failure = (why: string, cause?: unknown): ConnectorError => {
@@ -123,7 +136,10 @@ function openSocket(options: BrokerSocketOptions, address?: LookupAddress): Prom
     const bytes = new EarlyBytes();
     let socket: Socket;
     try {
-      socket = createSocket(options, { onread: bytes.onread, ...(address && { lookup: alwaysTo(address) }) });
+      socket = createSocket(Source, options, {
+        onread: bytes.onread,
+        ...(address && { lookup: alwaysTo(address) }),
+      });
     } catch (error) {
       reject(failure(errorText(error), error));
       return;
@@ -166,10 +182,13 @@ function alwaysTo({ address, family }: LookupAddress): NonNullable<TcpNetConnect
   };
 }
 
-function createSocket({ host, port, tls }: BrokerSocketOptions, connecting: ConnectingOptions): Socket {
+function createSocket(
+  Source: SocketSourceClass,
+  { host, port, tls }: BrokerSocketOptions,
+  connecting: ConnectingOptions,
+): Socket {
   // Node rejects such a port too, but only after creating a handle that nothing could close.
   if (!Number.isInteger(port) || port < 1 || port > MAX_PORT) throw new RangeError(`${port} is not a port`);
-  const Source = KafkaClient as unknown as SocketSourceClass;
   const source = new Source({
     kafkaHost: `${host}:${port}`,
     autoConnect: false,

@@ -19,6 +19,30 @@ async function freePort(): Promise<number> {
 }
 
 describe('openBrokerSocket', () => {
+  it('loads kafka-node at the first connection, outside its timeout', async () => {
+    const timeoutMs = 60_000;
+    const client = 'kafka-node/lib/kafkaClient';
+    const slowLoad = jest.fn((): unknown => {
+      jest.advanceTimersByTime(2 * timeoutMs);
+      return jest.requireActual(client);
+    });
+    await using broker = await FakeBroker.start(() => undefined);
+    jest.doMock(client, slowLoad).useFakeTimers({ doNotFake: ['nextTick'] });
+    try {
+      await jest.isolateModulesAsync(async () => {
+        const fresh = jest.requireActual<{ openBrokerSocket: typeof openBrokerSocket }>(
+          '../../../../lib/kafka/connection/brokerSocket',
+        );
+        expect(slowLoad).not.toHaveBeenCalled();
+        const { socket } = await fresh.openBrokerSocket({ ...broker.endpoint, timeoutMs });
+        socket.destroy();
+        expect(slowLoad).toHaveBeenCalledTimes(1);
+      });
+    } finally {
+      jest.dontMock(client).useRealTimers();
+    }
+  });
+
   it('opens a paused socket without data listeners, and sends nothing', async () => {
     await leavesNothing(async () => {
       await using broker = await FakeBroker.start(() => undefined);
