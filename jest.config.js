@@ -15,7 +15,11 @@ const common = {
 /** `npx jest PATH` runs any spec. spec/tools/runner/tiers.ts says which ones the npm scripts run. */
 module.exports = {
   projects: [
-    { ...common, testMatch: ['<rootDir>/spec/**/*.spec.ts', '!<rootDir>/spec/package/**'] },
+    {
+      ...common,
+      testMatch: ['<rootDir>/spec/**/*.spec.ts'],
+      testPathIgnorePatterns: ['<rootDir>/spec/package/'],
+    },
     {
       ...common,
       displayName: 'package',

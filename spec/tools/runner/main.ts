@@ -44,7 +44,8 @@ async function runJest(runs: readonly Run[], options: readonly string[], isFull:
   const [planFile, resultsFile] = [path.join(folder, 'plan.json'), path.join(folder, 'results.json')];
   writeFileSync(planFile, JSON.stringify(runs));
   // Most specs wait more than they compute. JVMs need more of the processor.
-  const workers = Math.min(MAX_WORKERS, availableParallelism() * (runs.some(usesJava) ? 2 : 4));
+  const perCore = runs.some(usesJava) ? 2.5 : 4;
+  const workers = Math.min(MAX_WORKERS, Math.ceil(perCore * availableParallelism()));
   const hasPassed = await runNode(
     [
       ...[require.resolve('jest/bin/jest'), '--config', path.join(__dirname, 'jest.config.js'), '--ci'],

@@ -4,7 +4,13 @@
  */
 export const TIERS = {
   /** `npm test`: needs only Node. */
-  test: ['integration/', 'unit/', 'repository/'],
+  test: [
+    'integration/schedules.spec.ts',
+    'integration/zookeeperGroup/',
+    'integration/',
+    'unit/',
+    'repository/',
+  ],
   /** `npm run test:ci` */
   ci: [
     'package/',
@@ -15,17 +21,26 @@ export const TIERS = {
     'interop/java/group.spec.ts',
     'integration/schedules.moreSeeds.spec.ts',
     'checkers/',
+    'integration/zookeeperGroup/membersUnderLoad.spec.ts',
     'integration/examples/',
     'integration/fetch/corruptResponses',
     'integration/fetch/load.spec.ts',
     'integration/fetch/memory.spec.ts',
     'integration/lifecycle/processExit.spec.ts',
+    'integration/admin/faults.spec.ts',
+    'integration/coordinatorGroup/stoppedMember.spec.ts',
+    'integration/zookeeperGroup/crashingMembers.spec.ts',
+    'integration/zookeeperGroup/stoppedMember.spec.ts',
+    'unit/kafka/records/fuzz.spec.ts',
+    'unit/kafka/records/MessageCursor.damaged.spec.ts',
+    'unit/stream/forEach/schedules.property.spec.ts',
     'unit/testing/',
   ],
 };
 
 /** The integration specs that `npm run test:ci` repeats on real servers. `npm run test:release` repeats the others. */
 export const REAL_IN_CI = [
+  'integration/zookeeperGroup/membersUnderLoad.spec.ts',
   'integration/zookeeperGroup/rebalanceOrder.spec.ts',
   'integration/zookeeperGroup/basics.spec.ts',
 ];
