@@ -2,7 +2,6 @@ import { compareDeliveries, type Receiver } from '../../support/checker/deliveri
 import { cluster, producer, zookeeper } from '../../support/cluster/useCluster';
 import type { ZookeeperAdmin } from '../../support/cluster/ZookeeperAdmin';
 import type { LocalMemberOptions } from '../../support/members/LocalMember';
-import type { NodeMemberOptions } from '../../support/members/NodeMember';
 import { asText, ownersOf, rangeOf } from '../../support/ownership';
 import type { ProducedAt } from '../../support/produce/SteadyLoad';
 import { waitFor } from '../../support/waitFor';
@@ -22,12 +21,6 @@ export async function storedOf(
   }
   return stored;
 }
-
-export const member = (group: string, topics: Record<string, number>): NodeMemberOptions => ({
-  zookeeperConnect: cluster.zookeeperConnect,
-  group,
-  topics,
-});
 
 export const local = (
   group: string,

@@ -111,6 +111,7 @@ it('a member times out twice on an empty topic; later members share the partitio
   expect(await joinOneAfterTheOther('basic', false)).toEqual({
     missing: [],
     repeated: [],
+    wrong: [],
     takenOver: new Set(['basic/1']),
   });
 });
@@ -120,6 +121,7 @@ it('members that join share the partitions when all messages are in gzip sets', 
   expect(await joinOneAfterTheOther('compression', true)).toEqual({
     missing: [],
     repeated: [],
+    wrong: [],
     takenOver: new Set(['compression/1']),
   });
 });
