@@ -19,6 +19,7 @@ export const TIERS = {
     'real/security/zookeeper.spec.ts',
     'interop/scala/twoMembers.spec.ts',
     'interop/java/group.spec.ts',
+    'interop/kafkaNode/',
     'integration/schedules.moreSeeds.spec.ts',
     'checkers/',
     'integration/zookeeperGroup/membersUnderLoad.spec.ts',

@@ -1,0 +1,98 @@
+import path from 'node:path';
+
+import { messageOf, partitionOf, type Delivered } from '../checker/deliveries';
+import type { Member } from '../group/Member';
+import type { TestGroup } from '../group/TestGroup';
+import { LineProcess } from '../LineProcess';
+import { withDeadline } from '../waitFor';
+import type { KafkaNodeLine, KafkaNodeOptions, Protocol } from './kafkaNodeProcess';
+
+const SCRIPT = path.join(__dirname, 'kafkaNodeProcess.ts');
+const CLOSE_LIMIT_MS = 60_000;
+
+/** The `ConsumerGroup` of kafka-node 5.0.0 as a member of a coordinator group. */
+export function joinConsumerGroup(group: TestGroup, protocol: Protocol): Member {
+  return join(group, { ...namesIn(group), kafkaHost: group.bootstrapServers, protocol });
+}
+
+/** The `HighLevelConsumer` of kafka-node 2.6.1 as a member of a ZooKeeper group. */
+export function joinHighLevelConsumer(group: TestGroup): Member {
+  return join(group, { ...namesIn(group), zookeeperConnect: group.zookeeperConnect });
+}
+
+function namesIn({ name, topic, members }: TestGroup): Pick<KafkaNodeOptions, 'groupId' | 'id' | 'topic'> {
+  return { groupId: name, id: `${name}_kafka-node${members.length}`, topic };
+}
+
+function join(group: TestGroup, options: KafkaNodeOptions): Member {
+  const member = new KafkaNodeMember(options);
+  group.excuse((repetition) => member.repeatable.filter((one) => one === messageOf(repetition)).length);
+  return group.add(member);
+}
+
+class KafkaNodeMember implements Member {
+  readonly consumerId: string;
+  readonly messages: Delivered[] = [];
+  readonly errors: string[] = [];
+  /** The messages whose offsets the next owner may not see, for the reasons in docs/moving-from-kafka-node.md. */
+  readonly repeatable: string[] = [];
+  owned: readonly string[] = [];
+  readonly #process: LineProcess;
+  readonly #releasesBeforeCommit: boolean;
+  /** The number of messages that it had received when it last committed. */
+  #committed = 0;
+
+  constructor(options: KafkaNodeOptions) {
+    this.consumerId = options.id;
+    this.#releasesBeforeCommit = 'zookeeperConnect' in options;
+    this.#process = new LineProcess({
+      command: process.execPath,
+      args: ['--import', 'tsx', SCRIPT, JSON.stringify(options)],
+      onLine: (line) => {
+        this.#receive(JSON.parse(line) as KafkaNodeLine);
+        return true;
+      },
+    });
+  }
+
+  get log(): string {
+    const state = `${this.consumerId} owns ${this.owned.join(' ')}, has ${this.messages.length} messages.`;
+    return [state, ...this.errors, this.#process.logTail()].join('\n');
+  }
+
+  /** Calls `close(true)`. */
+  async stop(): Promise<void> {
+    this.#process.writeLine('close');
+    const how = await withDeadline(this.#process.exited, CLOSE_LIMIT_MS, `end of ${this.consumerId}`);
+    if (how !== 'exit code 0') throw new Error(this.log);
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.#process.kill();
+  }
+
+  #receive(line: KafkaNodeLine): void {
+    switch (line.line) {
+      case 'message':
+        this.messages.push(line.message);
+        // It does not wait for the running fetch before it commits and gives up a partition.
+        if (!this.owned.includes(partitionOf(line.message))) this.repeatable.push(messageOf(line.message));
+        break;
+      case 'rebalancing':
+        this.owned = [];
+        this.#committed = this.messages.length;
+        break;
+      case 'rebalanced':
+        this.owned = line.owned;
+        break;
+      case 'closing':
+        this.owned = [];
+        if (this.#releasesBeforeCommit)
+          this.repeatable.push(...this.messages.slice(this.#committed).map(messageOf));
+        break;
+      case 'error':
+        this.errors.push(line.error);
+        break;
+    }
+  }
+}

@@ -1,0 +1,67 @@
+/**
+ * A kafka-node consumer that prints what it does as lines of JSON. It has its own process because it leaves timers
+ * behind when it is closed.
+ */
+import type { EventEmitter } from 'node:events';
+
+import { ConsumerGroup } from 'kafka-node';
+import { Client, HighLevelConsumer } from 'kafka-node-2';
+
+import type { Delivered } from '../checker/deliveries';
+
+export type KafkaNodeOptions = { readonly groupId: string; readonly id: string; readonly topic: string } & (
+  { readonly zookeeperConnect: string } | { readonly kafkaHost: string; readonly protocol: Protocol }
+);
+
+export type Protocol = 'range' | 'roundrobin';
+
+export type KafkaNodeLine =
+  | { readonly line: 'message'; readonly message: Delivered }
+  | { readonly line: 'rebalancing' | 'closing' }
+  | { readonly line: 'rebalanced'; readonly owned: readonly string[] }
+  | { readonly line: 'error'; readonly error: string };
+
+/** What both classes have in common. The types of `ConsumerGroup` lack `topicPayloads`. */
+interface Consumer extends EventEmitter {
+  readonly topicPayloads: readonly { readonly topic: string; readonly partition: number | string }[];
+  close(commit: boolean, callback: (error?: Error | null) => void): void;
+}
+
+/** After its first fetch, it then commits only in a rebalance and when it is closed, so the specs know its offsets. */
+const AUTO_COMMIT_INTERVAL_MS = 600_000;
+
+function createConsumer({ groupId, id, topic, ...servers }: KafkaNodeOptions): unknown {
+  const common = { groupId, id, autoCommitIntervalMs: AUTO_COMMIT_INTERVAL_MS };
+  if ('zookeeperConnect' in servers) {
+    return new HighLevelConsumer(new Client(servers.zookeeperConnect), [{ topic }], common);
+  }
+  const { kafkaHost, protocol } = servers;
+  return new ConsumerGroup(
+    { ...common, kafkaHost, protocol: [protocol], fromOffset: 'earliest', heartbeatInterval: 500 },
+    [topic],
+  );
+}
+
+function print(line: KafkaNodeLine): void {
+  process.stdout.write(`${JSON.stringify(line)}\n`);
+}
+
+const consumer = createConsumer(JSON.parse(process.argv[2] ?? '') as KafkaNodeOptions) as Consumer;
+consumer.on('message', ({ topic, partition, offset, value }: Delivered) => {
+  print({ line: 'message', message: { topic, partition, offset, value } });
+});
+consumer.on('rebalancing', () => print({ line: 'rebalancing' }));
+consumer.on('rebalanced', () => {
+  const owned = consumer.topicPayloads.map(({ topic, partition }) => `${topic}/${partition}`);
+  print({ line: 'rebalanced', owned });
+});
+consumer.on('error', (error) => print({ line: 'error', error: String(error) }));
+
+process.stdin.once('data', () => {
+  print({ line: 'closing' });
+  consumer.close(true, (error) => {
+    if (error) print({ line: 'error', error: String(error) });
+    process.stdout.write('', () => process.exit());
+  });
+});
+process.stdin.on('end', () => process.exit());
