@@ -4,6 +4,8 @@ import path from 'node:path';
 
 /** Longer than any test takes. */
 const LIMIT_MS = 1_800_000;
+/** Some faults make their test hang. Without a fault, it has to pass within the same time. */
+const TEST_LIMIT_MS = 180_000;
 
 interface JestReport {
   readonly testResults: readonly {
@@ -35,6 +37,7 @@ export async function runJest(
     [
       path.join(folder, 'node_modules/jest/bin/jest.js'),
       ...['--runInBand', '--forceExit', '--json', `--outputFile=${report}`],
+      `--testTimeout=${TEST_LIMIT_MS}`,
       `--testNamePattern=${pattern}`,
       ...['--runTestsByPath', path.join(folder, 'spec', file)],
     ],
