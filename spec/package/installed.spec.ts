@@ -73,8 +73,10 @@ describe('the package, installed in an empty folder', () => {
     folder = await mkdtemp(path.join(tmpdir(), 'package-'));
     folderForGit = await mkdtemp(path.join(tmpdir(), 'package-git-'));
     await npmInstall(folder, [TARBALL]);
+    // With a lock file, npm looks again for optional dependencies that are missing.
+    await npmInstall(folder, []);
     fromTarball = await installedIn(folder);
-    await npmInstall(folder, [TARBALL, ...TYPES]);
+    await npmInstall(folder, TYPES);
     const platform = `${process.platform}-${process.arch}`;
     await mkdir(path.join(folder, 'nodes'));
     const nodes = NODES.map((version) => `node-${version}@npm:node-${platform}@${version}`);

@@ -20,6 +20,6 @@ export async function run(command: string, args: readonly string[], cwd: string)
 
 /** Into an empty folder, as a user would; what is in npm's cache is not asked for again. */
 export async function npmInstall(folder: string, packages: readonly string[]): Promise<void> {
-  const options = ['--no-save', '--no-audit', '--no-fund', '--prefer-offline'];
+  const options = ['--no-audit', '--no-fund', '--prefer-offline'];
   await run('npm', ['install', '--prefix', folder, ...options, ...packages], folder);
 }
