@@ -14,6 +14,7 @@ import { RebalanceRuns } from '../../../../lib/group/RebalanceRuns';
 import { builtInCodecs } from '../../../../lib/kafka/compression/codecs';
 import { EventLoopTurn } from '../../../../lib/stream/EventLoopTurn';
 import { MessageStream } from '../../../../lib/stream/MessageStream';
+import { ALL } from '../../../../lib/stream/PartitionTopicInfo';
 import { waitFor } from '../../../support/waitFor';
 import { MemoryOffsetStore } from '../../offsets/support/MemoryOffsetStore';
 import { VALID_LEASE } from '../../stream/support/parts';
@@ -124,6 +125,11 @@ export class MemberUnderTest implements AsyncDisposable {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
+    // After a failed assertion, work may be left that never ends.
+    for (const stream of this.streams) {
+      stream.stop();
+      stream.interrupt(ALL, 'the spec has ended');
+    }
     await this.consumption.stop(this.consumption.partitions);
     this.consumption.close();
   }
