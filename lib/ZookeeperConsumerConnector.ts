@@ -26,6 +26,7 @@ import { RebalanceCallbacks } from './group/RebalanceCallbacks';
 import { type Subscription, filterSubscriptionOf, subscriptionOf } from './group/subscription';
 import { ZKRebalanceListener } from './group/zookeeper/ZKRebalanceListener';
 import { codecsWith } from './kafka/compression/codecs';
+import { loadSocketSource } from './kafka/connection/brokerSocket';
 import type { ConnectorMetrics } from './monitoring/metricTable';
 import { Monitor } from './monitoring/Monitor';
 import type { Health } from './monitoring/problems';
@@ -329,6 +330,7 @@ export class ZookeeperConsumerConnector implements AsyncDisposable {
 
   /** Registers and rebalances. From then on messages are delivered. */
   async #join<K, V>(subscription: Subscription, streams: readonly MessageStream<K, V>[]): Promise<void> {
+    loadSocketSource(); // before a session or a deadline starts
     this.#phase = 'connecting';
     for (const stream of streams) this.#consumption.addStream(stream);
     const Membership =

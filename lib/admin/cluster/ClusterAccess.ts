@@ -5,6 +5,7 @@ import { ClusterView } from '../../cluster/ClusterView';
 import { ReachableListeners } from '../../cluster/ReachableListeners';
 import { ConnectorError } from '../../common/errors';
 import type { Codecs } from '../../kafka/compression/codecs';
+import { loadSocketSource } from '../../kafka/connection/brokerSocket';
 import type { BrokerEndpoint } from '../../kafka/connection/brokerVersions';
 import type { ClientSetup } from '../../setUpClient';
 import type { OffsetsStorage, Progress } from '../types';
@@ -42,6 +43,7 @@ export async function withCluster<T>(
   work: (access: ClusterAccess) => Promise<T>,
 ): Promise<T> {
   setup.signal.throwIfAborted();
+  loadSocketSource(); // before the deadline starts
   const ending = new AbortController();
   const { signal } = ending;
   setMaxListeners(Infinity, signal, setup.signal); // one per broker and per call, which is not a leak
