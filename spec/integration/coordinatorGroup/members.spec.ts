@@ -241,6 +241,10 @@ describe('shutdown of a member', () => {
   it('gives its partitions to the others at once, at whatever moment', async () => {
     await using group = await embeddedGroup({ kafka: '3.9', topics: { t: 4 } });
     const stays = await group.join({ name: 'stays', properties: { 'session.timeout.ms': 300_000 } });
+    // This one has certainly joined. On a busy machine, none of the brief ones may get that far.
+    await group.leave(await group.join({ name: 'joined', properties: { 'session.timeout.ms': 300_000 } }));
+    expect(memberIdsOf(group)).toHaveLength(1);
+
     group.cluster.network.delay(2, { client: /^brief/ });
     for (let waitMs = 0; waitMs < 100; waitMs += 5) {
       const brief = group.prepare({ name: `brief${waitMs}`, properties: { 'session.timeout.ms': 300_000 } });
