@@ -70,7 +70,7 @@ export function compareDeliveries(
   const repeated: Repetition[] = [];
   const wrong = receivers.flatMap((receiver) => outOfOrder(receiver, byMessage));
   for (const [name, [first, ...others]] of byMessage) {
-    if (first === undefined || others.length === 0) continue;
+    if (others.length === 0) continue;
     const { topic, partition, offset, value } = first;
     const repetition = { topic, partition, offset, by: [first, ...others].map(({ by }) => by) };
     if (excuses.reduce((sum, excuse) => sum + excuse(repetition), 0) < others.length)
@@ -86,7 +86,7 @@ export function compareDeliveries(
       wrong.push(...notProduced(log, sent.get(at) ?? [], end));
     }
   }
-  const shared = [...byPartition].filter(([, all]) => all.some(({ by }) => by !== all[0]?.by));
+  const shared = [...byPartition].filter(([, all]) => all.some(({ by }) => by !== all[0].by));
   return { missing, repeated, wrong, takenOver: new Set(shared.map(([at]) => at)) };
 }
 
