@@ -1,5 +1,5 @@
 import { scripts } from '../../package.json';
-import { ROOT, run } from './support/commands';
+import { LIMIT_MS, ROOT, run } from './support/commands';
 
 /** Other specs read dist/ meanwhile. It is fresh, so nothing may build it again. */
 const STEPS = scripts.check
@@ -7,6 +7,10 @@ const STEPS = scripts.check
   .map((command) => command.replace('npm run ', ''))
   .filter((step) => step !== 'build');
 
-it.each(STEPS)('"npm run check" passes its step %s', async (step) => {
-  await expect(run('npm', ['run', step, '--ignore-scripts'], ROOT)).resolves.toBeDefined();
-});
+it.each(STEPS)(
+  '"npm run check" passes its step %s',
+  async (step) => {
+    await expect(run('npm', ['run', step, '--ignore-scripts'], ROOT)).resolves.toBeDefined();
+  },
+  LIMIT_MS,
+);

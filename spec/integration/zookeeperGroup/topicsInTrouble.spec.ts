@@ -84,7 +84,7 @@ describe('a topic marked for deletion', () => {
     // One of its partitions is on a stopped broker, so the deletion starts but cannot finish.
     await scene.cluster.stopBroker(2);
     await scene.zookeeper.create('/admin/delete_topics/going');
-const tap = taps.of(1);
+    const tap = taps.of(1);
     const isAboutAll = ({ topics }: { readonly topics: readonly string[] }): boolean => topics.length === 0;
     const lookUps = async (count: number): Promise<void> => {
       const before = tap.metadataRequests.filter(isAboutAll).length;

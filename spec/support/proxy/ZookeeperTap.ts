@@ -6,7 +6,18 @@ import { nextInOrder } from '../order';
 import { FaultProxy } from './FaultProxy';
 import { withLength } from './frames';
 import type { Link } from './Link';
-import { connectRequest, dataOf, decodeReply, decodeRequest, eventOf, sessionOf, type DecodedReply, type DecodedRequest, type SessionKey, type ZookeeperOp } from './zookeeperFrames';
+import {
+  connectRequest,
+  dataOf,
+  decodeReply,
+  decodeRequest,
+  eventOf,
+  sessionOf,
+  type DecodedReply,
+  type DecodedRequest,
+  type SessionKey,
+  type ZookeeperOp,
+} from './zookeeperFrames';
 
 /** One request with its response, or one watch event (which has no request). */
 export interface ZookeeperRecord {

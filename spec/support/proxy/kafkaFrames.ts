@@ -1,5 +1,11 @@
 /** Reads the requests of Kafka with the schemas of the embedded brokers. Frames come without their lengths. */
-import { readHeader, readRequest, writeResponse, type RequestHeader, type RequestOf } from '../../../lib/testing/kafka/protocol/Api';
+import {
+  readHeader,
+  readRequest,
+  writeResponse,
+  type RequestHeader,
+  type RequestOf,
+} from '../../../lib/testing/kafka/protocol/Api';
 import { HANDLERS_BY_KEY, type HANDLERS } from '../../../lib/testing/kafka/requests/handlers';
 import type { RequestContext } from '../../../lib/testing/kafka/requests/RequestHandler';
 
