@@ -7,6 +7,9 @@ const HEAD = `# Compatibility
 The package works with Kafka 0.8.1 to 4.4, with all message formats and codecs, also with
 [KRaft clusters](#kraft-clusters). [Coordinator groups](#coordinator-groups) need Kafka 0.9 or later.
 
+The [rolling replacement of kafka-node](moving-from-kafka-node.md#replace-members-one-at-a-time) is tested with its
+\`ConsumerGroup\` (5.0.0, on Kafka 0.10.2.2 and 3.9.1) and its \`HighLevelConsumer\` (2.6.1, on Kafka 0.8.2.2).
+
 ## ZooKeeper groups
 
 Each row is tested with real servers: two brokers, a ZooKeeper server with a chroot, and the JVM producer of the same
