@@ -66,7 +66,7 @@ export function pauseAfter(
   const firstMs = config['rebalance.backoff.ms'];
   if (kindOfFailure(error) === 'outage') return backoff(attempt - 1, { firstMs, maxMs: MAX_OUTAGE_PAUSE_MS });
   const retries = Math.max(0, attempt - config['rebalance.max.retries']);
-  return backoff(retries, { firstMs, maxMs: Math.max(firstMs, MAX_BACKOFF_MS) });
+  return Math.max(firstMs, backoff(retries, { firstMs, maxMs: MAX_BACKOFF_MS }));
 }
 
 /** @param failingMs - time since the first of these failures in a row */

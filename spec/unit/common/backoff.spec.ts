@@ -18,9 +18,9 @@ describe('backoff', () => {
     expect(pausesWith(1)).toEqual([100, 160, 320, 640, 800, 800]);
   });
 
-  it('is never shorter than the first pause', () => {
+  it('also spreads pauses that do not grow', () => {
     jest.spyOn(Math, 'random').mockReturnValue(1);
-    expect(backoff(3, { firstMs: 900, maxMs: 1_000 })).toBe(900);
+    expect(backoff(3, { firstMs: 500, maxMs: 500 })).toBe(400);
   });
 
   it('limits the first pause, too', () => {

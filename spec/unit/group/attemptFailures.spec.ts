@@ -24,6 +24,13 @@ it('a shorter or longer rebalance.backoff.ms is respected', () => {
   expect(after('REBALANCE_FAILED', 60_000, 50)).toBe(60_000);
 });
 
+it('jitter spreads the attempts during an outage, and otherwise never undercuts rebalance.backoff.ms', () => {
+  jest.spyOn(Math, 'random').mockReturnValue(1);
+  expect(pauseAfter(new ConnectorError('ZOOKEEPER_UNREACHABLE', ''), 2, CONFIG)).toBe(400);
+  const slow = { ...CONFIG, 'rebalance.backoff.ms': 28_000 };
+  expect(pauseAfter(new ConnectorError('REBALANCE_FAILED', ''), 50, slow)).toBe(28_000);
+});
+
 it('only failures that a person must correct are permanent', () => {
   const kinds = (['NO_AUTH', 'BROKER_ERROR', 'CHROOT_MISSING', 'REBALANCE_FAILED'] as const).map((code) =>
     kindOfFailure(new ConnectorError(code, '')),

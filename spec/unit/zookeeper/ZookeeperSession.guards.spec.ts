@@ -128,7 +128,7 @@ describe('a server', () => {
       zookeeper.cut();
       await delay(500);
       const count = zookeeper.connectionCount - before;
-      // After the first attempt there are pauses of at least a fortieth of the timeout.
+      // After the first attempt there are pauses of about a twentieth of the timeout.
       expect(count).toBeLessThanOrEqual(21);
       expect(count).toBeGreaterThan(3);
       zookeeper.onConnect = () => 'let in';
