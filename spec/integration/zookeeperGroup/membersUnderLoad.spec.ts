@@ -35,14 +35,15 @@ describe.each([
   });
 
   it('loses no messages when members are killed, and repeats only those that they had not committed', async () => {
-    const properties = { 'zookeeper.session.timeout.ms': 2000, 'auto.commit.interval.ms': 300 };
+    const properties = { 'auto.commit.interval.ms': 300 };
     await using group = await TestGroup.on(cluster, { partitions: 12, load: true, properties });
+    const shortLived = { properties: { 'zookeeper.session.timeout.ms': 2000 } };
     const kill = async (victim: NodeMember): Promise<void> => {
       await group.until('a commit', () => victim.eventsOf('offsets:committed').length > 0);
       await group.kill(victim);
       await group.settle();
     };
-    const [first, second] = [await group.joinProcess(), await group.joinProcess()];
+    const [first, second] = [await group.joinProcess(shortLived), await group.joinProcess(shortLived)];
     await group.settle();
     await kill(second);
     const later = [await group.joinProcess(), await group.joinProcess()];
@@ -50,7 +51,8 @@ describe.each([
     await kill(first);
 
     // On a busy machine, such a short session can also expire by itself.
-    for (const member of [first, second, ...later]) group.excuse(lostSessions(member));
+    for (const member of [first, second]) group.excuse(lostSessions(member));
+    expect(later.flatMap((member) => member.eventsOf('session:lost'))).toEqual([]);
     expect(await group.end()).toEqual(FLAWLESS);
     expectPartitionsMoved(group, [first, second, ...later]);
   });

@@ -15,14 +15,14 @@ describe.each(['0.8.2.2', '3.9.1'])('with three ZooKeeper servers and Kafka %s,'
   it.each(PLACES)(
     'a process paused %s for longer than its session delivers nothing until it has claimed partitions again, and repeats no message that others received',
     async (place) => {
-      const properties = {
-        'zookeeper.session.timeout.ms': SESSION_TIMEOUT_MS,
-        'auto.commit.interval.ms': 300,
-      };
+      const properties = { 'auto.commit.interval.ms': 300 };
       await using group = await TestGroup.on(cluster, { properties });
       const other = await group.join();
       // Slower than the load, so that it has messages ready when it is paused.
-      const still = await group.joinProcess({ workMs: 8 });
+      const still = await group.joinProcess({
+        workMs: 8,
+        properties: { 'zookeeper.session.timeout.ms': SESSION_TIMEOUT_MS },
+      });
       await group.settle();
       const load = new SteadyLoad(cluster, group.topic, group.partitions.length, { pauseMs: 20 });
       group.addLoad(load);
@@ -48,8 +48,8 @@ describe.each(['0.8.2.2', '3.9.1'])('with three ZooKeeper servers and Kafka %s,'
       expect(claimedAt).toBeGreaterThan(connectedAt);
       expect(still.messages.find(({ at }) => at > stillAt)?.at).toBeGreaterThan(claimedAt);
 
-      // On a busy machine, such a short session can also expire by itself.
-      for (const member of [still, other]) group.excuse(lostSessions(member));
+      group.excuse(lostSessions(still));
+      expect(other.eventsOf('session:lost')).toEqual([]);
       expect(await group.end()).toEqual(FLAWLESS);
     },
   );
