@@ -32,7 +32,7 @@ export interface NewClaim extends Omit<Claim, 'offsets' | 'added'> {
 }
 
 /**
- * The two halves of a rebalance, forevery kind of group. A membership decides which partitions go and which come.
+ * The two halves of a rebalance, for every kind of group. A membership decides which partitions go and which come.
  * Partitions that a call does not name keep running.
  *
  * Why this order: positions are committed before the release, and the next owner reads them after its claim. So nothing

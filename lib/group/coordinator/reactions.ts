@@ -46,7 +46,7 @@ export type Reaction =
 /** The reactions that `MemberRequests` leaves to its callers. */
 export type Outcome = Exclude<Reaction, 'retry' | 'find coordinator' | 'stop' | 'fail'>;
 
-/** The same forevery request. */
+/** The same for every request. */
 const ALWAYS: Readonly<Record<number, Reaction>> = {
   [NONE]: 'accept',
   [COORDINATOR_LOAD_IN_PROGRESS]: 'retry',

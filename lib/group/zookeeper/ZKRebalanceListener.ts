@@ -171,7 +171,7 @@ export class ZKRebalanceListener implements GroupMembership {
   /**
    * The plan, or null if this member cannot evaluate a topic filter of the group. Other members may be able to, and
    * then need the partitions that this member owns. So it releases all of them before the attempt fails. If a
-   * registration is invalid forevery member, the partitions are kept.
+   * registration is invalid for every member, the partitions are kept.
    */
   async #planOrNull(member: GroupMember): Promise<Plan | null> {
     try {

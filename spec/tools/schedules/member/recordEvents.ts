@@ -32,8 +32,7 @@ export function recordingLogger(record: Recorder): Logger {
   const log = (message: string, fields: object = {}): void => {
     const cause = 'error' in fields && fields.error instanceof Error ? `: ${fields.error.message}` : '';
     record({ type: 'log', text: message + cause });
-    if (/^could not commit|^offsets could not be committed before/.test(message))
-      record({ type: 'not committed' });
+    if (message === 'could not commit') record({ type: 'not committed' });
   };
   return { debug: () => undefined, info: log, warn: log, error: log };
 }

@@ -15,7 +15,7 @@ describe('a response that is cut', () => {
     await using server = await EchoServer.start();
     const client = await server.client();
     client.send('before');
-    await waitFor(() => client.frames.length === 1, { description: 'an response' });
+    await waitFor(() => client.frames.length === 1, { description: 'a response' });
     server.network.delay(10, {}, 'answers');
     server.network.cutNextAnswer(2);
     client.send('cut', 'never', 'never');

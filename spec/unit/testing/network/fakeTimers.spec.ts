@@ -31,7 +31,7 @@ describe('while a test fakes its timers', () => {
     const other = await server.client();
     server.network.heal();
     other.send('other');
-    await waitFor(() => other.frames.length === 1, { description: 'an response' });
+    await waitFor(() => other.frames.length === 1, { description: 'a response' });
     expect(client.frames).toEqual([]);
   });
 });

@@ -22,7 +22,7 @@ describe('an ensemble of three servers', () => {
     const connection = await zookeeper.connection(number);
     connection.sendFrame(pack(0, 0n, 1_000, 0n, Buffer.alloc(16), false));
     await waitFor(() => connection.isClosed || connection.isIntroduced, {
-      description: 'an response, or the end of the connection',
+      description: 'a response, or the end of the connection',
     });
     return connection.isIntroduced;
   }
