@@ -18,12 +18,12 @@ interface Left {
 async function leftBy(starting: Promise<TestCluster>): Promise<Left> {
   await using cluster = await starting;
   await using zookeeper = await cluster.zookeeper();
-  await cluster.createTopic('requested');
-  for (const topic of ['requested', 'none']) await zookeeper.create(`${REQUESTS}/${topic}`);
+  await cluster.createTopic('doomed');
+  for (const topic of ['doomed', 'none']) await zookeeper.create(`${REQUESTS}/${topic}`);
   // The controller handles changes in order. When this topic has a leader, the deletion requests have been handled.
   await cluster.createTopic('kept');
   const requests = await zookeeper.children(REQUESTS);
-  expect(await zookeeper.children(TOPICS)).toEqual(['requested', 'kept']);
+  expect(await zookeeper.children(TOPICS)).toEqual(['doomed', 'kept']);
 
   // This request would keep a new controller of 0.8 or 0.9 from deleting anything.
   if (requests.includes('none')) await zookeeper.remove(`${REQUESTS}/none`);
@@ -36,8 +36,8 @@ async function leftBy(starting: Promise<TestCluster>): Promise<Left> {
   return { requests, topicsLater: await zookeeper.children(TOPICS) };
 }
 
-const IGNORED: Left = { requests: ['requested', 'none'], topicsLater: ['kept'] };
-const FORGOTTEN: Left = { requests: [], topicsLater: ['requested', 'kept'] };
+const IGNORED: Left = { requests: ['doomed', 'none'], topicsLater: ['kept'] };
+const FORGOTTEN: Left = { requests: [], topicsLater: ['doomed', 'kept'] };
 
 it.each([
   { kafka: '0.8.2.2', what: 'wait until deletion is enabled', left: IGNORED },

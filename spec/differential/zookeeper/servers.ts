@@ -34,8 +34,12 @@ export async function withRealServer<T>(
       // Scripts use words that are disabled by default.
       '4lw.commands.whitelist': '*',
     },
-    // Scripts make thousands of writes, one by one. Syncing each to the disk would take too long.
-    jvmFlags: ['-Dzookeeper.forceSync=no'],
+    jvmFlags: [
+      // Scripts make thousands of writes, one by one. Syncing each to the disk would take too long.
+      '-Dzookeeper.forceSync=no',
+      // By default the server removes empty containers once a minute, which would add transactions to a slow run.
+      '-Dznode.container.checkIntervalMs=3600000',
+    ],
   });
   const [address] = cluster.zookeeperServers;
   if (address === undefined) throw new Error('the cluster has no ZooKeeper server');

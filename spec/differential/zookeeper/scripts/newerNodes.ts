@@ -49,7 +49,7 @@ export const newerNodes: Script = {
     for (const flags of [4, 5, 6, 7, -1]) await a.request(create2(`/k/flags${flags}`, '', { flags }));
     await a.request(getChildren('/k'));
 
-    // Containers. The server removes empty ones once a minute, which is too late to affect this script.
+    // Containers
     await a.request(createContainer('/k/c'), createContainer('/k/c'), exists('/k/c'), create('/k/c/x'));
     await a.request(deleteContainer('/k/c'), remove('/k/c/x'), exists('/k/c'), deleteContainer('/k/c'));
     await a.request(exists('/k/c'), createContainer('/k/d'), deleteContainer('/k/d'), exists('/k/d'));
