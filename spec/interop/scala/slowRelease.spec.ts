@@ -37,15 +37,6 @@ describe('a Node member with a slow application', () => {
     whileItWorks: (jvm: JvmMember, slow: LocalMember, finish: () => void) => Promise<void>,
   ): Promise<void> {
     await cluster.createTopic(topic, { partitions: PARTITIONS });
-    const { brokers } = cluster;
-    await JvmProducer.fill({
-      kafka: '0.8.2.2',
-      brokers,
-      topic,
-      partitions: PARTITIONS,
-      count: 60,
-      valueBytes: 20,
-    });
     const options = { zookeeperConnect: cluster.zookeeperConnect, group: topic, topics: { [topic]: 1 } };
     await using jvm = await JvmMember.start({
       ...options,
@@ -58,6 +49,16 @@ describe('a Node member with a slow application', () => {
     });
     await using leaving = await LocalMember.start({ ...options, properties: { 'consumer.id': 'c' } });
     await untilOwned(topic, [jvm, slow, leaving]);
+    // Only now: while the JVM member was alone, it could have read and committed everything.
+    const { brokers } = cluster;
+    await JvmProducer.fill({
+      kafka: '0.8.2.2',
+      brokers,
+      topic,
+      partitions: PARTITIONS,
+      count: 60,
+      valueBytes: 20,
+    });
     const loop = slow.stream().messages();
     const first = await loop.next();
     expect(first.done).toBe(false);
