@@ -21,6 +21,7 @@ export const TIERS = {
     'interop/java/group.spec.ts',
     'interop/kafkaNode/',
     'integration/schedules.moreSeeds.spec.ts',
+    'differential/zookeeper/',
     'checkers/',
     'integration/zookeeperGroup/membersUnderLoad.spec.ts',
     'integration/examples/',
