@@ -33,6 +33,23 @@ export function logEvents(events: Events, logger: Logger, membership: 'zookeeper
     if (fields.why === 'none') logger.info('no offset was stored: using auto.offset.reset', fields);
     else logger.warn('the stored offset is no longer in the log: using auto.offset.reset', fields);
   });
+  events.on('partition:truncated', (fields) => {
+    const { topic, partition, from, to } = fields;
+    logger.warn(
+      `the log of ${topic}/${partition} was truncated: the messages from offset ${to} up to ${from} are no longer in it, and ` +
+        `reading continues at ${to}. Check unclean.leader.election.enable and the disks of the brokers`,
+      fields,
+    );
+  });
+  events.on('topic:recreated', ({ topic }) => {
+    logger.warn(`topic "${topic}" was deleted and created again: it is read from its first message`);
+  });
+  events.on('cluster:replaced', ({ from, to }) => {
+    logger.error(
+      `cluster ${from} was replaced by cluster ${to}: this member forgets its positions, and joins its group there. ` +
+        'If that is not intended, check where the addresses of the servers lead',
+    );
+  });
   events.on('fetch:failed', (fields) => {
     const nowMs = performance.now();
     if (nowMs - (writtenMs.get(fields.broker) ?? Number.NEGATIVE_INFINITY) < FETCH_FAILURE_LOG_MS) return;

@@ -53,6 +53,15 @@ export interface ConnectorEvents {
     readonly why: 'none' | 'out-of-range';
   };
   /**
+   * The log has lost the messages from `to` up to `from`, which this group has read, for example in an unclean leader
+   * election. Reading continues at `to`, where the old and the new log diverge.
+   */
+  'partition:truncated': TopicPartition & { readonly from: number; readonly to: number };
+  /** The topic was deleted and created again. It is read from its first message. */
+  'topic:recreated': { readonly topic: string };
+  /** Another cluster has taken the place of this member's. It forgets its positions, and joins its group there. */
+  'cluster:replaced': { readonly from: string; readonly to: string };
+  /**
    * Fetching from a broker failed, as a whole or for some partitions. Their leaders are looked up again. `broker` is
    * null if no broker could be asked.
    */
@@ -95,6 +104,9 @@ export const EVENT_NAMES = Object.keys({
   'partitions:lost': true,
   'offsets:committed': true,
   'offset:reset': true,
+  'partition:truncated': true,
+  'topic:recreated': true,
+  'cluster:replaced': true,
   'fetch:failed': true,
   'partition:failed': true,
   'connector:closed': true,

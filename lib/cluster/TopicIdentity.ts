@@ -1,0 +1,45 @@
+/** A stored position, with what is known about the log that it belongs to. */
+export interface StoredPosition {
+  readonly nextOffset: number;
+  /** The epoch of the message before it; `NO_EPOCH` if that is unknown, as always in ZooKeeper. */
+  readonly leaderEpoch: number;
+  /** Only a member that remembers the position knows this. */
+  readonly topic?: TopicIdentity | null;
+}
+
+/** A topic that a broker has confirmed is taken to exist for this long. */
+const CONFIRMED_MS = 1_000;
+
+/**
+ * One topic in one cluster, from its creation to its replacement. Offsets and leader epochs mean something only within
+ * it: a topic that is created again starts both at 0.
+ */
+export class TopicIdentity {
+  /** Null if the brokers have no topic ids (before Kafka 2.8). A topic gets one when they are upgraded. */
+  id: string | null = null;
+  /** Whether we have seen it replace an earlier topic of this name. All its messages are then new to the group. */
+  readonly isRecreated: boolean;
+  /** Whether another topic has taken its name, or its cluster was replaced. Its positions are never committed. */
+  isGone = false;
+  /** By performance.now(). */
+  #confirmedMs = Number.NEGATIVE_INFINITY;
+
+  constructor(isRecreated = false) {
+    this.isRecreated = isRecreated;
+  }
+
+  /** Whether a commit can rely on it without a metadata request. */
+  get isConfirmed(): boolean {
+    return performance.now() - this.#confirmedMs < CONFIRMED_MS;
+  }
+
+  /** A broker has just accepted its id. */
+  confirm(): void {
+    this.#confirmedMs = performance.now();
+  }
+
+  /** A broker did not know the topic or its id. */
+  doubt(): void {
+    this.#confirmedMs = Number.NEGATIVE_INFINITY;
+  }
+}
