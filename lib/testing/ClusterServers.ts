@@ -1,4 +1,9 @@
-import { type BrokerChanges, validateStart } from './clusterArguments';
+import {
+  type BrokerChanges,
+  type ClearMetadataOptions,
+  validateClearing,
+  validateStart,
+} from './clusterArguments';
 import type {
   EmbeddedBrokerAddress,
   EmbeddedBrokerProperties,
@@ -117,6 +122,24 @@ export class ClusterServers {
     } finally {
       this.#starting.delete(id);
     }
+  }
+
+  isolateBroker(id: number): void {
+    new ArgumentProblems('isolateBroker').wholeNumber('id', id, 1).refuse();
+    this.mustHaveBroker(id);
+    this.kafka.isolateBroker(id);
+  }
+
+  clearMetadata(id: number, options: ClearMetadataOptions): void {
+    validateClearing(id, options);
+    this.mustHaveBroker(id);
+    this.kafka.clearMetadata(id, options.keepBrokers ?? false);
+  }
+
+  restoreBroker(id: number): void {
+    new ArgumentProblems('restoreBroker').wholeNumber('id', id, 1).refuse();
+    this.mustHaveBroker(id);
+    this.kafka.restoreBroker(id);
   }
 
   async stopZookeeper(server: number): Promise<void> {

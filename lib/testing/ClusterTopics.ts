@@ -75,6 +75,22 @@ export class ClusterTopics {
     this.#servers.kafka.moveLeader(topic, partition, brokerId);
   }
 
+  electUncleanLeader(topic: string, partition: number, brokerId: number, endOffset: number): void {
+    const problems = new ArgumentProblems('electUncleanLeader').text('topic', topic);
+    problems.wholeNumber('partition', partition, 0).wholeNumber('brokerId', brokerId, 1);
+    problems.wholeNumber('endOffset', endOffset, 0).refuse();
+    const { log } = partitionOf(this.#topic(topic), partition);
+    this.#servers.mustHaveBroker(brokerId);
+    if (!log.canEndAt(endOffset)) {
+      const isInLog = endOffset >= log.startOffset && endOffset <= log.endOffset;
+      const why = isInLog
+        ? 'that is inside a batch. Produce the messages before and after it in separate calls'
+        : `its log starts at ${log.startOffset} and ends at ${log.endOffset}`;
+      throw new RangeError(`Partition ${topic}/${partition} cannot end at offset ${endOffset}: ${why}`);
+    }
+    this.#servers.kafka.electUncleanLeader(topic, partition, brokerId, endOffset);
+  }
+
   produce(
     topic: string,
     messages: Iterable<string | EmbeddedMessage>,

@@ -1,4 +1,4 @@
-import { type BrokerChanges, validatePath, sessionOf } from './clusterArguments';
+import { type BrokerChanges, type ClearMetadataOptions, validatePath, sessionOf } from './clusterArguments';
 import { ClusterServers } from './ClusterServers';
 import { ClusterTopics, type EmbeddedPartition } from './ClusterTopics';
 import {
@@ -30,7 +30,7 @@ const BY_START = Symbol('start');
  * can connect. Nothing is stored on disk, and only Node is required.
  *
  * Not supported: TLS and SASL, transactions, quotas, compaction and retention. The replicas of a partition share one
- * log, so they never differ.
+ * log, so they differ only while a broker is isolated.
  *
  * All controls report all errors in their arguments together. After `stop` they throw Error; only the addresses,
  * `operations` and `network.connections()` can still be read.
@@ -112,7 +112,8 @@ export class EmbeddedCluster implements AsyncDisposable {
   }
 
   /**
-   * Deletes a topic. When this returns, it has also disappeared from ZooKeeper.
+   * Deletes a topic. When this returns, it has also disappeared from ZooKeeper. A new topic of the same name has another
+   * id, and its offsets and leader epochs start at 0.
    *
    * @throws TypeError for invalid arguments, RangeError for an unknown topic
    */
@@ -137,6 +138,17 @@ export class EmbeddedCluster implements AsyncDisposable {
    */
   moveLeader(topic: string, partition: number, brokerId: number): void {
     this.#topics.moveLeader(topic, partition, brokerId);
+  }
+
+  /**
+   * Elects a leader that lacks the messages from `endOffset` on. They are lost, and new messages get their offsets. The
+   * broker may be any running replica, including the current leader.
+   *
+   * @throws TypeError for invalid arguments, RangeError for an unknown partition or broker, for a broker that is not a
+   * running replica, and for an offset outside the log or inside a batch
+   */
+  electUncleanLeader(topic: string, partition: number, brokerId: number, endOffset: number): void {
+    this.#topics.electUncleanLeader(topic, partition, brokerId, endOffset);
   }
 
   // Messages
@@ -187,6 +199,36 @@ export class EmbeddedCluster implements AsyncDisposable {
    */
   startBroker(id: number, changes: BrokerChanges = {}): Promise<void> {
     return this.#servers.startBroker(id, changes);
+  }
+
+  /**
+   * Cuts a broker off from the rest of the cluster, but not from clients. The other brokers drop it and take over its
+   * partitions and groups. It does not learn of that: it serves the metadata and the logs of this moment, and still acts
+   * as the leader.
+   *
+   * @throws TypeError for invalid arguments, RangeError for an unknown broker, Error if the broker is not running
+   */
+  isolateBroker(id: number): void {
+    this.#servers.isolateBroker(id);
+  }
+
+  /**
+   * Makes a broker respond as if it had just started, and not heard from the controller yet: it knows no brokers and no
+   * topics. The other brokers do not notice, and it still coordinates its groups.
+   *
+   * @throws TypeError for invalid arguments, RangeError for an unknown broker, Error if the broker is not running
+   */
+  clearMetadata(id: number, options: ClearMetadataOptions = {}): void {
+    this.#servers.clearMetadata(id, options);
+  }
+
+  /**
+   * Ends the effects of `isolateBroker` and `clearMetadata`, as a restart also does. Does nothing if there are none.
+   *
+   * @throws TypeError for invalid arguments, RangeError for an unknown broker
+   */
+  restoreBroker(id: number): void {
+    this.#servers.restoreBroker(id);
   }
 
   /**

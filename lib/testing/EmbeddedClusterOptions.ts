@@ -42,7 +42,10 @@ export interface EmbeddedClusterOptions {
     | ((broker: EmbeddedBrokerAddress) => EmbeddedBrokerProperties | Promise<EmbeddedBrokerProperties>);
   /** As in zoo.cfg, in milliseconds. */
   readonly zookeeperProperties?: EmbeddedZookeeperProperties;
-  /** Seed of all random values, such as delays and member ids. Default 1. The same seed gives the same values. */
+  /**
+   * Seed of random values such as delays and member ids. Default 1. The same seed gives the same values, but the ids of
+   * the cluster and its topics are always unique.
+   */
   readonly seed?: number;
 }
 

@@ -156,6 +156,20 @@ export function validateStart(id: unknown, changes: unknown, kafka: Generation):
   problems.refuse();
 }
 
+/** Options of `clearMetadata`. */
+export interface ClearMetadataOptions {
+  /** True if the broker still knows the brokers, and lacks only the topics. Default false. */
+  readonly keepBrokers?: boolean;
+}
+
+/** @throws TypeError with all errors in the arguments of `clearMetadata` */
+export function validateClearing(id: unknown, options: unknown): void {
+  const problems = new ArgumentProblems('clearMetadata').wholeNumber('id', id, 1);
+  const { keepBrokers = false } =
+    problems.fields('options', options, ['keepBrokers'], 'an object such as { keepBrokers: true }') ?? {};
+  problems.check(typeof keepBrokers === 'boolean', 'keepBrokers', 'true or false', keepBrokers).refuse();
+}
+
 /**
  * Checks the id of an open session.
  *

@@ -1,4 +1,4 @@
-export type { BrokerChanges } from './clusterArguments';
+export type { BrokerChanges, ClearMetadataOptions } from './clusterArguments';
 export type { EmbeddedPartition } from './ClusterTopics';
 export { EmbeddedCluster } from './EmbeddedCluster';
 export type {

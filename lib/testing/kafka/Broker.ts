@@ -3,6 +3,7 @@ import { HOST, Listener } from '../network/Listener';
 import type { LocalSession } from '../zookeeper/LocalSession';
 import { BrokerConversation, type RespondingBroker } from './BrokerConversation';
 import { BrokerProperties } from './cluster/BrokerProperties';
+import { BrokerView } from './cluster/BrokerView';
 import type { LiveBroker } from './cluster/KafkaState';
 import {
   advertisedAddress,
@@ -30,9 +31,10 @@ export interface BrokerContext extends Omit<RespondingBroker, 'id'> {
 export class Broker {
   readonly id: number;
   readonly #context: BrokerContext;
+  readonly #view: BrokerView;
   #listener: Listener;
   #properties: BrokerProperties;
-  /** Null while the broker is stopped. */
+  /** Null while the broker is stopped or isolated. */
   #session: LocalSession | null = null;
   /** End the subscriptions to the session. */
   #unsubscribe: (() => void)[] = [];
@@ -44,6 +46,7 @@ export class Broker {
   constructor(id: number, context: BrokerContext) {
     this.id = id;
     this.#context = context;
+    this.#view = new BrokerView(context.cluster);
     this.#listener = this.#makeListener(0);
     this.#properties = new BrokerProperties(context.cluster.generation);
   }
@@ -57,7 +60,7 @@ export class Broker {
     return this.#properties;
   }
 
-  /** Null while the broker is stopped. */
+  /** Null while the broker is stopped or isolated. */
   get session(): LocalSession | null {
     return this.#session;
   }
@@ -103,6 +106,29 @@ export class Broker {
     ];
   }
 
+  /**
+   * Ends the session, but continues to serve clients with the metadata and the logs of this moment.
+   *
+   * @throws Error if the broker is not running
+   */
+  isolate(): void {
+    this.#requireRunning();
+    this.#view.freeze();
+    this.#closeSession();
+  }
+
+  /** @throws Error if the broker is not running */
+  clearMetadata(keepBrokers: boolean): void {
+    this.#requireRunning();
+    this.#view.clear(keepBrokers);
+  }
+
+  /** Ends the effects of `isolate` and `clearMetadata`. */
+  restore(): void {
+    if (this.#isRunning && this.#session === null) this.register();
+    this.#view.catchUp();
+  }
+
   /** Resets the connections and ends the session. A start that is in progress fails. Does nothing if it is stopped. */
   async stop(): Promise<void> {
     this.#cancelStart();
@@ -114,6 +140,14 @@ export class Broker {
   async close(): Promise<void> {
     await this.stop();
     await this.#listener.close();
+  }
+
+  get #isRunning(): boolean {
+    return this.#listener.isListening && this.#starting === null;
+  }
+
+  #requireRunning(): void {
+    if (!this.#isRunning) throw new Error(`Broker ${this.id} is not running`);
   }
 
   async #begin(listener: Listener, onListening: () => void): Promise<void> {
@@ -151,12 +185,17 @@ export class Broker {
   }
 
   async #end(): Promise<void> {
+    const stopped = this.#listener.stop();
+    this.#closeSession();
+    this.#view.catchUp();
+    await stopped;
+  }
+
+  #closeSession(): void {
     const session = this.#session;
     this.#session = null;
-    const stopped = this.#listener.stop();
     this.#endSubscriptions();
     if (session?.isOpen === true) session.close();
-    await stopped;
   }
 
   #stoppedMeanwhile(): Error {
@@ -200,8 +239,8 @@ export class Broker {
   }
 
   #makeListener(port: number): Listener {
-    const { network, cluster, groups, failures, onInternalError } = this.#context;
-    const broker: RespondingBroker = { id: this.id, cluster, groups, failures, onInternalError };
+    const { network, groups, failures, onInternalError } = this.#context;
+    const broker: RespondingBroker = { id: this.id, cluster: this.#view, groups, failures, onInternalError };
     return new Listener(
       network,
       { server: 'broker', number: this.id, maxFrameBytes: MAX_FRAME_BYTES },

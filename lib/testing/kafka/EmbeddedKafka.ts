@@ -11,6 +11,7 @@ import { BrokerProperties } from './cluster/BrokerProperties';
 import type { KafkaState, LiveBroker } from './cluster/KafkaState';
 import type { Partition } from './cluster/Partition';
 import { logOptionsOf, Topic } from './cluster/Topic';
+import { uniqueId } from './cluster/uniqueId';
 import { storeClusterId } from './controller/brokerNodes';
 import type { ControlledCluster } from './controller/Controller';
 import { ControllerElection } from './controller/ControllerElection';
@@ -62,7 +63,7 @@ export class EmbeddedKafka implements KafkaState {
     this.#onInternalError = options.onInternalError ?? warnOfInternalError;
     this.generation = options.generation;
     this.#random = new RandomNumbers(options.seed);
-    this.#clusterId = this.#random.id().toString('base64url');
+    this.#clusterId = Buffer.from(uniqueId(), 'hex').toString('base64url');
     this.groups = new GroupCoordinator(this, this.#random);
     this.#admin = new TopicAdmin(this, this.#random);
     const store = metadataStoreOf(options);
@@ -134,6 +135,23 @@ export class EmbeddedKafka implements KafkaState {
     this.#election.settle();
   }
 
+  /** See Broker.isolate. Its partitions have new leaders when this returns. */
+  isolateBroker(id: number): void {
+    this.#broker(id).isolate();
+    this.#election.settle();
+  }
+
+  /** See Broker.clearMetadata. */
+  clearMetadata(id: number, keepBrokers: boolean): void {
+    this.#broker(id).clearMetadata(keepBrokers);
+  }
+
+  /** See Broker.restore. */
+  restoreBroker(id: number): void {
+    this.#broker(id).restore();
+    this.#election.settle();
+  }
+
   /** The id of a running broker's ZooKeeper session, such as "0x15c0ffee". */
   sessionId(id: number): string {
     const { session } = this.#broker(id);
@@ -169,6 +187,12 @@ export class EmbeddedKafka implements KafkaState {
   moveLeader(topic: string, partition: number, brokerId: number): void {
     const { topic: found, partition: moved } = this.#partition(topic, partition);
     this.#election.controller.moveLeader(found, moved, brokerId);
+  }
+
+  /** See Controller.electUncleanLeader. */
+  electUncleanLeader(topic: string, partition: number, brokerId: number, endOffset: number): void {
+    const { topic: found, partition: cut } = this.#partition(topic, partition);
+    this.#election.controller.electUncleanLeader(found, cut, brokerId, endOffset);
   }
 
   /** Makes the next requests of a kind fail, without any effect. */
@@ -235,7 +259,7 @@ export class EmbeddedKafka implements KafkaState {
       property,
       onInternalError: this.#onInternalError,
       makeTopic: (name, topicId, config) => {
-        const id = topicId ?? this.#random.id().toString('hex');
+        const id = topicId ?? uniqueId();
         return new Topic(name, id, config, (changed) => logOptionsOf(generation, changed, property));
       },
       dropTopic: (name) => {

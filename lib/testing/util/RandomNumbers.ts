@@ -20,7 +20,7 @@ export class RandomNumbers {
     return min + this.next() * (max - min);
   }
 
-  /** 16 bytes, for the id of a topic, a cluster or a member. */
+  /** 16 bytes, for the id of a member. */
   id(): Buffer {
     return Buffer.from(Array.from({ length: ID_BYTES }, () => Math.floor(this.between(0, 256))));
   }

@@ -73,6 +73,18 @@ describe('the controls of an embedded cluster', () => {
       (cluster) => cluster.stopBroker(wrong('1')),
       'stopBroker: id … at least 1 … not "1"',
     ],
+    [
+      'no end of the log',
+      (cluster) => cluster.electUncleanLeader('t', 0, 1, wrong(undefined)),
+      'electUncleanLeader: endOffset … at least 0 … not undefined',
+    ],
+    ['broker 0 to isolate', (cluster) => cluster.isolateBroker(0), 'isolateBroker: id … at least 1 … not 0'],
+    ['broker 0 to restore', (cluster) => cluster.restoreBroker(0), 'restoreBroker: id … at least 1 … not 0'],
+    [
+      'a number for a switch',
+      (cluster) => cluster.clearMetadata(1, { keepBrokers: wrong(1) }),
+      'clearMetadata: keepBrokers … true or false … not 1',
+    ],
     ['broker 0', (cluster) => cluster.stopBroker(0), 'stopBroker: id … at least 1 … not 0'],
     [
       'a port instead of changes',
@@ -181,6 +193,7 @@ describe('the controls of an embedded cluster', () => {
     ['an offset', (cluster) => cluster.deleteRecords('t', 0, 1), 'Partition t/0 ends at offset 0, before 1'],
     ['a leader', (cluster) => cluster.moveLeader('t', 0, 3), 'Unknown broker 3. Brokers: 1, 2'],
     ['a broker to stop', (cluster) => cluster.stopBroker(3), 'Unknown broker 3. Brokers: 1, 2'],
+    ['a broker to isolate', (cluster) => cluster.isolateBroker(3), 'Unknown broker 3. Brokers: 1, 2'],
     ['a broker to start', (cluster) => cluster.startBroker(3), 'Unknown broker 3. Brokers: 1, 2'],
     [
       'a broker to fail',

@@ -33,9 +33,13 @@ export interface TopicState {
   readonly config: ReadonlyMap<string, string>;
   /** Partition n is at index n. */
   readonly partitions: readonly PartitionState[];
+  /** The topic as it is now. Later changes of one do not reach the other. */
+  copy(): TopicState;
+  /** Wakes requests that wait for one of the partitions. */
+  notify(): void;
 }
 
-/** What all brokers of an embedded cluster know. */
+/** What the brokers of an embedded cluster know. */
 export interface KafkaState {
   readonly generation: Generation;
   readonly clusterId: string;

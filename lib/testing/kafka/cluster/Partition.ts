@@ -60,8 +60,17 @@ export class Partition implements PartitionState {
   decide(leadership: Leadership): void {
     const isSameLeader = leadership.leaderEpoch === this.#leadership?.leaderEpoch;
     this.#leadership = leadership;
-    this.log.leaderEpoch = leadership.leaderEpoch;
-    if (!isSameLeader) this.notify();
+    if (isSameLeader) return;
+    this.log.beginEpoch(leadership.leaderEpoch);
+    this.notify();
+  }
+
+  /** A partition with the same leader and a copy of the log. */
+  copy(): Partition {
+    const copy = new Partition(this.partition, this.#replicas, this.log.copy());
+    copy.#leadership = this.#leadership;
+    copy.#lastWriteMs = this.#lastWriteMs;
+    return copy;
   }
 
   onLeaderChange(listener: () => void): () => void {

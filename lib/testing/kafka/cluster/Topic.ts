@@ -1,4 +1,10 @@
 import { type LogOptions, type MessageFormat, PartitionLog } from '../log/PartitionLog';
+import {
+  INVALID_REPLICATION_FACTOR,
+  LEADER_NOT_AVAILABLE,
+  UNKNOWN_SERVER_ERROR,
+  UNKNOWN_TOPIC_OR_PARTITION,
+} from '../protocol/errorCodes';
 import { type Generation, isSince } from '../protocol/Generation';
 import type { TopicState } from './KafkaState';
 import { Partition } from './Partition';
@@ -20,7 +26,7 @@ const NEWEST_FORMAT: Readonly<Record<Generation, MessageFormat>> = {
   '4': 2,
 };
 
-/** A topic with its partitions; all brokers see the same one. */
+/** A topic with its partitions. All brokers see the same one; an isolated broker has a copy. */
 export class Topic implements TopicState {
   readonly name: string;
   readonly topicId: string;
@@ -67,7 +73,12 @@ export class Topic implements TopicState {
     }
   }
 
-  /** Wakes requests that wait for one of the partitions. */
+  copy(): Topic {
+    const copy = new Topic(this.name, this.topicId, this.#config, this.#logOptionsOf);
+    for (const partition of this.#partitions) copy.#partitions.push(partition.copy());
+    return copy;
+  }
+
   notify(): void {
     for (const partition of this.#partitions) partition.notify();
   }
@@ -82,6 +93,14 @@ export function isTopicName(name: string, generation: Generation): boolean {
 /** True for topics that brokers create for themselves. */
 export function isInternal(name: string): boolean {
   return INTERNAL.includes(name);
+}
+
+/** The error code for the request that makes a broker create a topic. */
+export function creationResult(generation: Generation, hasEnoughBrokers: boolean): number {
+  // Brokers of 4 respond before their controller has created or refused the topic.
+  if (generation === '4') return UNKNOWN_TOPIC_OR_PARTITION;
+  if (hasEnoughBrokers) return LEADER_NOT_AVAILABLE;
+  return isSince(generation, '0.10.2') ? INVALID_REPLICATION_FACTOR : UNKNOWN_SERVER_ERROR;
 }
 
 /** The log options of a topic: from its own configuration, otherwise from server.properties. */

@@ -114,6 +114,28 @@ export class Controller {
     });
   }
 
+  /**
+   * Lets a replica lead whose log ends at `endOffset`. The other replicas follow it, so later messages are lost.
+   *
+   * @throws RangeError if that broker has no replica of the partition, or is not registered
+   */
+  electUncleanLeader(topic: Topic, partition: Partition, brokerId: number, endOffset: number): void {
+    const able = partition.replicas.filter((id) => this.#registered.has(id));
+    if (!able.includes(brokerId)) {
+      throw new RangeError(
+        `Broker ${brokerId} cannot lead partition ${partition.partition} of topic ${topic.name}. ` +
+          `Running replicas: ${able.join(', ') || 'none'}`,
+      );
+    }
+    partition.log.truncate(endOffset);
+    this.#decide(topic, partition, {
+      leader: brokerId,
+      leaderEpoch: partition.leaderEpoch + 1,
+      isr: [brokerId],
+    });
+    this.#settle(topic);
+  }
+
   #attempt(act: () => void): void {
     try {
       act();

@@ -1,12 +1,7 @@
 import type { RandomNumbers } from '../../util/RandomNumbers';
 import type { KafkaState } from '../cluster/KafkaState';
-import { isTopicName, OFFSETS_TOPIC } from '../cluster/Topic';
-import {
-  INVALID_REPLICATION_FACTOR,
-  LEADER_NOT_AVAILABLE,
-  UNKNOWN_SERVER_ERROR,
-  UNKNOWN_TOPIC_OR_PARTITION,
-} from '../protocol/errorCodes';
+import { creationResult, isTopicName, OFFSETS_TOPIC } from '../cluster/Topic';
+import { uniqueId } from '../cluster/uniqueId';
 import { readTopicNode, writeConfigNode, writeTopicNode } from './topicNodes';
 
 type Assignment = readonly (readonly number[])[];
@@ -55,8 +50,7 @@ export class TopicAdmin {
   /** See KafkaState.autoCreate. */
   autoCreate(name: string): number {
     const { liveBrokers, generation } = this.#cluster;
-    const notReady = generation === '4' ? UNKNOWN_TOPIC_OR_PARTITION : LEADER_NOT_AVAILABLE;
-    if (this.#exists(name)) return notReady;
+    if (this.#exists(name)) return creationResult(generation, true);
     const isForOffsets = name === OFFSETS_TOPIC;
     const partitions = Number(
       this.#cluster.property(isForOffsets ? 'offsets.topic.num.partitions' : 'num.partitions'),
@@ -64,16 +58,11 @@ export class TopicAdmin {
     const replicas = isForOffsets
       ? Math.min(liveBrokers.length, Number(this.#cluster.property('offsets.topic.replication.factor')))
       : Number(this.#cluster.property('default.replication.factor'));
-    if (replicas > liveBrokers.length || liveBrokers.length === 0) {
-      // Brokers of 4 respond before their controller has refused the topic.
-      if (generation === '4') return notReady;
-      const hasCode = generation !== '0.8' && generation !== '0.9';
-      return hasCode ? INVALID_REPLICATION_FACTOR : UNKNOWN_SERVER_ERROR;
-    }
+    if (replicas > liveBrokers.length || liveBrokers.length === 0) return creationResult(generation, false);
     const ids = liveBrokers.map(({ id }) => id);
     const assignment = assignReplicas(ids, partitions, replicas, this.#random);
     this.#write(name, assignment, isForOffsets ? OFFSETS_CONFIG : {});
-    return notReady;
+    return creationResult(generation, true);
   }
 
   #exists(name: string): boolean {
@@ -86,7 +75,7 @@ export class TopicAdmin {
     // A deleted topic of the same name may have left its configuration behind.
     if (zookeeper.get(path) === null) zookeeper.create(path, writeConfigNode(config));
     else zookeeper.set(path, writeConfigNode(config));
-    const topicId = this.#random.id().toString('hex');
+    const topicId = uniqueId();
     zookeeper.create(`/brokers/topics/${name}`, writeTopicNode(generation, { assignment, topicId }));
   }
 

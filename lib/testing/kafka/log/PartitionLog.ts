@@ -5,6 +5,7 @@ import { AppendRefusal, RequestRefusal } from './AppendRefusal';
 import { checkEntries, producedEntries } from './checkEntries';
 import { convertedSet } from './convertSet';
 import { MAGIC_AT, type MessageFormat } from './entryLayout';
+import { type EpochEnd, LeaderEpochs } from './LeaderEpochs';
 import { ProducerStates } from './ProducerStates';
 import { type BatchHeader, readBatchHeader } from './recordBatch';
 import { type FoundTimestamp, StoredEntries, storedEntry } from './StoredEntries';
@@ -60,11 +61,10 @@ const NOTHING = Buffer.alloc(0);
  */
 export class PartitionLog {
   readonly options: LogOptions;
-  /** Written into the batches that are appended. */
-  leaderEpoch = 0;
   readonly #entries = new StoredEntries();
   readonly #producers: ProducerStates;
   readonly #listeners = new Set<() => void>();
+  #epochs = new LeaderEpochs();
   #startOffset = 0;
   #endOffset = 0;
 
@@ -82,6 +82,11 @@ export class PartitionLog {
   /** Offset of the next message. */
   get endOffset(): number {
     return this.#endOffset;
+  }
+
+  /** The leader epoch at the start of the log. */
+  get firstEpoch(): number {
+    return this.#epochs.first;
   }
 
   /** The latest timestamp that a new message may have at this moment. */
@@ -157,6 +162,39 @@ export class PartitionLog {
     this.#startOffset = offset;
     this.#entries.deleteBefore(offset);
     this.#producers.forgetBefore(offset);
+    this.#epochs = this.#epochs.from(offset);
+  }
+
+  /** True for the start of the log and the end of each entry: a replica that lags ends at such an offset. */
+  canEndAt(offset: number): boolean {
+    return offset === this.#startOffset || (offset > this.#startOffset && this.#entries.endsBefore(offset));
+  }
+
+  /** Deletes all messages from an offset on at which the log can end. A new epoch must begin next. */
+  truncate(endOffset: number): void {
+    this.#endOffset = endOffset;
+    this.#entries.deleteFrom(endOffset);
+    this.#producers.forgetFrom(endOffset);
+  }
+
+  /** Batches that are appended from now on have this leader epoch. */
+  beginEpoch(leaderEpoch: number): void {
+    this.#epochs = this.#epochs.with(leaderEpoch, this.#endOffset);
+  }
+
+  /** See LeaderEpochs.endOf. Formats before 2 have no epochs. */
+  endOfEpoch(leaderEpoch: number): EpochEnd | null {
+    return this.options.format < 2 ? null : this.#epochs.endOf(leaderEpoch, this.#endOffset);
+  }
+
+  /** A log with the same messages and epochs, which knows no producers. */
+  copy(): PartitionLog {
+    const copy = new PartitionLog({ ...this.options });
+    for (const entry of this.#entries) copy.#entries.push(entry);
+    copy.#epochs = this.#epochs;
+    copy.#startOffset = this.#startOffset;
+    copy.#endOffset = this.#endOffset;
+    return copy;
   }
 
   /** Calls the listener after each append that added messages, until the returned function is called. */
@@ -182,7 +220,7 @@ export class PartitionLog {
           ...accepting,
           appendTimeMs,
           latestTimestampMs: this.latestTimestampMs,
-          leaderEpoch: this.leaderEpoch,
+          leaderEpoch: this.#epochs.last,
         });
     const ofProducers = accepted.filter(isBatch).map(readBatchHeader).filter(hasProducer);
     for (const header of ofProducers) {

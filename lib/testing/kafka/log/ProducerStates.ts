@@ -75,6 +75,15 @@ export class ProducerStates {
     this.#states.set(producerId, { epoch: producerEpoch, batches: [...others, known] });
   }
 
+  /** Forgets the batches that a truncation has removed. */
+  forgetFrom(offset: number): void {
+    for (const [producerId, { epoch, batches }] of this.#states) {
+      const kept = batches.filter(({ lastOffset }) => lastOffset < offset);
+      if (kept.length === 0) this.#states.delete(producerId);
+      else this.#states.set(producerId, { epoch, batches: kept });
+    }
+  }
+
   /** Forgets producers whose batches were deleted; brokers from 2.5 on remember them. */
   forgetBefore(offset: number): void {
     if (isSince(this.#generation, '3.9')) return;

@@ -35,6 +35,10 @@ export class StoredEntries {
   #positions: number[] = [];
   #storedBytes = 0;
 
+  [Symbol.iterator](): Iterator<StoredEntry> {
+    return this.#entries.values();
+  }
+
   push(entry: StoredEntry): void {
     this.#entries.push(entry);
     this.#positions.push(this.#storedBytes);
@@ -70,6 +74,19 @@ export class StoredEntries {
     const index = this.#indexOf(offset);
     this.#entries = this.#entries.slice(index);
     this.#positions = this.#positions.slice(index);
+  }
+
+  /** Deletes the entry that contains `offset`, and all later ones. */
+  deleteFrom(offset: number): void {
+    const index = this.#indexOf(offset);
+    this.#storedBytes = this.#positions[index] ?? this.#storedBytes;
+    this.#entries = this.#entries.slice(0, index);
+    this.#positions = this.#positions.slice(0, index);
+  }
+
+  /** True if an entry ends just before this offset. */
+  endsBefore(offset: number): boolean {
+    return this.#entries[this.#indexOf(offset - 1)]?.lastOffset === offset - 1;
   }
 
   /** The first message at or after `startOffset` with this timestamp or a later one. */

@@ -59,7 +59,7 @@ describe('the offsets of a log', () => {
 
   it('are stored with the leader epoch in batches', () => {
     const log = newLog('1.1');
-    log.leaderEpoch = 5;
+    log.beginEpoch(5);
     log.append(batch(['a']), 3);
     expect(log.read(0, ALL, 2).records.readInt32BE(12)).toBe(5);
     expect(log.offsetForTimestamp(NOW_MS)).toEqual({ timestampMs: NOW_MS, offset: 0, leaderEpoch: 5 });

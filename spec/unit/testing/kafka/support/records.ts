@@ -39,6 +39,7 @@ export function fetchOf(
     partitionMaxBytes = 1_000_000,
     maxBytes = 10_000_000,
     rackId = '',
+    currentLeaderEpoch = -1,
   } = {},
 ) {
   return {
@@ -46,6 +47,6 @@ export function fetchOf(
     minBytes,
     maxBytes,
     rackId,
-    topics: [{ topic, partitions: [{ partition, fetchOffset, partitionMaxBytes }] }],
+    topics: [{ topic, partitions: [{ partition, fetchOffset, partitionMaxBytes, currentLeaderEpoch }] }],
   };
 }
