@@ -1,6 +1,7 @@
 import { ConnectorError } from '../common/errors';
 import { keyOf } from '../common/partitionNames';
 import type { TopicPartition } from '../common/types';
+import { NO_EPOCH } from '../kafka/protocol/leaderEpoch';
 import type { BlockingQueue } from '../stream/BlockingQueue';
 import { PartitionTopicInfo } from '../stream/PartitionTopicInfo';
 import { type Claim, isUnbroken, type Tenure } from './Claim';
@@ -131,7 +132,8 @@ function claimedPartition(
   const untouched = position === stored && before?.mayHaveStored(position) === true ? before : undefined;
   untouched?.foundStored(position);
   if (untouched?.threadId === at.threadId && untouched.failure === null) return untouched;
-  const info = new PartitionTopicInfo(at, at.threadId, queue, position, fetchSizeBytes);
+  const start = position === null ? null : { nextOffset: position, leaderEpoch: NO_EPOCH };
+  const info = new PartitionTopicInfo(at, at.threadId, queue, start, fetchSizeBytes);
   if (ConnectorError.is(stored)) info.failure = stored;
   else if (untouched !== undefined) info.continueFrom(untouched);
   return info;

@@ -1,6 +1,7 @@
 import { delay } from '../common/delay';
 import { ConnectorError } from '../common/errors';
 import { keyOf } from '../common/partitionNames';
+import { NO_EPOCH } from '../kafka/protocol/leaderEpoch';
 import { type OffsetStore, AUTHORIZATION_ERRORS, isPending } from '../offsets/OffsetStore';
 import type { PartitionTopicInfo } from '../stream/PartitionTopicInfo';
 
@@ -58,7 +59,7 @@ export async function readPendingPositions({
       const position = positions?.get(keyOf(info));
       if (position === undefined || info.failure === null) return true;
       if (!ConnectorError.is(position)) {
-        info.startAt(position);
+        info.startAt(position === null ? null : { nextOffset: position, leaderEpoch: NO_EPOCH });
         onPosition();
       } else if (isPending(position)) return true;
       else {

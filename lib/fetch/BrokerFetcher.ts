@@ -16,6 +16,7 @@ import { fetchRequest, type FetchResponse, type FetchedPartition } from '../kafk
 import { listOffsetsRequest } from '../kafka/protocol/listOffsets';
 import { MessageCursor } from '../kafka/records/MessageCursor';
 import { scanMessageSet } from '../kafka/records/messageSet';
+import { LogHistory } from '../stream/LogHistory';
 import type { PartitionTopicInfo } from '../stream/PartitionTopicInfo';
 import { fetchFailure, isUnauthorized, partitionFailure, tooLarge } from './fetchErrors';
 import { FetchOrder, type RequestedPartition } from './FetchOrder';
@@ -273,13 +274,8 @@ export class BrokerFetcher {
         to,
         why: from === null ? 'none' : 'out-of-range',
       });
-      info.outOfRangeOffset = null;
-      info.fetchOffset = to;
       info.resetsInARow += 1;
-      // If nothing was delivered before, set the position at once, so that a rebalance before the next message keeps it.
-      if (info.processedOffset === from) info.restartAt(to);
-      // Otherwise the reset goes through the queue, because earlier messages are still delivered.
-      else info.queue.put({ kind: 'reset', info, revision, nextOffset: to });
+      info.reset(from, to, new LogHistory(info.history.topic));
     }
     return failures;
   }
@@ -400,6 +396,7 @@ export class BrokerFetcher {
       return scan.partial;
     }
     info.fetchOffset = nextOffset;
+    info.fetchHistory.record(offset, scan.epochs);
     info.endsInDamage = scan.damaged;
     info.fetchSizeBytes = config['fetch.message.max.bytes'];
     info.resetsInARow = 0;

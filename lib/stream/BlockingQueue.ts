@@ -2,6 +2,7 @@ import type { ConnectorError } from '../common/errors';
 import { silentLogger } from '../common/logger';
 import type { MessageCursor } from '../kafka/records/MessageCursor';
 import type { MessageFields } from '../kafka/records/MessageFields';
+import type { LogHistory } from './LogHistory';
 import { MemoryBudget } from './memory/MemoryBudget';
 import type { ChunkMemory } from './memory/PartitionMemory';
 import { ALL, type PartitionTopicInfo, type Selection } from './PartitionTopicInfo';
@@ -36,6 +37,7 @@ export interface MessageChunk extends ChunkBase {
 interface ResetChunk extends ChunkBase {
   readonly kind: 'reset';
   readonly nextOffset: number;
+  readonly history: LogHistory;
 }
 
 /** The partition cannot be read any further. */
@@ -166,7 +168,7 @@ export function advanceBeforeEnd(chunk: MessageChunk): 'message' | 'end of chunk
     chunk.memory?.release();
     return 'end of chunk';
   }
-  if (cursor.offset < info.endOffset) {
+  if (cursor.offset < info.endOffset || info.isRewinding) {
     info.queue.count(cursor);
     return 'message';
   }

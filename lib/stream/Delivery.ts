@@ -169,7 +169,7 @@ export class Delivery<K, V> {
           this.#onFailure(chunk.info, chunk.error);
           throw chunk.error;
         case 'reset':
-          chunk.info.moveTo(chunk.nextOffset);
+          chunk.info.moveTo(chunk.nextOffset, chunk.history);
           break;
         case 'messages': {
           const step = this.#advance(chunk);

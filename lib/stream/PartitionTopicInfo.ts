@@ -1,7 +1,10 @@
+import type { StoredPosition, TopicIdentity } from '../cluster/TopicIdentity';
 import type { ConnectorError } from '../common/errors';
 import { keyOf } from '../common/partitionNames';
 import type { TopicPartition } from '../common/types';
+import { NO_EPOCH } from '../kafka/protocol/leaderEpoch';
 import type { BlockingQueue } from './BlockingQueue';
+import { LogHistory } from './LogHistory';
 import { PartitionMemory } from './memory/PartitionMemory';
 
 /** Values of `endOffset`: no loop reads to the end, or the end is being looked up. */
@@ -25,6 +28,12 @@ export class PartitionTopicInfo implements TopicPartition {
   readonly memory: PartitionMemory;
   /** The next offset to fetch; null until `auto.offset.reset` has been looked up. */
   fetchOffset: number | null;
+  /** The log that `fetchOffset` belongs to. It differs from `history` while a reset is in the queue. */
+  fetchHistory: LogHistory;
+  /** The log that the application's positions belong to. Commits take their epoch and topic from it. */
+  history: LogHistory;
+  /** Whether a reset to an earlier offset is in the queue. `endOffset` applies only to the messages after it. */
+  isRewinding = false;
   /**
    * The position after the last delivered message; null as long as `fetchOffset` has never been known. `forEach` keeps
    * it at `processedOffset`, so that no kind of commit includes unfinished work.
@@ -64,6 +73,8 @@ export class PartitionTopicInfo implements TopicPartition {
   endsInDamage = false;
   /** The number of bytes to request. It grows while a message does not fit. */
   fetchSizeBytes: number;
+  /** The offset that a leader has called out of range once. That leader may have been deposed. */
+  doubtedOffset: number | null = null;
   /** The requested offset that is not in the broker's log, until its replacement has been looked up. */
   outOfRangeOffset: number | null = null;
   /** Resets in a row, without data in between. More than one means that the broker contradicts itself. */
@@ -77,7 +88,7 @@ export class PartitionTopicInfo implements TopicPartition {
     at: TopicPartition,
     threadId: string,
     queue: BlockingQueue,
-    storedOffset: number | null,
+    stored: StoredPosition | null,
     fetchSizeBytes: number,
   ) {
     this.topic = at.topic;
@@ -86,14 +97,23 @@ export class PartitionTopicInfo implements TopicPartition {
     this.queue = queue;
     this.memory = new PartitionMemory(keyOf(at), queue.budget, () => queue.onSpace());
     this.fetchSizeBytes = fetchSizeBytes;
-    this.storedOffset = this.#committedOffset = storedOffset;
-    this.fetchOffset = this.deliveredOffset = this.processedOffset = storedOffset;
+    this.storedOffset = this.#committedOffset = stored?.nextOffset ?? null;
+    this.fetchOffset = this.deliveredOffset = this.processedOffset = this.storedOffset;
+    this.history = this.fetchHistory = new LogHistory(stored?.topic ?? null, stored);
+  }
+
+  /** The epoch of the fetch position. A leader with an older one has been deposed. */
+  get knownEpoch(): number {
+    const { fetchOffset, fetchHistory } = this;
+    if (fetchOffset === null || fetchHistory.topic?.isGone === true) return NO_EPOCH;
+    return fetchHistory.epochBefore(fetchOffset);
   }
 
   /** Whether the current loop has read all that it wants. */
   get isAtEnd(): boolean {
     const { deliveredOffset: position, endOffset } = this;
-    if (position === null || position < endOffset || endOffset === END_UNKNOWN) return false;
+    if (position === null || position < endOffset || endOffset === END_UNKNOWN || this.isRewinding)
+      return false;
     // A position beyond the end may be out of range, and about to be reset. Only a fetch can tell.
     return position === endOffset || position <= this.highWatermark || position < (this.fetchOffset ?? 0);
   }
@@ -109,11 +129,34 @@ export class PartitionTopicInfo implements TopicPartition {
   }
 
   /** Sets the stored position, which could not be read when the partition was claimed. */
-  startAt(storedOffset: number | null): void {
+  startAt(stored: StoredPosition | null): void {
     this.failure = null;
-    this.foundStored(storedOffset);
-    this.#committedOffset = storedOffset;
-    this.fetchOffset = this.deliveredOffset = this.processedOffset = storedOffset;
+    this.foundStored(stored?.nextOffset ?? null);
+    this.#committedOffset = this.storedOffset;
+    this.fetchOffset = this.deliveredOffset = this.processedOffset = this.storedOffset;
+    this.history = this.fetchHistory = new LogHistory(stored?.topic ?? this.history.topic, stored);
+  }
+
+  /** Sets the topic that its leader serves. If that has replaced another one, the positions are forgotten. */
+  bind(topic: TopicIdentity): void {
+    this.forgetIfGone();
+    this.history.topic = this.fetchHistory.topic = topic;
+  }
+
+  /** Forgets all positions and everything that is queued or in progress, if they belong to a topic that is gone. */
+  forgetIfGone(): void {
+    const { topic } = this.history;
+    if (topic?.isGone !== true) return;
+    this.revision += 1;
+    this.jumps += 1;
+    // If a rebalance still finds it in the store, nobody else has written it.
+    if (this.storedOffset !== null) this.#unconfirmed.add(this.storedOffset);
+    this.failure = this.storedOffset = this.#committedOffset = null;
+    this.deliveredOffset = this.processedOffset = null;
+    this.highWatermark = this.readableEnd = -1;
+    this.history = new LogHistory(topic);
+    this.discardFetched();
+    this.queue.onChunk(); // stale chunks take up space until the stream discards them
   }
 
   /**
@@ -131,22 +174,36 @@ export class PartitionTopicInfo implements TopicPartition {
   /** Moves the position (seek). Earlier fetches and deliveries no longer count. */
   jump(nextOffset: number): void {
     this.failure = null;
+    this.#restartAt(nextOffset, new LogHistory(this.history.topic));
+    this.discardFetched();
+  }
+
+  /** Continues fetching at another offset, because the log has none at `from`, or other messages before it. */
+  reset(from: number | null, to: number, history: LogHistory): void {
+    const isCaughtUp = this.processedOffset === from && this.history === this.fetchHistory;
+    this.fetchOffset = to;
+    this.fetchHistory = history;
+    this.outOfRangeOffset = this.doubtedOffset = null;
     this.endsInDamage = false;
-    this.outOfRangeOffset = null;
-    this.resetsInARow = 0;
-    this.fetchOffset = nextOffset;
-    this.restartAt(nextOffset);
+    // If no message is left to process, set the position at once, so that a rebalance before the next one keeps it.
+    if (isCaughtUp) this.#restartAt(to, history);
+    else {
+      this.isRewinding ||= to < (from ?? 0);
+      this.queue.put({ kind: 'reset', info: this, revision: this.revision, nextOffset: to, history });
+    }
   }
 
   /** Like `moveTo`, from outside the stream: the end of a chunk that it still holds must not move the position back. */
-  restartAt(nextOffset: number): void {
+  #restartAt(nextOffset: number, history: LogHistory): void {
     this.revision += 1;
-    this.moveTo(nextOffset);
+    this.moveTo(nextOffset, history);
     this.memory.releaseAll();
   }
 
   /** Sets the application's position to `nextOffset`, whatever it was before. */
-  moveTo(nextOffset: number): void {
+  moveTo(nextOffset: number, history: LogHistory): void {
+    this.history = history;
+    if (history === this.fetchHistory) this.isRewinding = false;
     this.#committedOffset = null;
     this.jumps += 1;
     this.deliveredOffset = this.processedOffset = nextOffset;
@@ -158,6 +215,7 @@ export class PartitionTopicInfo implements TopicPartition {
    */
   continueFrom(before: PartitionTopicInfo): void {
     this.#committedOffset = before.#committedOffset;
+    this.history = this.fetchHistory = before.history;
     const next = before.processedOffset;
     this.fetchOffset = next === null ? null : Math.max(next, before.#committedOffset ?? next);
     this.deliveredOffset = this.processedOffset = this.fetchOffset;
@@ -216,8 +274,9 @@ export class PartitionTopicInfo implements TopicPartition {
   discardFetched(): void {
     this.memory.releaseAll();
     this.fetchOffset = this.deliveredOffset;
-    this.endsInDamage = false;
-    this.outOfRangeOffset = null;
+    this.fetchHistory = this.history;
+    this.endsInDamage = this.isRewinding = false;
+    this.outOfRangeOffset = this.doubtedOffset = null;
     this.resetsInARow = 0;
   }
 }

@@ -1,3 +1,4 @@
+import { NO_EPOCH } from '../protocol/leaderEpoch';
 import {
   ENTRY_HEADER_BYTES,
   MIN_MESSAGE_BYTES,
@@ -8,7 +9,20 @@ import {
   SIZE_AT,
   viewOf,
 } from './messageFormat';
-import { hasValidChecksum, nextEntryOffset, lastOffsetOfBatch, RECORDS_AT } from './recordBatch';
+import {
+  hasValidChecksum,
+  LEADER_EPOCH_AT,
+  nextEntryOffset,
+  lastOffsetOfBatch,
+  RECORDS_AT,
+} from './recordBatch';
+
+/** Consecutive entries that one leader has written. Formats 0 and 1 have `NO_EPOCH`. */
+export interface EpochRange {
+  readonly epoch: number;
+  readonly firstOffset: number;
+  nextOffset: number;
+}
 
 /** The result of scanning the entries of a message set without reading the messages. */
 export interface MessageSetScan {
@@ -22,6 +36,8 @@ export interface MessageSetScan {
   readonly needsBytes: number;
   /** True if the scan stopped at an invalid entry. */
   readonly damaged: boolean;
+  /** Of the complete entries. */
+  readonly epochs: readonly EpochRange[];
 }
 
 /**
@@ -46,6 +62,8 @@ export function scanMessageSet(records: Buffer, highWatermark = Infinity): Messa
   let lastOffset = -1;
   let needsBytes = 0;
   let damaged = false;
+  const epochs: EpochRange[] = [];
+  let range: EpochRange | undefined;
   while (length - at >= ENTRY_HEADER_BYTES) {
     const sizeBytes = view.getInt32(at + SIZE_AT);
     const entryBytes = ENTRY_HEADER_BYTES + sizeBytes;
@@ -66,6 +84,9 @@ export function scanMessageSet(records: Buffer, highWatermark = Infinity): Messa
     }
     // Some brokers repeat the first entries when they convert, see MessageCursor.
     if (last > lastOffset) lastOffset = last;
+    const epoch = isBatch ? Math.max(NO_EPOCH, view.getInt32(at + LEADER_EPOCH_AT)) : NO_EPOCH;
+    if (range?.epoch === epoch) range.nextOffset = lastOffset + 1;
+    else epochs.push((range = { epoch, firstOffset: offset, nextOffset: lastOffset + 1 }));
     at += entryBytes;
   }
   const padding = length - at >= 8 && view.getInt32(at) < 0;
@@ -76,6 +97,7 @@ export function scanMessageSet(records: Buffer, highWatermark = Infinity): Messa
     partial,
     needsBytes: partial && at === 0 ? needsBytes : 0,
     damaged,
+    epochs,
   };
 }
 

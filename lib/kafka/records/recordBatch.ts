@@ -19,6 +19,7 @@ import { RecordReader } from './RecordReader';
  * offset, size, leader epoch (int32), magic (int8), CRC-32C (int32) of everything after it, attributes (int16), last offset delta
  * (int32), base and max timestamp (int64), producer id (int64) and epoch (int16), base sequence (int32), count (int32), records.
  */
+export const LEADER_EPOCH_AT = 12;
 const CHECKSUM_AT = 17;
 /** Start of the bytes that the checksum covers, followed by the low byte of the attributes. */
 const CHECKED_FROM = 21;

@@ -51,12 +51,13 @@ export class ChunkReader {
       }
       if (info.isHeld) return undefined;
       if (chunk.kind === 'messages') {
-        if (this.nextOffset !== null && this.nextOffset >= info.endOffset) return undefined;
+        if (this.nextOffset !== null && this.nextOffset >= info.endOffset && !info.isRewinding)
+          return undefined;
         const messages = this.#readFrom(chunk, schedule);
         if (messages !== undefined) return messages;
       } else if (!isIdle) return undefined;
       else if (chunk.kind === 'reset') {
-        info.moveTo(chunk.nextOffset);
+        info.moveTo(chunk.nextOffset, chunk.history);
         this.nextOffset = null;
         this.#shift();
       } else {

@@ -109,9 +109,9 @@ export const CONSUMPTION_MUTATIONS: readonly Mutation[] = [
     fault: 'the first position of a partition, from auto.offset.reset, is not committed',
     edits: [
       {
-        file: 'lib/fetch/BrokerFetcher.ts',
-        find: 'if (info.processedOffset === from) info.restartAt(to);',
-        replace: 'if (info.processedOffset === from) continue;',
+        file: 'lib/stream/PartitionTopicInfo.ts',
+        find: 'if (isCaughtUp) this.#restartAt(to, history);',
+        replace: 'if (isCaughtUp) return;',
       },
     ],
     spec: SPECS.firstPosition,

@@ -8,7 +8,7 @@ import { feed, infoOf } from './support/parts';
 const FAILURE = new ConnectorError('MESSAGE_CORRUPT', 'for a spec');
 
 function reset(info: PartitionTopicInfo, nextOffset: number): Chunk {
-  return { kind: 'reset', info, revision: info.revision, nextOffset };
+  return { kind: 'reset', info, revision: info.revision, nextOffset, history: info.history };
 }
 
 /** Takes everything. Returns the partition and position of each chunk. */

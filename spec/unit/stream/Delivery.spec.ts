@@ -127,7 +127,7 @@ describe('Delivery, message by message', () => {
   it('delivers what was fetched before a reset, then moves the position', () => {
     const p = parts();
     feed(p.a, 1);
-    p.queue.put({ kind: 'reset', info: p.a, revision: p.a.revision, nextOffset: 70 });
+    p.queue.put({ kind: 'reset', info: p.a, revision: p.a.revision, nextOffset: 70, history: p.a.history });
     p.a.fetchOffset = 70;
     feed(p.a, 1);
     expect(next(p)).toBe('0@0');

@@ -6,7 +6,7 @@ const value = Buffer.from('value');
 
 describe('scanMessageSet', () => {
   it('finds nothing in an empty set', () => {
-    expect(scanMessageSet(Buffer.alloc(0))).toEqual({
+    expect(scanMessageSet(Buffer.alloc(0))).toMatchObject({
       validBytes: 0,
       nextOffset: -1,
       partial: false,
@@ -38,7 +38,7 @@ describe('scanMessageSet', () => {
     for (let length = 1; length < set.length; length++) {
       const whole = length >= first.length;
 
-      expect(scanMessageSet(set.subarray(0, length))).toEqual({
+      expect(scanMessageSet(set.subarray(0, length))).toMatchObject({
         validBytes: whole ? first.length : 0,
         nextOffset: whole ? 6 : -1,
         partial: length !== first.length,
@@ -71,7 +71,7 @@ describe('scanMessageSet', () => {
     const set = Buffer.concat([good, rawEntry(6, value, sizeBytes), entry({ offset: 7, value })]);
     const scan = scanMessageSet(set);
 
-    expect(scan).toEqual({
+    expect(scan).toMatchObject({
       validBytes: good.length,
       nextOffset: 6,
       partial: false,
@@ -113,7 +113,7 @@ describe('scanMessageSet', () => {
       partial: false,
       damaged: false,
     });
-    expect(scanMessageSet(filling)).toEqual({
+    expect(scanMessageSet(filling)).toMatchObject({
       validBytes: 0,
       nextOffset: -1,
       partial: false,

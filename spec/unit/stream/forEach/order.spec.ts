@@ -43,7 +43,7 @@ describe('forEach', () => {
 
   it('applies an offset reset only after the earlier messages are done', async () => {
     feed(a, 1);
-    a.queue.put({ kind: 'reset', info: a, revision: a.revision, nextOffset: (a.fetchOffset = 50) });
+    a.reset(a.fetchOffset, 50, a.history);
     feed(a, 1);
     void stream.forEach(calls.work, { concurrency: 10, order: 'none' });
     expect([await calls.settled(), a.processedOffset]).toEqual([['0@0'], 0]);

@@ -3,6 +3,7 @@ import { setImmediate as turn } from 'node:timers/promises';
 import type { ConnectorError } from '../../../../lib/common/errors';
 import type { Lease } from '../../../../lib/common/lease';
 import { silentLogger } from '../../../../lib/common/logger';
+import { NO_EPOCH } from '../../../../lib/kafka/protocol/leaderEpoch';
 import { MessageCursor } from '../../../../lib/kafka/records/MessageCursor';
 import type { BlockingQueue, MessageChunk } from '../../../../lib/stream/BlockingQueue';
 import { EventLoopTurn } from '../../../../lib/stream/EventLoopTurn';
@@ -38,10 +39,11 @@ export const VALID_LEASE: Lease = new FakeLease(Number.POSITIVE_INFINITY);
 
 export function infoOf(
   queue: BlockingQueue,
-  at: { topic?: string; partition?: number; threadId?: string; stored?: number | null } = {},
+  at: { topic?: string; partition?: number; threadId?: string; stored?: number | null; epoch?: number } = {},
 ): PartitionTopicInfo {
-  const { topic = 'orders', partition = 0, threadId = 'g_a-0', stored = 0 } = at;
-  return new PartitionTopicInfo({ topic, partition }, threadId, queue, stored, 1024);
+  const { topic = 'orders', partition = 0, threadId = 'g_a-0', stored = 0, epoch = NO_EPOCH } = at;
+  const position = stored === null ? null : { nextOffset: stored, leaderEpoch: epoch };
+  return new PartitionTopicInfo({ topic, partition }, threadId, queue, position, 1024);
 }
 
 /** Queues a chunk like a fetcher, which then continues after it. */
