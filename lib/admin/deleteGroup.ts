@@ -1,7 +1,7 @@
 import { ConnectorError } from '../common/errors';
 import { excerpt } from '../common/excerpt';
 import { inParallel } from '../common/inParallel';
-import { deleteGroupRequest } from '../kafka/protocol/deleteGroups';
+import { DELETE_GROUPS, deleteGroupRequest } from '../kafka/protocol/deleteGroups';
 import { GROUP_ID_NOT_FOUND, NONE } from '../kafka/protocol/errorCodes';
 import { GroupPaths } from '../zookeeper/paths';
 import type { ZookeeperSession } from '../zookeeper/ZookeeperSession';
@@ -47,7 +47,7 @@ async function deleteInKafka(
   group: string,
   { coordinator }: KafkaGroup,
 ): Promise<void> {
-  if ((await pool.versionsOf(coordinator)).deleteGroups === null) {
+  if ((await pool.versionsOf(coordinator)).of(DELETE_GROUPS) === null) {
     const text =
       `group ${excerpt(group)} was not deleted: brokers before Kafka 1.1 cannot do that, but forget its offsets after ` +
       'offsets.retention.minutes. To delete only its nodes in ZooKeeper, set offsets.storage (--offsets-storage) to zookeeper';

@@ -69,7 +69,7 @@ export class BrokerView implements Cluster {
     const { signal } = this.#context;
     const metadata = await metadataFromAnyOf(
       await this.brokers(),
-      (version) => (mayCreateTopics(version) ? 'all' : topics),
+      (versions) => (mayCreateTopics(versions) ? 'all' : topics),
       this.connect,
       signal,
     );

@@ -53,7 +53,7 @@ export async function findLeaders<P extends TopicPartition>(
   const registered = await cluster.brokers();
   const metadata = await metadataFromAnyOf(
     registered,
-    (version) => (mayBeGoing && mayCreateTopics(version) ? 'all' : names),
+    (versions) => (mayBeGoing && mayCreateTopics(versions) ? 'all' : names),
     cluster.connect,
     signal,
   );

@@ -115,7 +115,7 @@ export class GroupCoordinator {
     const timeoutMs = remainingMs(limits);
     const broker = brokerAddress(connection.broker);
     const message = request(connection.versions);
-    const late = `group coordinator ${broker} has not responded to ${message.name}`;
+    const late = `group coordinator ${broker} has not responded to ${message.api.name}`;
     const { checkAfterMs } = limits;
     const response = await within(late, limits, (signal) =>
       connection.request(message, {
@@ -199,7 +199,7 @@ export class GroupCoordinator {
       }
       return knownBroker(coordinator, registered);
     } catch (error) {
-      const isOldest = connection.versions.offsetCommit === 1;
+      const isOldest = connection.versions.legacy === '0.8';
       throw isOldest && connection.closed && !signal.aborted && isUnreachable(error) ? tooOld(error) : error;
     } finally {
       connection.close();

@@ -46,7 +46,7 @@ async function requestFromLeader<P extends TopicPartition>(
   try {
     const connection = await cluster.connect(leader, signal);
     const queries = partitions.map(({ topic, partition }) => ({ topic, partition, time }));
-    const request = listOffsetsRequest(connection.versions.listOffsets, queries, isolationLevel);
+    const request = listOffsetsRequest(queries, isolationLevel);
     response = await connection.request(request, { signal }).finally(() => connection.close());
     signal.throwIfAborted();
   } catch (error) {

@@ -1,8 +1,8 @@
 import { ConnectorError } from '../common/errors';
 import type { BrokerConnection } from '../kafka/connection/BrokerConnection';
-import type { BrokerEndpoint } from '../kafka/connection/brokerVersions';
+import type { BrokerEndpoint, BrokerVersions } from '../kafka/connection/brokerVersions';
 import { firstToConnect } from '../kafka/connection/firstToConnect';
-import { metadataRequest, type ClusterMetadata, type MetadataVersion } from '../kafka/protocol/metadata';
+import { metadataRequest, type ClusterMetadata } from '../kafka/protocol/metadata';
 
 /** Opens an authenticated connection that is ready for requests. */
 export type Connect = (broker: BrokerEndpoint, signal: AbortSignal) => Promise<BrokerConnection>;
@@ -13,11 +13,11 @@ const HEAD_START_MS = 1_000;
 /**
  * The metadata from the first broker that responds. Brokers are asked in the order of {@link inOrderToTry}.
  *
- * @param topicsFor - the topics to request, given the version of the request
+ * @param topicsFor - the topics to request, given the versions of the broker
  */
 export async function metadataFromAnyOf(
   brokers: readonly BrokerEndpoint[],
-  topicsFor: (version: MetadataVersion) => readonly string[] | 'all',
+  topicsFor: (versions: BrokerVersions) => readonly string[] | 'all',
   connect: Connect,
   signal: AbortSignal,
 ): Promise<ClusterMetadata> {
@@ -32,8 +32,7 @@ export async function metadataFromAnyOf(
     attempt: async (broker: BrokerEndpoint, ending) => {
       const connection = await connect(broker, ending);
       try {
-        const { metadata: version } = connection.versions;
-        return await connection.request(metadataRequest(version, topicsFor(version)), { signal: ending });
+        return await connection.request(metadataRequest(topicsFor(connection.versions)), { signal: ending });
       } finally {
         connection.close();
       }

@@ -12,7 +12,7 @@ import type { Context } from '../config/Context';
 import type { Codecs } from '../kafka/compression/codecs';
 import type { BrokerConnection } from '../kafka/connection/BrokerConnection';
 import { NONE, OFFSET_OUT_OF_RANGE } from '../kafka/protocol/errorCodes';
-import { fetchRequest, type FetchResponse, type FetchedPartition } from '../kafka/protocol/fetch';
+import { FETCH, fetchRequest, type FetchResponse, type FetchedPartition } from '../kafka/protocol/fetch';
 import { listOffsetsRequest } from '../kafka/protocol/listOffsets';
 import { MessageCursor } from '../kafka/records/MessageCursor';
 import { scanMessageSet } from '../kafka/records/messageSet';
@@ -180,8 +180,8 @@ export class BrokerFetcher {
       this.#handleErrors(await this.#resetPositions(unknown, connection, signal));
       this.#settings.onReset();
     }
-    const { fetch, fetchNearest } = connection.versions;
-    const version = source === 'nearest' || source === 'replica' ? (fetchNearest ?? fetch) : fetch;
+    const maxVersion = source === 'nearest' || source === 'replica' ? 11 : 10;
+    const version = connection.versions.choose({ api: FETCH, maxVersion });
     const pace = (this.#pace ??= paceFor(version, config));
     const { requested, leftOut, enoughBytes } = this.#partitions.choose(version >= 3, pace.limitBytes);
     if (requested.length === 0) {
@@ -197,7 +197,8 @@ export class BrokerFetcher {
     const startedMs = performance.now();
     this.pending = { broker, requested, dueMs: startedMs + fullWaitMs };
     const response = await connection.request(
-      fetchRequest(version, {
+      fetchRequest({
+        maxVersion,
         maxWaitMs: waitMs,
         minBytes: Math.min(config['fetch.min.bytes'], enoughBytes),
         maxBytes: pace.limitBytes,
@@ -250,7 +251,6 @@ export class BrokerFetcher {
       isAdded && outOfRangeOffset === null ? 'smallest' : config['auto.offset.reset'];
     const response = await connection.request(
       listOffsetsRequest(
-        connection.versions.listOffsets,
         infos.map((info) => ({ topic: info.topic, partition: info.partition, time: timeFor(info) })),
         config['isolation.level'],
       ),
@@ -475,9 +475,8 @@ async function isAlive(
     await withinTime({ limitMs: ALIVE_LIMIT_MS, late, signal }, async (ending) => {
       const connection = await connect(ending);
       try {
-        const { listOffsets: version } = connection.versions;
         const question = { topic, partition, time: 'largest' } as const;
-        await connection.request(listOffsetsRequest(version, [question], 'read_uncommitted'), {
+        await connection.request(listOffsetsRequest([question], 'read_uncommitted'), {
           signal: ending,
         });
       } finally {

@@ -1,5 +1,4 @@
 import type { ResolvedConfig } from '../config/configTable';
-import type { FetchVersion } from '../kafka/protocol/fetch';
 
 /** We request only as much as a quota delays for about this long: the smaller the response, the sooner it arrives. */
 const WANTED_HOLD_MS = 1_000;
@@ -40,13 +39,13 @@ export class FetchPace {
   }
 }
 
-/** Brokers from 0.9 to 2.0 enforce a quota by delaying the response itself. */
-export function holdsBack(version: FetchVersion): boolean {
-  return version >= 1 && version <= 4;
+/** Brokers from 0.9 to 1.1 enforce a quota by delaying the response itself. */
+export function holdsBack(version: number): boolean {
+  return version >= 1 && version <= 7;
 }
 
 /** Starts small if the broker may delay responses: a large one could be delayed for minutes. */
-export function paceFor(version: FetchVersion, config: ResolvedConfig): FetchPace {
+export function paceFor(version: number, config: ResolvedConfig): FetchPace {
   const maxBytes = config['fetch.max.bytes'];
   return new FetchPace(holdsBack(version) ? config['fetch.message.max.bytes'] : maxBytes, maxBytes);
 }

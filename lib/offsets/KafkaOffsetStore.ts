@@ -10,7 +10,7 @@ import { keyOf } from '../common/partitionNames';
 import type { NextOffset, TopicPartition } from '../common/types';
 import { untilAnyAborted } from '../common/withinTime';
 import type { Context } from '../config/Context';
-import type { BrokerEndpoint, BrokerVersions } from '../kafka/connection/brokerVersions';
+import type { BrokerEndpoint } from '../kafka/connection/brokerVersions';
 import {
   NONE,
   COORDINATOR_NOT_AVAILABLE,
@@ -18,6 +18,7 @@ import {
   UNKNOWN_TOPIC_OR_PARTITION,
 } from '../kafka/protocol/errorCodes';
 import type { GenerationIdentity } from '../kafka/protocol/groupRequests';
+import { NO_EPOCH } from '../kafka/protocol/leaderEpoch';
 import { offsetCommitRequest } from '../kafka/protocol/offsetCommit';
 import { offsetFetchRequest, type StoredPartition } from '../kafka/protocol/offsetFetch';
 import type { PartitionResponse } from '../kafka/protocol/topicGroups';
@@ -53,8 +54,7 @@ interface Exchange<P, A> extends Pick<RequestLimits, 'signal'> {
    * sent.
    */
   readonly assertAllowed: () => void;
-  /** Null if the coordinator and this client have no common version. */
-  readonly request: (versions: BrokerVersions, pending: readonly P[]) => KafkaRequest<readonly A[]> | null;
+  readonly request: (pending: readonly P[]) => KafkaRequest<readonly A[]>;
   /** Returns the pending partitions that are worth another try. Puts the outcome of the others into the results. */
   readonly toRetry: (
     pending: readonly P[],
@@ -129,10 +129,14 @@ export class KafkaOffsetStore implements OffsetStore {
     const results = await this.#settle<TopicPartition, StoredPartition>(partitions, this.#maxTries, {
       name: 'OffsetFetch',
       assertAllowed: () => undefined,
-      request: ({ offsetFetch: version }, pending) =>
-        version === null ? null : offsetFetchRequest(version, this.#options.group, pending),
+      request: (pending) => offsetFetchRequest(this.#options.group, pending, { requireStable: false }),
       toRetry: (pending, unsettled) =>
-        this.#toRetry(pending, unsettled, (at) => ({ ...at, errorCode: NONE, offset: -1n })),
+        this.#toRetry(pending, unsettled, (at) => ({
+          ...at,
+          errorCode: NONE,
+          offset: -1,
+          leaderEpoch: NO_EPOCH,
+        })),
       signal,
     });
     const positions = new Map<string, number | null | ConnectorError>();
@@ -158,10 +162,7 @@ export class KafkaOffsetStore implements OffsetStore {
         this.#assertLeaseValid();
         if (member !== undefined && member.generation !== generation) throw rebalanced();
       },
-      request: ({ offsetCommit: version }, pending) =>
-        version === null
-          ? null
-          : offsetCommitRequest(version, this.#options.group, pending, generation ?? undefined),
+      request: (pending) => offsetCommitRequest(this.#options.group, pending, generation ?? undefined),
       toRetry: (pending, unsettled) =>
         this.#toRetry(pending, unsettled, ({ topic, partition }) => {
           const text = `nothing can be committed for ${topic}/${partition}: the topic has been deleted`;
@@ -264,11 +265,9 @@ export class KafkaOffsetStore implements OffsetStore {
     try {
       assertAllowed();
       const { response, broker } = await this.#coordinator.request(
-        (versions) => {
+        () => {
           assertAllowed();
-          const message = request(versions, pending);
-          if (message === null) throw noVersion(name);
-          return message;
+          return request(pending);
         },
         { signal, untilMs },
       );
@@ -291,9 +290,9 @@ export class KafkaOffsetStore implements OffsetStore {
 
 /** A negative offset means that none is stored. */
 export function positionIn({ topic, partition, offset }: StoredPartition): number | null | ConnectorError {
-  if (offset < 0n) return null;
-  if (offset <= BigInt(Number.MAX_SAFE_INTEGER)) return Number(offset);
-  const text = `the offset stored in Kafka for ${topic}/${partition} is ${offset}, more than 2^53-1`;
+  if (offset < 0) return null;
+  if (offset !== Infinity) return offset;
+  const text = `the offset stored in Kafka for ${topic}/${partition} is more than 2^53-1`;
   return new ConnectorError('OFFSET_INVALID', text, { topic, partition });
 }
 
@@ -306,13 +305,6 @@ function givenUp(name: string, cause: unknown): ConnectorError {
 function rebalanced(): ConnectorError {
   const text = 'the group has rebalanced since the commit was requested, so it is not sent';
   return new ConnectorError('NOT_OWNED', text);
-}
-
-function noVersion(name: string): ConnectorError {
-  const text =
-    `the group coordinator and this client have no common version of ${name}: this client supports 1 and 2, ` +
-    'and brokers from Kafka 0.8.2 to 4.4';
-  return new ConnectorError('BROKER_ERROR', text);
 }
 
 /** The result or error of each partition, by {@link keyOf}. */

@@ -5,7 +5,12 @@ import { keyOf } from '../../common/partitionNames';
 import type { TopicPartition } from '../../common/types';
 import { knownBroker, type BrokerEndpoint, type BrokerVersions } from '../../kafka/connection/brokerVersions';
 import { firstToConnect } from '../../kafka/connection/firstToConnect';
-import { metadataRequest, type BrokerAddress, type ClusterMetadata } from '../../kafka/protocol/metadata';
+import {
+  mayCreateTopics,
+  metadataRequest,
+  type BrokerAddress,
+  type ClusterMetadata,
+} from '../../kafka/protocol/metadata';
 import type { BrokerPool } from './BrokerPool';
 
 /** If a broker has not responded after this time, the next one is asked in parallel. */
@@ -32,7 +37,7 @@ export class Topology {
     this.contact = contact;
     this.versions = versions;
     // If this broker runs 0.11 or later, do not mistake a slow or silent one in its cluster for Kafka 0.9.
-    const age = versions.metadata === 4 && { registrationVersion: NEGOTIATING_REGISTRATION };
+    const age = !mayCreateTopics(versions) && { registrationVersion: NEGOTIATING_REGISTRATION };
     this.#brokers = new Map(metadata.brokers.map((one) => [one.id, { ...knownBroker(one, known), ...age }]));
     this.#leaders = new Map(
       metadata.topics.map(({ name, partitions }) => [
@@ -49,7 +54,7 @@ export class Topology {
       headStartMs: HEAD_START_MS,
       discard: () => undefined,
       attempt: async (broker: BrokerEndpoint) => {
-        const metadata = await pool.request(broker, (versions) => metadataRequest(versions.metadata, 'all'));
+        const metadata = await pool.request(broker, () => metadataRequest('all'));
         return new Topology(broker, await pool.versionsOf(broker), metadata, known);
       },
     });

@@ -4,7 +4,7 @@ import { keyOf } from '../../common/partitionNames';
 import type { TopicPartition } from '../../common/types';
 import { NONE } from '../../kafka/protocol/errorCodes';
 import { errorName } from '../../kafka/protocol/errorNames';
-import { listOffsetsRequest, type OffsetQuery } from '../../kafka/protocol/listOffsets';
+import { LIST_OFFSETS, listOffsetsRequest, type OffsetQuery } from '../../kafka/protocol/listOffsets';
 import type { ClusterAccess } from './ClusterAccess';
 import { orError, orThrow } from './orError';
 
@@ -42,14 +42,14 @@ export async function logOffsets(
   const offsets = new Map<string, number | null | ConnectorError>();
   const asked = Array.from(byLeader, async ([leader, led]) => {
     const ask = async (): Promise<void> => {
-      const response = await pool.request(orThrow(leader), ({ listOffsets: version }) => {
-        if (version === 0 && typeof time === 'number') {
+      const response = await pool.request(orThrow(leader), (versions) => {
+        if (versions.of(LIST_OFFSETS) === 0 && typeof time === 'number') {
           throw new ConnectorError(
             'BROKER_ERROR',
             'brokers before Kafka 0.10.1 cannot find messages by their time',
           );
         }
-        return listOffsetsRequest(version, led, 'read_uncommitted');
+        return listOffsetsRequest(led, 'read_uncommitted');
       });
       for (const at of response)
         offsets.set(keyOf(at), at.errorCode === NONE ? at.offset : refusal(at, errorName(at.errorCode)));

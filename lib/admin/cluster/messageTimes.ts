@@ -8,7 +8,7 @@ import type { Codecs } from '../../kafka/compression/codecs';
 import type { BrokerEndpoint } from '../../kafka/connection/brokerVersions';
 import { NONE } from '../../kafka/protocol/errorCodes';
 import { errorName } from '../../kafka/protocol/errorNames';
-import { fetchRequest, type FetchedPartition } from '../../kafka/protocol/fetch';
+import { FETCH, fetchRequest, type FetchedPartition } from '../../kafka/protocol/fetch';
 import { MessageCursor } from '../../kafka/records/MessageCursor';
 import { scanMessageSet } from '../../kafka/records/messageSet';
 import { progressOf, type ClusterAccess } from './ClusterAccess';
@@ -55,7 +55,7 @@ async function searchAt(
   report: (finished: number) => void,
 ): Promise<void> {
   // Timestamps came with version 2.
-  if ((await access.pool.versionsOf(leader)).fetch < 2) return;
+  if (((await access.pool.versionsOf(leader)).of(FETCH) ?? 0) < 2) return;
   const queue = new PQueue({ concurrency: REQUESTS_PER_BROKER });
   for (const maxBytes of FETCH_SIZES) {
     const requests = withDistinctPartitions(searches.filter(({ time }) => time === undefined)).flatMap(
@@ -98,9 +98,7 @@ async function fetchFor(
   }));
   const limits = { maxWaitMs: 0, minBytes: 0, maxBytes: RESPONSE_BYTES };
   const response = await orError(
-    pool.request(leader, ({ fetch }) =>
-      fetchRequest(fetch, { ...limits, isolationLevel: 'read_uncommitted', partitions }),
-    ),
+    pool.request(leader, () => fetchRequest({ ...limits, isolationLevel: 'read_uncommitted', partitions })),
   );
   if (ConnectorError.is(response)) {
     for (const search of searches) search.time = response;

@@ -8,7 +8,8 @@ import {
 } from '../../kafka/protocol/errorCodes';
 import { errorName } from '../../kafka/protocol/errorNames';
 import { findCoordinatorRequest } from '../../kafka/protocol/findCoordinator';
-import { listGroupsRequest } from '../../kafka/protocol/listGroups';
+import { LIST_GROUPS, listGroupsRequest } from '../../kafka/protocol/listGroups';
+import { OFFSET_FETCH } from '../../kafka/protocol/offsetFetch';
 import type { BrokerPool } from '../cluster/BrokerPool';
 import { orError } from '../cluster/orError';
 import type { Topology } from '../cluster/Topology';
@@ -36,8 +37,8 @@ export class Coordinators {
 
   /** Whether there may be coordinator groups that the brokers do not list. */
   get mayHideGroups(): boolean {
-    const { joinGroup, offsetFetch } = this.#topology.versions;
-    return this.#hasOffsetsTopic && joinGroup !== null && offsetFetch === 1;
+    const { versions } = this.#topology;
+    return this.#hasOffsetsTopic && versions.of(LIST_GROUPS) !== null && versions.of(OFFSET_FETCH) === 1;
   }
 
   /** Asks all brokers, once. */
@@ -57,7 +58,7 @@ export class Coordinators {
     const listed = groups.get(group);
     if (listed !== undefined) return listed.broker;
     // Old brokers list only groups that have members.
-    const listsAll = !this.#hasOffsetsTopic || this.#topology.versions.offsetFetch === 2;
+    const listsAll = !this.#hasOffsetsTopic || this.#topology.versions.of(OFFSET_FETCH) !== 1;
     return listsAll && errors.length === 0 ? null : this.find(group);
   }
 
@@ -83,7 +84,7 @@ export class Coordinators {
   }
 
   async #listAt(broker: BrokerEndpoint): Promise<Listing['groups']> {
-    if (this.#topology.versions.joinGroup === null) return new Map();
+    if (this.#topology.versions.of(LIST_GROUPS) === null) return new Map();
     const { errorCode, groups } = await this.#pool.request(broker, listGroupsRequest);
     if (errorCode !== NONE) throw groupError(errorCode, 'ListGroups', broker);
     return new Map(groups.map(({ group, protocolType }) => [group, { broker, protocolType }]));

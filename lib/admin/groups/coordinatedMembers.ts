@@ -2,11 +2,16 @@ import { ConnectorError } from '../../common/errors';
 import { excerpt } from '../../common/excerpt';
 import type { BrokerEndpoint } from '../../kafka/connection/brokerVersions';
 import {
+  CONSUMER_GROUP_DESCRIBE,
   consumerGroupDescribeRequest,
   type DescribedConsumerGroup,
 } from '../../kafka/protocol/consumerGroupDescribe';
 import { decodeAssignment, decodeSubscription } from '../../kafka/protocol/consumerProtocol';
-import { describeGroupsRequest, type DescribedGroup } from '../../kafka/protocol/describeGroups';
+import {
+  DESCRIBE_GROUPS,
+  describeGroupsRequest,
+  type DescribedGroup,
+} from '../../kafka/protocol/describeGroups';
 import { GROUP_ID_NOT_FOUND, NONE, UNSUPPORTED_VERSION } from '../../kafka/protocol/errorCodes';
 import type { BrokerPool } from '../cluster/BrokerPool';
 import { groupError } from './Coordinators';
@@ -30,7 +35,7 @@ export async function coordinatedMembers(
 ): Promise<ReadonlyMap<string, CoordinatedMembers | ConnectorError>> {
   const results = new Map<string, CoordinatedMembers | ConnectorError>();
   const versions = await pool.versionsOf(broker);
-  if (versions.joinGroup === null) return results;
+  if (versions.of(DESCRIBE_GROUPS) === null) return results;
   for (const described of await pool.request(broker, () => describeGroupsRequest(groups))) {
     const { errorCode, group, state } = described;
     if (errorCode !== NONE) results.set(group, groupError(errorCode, 'DescribeGroups', broker, group));
@@ -38,7 +43,7 @@ export async function coordinatedMembers(
   }
   // DescribeGroups calls a live group dead if it has a member of KIP-848.
   const dead = groups.filter((group) => !results.has(group));
-  if (dead.length === 0 || versions.consumerGroupDescribe === null) return results;
+  if (dead.length === 0 || versions.of(CONSUMER_GROUP_DESCRIBE) === null) return results;
   for (const { errorCode, group, ...members } of await pool.request(broker, () =>
     consumerGroupDescribeRequest(dead),
   )) {

@@ -8,6 +8,7 @@ import type { BrokerEndpoint } from '../../kafka/connection/brokerVersions';
 import { NONE, UNKNOWN_TOPIC_OR_PARTITION } from '../../kafka/protocol/errorCodes';
 import {
   allOffsetsRequest,
+  OFFSET_FETCH,
   offsetFetchRequest,
   type StoredPartition,
 } from '../../kafka/protocol/offsetFetch';
@@ -117,7 +118,7 @@ async function readOffsets(
 ): Promise<StoredOffset[]> {
   const { pool } = access;
   let stored: readonly StoredPartition[] = [];
-  if ((await pool.versionsOf(broker)).offsetFetch === 2) {
+  if ((await pool.versionsOf(broker)).of(OFFSET_FETCH) !== 1) {
     const { errorCode, partitions } = await pool.request(broker, () => allOffsetsRequest(group));
     if (errorCode !== NONE) throw groupError(errorCode, 'OffsetFetch', broker, group);
     stored = partitions;
@@ -127,7 +128,9 @@ async function readOffsets(
       topology.partitionsOf(topic),
     );
     if (partitions.length > 0)
-      stored = await pool.request(broker, () => offsetFetchRequest(1, group, partitions));
+      stored = await pool.request(broker, () =>
+        offsetFetchRequest(group, partitions, { requireStable: false }),
+      );
   }
   return stored.flatMap((at) => {
     // Kafka 0.8.2 responds with this error if nothing is stored.

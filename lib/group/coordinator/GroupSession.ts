@@ -4,7 +4,6 @@ import { ConnectorError } from '../../common/errors';
 import { thisMoment, type Moment, type SessionState } from '../../common/lease';
 import { SessionLease } from '../../common/SessionLease';
 import type { Context } from '../../config/Context';
-import type { BrokerVersions } from '../../kafka/connection/brokerVersions';
 import {
   heartbeatRequest,
   leaveGroupRequest,
@@ -13,7 +12,7 @@ import {
 } from '../../kafka/protocol/groupRequests';
 import type { KafkaRequest } from '../../kafka/protocol/wire';
 import type { CommittingMember } from '../../offsets/KafkaOffsetStore';
-import { MemberRequests, supported, type MemberResponse } from './MemberRequests';
+import { MemberRequests, type MemberResponse } from './MemberRequests';
 import { reactionTo, type MemberRequest, type Reaction } from './reactions';
 
 /** How long `leave` may take in total. */
@@ -111,7 +110,7 @@ export class GroupSession implements CommittingMember {
   /** Sends a request to the coordinator; see `MemberRequests`. */
   request<R extends { readonly errorCode: number }>(
     name: MemberRequest,
-    request: (versions: BrokerVersions) => KafkaRequest<R>,
+    request: () => KafkaRequest<R>,
     limits: { readonly limitMs: number; readonly signal: AbortSignal },
   ): Promise<MemberResponse<R>> {
     return this.#requests.send(name, request, limits);
@@ -183,12 +182,10 @@ export class GroupSession implements CommittingMember {
 
   async #sendLeave(memberId: string): Promise<void> {
     try {
-      await this.request(
-        'LeaveGroup',
-        ({ leaveGroup }) =>
-          leaveGroupRequest(supported(leaveGroup, 'LeaveGroup'), { ...this.identity, memberId }),
-        { limitMs: LEAVE_LIMIT_MS, signal: new AbortController().signal },
-      );
+      await this.request('LeaveGroup', () => leaveGroupRequest({ ...this.identity, memberId }), {
+        limitMs: LEAVE_LIMIT_MS,
+        signal: new AbortController().signal,
+      });
     } catch (error) {
       this.#context.logger.info('the coordinator could not be told that this member leaves the group', {
         error,
@@ -216,7 +213,7 @@ export class GroupSession implements CommittingMember {
     try {
       const { outcome, sentAt } = await this.request(
         'Heartbeat',
-        ({ heartbeat }) => heartbeatRequest(supported(heartbeat, 'Heartbeat'), generation.identity),
+        () => heartbeatRequest(generation.identity),
         // If a response is lost, there is time for more heartbeats before the session ends.
         { limitMs: config['session.timeout.ms'] / 3, signal: generation.ending.signal },
       );

@@ -19,6 +19,7 @@ import {
   INVALID_SESSION_TIMEOUT,
 } from '../../kafka/protocol/errorCodes';
 import { errorName } from '../../kafka/protocol/errorNames';
+import { JOIN_GROUP } from '../../kafka/protocol/groupRequests';
 import type { KafkaRequest } from '../../kafka/protocol/wire';
 import { AbandonedJoins } from './AbandonedJoins';
 import { reactionTo, type MemberRequest, type Outcome } from './reactions';
@@ -80,12 +81,12 @@ export class MemberRequests {
 
   /** Whether the coordinator knows `group.instance.id` (Kafka 2.3 and later). */
   get supportsStaticMembers(): boolean {
-    return (this.#versions?.joinGroup ?? 0) >= 5;
+    return (this.#versions?.of(JOIN_GROUP) ?? 0) >= 5;
   }
 
   /** Kafka 0.9 and 0.10.0 wait for members in a rebalance for the session timeout. */
   get supportsRebalanceTimeout(): boolean {
-    return (this.#versions?.joinGroup ?? 0) >= 1;
+    return (this.#versions?.of(JOIN_GROUP) ?? 0) >= 1;
   }
 
   /**
@@ -95,7 +96,7 @@ export class MemberRequests {
    */
   send<R extends { readonly errorCode: number }>(
     name: MemberRequest,
-    request: (versions: BrokerVersions) => KafkaRequest<R>,
+    request: () => KafkaRequest<R>,
     limits: Limits,
   ): Promise<MemberResponse<R>> {
     return this.#queue.add(() => this.#send(name, request, limits));
@@ -107,7 +108,7 @@ export class MemberRequests {
 
   async #send<R extends { readonly errorCode: number }>(
     name: MemberRequest,
-    request: (versions: BrokerVersions) => KafkaRequest<R>,
+    request: () => KafkaRequest<R>,
     { limitMs, signal }: Limits,
   ): Promise<MemberResponse<R>> {
     const { config, logger } = this.#context;
@@ -119,10 +120,11 @@ export class MemberRequests {
       const { response, broker } = await this.#request(
         name,
         (versions) => {
+          if (versions.of(JOIN_GROUP) === null) throw tooOld(name);
           this.#versions = versions;
           sentAt = thisMoment();
           if (isFirstJoin) this.#abandoned.sent();
-          return request(versions);
+          return request();
         },
         { limitMs, signal },
       );
@@ -195,16 +197,14 @@ export class MemberRequests {
   #repeatAfterMs(versions: BrokerVersions): number {
     const sessionMs = this.#context.config['session.timeout.ms'];
     if (this.#options.hasMemberId()) return sessionMs;
-    const isKafka09 = versions.fetch === 1;
+    const isKafka09 = versions.legacy === '0.9';
     return isKafka09 ? Math.max(sessionMs, MAX_SESSION_OF_09_MS) + MARGIN_MS : Infinity;
   }
 }
 
-/** @throws ConnectorError BROKER_ERROR if the coordinator is too old for groups of this kind */
-export function supported<V>(version: V | null, name: MemberRequest): V {
-  if (version !== null) return version;
+function tooOld(name: MemberRequest): ConnectorError {
   const text = `the group coordinator does not support ${name}: group.membership=coordinator requires Kafka 0.9 or later`;
-  throw new ConnectorError('BROKER_ERROR', text);
+  return new ConnectorError('BROKER_ERROR', text);
 }
 
 /** What to change, by error code. */

@@ -11,7 +11,7 @@ import {
 import type { AssignorName } from '../Assignor';
 import { KAFKAJS_ASSIGNOR } from './assignors';
 import type { GroupSession } from './GroupSession';
-import { supported, type MemberResponse } from './MemberRequests';
+import type { MemberResponse } from './MemberRequests';
 
 /** The coordinator responds to JoinGroup after the rebalance timeout at the latest; this is a margin for network latency. */
 const MARGIN_MS = 5_000;
@@ -70,8 +70,8 @@ export async function joinGroup(session: GroupSession, options: JoinOptions): Pr
     const join = (ending: AbortSignal): Promise<MemberResponse<JoinGroupResponse>> =>
       session.request(
         'JoinGroup',
-        ({ joinGroup: version }) =>
-          joinGroupRequest(supported(version, 'JoinGroup'), {
+        () =>
+          joinGroupRequest({
             ...session.identity,
             sessionTimeoutMs,
             rebalanceTimeoutMs,
@@ -100,11 +100,10 @@ export async function joinGroup(session: GroupSession, options: JoinOptions): Pr
     const assignments = led === null ? new Map<string, Buffer>() : await assign(led);
 
     // 3. Sync. The coordinator responds when the leader has sent the assignment.
-    const synced = await session.request(
-      'SyncGroup',
-      ({ syncGroup: version }) => syncGroupRequest(supported(version, 'SyncGroup'), generation, assignments),
-      { limitMs, signal },
-    );
+    const synced = await session.request('SyncGroup', () => syncGroupRequest(generation, assignments), {
+      limitMs,
+      signal,
+    });
     if (synced.outcome === 'accept') {
       await session.assigned(synced.sentAt);
       return { generationId, memberId, assignment: synced.response.assignment };

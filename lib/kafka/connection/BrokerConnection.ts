@@ -2,19 +2,16 @@ import { ConnectorError } from '../../common/errors';
 import { PLAINTEXT, type BrokerSecurity } from '../../security/connectionSecurity';
 import { apiVersionsRequest, type ApiVersionsResponse } from '../protocol/apiVersions';
 import { heartbeatRequest } from '../protocol/groupRequests';
+import { SASL_HANDSHAKE } from '../protocol/saslRequests';
 import type { KafkaRequest } from '../protocol/wire';
 import { BrokerRequests, type RequestOptions } from './BrokerRequests';
 import { openBrokerSocket } from './brokerSocket';
 import {
   brokerAddress,
-  chooseVersions,
+  BrokerVersions,
   isLegacy,
   supportsApiVersions,
-  saslVersions,
-  legacyVersions,
   type BrokerEndpoint,
-  type BrokerVersions,
-  type SaslVersions,
 } from './brokerVersions';
 import type { BrokerVersionsMemory } from './BrokerVersionsMemory';
 import { ExpiringLogin } from './ExpiringLogin';
@@ -39,8 +36,6 @@ export interface BrokerConnectionOptions {
 /** On ApiVersions, 0.8 closes the connection and 0.9 never responds. */
 const VERSIONS_TIMEOUT_MS = 2000;
 
-const SASL_OF_0_9: SaslVersions = { handshake: null, authenticate: null };
-
 /**
  * One authenticated connection to one broker, with the request versions to use. The first error closes it. It never
  * retries; the owner opens a new connection.
@@ -57,6 +52,7 @@ export class BrokerConnection {
     this.broker = broker;
     this.versions = versions;
     this.#requests = requests;
+    requests.versions = versions;
   }
 
   /**
@@ -80,8 +76,8 @@ export class BrokerConnection {
           ...(signal && { signal }),
         });
         hasResponse = true;
-        const connection = new BrokerConnection(broker, chooseVersions(broker, response), requests);
-        await connection.#logInIfRequired(saslVersions(response), options);
+        const connection = new BrokerConnection(broker, BrokerVersions.reported(broker, response), requests);
+        await connection.#logInIfRequired(options);
         return connection;
       } catch (error) {
         requests.close();
@@ -95,9 +91,13 @@ export class BrokerConnection {
         if (strict || (security.protocol === 'SSL' && requests.isHungUp)) throw error;
       }
     }
-    const connection = new BrokerConnection(broker, legacyVersions(broker), await open(broker, options));
+    const connection = new BrokerConnection(
+      broker,
+      BrokerVersions.assumed(broker),
+      await open(broker, options),
+    );
     try {
-      await connection.#logInIfRequired(SASL_OF_0_9, options);
+      await connection.#logInIfRequired(options);
     } catch (error) {
       connection.close();
       throw error;
@@ -119,7 +119,8 @@ export class BrokerConnection {
         ...options,
         is09Likely: broker.kafka09 === 'likely' || options.memory?.hasSeenLegacyBroker === true,
       });
-      const versions = response === null ? legacyVersions(broker) : chooseVersions(broker, response);
+      const versions =
+        response === null ? BrokerVersions.assumed(broker) : BrokerVersions.reported(broker, response);
       if (requests.isClosed) requests = await open(broker, options);
       if (response === null) options.memory?.markNoApiVersions(broker);
       requests.open(options.maxFrameBytes);
@@ -131,11 +132,13 @@ export class BrokerConnection {
   }
 
   /** Logs in if the protocol has SASL, and opens the connection for all requests. */
-  async #logInIfRequired(versions: SaslVersions | null, options: BrokerConnectionOptions): Promise<void> {
+  async #logInIfRequired(options: BrokerConnectionOptions): Promise<void> {
     const { timeoutMs, maxFrameBytes, security: { sasl } = PLAINTEXT } = options;
     const requests = this.#requests;
     if (sasl !== undefined) {
-      if (versions === null) throw saslUnsupported(requests.address);
+      const { versions } = this;
+      if (versions.legacy === null && versions.of(SASL_HANDSHAKE) === null)
+        throw saslUnsupported(requests.address);
       const plan = { broker: this.broker, sasl, versions, timeoutMs };
       const validity = await logIn(requests, plan, options.signal);
       if (validity.lifetimeMs !== Infinity) this.#login = new ExpiringLogin(requests, plan, validity);
@@ -147,7 +150,10 @@ export class BrokerConnection {
     return this.#requests.isClosed;
   }
 
-  /** Rejects with BROKER_UNREACHABLE (network, timeout, abort, closed) or BROKER_ERROR (a malformed response). */
+  /**
+   * Rejects with BROKER_UNREACHABLE (network, timeout, abort, closed) or BROKER_ERROR (a malformed response, or no common
+   * version of the request, which leaves the connection open).
+   */
   request<T>(request: KafkaRequest<T>, options?: RequestOptions): Promise<T> {
     return (this.#login ?? this.#requests).request(request, options);
   }
@@ -193,7 +199,7 @@ function saslUnsupported(broker: string, cause?: unknown): ConnectorError {
 const PROBE_INTERVAL_MS = 1_000;
 const EARLY_PROBE_MS = 50;
 /** All brokers since 0.9 refuse this request with nothing but an error code. */
-const PROBE = heartbeatRequest(0, { group: '', generationId: -1, memberId: '', instanceId: null });
+const PROBE = heartbeatRequest({ group: '', generationId: -1, memberId: '', instanceId: null });
 const PROBE_RESPONSE_BYTES = 2;
 
 /**
@@ -214,11 +220,7 @@ async function versionsSince09(
   const versions = apiVersionsRequest();
   const either: KafkaRequest<ApiVersionsResponse | null> = {
     ...versions,
-    read(reader) {
-      if (reader.remaining !== PROBE_RESPONSE_BYTES) return versions.read(reader);
-      PROBE.read(reader);
-      return null;
-    },
+    read: (reader) => (reader.remainingBytes === PROBE_RESPONSE_BYTES ? null : versions.read(reader)),
   };
   let probes = 0;
   const probe = (): void => {

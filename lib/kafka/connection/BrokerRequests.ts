@@ -4,8 +4,10 @@ import { ConnectorError } from '../../common/errors';
 import { errorText, isHangUp } from '../../common/errorText';
 import type { BrokerSecurity } from '../../security/connectionSecurity';
 import { tlsAdvice } from '../../security/tlsAdvice';
-import { ByteReader, ByteWriter, type KafkaRequest } from '../protocol/wire';
+import { ByteWriter } from '../protocol/encoding/ByteWriter';
+import { decodeResponse, encodeRequest, type KafkaRequest } from '../protocol/wire';
 import type { BrokerSocket } from './brokerSocket';
+import type { BrokerVersions } from './brokerVersions';
 import { FrameReader } from './FrameReader';
 import type { LoginConnection } from './logIn';
 
@@ -44,7 +46,6 @@ interface Pending {
 /** The longest response accepted before `open`, since the server has not been verified yet. */
 const MAX_LOGIN_BYTES = 64 * 1024;
 const MAX_CORRELATION_ID = 0x7fff_ffff;
-const LENGTH_BYTES = 4;
 
 /**
  * Requests and responses on one socket. Requests can be pipelined; responses arrive in the same order.
@@ -53,6 +54,8 @@ const LENGTH_BYTES = 4;
  */
 export class BrokerRequests implements LoginConnection {
   readonly address: string;
+  /** Until they are known, requests are sent in their lowest version. */
+  versions: BrokerVersions | null = null;
   readonly #options: BrokerRequestsOptions;
   readonly #socket: Socket;
   /** Splits the incoming bytes into responses. */
@@ -123,22 +126,18 @@ export class BrokerRequests implements LoginConnection {
     return this.#isHungUp;
   }
 
-  /** Rejects with BROKER_UNREACHABLE (network, timeout, abort, closed) or BROKER_ERROR (a malformed response). */
-  request<T>(request: KafkaRequest<T>, options: RequestOptions = {}): Promise<T> {
-    return this.#send(request.name, options, () => {
+  /** Rejects with BROKER_UNREACHABLE (network, timeout, abort, closed) or BROKER_ERROR (no common version, a malformed response). */
+  async request<T>(request: KafkaRequest<T>, options: RequestOptions = {}): Promise<T> {
+    const version = this.#versionOf(request);
+    return this.#send(`${request.api.name} v${version}`, options, () => {
       const id = this.#correlationId === MAX_CORRELATION_ID ? 0 : this.#correlationId + 1;
-      const frame = encode(request, id, this.#options.clientId);
+      const frame = this.#encode(request, version, id);
       this.#correlationId = id;
       return {
         id,
         frame,
         headBytes: request.headBytes ?? 0,
-        read: (body, isCut) => {
-          const reader = new ByteReader(body, request.name, this.address, isCut);
-          const result = request.read(reader);
-          reader.end();
-          return result;
-        },
+        read: (body, isCut) => decodeResponse(request, body, { version, broker: this.address, isCut }),
       };
     });
   }
@@ -146,7 +145,7 @@ export class BrokerRequests implements LoginConnection {
   /** Sends a request with the correlation id of the last one, which gets the first response. A second one is an error. */
   sendAlternative(request: KafkaRequest<unknown>): void {
     if (this.#closedBy === null)
-      this.#socket.write(encode(request, this.#correlationId, this.#options.clientId));
+      this.#socket.write(this.#encode(request, this.#versionOf(request), this.#correlationId));
   }
 
   /** Sends a raw SASL token, prefixed with its length, and resolves with the token in the response. */
@@ -159,6 +158,14 @@ export class BrokerRequests implements LoginConnection {
   /** Sends a raw SASL token that gets no response. */
   sendToken(token: Buffer): void {
     if (this.#closedBy === null) this.#socket.write(encodeToken(token));
+  }
+
+  #versionOf(request: KafkaRequest<unknown>): number {
+    return this.versions?.choose(request) ?? request.api.clientVersions.min;
+  }
+
+  #encode(request: KafkaRequest<unknown>, version: number, correlationId: number): Buffer {
+    return encodeRequest(request, { version, correlationId, clientId: this.#options.clientId });
   }
 
   /** `prepare` is called only while the connection is open. It may throw if the request cannot be encoded. */
@@ -290,18 +297,5 @@ export class BrokerRequests implements LoginConnection {
 function encodeToken(token: Buffer): Buffer {
   const writer = new ByteWriter();
   writer.bytes(token);
-  return writer.toBuffer();
-}
-
-/** The request header: length, API key, version, correlation id and client id. */
-function encode(request: KafkaRequest<unknown>, id: number, clientId: string): Buffer {
-  const writer = new ByteWriter();
-  writer.int32(0);
-  writer.int16(request.apiKey);
-  writer.int16(request.apiVersion);
-  writer.int32(id);
-  writer.string(clientId);
-  request.write(writer);
-  writer.setInt32(writer.length - LENGTH_BYTES, 0);
   return writer.toBuffer();
 }

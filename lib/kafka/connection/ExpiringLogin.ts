@@ -35,7 +35,7 @@ export class ExpiringLogin {
     const { signal } = options;
     return new Promise<T>((resolve, reject) => {
       const onAbort = (): void =>
-        reject(this.#unreachable(`${request.name} was aborted before it was sent`, signal?.reason));
+        reject(this.#unreachable(`${request.api.name} was aborted before it was sent`, signal?.reason));
       if (signal?.aborted) onAbort();
       signal?.addEventListener('abort', onAbort);
       const send = async (): Promise<T> => {

@@ -1,24 +1,17 @@
 import { ConnectorError } from '../../common/errors';
 import type { ApiVersionsResponse } from '../protocol/apiVersions';
-import { CONSUMER_GROUP_DESCRIBE_API_KEY } from '../protocol/consumerGroupDescribe';
-import { DELETE_GROUPS_API_KEY } from '../protocol/deleteGroups';
+import { DESCRIBE_GROUPS } from '../protocol/describeGroups';
+import { NONE } from '../protocol/errorCodes';
 import { errorName } from '../protocol/errorNames';
-import { FETCH_API_KEY, type FetchVersion } from '../protocol/fetch';
-import {
-  HEARTBEAT_API_KEY,
-  JOIN_GROUP_API_KEY,
-  LEAVE_GROUP_API_KEY,
-  SYNC_GROUP_API_KEY,
-  type HeartbeatVersion,
-  type JoinGroupVersion,
-  type LeaveGroupVersion,
-  type SyncGroupVersion,
-} from '../protocol/groupRequests';
-import { LIST_OFFSETS_API_KEY, type ListOffsetsVersion } from '../protocol/listOffsets';
-import { METADATA_API_KEY, type MetadataVersion } from '../protocol/metadata';
-import { OFFSET_COMMIT_API_KEY, type OffsetCommitVersion } from '../protocol/offsetCommit';
-import { OFFSET_FETCH_API_KEY, type OffsetFetchVersion } from '../protocol/offsetFetch';
-import { SASL_AUTHENTICATE_API_KEY, SASL_HANDSHAKE_API_KEY } from '../protocol/saslRequests';
+import { FETCH } from '../protocol/fetch';
+import { FIND_COORDINATOR } from '../protocol/findCoordinator';
+import { HEARTBEAT, JOIN_GROUP, LEAVE_GROUP, SYNC_GROUP } from '../protocol/groupRequests';
+import { LIST_GROUPS } from '../protocol/listGroups';
+import { LIST_OFFSETS } from '../protocol/listOffsets';
+import { METADATA } from '../protocol/metadata';
+import { OFFSET_COMMIT } from '../protocol/offsetCommit';
+import { OFFSET_FETCH } from '../protocol/offsetFetch';
+import type { Api, KafkaRequest, VersionRange } from '../protocol/wire';
 
 /** A broker's address, and what is known about the broker. */
 export interface BrokerEndpoint {
@@ -31,35 +24,6 @@ export interface BrokerEndpoint {
   readonly registrationVersion?: number;
   /** Set if it is known not to run Kafka 0.8: whether it runs 0.9. */
   readonly kafka09?: 'possible' | 'likely';
-}
-
-/** The version of each request to use with a broker. */
-export interface BrokerVersions {
-  readonly fetch: FetchVersion;
-  /** For Fetch with the client's rack, which followers accept, too; null before Kafka 2.4. */
-  readonly fetchNearest: FetchVersion | null;
-  readonly listOffsets: ListOffsetsVersion;
-  readonly metadata: MetadataVersion;
-  /** This and the next are null if there is no common version; only members that store offsets in Kafka need them. */
-  readonly offsetCommit: OffsetCommitVersion | null;
-  readonly offsetFetch: OffsetFetchVersion | null;
-  /** Null before Kafka 0.9; only members whose group the brokers coordinate need these. */
-  readonly joinGroup: JoinGroupVersion | null;
-  readonly syncGroup: SyncGroupVersion | null;
-  readonly heartbeat: HeartbeatVersion | null;
-  readonly leaveGroup: LeaveGroupVersion | null;
-  /** Null before Kafka 1.1. */
-  readonly deleteGroups: 0 | null;
-  /** Null if the broker does not have the group protocol of KIP-848. */
-  readonly consumerGroupDescribe: 0 | null;
-}
-
-/** The versions of the requests of a login. */
-export interface SaslVersions {
-  /** Null for Kafka 0.9, which has only Kerberos and expects its first token at once. */
-  readonly handshake: 0 | 1 | null;
-  /** Null before Kafka 1.0, where tokens are sent without a request header. */
-  readonly authenticate: 0 | 1 | null;
 }
 
 /** `host:port`, with brackets around an IPv6 address. */
@@ -76,29 +40,6 @@ export function knownBroker(
   return { registrationVersion, ...known.find(({ id }) => id === address.id), ...address };
 }
 
-/**
- * The versions for a broker that does not respond to ApiVersions. 0.8 responds to Fetch v1 and v2 in the format of v0, and
- * closes the connection on OffsetCommit v2.
- */
-export function legacyVersions({ registrationVersion = 1 }: BrokerEndpoint): BrokerVersions {
-  const is09 = registrationVersion >= 2;
-  const membership = is09 ? 0 : null;
-  return {
-    fetch: is09 ? 1 : 0,
-    fetchNearest: null,
-    listOffsets: 0,
-    metadata: 0,
-    offsetCommit: is09 ? 2 : 1,
-    offsetFetch: 1,
-    joinGroup: membership,
-    syncGroup: membership,
-    heartbeat: membership,
-    leaveGroup: membership,
-    deleteGroups: null,
-    consumerGroupDescribe: null,
-  };
-}
-
 /** True if the registration shows that the broker supports ApiVersions (0.10.0 and later). */
 export function supportsApiVersions({ registrationVersion = 1 }: BrokerEndpoint): boolean {
   return registrationVersion >= 3;
@@ -109,56 +50,99 @@ export function isLegacy({ registrationVersion }: BrokerEndpoint): boolean {
   return registrationVersion !== undefined && registrationVersion < 3;
 }
 
-/** The highest versions that both this client and the broker support. */
-export function chooseVersions(endpoint: BrokerEndpoint, response: ApiVersionsResponse): BrokerVersions {
-  const broker = brokerAddress(endpoint);
-  if (response.errorCode !== 0) {
+type Wanted = Pick<KafkaRequest<unknown>, 'api' | 'minVersion' | 'maxVersion'>;
+
+/**
+ * The newest versions in releases that do not respond to ApiVersions; null if they lack the request. 0.8 responds to Fetch v1
+ * in the format of v0, and closes the connection on OffsetCommit v2.
+ */
+const LEGACY_VERSIONS: readonly (readonly [api: Api, in08: number | null, in09: number])[] = [
+  [FETCH, 0, 1],
+  [LIST_OFFSETS, 0, 0],
+  [METADATA, 0, 0],
+  [OFFSET_COMMIT, 1, 2],
+  [OFFSET_FETCH, 1, 1],
+  [FIND_COORDINATOR, 0, 0],
+  [JOIN_GROUP, null, 0],
+  [HEARTBEAT, null, 0],
+  [LEAVE_GROUP, null, 0],
+  [SYNC_GROUP, null, 0],
+  [DESCRIBE_GROUPS, null, 0],
+  [LIST_GROUPS, null, 0],
+];
+
+/** The versions of requests that a broker supports. */
+export class BrokerVersions {
+  /** The release of a broker that does not respond to ApiVersions. */
+  readonly legacy: '0.8' | '0.9' | null;
+  /** `host:port`, for messages. */
+  readonly #broker: string;
+  /** By API key. */
+  readonly #ranges: ReadonlyMap<number, VersionRange>;
+
+  private constructor(
+    endpoint: BrokerEndpoint,
+    legacy: BrokerVersions['legacy'],
+    ranges: readonly (readonly [number, VersionRange])[],
+  ) {
+    this.legacy = legacy;
+    this.#broker = brokerAddress(endpoint);
+    this.#ranges = new Map(ranges);
+  }
+
+  /** For a broker that does not respond to ApiVersions. */
+  static assumed(endpoint: BrokerEndpoint): BrokerVersions {
+    const is09 = (endpoint.registrationVersion ?? 1) >= 2;
+    const ranges = LEGACY_VERSIONS.flatMap(([{ key }, in08, in09]) => {
+      const max = is09 ? in09 : in08;
+      return max === null ? [] : [[key, { min: 0, max }] as const];
+    });
+    return new BrokerVersions(endpoint, is09 ? '0.9' : '0.8', ranges);
+  }
+
+  /** @throws ConnectorError BROKER_ERROR if the response has an error, or no consumer could use this broker */
+  static reported(endpoint: BrokerEndpoint, { errorCode, apiKeys }: ApiVersionsResponse): BrokerVersions {
+    if (errorCode !== NONE) {
+      const broker = brokerAddress(endpoint);
+      const text = `broker ${broker} responded to ApiVersions v0 with ${errorName(errorCode)}`;
+      throw new ConnectorError('BROKER_ERROR', text, { broker, brokerCode: errorCode });
+    }
+    const ranges = apiKeys.map(
+      ({ apiKey, minVersion: min, maxVersion: max }) => [apiKey, { min, max }] as const,
+    );
+    const versions = new BrokerVersions(endpoint, null, ranges);
+    for (const api of [FETCH, LIST_OFFSETS, METADATA]) versions.choose({ api });
+    return versions;
+  }
+
+  /** The highest version that the broker and this client share; null if there is none. */
+  of(api: Api): number | null {
+    return this.#highest(api, api.clientVersions);
+  }
+
+  /**
+   * The version in which a request is sent.
+   *
+   * @throws ConnectorError BROKER_ERROR if there is none
+   */
+  choose({ api, minVersion = 0, maxVersion = Infinity }: Wanted): number {
+    const { min, max } = api.clientVersions;
+    const ours = { min: Math.max(min, minVersion), max: Math.min(max, maxVersion) };
+    const version = this.#highest(api, ours);
+    if (version !== null) return version;
+    const theirs = this.#ranges.get(api.key);
     throw new ConnectorError(
       'BROKER_ERROR',
-      `broker ${broker} responded to ApiVersions v0 with ${errorName(response.errorCode)}`,
-      { broker, brokerCode: response.errorCode },
+      `broker ${this.#broker} and this client have no common version of ${api.name}: the broker supports ` +
+        `${theirs ? `${theirs.min} to ${theirs.max}` : 'none'}, the client ${ours.min} to ${ours.max}. Kafka 0.8.1 to 4.4 are supported`,
+      { broker: this.#broker },
     );
   }
-  const rangeOf = (apiKey: number): ApiVersionsResponse['apis'][number] | undefined =>
-    response.apis.find((api) => api.apiKey === apiKey);
-  const best = <V extends number>(apiKey: number, ours: readonly V[]): V | null => {
-    const range = rangeOf(apiKey);
-    return ours.find((version) => range && version >= range.min && version <= range.max) ?? null;
-  };
-  const choose = <V extends number>(name: string, apiKey: number, ours: readonly V[]): V => {
-    const chosen = best(apiKey, ours);
-    if (chosen !== null) return chosen;
-    const range = rangeOf(apiKey);
-    const theirs = range ? `${range.min} to ${range.max}` : 'none';
-    throw new ConnectorError(
-      'BROKER_ERROR',
-      `broker ${broker} and this client have no common version of ${name}: the broker supports ${theirs}, ` +
-        `the client ${ours.join(', ')}. Kafka 0.8.1 to 4.4 are supported`,
-      { broker },
-    );
-  };
-  return {
-    fetch: choose<FetchVersion>('Fetch', FETCH_API_KEY, [10, 4, 3, 2, 1, 0]),
-    fetchNearest: best<FetchVersion>(FETCH_API_KEY, [11]),
-    listOffsets: choose<ListOffsetsVersion>('ListOffsets', LIST_OFFSETS_API_KEY, [2, 1, 0]),
-    metadata: choose<MetadataVersion>('Metadata', METADATA_API_KEY, [4, 1, 0]),
-    offsetCommit: best<OffsetCommitVersion>(OFFSET_COMMIT_API_KEY, [2, 1]),
-    offsetFetch: best<OffsetFetchVersion>(OFFSET_FETCH_API_KEY, [2, 1]),
-    joinGroup: best<JoinGroupVersion>(JOIN_GROUP_API_KEY, [9, 5, 4, 2, 1, 0]),
-    syncGroup: best<SyncGroupVersion>(SYNC_GROUP_API_KEY, [3, 1, 0]),
-    heartbeat: best<HeartbeatVersion>(HEARTBEAT_API_KEY, [3, 1, 0]),
-    leaveGroup: best<LeaveGroupVersion>(LEAVE_GROUP_API_KEY, [1, 0]),
-    deleteGroups: best(DELETE_GROUPS_API_KEY, [0]),
-    consumerGroupDescribe: best(CONSUMER_GROUP_DESCRIBE_API_KEY, [0]),
-  };
-}
 
-/** How to send SASL tokens to a broker with these versions; null if it does not support SASL. */
-export function saslVersions({ apis }: ApiVersionsResponse): SaslVersions | null {
-  const handshake = apis.find(({ apiKey }) => apiKey === SASL_HANDSHAKE_API_KEY);
-  if (handshake === undefined || handshake.min > 1) return null;
-  const authenticate = apis.find(({ apiKey, min }) => apiKey === SASL_AUTHENTICATE_API_KEY && min <= 1);
-  if (handshake.max >= 1 && authenticate)
-    return { handshake: 1, authenticate: authenticate.max >= 1 ? 1 : 0 };
-  return handshake.min === 0 ? { handshake: 0, authenticate: null } : null;
+  #highest({ key }: Api, ours: VersionRange): number | null {
+    const theirs = this.#ranges.get(key);
+    if (theirs === undefined) return null;
+    const version = Math.min(ours.max, theirs.max);
+    return version >= Math.max(ours.min, theirs.min) ? version : null;
+  }
 }

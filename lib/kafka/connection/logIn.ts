@@ -10,9 +10,14 @@ import { apiVersionsRequest } from '../protocol/apiVersions';
 import { NONE, ILLEGAL_SASL_STATE, UNSUPPORTED_SASL_MECHANISM } from '../protocol/errorCodes';
 import { errorName } from '../protocol/errorNames';
 import { listOffsetsRequest } from '../protocol/listOffsets';
-import { saslAuthenticateRequest, saslHandshakeRequest } from '../protocol/saslRequests';
+import {
+  SASL_AUTHENTICATE,
+  SASL_HANDSHAKE,
+  saslAuthenticateRequest,
+  saslHandshakeRequest,
+} from '../protocol/saslRequests';
 import type { KafkaRequest } from '../protocol/wire';
-import type { BrokerEndpoint, SaslVersions } from './brokerVersions';
+import type { BrokerEndpoint, BrokerVersions } from './brokerVersions';
 
 /** A short timeout for brokers must not fail a mechanism that derives a key or starts a process on a busy machine. */
 const MIN_MECHANISM_LIMIT_MS = 10_000;
@@ -38,7 +43,7 @@ interface Abortable {
 export interface LoginPlan {
   readonly broker: BrokerEndpoint;
   readonly sasl: SaslSettings;
-  readonly versions: SaslVersions;
+  readonly versions: BrokerVersions;
   /** How long the mechanism may take for one token. */
   readonly timeoutMs: number;
 }
@@ -78,27 +83,29 @@ class LoginAttempt {
   }
 
   async run(): Promise<LoginValidity> {
-    const { handshake, authenticate } = this.#plan.versions;
-    if (handshake !== null) await this.#handshake(handshake);
-    await (authenticate === null ? this.#sendRawTokens() : this.#sendRequests(authenticate));
-    if (authenticate !== null && this.#login.mechanism === 'GSSAPI') await this.#confirmPrincipal();
+    const { versions } = this.#plan;
+    const hasRequests = versions.of(SASL_HANDSHAKE) === 1 && versions.of(SASL_AUTHENTICATE) !== null;
+    // Kafka 0.9 has only Kerberos, and expects its first token at once.
+    if (versions.legacy === null) await this.#handshake(hasRequests ? 1 : 0);
+    await (hasRequests ? this.#sendRequests() : this.#sendRawTokens());
+    if (hasRequests && this.#login.mechanism === 'GSSAPI') await this.#confirmPrincipal();
     return this.#validity;
   }
 
-  async #handshake(version: 0 | 1): Promise<void> {
+  async #handshake(maxVersion: number): Promise<void> {
     const response = await this.#connection.request(
-      saslHandshakeRequest(version, this.#login.mechanism),
+      { ...saslHandshakeRequest(this.#login.mechanism), maxVersion },
       this.#options,
     );
     if (response.errorCode !== NONE) throw handshakeRefused(this.#connection.address, this.#login, response);
   }
 
   /** KIP-152: every token gets a response, and a refusal has a reason. */
-  async #sendRequests(version: 0 | 1): Promise<void> {
+  async #sendRequests(): Promise<void> {
     let token = await this.#nextToken(null);
     while (token !== null) {
       const fromMs = performance.now();
-      const response = await this.#connection.request(saslAuthenticateRequest(version, token), this.#options);
+      const response = await this.#connection.request(saslAuthenticateRequest(token), this.#options);
       if (response.errorCode !== NONE) {
         const why = `${errorName(response.errorCode)}: ${shown(response.errorMessage ?? 'no reason given')}`;
         throw loginRefused(this.#connection.address, this.#login, why, { brokerCode: response.errorCode });
@@ -119,11 +126,11 @@ class LoginAttempt {
       if (token === null) return;
       connection.sendToken(token);
       // Only the next response shows that the broker has accepted it. This request is empty.
-      await connection.request(listOffsetsRequest(0, [], 'read_uncommitted'), this.#options);
+      await connection.request(listOffsetsRequest([], 'read_uncommitted'), this.#options);
     } catch (cause) {
       if (!connection.isHungUp) throw cause;
       const hint =
-        this.#plan.versions.handshake === null ? ', as it also does if security.protocol is wrong' : '';
+        this.#plan.versions.legacy !== null ? ', as it also does if security.protocol is wrong' : '';
       throw loginRefused(connection.address, this.#login, `it closed the connection${hint}`, { cause });
     }
   }

@@ -1,29 +1,39 @@
-import type { KafkaRequest } from './wire';
+import { field, struct } from './encoding/struct';
+import { array, bool, int16, int32, int64, string } from './encoding/types';
+import { type Api, declaredRequest, type KafkaRequest, type ResponseOf } from './wire';
 
-/** The versions of one request that a broker supports. */
-export interface ApiVersionRange {
-  readonly apiKey: number;
-  readonly min: number;
-  readonly max: number;
-}
+export const API_VERSIONS = {
+  key: 18,
+  name: 'ApiVersions',
+  flexibleSince: 3,
+  // The only version that every broker since 0.10.0 understands.
+  clientVersions: { min: 0, max: 0 },
+  request: struct({
+    clientSoftwareName: field(string, { since: 3 }),
+    clientSoftwareVersion: field(string, { since: 3 }),
+  }),
+  response: struct({
+    errorCode: field(int16),
+    apiKeys: field(
+      array(struct({ apiKey: field(int16), minVersion: field(int16), maxVersion: field(int16) })),
+    ),
+    throttleTimeMs: field(int32, { since: 1 }),
+    supportedFeatures: field(
+      array(struct({ name: field(string), minVersion: field(int16), maxVersion: field(int16) })),
+      { since: 3, tag: 0 },
+    ),
+    finalizedFeaturesEpoch: field(int64, { since: 3, tag: 1, fallback: -1 }),
+    finalizedFeatures: field(
+      array(struct({ name: field(string), maxVersionLevel: field(int16), minVersionLevel: field(int16) })),
+      { since: 3, tag: 2 },
+    ),
+    zkMigrationReady: field(bool, { since: 3, tag: 3 }),
+  }),
+} satisfies Api;
 
-export interface ApiVersionsResponse {
-  readonly errorCode: number;
-  readonly apis: readonly ApiVersionRange[];
-}
-
-const API_KEY = 18;
+export type ApiVersionsResponse = ResponseOf<typeof API_VERSIONS>;
 
 /** Supported since 0.10.0. Older brokers close the connection (0.8) or never respond (0.9). */
 export function apiVersionsRequest(): KafkaRequest<ApiVersionsResponse> {
-  return {
-    apiKey: API_KEY,
-    apiVersion: 0,
-    name: 'ApiVersions v0',
-    write: () => undefined,
-    read: (reader) => ({
-      errorCode: reader.int16(),
-      apis: reader.array(6, () => ({ apiKey: reader.int16(), min: reader.int16(), max: reader.int16() })),
-    }),
-  };
+  return declaredRequest(API_VERSIONS, {}, (response) => response);
 }

@@ -1,11 +1,66 @@
 import type { TopicPartition } from '../../common/types';
-import type { ByteReader, KafkaRequest } from './wire';
+import { field, struct } from './encoding/struct';
+import {
+  array,
+  bool,
+  int16,
+  int32,
+  int8,
+  lenientString,
+  nullableString,
+  string,
+  uuid,
+} from './encoding/types';
+import { UNKNOWN_OPERATIONS } from './sharedLayouts';
+import { type Api, declaredRequest, type KafkaRequest } from './wire';
 
-export const CONSUMER_GROUP_DESCRIBE_API_KEY = 69;
+const assignment = struct({
+  topicPartitions: field(
+    array(struct({ topicId: field(uuid), topicName: field(string), partitions: field(array(int32)) })),
+  ),
+});
 
-/** Groups, members and topics all have more than this. */
-const MIN_ENTRY_BYTES = 16;
-const TOPIC_ID_WORDS = 4;
+export const CONSUMER_GROUP_DESCRIBE = {
+  key: 69,
+  name: 'ConsumerGroupDescribe',
+  flexibleSince: 0,
+  clientVersions: { min: 0, max: 1 },
+  request: struct({ groupIds: field(array(string)), includeAuthorizedOperations: field(bool) }),
+  response: struct({
+    throttleTimeMs: field(int32),
+    groups: field(
+      array(
+        struct({
+          errorCode: field(int16),
+          errorMessage: field(nullableString),
+          groupId: field(string),
+          groupState: field(string),
+          groupEpoch: field(int32),
+          assignmentEpoch: field(int32),
+          assignorName: field(string),
+          members: field(
+            array(
+              struct({
+                memberId: field(string),
+                instanceId: field(nullableString),
+                rackId: field(nullableString),
+                memberEpoch: field(int32),
+                clientId: field(lenientString),
+                clientHost: field(string),
+                subscribedTopicNames: field(array(string)),
+                subscribedTopicRegex: field(nullableString),
+                assignment: field(assignment),
+                targetAssignment: field(assignment),
+                memberType: field(int8, { since: 1, fallback: -1 }),
+              }),
+            ),
+          ),
+          authorizedOperations: field(int32, { fallback: UNKNOWN_OPERATIONS }),
+        }),
+      ),
+    ),
+  }),
+} satisfies Api;
 
 interface ConsumerGroupMember {
   readonly memberId: string;
@@ -29,64 +84,21 @@ export interface DescribedConsumerGroup {
 export function consumerGroupDescribeRequest(
   groups: readonly string[],
 ): KafkaRequest<readonly DescribedConsumerGroup[]> {
-  return {
-    apiKey: CONSUMER_GROUP_DESCRIBE_API_KEY,
-    apiVersion: 0,
-    name: 'ConsumerGroupDescribe v0',
-    write(writer) {
-      writer.noTags(); // of the request's header
-      writer.uvarint(groups.length + 1);
-      for (const group of groups) writer.compactString(group);
-      writer.int8(0); // without authorized operations
-      writer.noTags();
-    },
-    read(reader) {
-      reader.skipTags(); // of the response's header
-      reader.int32(); // throttle time
-      const described = reader.compactArray(MIN_ENTRY_BYTES, readGroup);
-      reader.skipTags();
-      return described;
-    },
-  };
-}
-
-function readGroup(reader: ByteReader): DescribedConsumerGroup {
-  const errorCode = reader.int16();
-  reader.compactString(); // error message
-  const group = reader.compactString();
-  const state = reader.compactString();
-  reader.int32(); // group epoch
-  reader.int32(); // assignment epoch
-  const assignor = reader.compactString();
-  const members = reader.compactArray(MIN_ENTRY_BYTES, readMember);
-  reader.int32(); // authorized operations
-  reader.skipTags();
-  return { errorCode, group, state, assignor, members };
-}
-
-function readMember(reader: ByteReader): ConsumerGroupMember {
-  const memberId = reader.compactString();
-  reader.compactString(); // instance id
-  reader.compactString(); // rack
-  reader.int32(); // member epoch
-  const clientId = reader.compactString();
-  const host = reader.compactString();
-  const topics = reader.compactArray(1, () => reader.compactString());
-  reader.compactString(); // regex
-  const partitions = readAssignment(reader);
-  readAssignment(reader); // target
-  reader.skipTags();
-  return { memberId, clientId, host, topics, partitions };
-}
-
-function readAssignment(reader: ByteReader): TopicPartition[] {
-  const topics = reader.compactArray(MIN_ENTRY_BYTES, () => {
-    for (let word = 0; word < TOPIC_ID_WORDS; word += 1) reader.int32();
-    const topic = reader.compactString();
-    const partitions = reader.compactArray(4, () => ({ topic, partition: reader.int32() }));
-    reader.skipTags();
-    return partitions;
-  });
-  reader.skipTags();
-  return topics.flat();
+  return declaredRequest(CONSUMER_GROUP_DESCRIBE, { groupIds: groups }, (response) =>
+    response.groups.map(({ errorCode, groupId, groupState, assignorName, members }) => ({
+      errorCode,
+      group: groupId,
+      state: groupState,
+      assignor: assignorName,
+      members: members.map((member) => ({
+        memberId: member.memberId,
+        clientId: member.clientId,
+        host: member.clientHost,
+        topics: member.subscribedTopicNames,
+        partitions: member.assignment.topicPartitions.flatMap(({ topicName, partitions }) =>
+          partitions.map((partition) => ({ topic: topicName, partition })),
+        ),
+      })),
+    })),
+  );
 }

@@ -1,6 +1,10 @@
 import type { TopicPartition } from '../../common/types';
-import { writeByTopic } from './topicGroups';
-import { ByteReader, ByteWriter } from './wire';
+import { ByteReader } from './encoding/ByteReader';
+import { ByteWriter } from './encoding/ByteWriter';
+import { array, int32, string, type Readable, type Writable } from './encoding/types';
+import { field, struct } from './encoding/struct';
+import { byTopic } from './topicGroups';
+import { malformedResponse } from './wire';
 
 /*
  * The bytes that members of a group exchange through the coordinator, as in Java's ConsumerProtocol. Later versions append fields,
@@ -9,10 +13,8 @@ import { ByteReader, ByteWriter } from './wire';
 
 const VERSION = 0;
 const NO_USER_DATA = Buffer.alloc(0);
-const NULL = -1;
-const MIN_STRING_BYTES = 2;
-const MIN_TOPIC_BYTES = 6;
-const PARTITION_BYTES = 4;
+const subscribedTopics = array(string);
+const assignedTopics = array(struct({ name: field(string), partitions: field(array(int32)) }));
 
 export interface MemberTopics {
   readonly topics: readonly string[];
@@ -27,45 +29,50 @@ export interface MemberPartitions {
 
 /** The topics that a member subscribes to. */
 export function encodeSubscription({ topics, userData }: MemberTopics): Buffer {
-  const writer = new ByteWriter();
-  writer.int16(VERSION);
-  writer.int32(topics.length);
-  for (const topic of topics) writer.string(topic);
-  writeUserData(writer, userData);
-  return writer.toBuffer();
+  return encode(subscribedTopics, topics, userData);
 }
 
-/** Some clients omit fields that their version should have, and newer ones add some: only the topics must be there. */
 export function decodeSubscription(bytes: Buffer): MemberTopics {
-  const reader = new ByteReader(bytes, 'JoinGroup');
-  reader.int16(); // version
-  const topics = reader.array(MIN_STRING_BYTES, () => reader.string());
-  return { topics, userData: readUserData(reader) };
+  return decode(subscribedTopics, bytes, 'JoinGroup');
 }
 
 export function encodeAssignment({ partitions, userData }: MemberPartitions): Buffer {
-  const writer = new ByteWriter();
-  writer.int16(VERSION);
-  writeByTopic(writer, partitions, ({ partition }) => writer.int32(partition));
-  writeUserData(writer, userData);
-  return writer.toBuffer();
+  return encode(
+    assignedTopics,
+    byTopic(partitions, ({ partition }) => partition),
+    userData,
+  );
 }
 
 /** Zero bytes mean no partitions. */
 export function decodeAssignment(bytes: Buffer): MemberPartitions {
   if (bytes.length === 0) return { partitions: [], userData: NO_USER_DATA };
-  const reader = new ByteReader(bytes, 'SyncGroup');
-  reader.int16(); // version
-  const topics = reader.array(MIN_TOPIC_BYTES, () => {
-    const topic = reader.string();
-    return reader.array(PARTITION_BYTES, () => ({ topic, partition: reader.int32() }));
-  });
-  return { partitions: topics.flat(), userData: readUserData(reader) };
+  const { topics, userData } = decode(assignedTopics, bytes, 'SyncGroup');
+  return {
+    partitions: topics.flatMap(({ name, partitions }) =>
+      partitions.map((partition) => ({ topic: name, partition })),
+    ),
+    userData,
+  };
 }
 
-function writeUserData(writer: ByteWriter, userData: Buffer): void {
-  if (userData.length === 0) writer.int32(NULL);
-  else writer.bytes(userData);
+function encode<W>(type: Writable<W>, topics: W, userData: Buffer): Buffer {
+  const writer = new ByteWriter();
+  writer.int16(VERSION);
+  type.write(writer, topics);
+  writer.bytes(userData.length === 0 ? null : userData);
+  return writer.toBuffer();
+}
+
+/** Some clients omit fields that their version should have, and newer ones add some: only the topics must be there. */
+function decode<T>(type: Readable<T>, bytes: Buffer, request: string): { topics: T; userData: Buffer } {
+  const reader = new ByteReader(bytes);
+  try {
+    reader.int16(); // version
+    return { topics: type.read(reader), userData: readUserData(reader) };
+  } catch (error) {
+    throw malformedResponse(request, error);
+  }
 }
 
 function readUserData(reader: ByteReader): Buffer {

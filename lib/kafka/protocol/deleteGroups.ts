@@ -1,22 +1,25 @@
-import type { KafkaRequest } from './wire';
+import { field, struct } from './encoding/struct';
+import { array, int16, int32, string } from './encoding/types';
+import { UNKNOWN_SERVER_ERROR } from './errorNames';
+import { type Api, declaredRequest, type KafkaRequest } from './wire';
 
-export const DELETE_GROUPS_API_KEY = 42;
+export const DELETE_GROUPS = {
+  key: 42,
+  name: 'DeleteGroups',
+  flexibleSince: 2,
+  clientVersions: { min: 0, max: 2 },
+  request: struct({ groupsNames: field(array(string)) }),
+  response: struct({
+    throttleTimeMs: field(int32),
+    results: field(array(struct({ groupId: field(string), errorCode: field(int16) }))),
+  }),
+} satisfies Api;
 
-/** Deletes an empty group with its offsets (Kafka 1.1 and later). The response is the error code. */
+/** Deletes an empty group with its offsets (Kafka 1.1 and later). The result is the error code. */
 export function deleteGroupRequest(group: string): KafkaRequest<number> {
-  return {
-    apiKey: DELETE_GROUPS_API_KEY,
-    apiVersion: 0,
-    name: 'DeleteGroups v0',
-    write(writer) {
-      writer.int32(1);
-      writer.string(group);
-    },
-    read(reader) {
-      reader.int32(); // throttle time
-      reader.int32(); // one group
-      reader.string(); // its id
-      return reader.int16();
-    },
-  };
+  return declaredRequest(
+    DELETE_GROUPS,
+    { groupsNames: [group] },
+    ({ results }) => results[0]?.errorCode ?? UNKNOWN_SERVER_ERROR,
+  );
 }

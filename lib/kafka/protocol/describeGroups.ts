@@ -1,10 +1,56 @@
-import type { ByteReader, KafkaRequest } from './wire';
+import { field, struct } from './encoding/struct';
+import {
+  array,
+  bool,
+  int16,
+  int32,
+  lenientBytes,
+  lenientString,
+  nullableString,
+  string,
+} from './encoding/types';
+import { UNKNOWN_OPERATIONS } from './sharedLayouts';
+import { type Api, declaredRequest, type KafkaRequest } from './wire';
 
-const DESCRIBE_GROUPS_API_KEY = 15;
-/** Three strings and two byte arrays, each with its length. */
-const MIN_MEMBER_BYTES = 14;
-/** An error, four strings and the number of members. */
-const MIN_GROUP_BYTES = 14;
+export const DESCRIBE_GROUPS = {
+  key: 15,
+  name: 'DescribeGroups',
+  flexibleSince: 5,
+  // Version 6 only turns the state `Dead` into an error.
+  clientVersions: { min: 0, max: 5 },
+  request: struct({
+    groups: field(array(string)),
+    includeAuthorizedOperations: field(bool, { since: 3 }),
+  }),
+  response: struct({
+    throttleTimeMs: field(int32, { since: 1 }),
+    groups: field(
+      array(
+        struct({
+          errorCode: field(int16),
+          errorMessage: field(nullableString, { since: 6 }),
+          groupId: field(string),
+          groupState: field(string),
+          protocolType: field(string),
+          protocolData: field(string),
+          members: field(
+            array(
+              struct({
+                memberId: field(string),
+                groupInstanceId: field(nullableString, { since: 4 }),
+                clientId: field(lenientString),
+                clientHost: field(string),
+                memberMetadata: field(lenientBytes),
+                memberAssignment: field(lenientBytes),
+              }),
+            ),
+          ),
+          authorizedOperations: field(int32, { since: 3, fallback: UNKNOWN_OPERATIONS }),
+        }),
+      ),
+    ),
+  }),
+} satisfies Api;
 
 interface DescribedMember {
   readonly memberId: string;
@@ -26,44 +72,35 @@ export interface DescribedGroup {
   readonly members: readonly DescribedMember[];
 }
 
-/** Asks a coordinator for the members of its groups. All coordinators support version 0. */
+/** Asks a coordinator for the members of its groups. */
 export function describeGroupsRequest(groups: readonly string[]): KafkaRequest<readonly DescribedGroup[]> {
-  return {
-    apiKey: DESCRIBE_GROUPS_API_KEY,
-    apiVersion: 0,
-    name: 'DescribeGroups v0',
-    write(writer) {
-      writer.int32(groups.length);
-      for (const group of groups) writer.string(group);
-    },
-    read: (reader) => reader.array(MIN_GROUP_BYTES, readGroup),
-  };
+  return declaredRequest(DESCRIBE_GROUPS, { groups }, (response) =>
+    response.groups.map(({ errorCode, groupId, groupState, protocolType, protocolData, members }) => ({
+      errorCode,
+      group: groupId,
+      state: groupState,
+      protocolType,
+      assignor: protocolData,
+      members: members.map(({ memberId, clientId, clientHost, memberMetadata, memberAssignment }) => ({
+        memberId,
+        clientId,
+        host: clientHost,
+        metadata: memberMetadata,
+        assignment: memberAssignment,
+      })),
+    })),
+  );
 }
 
 /** The same for one group. */
 export function describeGroupRequest(group: string): KafkaRequest<DescribedGroup> {
+  const request = describeGroupsRequest([group]);
   return {
-    ...describeGroupsRequest([group]),
+    ...request,
     read(reader) {
-      reader.int32(); // one group
-      return readGroup(reader);
+      const [described] = request.read(reader);
+      if (described === undefined) throw reader.malformed('no group');
+      return described;
     },
-  };
-}
-
-function readGroup(reader: ByteReader): DescribedGroup {
-  return {
-    errorCode: reader.int16(),
-    group: reader.string(),
-    state: reader.string(),
-    protocolType: reader.string(),
-    assignor: reader.string(),
-    members: reader.array(MIN_MEMBER_BYTES, () => ({
-      memberId: reader.string(),
-      clientId: reader.nullableString() ?? '',
-      host: reader.string(),
-      metadata: reader.bytes(),
-      assignment: reader.bytes(),
-    })),
   };
 }

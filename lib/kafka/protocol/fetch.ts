@@ -1,14 +1,115 @@
 import type { AbortedTransaction } from '../records/AbortedTransactions';
+import type { ByteReader } from './encoding/ByteReader';
+import { field, struct } from './encoding/struct';
+import {
+  array,
+  int16,
+  int32,
+  int64,
+  int8,
+  nullableArray,
+  nullableBytes,
+  nullableString,
+  string,
+  uuid,
+} from './encoding/types';
 import { ISOLATION_LEVELS, type IsolationLevel } from './isolationLevel';
-import { writeByTopic } from './topicGroups';
-import type { ByteReader, ByteWriter, KafkaRequest } from './wire';
+import { NO_EPOCH } from './leaderEpoch';
+import { leaderIdAndEpoch, nodeEndpoint } from './sharedLayouts';
+import { byTopic, type TopicGroup } from './topicGroups';
+import type { Api, KafkaRequest } from './wire';
+
+const abortedTransaction = struct({ producerId: field(int64), firstOffset: field(int64) });
+
+const fetchedPartition = struct({
+  partitionIndex: field(int32),
+  errorCode: field(int16),
+  highWatermark: field(int64),
+  lastStableOffset: field(int64, { since: 4, fallback: -1 }),
+  logStartOffset: field(int64, { since: 5, fallback: -1 }),
+  divergingEpoch: field(
+    struct({ epoch: field(int32, { fallback: -1 }), endOffset: field(int64, { fallback: -1 }) }),
+    { since: 12, tag: 0 },
+  ),
+  currentLeader: field(leaderIdAndEpoch, { since: 12, tag: 1 }),
+  snapshotId: field(
+    struct({ endOffset: field(int64, { fallback: -1 }), epoch: field(int32, { fallback: -1 }) }),
+    { since: 12, tag: 2 },
+  ),
+  abortedTransactions: field(nullableArray(abortedTransaction), { since: 4, fallback: [] }),
+  preferredReadReplica: field(int32, { since: 11, fallback: -1 }),
+  records: field(nullableBytes),
+});
+
+const fetchedTopic = struct({
+  topic: field(string, { until: 12 }),
+  topicId: field(uuid, { since: 13 }),
+  partitions: field(array(fetchedPartition)),
+});
 
 /**
- * Versions 0 and 1 are for brokers from 0.8 and 0.9, which store format 0; versions 2 and 3 for 0.10.0 and 0.10.1, with format 1.
- * Version 4 (0.11) and later return record batches as they are in the log; version 10 (2.1) also those compressed with zstd.
- * Version 11 (2.4) has the client's rack. Followers accept it, too (KIP-392).
+ * Versions 0 and 1 return messages in format 0, versions 2 and 3 also in format 1. Version 4 (0.11) and later return record
+ * batches as they are in the log; version 10 (2.1) also those compressed with zstd.
  */
-export type FetchVersion = 0 | 1 | 2 | 3 | 4 | 10 | 11;
+export const FETCH = {
+  key: 1,
+  name: 'Fetch',
+  flexibleSince: 12,
+  clientVersions: { min: 0, max: 13 },
+  request: struct({
+    clusterId: field(nullableString, { since: 12, tag: 0 }),
+    replicaId: field(int32, { until: 14, fallback: -1 }),
+    replicaState: field(
+      struct({ replicaId: field(int32, { fallback: -1 }), replicaEpoch: field(int64, { fallback: -1 }) }),
+      { since: 15, tag: 1 },
+    ),
+    maxWaitMs: field(int32),
+    minBytes: field(int32),
+    maxBytes: field(int32, { since: 3, fallback: 0x7fff_ffff }),
+    isolationLevel: field(int8, { since: 4 }),
+    sessionId: field(int32, { since: 7 }),
+    sessionEpoch: field(int32, { since: 7, fallback: -1 }),
+    topics: field(
+      array(
+        struct({
+          topic: field(string, { until: 12 }),
+          topicId: field(uuid, { since: 13 }),
+          partitions: field(
+            array(
+              struct({
+                partition: field(int32),
+                currentLeaderEpoch: field(int32, { since: 9, fallback: -1 }),
+                fetchOffset: field(int64),
+                lastFetchedEpoch: field(int32, { since: 12, fallback: -1 }),
+                logStartOffset: field(int64, { since: 5, fallback: -1 }),
+                partitionMaxBytes: field(int32),
+                replicaDirectoryId: field(uuid, { since: 17, tag: 0 }),
+              }),
+            ),
+          ),
+        }),
+      ),
+    ),
+    forgottenTopicsData: field(
+      array(
+        struct({
+          topic: field(string, { until: 12 }),
+          topicId: field(uuid, { since: 13 }),
+          partitions: field(array(int32)),
+        }),
+      ),
+      { since: 7 },
+    ),
+    rackId: field(string, { since: 11 }),
+  }),
+  response: struct({
+    throttleTimeMs: field(int32, { since: 1 }),
+    errorCode: field(int16, { since: 7 }),
+    sessionId: field(int32, { since: 7 }),
+    responses: field(array(fetchedTopic)),
+    nodeEndpoints: field(array(nodeEndpoint), { since: 16, tag: 0 }),
+  }),
+} satisfies Api;
 
 export interface FetchPosition {
   readonly topic: string;
@@ -16,6 +117,20 @@ export interface FetchPosition {
   readonly offset: number;
   /** Maximum bytes of this partition. Since version 3, the first partition may exceed it if its first entry is larger. */
   readonly maxBytes: number;
+  /** The broker refuses the partition if it is in another epoch (version 9). Default: not checked. */
+  readonly currentLeaderEpoch?: number;
+  /** Needed for version 13. */
+  readonly topicId?: string | null;
+}
+
+/** A fetch session (KIP-227, version 7). */
+export interface FetchSessionArguments {
+  /** 0 for none. */
+  readonly id: number;
+  /** 0 asks for a new session, -1 for none. */
+  readonly epoch: number;
+  /** The partitions to remove from the session. */
+  readonly forgotten: readonly Pick<FetchPosition, 'topic' | 'partition' | 'topicId'>[];
 }
 
 export interface FetchArguments {
@@ -25,16 +140,21 @@ export interface FetchArguments {
   readonly maxBytes: number;
   /** Only version 4 and later have it; older brokers have no transactions. */
   readonly isolationLevel: IsolationLevel;
-  /** `client.rack`. Only version 11 has it. Default: none. */
+  /** `client.rack`. Since version 11, which followers accept, too (KIP-392). Default: none. */
   readonly rack?: string;
   readonly partitions: readonly FetchPosition[];
+  /** Default: none. */
+  readonly session?: FetchSessionArguments;
+  /** By id, the names of all topics that the response may have. Without them, version 13 is not used. */
+  readonly topicNames?: ReadonlyMap<string, string>;
+  readonly maxVersion?: number;
 }
 
 export interface FetchedPartition {
   readonly topic: string;
   readonly partition: number;
   readonly errorCode: number;
-  /** -1 if there is an error. */
+  /** -1 if there is an error. Infinity above 2^53. */
   readonly highWatermark: number;
   /** Where the first open transaction starts; the high watermark before version 4. */
   readonly lastStableOffset: number;
@@ -49,112 +169,105 @@ export interface FetchedPartition {
 export interface FetchResponse {
   /** An error of the whole request; there are then no partitions. Always 0 before version 7. */
   readonly errorCode: number;
-  /** How long the broker throttles this client because of a quota. Brokers up to 1.1 have already waited that long. */
+  /** How long the broker throttles this client because of a quota. Up to version 7, it has already waited that long. */
   readonly throttleMs: number;
+  /** The fetch session that the broker keeps for this client; 0 for none. */
+  readonly sessionId: number;
   /** True if the response exceeded the connection's limit. The records of its last partition are then incomplete. */
   readonly isCut: boolean;
   readonly partitions: readonly FetchedPartition[];
 }
 
-export const FETCH_API_KEY = 1;
-
-/** Replica id of a consumer. */
-const CONSUMER = -1;
-/** Epoch -1 means no fetch session (KIP-227). */
-const NO_SESSION = { id: 0, epoch: -1 } as const;
-/** The broker does not check the leader epoch (KIP-320). */
-const ANY_LEADER_EPOCH = -1;
+const NO_SESSION: FetchSessionArguments = { id: 0, epoch: -1, forgotten: [] };
 const NO_REPLICA = -1;
-/** Only replicas send their log start offset. */
-const NO_LOG_START = -1;
-const MIN_TOPIC_BYTES = 6;
+const LAST_BY_NAME = 12;
 /** Enough for everything before the first records: about 80,000 empty partitions. */
 const HEAD_BYTES = 4 * 1024 * 1024;
-const ABORTED_TRANSACTION_BYTES = 16;
 
 /**
- * Responses start with a throttle time since version 1, and messages have timestamps since version 2.
- *
  * Since version 3, the first partition with data returns at least one whole message or batch, whatever `maxBytes` says (KIP-74),
  * so a response can have any length. If it exceeds the connection's limit, it is read up to its first records, which show
  * which partition has the large batch and where the batch ends. A repeated request would only get the same response.
  */
-export function fetchRequest(version: FetchVersion, args: FetchArguments): KafkaRequest<FetchResponse> {
+export function fetchRequest(args: FetchArguments): KafkaRequest<FetchResponse> {
+  const { session = NO_SESSION, topicNames, maxVersion = Infinity } = args;
+  const withTopicField = <P>({ name, topicId, partitions }: TopicGroup<P>) => ({
+    topic: name,
+    topicId,
+    partitions,
+  });
   return {
-    apiKey: FETCH_API_KEY,
-    apiVersion: version,
-    name: `Fetch v${version}`,
+    api: FETCH,
+    maxVersion: topicNames === undefined ? Math.min(maxVersion, LAST_BY_NAME) : maxVersion,
     headBytes: HEAD_BYTES,
-    write(writer) {
-      writer.int32(CONSUMER);
-      writer.int32(args.maxWaitMs);
-      writer.int32(args.minBytes);
-      if (version >= 3) writer.int32(args.maxBytes);
-      if (version >= 4) writer.int8(ISOLATION_LEVELS[args.isolationLevel]);
-      if (version >= 7) {
-        writer.int32(NO_SESSION.id);
-        writer.int32(NO_SESSION.epoch);
-      }
-      writeByTopic(writer, args.partitions, (position) => writePosition(writer, version, position));
-      if (version >= 7) writer.int32(0); // partitions to remove from the fetch session
-      if (version >= 11) writer.string(args.rack ?? '');
-    },
-    read(reader) {
-      const throttleMs = version >= 1 ? reader.int32() : 0;
-      const errorCode = version >= 7 ? reader.int16() : 0;
-      if (version >= 7) reader.int32(); // session id
-      const partitions: FetchedPartition[] = [];
-      reader.array(MIN_TOPIC_BYTES, () => {
-        const topic = reader.string();
-        reader.array(minPartitionBytes(version), () => {
-          partitions.push(readPartition(reader, version, topic));
-        });
-      });
-      return { errorCode, throttleMs, isCut: reader.isCut, partitions };
-    },
+    write: (writer) =>
+      FETCH.request.write(writer, {
+        maxWaitMs: args.maxWaitMs,
+        minBytes: args.minBytes,
+        maxBytes: args.maxBytes,
+        isolationLevel: ISOLATION_LEVELS[args.isolationLevel],
+        sessionId: session.id,
+        sessionEpoch: session.epoch,
+        topics: byTopic(
+          args.partitions,
+          ({ partition, currentLeaderEpoch = NO_EPOCH, offset, maxBytes }) => ({
+            partition,
+            currentLeaderEpoch,
+            fetchOffset: offset,
+            partitionMaxBytes: maxBytes,
+          }),
+        ).map(withTopicField),
+        forgottenTopicsData: byTopic(session.forgotten, ({ partition }) => partition).map(withTopicField),
+        rackId: args.rack ?? '',
+      }),
+    read: (reader) => readResponse(reader, topicNames),
   };
 }
 
-function writePosition(writer: ByteWriter, version: FetchVersion, position: FetchPosition): void {
-  writer.int32(position.partition);
-  if (version >= 9) writer.int32(ANY_LEADER_EPOCH);
-  writer.int64(position.offset);
-  if (version >= 5) writer.int64(NO_LOG_START);
-  writer.int32(position.maxBytes);
+/** Written by hand for speed. Tagged fields are skipped: up to version 13, only replicas need them. */
+function readResponse(reader: ByteReader, topicNames: FetchArguments['topicNames']): FetchResponse {
+  const { version } = reader;
+  const throttleMs = version >= 1 ? reader.int32() : 0;
+  const errorCode = version >= 7 ? reader.int16() : 0;
+  const sessionId = version >= 7 ? reader.int32() : 0;
+  const partitions: FetchedPartition[] = [];
+  reader.array(fetchedTopic.minBytes(reader), () => {
+    const topic = version > LAST_BY_NAME ? topicNames?.get(reader.uuid()) : reader.string();
+    if (topic === undefined) throw reader.malformed('the id of a topic that was not requested');
+    reader.array(fetchedPartition.minBytes(reader), () => partitions.push(readPartition(reader, topic)));
+    reader.tags();
+  });
+  reader.tags();
+  return { errorCode, throttleMs, sessionId, isCut: reader.isCut, partitions };
 }
 
-/**
- * Partition, error, high watermark and record length; then the last stable offset and a count; then the log start offset; then the
- * preferred replica.
- */
-function minPartitionBytes(version: FetchVersion): number {
-  return 18 + (version >= 4 ? 12 : 0) + (version >= 5 ? 8 : 0) + (version >= 11 ? 4 : 0);
-}
-
-function readPartition(reader: ByteReader, version: FetchVersion, topic: string): FetchedPartition {
+function readPartition(reader: ByteReader, topic: string): FetchedPartition {
+  const { version } = reader;
   const partition = reader.int32();
   const errorCode = reader.int16();
   const highWatermark = reader.int64();
   const lastStableOffset = version >= 4 ? reader.int64() : highWatermark;
   if (version >= 5) reader.int64(); // log start
-  const abortedTransactions = version >= 4 ? readAbortedTransactions(reader) : [];
+  const aborted =
+    version >= 4 ? reader.nullableArray(abortedTransaction.minBytes(reader), readAborted) : null;
   const preferredReplica = version >= 11 ? reader.int32() : NO_REPLICA;
   const records = reader.bytes();
+  reader.tags();
   return {
     topic,
     partition,
     errorCode,
     highWatermark,
     lastStableOffset,
-    abortedTransactions,
+    abortedTransactions: aborted ?? [],
     preferredReplica,
     records,
   };
 }
 
-function readAbortedTransactions(reader: ByteReader): AbortedTransaction[] {
-  return reader.nullableArray(ABORTED_TRANSACTION_BYTES, () => ({
-    producerId: reader.int64(),
-    firstOffset: reader.int64(),
-  }));
+function readAborted(reader: ByteReader): AbortedTransaction {
+  // The id is rounded like the one in the header of a batch, so that they match.
+  const aborted = { producerId: reader.roundedInt64(), firstOffset: reader.int64() };
+  reader.tags();
+  return aborted;
 }

@@ -1,27 +1,125 @@
-import type { ByteReader, ByteWriter, KafkaRequest } from './wire';
+import { field, struct } from './encoding/struct';
+import { array, bool, bytes, int16, int32, lenientBytes, nullableString, string } from './encoding/types';
+import { NONE } from './errorCodes';
+import { type Api, declaredRequest, type KafkaRequest } from './wire';
 
-/*
- * The requests of a member whose group the brokers coordinate. The versions that this client skips only add fields that it does
- * not need.
- */
+/* The requests of a member whose group the brokers coordinate. */
 
-/** 0 is for Kafka 0.9, 1 for 0.10.1, 2 and 4 for 0.11 and 2.2, 5 for 2.3 (static members), 9 for 3.2 (skipped assignments). */
-export type JoinGroupVersion = 0 | 1 | 2 | 4 | 5 | 9;
-/** Since version 3 (Kafka 2.3), this and the next request name a static member. */
-export type SyncGroupVersion = 0 | 1 | 3;
-export type HeartbeatVersion = 0 | 1 | 3;
-export type LeaveGroupVersion = 0 | 1;
+export const JOIN_GROUP = {
+  key: 11,
+  name: 'JoinGroup',
+  flexibleSince: 6,
+  clientVersions: { min: 0, max: 9 },
+  request: struct({
+    groupId: field(string),
+    sessionTimeoutMs: field(int32),
+    rebalanceTimeoutMs: field(int32, { since: 1, fallback: -1 }),
+    memberId: field(string),
+    groupInstanceId: field(nullableString, { since: 5 }),
+    protocolType: field(string),
+    protocols: field(array(struct({ name: field(string), metadata: field(bytes) }))),
+    reason: field(nullableString, { since: 8 }),
+  }),
+  response: struct({
+    throttleTimeMs: field(int32, { since: 2 }),
+    errorCode: field(int16),
+    generationId: field(int32, { fallback: -1 }),
+    protocolType: field(nullableString, { since: 7 }),
+    protocolName: field(nullableString, { nullableSince: 7, fallback: '' }),
+    leader: field(string),
+    skipAssignment: field(bool, { since: 9 }),
+    memberId: field(string),
+    members: field(
+      array(
+        struct({
+          memberId: field(string),
+          groupInstanceId: field(nullableString, { since: 5 }),
+          metadata: field(lenientBytes),
+        }),
+      ),
+    ),
+  }),
+} satisfies Api;
 
-export const JOIN_GROUP_API_KEY = 11;
-export const HEARTBEAT_API_KEY = 12;
-export const LEAVE_GROUP_API_KEY = 13;
-export const SYNC_GROUP_API_KEY = 14;
+export const SYNC_GROUP = {
+  key: 14,
+  name: 'SyncGroup',
+  flexibleSince: 4,
+  // Version 5 only repeats the protocol, which the generation already determines.
+  clientVersions: { min: 0, max: 4 },
+  request: struct({
+    groupId: field(string),
+    generationId: field(int32),
+    memberId: field(string),
+    groupInstanceId: field(nullableString, { since: 3 }),
+    protocolType: field(nullableString, { since: 5 }),
+    protocolName: field(nullableString, { since: 5 }),
+    assignments: field(array(struct({ memberId: field(string), assignment: field(bytes) }))),
+  }),
+  response: struct({
+    throttleTimeMs: field(int32, { since: 1 }),
+    errorCode: field(int16),
+    protocolType: field(nullableString, { since: 5 }),
+    protocolName: field(nullableString, { since: 5 }),
+    assignment: field(lenientBytes),
+  }),
+} satisfies Api;
+
+export const HEARTBEAT = {
+  key: 12,
+  name: 'Heartbeat',
+  flexibleSince: 4,
+  clientVersions: { min: 0, max: 4 },
+  request: struct({
+    groupId: field(string),
+    generationId: field(int32),
+    memberId: field(string),
+    groupInstanceId: field(nullableString, { since: 3 }),
+  }),
+  response: struct({
+    throttleTimeMs: field(int32, { since: 1 }),
+    errorCode: field(int16),
+  }),
+} satisfies Api;
+
+/** Up to version 2, a request removes one member; later versions remove several. */
+export const LEAVE_GROUP = {
+  key: 13,
+  name: 'LeaveGroup',
+  flexibleSince: 4,
+  clientVersions: { min: 0, max: 5 },
+  request: struct({
+    groupId: field(string),
+    memberId: field(string, { until: 2 }),
+    members: field(
+      array(
+        struct({
+          memberId: field(string),
+          groupInstanceId: field(nullableString),
+          reason: field(nullableString, { since: 5 }),
+        }),
+      ),
+      { since: 3 },
+    ),
+  }),
+  response: struct({
+    throttleTimeMs: field(int32, { since: 1 }),
+    errorCode: field(int16),
+    members: field(
+      array(
+        struct({
+          memberId: field(string),
+          groupInstanceId: field(nullableString),
+          errorCode: field(int16),
+        }),
+      ),
+      { since: 3 },
+    ),
+  }),
+} satisfies Api;
 
 /** Groups of other types, such as those of Kafka Connect, reject consumers. */
 const PROTOCOL_TYPE = 'consumer';
-/** Member id and metadata, each with its length, or null. */
-const MIN_MEMBER_BYTES = 6;
-const MIN_COMPACT_MEMBER_BYTES = 4;
 
 /** A member of a group, as the coordinator knows it. */
 export interface MemberIdentity {
@@ -66,167 +164,61 @@ export interface JoinGroupResponse {
 }
 
 /** Joins a group. The coordinator responds when all members have joined, or the rebalance timeout has passed. */
-export function joinGroupRequest(
-  version: JoinGroupVersion,
-  parameters: JoinGroupParameters,
-): KafkaRequest<JoinGroupResponse> {
-  return {
-    apiKey: JOIN_GROUP_API_KEY,
-    apiVersion: version,
-    name: `JoinGroup v${version}`,
-    write: (writer) =>
-      version === 9 ? writeFlexibleJoin(writer, parameters) : writeJoin(writer, version, parameters),
-    read: (reader) => (version === 9 ? readFlexibleJoin(reader) : readJoin(reader, version)),
-  };
+export function joinGroupRequest({
+  group,
+  instanceId,
+  ...parameters
+}: JoinGroupParameters): KafkaRequest<JoinGroupResponse> {
+  return declaredRequest(
+    JOIN_GROUP,
+    { ...parameters, groupId: group, groupInstanceId: instanceId, protocolType: PROTOCOL_TYPE },
+    ({ errorCode, generationId, protocolName, leader, skipAssignment, memberId, members }) => ({
+      errorCode,
+      generationId,
+      protocolName: protocolName ?? '',
+      leaderId: leader,
+      skipAssignment,
+      memberId,
+      members: members.map(({ groupInstanceId, ...member }) => ({ ...member, instanceId: groupInstanceId })),
+    }),
+  );
 }
 
 /** Sends the leader's assignment, or none, and gets this member's part of it once the leader has sent it. */
 export function syncGroupRequest(
-  version: SyncGroupVersion,
-  member: GenerationIdentity,
+  { group, generationId, memberId, instanceId }: GenerationIdentity,
   assignments: ReadonlyMap<string, Buffer>,
 ): KafkaRequest<{ readonly errorCode: number; readonly assignment: Buffer }> {
-  return {
-    apiKey: SYNC_GROUP_API_KEY,
-    apiVersion: version,
-    name: `SyncGroup v${version}`,
-    write(writer) {
-      writeGeneration(writer, version, member);
-      writer.int32(assignments.size);
-      for (const [memberId, assignment] of assignments) {
-        writer.string(memberId);
-        writer.bytes(assignment);
-      }
+  return declaredRequest(
+    SYNC_GROUP,
+    {
+      groupId: group,
+      generationId,
+      memberId,
+      groupInstanceId: instanceId,
+      assignments: Array.from(assignments, ([id, assignment]) => ({ memberId: id, assignment })),
     },
-    read(reader) {
-      if (version > 0) reader.int32(); // throttle time
-      return { errorCode: reader.int16(), assignment: reader.bytes() };
-    },
-  };
+    ({ errorCode, assignment }) => ({ errorCode, assignment }),
+  );
 }
 
-export function heartbeatRequest(
-  version: HeartbeatVersion,
-  member: GenerationIdentity,
-): KafkaRequest<{ readonly errorCode: number }> {
-  return {
-    apiKey: HEARTBEAT_API_KEY,
-    apiVersion: version,
-    name: `Heartbeat v${version}`,
-    write: (writer) => writeGeneration(writer, version, member),
-    read: (reader) => readErrorCode(reader, version),
-  };
+export function heartbeatRequest({
+  group,
+  generationId,
+  memberId,
+  instanceId,
+}: GenerationIdentity): KafkaRequest<{ readonly errorCode: number }> {
+  const fields = { groupId: group, generationId, memberId, groupInstanceId: instanceId };
+  return declaredRequest(HEARTBEAT, fields, ({ errorCode }) => ({ errorCode }));
 }
 
 /** Tells the coordinator to give this member's partitions to the others now, instead of after the session timeout. */
-export function leaveGroupRequest(
-  version: LeaveGroupVersion,
-  { group, memberId }: MemberIdentity,
-): KafkaRequest<{ readonly errorCode: number }> {
-  return {
-    apiKey: LEAVE_GROUP_API_KEY,
-    apiVersion: version,
-    name: `LeaveGroup v${version}`,
-    write(writer) {
-      writer.string(group);
-      writer.string(memberId);
-    },
-    read: (reader) => readErrorCode(reader, version),
-  };
-}
-
-function writeGeneration(
-  writer: ByteWriter,
-  version: SyncGroupVersion | HeartbeatVersion,
-  { group, generationId, memberId, instanceId }: GenerationIdentity,
-): void {
-  writer.string(group);
-  writer.int32(generationId);
-  writer.string(memberId);
-  if (version === 3) writer.nullableString(instanceId);
-}
-
-function readErrorCode(reader: ByteReader, version: number): { readonly errorCode: number } {
-  if (version > 0) reader.int32(); // throttle time
-  return { errorCode: reader.int16() };
-}
-
-function writeJoin(writer: ByteWriter, version: JoinGroupVersion, parameters: JoinGroupParameters): void {
-  writer.string(parameters.group);
-  writer.int32(parameters.sessionTimeoutMs);
-  if (version > 0) writer.int32(parameters.rebalanceTimeoutMs);
-  writer.string(parameters.memberId);
-  if (version === 5) writer.nullableString(parameters.instanceId);
-  writer.string(PROTOCOL_TYPE);
-  writer.int32(parameters.protocols.length);
-  for (const { name, metadata } of parameters.protocols) {
-    writer.string(name);
-    writer.bytes(metadata);
-  }
-}
-
-function readJoin(reader: ByteReader, version: JoinGroupVersion): JoinGroupResponse {
-  if (version >= 2) reader.int32(); // throttle time
-  return {
-    errorCode: reader.int16(),
-    generationId: reader.int32(),
-    protocolName: reader.string(),
-    leaderId: reader.string(),
-    skipAssignment: false,
-    memberId: reader.string(),
-    members: reader.array(MIN_MEMBER_BYTES, () => ({
-      memberId: reader.string(),
-      instanceId: version === 5 ? reader.nullableString() : null,
-      metadata: reader.bytes(),
-    })),
-  };
-}
-
-function writeFlexibleJoin(writer: ByteWriter, parameters: JoinGroupParameters): void {
-  writer.noTags(); // of the request's header
-  writer.compactString(parameters.group);
-  writer.int32(parameters.sessionTimeoutMs);
-  writer.int32(parameters.rebalanceTimeoutMs);
-  writer.compactString(parameters.memberId);
-  writer.compactString(parameters.instanceId);
-  writer.compactString(PROTOCOL_TYPE);
-  writer.uvarint(parameters.protocols.length + 1);
-  for (const { name, metadata } of parameters.protocols) {
-    writer.compactString(name);
-    writer.compactBytes(metadata);
-    writer.noTags();
-  }
-  writer.compactString(null); // reason
-  writer.noTags();
-}
-
-function readFlexibleJoin(reader: ByteReader): JoinGroupResponse {
-  reader.skipTags(); // of the response's header
-  reader.int32(); // throttle time
-  const errorCode = reader.int16();
-  const generationId = reader.int32();
-  reader.compactString(); // protocol type
-  const response = {
-    errorCode,
-    generationId,
-    protocolName: reader.compactString(),
-    leaderId: reader.compactString(),
-    skipAssignment: reader.int8() !== 0,
-    memberId: reader.compactString(),
-    members: reader.compactArray(MIN_COMPACT_MEMBER_BYTES, () => readFlexibleMember(reader)),
-  };
-  reader.skipTags();
-  return response;
-}
-
-function readFlexibleMember(reader: ByteReader): JoinedMember {
-  const memberId = reader.compactString();
-  const instanceId = reader.compactString();
-  const member = {
-    memberId,
-    instanceId: instanceId === '' ? null : instanceId,
-    metadata: reader.compactBytes(),
-  };
-  reader.skipTags();
-  return member;
+export function leaveGroupRequest({
+  group,
+  memberId,
+}: MemberIdentity): KafkaRequest<{ readonly errorCode: number }> {
+  const fields = { groupId: group, memberId, members: [{ memberId }] };
+  return declaredRequest(LEAVE_GROUP, fields, ({ errorCode, members }) => ({
+    errorCode: errorCode === NONE ? (members[0]?.errorCode ?? NONE) : errorCode,
+  }));
 }

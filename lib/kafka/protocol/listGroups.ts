@@ -1,7 +1,32 @@
-import type { KafkaRequest } from './wire';
+import { field, struct } from './encoding/struct';
+import { array, int16, int32, string } from './encoding/types';
+import { type Api, declaredRequest, type KafkaRequest } from './wire';
 
-const LIST_GROUPS_API_KEY = 16;
-const MIN_GROUP_BYTES = 4;
+export const LIST_GROUPS = {
+  key: 16,
+  name: 'ListGroups',
+  flexibleSince: 3,
+  // Later versions add filters.
+  clientVersions: { min: 0, max: 3 },
+  request: struct({
+    statesFilter: field(array(string), { since: 4 }),
+    typesFilter: field(array(string), { since: 5 }),
+  }),
+  response: struct({
+    throttleTimeMs: field(int32, { since: 1 }),
+    errorCode: field(int16),
+    groups: field(
+      array(
+        struct({
+          groupId: field(string),
+          protocolType: field(string),
+          groupState: field(string, { since: 4 }),
+          groupType: field(string, { since: 5 }),
+        }),
+      ),
+    ),
+  }),
+} satisfies Api;
 
 export interface ListedGroups {
   readonly errorCode: number;
@@ -10,17 +35,8 @@ export interface ListedGroups {
 
 /** Asks a broker (0.9 or later) which groups it coordinates. */
 export function listGroupsRequest(): KafkaRequest<ListedGroups> {
-  return {
-    apiKey: LIST_GROUPS_API_KEY,
-    apiVersion: 0,
-    name: 'ListGroups v0',
-    write: () => undefined,
-    read: (reader) => ({
-      errorCode: reader.int16(),
-      groups: reader.array(MIN_GROUP_BYTES, () => ({
-        group: reader.string(),
-        protocolType: reader.string(),
-      })),
-    }),
-  };
+  return declaredRequest(LIST_GROUPS, {}, ({ errorCode, groups }) => ({
+    errorCode,
+    groups: groups.map(({ groupId, protocolType }) => ({ group: groupId, protocolType })),
+  }));
 }

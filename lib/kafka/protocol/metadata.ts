@@ -1,6 +1,81 @@
-import type { ByteReader, KafkaRequest } from './wire';
+import { field, struct } from './encoding/struct';
+import {
+  array,
+  bool,
+  int16,
+  int32,
+  NO_UUID,
+  nullableArray,
+  nullableString,
+  string,
+  uuid,
+} from './encoding/types';
+import { NO_EPOCH } from './leaderEpoch';
+import { UNKNOWN_OPERATIONS } from './sharedLayouts';
+import { type Api, declaredRequest, type KafkaRequest } from './wire';
 
-export type MetadataVersion = 0 | 1 | 4;
+/** Null asks for all topics; version 0 has no null and uses the empty list instead. */
+export const METADATA = {
+  key: 3,
+  name: 'Metadata',
+  flexibleSince: 9,
+  clientVersions: { min: 0, max: 12 },
+  request: struct({
+    topics: field(
+      nullableArray(
+        struct({
+          topicId: field(uuid, { since: 10 }),
+          name: field(nullableString, { nullableSince: 10, fallback: '' }),
+        }),
+      ),
+      { nullableSince: 1, fallback: [] },
+    ),
+    allowAutoTopicCreation: field(bool, { since: 4, fallback: true }),
+    includeClusterAuthorizedOperations: field(bool, { since: 8, until: 10 }),
+    includeTopicAuthorizedOperations: field(bool, { since: 8 }),
+  }),
+  response: struct({
+    throttleTimeMs: field(int32, { since: 3 }),
+    brokers: field(
+      array(
+        struct({
+          nodeId: field(int32),
+          host: field(string),
+          port: field(int32),
+          rack: field(nullableString, { since: 1 }),
+        }),
+      ),
+    ),
+    clusterId: field(nullableString, { since: 2 }),
+    controllerId: field(int32, { since: 1, fallback: -1 }),
+    topics: field(
+      array(
+        struct({
+          errorCode: field(int16),
+          name: field(nullableString, { nullableSince: 12, fallback: '' }),
+          topicId: field(uuid, { since: 10 }),
+          isInternal: field(bool, { since: 1 }),
+          partitions: field(
+            array(
+              struct({
+                errorCode: field(int16),
+                partitionIndex: field(int32),
+                leaderId: field(int32),
+                leaderEpoch: field(int32, { since: 7, fallback: -1 }),
+                replicaNodes: field(array(int32)),
+                isrNodes: field(array(int32)),
+                offlineReplicas: field(array(int32), { since: 5 }),
+              }),
+            ),
+          ),
+          topicAuthorizedOperations: field(int32, { since: 8, fallback: UNKNOWN_OPERATIONS }),
+        }),
+      ),
+    ),
+    clusterAuthorizedOperations: field(int32, { since: 8, until: 10, fallback: UNKNOWN_OPERATIONS }),
+    errorCode: field(int16, { since: 13 }),
+  }),
+} satisfies Api;
 
 export interface BrokerAddress {
   readonly id: number;
@@ -13,82 +88,59 @@ export interface PartitionMetadata {
   readonly errorCode: number;
   /** Broker id, or -1 if there is no leader. */
   readonly leader: number;
+  /** NO_EPOCH before version 9: those brokers may report an outdated epoch during a reassignment. */
+  readonly leaderEpoch: number;
   /** Ids of the brokers that the partition is assigned to. Version 0 omits those that are down. */
   readonly replicas: readonly number[];
 }
 
 export interface TopicMetadata {
   readonly name: string;
+  /** Null before version 10, and for a topic without an id. */
+  readonly id: string | null;
   readonly errorCode: number;
   readonly partitions: readonly PartitionMetadata[];
 }
 
 export interface ClusterMetadata {
+  /** Null before version 2. */
+  readonly clusterId: string | null;
   readonly brokers: readonly BrokerAddress[];
   readonly topics: readonly TopicMetadata[];
 }
 
-export const METADATA_API_KEY = 3;
+const FIRST_WITH_NULL_FOR_ALL = 1;
+const FIRST_WITHOUT_CREATION = 4;
+const FIRST_WITH_RELIABLE_EPOCHS = 9;
 
-/** A partition has an error, an id, a leader, and two lists of replicas, each with a count. */
-const MIN_PARTITION_BYTES = 18;
-const MIN_TOPIC_BYTES = 8;
-const MIN_BROKER_BYTES = 10;
-
-/** Up to version 1, a broker may create the topics named in the request. */
-export function mayCreateTopics(version: MetadataVersion): boolean {
-  return version < 4;
+/** Whether a broker with automatic topic creation creates the unknown topics that a request names. */
+export function mayCreateTopics(versions: { of(api: Api): number | null }): boolean {
+  return (versions.of(METADATA) ?? 0) < FIRST_WITHOUT_CREATION;
 }
 
-/**
- * Requests the partitions and leaders of `topics`, or of all topics. Up to version 1, a broker with automatic topic creation
- * creates topics that it does not know; version 4 forbids that.
- */
-export function metadataRequest(
-  version: MetadataVersion,
-  topics: readonly string[] | 'all',
-): KafkaRequest<ClusterMetadata> {
-  // In version 0, an empty list means all topics (KAFKA-1087).
-  if (topics.length === 0) throw new RangeError('a metadata request needs at least one topic');
-  return {
-    apiKey: METADATA_API_KEY,
-    apiVersion: version,
-    name: `Metadata v${version}`,
-    write(writer) {
-      if (topics === 'all') writer.int32(version === 0 ? 0 : -1);
-      else {
-        writer.int32(topics.length);
-        for (const topic of topics) writer.string(topic);
-      }
-      if (version === 4) writer.int8(0);
-    },
-    read(reader) {
-      if (version === 4) reader.int32(); // throttle time
-      const brokers = reader.array(MIN_BROKER_BYTES, () => {
-        const broker = { id: reader.int32(), host: reader.string(), port: reader.int32() };
-        if (version > 0) reader.nullableString(); // rack
-        return broker;
-      });
-      if (version === 4) reader.nullableString(); // cluster id
-      if (version > 0) reader.int32(); // controller
-      return { brokers, topics: reader.array(MIN_TOPIC_BYTES, () => readTopic(reader, version)) };
-    },
+/** Requests the brokers, and the partitions and leaders of `topics` or of all topics. See {@link mayCreateTopics}. */
+export function metadataRequest(topics: readonly string[] | 'all'): KafkaRequest<ClusterMetadata> {
+  const fields = {
+    topics: topics === 'all' ? null : topics.map((name) => ({ name })),
+    allowAutoTopicCreation: false,
   };
-}
-
-function readTopic(reader: ByteReader, version: MetadataVersion): TopicMetadata {
-  const errorCode = reader.int16();
-  const name = reader.string();
-  if (version > 0) reader.int8(); // internal
-  const partitions = reader.array(MIN_PARTITION_BYTES, () => {
-    const partition = {
-      errorCode: reader.int16(),
-      id: reader.int32(),
-      leader: reader.int32(),
-      replicas: reader.array(4, () => reader.int32()),
-    };
-    reader.array(4, () => reader.int32()); // in-sync replicas
-    return partition;
-  });
-  return { name, errorCode, partitions };
+  return {
+    ...declaredRequest(METADATA, fields, (response, version) => ({
+      clusterId: response.clusterId,
+      brokers: response.brokers.map(({ nodeId, host, port }) => ({ id: nodeId, host, port })),
+      topics: response.topics.map(({ name, topicId, errorCode, partitions }) => ({
+        name: name ?? '',
+        id: topicId === NO_UUID ? null : topicId,
+        errorCode,
+        partitions: partitions.map((partition) => ({
+          id: partition.partitionIndex,
+          errorCode: partition.errorCode,
+          leader: partition.leaderId,
+          leaderEpoch: version >= FIRST_WITH_RELIABLE_EPOCHS ? partition.leaderEpoch : NO_EPOCH,
+          replicas: partition.replicaNodes,
+        })),
+      })),
+    })),
+    minVersion: topics.length === 0 ? FIRST_WITH_NULL_FOR_ALL : 0,
+  };
 }

@@ -1,48 +1,92 @@
 import type { NextOffset } from '../../common/types';
-import { readByTopic, writeByTopic, type PartitionResponse } from './topicGroups';
-import type { KafkaRequest } from './wire';
+import { field, type Fields, struct } from './encoding/struct';
+import { array, int16, int32, int64, nullableString, string, uuid } from './encoding/types';
+import { GROUP_ID_NOT_FOUND, ILLEGAL_GENERATION } from './errorCodes';
+import type { GenerationIdentity } from './groupRequests';
+import { NO_EPOCH } from './leaderEpoch';
+import { byTopic, type PartitionResponse } from './topicGroups';
+import { type Api, declaredRequest, type KafkaRequest } from './wire';
 
-/** Version 1 is for brokers since 0.8.2. Version 0 would store the offsets in ZooKeeper. */
-export type OffsetCommitVersion = 1 | 2;
+/** Topics by name, or from version 10 on by id. */
+function committedTopics<F extends Fields>(partition: F) {
+  return array(
+    struct({
+      name: field(string, { until: 9 }),
+      topicId: field(uuid, { since: 10 }),
+      partitions: field(array(struct(partition))),
+    }),
+  );
+}
 
-export const OFFSET_COMMIT_API_KEY = 8;
+export const OFFSET_COMMIT = {
+  key: 8,
+  name: 'OffsetCommit',
+  flexibleSince: 8,
+  // Version 0 would store the offsets in ZooKeeper.
+  clientVersions: { min: 1, max: 10 },
+  request: struct({
+    groupId: field(string),
+    generationIdOrMemberEpoch: field(int32, { since: 1, fallback: -1 }),
+    memberId: field(string, { since: 1 }),
+    groupInstanceId: field(nullableString, { since: 7 }),
+    retentionTimeMs: field(int64, { since: 2, until: 4, fallback: -1 }),
+    topics: field(
+      committedTopics({
+        partitionIndex: field(int32),
+        committedOffset: field(int64),
+        committedLeaderEpoch: field(int32, { since: 6, fallback: -1 }),
+        commitTimestamp: field(int64, { since: 1, until: 1, fallback: -1 }),
+        committedMetadata: field(nullableString, { fallback: '' }),
+      }),
+    ),
+  }),
+  response: struct({
+    throttleTimeMs: field(int32, { since: 3 }),
+    topics: field(committedTopics({ partitionIndex: field(int32), errorCode: field(int16) })),
+  }),
+} satisfies Api;
+
+export interface CommittedPosition extends NextOffset {
+  /** The epoch of the message before the position. Default: none. */
+  readonly leaderEpoch?: number;
+  /** If all positions have one, brokers with version 10 refuse the commit for a topic that was created again. */
+  readonly topicId?: string | null;
+}
 
 /** For groups whose members the coordinator does not manage. */
-const UNMANAGED = { generationId: -1, memberId: '' };
-/** Use the broker's clock and its offsets.retention.minutes. */
-const NOW = -1;
-const DEFAULT_RETENTION = -1;
-const NO_METADATA = '';
-const PARTITION_BYTES = 6;
+const UNMANAGED = { generationId: -1, memberId: '', instanceId: null };
+const LAST_BY_NAME = 9;
 
-/** Commits offsets to the group's coordinator. Version 1 has a timestamp per partition, version 2 one retention time for all. */
+/** Commits offsets to the group's coordinator, with the broker's clock and its offsets.retention.minutes. */
 export function offsetCommitRequest(
-  version: OffsetCommitVersion,
   group: string,
-  positions: readonly NextOffset[],
-  member: { readonly generationId: number; readonly memberId: string } = UNMANAGED,
+  positions: readonly CommittedPosition[],
+  { generationId, memberId, instanceId }: Omit<GenerationIdentity, 'group'> = UNMANAGED,
 ): KafkaRequest<readonly PartitionResponse[]> {
-  return {
-    apiKey: OFFSET_COMMIT_API_KEY,
-    apiVersion: version,
-    name: `OffsetCommit v${version}`,
-    write(writer) {
-      writer.string(group);
-      writer.int32(member.generationId);
-      writer.string(member.memberId);
-      if (version === 2) writer.int64(DEFAULT_RETENTION);
-      writeByTopic(writer, positions, ({ partition, nextOffset }) => {
-        writer.int32(partition);
-        writer.int64(nextOffset);
-        if (version === 1) writer.int64(NOW);
-        writer.string(NO_METADATA);
-      });
-    },
-    read: (reader) =>
-      readByTopic(reader, PARTITION_BYTES, (topic) => ({
-        topic,
-        partition: reader.int32(),
-        errorCode: reader.int16(),
-      })),
+  const topics = byTopic(positions, ({ partition, nextOffset, leaderEpoch = NO_EPOCH }) => ({
+    partitionIndex: partition,
+    committedOffset: nextOffset,
+    committedLeaderEpoch: leaderEpoch,
+  }));
+  const fields = {
+    groupId: group,
+    generationIdOrMemberEpoch: generationId,
+    memberId,
+    groupInstanceId: instanceId,
+    topics,
   };
+  const names = new Map(topics.map(({ topicId, name }) => [topicId, name]));
+  const request = declaredRequest(OFFSET_COMMIT, fields, (response, version) =>
+    response.topics.flatMap(({ name, topicId, partitions }) =>
+      partitions.map(({ partitionIndex, errorCode }) => ({
+        topic: version > LAST_BY_NAME ? (names.get(topicId) ?? topicId) : name,
+        partition: partitionIndex,
+        // Version 9 has a code of its own for the generation of a group that no longer exists.
+        errorCode: errorCode === GROUP_ID_NOT_FOUND ? ILLEGAL_GENERATION : errorCode,
+      })),
+    ),
+  );
+  return positions.every(({ topicId }) => typeof topicId === 'string')
+    ? request
+    : { ...request, maxVersion: LAST_BY_NAME };
 }

@@ -1,78 +1,109 @@
 import type { TopicPartition } from '../../common/types';
+import { field, struct } from './encoding/struct';
+import { array, bool, int16, int32, int64, nullableArray, nullableString, string } from './encoding/types';
 import { NONE } from './errorCodes';
-import { readByTopic, writeByTopic, type PartitionResponse } from './topicGroups';
-import type { ByteReader, KafkaRequest } from './wire';
+import { NO_EPOCH } from './leaderEpoch';
+import { topicsWith } from './sharedLayouts';
+import { byTopic, type PartitionResponse } from './topicGroups';
+import { type Api, declaredRequest, type KafkaRequest, type ResponseOf } from './wire';
 
-/** Version 2 is for brokers since 0.10.2, version 1 since 0.8.2. Version 0 would read from ZooKeeper. */
-export type OffsetFetchVersion = 1 | 2;
+const wantedTopic = struct({ name: field(string), partitionIndexes: field(array(int32)) });
+
+const storedTopics = topicsWith({
+  partitionIndex: field(int32),
+  committedOffset: field(int64),
+  committedLeaderEpoch: field(int32, { since: 5, fallback: -1 }),
+  metadata: field(nullableString, { fallback: '' }),
+  errorCode: field(int16),
+});
+
+/** Null topics ask for everything that is stored. From version 8 on, one request asks for several groups. */
+export const OFFSET_FETCH = {
+  key: 9,
+  name: 'OffsetFetch',
+  flexibleSince: 6,
+  // Version 0 would read from ZooKeeper.
+  clientVersions: { min: 1, max: 7 },
+  request: struct({
+    groupId: field(string, { until: 7 }),
+    topics: field(nullableArray(wantedTopic), { until: 7, nullableSince: 2, fallback: [] }),
+    groups: field(
+      array(
+        struct({
+          groupId: field(string),
+          memberId: field(nullableString, { since: 9 }),
+          memberEpoch: field(int32, { since: 9, fallback: -1 }),
+          topics: field(nullableArray(wantedTopic), { fallback: [] }),
+        }),
+      ),
+      { since: 8 },
+    ),
+    requireStable: field(bool, { since: 7 }),
+  }),
+  response: struct({
+    throttleTimeMs: field(int32, { since: 3 }),
+    topics: field(storedTopics, { until: 7 }),
+    errorCode: field(int16, { since: 2, until: 7 }),
+    groups: field(
+      array(struct({ groupId: field(string), topics: field(storedTopics), errorCode: field(int16) })),
+      { since: 8 },
+    ),
+  }),
+} satisfies Api;
 
 export interface StoredPartition extends PartitionResponse {
-  /** -1 if nothing is stored. A bigint, so that one offset beyond 2^53 does not fail the whole response. */
-  readonly offset: bigint;
+  /** Negative if nothing is stored. Infinity above 2^53. */
+  readonly offset: number;
+  readonly leaderEpoch: number;
 }
 
-export const OFFSET_FETCH_API_KEY = 9;
-
-const NOTHING_STORED = -1n;
-/** Partition, offset, length of the metadata, error. */
-const MIN_PARTITION_BYTES = 16;
+const NOTHING_STORED = { offset: -1, leaderEpoch: NO_EPOCH };
+const FIRST_WITH_ALL_TOPICS = 2;
 
 /**
- * Reads the committed offsets of a group from its coordinator.
+ * Reads the committed offsets of a group from its coordinator. An error of the group is reported for each requested partition,
+ * as in version 1. An empty list is rejected, since 0.9 takes it for "all partitions".
  *
- * Version 1 reports group errors in each partition, but 3.9 then returns no partitions. Version 2 has a separate field, whose error
- * we apply to each requested partition. An empty list is rejected, since 0.9 takes it for "all partitions".
+ * With `requireStable`, a partition whose offset is part of an open transaction has UNSTABLE_OFFSET_COMMIT (KIP-447).
+ * Versions before 7 return the offset from before the transaction.
  */
 export function offsetFetchRequest(
-  version: OffsetFetchVersion,
   group: string,
   partitions: readonly TopicPartition[],
+  { requireStable }: { readonly requireStable: boolean },
 ): KafkaRequest<readonly StoredPartition[]> {
   if (partitions.length === 0) throw new RangeError('an offset request needs at least one partition');
-  return {
-    apiKey: OFFSET_FETCH_API_KEY,
-    apiVersion: version,
-    name: `OffsetFetch v${version}`,
-    write(writer) {
-      writer.string(group);
-      writeByTopic(writer, partitions, ({ partition }) => writer.int32(partition));
-    },
-    read(reader) {
-      const stored = readByTopic(reader, MIN_PARTITION_BYTES, (topic) => readPartition(reader, topic));
-      const groupError = version === 2 ? reader.int16() : NONE;
-      if (groupError === NONE) return stored;
-      return partitions.map(({ topic, partition }) => ({
-        topic,
-        partition,
-        errorCode: groupError,
-        offset: NOTHING_STORED,
-      }));
-    },
-  };
+  const topics = byTopic(partitions, ({ partition }) => partition).map(
+    ({ name, partitions: partitionIndexes }) => ({ name, partitionIndexes }),
+  );
+  return declaredRequest(OFFSET_FETCH, { groupId: group, topics, requireStable }, (response) => {
+    const { errorCode } = response;
+    if (errorCode === NONE) return storedIn(response);
+    return partitions.map(({ topic, partition }) => ({ topic, partition, errorCode, ...NOTHING_STORED }));
+  });
 }
 
-/** Reads all committed offsets of a group, which needs version 2. */
+/** Reads all committed offsets of a group (Kafka 0.10.2 and later). */
 export function allOffsetsRequest(
   group: string,
 ): KafkaRequest<{ readonly partitions: readonly StoredPartition[]; readonly errorCode: number }> {
   return {
-    apiKey: OFFSET_FETCH_API_KEY,
-    apiVersion: 2,
-    name: 'OffsetFetch v2',
-    write(writer) {
-      writer.string(group);
-      writer.int32(-1); // all topics
-    },
-    read: (reader) => ({
-      partitions: readByTopic(reader, MIN_PARTITION_BYTES, (topic) => readPartition(reader, topic)),
-      errorCode: reader.int16(),
-    }),
+    ...declaredRequest(OFFSET_FETCH, { groupId: group, topics: null }, (response) => ({
+      partitions: storedIn(response),
+      errorCode: response.errorCode,
+    })),
+    minVersion: FIRST_WITH_ALL_TOPICS,
   };
 }
 
-function readPartition(reader: ByteReader, topic: string): StoredPartition {
-  const partition = reader.int32();
-  const offset = (BigInt(reader.int32()) << 32n) | BigInt(reader.int32() >>> 0);
-  reader.nullableString(); // metadata, which other clients may have stored
-  return { topic, partition, offset, errorCode: reader.int16() };
+function storedIn({ topics }: ResponseOf<typeof OFFSET_FETCH>): StoredPartition[] {
+  return topics.flatMap(({ name, partitions }) =>
+    partitions.map(({ partitionIndex, errorCode, committedOffset, committedLeaderEpoch }) => ({
+      topic: name,
+      partition: partitionIndex,
+      errorCode,
+      offset: committedOffset,
+      leaderEpoch: committedLeaderEpoch,
+    })),
+  );
 }

@@ -1,7 +1,31 @@
-import type { KafkaRequest } from './wire';
+import { field, struct } from './encoding/struct';
+import { array, bytes, int16, int64, lenientBytes, nullableString, string } from './encoding/types';
+import { type Api, declaredRequest, type KafkaRequest } from './wire';
 
-export const SASL_HANDSHAKE_API_KEY = 17;
-export const SASL_AUTHENTICATE_API_KEY = 36;
+/** KIP-43. After version 0, the client sends raw tokens; after version 1, SaslAuthenticate requests. */
+export const SASL_HANDSHAKE = {
+  key: 17,
+  name: 'SaslHandshake',
+  flexibleSince: Infinity,
+  clientVersions: { min: 0, max: 1 },
+  request: struct({ mechanism: field(string) }),
+  response: struct({ errorCode: field(int16), mechanisms: field(array(string)) }),
+} satisfies Api;
+
+/** KIP-152. Version 1 (KIP-368) adds the lifetime of the login. */
+export const SASL_AUTHENTICATE = {
+  key: 36,
+  name: 'SaslAuthenticate',
+  flexibleSince: 2,
+  clientVersions: { min: 0, max: 2 },
+  request: struct({ authBytes: field(bytes) }),
+  response: struct({
+    errorCode: field(int16),
+    errorMessage: field(nullableString),
+    authBytes: field(lenientBytes),
+    sessionLifetimeMs: field(int64, { since: 1 }),
+  }),
+} satisfies Api;
 
 export interface SaslHandshakeResponse {
   readonly errorCode: number;
@@ -17,33 +41,15 @@ export interface SaslAuthenticateResponse {
   readonly lifetimeMs: number;
 }
 
-/** KIP-43. After version 0, the client sends raw tokens; after version 1 (KIP-152), SaslAuthenticate requests. */
-export function saslHandshakeRequest(version: 0 | 1, mechanism: string): KafkaRequest<SaslHandshakeResponse> {
-  return {
-    apiKey: SASL_HANDSHAKE_API_KEY,
-    apiVersion: version,
-    name: `SaslHandshake v${version}`,
-    write: (writer) => writer.string(mechanism),
-    read: (reader) => ({ errorCode: reader.int16(), mechanisms: reader.array(2, () => reader.string()) }),
-  };
+export function saslHandshakeRequest(mechanism: string): KafkaRequest<SaslHandshakeResponse> {
+  return declaredRequest(SASL_HANDSHAKE, { mechanism }, (response) => response);
 }
 
-/** KIP-152. Version 1 (KIP-368, Kafka 2.2) adds the lifetime of the login. */
-export function saslAuthenticateRequest(
-  version: 0 | 1,
-  token: Buffer,
-): KafkaRequest<SaslAuthenticateResponse> {
-  return {
-    apiKey: SASL_AUTHENTICATE_API_KEY,
-    apiVersion: version,
-    name: `SaslAuthenticate v${version}`,
-    write: (writer) => writer.bytes(token),
-    read: (reader) => ({
-      errorCode: reader.int16(),
-      errorMessage: reader.nullableString(),
-      token: reader.bytes(),
-      // In two halves, because a broker may be configured with more than 2^53.
-      lifetimeMs: version === 0 ? 0 : reader.int32() * 2 ** 32 + (reader.int32() >>> 0),
-    }),
-  };
+export function saslAuthenticateRequest(token: Buffer): KafkaRequest<SaslAuthenticateResponse> {
+  return declaredRequest(SASL_AUTHENTICATE, { authBytes: token }, (response) => ({
+    errorCode: response.errorCode,
+    errorMessage: response.errorMessage,
+    token: response.authBytes,
+    lifetimeMs: response.sessionLifetimeMs,
+  }));
 }

@@ -63,7 +63,7 @@ export class EmbeddedKafka implements KafkaState {
     this.#onInternalError = options.onInternalError ?? warnOfInternalError;
     this.generation = options.generation;
     this.#random = new RandomNumbers(options.seed);
-    this.#clusterId = Buffer.from(uniqueId(), 'hex').toString('base64url');
+    this.#clusterId = uniqueId();
     this.groups = new GroupCoordinator(this, this.#random);
     this.#admin = new TopicAdmin(this, this.#random);
     const store = metadataStoreOf(options);

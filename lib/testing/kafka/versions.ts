@@ -1,3 +1,4 @@
+import type { VersionRange } from '../../kafka/protocol/wire';
 import type { RequestHeader } from './protocol/Api';
 import { type Generation, GENERATIONS, isSince } from './protocol/Generation';
 import { apiVersions } from './requests/apiVersions';
@@ -8,7 +9,6 @@ import { listOffsets } from './requests/listOffsets';
 import { metadata } from './requests/metadata';
 import { offsetFetch } from './requests/offsetFetch';
 import { produce } from './requests/produce';
-import type { VersionRange } from './requests/RequestHandler';
 
 /**
  * What a broker does with a request. A number is the version in which the request is read and its response is written.

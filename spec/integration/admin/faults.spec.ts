@@ -64,11 +64,15 @@ async function joinOver(
   const member = { group, memberId: knownId, instanceId: null };
   const protocols = [{ name: 'range', metadata: encodeSubscription({ topics: [topic], userData }) }];
   const { memberId, generationId, members } = await connection.request(
-    joinGroupRequest(1, { ...member, protocols, sessionTimeoutMs: 300_000, rebalanceTimeoutMs: 300_000 }),
+    // Later versions would first refuse a member without an id.
+    {
+      ...joinGroupRequest({ ...member, protocols, sessionTimeoutMs: 300_000, rebalanceTimeoutMs: 300_000 }),
+      maxVersion: 3,
+    },
   );
   const assignment = encodeAssignment({ partitions: [{ topic, partition: 0 }], userData });
   const assignments = new Map(members.map((one) => [one.memberId, assignment]));
-  await connection.request(syncGroupRequest(0, { ...member, memberId, generationId }, assignments));
+  await connection.request(syncGroupRequest({ ...member, memberId, generationId }, assignments));
   return memberId;
 }
 

@@ -1,5 +1,5 @@
 import { BrokerConnection } from '../../../lib/kafka/connection/BrokerConnection';
-import { FETCH_API_KEY } from '../../../lib/kafka/protocol/fetch';
+import { FETCH } from '../../../lib/kafka/protocol/fetch';
 import { cluster, useCluster, zookeeper } from '../../support/cluster/useCluster';
 import { TestGroup } from '../../support/group/TestGroup';
 import { joinTraced, tracedMember, type TracedMember } from '../../support/group/tracedMember';
@@ -32,7 +32,7 @@ function recordFetches(): void {
     const connection = await connect(broker, options);
     const request = connection.request.bind(connection);
     jest.spyOn(connection, 'request').mockImplementation((asked, limits) => {
-      if (asked.apiKey === FETCH_API_KEY) fetches.push({ clientId, sentAt: nextInOrder() });
+      if (asked.api === FETCH) fetches.push({ clientId, sentAt: nextInOrder() });
       return request(asked, limits);
     });
     return connection;

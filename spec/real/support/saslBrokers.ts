@@ -100,7 +100,7 @@ export class CountedLogin implements SaslLogin {
 
 /** Resolves with an empty list if the broker serves this connection. */
 export function ping(connection: BrokerConnection): Promise<readonly unknown[]> {
-  return connection.request(listOffsetsRequest(connection.versions.listOffsets, [], 'read_uncommitted'));
+  return connection.request(listOffsetsRequest([], 'read_uncommitted'));
 }
 
 async function saslBrokers(options: RealClusterOptions, properties: BrokerProperties): Promise<SaslBrokers> {

@@ -67,22 +67,14 @@ function readAll(
   return count;
 }
 
-const offsets = (
-  connection: BrokerConnection,
-  time: 'smallest' | 'largest',
-): ReturnType<typeof listOffsetsRequest> =>
+const offsets = (time: 'smallest' | 'largest'): ReturnType<typeof listOffsetsRequest> =>
   listOffsetsRequest(
-    connection.versions.listOffsets,
     Array.from({ length: options.partitions }, (_, partition) => ({ topic: options.topic, partition, time })),
     'read_committed',
   );
 
-const fetching = (
-  connection: BrokerConnection,
-  maxWaitMs: number,
-  from: readonly number[] = [],
-): ReturnType<typeof fetchRequest> =>
-  fetchRequest(connection.versions.fetch, {
+const fetching = (maxWaitMs: number, from: readonly number[] = []): ReturnType<typeof fetchRequest> =>
+  fetchRequest({
     maxWaitMs,
     minBytes: 1,
     maxBytes: MAX_BYTES,
@@ -95,14 +87,13 @@ const fetching = (
     })),
   });
 
-/** The requests of a group to its coordinator that the broker supports. */
-function ofGroup({ versions }: BrokerConnection): KafkaRequest<unknown>[] {
-  const { offsetCommit, offsetFetch } = versions;
+/** The requests of a group to its coordinator. */
+function ofGroup(): KafkaRequest<unknown>[] {
   const positions = [{ topic: options.topic, partition: 0, nextOffset: 5 }];
   return [
     findCoordinatorRequest(GROUP),
-    ...(offsetCommit === null ? [] : [offsetCommitRequest(offsetCommit, GROUP, positions)]),
-    ...(offsetFetch === null ? [] : [offsetFetchRequest(offsetFetch, GROUP, positions)]),
+    offsetCommitRequest(GROUP, positions),
+    offsetFetchRequest(GROUP, positions, { requireStable: true }),
   ];
 }
 
@@ -114,14 +105,14 @@ function open(): Promise<BrokerConnection> {
 /** Sends several requests without waiting for the responses in between. */
 async function round(connection: BrokerConnection): Promise<void> {
   const call = <T>(request: KafkaRequest<T>): Promise<T | undefined> =>
-    settled(request.name, TIMEOUT_MS + BUSY_MS, () => connection.request(request), { outcomes });
+    settled(request.api.name, TIMEOUT_MS + BUSY_MS, () => connection.request(request), { outcomes });
   const [first, , , second] = await Promise.all([
-    call(fetching(connection, WAIT_MS)),
-    call(metadataRequest(connection.versions.metadata, [options.topic])),
-    call(offsets(connection, 'smallest')),
-    call(fetching(connection, WAIT_MS)),
-    call(offsets(connection, 'largest')),
-    ...ofGroup(connection).map((request) => call(request)),
+    call(fetching(WAIT_MS)),
+    call(metadataRequest([options.topic])),
+    call(offsets('smallest')),
+    call(fetching(WAIT_MS)),
+    call(offsets('largest')),
+    ...ofGroup().map((request) => call(request)),
   ]);
   for (const response of [first, second])
     for (const partition of response?.partitions ?? []) readAll(partition);
@@ -140,18 +131,18 @@ async function live(): Promise<void> {
 
 async function checkHealthy(): Promise<unknown> {
   const connection = await open();
-  const { topics } = await connection.request(metadataRequest(connection.versions.metadata, [options.topic]));
+  const { topics } = await connection.request(metadataRequest([options.topic]));
   let count = 0;
   const nexts = Array.from({ length: options.partitions }, () => 0);
   // Newer brokers convert only a part of a partition.
   for (let left = ROUNDS; left > 0; left -= 1) {
-    const { partitions } = await connection.request(fetching(connection, WAIT_MS, nexts));
+    const { partitions } = await connection.request(fetching(WAIT_MS, nexts));
     for (const part of partitions) {
       count += readAll(part, nexts[part.partition]);
       nexts[part.partition] = Math.max(nexts[part.partition] ?? 0, scanMessageSet(part.records).nextOffset);
     }
   }
-  const smallest = await connection.request(offsets(connection, 'smallest'));
+  const smallest = await connection.request(offsets('smallest'));
   connection.close();
   return [topics[0]?.partitions.length, count, smallest.map(({ offset }) => offset)];
 }

@@ -3,9 +3,16 @@ import { connect } from 'node:net';
 
 import { resetSocket } from '../../../lib/testing/network/resetSocket';
 import { HOST, type ServerAddress } from '../cluster/clusterFiles';
+import { CLIENT_APIS, type ClientApiName } from './clientApis';
 import { FaultProxy } from './FaultProxy';
 import { withLength } from './frames';
-import { KafkaRequest, type ApiName, type Fields } from './kafkaFrames';
+import {
+  KafkaRequest,
+  type ApiName,
+  type ChangedResponse,
+  type Fields,
+  type ResponseFields,
+} from './kafkaFrames';
 import type { Link } from './Link';
 
 /** A response that is held back. */
@@ -22,6 +29,13 @@ export interface DelayedRequest {
   readonly sent: Promise<void>;
   /** Lets it arrive. Resolves when the broker has responded, which the client never learns. */
   deliver(): Promise<void>;
+}
+
+/** A rule that changes responses. */
+export interface Rewrite {
+  /** How many it has changed. */
+  readonly count: number;
+  stop(): void;
 }
 
 /** The data that a client receives for a fetch, and whether the connection ends after it. */
@@ -57,6 +71,7 @@ export class KafkaTap implements AsyncDisposable {
   readonly #seen: { readonly request: KafkaRequest; readonly link: Link; readonly atMs: number }[] = [];
   readonly #holds: Hold[] = [];
   readonly #delays: (Rule & { readonly keep: (frame: Buffer) => void })[] = [];
+  readonly #rewrites = new Set<(frame: Buffer, request: KafkaRequest) => Buffer>();
 
   private constructor(target: ServerAddress, clients: string) {
     this.proxy = new FaultProxy(target, (link) => this.#carry(link));
@@ -124,6 +139,26 @@ export class KafkaTap implements AsyncDisposable {
     return { arrived, release };
   }
 
+  /**
+   * Changes all responses of this kind, in whichever version they come. `change` returns the new fields, or undefined to
+   * leave a response alone.
+   */
+  rewrite<A extends ClientApiName>(
+    api: A,
+    change: (response: ResponseFields<A>, request: KafkaRequest) => ChangedResponse<A> | undefined,
+  ): Rewrite {
+    const rule = (frame: Buffer, request: KafkaRequest): Buffer => {
+      if (request.header.apiKey !== CLIENT_APIS[api].key) return frame;
+      const changed = change(request.readResponse(api, frame), request);
+      if (changed === undefined) return frame;
+      rewrite.count += 1;
+      return request.writeResponse(api, changed);
+    };
+    const rewrite = { count: 0, stop: () => void this.#rewrites.delete(rule) };
+    this.#rewrites.add(rule);
+    return rewrite;
+  }
+
   /** Keeps the next request of this kind from the broker, also after the client has given up its connection. */
   delay(api: ApiName, clientId: string): DelayedRequest {
     const frame = new Promise<Buffer>((keep) => this.#delays.push({ api, clientId, keep }));
@@ -165,8 +200,9 @@ export class KafkaTap implements AsyncDisposable {
     link.onFrames('responses', (frame) => {
       const { request, hold } = pending.shift() ?? {};
       const respond = (errorCode?: number): void => {
-        const response =
-          errorCode === undefined || request === undefined ? frame : request.refusal(errorCode);
+        let response = errorCode === undefined || request === undefined ? frame : request.refusal(errorCode);
+        if (request !== undefined && !link.isSpared)
+          for (const rule of this.#rewrites) response = rule(response, request);
         link.pass('responses', () => this.#respond(link, withLength(response), request));
       };
       hold?.arrived();

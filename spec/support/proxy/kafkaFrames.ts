@@ -1,4 +1,6 @@
 /** Reads the requests of Kafka with the schemas of the embedded brokers. Frames come without their lengths. */
+import { ByteReader } from '../../../lib/kafka/protocol/encoding/ByteReader';
+import { hasTaggedResponseHeader, type Layout, type ResponseOf } from '../../../lib/kafka/protocol/wire';
 import {
   readHeader,
   readRequest,
@@ -8,9 +10,15 @@ import {
 } from '../../../lib/testing/kafka/protocol/Api';
 import { HANDLERS_BY_KEY, type HANDLERS } from '../../../lib/testing/kafka/requests/handlers';
 import type { RequestContext } from '../../../lib/testing/kafka/requests/RequestHandler';
+import { CLIENT_APIS, type ClientApiName } from './clientApis';
 
 export type ApiName = keyof typeof HANDLERS;
 export type Fields<A extends ApiName> = RequestOf<(typeof HANDLERS)[A]['api']>;
+export type ResponseFields<A extends ClientApiName> = ResponseOf<(typeof CLIENT_APIS)[A]>;
+/** Fields that are left out get their defaults. */
+export type ChangedResponse<A extends ClientApiName> = Parameters<
+  (typeof CLIENT_APIS)[A]['response']['write']
+>[1];
 
 export class KafkaRequest {
   readonly frame: Buffer;
@@ -34,6 +42,22 @@ export class KafkaRequest {
   /** The decoded body; null if this is another kind of request. */
   as<A extends ApiName>(api: A): Fields<A> | null {
     return api === this.api ? (this.#decoded as Fields<A>) : null;
+  }
+
+  /** Decodes the response to this request, which must be of that kind. */
+  readResponse<A extends ClientApiName>(api: A, frame: Buffer): ResponseFields<A> {
+    const layout = CLIENT_APIS[api];
+    const { version } = this.header;
+    const reader = new ByteReader(frame, version, version >= layout.flexibleSince);
+    reader.int32(); // correlation id
+    if (hasTaggedResponseHeader(layout, version)) reader.tags();
+    return layout.response.read(reader) as ResponseFields<A>;
+  }
+
+  /** Encodes a response to this request, which must be of that kind. */
+  writeResponse<A extends ClientApiName>(api: A, fields: ChangedResponse<A>): Buffer {
+    const layout: Layout = CLIENT_APIS[api];
+    return writeResponse(layout, this.header, fields as never);
   }
 
   /** A response with this error. */

@@ -15,7 +15,7 @@ import { offsetCommit } from '../../../lib/testing/kafka/requests/offsetCommit';
 import { offsetFetch } from '../../../lib/testing/kafka/requests/offsetFetch';
 import { produce } from '../../../lib/testing/kafka/requests/produce';
 import { syncGroup } from '../../../lib/testing/kafka/requests/syncGroup';
-import type { Type } from '../../../lib/testing/kafka/protocol/types';
+import type { Type } from '../../../lib/kafka/protocol/encoding/types';
 
 /** An API whose request and response can both be read and written. */
 export interface TwoWayApi extends Api<unknown, never> {

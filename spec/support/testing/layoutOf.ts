@@ -5,11 +5,13 @@ import {
   int32,
   int64,
   int8,
+  lenientBytes,
+  lenientString,
   nullableBytes,
   nullableString,
   string,
   uuid,
-} from '../../../lib/testing/kafka/protocol/types';
+} from '../../../lib/kafka/protocol/encoding/types';
 import { type AnyField, type AnyType, isIn, isItems, isStruct, type AnyStruct } from './typeShapes';
 
 const FIXED = new Map<AnyType, string>([
@@ -24,6 +26,8 @@ const COMPACT_IF_FLEXIBLE = new Map<AnyType, string>([
   [string, 'STRING'],
   [nullableString, 'NULLABLE_STRING'],
   [bytes, 'BYTES'],
+  [lenientString, 'STRING'],
+  [lenientBytes, 'BYTES'],
   [nullableBytes, 'RECORDS'],
 ]);
 

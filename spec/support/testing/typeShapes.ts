@@ -1,5 +1,5 @@
-import type { Field, Struct } from '../../../lib/testing/kafka/protocol/struct';
-import type { Items, Type } from '../../../lib/testing/kafka/protocol/types';
+import type { Field, Struct } from '../../../lib/kafka/protocol/encoding/struct';
+import type { Items, Type } from '../../../lib/kafka/protocol/encoding/types';
 
 export type AnyType = Type<unknown, never>;
 export type AnyField = Field<unknown, never>;

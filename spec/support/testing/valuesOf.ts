@@ -6,11 +6,13 @@ import {
   int32,
   int64,
   int8,
+  lenientBytes,
+  lenientString,
   nullableBytes,
   nullableString,
   string,
   uuid,
-} from '../../../lib/testing/kafka/protocol/types';
+} from '../../../lib/kafka/protocol/encoding/types';
 import { type AnyField, type AnyType, isIn, isItems, isStruct } from './typeShapes';
 
 const buffers = fc.uint8Array({ maxLength: 200 }).map((array) => Buffer.from(array));
@@ -20,10 +22,12 @@ const VALUES = new Map<AnyType, fc.Arbitrary<unknown>>([
   [int16, fc.integer({ min: -0x8000, max: 0x7fff })],
   [int32, fc.integer()],
   [int64, fc.maxSafeInteger()],
-  [uuid, fc.stringMatching(/^[0-9a-f]{32}$/)],
+  [uuid, fc.uint8Array({ minLength: 16, maxLength: 16 }).map((id) => Buffer.from(id).toString('base64url'))],
   [string, fc.string({ unit: 'grapheme' })],
   [nullableString, fc.option(fc.string({ unit: 'grapheme' }))],
   [bytes, buffers],
+  [lenientString, fc.string()],
+  [lenientBytes, buffers],
   [nullableBytes, fc.option(buffers)],
 ]);
 

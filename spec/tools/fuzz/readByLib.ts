@@ -1,6 +1,6 @@
 import { ConnectorError } from '../../../lib/common/errors';
 import { fetchRequest, type FetchResponse, type FetchedPartition } from '../../../lib/kafka/protocol/fetch';
-import { ByteReader } from '../../../lib/kafka/protocol/wire';
+import { decodeResponse } from '../../../lib/kafka/protocol/wire';
 import { MessageCursor, type MessageCursorOptions } from '../../../lib/kafka/records/MessageCursor';
 import type { SpecFetchVersion } from '../../support/records/fetchResponse';
 import { must } from './FuzzFailure';
@@ -19,18 +19,15 @@ export interface LibResult {
 
 /** The response as the connector decodes it, or its ConnectorError; other errors are thrown. */
 export function readResponseByLib(version: SpecFetchVersion, body: Buffer): FetchResponse | ConnectorError {
-  const request = fetchRequest(version, {
+  const request = fetchRequest({
     maxWaitMs: 0,
     minBytes: 0,
     maxBytes: 0,
     isolationLevel: 'read_uncommitted',
     partitions: [],
   });
-  const reader = new ByteReader(body, request.name, 'broker:9092');
   try {
-    const response = request.read(reader);
-    reader.end();
-    return response;
+    return decodeResponse(request, body, { version, broker: 'broker:9092', isCut: false });
   } catch (error) {
     if (ConnectorError.is(error)) return error;
     throw error;

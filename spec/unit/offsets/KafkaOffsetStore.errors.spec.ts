@@ -156,7 +156,7 @@ describe('a commit to Kafka', () => {
     await store.write(AT, AGAIN);
     const errors = await store.write(AT, AGAIN);
     expect([...errors.values()]).toMatchObject(AT.map(() => ({ code: 'BROKER_UNREACHABLE' })));
-    expect(errors.get('t/0')?.message).toMatch(/OffsetCommit v2 within \d+ ms/);
+    expect(errors.get('t/0')?.message).toMatch(/OffsetCommit within \d+ ms/);
     await expect(store.write(AT, AGAIN)).resolves.toEqual(new Map());
     expect(broker.asked.filter((one) => one === 'FindCoordinator')).toHaveLength(2);
   });
@@ -362,7 +362,7 @@ describe('reading offsets from Kafka', () => {
     const invalid = { code: 'OFFSET_INVALID' };
     expect([...read.values()]).toMatchObject([null, 0, 2 ** 53 - 1, invalid, invalid, null]);
     expect(read.get('t/3')).toMatchObject({
-      message: expect.stringContaining('9007199254740992') as string,
+      message: expect.stringContaining('more than 2^53-1') as string,
       context: { topic: 't', partition: 3 },
     });
   });

@@ -5,27 +5,29 @@ const LIB = path.resolve(__dirname, '../../../lib');
 
 /**
  * What the embedded servers may import from the client. Apart from these files, they must share no code that reads or
- * writes the protocols.
+ * writes the protocols, or a mistake in it would cancel out.
  */
 const SHARED = [
   // Verified with captured bytes of real brokers: spec/unit/kafka/compression, spec/unit/kafka/records.
   /^kafka\/compression\/\w+\.ts$/,
   /^kafka\/records\/crc\w+\.ts$/,
-  /^kafka\/protocol\/errorNames\.ts$/,
+  // Verified with Kafka's own schemas and bytes: spec/unit/kafka/protocol.
+  /^kafka\/protocol\/(encoding\/)?\w+\.ts$/,
   // Text for error messages.
   /^common\/(excerpt|shownValue|unknownNames|wrongArguments)\.ts$/,
 ];
 
 /** All imports between files of lib, by path. */
-function importsIn(folder: string): { from: string; to: string }[] {
+function importsIn(folder: string): { from: string; to: string; names: string[] }[] {
   const files = readdirSync(path.join(LIB, folder), { recursive: true, encoding: 'utf8' });
   return files
     .filter((file) => file.endsWith('.ts'))
     .flatMap((file) => {
       const from = path.join(folder, file);
       const text = readFileSync(path.join(LIB, from), 'utf8');
-      return Array.from(text.matchAll(/from '(\.[^']+)'/g), ([, name = '']) => ({
+      return Array.from(text.matchAll(/([^;]*)from '(\.[^']+)'/g), ([, clause = '', name = '']) => ({
         from,
+        names: clause.split(/\W+/),
         to: `${path.join(path.dirname(from), name)}.ts`,
       }));
     });
@@ -34,7 +36,15 @@ function importsIn(folder: string): { from: string; to: string }[] {
 describe('the embedded servers', () => {
   const isServer = (file: string): boolean => file.startsWith('testing/');
 
-  it('share no encoder with the client', () => {
+  it('use the layouts of requests, but not what the client makes of them', () => {
+    const names = importsIn('testing')
+      .filter(({ to }) => /^kafka\/protocol\/\w+\.ts$/.test(to))
+      .flatMap(({ names }) => names);
+    expect(names).toContain('METADATA');
+    expect(names.filter((name) => /^[a-z]\w+Request$|^(en|de)code/.test(name))).toEqual([]);
+  });
+
+  it('share only verified code with the client', () => {
     const outside = importsIn('testing').filter(({ to }) => !isServer(to));
     expect(outside.length).toBeGreaterThan(5);
     expect(outside.filter(({ to }) => !SHARED.some((pattern) => pattern.test(to)))).toEqual([]);

@@ -28,7 +28,7 @@ export interface PartitionState {
 
 export interface TopicState {
   readonly name: string;
-  /** 32 hexadecimal digits. */
+  /** In base64url. */
   readonly topicId: string;
   readonly config: ReadonlyMap<string, string>;
   /** Partition n is at index n. */

@@ -5,7 +5,7 @@ import { type Generation, isSince } from '../protocol/Generation';
 export interface TopicNode {
   /** Replicas per partition. */
   readonly assignment: readonly (readonly number[])[];
-  /** 32 hexadecimal digits; null for nodes written by Kafka before 2.8 or by older tools. */
+  /** In base64url; null for nodes written by Kafka before 2.8 or by older tools. */
   readonly topicId: string | null;
 }
 
@@ -21,7 +21,7 @@ export function readTopicNode(data: Buffer): TopicNode | null {
   const topicId = node['topic_id'];
   return {
     assignment,
-    topicId: typeof topicId === 'string' ? Buffer.from(topicId, 'base64url').toString('hex') : null,
+    topicId: typeof topicId === 'string' ? topicId : null,
   };
 }
 
@@ -29,8 +29,13 @@ export function readTopicNode(data: Buffer): TopicNode | null {
 export function writeTopicNode(generation: Generation, { assignment, topicId }: TopicNode): string {
   const partitions = Object.fromEntries(assignment.entries());
   if (!isSince(generation, '3.9') || topicId === null) return JSON.stringify({ version: 1, partitions });
-  const topic_id = Buffer.from(topicId, 'hex').toString('base64url');
-  return JSON.stringify({ partitions, topic_id, adding_replicas: {}, removing_replicas: {}, version: 3 });
+  return JSON.stringify({
+    partitions,
+    topic_id: topicId,
+    adding_replicas: {},
+    removing_replicas: {},
+    version: 3,
+  });
 }
 
 /** Reads /brokers/topics/T/partitions/P/state. */

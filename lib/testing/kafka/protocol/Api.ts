@@ -1,15 +1,11 @@
+import { ByteReader } from '../../../kafka/protocol/encoding/ByteReader';
+import { ByteWriter } from '../../../kafka/protocol/encoding/ByteWriter';
+import type { Readable, Writable } from '../../../kafka/protocol/encoding/types';
+import { hasTaggedResponseHeader, type Layout } from '../../../kafka/protocol/wire';
 import type { Generation } from './Generation';
-import { ProtocolReader } from './ProtocolReader';
-import { ProtocolWriter } from './ProtocolWriter';
-import type { Readable, Writable } from './types';
 
 /** One kind of request and its response, in all versions that embedded brokers support. */
-export interface Api<Q, R> {
-  /** As in Kafka's protocol: Produce is 0, Fetch is 1. */
-  readonly key: number;
-  readonly name: string;
-  /** First version with compact lengths and tagged fields (KIP-482). */
-  readonly flexibleSince: number;
+export interface Api<Q, R> extends Pick<Layout, 'key' | 'name' | 'flexibleSince'> {
   /** The oldest version in releases that have removed some (KIP-896). Default 0. */
   readonly oldest?: Readonly<Partial<Record<Generation, number>>>;
   /** The newest version that each release supports; null if it does not know the request. */
@@ -38,19 +34,15 @@ export function readHeader(
   frame: Buffer,
   flexibleSinceOf: (apiKey: number) => number,
 ): { header: RequestHeader; body: Buffer } {
-  const reader = new ProtocolReader(frame);
+  const reader = new ByteReader(frame);
   const apiKey = reader.int16();
   const version = reader.int16();
   const correlationId = reader.int32();
   const clientBytes = reader.int16();
   const clientId = clientBytes < 0 ? null : reader.raw(clientBytes).toString('utf8');
-  if (version >= flexibleSinceOf(apiKey)) {
-    for (let left = reader.unsignedVarint(); left > 0; left--) {
-      reader.unsignedVarint();
-      reader.raw(reader.unsignedVarint());
-    }
-  }
-  return { header: { apiKey, version, correlationId, clientId }, body: reader.raw(reader.remainingBytes) };
+  const rest = new ByteReader(reader.raw(reader.remainingBytes), version, version >= flexibleSinceOf(apiKey));
+  rest.tags();
+  return { header: { apiKey, version, correlationId, clientId }, body: rest.raw(rest.remainingBytes) };
 }
 
 export function readRequest<Q>(
@@ -58,7 +50,7 @@ export function readRequest<Q>(
   version: number,
   body: Buffer,
 ): Q {
-  return api.request.read(new ProtocolReader(body, version, version >= api.flexibleSince));
+  return api.request.read(new ByteReader(body, version, version >= api.flexibleSince));
 }
 
 /** The whole response frame, without its length. */
@@ -67,11 +59,9 @@ export function writeResponse<R>(
   { version, correlationId }: Pick<RequestHeader, 'version' | 'correlationId'>,
   response: R,
 ): Buffer {
-  const isFlexible = version >= api.flexibleSince;
-  const writer = new ProtocolWriter(version, isFlexible);
+  const writer = new ByteWriter(version, version >= api.flexibleSince);
   writer.int32(correlationId);
-  // ApiVersions keeps the old response header: its clients do not know yet which versions the broker supports.
-  if (isFlexible && api.key !== 18) writer.unsignedVarint(0);
+  if (hasTaggedResponseHeader(api, version)) writer.unsignedVarint(0);
   api.response.write(writer, response);
   return writer.toBuffer();
 }

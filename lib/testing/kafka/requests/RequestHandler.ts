@@ -1,12 +1,8 @@
+import type { VersionRange } from '../../../kafka/protocol/wire';
 import type { KafkaState } from '../cluster/KafkaState';
 import type { GroupCoordinator } from '../groups/GroupCoordinator';
 import type { Api, RequestHeader } from '../protocol/Api';
 import type { Generation } from '../protocol/Generation';
-
-export interface VersionRange {
-  readonly min: number;
-  readonly max: number;
-}
 
 /** What a handler knows besides the fields of the request. */
 export interface RequestContext {

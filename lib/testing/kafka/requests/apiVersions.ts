@@ -2,42 +2,16 @@
  * ApiVersions: versions 0 to 4, in each Kafka release up to `apiVersions.newest`; 0.8 and 0.9 do not know it.
  * Leaves out: features (3.9 has none to agree on, and those of 4 are not imitated) and quotas.
  */
+import { API_VERSIONS } from '../../../kafka/protocol/apiVersions';
 import type { Api, ResponseOf } from '../protocol/Api';
 import { INVALID_REQUEST, NONE, UNSUPPORTED_VERSION } from '../protocol/errorCodes';
 import { type Generation, isSince } from '../protocol/Generation';
-import { field, struct } from '../protocol/struct';
-import { array, bool, int16, int32, int64, string } from '../protocol/types';
 import { produce } from './produce';
 import { requestHandler, type RequestContext } from './RequestHandler';
 
-const request = struct({
-  clientSoftwareName: field(string, { since: 3 }),
-  clientSoftwareVersion: field(string, { since: 3 }),
-});
-
-const response = struct({
-  errorCode: field(int16),
-  apiKeys: field(array(struct({ apiKey: field(int16), minVersion: field(int16), maxVersion: field(int16) }))),
-  throttleTimeMs: field(int32, { since: 1 }),
-  supportedFeatures: field(
-    array(struct({ name: field(string), minVersion: field(int16), maxVersion: field(int16) })),
-    { since: 3, tag: 0 },
-  ),
-  finalizedFeaturesEpoch: field(int64, { since: 3, tag: 1, fallback: -1 }),
-  finalizedFeatures: field(
-    array(struct({ name: field(string), maxVersionLevel: field(int16), minVersionLevel: field(int16) })),
-    { since: 3, tag: 2 },
-  ),
-  zkMigrationReady: field(bool, { since: 3, tag: 3 }),
-});
-
 export const apiVersions = {
-  key: 18,
-  name: 'ApiVersions',
-  flexibleSince: 3,
+  ...API_VERSIONS,
   newest: { '0.8': null, '0.9': null, '0.10.2': 0, '1.1': 1, '3.9': 4, '4': 4 },
-  request,
-  response,
 } satisfies Api<unknown, never>;
 
 type Response = ResponseOf<typeof apiVersions>;

@@ -2,54 +2,14 @@
  * DescribeGroups: versions 0 to 6, in each Kafka release up to `describeGroups.newest`; 0.8 does not know it.
  * Leaves out: authorization (clients may do everything) and quotas.
  */
+import { DESCRIBE_GROUPS } from '../../../kafka/protocol/describeGroups';
 import type { Api } from '../protocol/Api';
 import { GROUP_ID_NOT_FOUND, NONE } from '../protocol/errorCodes';
-import { field, struct } from '../protocol/struct';
-import { array, bool, bytes, int16, int32, nullableString, string } from '../protocol/types';
 import { requestHandler } from './RequestHandler';
-import { UNKNOWN_OPERATIONS } from './sharedLayouts';
-
-const request = struct({
-  groups: field(array(string)),
-  includeAuthorizedOperations: field(bool, { since: 3 }),
-});
-
-const response = struct({
-  throttleTimeMs: field(int32, { since: 1 }),
-  groups: field(
-    array(
-      struct({
-        errorCode: field(int16),
-        errorMessage: field(nullableString, { since: 6 }),
-        groupId: field(string),
-        groupState: field(string),
-        protocolType: field(string),
-        protocolData: field(string),
-        members: field(
-          array(
-            struct({
-              memberId: field(string),
-              groupInstanceId: field(nullableString, { since: 4 }),
-              clientId: field(string),
-              clientHost: field(string),
-              memberMetadata: field(bytes),
-              memberAssignment: field(bytes),
-            }),
-          ),
-        ),
-        authorizedOperations: field(int32, { since: 3, fallback: UNKNOWN_OPERATIONS }),
-      }),
-    ),
-  ),
-});
 
 export const describeGroups = {
-  key: 15,
-  name: 'DescribeGroups',
-  flexibleSince: 5,
+  ...DESCRIBE_GROUPS,
   newest: { '0.8': null, '0.9': 0, '0.10.2': 0, '1.1': 1, '3.9': 5, '4': 6 },
-  request,
-  response,
 } satisfies Api<unknown, never>;
 
 /** A bit for each operation; without an authorizer, a client may do all of them. */

@@ -2,52 +2,18 @@
  * FindCoordinator: versions 0 to 6, in each Kafka release up to `findCoordinator.newest`.
  * Leaves out: coordinators of transactions and of share groups (none is ever available), and quotas.
  */
+import { FIND_COORDINATOR } from '../../../kafka/protocol/findCoordinator';
 import type { KafkaState } from '../cluster/KafkaState';
 import { OFFSETS_TOPIC } from '../cluster/Topic';
 import { coordinatorPartition } from '../groups/GroupCoordinator';
 import type { Api } from '../protocol/Api';
 import { COORDINATOR_NOT_AVAILABLE, INVALID_REQUEST, NONE } from '../protocol/errorCodes';
 import { isSince } from '../protocol/Generation';
-import { field, struct } from '../protocol/struct';
-import { array, int16, int32, int8, nullableString, string } from '../protocol/types';
 import { requestHandler } from './RequestHandler';
 
-const request = struct({
-  key: field(string, { until: 3 }),
-  keyType: field(int8, { since: 1 }),
-  coordinatorKeys: field(array(string), { since: 4 }),
-});
-
-const response = struct({
-  throttleTimeMs: field(int32, { since: 1 }),
-  errorCode: field(int16, { until: 3 }),
-  errorMessage: field(nullableString, { since: 1, until: 3, fallback: '' }),
-  nodeId: field(int32, { until: 3 }),
-  host: field(string, { until: 3 }),
-  port: field(int32, { until: 3 }),
-  coordinators: field(
-    array(
-      struct({
-        key: field(string),
-        nodeId: field(int32),
-        host: field(string),
-        port: field(int32),
-        errorCode: field(int16),
-        errorMessage: field(nullableString, { fallback: '' }),
-      }),
-    ),
-    { since: 4 },
-  ),
-});
-
-/** From version 4 on, one request asks for several keys. */
 export const findCoordinator = {
-  key: 10,
-  name: 'FindCoordinator',
-  flexibleSince: 3,
+  ...FIND_COORDINATOR,
   newest: { '0.8': 0, '0.9': 0, '0.10.2': 0, '1.1': 1, '3.9': 6, '4': 6 },
-  request,
-  response,
 } satisfies Api<unknown, never>;
 
 /* Key types. 1 is a transactional id. */

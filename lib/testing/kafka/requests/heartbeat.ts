@@ -2,32 +2,15 @@
  * Heartbeat: versions 0 to 4, in each Kafka release up to `heartbeat.newest`; 0.8 does not know it.
  * Leaves out: quotas.
  */
+import { HEARTBEAT } from '../../../kafka/protocol/groupRequests';
 import type { Group } from '../groups/Group';
 import type { Api, RequestOf } from '../protocol/Api';
 import { ILLEGAL_GENERATION, NONE, REBALANCE_IN_PROGRESS, UNKNOWN_MEMBER_ID } from '../protocol/errorCodes';
-import { field, struct } from '../protocol/struct';
-import { int16, int32, nullableString, string } from '../protocol/types';
 import { requestHandler } from './RequestHandler';
 
-const request = struct({
-  groupId: field(string),
-  generationId: field(int32),
-  memberId: field(string),
-  groupInstanceId: field(nullableString, { since: 3 }),
-});
-
-const response = struct({
-  throttleTimeMs: field(int32, { since: 1 }),
-  errorCode: field(int16),
-});
-
 export const heartbeat = {
-  key: 12,
-  name: 'Heartbeat',
-  flexibleSince: 4,
+  ...HEARTBEAT,
   newest: { '0.8': null, '0.9': 0, '0.10.2': 0, '1.1': 1, '3.9': 4, '4': 4 },
-  request,
-  response,
 } satisfies Api<unknown, never>;
 
 export const heartbeatHandler = requestHandler(heartbeat, {

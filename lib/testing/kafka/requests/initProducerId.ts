@@ -4,8 +4,8 @@
  */
 import type { Api, ResponseOf } from '../protocol/Api';
 import { INVALID_REQUEST, NONE, TRANSACTIONAL_ID_AUTHORIZATION_FAILED } from '../protocol/errorCodes';
-import { field, struct } from '../protocol/struct';
-import { int16, int32, int64, nullableString } from '../protocol/types';
+import { field, struct } from '../../../kafka/protocol/encoding/struct';
+import { int16, int32, int64, nullableString } from '../../../kafka/protocol/encoding/types';
 import { requestHandler } from './RequestHandler';
 
 const request = struct({

@@ -2,6 +2,7 @@
  * JoinGroup: versions 0 to 9, in each Kafka release from `oldest` to `newest`; 0.8 does not know it.
  * Leaves out: group.max.size, the reason that a client gives, and quotas.
  */
+import { JOIN_GROUP } from '../../../kafka/protocol/groupRequests';
 import type { RandomNumbers } from '../../util/RandomNumbers';
 import type { Group } from '../groups/Group';
 import { GroupMember, type MemberTraits } from '../groups/GroupMember';
@@ -16,49 +17,12 @@ import {
   UNKNOWN_MEMBER_ID,
   UNKNOWN_SERVER_ERROR,
 } from '../protocol/errorCodes';
-import { field, struct } from '../protocol/struct';
-import { array, bool, bytes, int16, int32, nullableString, string } from '../protocol/types';
 import { requestHandler, type RequestContext } from './RequestHandler';
 
-const request = struct({
-  groupId: field(string),
-  sessionTimeoutMs: field(int32),
-  rebalanceTimeoutMs: field(int32, { since: 1, fallback: -1 }),
-  memberId: field(string),
-  groupInstanceId: field(nullableString, { since: 5 }),
-  protocolType: field(string),
-  protocols: field(array(struct({ name: field(string), metadata: field(bytes) }))),
-  reason: field(nullableString, { since: 8 }),
-});
-
-const response = struct({
-  throttleTimeMs: field(int32, { since: 2 }),
-  errorCode: field(int16),
-  generationId: field(int32, { fallback: -1 }),
-  protocolType: field(nullableString, { since: 7 }),
-  protocolName: field(nullableString, { nullableSince: 7, fallback: '' }),
-  leader: field(string),
-  skipAssignment: field(bool, { since: 9 }),
-  memberId: field(string),
-  members: field(
-    array(
-      struct({
-        memberId: field(string),
-        groupInstanceId: field(nullableString, { since: 5 }),
-        metadata: field(bytes),
-      }),
-    ),
-  ),
-});
-
 export const joinGroup = {
-  key: 11,
-  name: 'JoinGroup',
-  flexibleSince: 6,
+  ...JOIN_GROUP,
   oldest: { '4': 2 },
   newest: { '0.8': null, '0.9': 0, '0.10.2': 1, '1.1': 2, '3.9': 9, '4': 9 },
-  request,
-  response,
 } satisfies Api<unknown, never>;
 
 type Result = JoinResult | Promise<JoinResult | null>;

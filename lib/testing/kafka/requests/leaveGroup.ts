@@ -2,52 +2,16 @@
  * LeaveGroup: versions 0 to 5, in each Kafka release up to `leaveGroup.newest`; 0.8 does not know it.
  * Leaves out: the reasons that a client gives, and quotas.
  */
+import { LEAVE_GROUP } from '../../../kafka/protocol/groupRequests';
 import type { Group } from '../groups/Group';
 import type { MemberIdentity } from '../groups/Roster';
 import type { Api } from '../protocol/Api';
 import { NONE, UNKNOWN_MEMBER_ID } from '../protocol/errorCodes';
-import { field, struct } from '../protocol/struct';
-import { array, int16, int32, nullableString, string } from '../protocol/types';
 import { requestHandler } from './RequestHandler';
 
-const request = struct({
-  groupId: field(string),
-  memberId: field(string, { until: 2 }),
-  members: field(
-    array(
-      struct({
-        memberId: field(string),
-        groupInstanceId: field(nullableString),
-        reason: field(nullableString, { since: 5 }),
-      }),
-    ),
-    { since: 3 },
-  ),
-});
-
-const response = struct({
-  throttleTimeMs: field(int32, { since: 1 }),
-  errorCode: field(int16),
-  members: field(
-    array(
-      struct({
-        memberId: field(string),
-        groupInstanceId: field(nullableString),
-        errorCode: field(int16),
-      }),
-    ),
-    { since: 3 },
-  ),
-});
-
-/** Up to version 2, a request removes one member; later versions remove several. */
 export const leaveGroup = {
-  key: 13,
-  name: 'LeaveGroup',
-  flexibleSince: 4,
+  ...LEAVE_GROUP,
   newest: { '0.8': null, '0.9': 0, '0.10.2': 0, '1.1': 1, '3.9': 5, '4': 5 },
-  request,
-  response,
 } satisfies Api<unknown, never>;
 
 const FIRST_WITH_SEVERAL_MEMBERS = 3;

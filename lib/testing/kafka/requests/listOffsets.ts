@@ -2,6 +2,7 @@
  * ListOffsets: versions 0 to 10, in each Kafka release from `oldest` to `newest`.
  * Leaves out: transactions, tiered storage and quotas. A log has a single segment, which shows in version 0.
  */
+import { LIST_OFFSETS } from '../../../kafka/protocol/listOffsets';
 import type { PartitionState } from '../cluster/KafkaState';
 import type { Api, RequestOf, ResponseOf } from '../protocol/Api';
 import {
@@ -13,49 +14,13 @@ import {
   UNSUPPORTED_VERSION,
 } from '../protocol/errorCodes';
 import { isSince } from '../protocol/Generation';
-import { field, struct } from '../protocol/struct';
-import { array, int16, int32, int64, int8 } from '../protocol/types';
 import { accessPartition, groupByTopic, namesOf } from './partitions';
 import { requestHandler, type RequestContext } from './RequestHandler';
-import { topicsWith } from './sharedLayouts';
 
-const request = struct({
-  replicaId: field(int32),
-  isolationLevel: field(int8, { since: 2 }),
-  topics: field(
-    topicsWith({
-      partitionIndex: field(int32),
-      currentLeaderEpoch: field(int32, { since: 4, fallback: -1 }),
-      timestamp: field(int64),
-      maxNumOffsets: field(int32, { until: 0, fallback: 1 }),
-    }),
-  ),
-  timeoutMs: field(int32, { since: 10 }),
-});
-
-const response = struct({
-  throttleTimeMs: field(int32, { since: 2 }),
-  topics: field(
-    topicsWith({
-      partitionIndex: field(int32),
-      errorCode: field(int16),
-      oldStyleOffsets: field(array(int64), { until: 0 }),
-      timestamp: field(int64, { since: 1, fallback: -1 }),
-      offset: field(int64, { since: 1, fallback: -1 }),
-      leaderEpoch: field(int32, { since: 4, fallback: -1 }),
-    }),
-  ),
-});
-
-/** Version 0 returns a list of segment offsets, later versions one offset. */
 export const listOffsets = {
-  key: 2,
-  name: 'ListOffsets',
-  flexibleSince: 6,
+  ...LIST_OFFSETS,
   oldest: { '4': 1 },
   newest: { '0.8': 0, '0.9': 0, '0.10.2': 1, '1.1': 2, '3.9': 9, '4': 10 },
-  request,
-  response,
 } satisfies Api<unknown, never>;
 
 type Request = RequestOf<typeof listOffsets>;

@@ -2,6 +2,8 @@
  * Metadata: versions 0 to 13, in each Kafka release up to `metadata.newest`.
  * Leaves out: authorization (clients may do everything) and quotas.
  */
+import { NO_UUID } from '../../../kafka/protocol/encoding/types';
+import { METADATA } from '../../../kafka/protocol/metadata';
 import type { PartitionState, TopicState } from '../cluster/KafkaState';
 import { isInternal, isTopicName } from '../cluster/Topic';
 import type { Api, RequestOf, ResponseOf } from '../protocol/Api';
@@ -16,77 +18,12 @@ import {
   UNKNOWN_TOPIC_OR_PARTITION,
 } from '../protocol/errorCodes';
 import { isSince } from '../protocol/Generation';
-import { field, struct } from '../protocol/struct';
-import { array, bool, int16, int32, nullableArray, nullableString, string, uuid } from '../protocol/types';
 import { namesOf } from './partitions';
 import { requestHandler, type RequestContext } from './RequestHandler';
-import { UNKNOWN_OPERATIONS } from './sharedLayouts';
 
-const request = struct({
-  topics: field(
-    nullableArray(
-      struct({
-        topicId: field(uuid, { since: 10 }),
-        name: field(nullableString, { nullableSince: 10, fallback: '' }),
-      }),
-    ),
-    { nullableSince: 1, fallback: [] },
-  ),
-  allowAutoTopicCreation: field(bool, { since: 4, fallback: true }),
-  includeClusterAuthorizedOperations: field(bool, { since: 8, until: 10 }),
-  includeTopicAuthorizedOperations: field(bool, { since: 8 }),
-});
-
-const response = struct({
-  throttleTimeMs: field(int32, { since: 3 }),
-  brokers: field(
-    array(
-      struct({
-        nodeId: field(int32),
-        host: field(string),
-        port: field(int32),
-        rack: field(nullableString, { since: 1 }),
-      }),
-    ),
-  ),
-  clusterId: field(nullableString, { since: 2 }),
-  controllerId: field(int32, { since: 1, fallback: -1 }),
-  topics: field(
-    array(
-      struct({
-        errorCode: field(int16),
-        name: field(nullableString, { nullableSince: 12, fallback: '' }),
-        topicId: field(uuid, { since: 10 }),
-        isInternal: field(bool, { since: 1 }),
-        partitions: field(
-          array(
-            struct({
-              errorCode: field(int16),
-              partitionIndex: field(int32),
-              leaderId: field(int32),
-              leaderEpoch: field(int32, { since: 7, fallback: -1 }),
-              replicaNodes: field(array(int32)),
-              isrNodes: field(array(int32)),
-              offlineReplicas: field(array(int32), { since: 5 }),
-            }),
-          ),
-        ),
-        topicAuthorizedOperations: field(int32, { since: 8, fallback: UNKNOWN_OPERATIONS }),
-      }),
-    ),
-  ),
-  clusterAuthorizedOperations: field(int32, { since: 8, until: 10, fallback: UNKNOWN_OPERATIONS }),
-  errorCode: field(int16, { since: 13 }),
-});
-
-/** Null asks for all topics; version 0 has no null and uses the empty list instead. */
 export const metadata = {
-  key: 3,
-  name: 'Metadata',
-  flexibleSince: 9,
+  ...METADATA,
   newest: { '0.8': 0, '0.9': 0, '0.10.2': 2, '1.1': 5, '3.9': 12, '4': 13 },
-  request,
-  response,
 } satisfies Api<unknown, never>;
 
 type Request = RequestOf<typeof metadata>;
@@ -94,7 +31,6 @@ type Response = ResponseOf<typeof metadata>;
 type TopicResponse = NonNullable<Response['topics']>[number];
 type PartitionResponse = NonNullable<TopicResponse['partitions']>[number];
 
-const NO_TOPIC_ID = '0'.repeat(32);
 const NO_LEADER = -1;
 /** First version whose requests have a field for topic ids. */
 const FIRST_WITH_TOPIC_ID = 10;
@@ -154,7 +90,7 @@ function wantedNames({ topics }: Request, { header }: RequestContext): ReadonlyS
   const names = new Set<string>();
   for (const { name, topicId } of topics) {
     // If a topic has both, the id takes precedence.
-    if (name !== null && topicId === NO_TOPIC_ID) names.add(name);
+    if (name !== null && topicId === NO_UUID) names.add(name);
   }
   return names;
 }
@@ -163,10 +99,10 @@ function wantedNames({ topics }: Request, { header }: RequestContext): ReadonlyS
 function refusalOf({ topics }: Request, version: number): number {
   if (topics === null || version < FIRST_WITH_TOPIC_ID) return NONE;
   if (version >= FIRST_BY_TOPIC_ID) {
-    const isUnnamed = topics.some(({ name, topicId }) => name === null && topicId === NO_TOPIC_ID);
+    const isUnnamed = topics.some(({ name, topicId }) => name === null && topicId === NO_UUID);
     return isUnnamed ? UNKNOWN_SERVER_ERROR : NONE;
   }
-  const isById = topics.some(({ name, topicId }) => name === null || topicId !== NO_TOPIC_ID);
+  const isById = topics.some(({ name, topicId }) => name === null || topicId !== NO_UUID);
   return isById ? INVALID_REQUEST : NONE;
 }
 
@@ -177,7 +113,7 @@ function refused({ topics }: Request, errorCode: number): Response {
 }
 
 function topicsById(body: Request, context: RequestContext): readonly TopicResponse[] {
-  const ids = (body.topics ?? []).map(({ topicId }) => topicId).filter((id) => id !== NO_TOPIC_ID);
+  const ids = (body.topics ?? []).map(({ topicId }) => topicId).filter((id) => id !== NO_UUID);
   const topics = [...context.cluster.topics.values()];
   return ids.map((topicId) => {
     const topic = topics.find((one) => one.topicId === topicId);

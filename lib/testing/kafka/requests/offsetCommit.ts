@@ -3,6 +3,7 @@
  * ZooKeeper, later versions with the group's coordinator.
  * Leaves out: retention (offsets never expire), transactions, member epochs (KIP-848) and quotas.
  */
+import { OFFSET_COMMIT } from '../../../kafka/protocol/offsetCommit';
 import type { Group } from '../groups/Group';
 import { coordinatorPartition } from '../groups/GroupCoordinator';
 import { storeInZookeeper } from '../groups/OffsetStore';
@@ -19,42 +20,13 @@ import {
   UNKNOWN_TOPIC_OR_PARTITION,
 } from '../protocol/errorCodes';
 import { isSince } from '../protocol/Generation';
-import { field, struct } from '../protocol/struct';
-import { int16, int32, int64, nullableString, string } from '../protocol/types';
 import { namesOf } from './partitions';
 import { requestHandler, type RequestContext } from './RequestHandler';
-import { topicsWith } from './sharedLayouts';
-
-const request = struct({
-  groupId: field(string),
-  generationIdOrMemberEpoch: field(int32, { since: 1, fallback: -1 }),
-  memberId: field(string, { since: 1 }),
-  groupInstanceId: field(nullableString, { since: 7 }),
-  retentionTimeMs: field(int64, { since: 2, until: 4, fallback: -1 }),
-  topics: field(
-    topicsWith({
-      partitionIndex: field(int32),
-      committedOffset: field(int64),
-      committedLeaderEpoch: field(int32, { since: 6, fallback: -1 }),
-      commitTimestamp: field(int64, { since: 1, until: 1, fallback: -1 }),
-      committedMetadata: field(nullableString, { fallback: '' }),
-    }),
-  ),
-});
-
-const response = struct({
-  throttleTimeMs: field(int32, { since: 3 }),
-  topics: field(topicsWith({ partitionIndex: field(int32), errorCode: field(int16) })),
-});
 
 export const offsetCommit = {
-  key: 8,
-  name: 'OffsetCommit',
-  flexibleSince: 8,
+  ...OFFSET_COMMIT,
   oldest: { '4': 2 },
   newest: { '0.8': 1, '0.9': 2, '0.10.2': 2, '1.1': 3, '3.9': 9, '4': 9 },
-  request,
-  response,
 } satisfies Api<unknown, never>;
 
 type Request = RequestOf<typeof offsetCommit>;

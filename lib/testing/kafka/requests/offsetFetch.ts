@@ -3,63 +3,19 @@
  * ZooKeeper, later versions from the group's coordinator.
  * Leaves out: transactions (`requireStable` has no effect), member epochs (KIP-848) and quotas.
  */
+import { OFFSET_FETCH } from '../../../kafka/protocol/offsetFetch';
 import type { KafkaState } from '../cluster/KafkaState';
 import { readFromZookeeper, type StoredOffset } from '../groups/OffsetStore';
 import type { Api, RequestOf } from '../protocol/Api';
 import { NONE, UNKNOWN_SERVER_ERROR, UNKNOWN_TOPIC_OR_PARTITION } from '../protocol/errorCodes';
 import { isSince } from '../protocol/Generation';
-import { field, struct } from '../protocol/struct';
-import { array, bool, int16, int32, int64, nullableArray, nullableString, string } from '../protocol/types';
 import { namesOf } from './partitions';
 import { requestHandler, type RequestContext } from './RequestHandler';
-import { topicsWith } from './sharedLayouts';
 
-const wantedTopic = struct({ name: field(string), partitionIndexes: field(array(int32)) });
-
-const request = struct({
-  groupId: field(string, { until: 7 }),
-  topics: field(nullableArray(wantedTopic), { until: 7, nullableSince: 2, fallback: [] }),
-  groups: field(
-    array(
-      struct({
-        groupId: field(string),
-        memberId: field(nullableString, { since: 9 }),
-        memberEpoch: field(int32, { since: 9, fallback: -1 }),
-        topics: field(nullableArray(wantedTopic), { fallback: [] }),
-      }),
-    ),
-    { since: 8 },
-  ),
-  requireStable: field(bool, { since: 7 }),
-});
-
-const storedTopics = topicsWith({
-  partitionIndex: field(int32),
-  committedOffset: field(int64),
-  committedLeaderEpoch: field(int32, { since: 5, fallback: -1 }),
-  metadata: field(nullableString, { fallback: '' }),
-  errorCode: field(int16),
-});
-
-const response = struct({
-  throttleTimeMs: field(int32, { since: 3 }),
-  topics: field(storedTopics, { until: 7 }),
-  errorCode: field(int16, { since: 2, until: 7 }),
-  groups: field(
-    array(struct({ groupId: field(string), topics: field(storedTopics), errorCode: field(int16) })),
-    { since: 8 },
-  ),
-});
-
-/** Null topics ask for everything that is stored. From version 8 on, one request asks for several groups. */
 export const offsetFetch = {
-  key: 9,
-  name: 'OffsetFetch',
-  flexibleSince: 6,
+  ...OFFSET_FETCH,
   oldest: { '4': 1 },
   newest: { '0.8': 1, '0.9': 1, '0.10.2': 2, '1.1': 3, '3.9': 9, '4': 9 },
-  request,
-  response,
 } satisfies Api<unknown, never>;
 
 type WantedTopics = RequestOf<typeof offsetFetch>['topics'];

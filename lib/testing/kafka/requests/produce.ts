@@ -15,11 +15,19 @@ import {
   REQUEST_TIMED_OUT,
 } from '../protocol/errorCodes';
 import { isSince } from '../protocol/Generation';
-import { field, struct } from '../protocol/struct';
-import { array, int16, int32, int64, nullableBytes, nullableString, string } from '../protocol/types';
+import { field, struct } from '../../../kafka/protocol/encoding/struct';
+import {
+  array,
+  int16,
+  int32,
+  int64,
+  nullableBytes,
+  nullableString,
+  string,
+} from '../../../kafka/protocol/encoding/types';
 import { accessPartition, endpointsOf, groupByTopic, leaderOf, namesOf } from './partitions';
 import { requestHandler, type RequestContext } from './RequestHandler';
-import { leaderIdAndEpoch, nodeEndpoint } from './sharedLayouts';
+import { leaderIdAndEpoch, nodeEndpoint } from '../../../kafka/protocol/sharedLayouts';
 
 const request = struct({
   transactionalId: field(nullableString, { since: 3 }),

@@ -2,6 +2,7 @@
  * SyncGroup: versions 0 to 5, in each Kafka release up to `syncGroup.newest`; 0.8 does not know it.
  * Leaves out: quotas.
  */
+import { SYNC_GROUP } from '../../../kafka/protocol/groupRequests';
 import type { Group } from '../groups/Group';
 import { refusedSync, synced, type SyncResult } from '../groups/memberResults';
 import type { Api, RequestOf } from '../protocol/Api';
@@ -11,35 +12,11 @@ import {
   REBALANCE_IN_PROGRESS,
   UNKNOWN_MEMBER_ID,
 } from '../protocol/errorCodes';
-import { field, struct } from '../protocol/struct';
-import { array, bytes, int16, int32, nullableString, string } from '../protocol/types';
 import { requestHandler } from './RequestHandler';
 
-const request = struct({
-  groupId: field(string),
-  generationId: field(int32),
-  memberId: field(string),
-  groupInstanceId: field(nullableString, { since: 3 }),
-  protocolType: field(nullableString, { since: 5 }),
-  protocolName: field(nullableString, { since: 5 }),
-  assignments: field(array(struct({ memberId: field(string), assignment: field(bytes) }))),
-});
-
-const response = struct({
-  throttleTimeMs: field(int32, { since: 1 }),
-  errorCode: field(int16),
-  protocolType: field(nullableString, { since: 5 }),
-  protocolName: field(nullableString, { since: 5 }),
-  assignment: field(bytes),
-});
-
 export const syncGroup = {
-  key: 14,
-  name: 'SyncGroup',
-  flexibleSince: 4,
+  ...SYNC_GROUP,
   newest: { '0.8': null, '0.9': 0, '0.10.2': 0, '1.1': 1, '3.9': 5, '4': 5 },
-  request,
-  response,
 } satisfies Api<unknown, never>;
 
 type Request = RequestOf<typeof syncGroup>;

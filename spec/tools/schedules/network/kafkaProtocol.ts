@@ -1,6 +1,5 @@
 import { errorCodeOf, type KafkaErrorName } from '../../../../lib/testing/kafka/protocol/errorCodes';
 import { HANDLERS } from '../../../../lib/testing/kafka/requests/handlers';
-import { ByteReader } from '../../../support/produce/bytes';
 import { KafkaRequest, type ApiName } from '../../../support/proxy/kafkaFrames';
 import type { Protocol } from './Protocol';
 
@@ -50,7 +49,7 @@ export const kafkaProtocol: Protocol = {
     if (journey.isAbandoned && request.api === 'JoinGroup') return [{ type: 'abandoned join' }];
     const commit = request.as('OffsetCommit');
     if (commit === null) return [];
-    const codes = new Map(response === null ? [] : codesIn(response));
+    const codes = new Map(response === null ? [] : codesIn(request, response));
     return commit.topics.flatMap(({ name, partitions }) =>
       partitions.map(({ partitionIndex, committedOffset }) => {
         const partition = `${name}/${partitionIndex}`;
@@ -70,13 +69,11 @@ export const kafkaProtocol: Protocol = {
   },
 };
 
-/** The error code of each partition in the response to OffsetCommit, up to version 2. */
-function codesIn(response: Buffer): (readonly [string, number])[] {
-  const reader = new ByteReader(response.subarray(4));
-  return reader
-    .array(() => {
-      const topic = reader.string();
-      return reader.array(() => [`${topic}/${reader.int32()}`, reader.int16()] as const);
-    })
-    .flat();
+/** The error code of each partition in the response to OffsetCommit. */
+function codesIn(request: KafkaRequest, response: Buffer): (readonly [string, number])[] {
+  return request
+    .readResponse('OffsetCommit', response)
+    .topics.flatMap(({ name, partitions }) =>
+      partitions.map(({ partitionIndex, errorCode }) => [`${name}/${partitionIndex}`, errorCode] as const),
+    );
 }

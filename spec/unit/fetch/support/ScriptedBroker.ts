@@ -1,4 +1,4 @@
-import { ByteReader } from '../../../../lib/kafka/protocol/wire';
+import { ByteReader } from '../../../../lib/kafka/protocol/encoding/ByteReader';
 import { array, bytes, int16, int32, int64, int8, string } from '../../kafka/support/bytes';
 import {
   ancient,
@@ -19,12 +19,12 @@ const LEADERLESS = 5;
 const NOTHING = Buffer.alloc(0);
 const NO_REPLICA = -1;
 const LARGEST = -1;
-/** The highest versions of Fetch, ListOffsets and Metadata. 0.8 does not report them. */
+/** The highest versions of Fetch, ListOffsets and Metadata that it can respond to. 0.8 does not report them. */
 const APIS = {
-  '0.10.1': [3, 1, 2],
+  '0.10.1': [3, 1, 1],
   '0.11': [5, 2, 4],
-  '2.1': [10, 4, 7],
-  '2.4': [11, 5, 9],
+  '2.1': [10, 2, 4],
+  '2.4': [11, 2, 4],
 } as const;
 
 export type ScriptedKafka = '0.8' | keyof typeof APIS;
@@ -164,7 +164,7 @@ export class ScriptedBroker implements AsyncDisposable {
   }
 
   #handle(request: ReceivedRequest): void {
-    const reader = new ByteReader(request.body, 'request');
+    const reader = new ByteReader(request.body);
     switch (request.apiKey) {
       case METADATA:
         this.#metadata(request, reader);

@@ -7,10 +7,9 @@ import {
   BrokerConnection,
   type BrokerConnectionOptions,
 } from '../../../../lib/kafka/connection/BrokerConnection';
-import { metadataRequest } from '../../../../lib/kafka/protocol/metadata';
 import type { KafkaRequest } from '../../../../lib/kafka/protocol/wire';
 import { waitFor } from '../../../support/waitFor';
-import { responseOf, array, int16, int32, int8, string } from '../support/bytes';
+import { specApi } from '../support/blob';
 import { FakeBroker, frame, modern, type ReceivedRequest } from '../support/FakeBroker';
 import { leavesNothing } from '../support/leavesNothing';
 
@@ -19,9 +18,7 @@ import { leavesNothing } from '../support/leavesNothing';
 const options: BrokerConnectionOptions = { clientId: 'spec', timeoutMs: 20_000, maxFrameBytes: 1000 };
 
 const echo: KafkaRequest<string> = {
-  apiKey: 1,
-  apiVersion: 0,
-  name: 'Echo v0',
+  api: specApi('Echo'),
   write: (writer) => writer.string('x'),
   read: (reader) => reader.string(),
 };
@@ -120,16 +117,5 @@ describe('an error without a listener', () => {
     const error = new ConnectorError('BROKER_UNREACHABLE', 'away');
     expect(() => events.emit('fetch:failed', { broker: null, error, retryInMs: 1 })).not.toThrow();
     expect(() => events.emit('connector:closed', { error })).not.toThrow();
-  });
-});
-
-describe('metadata', () => {
-  it.each([-1, 99])('can be read if the controller (%d) is not among the brokers', (controller) => {
-    const brokers = array([[int32(1), string('one'), int32(9092), string(null)]]);
-    const topics = array([[int16(0), string('t'), int8(0), array([])]]);
-    expect(responseOf(metadataRequest(1, ['t']), [brokers, int32(controller), topics])).toEqual({
-      brokers: [{ id: 1, host: 'one', port: 9092 }],
-      topics: [{ name: 't', errorCode: 0, partitions: [] }],
-    });
   });
 });

@@ -3,6 +3,7 @@ import {
   type BrokerConnectionOptions,
 } from '../../../../lib/kafka/connection/BrokerConnection';
 import type { KafkaRequest } from '../../../../lib/kafka/protocol/wire';
+import { specApi } from '../support/blob';
 import { FakeBroker, frame, modern, type Handler } from '../support/FakeBroker';
 import { leavesNothing } from '../support/leavesNothing';
 
@@ -11,9 +12,7 @@ const defaults: BrokerConnectionOptions = { clientId: 'spec', timeoutMs: 20_000,
 /** Sends a text and expects a text in the response. */
 function echo(text: string): KafkaRequest<string> {
   return {
-    apiKey: 1,
-    apiVersion: 0,
-    name: 'Echo v0',
+    api: specApi('Echo'),
     write: (writer) => writer.string(text),
     read: (reader) => reader.string(),
   };
@@ -167,14 +166,6 @@ describe('BrokerConnection', () => {
       },
       'BROKER_ERROR',
       /truncated or malformed response to Echo v0/,
-    ],
-    [
-      'sends a response that is too long',
-      ({ socket, correlationId }) => {
-        socket.write(frame(correlationId, Buffer.from([0, 1, 65, 66])));
-      },
-      'BROKER_ERROR',
-      /1 bytes more than expected/,
     ],
   ])('rejects all requests and closes when the broker %s', async (_name, handler, code, message) => {
     await withConnection(handler, async (connection, { endpoint }) => {

@@ -123,7 +123,7 @@ describe.each(VERSIONS)('A %s connection', (version) => {
         for (const { sizeBytes, response } of responses)
           expect((await response).equals(blob(sizeBytes))).toBe(true);
         expect((broker.sockets[0] as TLSSocket).getProtocol()).toBe(version);
-        expect(connection.versions.fetch).toBe(10);
+        expect(connection.versions.legacy).toBeNull();
       } finally {
         connection.close();
       }
@@ -286,7 +286,7 @@ describe('A TLS connection', () => {
       const connection = await connect(broker.endpoint.port, { security, options, registrationVersion: 2 });
       try {
         expect(await connection.request(blobRequest(5))).toEqual(blob(5));
-        expect(connection.versions.fetch).toBe(1);
+        expect(connection.versions.legacy).toBe('0.9');
         expect(broker.sockets).toHaveLength(2);
       } finally {
         connection.close();

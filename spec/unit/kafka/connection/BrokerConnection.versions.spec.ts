@@ -3,7 +3,14 @@ import {
   type BrokerConnectionOptions,
 } from '../../../../lib/kafka/connection/BrokerConnection';
 import { BrokerVersionsMemory } from '../../../../lib/kafka/connection/BrokerVersionsMemory';
-import { metadataRequest } from '../../../../lib/kafka/protocol/metadata';
+import { FETCH } from '../../../../lib/kafka/protocol/fetch';
+import { JOIN_GROUP } from '../../../../lib/kafka/protocol/groupRequests';
+import { LIST_OFFSETS } from '../../../../lib/kafka/protocol/listOffsets';
+import { METADATA, metadataRequest } from '../../../../lib/kafka/protocol/metadata';
+import { OFFSET_COMMIT } from '../../../../lib/kafka/protocol/offsetCommit';
+import { allOffsetsRequest, OFFSET_FETCH } from '../../../../lib/kafka/protocol/offsetFetch';
+import type { KafkaRequest } from '../../../../lib/kafka/protocol/wire';
+import { failureOf } from '../support/failureOf';
 import {
   ancient,
   API_VERSIONS,
@@ -36,97 +43,61 @@ async function versionsWith(body: Buffer): Promise<BrokerConnection['versions']>
 const apiVersionsCount = (broker: FakeBroker): number =>
   broker.requests.filter((request) => request.apiKey === API_VERSIONS).length;
 
-/** Of a broker that names none of these requests. */
-const NO_ADMIN = { deleteGroups: null, consumerGroupDescribe: null };
-const NO_GROUPS = { ...NO_ADMIN, joinGroup: null, syncGroup: null, heartbeat: null, leaveGroup: null };
+const APIS = [FETCH, LIST_OFFSETS, METADATA, OFFSET_COMMIT, OFFSET_FETCH, JOIN_GROUP];
+
+/** The range of each of the first APIS, such as `0-17 1-9`. */
+const offering = (ranges: string): Buffer =>
+  apiVersionsBody(
+    ranges.split(' ').map((range, index) => {
+      const [min = 0, max = 0] = range.split('-').map(Number);
+      return [APIS[index]?.key ?? -1, min, max];
+    }),
+  );
+
+describe('a request', () => {
+  it.each([
+    ['the highest version in common', {}, 12],
+    ['no higher version than it allows', { maxVersion: 3 }, 3],
+  ])('is sent in %s', async (_name, limits, version) => {
+    await using broker = await FakeBroker.start(modern(({ socket }) => socket.destroy()));
+    const connection = await BrokerConnection.connect(broker.endpoint, defaults);
+
+    await expect(connection.request({ ...metadataRequest('all'), ...limits })).rejects.toThrow('was lost');
+    expect(broker.requests.at(-1)).toMatchObject({ apiKey: METADATA.key, apiVersion: version });
+  });
+
+  it.each([
+    [metadataRequest([]), 'Metadata: the broker supports 0 to 0, the client 1 to 12'],
+    [allOffsetsRequest('g'), 'OffsetFetch: the broker supports none, the client 2 to 7'],
+  ])(
+    'is rejected without a common version, and the connection stays open (%#)',
+    async (request: KafkaRequest<unknown>, text) => {
+      await using broker = await FakeBroker.start(responding(offering('0-2 0-0 0-0')));
+      const connection = await BrokerConnection.connect(broker.endpoint, defaults);
+      const failure = await failureOf(connection.request(request));
+      const { closed } = connection;
+      connection.close();
+
+      expect(failure.code).toBe('BROKER_ERROR');
+      expect(failure.message).toContain(`no common version of ${text}`);
+      expect(closed).toBe(false);
+      expect(broker.requests).toHaveLength(1);
+    },
+  );
+});
 
 describe('BrokerConnection.connect', () => {
-  it.each<
-    [
-      string,
-      (readonly [number, number, number])[],
-      Omit<BrokerConnection['versions'], keyof typeof NO_GROUPS>,
-    ]
-  >([
-    [
-      '0.10.0',
-      [
-        [1, 0, 2],
-        [2, 0, 0],
-        [3, 0, 1],
-        [8, 0, 2],
-        [9, 0, 1],
-      ],
-      { fetch: 2, fetchNearest: null, listOffsets: 0, metadata: 1, offsetCommit: 2, offsetFetch: 1 },
-    ],
-    [
-      '0.10.1',
-      [
-        [1, 0, 3],
-        [2, 0, 1],
-        [3, 0, 2],
-        [8, 0, 2],
-        [9, 0, 1],
-      ],
-      { fetch: 3, fetchNearest: null, listOffsets: 1, metadata: 1, offsetCommit: 2, offsetFetch: 1 },
-    ],
-    [
-      '3.9',
-      [
-        [1, 0, 17],
-        [2, 0, 9],
-        [3, 0, 12],
-        [8, 0, 9],
-        [9, 0, 9],
-      ],
-      { fetch: 10, fetchNearest: 11, listOffsets: 2, metadata: 4, offsetCommit: 2, offsetFetch: 2 },
-    ],
-    [
-      '2.1, the first release with zstd',
-      [
-        [1, 0, 10],
-        [2, 0, 4],
-        [3, 0, 7],
-        [8, 0, 6],
-        [9, 0, 5],
-      ],
-      { fetch: 10, fetchNearest: null, listOffsets: 2, metadata: 4, offsetCommit: 2, offsetFetch: 2 },
-    ],
-    [
-      '2.0',
-      [
-        [1, 0, 8],
-        [2, 0, 3],
-        [3, 0, 6],
-        [8, 0, 4],
-        [9, 0, 4],
-      ],
-      { fetch: 4, fetchNearest: null, listOffsets: 2, metadata: 4, offsetCommit: 2, offsetFetch: 2 },
-    ],
-    [
-      '0.11',
-      [
-        [1, 0, 5],
-        [2, 0, 2],
-        [3, 0, 4],
-        [8, 0, 3],
-        [9, 0, 3],
-      ],
-      { fetch: 4, fetchNearest: null, listOffsets: 2, metadata: 4, offsetCommit: 2, offsetFetch: 2 },
-    ],
-    [
-      'a broker that has dropped old versions',
-      [
-        [1, 2, 2],
-        [2, 1, 4],
-        [3, 1, 3],
-        [8, 3, 9],
-      ],
-      { fetch: 2, fetchNearest: null, listOffsets: 2, metadata: 1, offsetCommit: null, offsetFetch: null },
-    ],
-  ])('uses the highest versions in common with %s', async (_name, apis, expected) => {
+  it.each([
+    ['0.10.0', '0-2 0-0 0-1 0-2 0-1 0-0', [2, 0, 1, 2, 1, 0]],
+    ['2.1', '0-10 0-4 0-7 0-6 0-5 0-3', [10, 4, 7, 6, 5, 3]],
+    ['4.4', '4-18 1-11 0-13 2-10 1-10 0-9', [13, 8, 12, 10, 7, 9]],
+    ['a broker that has dropped old versions', '13-20 1-4 1-3 11-12', [13, 4, 3, null, null, null]],
+  ])('finds the highest versions in common with %s', async (_name, ranges, expected) => {
     await leavesNothing(async () => {
-      expect(await versionsWith(apiVersionsBody(apis))).toEqual({ ...expected, ...NO_GROUPS });
+      const versions = await versionsWith(offering(ranges));
+
+      expect(APIS.map((api) => versions.of(api))).toEqual(expected);
+      expect(versions.legacy).toBeNull();
     });
   });
 
@@ -134,11 +105,11 @@ describe('BrokerConnection.connect', () => {
     [
       'supports only newer versions',
       apiVersionsBody([
-        [1, 11, 17],
+        [1, 14, 17],
         [2, 1, 9],
         [3, 0, 12],
       ]),
-      /Fetch.*11 to 17.*10, 4, 3, 2, 1, 0/,
+      /Fetch.*14 to 17.*0 to 13/,
     ],
     [
       'does not support one of the APIs',
@@ -169,22 +140,18 @@ describe('BrokerConnection.connect', () => {
     async (_name, handler) => {
       await leavesNothing(async () => {
         await using broker = await FakeBroker.start(handler);
-        const expected = { listOffsets: 0, metadata: 0, offsetFetch: 1 };
-        for (const [registrationVersion, fetch, offsetCommit, groups] of [
-          [undefined, 0, 1, null],
-          [1, 0, 1, null],
-          [2, 1, 2, 0],
+        for (const [registrationVersion, legacy, expected] of [
+          [undefined, '0.8', [0, 0, 0, 1, 1, null]],
+          [1, '0.8', [0, 0, 0, 1, 1, null]],
+          [2, '0.9', [1, 0, 0, 2, 1, 0]],
         ] as const) {
           const endpoint =
             registrationVersion === undefined ? broker.endpoint : { ...broker.endpoint, registrationVersion };
           const connection = await BrokerConnection.connect(endpoint, shortTimeout);
           connection.close();
 
-          expect(connection.versions).toEqual({
-            ...{ fetch, fetchNearest: null, offsetCommit, ...expected },
-            ...{ joinGroup: groups, syncGroup: groups, heartbeat: groups, leaveGroup: groups },
-            ...NO_ADMIN,
-          });
+          expect(APIS.map((api) => connection.versions.of(api))).toEqual(expected);
+          expect(connection.versions.legacy).toBe(legacy);
         }
         expect(broker.sockets).toHaveLength(6);
         expect(apiVersionsCount(broker)).toBe(3);
@@ -250,7 +217,7 @@ describe('BrokerConnection.connect', () => {
       first.close();
 
       expect(memory.lacksApiVersions(broker.endpoint)).toBe(true);
-      await expect(second.request(metadataRequest(0, ['t']))).rejects.toMatchObject({
+      await expect(second.request(metadataRequest(['t']))).rejects.toMatchObject({
         code: 'BROKER_UNREACHABLE',
       });
       expect(memory.lacksApiVersions(broker.endpoint)).toBe(false);
@@ -259,7 +226,7 @@ describe('BrokerConnection.connect', () => {
       const third = await BrokerConnection.connect(broker.endpoint, options);
       third.close();
 
-      expect(third.versions.fetch).toBe(10);
+      expect(third.versions.legacy).toBeNull();
     });
   });
 

@@ -15,7 +15,7 @@ import {
 } from '../support/saslListener';
 
 const REQUEST = blobRequest(1);
-const BLOB = REQUEST.apiKey;
+const BLOB = REQUEST.api.key;
 const LOGIN = [SASL_HANDSHAKE, SASL_AUTHENTICATE];
 
 let nowMs: number;

@@ -14,7 +14,6 @@ import {
   apiVersionsBody,
   FakeBroker,
   type Handler,
-  METADATA,
   MODERN,
   modern,
 } from '../support/FakeBroker';
@@ -182,7 +181,7 @@ describe('A client without SASL', () => {
     await leavesNothing(async () => {
       await using broker = await FakeBroker.start(modern(({ socket }) => hangUp(socket)));
       const connection = await BrokerConnection.connect(broker.endpoint, plain);
-      const failure = await failureOf(connection.request({ ...blobRequest(1), apiKey: METADATA }));
+      const failure = await failureOf(connection.request(blobRequest(1)));
       expect(failure.code).toBe('BROKER_UNREACHABLE');
       expect(failure.message).toMatch(/the listener requires SASL: check security\.protocol$/);
     });

@@ -1,13 +1,17 @@
-import type { KafkaRequest } from '../../../../lib/kafka/protocol/wire';
+import { FETCH } from '../../../../lib/kafka/protocol/fetch';
+import type { Api, KafkaRequest } from '../../../../lib/kafka/protocol/wire';
 import { bytes } from './bytes';
 import { frame, type Handler } from './FakeBroker';
+
+/** A request that only fake brokers understand. It has the key of Fetch, so that they offer its version. */
+export function specApi(name: string): Api {
+  return { ...FETCH, name, clientVersions: { min: 0, max: 0 } };
+}
 
 /** Requests that many bytes. */
 export function blobRequest(sizeBytes: number): KafkaRequest<Buffer> {
   return {
-    apiKey: 1,
-    apiVersion: 0,
-    name: 'Blob v0',
+    api: specApi('Blob'),
     write: (writer) => writer.int32(sizeBytes),
     read: (reader) => reader.bytes(),
   };

@@ -1,4 +1,3 @@
-import { ByteReader, ByteWriter, type KafkaRequest } from '../../../../lib/kafka/protocol/wire';
 import { int64 } from './encodeMessageSet';
 
 /* Parts of the protocol, to write responses by hand. */
@@ -31,19 +30,4 @@ export function bytes(value: Buffer | null): Buffer {
 
 export function array(entries: readonly (readonly Buffer[])[]): Buffer {
   return Buffer.concat([int32(entries.length), ...entries.flat()]);
-}
-
-/** The body of a request, as it is sent. */
-export function bodyOf(request: KafkaRequest<unknown>): Buffer {
-  const writer = new ByteWriter();
-  request.write(writer);
-  return writer.toBuffer();
-}
-
-/** Decodes a response, which must be read completely. */
-export function responseOf<T>(request: KafkaRequest<T>, response: readonly Buffer[]): T {
-  const reader = new ByteReader(Buffer.concat(response), request.name, 'host:9092');
-  const result = request.read(reader);
-  reader.end();
-  return result;
 }

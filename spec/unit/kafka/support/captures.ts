@@ -1,5 +1,5 @@
 import { fetchRequest, type FetchResponse } from '../../../../lib/kafka/protocol/fetch';
-import { ByteReader } from '../../../../lib/kafka/protocol/wire';
+import { decodeResponse } from '../../../../lib/kafka/protocol/wire';
 import { MessageCursor, type MessageCursorOptions } from '../../../../lib/kafka/records/MessageCursor';
 import { capturedTopics } from '../../../support/records/capturedResponses';
 import type {
@@ -38,10 +38,7 @@ export const RESPONSES: readonly CapturedResponse[] = TOPICS.flatMap(responsesOf
 
 /** Reads the complete body. */
 export function readResponse(version: FetchVersion, body: Buffer): FetchResponse {
-  const reader = new ByteReader(body, `Fetch v${version}`);
-  const response = fetchRequest(version, EMPTY_FETCH).read(reader);
-  reader.end();
-  return response;
+  return decodeResponse(fetchRequest(EMPTY_FETCH), body, { version, broker: 'host:9092', isCut: false });
 }
 
 /** The content of the request does not matter for decoding. */

@@ -102,7 +102,7 @@ class SaslConnection {
     const { mechanisms, version } = this.#options;
     const { apiKey, apiVersion, body } = request;
     if (apiKey === API_VERSIONS) {
-      const authenticate = version === 1 ? [[SASL_AUTHENTICATE, 0, 2] as const] : [];
+      const authenticate = version === 1 ? [[SASL_AUTHENTICATE, 0, 1] as const] : [];
       return apiVersionsBody([...MODERN, [SASL_HANDSHAKE, 0, version], ...authenticate]);
     }
     if (apiKey === SASL_HANDSHAKE && apiVersion === version) {

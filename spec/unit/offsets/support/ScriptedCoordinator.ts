@@ -1,5 +1,5 @@
 import type { TopicPartition } from '../../../../lib/common/types';
-import { ByteReader } from '../../../../lib/kafka/protocol/wire';
+import { ByteReader } from '../../../../lib/kafka/protocol/encoding/ByteReader';
 import { array, int16, int32, string } from '../../kafka/support/bytes';
 import {
   ancient,
@@ -114,7 +114,7 @@ export class ScriptedCoordinator implements AsyncDisposable {
   }
 
   #read(request: ReceivedRequest, nth: number): { text: string; parts: readonly Buffer[] } {
-    const reader = new ByteReader(request.body, 'request');
+    const reader = new ByteReader(request.body);
     const { apiKey, apiVersion } = request;
     reader.string(); // group
     if (apiKey === FIND_COORDINATOR) {

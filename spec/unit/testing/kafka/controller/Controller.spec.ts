@@ -36,11 +36,11 @@ describe('a topic that another client creates in ZooKeeper', () => {
     await soon();
     const given = brokers.kafka.topics.get('old')?.topicId ?? '';
     expect(brokers.node('/brokers/topics/old')).toBe(
-      `{"partitions":{"0":[1]},"topic_id":"${Buffer.from(given, 'hex').toString('base64url')}",` +
+      `{"partitions":{"0":[1]},"topic_id":"${given}",` +
         '"adding_replicas":{},"removing_replicas":{},"version":3}',
     );
-    expect(brokers.kafka.topics.get('new')?.topicId).toBe('00112233445566778899aabbccddeeff');
-    expect(given).not.toBe('00112233445566778899aabbccddeeff');
+    expect(brokers.kafka.topics.get('new')?.topicId).toBe(topic_id);
+    expect(given).not.toBe(topic_id);
   });
 
   it('gets leaders for new partitions, while the others do not change', async () => {

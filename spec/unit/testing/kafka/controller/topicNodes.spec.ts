@@ -17,7 +17,7 @@ const NONSENSE = ['', 'x', 'null', '1', '[]', '{}', '{"partitions":null}', '{"pa
 
 describe('the node of a topic', () => {
   it('is that of real brokers, and can be read again', () => {
-    const topicId = '9f0659de057c4795ba980b789db68a65';
+    const topicId = 'nwZZ3gV8R5W6mAt4nbaKZQ';
     expect(writeTopicNode('3.9', { assignment: ASSIGNMENT, topicId })).toBe(MODERN);
     expect(readTopicNode(Buffer.from(MODERN))).toEqual({ assignment: ASSIGNMENT, topicId });
     const old = '{"version":1,"partitions":{"0":[1,2],"1":[2,1],"2":[2],"3":[1]}}';

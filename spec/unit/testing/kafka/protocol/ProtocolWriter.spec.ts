@@ -1,9 +1,9 @@
 import fc from 'fast-check';
-import { ProtocolReader } from '../../../../../lib/testing/kafka/protocol/ProtocolReader';
-import { ProtocolWriter } from '../../../../../lib/testing/kafka/protocol/ProtocolWriter';
+import { ByteReader } from '../../../../../lib/kafka/protocol/encoding/ByteReader';
+import { ByteWriter } from '../../../../../lib/kafka/protocol/encoding/ByteWriter';
 
-function written(write: (writer: ProtocolWriter) => void): Buffer {
-  const writer = new ProtocolWriter();
+function written(write: (writer: ByteWriter) => void): Buffer {
+  const writer = new ByteWriter();
   write(writer);
   return writer.toBuffer();
 }
@@ -18,11 +18,11 @@ describe('a varint', () => {
   ])('of %d is %s', (value, hex) => {
     const bytes = written((writer) => writer.unsignedVarint(value));
     expect(bytes.toString('hex')).toBe(hex);
-    expect(new ProtocolReader(bytes).unsignedVarint()).toBe(value);
+    expect(new ByteReader(bytes).unsignedVarint()).toBe(value);
   });
 
   it('of six bytes is refused', () => {
-    expect(() => new ProtocolReader(Buffer.from('808080808001', 'hex')).unsignedVarint()).toThrow(RangeError);
+    expect(() => new ByteReader(Buffer.from('808080808001', 'hex')).unsignedVarint()).toThrow(RangeError);
   });
 });
 
@@ -32,7 +32,7 @@ describe('numbers', () => {
       writer.int8(-2);
       writer.int16(-2);
       writer.int32(0x01020304);
-      writer.int64(-2n);
+      writer.int64(-2);
     });
     expect(bytes.toString('hex')).toBe('fefffe01020304fffffffffffffffe');
   });
@@ -50,7 +50,7 @@ describe('the written buffer', () => {
             writer.raw(piece);
           }
         });
-        const reader = new ProtocolReader(bytes);
+        const reader = new ByteReader(bytes);
         const read = pieces.map(() => reader.raw(reader.int32()));
         expect(reader.remainingBytes).toBe(0);
         expect(Buffer.concat(read).equals(Buffer.concat(pieces))).toBe(true);
@@ -62,10 +62,10 @@ describe('the written buffer', () => {
 
 describe('a reader', () => {
   it.each([
-    ['more than is left', (reader: ProtocolReader) => reader.raw(3)],
-    ['a negative number of bytes', (reader: ProtocolReader) => reader.raw(-1)],
-    ['a number that is cut', (reader: ProtocolReader) => reader.int32()],
+    ['more than is left', (reader: ByteReader) => reader.raw(3)],
+    ['a negative number of bytes', (reader: ByteReader) => reader.raw(-1)],
+    ['a number that is cut', (reader: ByteReader) => reader.int32()],
   ])('refuses to read %s', (_, read) => {
-    expect(() => read(new ProtocolReader(Buffer.alloc(2)))).toThrow(RangeError);
+    expect(() => read(new ByteReader(Buffer.alloc(2)))).toThrow(RangeError);
   });
 });

@@ -1,5 +1,5 @@
-import { ProtocolReader } from '../../../../../lib/testing/kafka/protocol/ProtocolReader';
-import { ProtocolWriter } from '../../../../../lib/testing/kafka/protocol/ProtocolWriter';
+import { ByteReader } from '../../../../../lib/kafka/protocol/encoding/ByteReader';
+import { ByteWriter } from '../../../../../lib/kafka/protocol/encoding/ByteWriter';
 import { fetch } from '../../../../../lib/testing/kafka/requests/fetch';
 import { capturedTopics } from '../../../../support/records/capturedResponses';
 
@@ -11,13 +11,13 @@ describe('the response to Fetch', () => {
     (_kafka, name, { captures }) => {
       for (const { fetchVersions, body, errorCode, highWatermark } of captures) {
         for (const version of fetchVersions) {
-          const reader = new ProtocolReader(Buffer.from(body, 'base64'), version);
+          const reader = new ByteReader(Buffer.from(body, 'base64'), version);
           const response = fetch.response.read(reader);
           expect(reader.remainingBytes).toBe(0);
           expect(response.responses).toMatchObject([
             { topic: name, partitions: [{ partitionIndex: 0, errorCode, highWatermark }] },
           ]);
-          const writer = new ProtocolWriter(version);
+          const writer = new ByteWriter(version);
           fetch.response.write(writer, response);
           expect(writer.toBuffer().toString('base64')).toBe(body);
         }

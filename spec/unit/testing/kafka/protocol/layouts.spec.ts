@@ -1,5 +1,5 @@
-import { ProtocolReader } from '../../../../../lib/testing/kafka/protocol/ProtocolReader';
-import { ProtocolWriter } from '../../../../../lib/testing/kafka/protocol/ProtocolWriter';
+import { ByteReader } from '../../../../../lib/kafka/protocol/encoding/ByteReader';
+import { ByteWriter } from '../../../../../lib/kafka/protocol/encoding/ByteWriter';
 import { ALL_APIS } from '../../../../support/testing/allApis';
 import { type KafkaLayout, kafkaSchemas } from '../../../../support/testing/kafkaSchemas';
 import { layoutOf } from '../../../../support/testing/layoutOf';
@@ -43,10 +43,10 @@ describe('the messages of the embedded broker', () => {
       for (const layout of layouts) {
         for (const version of versionsOf(layout)) {
           const isFlexible = version >= flexibleSince;
-          const reader = new ProtocolReader(Buffer.from(layout.sample, 'base64'), version, isFlexible);
+          const reader = new ByteReader(Buffer.from(layout.sample, 'base64'), version, isFlexible);
           const value = type.read(reader);
           expect(reader.remainingBytes).toBe(0);
-          const writer = new ProtocolWriter(version, isFlexible);
+          const writer = new ByteWriter(version, isFlexible);
           type.write(writer, value as never);
           expect(writer.toBuffer().toString('base64')).toBe(layout.sample);
         }

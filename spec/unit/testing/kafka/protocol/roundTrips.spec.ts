@@ -1,6 +1,6 @@
 import fc from 'fast-check';
-import { ProtocolReader } from '../../../../../lib/testing/kafka/protocol/ProtocolReader';
-import { ProtocolWriter } from '../../../../../lib/testing/kafka/protocol/ProtocolWriter';
+import { ByteReader } from '../../../../../lib/kafka/protocol/encoding/ByteReader';
+import { ByteWriter } from '../../../../../lib/kafka/protocol/encoding/ByteWriter';
 import { ALL_APIS } from '../../../../support/testing/allApis';
 import { kafkaSchemas } from '../../../../support/testing/kafkaSchemas';
 import { valuesOf } from '../../../../support/testing/valuesOf';
@@ -27,9 +27,9 @@ describe('any value is read as it was written:', () => {
       const isFlexible = version >= api.flexibleSince;
       fc.assert(
         fc.property(valuesOf(api[side], version, isFlexible), (value) => {
-          const writer = new ProtocolWriter(version, isFlexible);
+          const writer = new ByteWriter(version, isFlexible);
           api[side].write(writer, value as never);
-          const reader = new ProtocolReader(writer.toBuffer(), version, isFlexible);
+          const reader = new ByteReader(writer.toBuffer(), version, isFlexible);
           expect(api[side].read(reader)).toEqual(value);
           expect(reader.remainingBytes).toBe(0);
         }),
@@ -43,10 +43,10 @@ describe('any value is read as it was written:', () => {
     const version = newestOf(api.key);
     fc.assert(
       fc.property(valuesOf(api[side], version, true), fc.nat(), (value, cut) => {
-        const writer = new ProtocolWriter(version, true);
+        const writer = new ByteWriter(version, true);
         api[side].write(writer, value as never);
         const bytes = writer.toBuffer();
-        const reader = new ProtocolReader(bytes.subarray(0, cut % bytes.length), version, true);
+        const reader = new ByteReader(bytes.subarray(0, cut % bytes.length), version, true);
         expect(() => api[side].read(reader)).toThrow(RangeError);
       }),
       { numRuns: 10 },

@@ -1,6 +1,6 @@
-import { ProtocolReader } from '../../../../../lib/testing/kafka/protocol/ProtocolReader';
-import { ProtocolWriter } from '../../../../../lib/testing/kafka/protocol/ProtocolWriter';
-import { field, struct } from '../../../../../lib/testing/kafka/protocol/struct';
+import { ByteReader } from '../../../../../lib/kafka/protocol/encoding/ByteReader';
+import { ByteWriter } from '../../../../../lib/kafka/protocol/encoding/ByteWriter';
+import { field, struct } from '../../../../../lib/kafka/protocol/encoding/struct';
 import {
   array,
   int16,
@@ -10,7 +10,7 @@ import {
   string,
   type Readable,
   type Writable,
-} from '../../../../../lib/testing/kafka/protocol/types';
+} from '../../../../../lib/kafka/protocol/encoding/types';
 
 interface How {
   readonly version?: number;
@@ -18,13 +18,13 @@ interface How {
 }
 
 function hexOf<W>(type: Writable<W>, value: W, { version = 0, isFlexible = false }: How = {}): string {
-  const writer = new ProtocolWriter(version, isFlexible);
+  const writer = new ByteWriter(version, isFlexible);
   type.write(writer, value);
   return writer.toBuffer().toString('hex');
 }
 
 function readHex<T>(type: Readable<T>, hex: string, { version = 0, isFlexible = false }: How = {}): T {
-  return type.read(new ProtocolReader(Buffer.from(hex, 'hex'), version, isFlexible));
+  return type.read(new ByteReader(Buffer.from(hex, 'hex'), version, isFlexible));
 }
 
 describe('a field of some versions', () => {

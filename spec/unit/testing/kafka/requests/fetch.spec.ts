@@ -125,7 +125,7 @@ describe('Fetch', () => {
     append(brokers, 't', batchOf(['a']));
     const client = await brokers.client();
     const known = brokers.kafka.topics.get('t')?.topicId ?? '';
-    const unknown = 'cd'.repeat(16);
+    const unknown = Buffer.alloc(16, 1).toString('base64url');
     const topics = [unknown, known].map((topicId) => ({ ...fetchOf('', 0).topics[0], topicId }));
     const response = await client.request(fetch, 16, { ...fetchOf('', 0), topics });
     expect(response.responses).toMatchObject([

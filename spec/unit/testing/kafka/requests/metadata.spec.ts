@@ -117,7 +117,7 @@ describe('the response to Metadata', () => {
     await using brokers = await TestBrokers.start();
     brokers.kafka.createTopic('t', [[1]]);
     const topicId = brokers.kafka.topics.get('t')?.topicId ?? '';
-    const unknown = 'ab'.repeat(16);
+    const unknown = Buffer.alloc(16, 1).toString('base64url');
     const client = await brokers.client();
     const response = await client.request(metadata, 12, {
       topics: [topicId, unknown].map((id) => ({ name: null, topicId: id })),

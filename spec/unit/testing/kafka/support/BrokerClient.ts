@@ -1,9 +1,9 @@
 import { once } from 'node:events';
 import { connect, type Socket } from 'node:net';
 
-import { ProtocolReader } from '../../../../../lib/testing/kafka/protocol/ProtocolReader';
-import { ProtocolWriter } from '../../../../../lib/testing/kafka/protocol/ProtocolWriter';
-import type { Readable, Writable } from '../../../../../lib/testing/kafka/protocol/types';
+import { ByteReader } from '../../../../../lib/kafka/protocol/encoding/ByteReader';
+import { ByteWriter } from '../../../../../lib/kafka/protocol/encoding/ByteWriter';
+import type { Readable, Writable } from '../../../../../lib/kafka/protocol/encoding/types';
 import { FrameSplitter } from '../../../../../lib/testing/network/FrameSplitter';
 import { waitFor } from '../../../../support/waitFor';
 
@@ -59,7 +59,7 @@ export class BrokerClient {
   /** Sends a request, and returns its correlation id. */
   tell<W, A>(api: WholeApi<W, A>, version: number, request: NoInfer<W>): number {
     const isFlexible = version >= api.flexibleSince;
-    const body = new ProtocolWriter(version, isFlexible);
+    const body = new ByteWriter(version, isFlexible);
     if (isFlexible) body.unsignedVarint(0);
     api.request.write(body, request);
     return this.tellRaw(api.key, version, body.toBuffer());
@@ -104,7 +104,7 @@ export class BrokerClient {
 
   #read<W, A>(api: WholeApi<W, A>, version: number, response: Buffer, correlationId: number): A {
     const isFlexible = version >= api.flexibleSince;
-    const reader = new ProtocolReader(response, version, isFlexible);
+    const reader = new ByteReader(response, version, isFlexible);
     expect(reader.int32()).toBe(correlationId);
     if (isFlexible && api.key !== API_VERSIONS) reader.unsignedVarint();
     const read = api.response.read(reader);

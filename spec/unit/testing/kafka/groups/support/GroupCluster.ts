@@ -68,7 +68,7 @@ export class GroupCluster implements KafkaState, Disposable {
 
   /** @param replicas - of all partitions; the first one leads */
   addTopic(name: string, partitions: number, replicas: readonly number[] = [1]): void {
-    const topic = new Topic(name, '0'.repeat(32), new Map(), (config) =>
+    const topic = new Topic(name, 'A'.repeat(22), new Map(), (config) =>
       logOptionsOf(this.generation, config, (property) => this.property(property)),
     );
     topic.assign(Array.from({ length: partitions }, () => replicas));

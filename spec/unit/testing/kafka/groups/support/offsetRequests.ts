@@ -1,3 +1,4 @@
+import { NO_UUID } from '../../../../../../lib/kafka/protocol/encoding/types';
 import { offsetCommitHandler } from '../../../../../../lib/testing/kafka/requests/offsetCommit';
 import { offsetFetchHandler } from '../../../../../../lib/testing/kafka/requests/offsetFetch';
 import type { Asked, GroupCluster } from './GroupCluster';
@@ -35,6 +36,7 @@ export async function commit(
       topics: [
         {
           name: topic,
+          topicId: NO_UUID,
           partitions: Object.entries(offsets).map(([partition, committedOffset]) => ({
             partitionIndex: Number(partition),
             committedOffset,

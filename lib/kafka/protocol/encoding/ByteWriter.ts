@@ -1,10 +1,14 @@
+const WORD = 0x1_0000_0000;
+const NULL = -1;
+const MAX_INT64 = 2n ** 63n - 1n;
 const FIRST_CAPACITY_BYTES = 512;
 /** Buffers of this size or more are copied only once, by toBuffer(). */
 const LARGE_BYTES = 4096;
+/** The longest string, whose length is an int16. */
+const MAX_STRING_BYTES = 0x7fff;
 
-/** Writes a response of Kafka's protocol. */
-export class ProtocolWriter {
-  /** The version of the response. */
+/** Writes a request or a response. A value that does not fit its type throws a RangeError. */
+export class ByteWriter {
   readonly version: number;
   /** True for versions with compact lengths and tagged fields (KIP-482). */
   readonly isFlexible: boolean;
@@ -20,7 +24,7 @@ export class ProtocolWriter {
   }
 
   int8(value: number): void {
-    const at = this.#reserve(1);
+    const at = this.#reserve(1); // may replace the buffer
     this.#bytes.writeInt8(value, at);
   }
 
@@ -34,18 +38,46 @@ export class ProtocolWriter {
     this.#bytes.writeInt32BE(value, at);
   }
 
-  int64(value: bigint): void {
+  /** Infinity and -Infinity are written as the extreme values. */
+  int64(value: number): void {
     const at = this.#reserve(8);
-    this.#bytes.writeBigInt64BE(value, at);
+    if (Number.isSafeInteger(value)) {
+      this.#bytes.writeInt32BE(Math.floor(value / WORD), at);
+      this.#bytes.writeUInt32BE(value >>> 0, at + 4);
+    } else {
+      this.#bytes.writeBigInt64BE(value >= 2 ** 63 ? MAX_INT64 : BigInt(Math.max(value, -(2 ** 63))), at);
+    }
   }
 
   unsignedVarint(value: number): void {
     let rest = value;
-    while (rest >= 0x80) {
-      this.int8(((rest & 0x7f) | 0x80) - 0x100);
-      rest = Math.floor(rest / 0x80);
-    }
+    for (; rest >= 0x80; rest = Math.floor(rest / 0x80)) this.int8((rest % 0x80) - 0x80);
     this.int8(rest);
+  }
+
+  /** The length prefix counts UTF-8 bytes, not characters. */
+  string(value: string | null): void {
+    const sizeBytes = value === null ? NULL : Buffer.byteLength(value, 'utf8');
+    if (sizeBytes > MAX_STRING_BYTES) {
+      throw new RangeError(`a string of ${sizeBytes} bytes is too long; the maximum is ${MAX_STRING_BYTES}`);
+    }
+    if (this.isFlexible) this.unsignedVarint(sizeBytes + 1);
+    else this.int16(sizeBytes);
+    if (value === null) return;
+    const at = this.#reserve(sizeBytes);
+    this.#bytes.write(value, at, sizeBytes, 'utf8');
+  }
+
+  bytes(value: Buffer | null): void {
+    this.lengthOf(value);
+    if (value !== null) this.raw(value);
+  }
+
+  /** The prefix of bytes or of an array. */
+  lengthOf(value: { readonly length: number } | null): void {
+    const length = value?.length ?? NULL;
+    if (this.isFlexible) this.unsignedVarint(length + 1);
+    else this.int32(length);
   }
 
   /** Large buffers are not copied before toBuffer(): do not change them until then. */

@@ -1,5 +1,5 @@
-import { field, type Fields, struct } from '../protocol/struct';
-import { array, int32, nullableString, string } from '../protocol/types';
+import { field, type Fields, struct } from './encoding/struct';
+import { array, int32, nullableString, string } from './encoding/types';
 
 /** Stands for the operations that a client is allowed to do, in responses to clients that did not ask for them. */
 export const UNKNOWN_OPERATIONS = -0x8000_0000;

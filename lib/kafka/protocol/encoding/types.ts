@@ -1,0 +1,135 @@
+import type { ByteReader } from './ByteReader';
+import type { ByteWriter } from './ByteWriter';
+
+/** The version of a message, as a reader and a writer know it. */
+export interface Encoding {
+  readonly version: number;
+  readonly isFlexible: boolean;
+}
+
+export interface Readable<T> {
+  read(reader: ByteReader): T;
+}
+
+export interface Writable<W> {
+  write(writer: ByteWriter, value: W): void;
+}
+
+/** How a value is read and written. */
+export interface Type<T, W = T> extends Readable<T>, Writable<W> {
+  /** Read in versions without the field, and written for a field that is left out. */
+  readonly fallback: T;
+  /** The size of the shortest value, which limits how many entries an array can have. */
+  minBytes(encoding: Encoding): number;
+}
+
+/** The id of something that has none: all bytes are zero. */
+export const NO_UUID = 'A'.repeat(22);
+
+const compactOr =
+  (prefixBytes: number) =>
+  ({ isFlexible }: Encoding): number =>
+    isFlexible ? 1 : prefixBytes;
+
+export const int8: Type<number> = {
+  fallback: 0,
+  minBytes: () => 1,
+  read: (reader) => reader.int8(),
+  write: (writer, value) => writer.int8(value),
+};
+
+export const int16: Type<number> = {
+  fallback: 0,
+  minBytes: () => 2,
+  read: (reader) => reader.int16(),
+  write: (writer, value) => writer.int16(value),
+};
+
+export const int32: Type<number> = {
+  fallback: 0,
+  minBytes: () => 4,
+  read: (reader) => reader.int32(),
+  write: (writer, value) => writer.int32(value),
+};
+
+/** Offsets, times and producer ids. Beyond 2^53 they are read as Infinity. */
+export const int64: Type<number> = {
+  fallback: 0,
+  minBytes: () => 8,
+  read: (reader) => reader.int64(),
+  write: (writer, value) => writer.int64(value),
+};
+
+export const bool: Type<boolean> = {
+  fallback: false,
+  minBytes: () => 1,
+  read: (reader) => reader.int8() !== 0,
+  write: (writer, value) => writer.int8(value ? 1 : 0),
+};
+
+/** 16 bytes in base64url, as Kafka prints them. */
+export const uuid: Type<string> = {
+  fallback: NO_UUID,
+  minBytes: () => 16,
+  read: (reader) => reader.uuid(),
+  write: (writer, value) => writer.raw(Buffer.from(value, 'base64url')),
+};
+
+export const nullableString: Type<string | null> = {
+  fallback: null,
+  minBytes: compactOr(2),
+  read: (reader) => reader.nullableString(),
+  write: (writer, value) => writer.string(value),
+};
+
+export const string: Type<string> = { ...nullableString, fallback: '', read: (reader) => reader.string() };
+
+/** Bytes, or records. */
+export const nullableBytes: Type<Buffer | null> = {
+  fallback: null,
+  minBytes: compactOr(4),
+  read: (reader) => reader.nullableBytes(),
+  write: (writer, value) => writer.bytes(value),
+};
+
+export const bytes: Type<Buffer> = {
+  ...nullableBytes,
+  fallback: Buffer.alloc(0),
+  read(reader) {
+    const value = reader.nullableBytes();
+    if (value === null) throw reader.malformed('null instead of bytes');
+    return value;
+  },
+};
+
+/* For fields of responses that must not be null, but are with some servers: null is read as empty. */
+export const lenientString: Type<string> = { ...string, read: (reader) => reader.nullableString() ?? '' };
+export const lenientBytes: Type<Buffer> = { ...bytes, read: (reader) => reader.bytes() };
+
+/** The type of an array. */
+export interface Items<T, W, N = never> extends Type<readonly T[] | N, readonly W[] | N> {
+  readonly item: Type<T, W>;
+}
+
+export function nullableArray<T, W>(item: Type<T, W>): Items<T, W, null> {
+  const readItem = (reader: ByteReader): T => item.read(reader);
+  return {
+    item,
+    fallback: null,
+    minBytes: compactOr(4),
+    read: (reader) => reader.nullableArray(item.minBytes(reader), readItem),
+    write(writer, value) {
+      writer.lengthOf(value);
+      for (const one of value ?? []) item.write(writer, one);
+    },
+  };
+}
+
+export function array<T, W>(item: Type<T, W>): Items<T, W> {
+  const readItem = (reader: ByteReader): T => item.read(reader);
+  return {
+    ...nullableArray(item),
+    fallback: [],
+    read: (reader) => reader.array(item.minBytes(reader), readItem),
+  };
+}

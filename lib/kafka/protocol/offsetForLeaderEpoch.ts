@@ -1,0 +1,82 @@
+import type { TopicPartition } from '../../common/types';
+import { field, struct } from './encoding/struct';
+import { array, int16, int32, int64, string } from './encoding/types';
+import { byTopic, type PartitionResponse } from './topicGroups';
+import { type Api, declaredRequest, type KafkaRequest } from './wire';
+
+export const OFFSET_FOR_LEADER_EPOCH = {
+  key: 23,
+  name: 'OffsetForLeaderEpoch',
+  flexibleSince: 4,
+  // Brokers that have only earlier versions require the permissions of a replica.
+  clientVersions: { min: 3, max: 4 },
+  request: struct({
+    replicaId: field(int32, { since: 3, fallback: -2 }),
+    topics: field(
+      array(
+        struct({
+          topic: field(string),
+          partitions: field(
+            array(
+              struct({
+                partition: field(int32),
+                currentLeaderEpoch: field(int32, { since: 2, fallback: -1 }),
+                leaderEpoch: field(int32),
+              }),
+            ),
+          ),
+        }),
+      ),
+    ),
+  }),
+  response: struct({
+    throttleTimeMs: field(int32, { since: 2 }),
+    topics: field(
+      array(
+        struct({
+          topic: field(string),
+          partitions: field(
+            array(
+              struct({
+                errorCode: field(int16),
+                partition: field(int32),
+                leaderEpoch: field(int32, { since: 1, fallback: -1 }),
+                endOffset: field(int64, { fallback: -1 }),
+              }),
+            ),
+          ),
+        }),
+      ),
+    ),
+  }),
+} satisfies Api;
+
+export interface EpochQuery extends TopicPartition {
+  /** The broker refuses the query if it is in another epoch. */
+  readonly currentLeaderEpoch: number;
+  /** The epoch whose end is wanted. */
+  readonly leaderEpoch: number;
+}
+
+export interface EpochEnd extends PartitionResponse {
+  /** The latest epoch in the leader's log that is not after the requested one; -1 if it cannot tell. */
+  readonly leaderEpoch: number;
+  /** The offset after that epoch's last message; -1 if it cannot tell. */
+  readonly endOffset: number;
+}
+
+/** Replica id of a consumer. */
+const CONSUMER = -1;
+
+/** Asks a leader where epochs end in its log, which shows whether the log was truncated (KIP-320). */
+export function offsetForLeaderEpochRequest(
+  queries: readonly EpochQuery[],
+): KafkaRequest<readonly EpochEnd[]> {
+  const topics = byTopic(queries, (query) => query).map(({ name, partitions }) => ({
+    topic: name,
+    partitions,
+  }));
+  return declaredRequest(OFFSET_FOR_LEADER_EPOCH, { replicaId: CONSUMER, topics }, (response) =>
+    response.topics.flatMap(({ topic, partitions }) => partitions.map((end) => ({ topic, ...end }))),
+  );
+}
