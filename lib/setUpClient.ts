@@ -1,5 +1,4 @@
-import { connectWith } from './cluster/connectWith';
-import type { Connect } from './cluster/metadataFromAnyOf';
+import { connectWith, type Connect } from './cluster/connectWith';
 import { openSessionWith, type OpenSession } from './cluster/openSessionWith';
 import { consoleLogger } from './common/consoleLogger';
 import { guarded, silentLogger, type Logger } from './common/logger';

@@ -2,10 +2,9 @@ import { ConnectorError } from '../common/errors';
 import { keyOf, shortList } from '../common/partitionNames';
 import type { NextOffset, TopicPartition } from '../common/types';
 import { progressOf, type ClusterAccess } from './cluster/ClusterAccess';
-import { logBounds, type LogBounds } from './cluster/logOffsets';
+import { logBounds, unknownTopic, type LogBounds } from './cluster/logOffsets';
 import { messageTimes, type MessageTime } from './cluster/messageTimes';
 import { messagesOf, orNull } from './cluster/orError';
-import { unknownTopic } from './cluster/Topology';
 import { byPartition, kindOf, positionsOf, type Position } from './groups/positions';
 import {
   assertExists,
@@ -42,7 +41,7 @@ export async function listGroups(access: ClusterAccess, topic: string | undefine
     entries: entriesOf(access, record).filter((at) => (topic ?? at.topic) === at.topic),
   }));
   const shown = all.filter(({ entries }) => topic === undefined || entries.length > 0);
-  if (topic !== undefined && orNull(access.topology)?.hasTopic(topic) === false)
+  if (topic !== undefined && orNull(access.metadata)?.hasTopic(topic) === false)
     access.logger.warn(unknownTopic(topic).message);
   const logs = await readLogs(
     access,
@@ -70,21 +69,21 @@ export async function describeGroup(access: ClusterAccess, group: string): Promi
 }
 
 /** All partitions of the topics that the group reads or has offsets in, and offsets of partitions that are gone. */
-function entriesOf({ topology, storage }: ClusterAccess, record: GroupRecord): Entry[] {
+function entriesOf({ metadata, storage }: ClusterAccess, record: GroupRecord): Entry[] {
   const { zookeeper, kafka } = record;
   const positions = positionsOf(record, storage);
   const readsOnlyKafka =
     storage === null && kindOf(record) === 'coordinator' && (kafka?.members.length ?? 0) > 0;
   const mentioned = [...Array.from(positions.values(), ([at]) => at), ...(zookeeper?.owned ?? [])];
   const topics = new Set([...mentioned.map(({ topic }) => topic), ...subscribedTopics(record)]);
-  const existing = [...topics].flatMap((topic) => orNull(topology)?.partitionsOf(topic) ?? []);
+  const existing = [...topics].flatMap((topic) => orNull(metadata)?.partitionsOf(topic) ?? []);
   const partitions = new Map([...mentioned, ...existing].map((at) => [keyOf(at), at]));
   return Array.from(partitions, ([key, { topic, partition }]) => ({
     topic,
     partition,
     positions: positions.get(key) ?? [],
     isLeftover: readsOnlyKafka && positions.get(key)?.[0].store === 'zookeeper',
-    isGone: orNull(topology)?.has({ topic, partition }) === false,
+    isGone: orNull(metadata)?.has({ topic, partition }) === false,
   }));
 }
 

@@ -18,13 +18,13 @@ import { logRanges, selectedPartitions, targetOffsets, type LogRange } from './r
 import type { OffsetChange, OffsetReset, OffsetsStorage, ResetOptions } from './types';
 
 export async function exportOffsets(access: ClusterAccess, group: string): Promise<NextOffset[]> {
-  const { storage, topology, logger } = access;
+  const { storage, metadata, logger } = access;
   const record = await readGroup(access, group);
   assertExists(access, record);
   if (storage === null || record[storage] === null) assertComplete(record);
   const all = [...positionsOf(record, storage).values()];
   // They could not be imported again.
-  const positions = all.filter(([at]) => orNull(topology)?.has(at) !== false);
+  const positions = all.filter(([at]) => orNull(metadata)?.has(at) !== false);
   if (positions.length < all.length)
     logger.warn(
       `${all.length - positions.length} offsets are left out, because their partitions do not exist`,

@@ -6,9 +6,8 @@ import { keyOf, namesOf } from '../common/partitionNames';
 import type { TopicPartition } from '../common/types';
 import { wrongArguments } from '../common/wrongArguments';
 import type { ClusterAccess } from './cluster/ClusterAccess';
-import { logBounds, logOffsets } from './cluster/logOffsets';
+import { logBounds, logOffsets, unknownTopic } from './cluster/logOffsets';
 import { orThrow } from './cluster/orError';
-import { unknownTopic } from './cluster/Topology';
 import { assertStoresAgree, byPartition, positionsOf, STORES } from './groups/positions';
 import { assertExists, type GroupRecord } from './groups/readGroups';
 import type { ResetOptions, ResetTarget } from './types';
@@ -25,11 +24,11 @@ export function selectedPartitions(
   record: GroupRecord,
   topics: ResetOptions['topics'],
 ): TopicPartition[] {
-  const topology = orThrow(access.topology);
+  const metadata = orThrow(access.metadata);
   if (topics !== 'all') {
     return topics.flatMap((one) => {
       if (typeof one !== 'string') return one;
-      const partitions = topology.partitionsOf(one);
+      const partitions = metadata.partitionsOf(one);
       if (partitions.length === 0) throw unknownTopic(one);
       return partitions;
     });
@@ -39,10 +38,10 @@ export function selectedPartitions(
     ...new Set(STORES.flatMap((store) => record[store]?.offsets.map(({ topic }) => topic) ?? [])),
   ];
   for (const topic of committed) {
-    if (!topology.hasTopic(topic))
+    if (!metadata.hasTopic(topic))
       access.logger.warn(`${unknownTopic(topic).message}; its offsets stay as they are`);
   }
-  const partitions = committed.flatMap((topic) => topology.partitionsOf(topic));
+  const partitions = committed.flatMap((topic) => metadata.partitionsOf(topic));
   if (partitions.length > 0) return partitions;
   throw wrongArguments([
     `group ${excerpt(record.group)} has no offsets in any existing topic; name the topics to reset`,

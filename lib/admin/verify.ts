@@ -1,3 +1,4 @@
+import type { MetadataCache } from '../cluster/MetadataCache';
 import { ConnectorError } from '../common/errors';
 import { groupBy } from '../common/groupBy';
 import { keyOf } from '../common/partitionNames';
@@ -6,8 +7,8 @@ import { consumerOfThread } from '../group/consumerId';
 import { THREAD_RANGE } from '../group/rangeAssignor';
 import { THREAD_ROUND_ROBIN } from '../group/zookeeper/assignors';
 import type { ClusterAccess } from './cluster/ClusterAccess';
+import { unknownTopic } from './cluster/logOffsets';
 import { messagesOf, orNull } from './cluster/orError';
-import { unknownTopic, type Topology } from './cluster/Topology';
 import { topicsOfMembers } from './groups/coordinatedMembers';
 import type { KafkaGroup } from './groups/kafkaGroups';
 import { byPartition, kindOf } from './groups/positions';
@@ -26,23 +27,23 @@ export async function verifyGroup(access: ClusterAccess, group: string): Promise
   const record = await readGroup(access, group);
   assertExists(access, record);
   const { zookeeper } = record;
-  const owners = await checkOwners(record, orNull(access.topology));
+  const owners = await checkOwners(record, orNull(access.metadata));
   const findings = [
     ...(zookeeper === null ? [] : staleNodes(zookeeper, access.config['zookeeper.connect'])),
-    ...absentTopics(record, orNull(access.topology)),
+    ...absentTopics(record, orNull(access.metadata)),
     ...owners.findings,
   ];
   const errors = messagesOf([...record.errors, zookeeper?.subscribed]);
   return { group, ok: findings.length === 0 && errors.length === 0, ...owners, findings, errors };
 }
 
-function absentTopics(record: GroupRecord, topology: Topology | null): Finding[] {
+function absentTopics(record: GroupRecord, metadata: MetadataCache | null): Finding[] {
   return subscribedTopics(record)
-    .filter((topic) => topology?.hasTopic(topic) === false)
+    .filter((topic) => metadata?.hasTopic(topic) === false)
     .map((topic) => finding('no-topic', unknownTopic(topic).message));
 }
 
-async function checkOwners(record: GroupRecord, topology: Topology | null): Promise<Owners> {
+async function checkOwners(record: GroupRecord, metadata: MetadataCache | null): Promise<Owners> {
   const { zookeeper, kafka, errors } = record;
   const kind = kindOf(record);
   if (membersOf(record).length === 0) {
@@ -56,13 +57,13 @@ async function checkOwners(record: GroupRecord, topology: Topology | null): Prom
       'the group has members in ZooKeeper and at the coordinator, which do not see each other: stop one kind',
     );
   }
-  if (topology === null) return UNCHECKED;
-  if (kind === 'coordinator' && kafka !== null) return checkAssignments(kafka, topology);
-  return zookeeper === null ? UNCHECKED : checkOwnerNodes(zookeeper, topology);
+  if (metadata === null) return UNCHECKED;
+  if (kind === 'coordinator' && kafka !== null) return checkAssignments(kafka, metadata);
+  return zookeeper === null ? UNCHECKED : checkOwnerNodes(zookeeper, metadata);
 }
 
 /** The coordinator holds the assignor's own result. It may be outdated, or wrong in itself. */
-function checkAssignments(group: KafkaGroup, topology: Topology): Owners {
+function checkAssignments(group: KafkaGroup, metadata: MetadataCache): Owners {
   const { state, assignor, members } = group;
   if (state !== 'Stable')
     return only('rebalancing', `the group is rebalancing (${state}); try again in a moment`);
@@ -72,7 +73,7 @@ function checkAssignments(group: KafkaGroup, topology: Topology): Owners {
   );
   const partitions = topicsOfMembers(group)
     .sort()
-    .flatMap((topic) => topology.partitionsOf(topic).map(keyOf));
+    .flatMap((topic) => metadata.partitionsOf(topic).map(keyOf));
   const findings = partitions.flatMap((key) => {
     const ids = owners.get(key)?.map(({ memberId }) => memberId) ?? [];
     if (ids.length === 1) return [];
@@ -87,13 +88,16 @@ function checkAssignments(group: KafkaGroup, topology: Topology): Owners {
 }
 
 /** Compares the nodes with the result of each assignor, and reports for the one that fits best. */
-async function checkOwnerNodes({ subscribed, owners }: ZookeeperGroup, topology: Topology): Promise<Owners> {
+async function checkOwnerNodes(
+  { subscribed, owners }: ZookeeperGroup,
+  metadata: MetadataCache,
+): Promise<Owners> {
   if (ConnectorError.is(subscribed)) return UNCHECKED;
   const topics = await subscribed.subscriptions.assignmentInput(
     new Map(
       subscribed.topics.map((topic) => [
         topic,
-        topology.partitionsOf(topic).map(({ partition }) => partition),
+        metadata.partitionsOf(topic).map(({ partition }) => partition),
       ]),
     ),
   );

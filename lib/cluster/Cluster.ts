@@ -1,116 +1,315 @@
 import { ConnectorError } from '../common/errors';
-import { keyOf } from '../common/partitionNames';
 import type { TopicPartition } from '../common/types';
-import { knownBroker, type BrokerEndpoint } from '../kafka/connection/brokerVersions';
-import { TOPIC_AUTHORIZATION_FAILED, UNKNOWN_TOPIC_OR_PARTITION } from '../kafka/protocol/errorCodes';
-import { mayCreateTopics, type PartitionMetadata } from '../kafka/protocol/metadata';
-import { metadataFromAnyOf, type Connect } from './metadataFromAnyOf';
+import { withinTime } from '../common/withinTime';
+import type { Context } from '../config/Context';
+import type { BrokerConnection } from '../kafka/connection/BrokerConnection';
+import type { BrokerEndpoint } from '../kafka/connection/brokerVersions';
+import { UNKNOWN_TOPIC_OR_PARTITION } from '../kafka/protocol/errorCodes';
+import { NO_EPOCH } from '../kafka/protocol/leaderEpoch';
+import { METADATA, metadataRequest } from '../kafka/protocol/metadata';
+import type { ZookeeperSession } from '../zookeeper/ZookeeperSession';
+import { bootstrapBrokers } from './bootstrapBrokers';
+import { BrokerPool } from './BrokerPool';
+import { ClusterIdentity } from './ClusterIdentity';
+import type { Connect } from './connectWith';
+import { HEAD_START_MS, KnownBrokers } from './KnownBrokers';
+import { lookUpOffsets, type OffsetLookUp } from './lookUpOffsets';
+import { MetadataCache, type Leader, type RefreshOptions } from './MetadataCache';
+import { ReachableListeners } from './ReachableListeners';
+import type { TopicIdentity } from './TopicIdentity';
+import { ZookeeperRegistry, type ExistingTopic, type TopicNode } from './ZookeeperRegistry';
 
-/** A topic that has a node in ZooKeeper. */
-export interface ExistingTopic {
-  readonly name: string;
-  /**
-   * Whether its deletion was requested. The topic continues to exist if the brokers do not delete topics
-   * (`delete.topic.enable`).
-   */
-  readonly isToBeDeleted: boolean;
-  /** True if nobody has confirmed that it exists. */
-  readonly isAssumed?: boolean;
-}
+export type { Leader } from './MetadataCache';
 
-/** What the fetchers need to know about the cluster. */
-export interface Cluster {
-  /** The brokers that can be used. */
-  brokers(): Promise<readonly BrokerEndpoint[]>;
-  /**
-   * The topics that exist. Only these are requested from brokers, because a broker may create a topic when it is asked
-   * for it.
-   */
-  existingTopics(topics: ReadonlySet<string>): Promise<readonly ExistingTopic[]>;
+/** How long a look-up asks again while the brokers have only just started. Its caller then reports that, and retries. */
+const STARTING_MS = 2_000;
+/** How long a commit waits for its topics to be confirmed. */
+const CONFIRM_LIMIT_MS = 1_000;
+/** A client that lives for one call turns to the next broker sooner. */
+const SHORT_HEAD_START_MS = 300;
+/** The first version of Metadata with the cluster id. */
+const WITH_CLUSTER_ID = 2;
+
+export interface ClusterOptions {
   readonly connect: Connect;
-}
-
-export interface FoundLeaders<P> {
-  /** The leader of each partition, or why it cannot be read at the moment. */
-  readonly leaders: ReadonlyMap<P, BrokerEndpoint | ConnectorError>;
-  /** The brokers of the cluster; none if no broker was asked. */
-  readonly brokers: readonly BrokerEndpoint[];
-}
-
-/** Looks up the leaders of partitions. */
-export async function findLeaders<P extends TopicPartition>(
-  cluster: Cluster,
-  partitions: readonly P[],
-  signal: AbortSignal,
-): Promise<FoundLeaders<P>> {
-  const existing = await cluster.existingTopics(new Set(partitions.map(({ topic }) => topic)));
-  if (existing.length === 0) {
-    return { leaders: new Map(partitions.map((at) => [at, notInZookeeper(at)])), brokers: [] };
-  }
-  const names = existing.map(({ name }) => name);
-  // A request for a topic that is just being deleted could create it again.
-  const mayBeGoing = existing.some((topic) => topic.isToBeDeleted || topic.isAssumed === true);
-  const registered = await cluster.brokers();
-  const metadata = await metadataFromAnyOf(
-    registered,
-    (versions) => (mayBeGoing && mayCreateTopics(versions) ? 'all' : names),
-    cluster.connect,
-    signal,
-  );
-  const brokers = metadata.brokers.map((address) => knownBroker(address, registered));
-  const inZookeeper = new Map(existing.map((topic) => [topic.name, topic]));
-  const atBrokers = new Map(metadata.topics.map((topic) => [topic.name, topic]));
-  const partitionsAtBrokers = new Map(
-    metadata.topics.flatMap(({ name, partitions: found }) =>
-      found.map((one) => [keyOf({ topic: name, partition: one.id }), one] as const),
-    ),
-  );
-  const leaderOf = (at: P): BrokerEndpoint | ConnectorError => {
-    const known = inZookeeper.get(at.topic);
-    if (known === undefined) return notInZookeeper(at);
-    const found = partitionsAtBrokers.get(keyOf(at));
-    const leader = found?.leader;
-    return (
-      brokers.find(({ id }) => id === leader) ??
-      withoutLeader(at, atBrokers.get(at.topic)?.errorCode, found, known)
-    );
-  };
-  return { leaders: new Map(partitions.map((at) => [at, leaderOf(at)])), brokers };
-}
-
-function notInZookeeper({ topic, partition }: TopicPartition): ConnectorError {
-  const text = `topic "${topic}" is no longer in ZooKeeper, so no broker is asked for ${topic}/${partition}`;
-  return new ConnectorError('BROKER_UNREACHABLE', text, { topic, partition });
+  /** Called when another cluster has replaced ours. All connections are closed by then, and all topics are gone. */
+  readonly onReplaced?: () => void;
+  /** For a client that lives for one call; see {@link BrokerPool}. */
+  readonly serverTimeoutMs?: number;
 }
 
 /**
- * @param topicError - the brokers' error code for the topic
- * @param found - what the brokers return for the partition
+ * A client's one view of its cluster. Brokers tell the leaders. Brokers and topics come from ZooKeeper if the client has
+ * a session there. While no broker is registered, `bootstrap.servers` tell these too: after a migration to KRaft,
+ * ZooKeeper's data is outdated.
  */
-function withoutLeader(
+export class Cluster {
+  readonly pool: BrokerPool;
+  readonly brokers: KnownBrokers;
+  readonly metadata: MetadataCache;
+  readonly #context: Omit<Context, 'signal'>;
+  readonly #options: ClusterOptions;
+  readonly #identity = new ClusterIdentity();
+  /** Of the current session. */
+  #registry: ZookeeperRegistry | null = null;
+  /** What the last session found in ZooKeeper. */
+  #zookeeper: { readonly clusterId: string | null; readonly topicsCreatedBy: bigint | null } | null = null;
+
+  constructor(context: Omit<Context, 'signal'>, options: ClusterOptions) {
+    const { config } = context;
+    const { serverTimeoutMs } = options;
+    this.#context = context;
+    this.#options = options;
+    const listeners = new ReachableListeners((broker, signal) => this.#connect(broker, signal));
+    const timeoutMs = config['socket.timeout.ms'];
+    this.pool = new BrokerPool({ connect: listeners.connect, timeoutMs, serverTimeoutMs });
+    this.brokers = new KnownBrokers(this.pool, bootstrapBrokers(config), () => this.#registry);
+    this.metadata = new MetadataCache(context, {
+      pool: this.pool,
+      brokers: this.brokers,
+      identity: this.#identity,
+      startingMs: serverTimeoutMs ?? STARTING_MS,
+      headStartMs: serverTimeoutMs === undefined ? HEAD_START_MS : SHORT_HEAD_START_MS,
+    });
+  }
+
+  /** Reads ZooKeeper in this session from now on. Its servers may belong to another cluster than the last ones. */
+  async useSession(session: ZookeeperSession, signal: AbortSignal): Promise<void> {
+    const { config, logger } = this.#context;
+    const registry = (this.#registry = new ZookeeperRegistry(session, config['security.protocol'], logger));
+    const [clusterId, topicsCreatedBy, current] = await Promise.all([
+      registry.clusterId(),
+      registry.topicsCreatedBy(),
+      this.#currentRegistry(),
+    ]);
+    const last = this.#zookeeper;
+    if (topicsCreatedBy !== last?.topicsCreatedBy) this.metadata.forgetNodes();
+    const isNew = clusterId !== null && clusterId !== last?.clusterId && clusterId !== this.#identity.id;
+    if (isNew && current !== null) {
+      if (this.#identity.id === null) this.#identity.adopt(clusterId);
+      // A ZooKeeper that has lost its data gets a new id, although the brokers stay the same.
+      else if (!(await this.#hasOurBrokers(registry, signal))) this.#replaceBy(clusterId);
+    }
+    this.#zookeeper = { clusterId, topicsCreatedBy };
+  }
+
+  /** The broker with this id; undefined if the last metadata does not have it. */
+  broker(id: number): BrokerEndpoint | undefined {
+    return this.brokers.byId(id);
+  }
+
+  /** The names of all topics. In ZooKeeper it sets a watch for changes. */
+  async topics(signal: AbortSignal): Promise<readonly string[]> {
+    const registered = await this.#registry?.topics();
+    if (registered !== undefined && (await this.#currentRegistry()) !== null) return registered;
+    await this.refresh('all', { signal });
+    return this.metadata.topics;
+  }
+
+  /**
+   * The partitions of each topic, ascending; none if it does not exist, or why the brokers do not tell. In ZooKeeper it
+   * sets a watch for changes, and leaves out a topic whose node is invalid, as JVM members do.
+   */
+  async partitionsOf(
+    topics: Iterable<string>,
+    signal: AbortSignal,
+  ): Promise<Map<string, readonly number[] | ConnectorError>> {
+    const found = new Map<string, readonly number[] | ConnectorError>(Array.from(topics, (one) => [one, []]));
+    if (found.size === 0) return found;
+    const registry = await this.#currentRegistry();
+    if (registry === null) {
+      await this.refresh(assumed(found.keys()), { signal });
+      for (const topic of found.keys()) {
+        const ids = this.metadata.partitionsOf(topic).map(({ partition }) => partition);
+        found.set(topic, this.metadata.errorOf(topic) ?? ids);
+      }
+      return found;
+    }
+    for (const { name, partitions } of await this.#compared(registry, registry.partitionsOf(found.keys()))) {
+      if (partitions === null) found.delete(name);
+      else found.set(name, partitions);
+    }
+    return found;
+  }
+
+  /** See {@link ZookeeperRegistry.partitionsCreatedBy}. Null if the brokers run in KRaft mode, and create no nodes. */
+  async partitionsCreatedBy(
+    partitions: readonly TopicPartition[],
+  ): Promise<ReadonlyMap<string, bigint | null> | null> {
+    return (await this.#currentRegistry())?.partitionsCreatedBy(partitions) ?? null;
+  }
+
+  /** The topics that brokers may be asked for. A broker may create a topic that a request names. */
+  async existingTopics(topics: Iterable<string>): Promise<readonly ExistingTopic[]> {
+    const registry = await this.#currentRegistry();
+    return registry === null ? assumed(topics) : this.#compared(registry, registry.existingTopics(topics));
+  }
+
+  /** Updates the metadata of these topics. If that fails, it checks whether another cluster has replaced ours. */
+  async refresh(topics: readonly ExistingTopic[] | 'all', options: RefreshOptions): Promise<void> {
+    const askedMs = performance.now();
+    try {
+      await this.metadata.refresh(topics, options);
+    } catch (error) {
+      if (!options.signal.aborted && this.#identity.hasOnlyForeign(askedMs)) {
+        // The offsets of a group in ZooKeeper belong to the cluster that ZooKeeper names, wherever addresses lead.
+        const named = await (await this.#currentRegistry())?.clusterId();
+        const successor = named ?? this.#identity.successorAt(this.brokers.advertised);
+        if (successor !== null) this.#replaceBy(successor);
+      }
+      throw error;
+    }
+  }
+
+  /**
+   * Asks the brokers for the leader of each partition, or why it cannot be read at the moment. A leader from before
+   * `knownEpoch`, the epoch of the partition's position, does not count.
+   */
+  async findLeaders<P extends TopicPartition & { readonly knownEpoch?: number }>(
+    partitions: readonly P[],
+    options: RefreshOptions,
+  ): Promise<ReadonlyMap<P, Leader | ConnectorError>> {
+    // Before the look-up, which forgets these epochs if it finds that the topic was created again.
+    for (const { topic, partition, knownEpoch = NO_EPOCH } of partitions) {
+      this.metadata.topic(topic).expectEpoch(partition, knownEpoch);
+    }
+    const existing = await this.existingTopics(new Set(partitions.map(({ topic }) => topic)));
+    if (existing.length > 0) await this.refresh(existing, options);
+    const states = new Map(existing.map(({ name, state }) => [name, state]));
+    for (const name of states.keys()) this.metadata.topic(name).isRead = true;
+    const leaderOf = (at: P): Leader | ConnectorError => {
+      const state = states.get(at.topic);
+      return (state && this.metadata.leaderOf(at)) ?? unknownPartition(at, state);
+    };
+    return new Map(partitions.map((at) => [at, leaderOf(at)]));
+  }
+
+  /** Asks the leaders for offsets in their logs. Never rejects. */
+  lookUpOffsets<P extends TopicPartition>(partitions: readonly P[], lookUp: OffsetLookUp<P>): Promise<void> {
+    return lookUpOffsets(this, partitions, lookUp);
+  }
+
+  /**
+   * Finds out whether these topics were created again, unless a broker has just shown that they were not. Their
+   * identities are then gone. Never rejects: commits must also work while brokers are down.
+   */
+  async confirmTopics(topics: ReadonlyMap<string, TopicIdentity>): Promise<void> {
+    const unconfirmed = [...topics].filter(([, { isGone, isConfirmed }]) => !isGone && !isConfirmed);
+    const withId = unconfirmed.filter(([, { id }]) => id !== null).map(([name]) => name);
+    if (unconfirmed.length === 0) return;
+    await withinTime({ limitMs: CONFIRM_LIMIT_MS, late: () => new Error('no response') }, async (signal) => {
+      if ((await this.#currentRegistry()) !== null) await this.existingTopics(new Map(unconfirmed).keys());
+      else if (withId.length > 0) await this.refresh(assumed(withId), { signal });
+    }).catch(() => undefined);
+  }
+
+  /** Stored offsets have shown that this topic was created again. */
+  foundRecreated(topic: string): void {
+    const { identity } = this.metadata.topic(topic);
+    if (identity.isRecreated) return;
+    identity.isRecreated = true;
+    this.#context.events.emit('topic:recreated', { topic });
+  }
+
+  /** @param reason - what requests reject with */
+  close(
+    reason = new ConnectorError('BROKER_UNREACHABLE', 'the connections to the brokers are closed'),
+  ): void {
+    this.pool.close(reason);
+  }
+
+  /** Opens a connection to a broker of our cluster. */
+  async #connect(broker: BrokerEndpoint, signal: AbortSignal): Promise<BrokerConnection> {
+    const connection = await this.#options.connect(this.#withAge(broker), signal);
+    try {
+      if ((connection.versions.of(METADATA) ?? 0) >= WITH_CLUSTER_ID) {
+        this.#identity.check(broker, (await connection.request(metadataRequest([]), { signal })).clusterId);
+      }
+      return connection;
+    } catch (error) {
+      connection.close();
+      throw error;
+    }
+  }
+
+  /** Kafka 0.9 can be recognised for certain only if the broker cannot be 0.8, which has no group coordinator. */
+  #withAge(broker: BrokerEndpoint): BrokerEndpoint {
+    if (this.#context.config['group.membership'] === 'coordinator') return { ...broker, kafka09: 'possible' };
+    return broker.registrationVersion === 2 ? { ...broker, kafka09: 'likely' } : broker;
+  }
+
+  /** Null if there is no session, or the brokers have left ZooKeeper. */
+  async #currentRegistry(): Promise<ZookeeperRegistry | null> {
+    const registry = this.#registry;
+    if (registry === null || this.#context.config['bootstrap.servers'] === undefined) return registry;
+    return (await registry.hasBrokers()) ? registry : null;
+  }
+
+  /** A topic whose node was created again is a new one, unless it has kept its id. */
+  async #compared<N extends TopicNode>(registry: ZookeeperRegistry, reading: Promise<N[]>): Promise<N[]> {
+    const nodes = await reading;
+    for (const { name, createdBy } of nodes) {
+      const topic = this.metadata.topic(name);
+      const isNewer = (): boolean => createdBy > (topic.createdBy ?? createdBy);
+      if (isNewer()) {
+        const id = await registry.topicId(name);
+        if (!isNewer()) continue; // another look-up was quicker
+        if (id === null || id !== topic.identity.id) {
+          topic.recreate(id);
+          this.metadata.report(name, 'recreated');
+        }
+        topic.createdBy = createdBy;
+      }
+      topic.createdBy ??= createdBy;
+    }
+    return nodes;
+  }
+
+  /** Whether a broker that is registered there belongs to our cluster. */
+  async #hasOurBrokers(registry: ZookeeperRegistry, signal: AbortSignal): Promise<boolean> {
+    const registered = await registry.brokers({ mayBeNone: true });
+    const late = (): Error => new Error('no response');
+    return withinTime({ limitMs: STARTING_MS, late, signal }, (ending) =>
+      Promise.any(registered.map(async (broker) => (await this.pool.take(broker, ending)).close())),
+    ).then(
+      () => true,
+      () => false,
+    );
+  }
+
+  #replaceBy(to: string): void {
+    const from = this.#identity.id;
+    if (from === null || from === to) return;
+    this.#identity.adopt(to);
+    this.pool.closeAll();
+    this.brokers.advertise([]);
+    this.metadata.clear();
+    this.#context.events.emit('cluster:replaced', { from, to });
+    this.#options.onReplaced?.();
+  }
+}
+
+function assumed(topics: Iterable<string>): ExistingTopic[] {
+  return Array.from(topics, (name) => ({ name, state: 'assumed' }));
+}
+
+/** @param state - undefined if the topic is not in ZooKeeper */
+function unknownPartition(
   { topic, partition }: TopicPartition,
-  topicError: number | undefined,
-  found: PartitionMetadata | undefined,
-  { isToBeDeleted, isAssumed = false }: ExistingTopic,
+  state: ExistingTopic['state'] | undefined,
 ): ConnectorError {
   const context = { topic, partition };
-  if (topicError === TOPIC_AUTHORIZATION_FAILED) {
-    const text = `topic "${topic}" cannot be read (TOPIC_AUTHORIZATION_FAILED): the client needs Describe and Read permission for it`;
-    return new ConnectorError('BROKER_ERROR', text, { ...context, brokerCode: topicError });
+  if (state === undefined) {
+    const text = `topic "${topic}" is no longer in ZooKeeper, so no broker is asked for ${topic}/${partition}`;
+    return new ConnectorError('BROKER_UNREACHABLE', text, context);
   }
-  if (found !== undefined) {
-    const replicas = found.replicas.length === 0 ? '' : ` (${found.replicas.join(', ')})`;
-    const text =
-      `${topic}/${partition} has no leader: start the brokers with its replicas${replicas}, ` +
-      'or check their logs for the reason why none of them can become leader';
-    return new ConnectorError('BROKER_UNREACHABLE', text, { ...context, brokerCode: found.errorCode });
-  }
-  const why = isToBeDeleted
-    ? 'its deletion was requested and has not finished'
-    : 'it is new, or the client needs Describe permission for it (brokers from 0.10.1 to 0.11 do not say which)';
+  const why =
+    state === 'to be deleted'
+      ? 'its deletion was requested and has not finished'
+      : 'it is new, they have just started, or the client needs Describe permission for it (brokers from 0.10.1 to 0.11 do not say which)';
   return new ConnectorError(
     'BROKER_UNREACHABLE',
-    `the brokers do not know ${topic}/${partition}${isAssumed ? '. Unless it was deleted,' : ', which is in ZooKeeper:'} ${why}`,
+    `the brokers do not know ${topic}/${partition}${state === 'assumed' ? '. Unless it was deleted,' : ', which is in ZooKeeper:'} ${why}`,
     { ...context, brokerCode: UNKNOWN_TOPIC_OR_PARTITION },
   );
 }

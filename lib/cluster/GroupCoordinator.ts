@@ -1,26 +1,14 @@
 import { setMaxListeners } from 'node:events';
 
 import { ConnectorError } from '../common/errors';
-import { withGracePeriod, untilAnyAborted, withinTime } from '../common/withinTime';
+import { untilAnyAborted, withGracePeriod, withinTime } from '../common/withinTime';
 import type { BrokerConnection } from '../kafka/connection/BrokerConnection';
-import {
-  brokerAddress,
-  knownBroker,
-  type BrokerEndpoint,
-  type BrokerVersions,
-} from '../kafka/connection/brokerVersions';
-import { NONE } from '../kafka/protocol/errorCodes';
+import { brokerAddress, type BrokerEndpoint, type BrokerVersions } from '../kafka/connection/brokerVersions';
 import { findCoordinatorRequest } from '../kafka/protocol/findCoordinator';
 import type { KafkaRequest } from '../kafka/protocol/wire';
-import { coordinatorFailure, isFinal } from './coordinatorErrors';
-import { inOrderToTry, type Connect } from './metadataFromAnyOf';
-
-export interface GroupCoordinatorOptions {
-  readonly group: string;
-  /** The registered brokers. */
-  readonly clusterBrokers: () => Promise<readonly BrokerEndpoint[]>;
-  readonly connect: Connect;
-}
+import type { Cluster } from './Cluster';
+import { findCoordinator } from './findCoordinator';
+import { HEAD_START_MS } from './KnownBrokers';
 
 /** What limits a request. */
 export interface RequestLimits {
@@ -50,18 +38,20 @@ const CHECK_LIMIT_MS = 5_000;
 const ABANDONED_MS = 3_000;
 
 /**
- * The broker that stores the offsets of a group, and the single connection to it. It is looked up when needed, and
+ * The broker that stores the offsets of a group, and a connection to it that nobody else uses. It is looked up when needed, and
  * again after the connection is lost or dropped. It handles one request at a time.
  */
 export class GroupCoordinator {
-  readonly #options: GroupCoordinatorOptions;
+  readonly #cluster: Pick<Cluster, 'pool' | 'brokers'>;
+  readonly #group: string;
   /** Kept until it is lost; null while the coordinator is unknown. */
   #connection: BrokerConnection | null = null;
   /** Ends connection attempts. */
   readonly #closing = new AbortController();
 
-  constructor(options: GroupCoordinatorOptions) {
-    this.#options = options;
+  constructor(cluster: Pick<Cluster, 'pool' | 'brokers'>, group: string) {
+    this.#cluster = cluster;
+    this.#group = group;
     setMaxListeners(Infinity, this.#closing.signal); // one per connection attempt, which is not a leak
   }
 
@@ -95,16 +85,16 @@ export class GroupCoordinator {
     if (this.#connection?.closed !== false) await this.#open(limits);
   }
 
-  /** Closes the connection. The next request looks up the coordinator again. */
+  /** The next request looks up the coordinator again. No request may be pending. */
   drop(): void {
-    this.#connection?.close();
+    if (this.#connection !== null) this.#cluster.pool.giveBack(this.#connection);
     this.#connection = null;
   }
 
   /** Ends everything. */
   close(): void {
     this.#closing.abort();
-    this.drop();
+    this.#connection?.close();
   }
 
   async #send<T>(
@@ -132,11 +122,10 @@ export class GroupCoordinator {
   async #isCoordinator(broker: BrokerEndpoint, signal: AbortSignal): Promise<boolean> {
     const limits = { signal, untilMs: performance.now() + CHECK_LIMIT_MS };
     try {
-      const coordinator = await within('no coordinator', limits, (ending) =>
-        this.#lookUp({ ...limits, signal: ending }),
+      if (brokerAddress(await this.#lookUp(limits)) !== brokerAddress(broker)) return false;
+      await within('no response', limits, (ending) =>
+        this.#cluster.pool.request(broker, findCoordinatorRequest(this.#group), { signal: ending }),
       );
-      if (brokerAddress(coordinator) !== brokerAddress(broker)) return false;
-      (await within('no connection', limits, (ending) => this.#connect(coordinator, ending))).close();
       return true;
     } catch {
       return false;
@@ -147,8 +136,7 @@ export class GroupCoordinator {
     // The long wait is for the response. A silent broker must not use it up before the request is sent.
     const limits = { signal, untilMs: Math.min(untilMs, performance.now() + checkAfterMs) };
     this.drop();
-    const unnamed = 'no broker has named the group coordinator';
-    const coordinator = await within(unnamed, limits, (signal) => this.#lookUp({ ...limits, signal }));
+    const coordinator = await this.#lookUp(limits);
     const late = `the group coordinator, ${brokerAddress(coordinator)}, could not be connected to`;
     const connection = await within(late, limits, (signal) => this.#connect(coordinator, signal));
     this.#connection = connection;
@@ -157,53 +145,11 @@ export class GroupCoordinator {
     return connection;
   }
 
-  /** Asks brokers in random order until one of them names the coordinator. */
-  async #lookUp(limits: RequestLimits): Promise<BrokerEndpoint> {
-    const brokers = await this.#options.clusterBrokers();
-    let failure: unknown = new ConnectorError(
-      'BROKER_UNREACHABLE',
-      'no broker is available to look up the group coordinator',
+  #lookUp(limits: RequestLimits): Promise<BrokerEndpoint> {
+    const headStartMs = Math.min(HEAD_START_MS, remainingMs(limits) / SHARES);
+    return within('no broker has named the group coordinator', limits, (signal) =>
+      findCoordinator(this.#cluster, this.#group, { signal, headStartMs }),
     );
-    for (const [index, broker] of inOrderToTry(brokers).entries()) {
-      const shareMs = remainingMs(limits) / Math.min(SHARES, brokers.length - index);
-      const share = { ...limits, untilMs: performance.now() + shareMs };
-      try {
-        const late = `broker ${brokerAddress(broker)} has not named the group coordinator`;
-        return await within(late, share, (signal) => this.#nameOf(broker, brokers, { ...share, signal }));
-      } catch (error) {
-        // If one broker rejects the group for good, all of them do.
-        const isRefused = ConnectorError.is(error) && isFinal(error.context.brokerCode);
-        if (limits.signal.aborted || isRefused) throw error;
-        failure = error;
-      }
-    }
-    throw failure;
-  }
-
-  /** The coordinator that this broker names, with what is known from its registration. */
-  async #nameOf(
-    broker: BrokerEndpoint,
-    registered: readonly BrokerEndpoint[],
-    limits: RequestLimits,
-  ): Promise<BrokerEndpoint> {
-    const { group } = this.#options;
-    const { signal } = limits;
-    const connection = await this.#connect(broker, signal);
-    try {
-      const { errorCode, coordinator } = await connection.request(findCoordinatorRequest(group), {
-        timeoutMs: remainingMs(limits),
-        signal,
-      });
-      if (errorCode !== NONE) {
-        throw coordinatorFailure(errorCode, 'FindCoordinator', group, brokerAddress(broker));
-      }
-      return knownBroker(coordinator, registered);
-    } catch (error) {
-      const isOldest = connection.versions.legacy === '0.8';
-      throw isOldest && connection.closed && !signal.aborted && isUnreachable(error) ? tooOld(error) : error;
-    } finally {
-      connection.close();
-    }
   }
 
   /**
@@ -212,7 +158,7 @@ export class GroupCoordinator {
    */
   async #connect(broker: BrokerEndpoint, signal: AbortSignal): Promise<BrokerConnection> {
     const connection = await withGracePeriod(signal, ABANDONED_MS, (abandoned) =>
-      untilAnyAborted([abandoned, this.#closing.signal], (ending) => this.#options.connect(broker, ending)),
+      untilAnyAborted([abandoned, this.#closing.signal], (ending) => this.#cluster.pool.take(broker, ending)),
     );
     if (signal.aborted) connection.close();
     return connection;
@@ -238,13 +184,4 @@ function remainingMs({ untilMs }: RequestLimits): number {
 
 function isUnreachable(error: unknown): error is ConnectorError {
   return ConnectorError.is(error) && error.code === 'BROKER_UNREACHABLE';
-}
-
-/** 0.8.1 and 0.8.2 have the same registration. Neither supports TLS, which would otherwise be the likely cause. */
-function tooOld(cause: ConnectorError): ConnectorError {
-  const { broker } = cause.context;
-  const text =
-    `broker ${broker} closed the connection when it was asked for the group coordinator. If this always happens, it runs ` +
-    'Kafka 0.8.1, which has no group coordinators: offsets.storage=kafka needs 0.8.2 or later';
-  return new ConnectorError('BROKER_UNREACHABLE', text, { ...cause.context, cause });
 }

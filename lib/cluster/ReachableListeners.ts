@@ -1,7 +1,7 @@
 import type { BrokerConnection } from '../kafka/connection/BrokerConnection';
 import { brokerAddress, type BrokerEndpoint } from '../kafka/connection/brokerVersions';
 import { firstToConnect } from '../kafka/connection/firstToConnect';
-import type { Connect } from './metadataFromAnyOf';
+import type { Connect } from './connectWith';
 
 /** If a listener has not connected after this time, the broker's next listener is tried in parallel. */
 const HEAD_START_MS = 1_000;

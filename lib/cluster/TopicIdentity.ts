@@ -18,7 +18,7 @@ export class TopicIdentity {
   /** Null if the brokers have no topic ids (before Kafka 2.8). A topic gets one when they are upgraded. */
   id: string | null = null;
   /** Whether we have seen it replace an earlier topic of this name. All its messages are then new to the group. */
-  readonly isRecreated: boolean;
+  isRecreated: boolean;
   /** Whether another topic has taken its name, or its cluster was replaced. Its positions are never committed. */
   isGone = false;
   /** By performance.now(). */

@@ -1,8 +1,11 @@
 import type { ResolvedConfig } from '../config/configTable';
 import { BrokerConnection } from '../kafka/connection/BrokerConnection';
+import type { BrokerEndpoint } from '../kafka/connection/brokerVersions';
 import { BrokerVersionsMemory } from '../kafka/connection/BrokerVersionsMemory';
 import type { BrokerSecurity } from '../security/connectionSecurity';
-import type { Connect } from './metadataFromAnyOf';
+
+/** Opens an authenticated connection that is ready for requests. */
+export type Connect = (broker: BrokerEndpoint, signal: AbortSignal) => Promise<BrokerConnection>;
 
 /** The lowest limit for the size of a response. A single message may be larger than `fetch.max.bytes`. */
 const MIN_FRAME_LIMIT_BYTES = 128 * 1024 * 1024;

@@ -14,6 +14,7 @@ import {
   TOPIC_AUTHORIZATION_FAILED,
   UNKNOWN_MEMBER_ID,
   UNKNOWN_TOPIC_OR_PARTITION,
+  UNSTABLE_OFFSET_COMMIT,
 } from '../kafka/protocol/errorCodes';
 import { errorName } from '../kafka/protocol/errorNames';
 
@@ -36,6 +37,7 @@ const FINAL: ReadonlyMap<number, string> = new Map([
   [INVALID_COMMIT_OFFSET_SIZE, 'it does not fit into the offsets topic: check its max.message.bytes'],
   [TOPIC_AUTHORIZATION_FAILED, 'the client needs Read permission for the topic'],
   [GROUP_AUTHORIZATION_FAILED, 'the client needs Read permission for the group'],
+  [FENCED_INSTANCE_ID, 'another process uses the same group.instance.id'],
 ]);
 
 const NEXT_OWNER = 'the next owners of its partitions continue from the last successful commit';
@@ -48,9 +50,17 @@ const OF_MEMBER: ReadonlyMap<number | undefined, string> = new Map([
   [FENCED_INSTANCE_ID, `another process uses the same group.instance.id: ${NEXT_OWNER}`],
 ]);
 
-/** May be temporary, so it is retried. */
-const IS_UNKNOWN =
-  'the topic is new, or the client needs Describe permission for it (brokers from 0.10.1 to 0.11 do not say which)';
+/** What temporary errors mean. */
+const TEMPORARY: ReadonlyMap<number, string> = new Map([
+  [
+    UNKNOWN_TOPIC_OR_PARTITION,
+    'the topic is new or deleted, the broker has just started, or the client needs Describe permission for it (brokers from 0.10.1 to 0.11 do not say which)',
+  ],
+  [
+    UNSTABLE_OFFSET_COMMIT,
+    'an open transaction of the previous owner has an offset for it, and must end first',
+  ],
+]);
 
 /** Errors of the whole group, even if a response lists them for its partitions. */
 const OF_GROUP: ReadonlySet<number> = new Set([
@@ -81,7 +91,7 @@ export function coordinatorFailure(
   at?: TopicPartition,
 ): ConnectorError {
   const final = FINAL.get(code);
-  const advice = code === UNKNOWN_TOPIC_OR_PARTITION ? IS_UNKNOWN : final;
+  const advice = final ?? TEMPORARY.get(code);
   const partition = at === undefined || OF_GROUP.has(code) ? undefined : at;
   const what = partition === undefined ? '' : `${partition.topic}/${partition.partition} of `;
   return new ConnectorError(

@@ -1,68 +1,127 @@
 import { ConnectorError } from '../common/errors';
+import { groupBy } from '../common/groupBy';
 import { keyOf } from '../common/partitionNames';
 import type { TopicPartition } from '../common/types';
-import type { BrokerEndpoint } from '../kafka/connection/brokerVersions';
+import { brokerAddress, type BrokerEndpoint } from '../kafka/connection/brokerVersions';
+import { NONE } from '../kafka/protocol/errorCodes';
 import { errorName } from '../kafka/protocol/errorNames';
 import type { IsolationLevel } from '../kafka/protocol/isolationLevel';
-import { listOffsetsRequest, type ListedOffset } from '../kafka/protocol/listOffsets';
-import { findLeaders, type Cluster } from './Cluster';
+import { listOffsetsRequest, type ListedOffset, type OffsetQuery } from '../kafka/protocol/listOffsets';
+import type { BrokerPool } from './BrokerPool';
+import type { Leader, MetadataCache, RefreshOptions } from './MetadataCache';
 
 export interface OffsetLookUp<P> {
-  readonly cluster: Cluster;
-  /** The first offset in the log, or the next offset after its end. */
-  readonly time: 'smallest' | 'largest';
+  readonly time: OffsetQuery['time'];
   readonly isolationLevel: IsolationLevel;
   readonly signal: AbortSignal;
   /** Each partition is passed to one of these two, as soon as its leader has responded. */
   readonly onOffset: (at: P, offset: number) => void;
+  /** If no message is as new as the requested time, the error has the `brokerCode` NONE. */
   readonly onError: (at: P, error: unknown) => void;
 }
 
-/** Asks all leaders at the same time, each of them once. Never rejects. */
+interface Leaders {
+  readonly pool: BrokerPool;
+  readonly metadata: MetadataCache;
+  findLeaders<P extends TopicPartition>(
+    partitions: readonly P[],
+    options: RefreshOptions,
+  ): Promise<ReadonlyMap<P, Leader | ConnectorError>>;
+}
+
+/** Asks all leaders at the same time: first those that are known, and after a failure those of fresh metadata. */
 export async function lookUpOffsets<P extends TopicPartition>(
+  cluster: Leaders,
   partitions: readonly P[],
   lookUp: OffsetLookUp<P>,
 ): Promise<void> {
-  const { cluster, signal, onError } = lookUp;
-  const byLeader = new Map<BrokerEndpoint, P[]>();
-  try {
-    for (const [at, leader] of (await findLeaders(cluster, partitions, signal)).leaders) {
+  const { metadata, pool } = cluster;
+  const { signal, onError } = lookUp;
+  const afresh = async (some: readonly P[]): Promise<void> => {
+    if (some.length === 0) return;
+    const leaders = await cluster.findLeaders(some, { signal }).catch((error: unknown) => {
+      for (const at of some) onError(at, error);
+      return [];
+    });
+    const led: [P, Leader][] = [];
+    for (const [at, leader] of leaders) {
       if (ConnectorError.is(leader)) onError(at, leader);
-      else if (byLeader.has(leader)) byLeader.get(leader)?.push(at);
-      else byLeader.set(leader, [at]);
+      else led.push([at, leader]);
     }
-  } catch (error) {
-    for (const at of partitions) onError(at, error);
+    await forEachLeader(led, (broker, its) => requestFrom(pool, broker, its, lookUp));
+  };
+
+  const cached: [P, Leader][] = [];
+  const unknown: P[] = [];
+  for (const at of partitions) {
+    const leader = metadata.leaderOf(at);
+    if (leader === null || ConnectorError.is(leader)) unknown.push(at);
+    else cached.push([at, leader]);
   }
-  await Promise.all(Array.from(byLeader, ([leader, led]) => requestFromLeader(leader, led, lookUp)));
+  await Promise.all([
+    afresh(unknown),
+    forEachLeader(cached, async (broker, its) => {
+      const failed: P[] = [];
+      const retry = (at: P, error: unknown): void => {
+        const mayHaveMoved = ConnectorError.is(error) && error.retriable && error.context.brokerCode !== NONE;
+        if (mayHaveMoved && !signal.aborted) failed.push(at);
+        else onError(at, error);
+      };
+      await requestFrom(pool, broker, its, { ...lookUp, onError: retry });
+      await afresh(failed);
+    }),
+  ]);
 }
 
-async function requestFromLeader<P extends TopicPartition>(
-  leader: BrokerEndpoint,
-  partitions: readonly P[],
-  { cluster, time, isolationLevel, signal, onOffset, onError }: OffsetLookUp<P>,
+async function forEachLeader<P>(
+  led: readonly [P, Leader][],
+  work: (broker: BrokerEndpoint, its: readonly [P, Leader][]) => Promise<void>,
 ): Promise<void> {
+  const byBroker = groupBy(led, ([, { broker }]) => broker);
+  await Promise.all(Array.from(byBroker, ([broker, its]) => work(broker, its)));
+}
+
+async function requestFrom<P extends TopicPartition>(
+  pool: BrokerPool,
+  broker: BrokerEndpoint,
+  led: readonly [P, Leader][],
+  { time, isolationLevel, signal, onOffset, onError }: OffsetLookUp<P>,
+): Promise<void> {
+  const queries = led.map(([{ topic, partition }, { epoch }]) => ({
+    topic,
+    partition,
+    time,
+    currentLeaderEpoch: epoch,
+  }));
   let response: readonly ListedOffset[];
   try {
-    const connection = await cluster.connect(leader, signal);
-    const queries = partitions.map(({ topic, partition }) => ({ topic, partition, time }));
-    const request = listOffsetsRequest(queries, isolationLevel);
-    response = await connection.request(request, { signal }).finally(() => connection.close());
-    signal.throwIfAborted();
+    response = await pool.request(broker, listOffsetsRequest(queries, isolationLevel), { signal });
   } catch (error) {
-    for (const at of partitions) onError(at, error);
+    for (const [at] of led) onError(at, error);
     return;
   }
   const byKey = new Map(response.map((listed) => [keyOf(listed), listed]));
-  for (const at of partitions) {
+  for (const [at] of led) {
     const listed = byKey.get(keyOf(at));
-    if (listed?.offset != null) {
-      onOffset(at, listed.offset);
-      continue;
-    }
-    const { topic, partition } = at;
-    const result = listed === undefined ? 'nothing' : errorName(listed.errorCode);
-    const text = `the leader of ${topic}/${partition} responded with ${result} when asked for its ${time} offset`;
-    onError(at, new ConnectorError('BROKER_UNREACHABLE', text, { topic, partition }));
+    if (listed?.offset != null && Number.isFinite(listed.offset)) onOffset(at, listed.offset);
+    else onError(at, noOffset(at, listed, broker));
   }
+}
+
+function noOffset(
+  { topic, partition }: TopicPartition,
+  listed: ListedOffset | undefined,
+  broker: BrokerEndpoint,
+): ConnectorError {
+  const context = { topic, partition, broker: brokerAddress(broker) };
+  if (listed?.offset === Infinity) {
+    return new ConnectorError('OFFSET_INVALID', `${topic}/${partition} has offsets above 2^53-1`, context);
+  }
+  const result =
+    listed === undefined || listed.errorCode === NONE ? 'no offset' : errorName(listed.errorCode);
+  const text = `the leader of ${topic}/${partition} responded with ${result} to ListOffsets`;
+  return new ConnectorError('BROKER_UNREACHABLE', text, {
+    ...context,
+    ...(listed && { brokerCode: listed.errorCode }),
+  });
 }

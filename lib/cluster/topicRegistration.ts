@@ -29,3 +29,14 @@ export function decodeTopicPartitions(data: ZnodeData, path: string): number[] {
   }
   return [...partitions].sort((a, b) => a - b);
 }
+
+/** An id in the data of `/brokers/topics/<topic>` or `/cluster/id`. Null if there is none: a member can work without. */
+export function decodeId(data: Buffer, field: 'topic_id' | 'id'): string | null {
+  try {
+    const fields: unknown = JSON.parse(data.toString('utf8'));
+    const id = isJsonObject(fields) ? fieldOf(fields, field) : null;
+    return typeof id === 'string' && id !== '' ? id : null;
+  } catch {
+    return null;
+  }
+}

@@ -16,18 +16,25 @@ export async function withinTime<T>(
 ): Promise<T> {
   signal?.throwIfAborted();
   const ending = new AbortController();
-  const over = new Promise<never>((_, reject) => {
-    ending.signal.addEventListener('abort', () => reject(ending.signal.reason as Error), { once: true });
-  });
   const timer = setTimeout(() => ending.abort(late()), limitMs);
   const stop = (): void => ending.abort(signal?.reason);
   signal?.addEventListener('abort', stop, { once: true });
   try {
-    return await Promise.race([work(ending.signal), over]);
+    return await untilAborted(work(ending.signal), ending.signal);
   } finally {
     clearTimeout(timer);
     signal?.removeEventListener('abort', stop);
   }
+}
+
+/** Waits for the result, but rejects with the reason of the signal as soon as that is aborted. */
+export function untilAborted<T>(result: Promise<T>, signal: AbortSignal): Promise<T> {
+  return new Promise((resolve, reject) => {
+    const stop = (): void => reject(signal.reason as Error);
+    if (signal.aborted) stop();
+    signal.addEventListener('abort', stop, { once: true });
+    result.finally(() => signal.removeEventListener('abort', stop)).then(resolve, reject);
+  });
 }
 
 /** Runs work with a signal that is aborted as soon as any of these signals is. */

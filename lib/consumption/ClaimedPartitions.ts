@@ -1,7 +1,8 @@
+import type { StoredPosition } from '../cluster/TopicIdentity';
 import { ConnectorError } from '../common/errors';
 import { keyOf } from '../common/partitionNames';
 import type { TopicPartition } from '../common/types';
-import { NO_EPOCH } from '../kafka/protocol/leaderEpoch';
+import { isPosition } from '../offsets/OffsetStore';
 import type { BlockingQueue } from '../stream/BlockingQueue';
 import { PartitionTopicInfo } from '../stream/PartitionTopicInfo';
 import { type Claim, isUnbroken, type Tenure } from './Claim';
@@ -12,6 +13,8 @@ interface Entry {
   readonly info: PartitionTopicInfo;
   readonly tenure: Tenure | undefined;
   isOwned: boolean;
+  /** Whether its positions belong to a cluster that was replaced. */
+  isForgotten?: true;
 }
 
 /**
@@ -74,6 +77,11 @@ export class ClaimedPartitions {
     });
   }
 
+  /** The next claim uses none of the positions that are known now. */
+  forgetPositions(): void {
+    for (const entry of this.#entries.values()) entry.isForgotten = true;
+  }
+
   pause(partitions: Iterable<TopicPartition>): void {
     for (const info of Array.from(partitions, (at) => this.getOwned(at))) {
       info.paused = true;
@@ -90,20 +98,29 @@ export class ClaimedPartitions {
 
   #entryFor(at: Assigned, queue: BlockingQueue, { tenures, offsets, added }: Claim): Entry {
     const key = keyOf(at);
-    const last = this.#entries.get(key);
+    const entry = this.#entries.get(key);
+    const last = entry?.isForgotten ? undefined : entry;
     const tenure = tenures.get(key);
     // If the store has lost its data (a new ZooKeeper, for example), this member still knows the position. A topic that
     // was created again has other messages there.
-    const known = added.has(key) ? null : last?.info.storedOffset;
+    const stored = offsets.get(key) ?? (added.has(key) ? null : storedBy(last?.info));
+    // If this member has stored it, it knows which topic it was meant for.
+    const isOwn = isPosition(stored) && last?.info.mayHaveStored(stored.nextOffset) === true;
     const info = claimedPartition(at, queue, {
-      stored: offsets.get(key) ?? known ?? null,
+      stored: isOwn ? { ...stored, topic: last.info.history.topic } : stored,
       before: isUnbroken(last?.tenure, tenure) ? last?.info : undefined,
       fetchSizeBytes: this.#fetchSizeBytes,
     });
+    info.forgetIfGone();
     info.paused = this.#paused.has(key);
     info.isAdded = added.has(key);
     return { info, tenure, isOwned: true };
   }
+}
+
+function storedBy(info: PartitionTopicInfo | undefined): StoredPosition | null {
+  if (info?.storedOffset == null) return null;
+  return { nextOffset: info.storedOffset, leaderEpoch: info.history.epochBefore(info.storedOffset) };
 }
 
 /**
@@ -122,18 +139,18 @@ function claimedPartition(
     fetchSizeBytes,
   }: {
     /** The stored position, null if there is none, or the error if it could not be read. */
-    readonly stored: number | null | ConnectorError;
+    readonly stored: StoredPosition | null | ConnectorError;
     /** The state after our last claim; undefined if others may have owned the partition since. */
     readonly before: PartitionTopicInfo | undefined;
     readonly fetchSizeBytes: number;
   },
 ): PartitionTopicInfo {
   const position = ConnectorError.is(stored) ? null : stored;
-  const untouched = position === stored && before?.mayHaveStored(position) === true ? before : undefined;
-  untouched?.foundStored(position);
+  const offset = position?.nextOffset ?? null;
+  const untouched = position === stored && before?.mayHaveStored(offset) === true ? before : undefined;
+  untouched?.foundStored(offset);
   if (untouched?.threadId === at.threadId && untouched.failure === null) return untouched;
-  const start = position === null ? null : { nextOffset: position, leaderEpoch: NO_EPOCH };
-  const info = new PartitionTopicInfo(at, at.threadId, queue, start, fetchSizeBytes);
+  const info = new PartitionTopicInfo(at, at.threadId, queue, position, fetchSizeBytes);
   if (ConnectorError.is(stored)) info.failure = stored;
   else if (untouched !== undefined) info.continueFrom(untouched);
   return info;

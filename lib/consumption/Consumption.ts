@@ -15,7 +15,7 @@ import { ALL, type PartitionTopicInfo, type Selection } from '../stream/Partitio
 import type { Claim } from './Claim';
 import { ClaimedPartitions } from './ClaimedPartitions';
 import { FirstPositions } from './FirstPositions';
-import { OffsetCommits } from './OffsetCommits';
+import { OffsetCommits, wantedCommit } from './OffsetCommits';
 import { readPendingPositions } from './pendingPositions';
 
 /** Key for a stream that is not limited to one topic. No topic has this name. */
@@ -200,6 +200,12 @@ export class Consumption {
     this.#context.events.emit('partitions:lost', { partitions: lost });
   }
 
+  /** Like `abandon`, because the cluster was replaced. Its positions mean nothing in the new one. */
+  forget(): void {
+    this.abandon();
+    this.#partitions.forgetPositions();
+  }
+
   /** Adds partitions to those that this member owns. Their positions can now be moved and stored. They are not fetched yet. */
   claim(claim: Claim): void {
     this.#partitions.add(claim, ({ topic, threadId }) => {
@@ -351,6 +357,7 @@ export class Consumption {
     void readPendingPositions({
       infos: pending,
       store: claim.store,
+      logger: this.#context.logger,
       signal: fetchers.stopped,
       onPosition: () => {
         this.#firstPositions.changed();
@@ -385,12 +392,12 @@ export class Consumption {
     positions: Iterable<readonly [PartitionTopicInfo, number | null]>,
     options: WriteOptions,
   ): Promise<void> {
-    const store = this.#claim?.store;
-    if (store === undefined) return Promise.resolve();
+    const claim = this.#claim;
+    if (claim === null) return Promise.resolve();
     const wanted = [...positions].flatMap(([info, nextOffset]) =>
-      nextOffset === null ? [] : [{ info, nextOffset, jumps: info.jumps }],
+      nextOffset === null ? [] : [wantedCommit(info, nextOffset)],
     );
-    return this.#commits.commit(store, wanted, options);
+    return this.#commits.commit(claim, wanted, options);
   }
 
   #wake(): void {

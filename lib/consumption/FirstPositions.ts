@@ -3,6 +3,7 @@ import { delay } from '../common/delay';
 import type { Logger } from '../common/logger';
 import { namesOf } from '../common/partitionNames';
 import { Wakeup } from '../common/Wakeup';
+import { UNSTABLE_OFFSET_COMMIT } from '../kafka/protocol/errorCodes';
 import type { PartitionTopicInfo } from '../stream/PartitionTopicInfo';
 
 /** After failures to store positions. */
@@ -89,7 +90,8 @@ export class FirstPositions {
   }
 
   #isSettled(info: PartitionTopicInfo): boolean {
-    if (info.failure !== null) return true;
+    // A transaction may abort, and leave the partition without an offset.
+    if (info.failure !== null) return info.failure.context.brokerCode !== UNSTABLE_OFFSET_COMMIT;
     return info.processedOffset !== null && (this.#options.commit === null || !info.isUnstored);
   }
 }

@@ -1,24 +1,35 @@
 import PQueue from 'p-queue';
 
+import type { Cluster } from '../cluster/Cluster';
 import { ConnectorError } from '../common/errors';
 import { errorText } from '../common/errorText';
 import type { Events } from '../common/events';
 import { keyOf } from '../common/partitionNames';
 import type { NextOffset } from '../common/types';
-import type { OffsetStore, WriteOptions } from '../offsets/OffsetStore';
+import { identitiesOf, type NewPosition, type OffsetStore, type WriteOptions } from '../offsets/OffsetStore';
 import type { PartitionTopicInfo } from '../stream/PartitionTopicInfo';
 
 /** A position to store. */
-export interface WantedCommit {
+export interface WantedCommit extends NewPosition {
   readonly info: PartitionTopicInfo;
-  readonly nextOffset: number;
   /** `info.jumps` at the time of the request. A position from before a seek does not limit the positions after it. */
   readonly jumps: number;
 }
 
-/** The commits that wait for the running one. They are stored together. */
-interface Batch {
+export function wantedCommit(info: PartitionTopicInfo, nextOffset: number): WantedCommit {
+  const { topic, partition, jumps, history } = info;
+  const leaderEpoch = history.epochBefore(nextOffset);
+  return { topic, partition, nextOffset, leaderEpoch, identity: history.topic, info, jumps };
+}
+
+/** Where positions are stored, and the cluster that they come from. */
+interface CommitTarget {
   readonly store: OffsetStore;
+  readonly cluster: Pick<Cluster, 'confirmTopics'>;
+}
+
+/** The commits that wait for the running one. They are stored together. */
+interface Batch extends CommitTarget {
   readonly wanted: Map<PartitionTopicInfo, WantedCommit>;
   retryOnFailure: boolean;
   outcomes?: Promise<Outcomes>;
@@ -29,7 +40,8 @@ type Outcomes = ReadonlyMap<PartitionTopicInfo, unknown>;
 
 /**
  * Stores positions, one commit after the other. Unchanged positions are written only to a store that deletes old ones.
- * Within one ownership a commit never goes back, except after a seek or reset.
+ * Within one ownership a commit never goes back, except after a seek or reset. A position in a topic that has been
+ * created again is dropped: the next owner would skip the first messages of the new one.
  */
 export class OffsetCommits {
   readonly #events: Events;
@@ -49,8 +61,13 @@ export class OffsetCommits {
    * Stores positions, at most one per partition. Rejects with COMMIT_FAILED if any of them could not be stored, or its
    * partition is no longer owned when the commit starts. The others are stored.
    */
-  async commit(store: OffsetStore, wanted: readonly WantedCommit[], options: WriteOptions): Promise<void> {
-    if (this.#waiting?.store !== store) this.#waiting = { store, wanted: new Map(), retryOnFailure: false };
+  async commit(
+    { store, cluster }: CommitTarget,
+    wanted: readonly WantedCommit[],
+    options: WriteOptions,
+  ): Promise<void> {
+    if (this.#waiting?.store !== store)
+      this.#waiting = { store, cluster, wanted: new Map(), retryOnFailure: false };
     const batch = this.#waiting;
     batch.retryOnFailure ||= options.retryOnFailure;
     for (const one of wanted) {
@@ -78,15 +95,18 @@ export class OffsetCommits {
 
   async #write(batch: Batch): Promise<Outcomes> {
     if (this.#waiting === batch) this.#waiting = null;
-    const { store, wanted, retryOnFailure } = batch;
+    const { store, cluster, wanted, retryOnFailure } = batch;
+    const needed = [...wanted.values()].filter(
+      ({ info, nextOffset }) =>
+        info.needsCommit(nextOffset) || (store.forgets && nextOffset === info.storedOffset),
+    );
+    await cluster.confirmTopics(identitiesOf(needed));
     const due: WantedCommit[] = [];
     const outcomes = new Map<PartitionTopicInfo, unknown>();
-    for (const one of wanted.values()) {
+    for (const one of needed.filter(isCurrent)) {
       const { info, nextOffset } = one;
-      const isNew = info.needsCommit(nextOffset);
-      if (!isNew && !(store.forgets && nextOffset === info.storedOffset)) continue;
       if (this.#isOwned(info)) due.push(one);
-      else if (isNew) outcomes.set(info, noLongerOwned(info));
+      else if (info.needsCommit(nextOffset)) outcomes.set(info, noLongerOwned(info));
     }
     const startedMs = performance.now();
     const errors = await errorsOf(store, due, { retryOnFailure });
@@ -96,9 +116,11 @@ export class OffsetCommits {
         hasFailed: errors.size > 0,
       });
     const stored: NextOffset[] = [];
-    for (const { info, nextOffset, jumps } of due) {
+    for (const one of due) {
+      const { info, nextOffset, jumps } = one;
       const key = keyOf(info);
-      if (errors.has(key)) {
+      if (!isCurrent(one)) info.notStored(nextOffset);
+      else if (errors.has(key)) {
         info.notStored(nextOffset);
         outcomes.set(info, errors.get(key));
         info.commitFailure = errors.get(key);
@@ -120,16 +142,15 @@ async function errorsOf(
   options: WriteOptions,
 ): Promise<ReadonlyMap<string, unknown>> {
   if (due.length === 0) return new Map();
-  const positions = due.map(({ info: { topic, partition }, nextOffset }) => ({
-    topic,
-    partition,
-    nextOffset,
-  }));
   try {
-    return await store.write(positions, options);
+    return await store.write(due, options);
   } catch (error) {
-    return new Map(positions.map((at) => [keyOf(at), error]));
+    return new Map(due.map((at) => [keyOf(at), error]));
   }
+}
+
+function isCurrent({ identity }: WantedCommit): boolean {
+  return identity?.isGone !== true;
 }
 
 function noLongerOwned({ topic, partition }: PartitionTopicInfo): ConnectorError {

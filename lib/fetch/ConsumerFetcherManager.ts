@@ -1,7 +1,6 @@
 import { setMaxListeners } from 'node:events';
 
 import type { Cluster } from '../cluster/Cluster';
-import { lookUpOffsets } from '../cluster/lookUpOffsets';
 import { delay } from '../common/delay';
 import { ConnectorError } from '../common/errors';
 import { javaHashCode } from '../common/javaString';
@@ -109,8 +108,7 @@ export class ConsumerFetcherManager {
     const { config } = this.#context;
     const { cluster } = this.#settings;
     return new Promise((resolve, reject) => {
-      void lookUpOffsets([at], {
-        cluster,
+      void cluster.lookUpOffsets([at], {
         time,
         isolationLevel: config['isolation.level'],
         signal: this.stopped,
@@ -157,7 +155,7 @@ export class ConsumerFetcherManager {
         source,
         codecs,
         onReset,
-        connect: (signal) => cluster.connect(broker, signal),
+        connect: (signal) => cluster.pool.take(broker, signal),
         onWait: (infos, error) => this.#addStalled(infos, error),
         onRead: (one) => this.#read(one),
         onThrottled: (by) => this.#warnOfQuota(by),

@@ -1,4 +1,4 @@
-import { findLeaders, type Cluster } from '../cluster/Cluster';
+import type { Cluster } from '../cluster/Cluster';
 import { delay } from '../common/delay';
 import { ConnectorError } from '../common/errors';
 import { keyOf } from '../common/partitionNames';
@@ -33,8 +33,6 @@ export interface LeaderFinderSettings {
 export class LeaderFinder {
   /** Partitions whose leader is unknown, by key. */
   readonly #leaderless = new Map<string, PartitionTopicInfo>();
-  /** The brokers of the cluster, as of the last metadata. */
-  #brokers: readonly BrokerEndpoint[] = [];
   /** Wakes the loop when partitions have been added. */
   readonly #wakeup = new Wakeup();
   readonly #context: Context;
@@ -52,7 +50,7 @@ export class LeaderFinder {
 
   /** The broker with this id; undefined if the last metadata does not have it. */
   broker(id: number): BrokerEndpoint | undefined {
-    return this.#brokers.find((broker) => broker.id === id);
+    return this.#settings.cluster.broker(id);
   }
 
   /** Runs until the context's signal is aborted. Never rejects. */
@@ -86,12 +84,11 @@ export class LeaderFinder {
 
   async #lookUp(signal: AbortSignal): Promise<void> {
     const { cluster, stalled, onLeader, onUnauthorized } = this.#settings;
-    const { leaders, brokers } = await findLeaders(cluster, [...this.#leaderless.values()], signal);
-    if (brokers.length > 0) this.#brokers = brokers;
+    const leaders = await cluster.findLeaders([...this.#leaderless.values()], { signal });
     for (const [info, leader] of leaders) {
       if (!ConnectorError.is(leader)) {
         this.#leaderless.delete(keyOf(info));
-        onLeader(info, leader);
+        onLeader(info, leader.broker);
         continue;
       }
       const isUnknown = leader.context.brokerCode === UNKNOWN_TOPIC_OR_PARTITION;

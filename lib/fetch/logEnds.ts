@@ -1,6 +1,7 @@
 import { setMaxListeners } from 'node:events';
 
-import { lookUpOffsets, type OffsetLookUp } from '../cluster/lookUpOffsets';
+import type { Cluster } from '../cluster/Cluster';
+import type { OffsetLookUp } from '../cluster/lookUpOffsets';
 import { backoff } from '../common/backoff';
 import { delay } from '../common/delay';
 import type { Logger } from '../common/logger';
@@ -15,7 +16,7 @@ const BACKOFF = { firstMs: 100, maxMs: 2_000 };
 /** Looks up the ends of partitions, until all are known or the signal is aborted. Never rejects. */
 export async function findEnds(
   infos: readonly PartitionTopicInfo[],
-  lookUp: Omit<OffsetLookUp<PartitionTopicInfo>, 'time' | 'onError'>,
+  lookUp: Omit<OffsetLookUp<PartitionTopicInfo>, 'time' | 'onError'> & { cluster: Cluster },
   logger: Logger,
 ): Promise<void> {
   const { signal } = lookUp;
@@ -27,7 +28,7 @@ export async function findEnds(
     logger.warn(text, { error });
   }, WARN_AFTER_MS);
   for (let attempt = 0; unknown.size > 0 && !signal.aborted; attempt += 1) {
-    await lookUpOffsets([...unknown], {
+    await lookUp.cluster.lookUpOffsets([...unknown], {
       ...lookUp,
       time: 'largest',
       onError: (_, cause) => (error = cause),

@@ -1,4 +1,4 @@
-import type { Connect } from '../cluster/metadataFromAnyOf';
+import type { Connect } from '../cluster/connectWith';
 import type { OpenSession } from '../cluster/openSessionWith';
 import type { RebalanceTrigger } from '../common/events';
 import type { SessionState } from '../common/lease';

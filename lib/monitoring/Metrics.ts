@@ -1,4 +1,3 @@
-import { lookUpOffsets } from '../cluster/lookUpOffsets';
 import type { Context } from '../config/Context';
 import type { PartitionTopicInfo } from '../stream/PartitionTopicInfo';
 import { Meter } from './Meter';
@@ -68,8 +67,7 @@ export class Metrics {
         !info.queue.accepts(info),
     );
     if (cluster === undefined || resting.length === 0) return;
-    await lookUpOffsets(resting, {
-      cluster,
+    await cluster.lookUpOffsets(resting, {
       signal,
       time: 'largest',
       isolationLevel: config['isolation.level'],

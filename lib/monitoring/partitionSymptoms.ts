@@ -3,6 +3,7 @@ import { groupBy } from '../common/groupBy';
 import { keyOf, namesOf } from '../common/partitionNames';
 import { isUnauthorized } from '../fetch/fetchErrors';
 import type { Stall } from '../fetch/StalledPartitions';
+import { isTemporary } from '../offsets/OffsetStore';
 import type { ConnectorStream } from '../stream/ConnectorStream';
 import type { PartitionTopicInfo } from '../stream/PartitionTopicInfo';
 import { queuedIn } from './Metrics';
@@ -32,7 +33,15 @@ function codeOf({ error }: Stall): HealthProblemCode {
 }
 
 export function* failureSymptoms(owned: readonly PartitionTopicInfo[]): Generator<Symptom> {
-  const failed = owned.filter(({ failure }) => failure !== null);
+  const waiting = owned.filter(({ failure }) => failure !== null && isTemporary(failure));
+  if (waiting.length > 0) {
+    yield {
+      code: 'NO_POSITION',
+      partitions: waiting,
+      message: `${namesOf(waiting)} cannot be read until the stored offset is known: ${errorText(waiting[0]?.failure)}`,
+    };
+  }
+  const failed = owned.filter(({ failure }) => failure !== null && !isTemporary(failure));
   for (const [subject = '', partitions] of groupBy(failed, ({ failure }) => failure?.code)) {
     yield {
       code: 'PARTITION_FAILED',

@@ -8,6 +8,7 @@ export type HealthProblemCode =
   | 'NO_TOPIC'
   | 'NO_OWNER'
   | 'NO_LEADER'
+  | 'NO_POSITION'
   | 'BROKER_UNREACHABLE'
   | 'PARTITION_FAILED'
   | 'STREAM_STALLED'
@@ -68,6 +69,11 @@ export const PROBLEMS: Readonly<
   NO_LEADER: {
     thresholdMs: 5_000,
     advice: 'Start the brokers that have the replicas, and check that the topic still exists.',
+  },
+  NO_POSITION: {
+    thresholdMs: 5_000,
+    advice:
+      'Check that the topic exists and that this client may describe it. An open transaction ends after its transaction.timeout.ms at the latest.',
   },
   BROKER_UNREACHABLE: {
     thresholdMs: 5_000,

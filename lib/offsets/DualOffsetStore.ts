@@ -1,7 +1,14 @@
+import type { StoredPosition } from '../cluster/TopicIdentity';
 import { ConnectorError } from '../common/errors';
 import { keyOf } from '../common/partitionNames';
-import type { NextOffset, TopicPartition } from '../common/types';
-import type { OffsetStore, WriteOptions } from './OffsetStore';
+import type { TopicPartition } from '../common/types';
+import {
+  isPosition,
+  type NewPosition,
+  type OffsetStore,
+  type StoredPositions,
+  type WriteOptions,
+} from './OffsetStore';
 
 /**
  * Stores offsets both in Kafka and in ZooKeeper (`dual.commit.enabled`), for a group that migrates from one to the
@@ -26,18 +33,15 @@ export class DualOffsetStore implements OffsetStore {
    * Returns the larger position of each partition. So a group continues correctly whichever store its members last
    * wrote to.
    */
-  async read(
-    partitions: readonly TopicPartition[],
-    signal: AbortSignal,
-  ): Promise<Map<string, number | null | ConnectorError>> {
+  async read(partitions: readonly TopicPartition[], signal: AbortSignal): Promise<StoredPositions> {
     const [inKafka, inZookeeper] = await Promise.all([
       this.#kafka.read(partitions, signal),
       this.#zookeeper.read(partitions, signal),
     ]);
-    const positions = new Map<string, number | null | ConnectorError>();
+    const positions = new Map<string, StoredPosition | null | ConnectorError>();
     for (const key of partitions.map(keyOf)) {
       const there = inZookeeper.get(key) ?? null;
-      if (typeof there === 'number') this.#inZookeeper.set(key, there);
+      if (isPosition(there)) this.#inZookeeper.set(key, there.nextOffset);
       else this.#inZookeeper.delete(key);
       positions.set(key, largerOf(inKafka.get(key) ?? null, there));
     }
@@ -46,7 +50,7 @@ export class DualOffsetStore implements OffsetStore {
 
   /** Writes to Kafka first. Positions that fail there are not written to ZooKeeper. */
   async write(
-    positions: readonly NextOffset[],
+    positions: readonly NewPosition[],
     options: WriteOptions,
   ): Promise<ReadonlyMap<string, ConnectorError>> {
     const failedInKafka = await this.#kafka.write(positions, options);
@@ -72,11 +76,11 @@ export class DualOffsetStore implements OffsetStore {
 }
 
 function largerOf(
-  one: number | null | ConnectorError,
-  other: number | null | ConnectorError,
-): number | null | ConnectorError {
+  one: StoredPosition | null | ConnectorError,
+  other: StoredPosition | null | ConnectorError,
+): StoredPosition | null | ConnectorError {
   if (ConnectorError.is(one)) return one;
   if (ConnectorError.is(other)) return other;
   if (one === null || other === null) return one ?? other;
-  return Math.max(one, other);
+  return other.nextOffset > one.nextOffset ? other : one;
 }

@@ -3,19 +3,20 @@ import PQueue from 'p-queue';
 import type { Cluster } from '../cluster/Cluster';
 import { memberFailure, type GroupRequest, coordinatorFailure } from '../cluster/coordinatorErrors';
 import { GroupCoordinator, type RequestLimits } from '../cluster/GroupCoordinator';
-import type { Connect } from '../cluster/metadataFromAnyOf';
+import type { StoredPosition } from '../cluster/TopicIdentity';
 import { delay } from '../common/delay';
 import { ConnectorError } from '../common/errors';
 import { keyOf } from '../common/partitionNames';
-import type { NextOffset, TopicPartition } from '../common/types';
+import type { TopicPartition } from '../common/types';
 import { untilAnyAborted } from '../common/withinTime';
 import type { Context } from '../config/Context';
-import type { BrokerEndpoint } from '../kafka/connection/brokerVersions';
 import {
   NONE,
   COORDINATOR_NOT_AVAILABLE,
   NOT_COORDINATOR,
+  UNKNOWN_TOPIC_ID,
   UNKNOWN_TOPIC_OR_PARTITION,
+  UNSTABLE_OFFSET_COMMIT,
 } from '../kafka/protocol/errorCodes';
 import type { GenerationIdentity } from '../kafka/protocol/groupRequests';
 import { NO_EPOCH } from '../kafka/protocol/leaderEpoch';
@@ -23,7 +24,14 @@ import { offsetCommitRequest } from '../kafka/protocol/offsetCommit';
 import { offsetFetchRequest, type StoredPartition } from '../kafka/protocol/offsetFetch';
 import type { PartitionResponse } from '../kafka/protocol/topicGroups';
 import type { KafkaRequest } from '../kafka/protocol/wire';
-import { type OffsetStore, type WriteOptions, isPending } from './OffsetStore';
+import {
+  identitiesOf,
+  isPending,
+  type NewPosition,
+  type OffsetStore,
+  type StoredPositions,
+  type WriteOptions,
+} from './OffsetStore';
 
 /** Requests wait for `prepare`, so it gives up early. */
 const PREPARE_LIMIT_MS = 1_000;
@@ -36,15 +44,15 @@ export interface CommittingMember {
 
 export interface KafkaOffsetStoreOptions {
   readonly group: string;
-  /** The registered brokers. */
-  readonly clusterBrokers: () => Promise<readonly BrokerEndpoint[]>;
-  readonly connect: Connect;
-  readonly existingTopics: Cluster['existingTopics'];
+  readonly cluster: Pick<Cluster, 'pool' | 'brokers' | 'existingTopics' | 'confirmTopics'>;
   /** Whether the lease of the claim is valid. If not, nothing is written. */
   readonly isValid: () => boolean;
   /** This member, if the coordinator manages the group. */
   readonly member?: CommittingMember;
 }
+
+/** A partition to read or write. */
+type Wanted = Omit<NewPosition, 'nextOffset'>;
 
 /** A kind of request for a set of partitions. */
 interface Exchange<P, A> extends Pick<RequestLimits, 'signal'> {
@@ -55,11 +63,10 @@ interface Exchange<P, A> extends Pick<RequestLimits, 'signal'> {
    */
   readonly assertAllowed: () => void;
   readonly request: (pending: readonly P[]) => KafkaRequest<readonly A[]>;
-  /** Returns the pending partitions that are worth another try. Puts the outcome of the others into the results. */
-  readonly toRetry: (
-    pending: readonly P[],
-    results: Map<string, A | ConnectorError>,
-  ) => Promise<readonly P[]>;
+  /** The result for a partition that a response leaves out, as some servers do if there is nothing to report. */
+  readonly omitted: (at: TopicPartition) => A;
+  /** The result for a partition whose topic has been deleted. */
+  readonly deleted: (at: TopicPartition) => A | ConnectorError;
 }
 
 /**
@@ -83,8 +90,7 @@ export class KafkaOffsetStore implements OffsetStore {
   constructor(context: Pick<Context, 'config' | 'logger'>, options: KafkaOffsetStoreOptions) {
     this.#context = context;
     this.#options = options;
-    const { group, clusterBrokers, connect } = options;
-    this.#coordinator = new GroupCoordinator({ group, clusterBrokers, connect });
+    this.#coordinator = new GroupCoordinator(options.cluster, options.group);
   }
 
   /** Connects in the background. If that fails, the next request tries again and reports why. */
@@ -96,17 +102,14 @@ export class KafkaOffsetStore implements OffsetStore {
   /**
    * Retries as often as a write. Then it rejects with BROKER_UNREACHABLE, or with BROKER_ERROR for permanent errors.
    */
-  read(
-    partitions: readonly TopicPartition[],
-    signal: AbortSignal,
-  ): Promise<Map<string, number | null | ConnectorError>> {
+  read(partitions: readonly TopicPartition[], signal: AbortSignal): Promise<StoredPositions> {
     return this.#queue.add(() =>
       untilAnyAborted([this.#closing.signal, signal], (ended) => this.#read(partitions, ended)),
     );
   }
 
   write(
-    positions: readonly NextOffset[],
+    positions: readonly NewPosition[],
     { retryOnFailure }: WriteOptions,
   ): Promise<ReadonlyMap<string, ConnectorError>> {
     return this.#queue.add(() => this.#write(positions, retryOnFailure ? this.#maxTries : 1));
@@ -122,24 +125,17 @@ export class KafkaOffsetStore implements OffsetStore {
     return 1 + this.#context.config['offsets.commit.max.retries'];
   }
 
-  async #read(
-    partitions: readonly TopicPartition[],
-    signal: AbortSignal,
-  ): Promise<Map<string, number | null | ConnectorError>> {
+  async #read(partitions: readonly TopicPartition[], signal: AbortSignal): Promise<StoredPositions> {
     const results = await this.#settle<TopicPartition, StoredPartition>(partitions, this.#maxTries, {
       name: 'OffsetFetch',
       assertAllowed: () => undefined,
-      request: (pending) => offsetFetchRequest(this.#options.group, pending, { requireStable: false }),
-      toRetry: (pending, unsettled) =>
-        this.#toRetry(pending, unsettled, (at) => ({
-          ...at,
-          errorCode: NONE,
-          offset: -1,
-          leaderEpoch: NO_EPOCH,
-        })),
+      // The previous owner may have put its position into a transaction that is still open (KIP-447).
+      request: (pending) => offsetFetchRequest(this.#options.group, pending, { requireStable: true }),
+      omitted: nothingStored,
+      deleted: nothingStored,
       signal,
     });
-    const positions = new Map<string, number | null | ConnectorError>();
+    const positions = new Map<string, StoredPosition | null | ConnectorError>();
     for (const [key, result] of results) {
       if (!ConnectorError.is(result)) positions.set(key, positionIn(result));
       else if (isPending(result)) positions.set(key, result);
@@ -151,23 +147,28 @@ export class KafkaOffsetStore implements OffsetStore {
   }
 
   async #write(
-    positions: readonly NextOffset[],
+    positions: readonly NewPosition[],
     maxTries: number,
   ): Promise<ReadonlyMap<string, ConnectorError>> {
     const { group, member } = this.#options;
     const generation = member?.generation ?? null;
-    const results = await this.#settle<NextOffset, PartitionResponse>(positions, maxTries, {
+    const results = await this.#settle<NewPosition, PartitionResponse>(positions, maxTries, {
       name: 'OffsetCommit',
       assertAllowed: () => {
         this.#assertLeaseValid();
         if (member !== undefined && member.generation !== generation) throw rebalanced();
       },
-      request: (pending) => offsetCommitRequest(this.#options.group, pending, generation ?? undefined),
-      toRetry: (pending, unsettled) =>
-        this.#toRetry(pending, unsettled, ({ topic, partition }) => {
-          const text = `nothing can be committed for ${topic}/${partition}: the topic has been deleted`;
-          return new ConnectorError('BROKER_ERROR', text, { topic, partition });
-        }),
+      request: (pending) =>
+        offsetCommitRequest(
+          group,
+          pending.map((at) => ({ ...at, topicId: at.identity?.id ?? null })),
+          generation ?? undefined,
+        ),
+      omitted: ({ topic, partition }) => ({ topic, partition, errorCode: NONE }),
+      deleted: ({ topic, partition }) => {
+        const text = `nothing can be committed for ${topic}/${partition}: the topic has been deleted`;
+        return new ConnectorError('BROKER_ERROR', text, { topic, partition });
+      },
       signal: this.#closing.signal,
     });
     const errors = new Map<string, ConnectorError>();
@@ -186,7 +187,7 @@ export class KafkaOffsetStore implements OffsetStore {
    * `offsets.channel.socket.timeout.ms` is the limit for all tries together, because a rebalance or shutdown may be
    * waiting.
    */
-  async #settle<P extends TopicPartition, A extends PartitionResponse>(
+  async #settle<P extends Wanted, A extends PartitionResponse>(
     wanted: readonly P[],
     maxTries: number,
     exchange: Exchange<P, A>,
@@ -200,7 +201,7 @@ export class KafkaOffsetStore implements OffsetStore {
       for (const [key, result] of await this.#try(pending, { ...exchange, untilMs }))
         results.set(key, result);
       const unsettled = pending.filter((at) => isRetriable(results.get(keyOf(at))));
-      pending = unsettled.length === 0 ? [] : await exchange.toRetry(unsettled, results);
+      pending = unsettled.length === 0 ? [] : await this.#toRetry(unsettled, results, exchange.deleted);
       const [next] = pending;
       const isOver = tries === maxTries || performance.now() + backoffMs > untilMs;
       if (next === undefined || isOver) break;
@@ -210,6 +211,9 @@ export class KafkaOffsetStore implements OffsetStore {
         retryInMs: backoffMs,
       });
       await delay(backoffMs, exchange.signal);
+      // A topic that was unknown may be back as a new one.
+      await this.#options.cluster.confirmTopics(identitiesOf(pending));
+      pending = pending.filter(({ identity }) => identity?.isGone !== true);
     }
     for (const [key, result] of results) {
       if (isUnknown(result)) this.#unknown.add(key);
@@ -227,20 +231,23 @@ export class KafkaOffsetStore implements OffsetStore {
    *
    * @param deletedResult - the result for a partition that has been deleted
    */
-  async #toRetry<P extends TopicPartition, A>(
+  async #toRetry<P extends Wanted, A>(
     pending: readonly P[],
     results: Map<string, A | ConnectorError>,
     deletedResult: (at: TopicPartition) => A | ConnectorError,
   ): Promise<readonly P[]> {
     const unknown = pending.filter((at) => isUnknown(results.get(keyOf(at))));
     if (unknown.length === 0) return pending;
+    for (const { identity } of unknown) identity?.doubt();
     const topics = new Set(unknown.map(({ topic }) => topic));
-    const existing = await this.#options.existingTopics(topics);
+    const existing = await this.#options.cluster.existingTopics(topics);
     const isThere = ({ topic }: TopicPartition): boolean => existing.some(({ name }) => name === topic);
     for (const { topic, partition } of unknown.filter((at) => !isThere(at))) {
       results.set(keyOf({ topic, partition }), deletedResult({ topic, partition }));
     }
-    const lasting = new Set(existing.filter(({ isToBeDeleted }) => !isToBeDeleted).map(({ name }) => name));
+    const lasting = new Set(
+      existing.filter(({ state }) => state !== 'to be deleted').map(({ name }) => name),
+    );
     return pending.filter(
       (at) => !unknown.includes(at) || (lasting.has(at.topic) && !this.#unknown.has(keyOf(at))),
     );
@@ -259,7 +266,7 @@ export class KafkaOffsetStore implements OffsetStore {
 
   async #request<P extends TopicPartition, A extends PartitionResponse>(
     pending: readonly P[],
-    { name, assertAllowed, request, signal, untilMs }: Exchange<P, A> & RequestLimits,
+    { name, assertAllowed, request, omitted, signal, untilMs }: Exchange<P, A> & RequestLimits,
   ): Promise<PartitionResults<A>> {
     let results: PartitionResults<A>;
     try {
@@ -271,7 +278,15 @@ export class KafkaOffsetStore implements OffsetStore {
         },
         { signal, untilMs },
       );
-      results = resultsOf(pending, response, { request: name, group: this.#options.group, broker });
+      const byKey = new Map(response.map((one) => [keyOf(one), one]));
+      const resultOf = (at: P): A | ConnectorError => {
+        const result = byKey.get(keyOf(at)) ?? omitted(at);
+        const { errorCode } = result;
+        return errorCode === NONE
+          ? result
+          : coordinatorFailure(errorCode, name, this.#options.group, broker, at);
+      };
+      results = new Map(pending.map((at) => [keyOf(at), resultOf(at)]));
     } catch (error) {
       if (signal.aborted) throw givenUp(name, error);
       if (!ConnectorError.is(error)) throw error;
@@ -289,11 +304,20 @@ export class KafkaOffsetStore implements OffsetStore {
 }
 
 /** A negative offset means that none is stored. */
-export function positionIn({ topic, partition, offset }: StoredPartition): number | null | ConnectorError {
+export function positionIn({
+  topic,
+  partition,
+  offset,
+  leaderEpoch,
+}: StoredPartition): StoredPosition | null | ConnectorError {
   if (offset < 0) return null;
-  if (offset !== Infinity) return offset;
+  if (Number.isSafeInteger(offset)) return { nextOffset: offset, leaderEpoch };
   const text = `the offset stored in Kafka for ${topic}/${partition} is more than 2^53-1`;
   return new ConnectorError('OFFSET_INVALID', text, { topic, partition });
+}
+
+function nothingStored({ topic, partition }: TopicPartition): StoredPartition {
+  return { topic, partition, errorCode: NONE, offset: -1, leaderEpoch: NO_EPOCH };
 }
 
 function givenUp(name: string, cause: unknown): ConnectorError {
@@ -310,48 +334,19 @@ function rebalanced(): ConnectorError {
 /** The result or error of each partition, by {@link keyOf}. */
 type PartitionResults<A> = ReadonlyMap<string, A | ConnectorError>;
 
-/**
- * The results of all requested partitions.
- *
- * @throws ConnectorError BROKER_ERROR if the response contains a partition that was not requested, or one twice
- */
-function resultsOf<A extends PartitionResponse>(
-  requested: readonly TopicPartition[],
-  responses: readonly A[],
-  {
-    request,
-    group,
-    broker,
-  }: { readonly request: GroupRequest; readonly group: string; readonly broker: string },
-): PartitionResults<A> {
-  const results = new Map<string, A | ConnectorError>();
-  const missing = new Map(requested.map((at) => [keyOf(at), at]));
-  const responded = `broker ${broker} responded to ${request} for group "${group}"`;
-  for (const response of responses) {
-    const key = keyOf(response);
-    if (!missing.delete(key)) {
-      const text = `${responded} with ${key}, which was not requested or appears twice`;
-      throw new ConnectorError('BROKER_ERROR', text, { broker });
-    }
-    const { errorCode } = response;
-    const isRight = errorCode === NONE;
-    results.set(key, isRight ? response : coordinatorFailure(errorCode, request, group, broker, response));
-  }
-  for (const [key, { topic, partition }] of missing) {
-    const text = `${responded} without ${key}, which was requested`;
-    results.set(key, new ConnectorError('BROKER_ERROR', text, { broker, topic, partition }));
-  }
-  return results;
-}
-
-/** Whether another try may succeed. */
+/** Whether another try may succeed soon. A transaction can stay open for minutes, and must not hold up the other partitions. */
 function isRetriable(result: unknown): boolean {
-  return ConnectorError.is(result) && result.code === 'BROKER_UNREACHABLE';
+  return (
+    ConnectorError.is(result) &&
+    result.code === 'BROKER_UNREACHABLE' &&
+    result.context.brokerCode !== UNSTABLE_OFFSET_COMMIT
+  );
 }
 
 /** Whether the coordinator does not know the topic or partition. */
 function isUnknown(result: unknown): boolean {
-  return ConnectorError.is(result) && result.context.brokerCode === UNKNOWN_TOPIC_OR_PARTITION;
+  const code = ConnectorError.is(result) ? result.context.brokerCode : undefined;
+  return code === UNKNOWN_TOPIC_OR_PARTITION || code === UNKNOWN_TOPIC_ID;
 }
 
 /** Whether another broker is the coordinator now. */

@@ -1,10 +1,23 @@
+import type { StoredPosition, TopicIdentity } from '../cluster/TopicIdentity';
 import { ConnectorError } from '../common/errors';
 import type { NextOffset, TopicPartition } from '../common/types';
 import {
   UNKNOWN_TOPIC_OR_PARTITION,
   GROUP_AUTHORIZATION_FAILED,
   TOPIC_AUTHORIZATION_FAILED,
+  UNSTABLE_OFFSET_COMMIT,
 } from '../kafka/protocol/errorCodes';
+
+/** Stored positions by {@link keyOf}: null if there is none, an error if it cannot be read or is not a position. */
+export type StoredPositions = ReadonlyMap<string, StoredPosition | null | ConnectorError>;
+
+/** A position to store. Tools know only its offset. */
+export interface NewPosition extends NextOffset {
+  /** The epoch of the message before it. */
+  readonly leaderEpoch?: number;
+  /** The topic that it was read from. */
+  readonly identity?: TopicIdentity | null;
+}
 
 export interface WriteOptions {
   /**
@@ -20,35 +33,44 @@ export interface WriteOptions {
 export interface OffsetStore {
   /** Whether the store deletes positions after a time, so that unchanged ones must be stored again, too. */
   readonly forgets: boolean;
-  /**
-   * The stored position of each partition, by {@link keyOf}: null if there is none, an error if the stored value is not
-   * a position. Rejects if the store is unavailable, or soon after the signal is aborted.
-   */
-  read(
-    partitions: readonly TopicPartition[],
-    signal: AbortSignal,
-  ): Promise<Map<string, number | null | ConnectorError>>;
+  /** Rejects if the store is unavailable, or soon after the signal is aborted. */
+  read(partitions: readonly TopicPartition[], signal: AbortSignal): Promise<StoredPositions>;
   /**
    * Stores positions, at most one per partition. Returns the errors of those that could not be stored, by {@link
    * keyOf}.
    */
   write(
-    positions: readonly NextOffset[],
+    positions: readonly NewPosition[],
     options: WriteOptions,
   ): Promise<ReadonlyMap<string, ConnectorError>>;
   /** Closes its connections. */
   close(): void;
 }
 
-export const AUTHORIZATION_ERRORS: readonly unknown[] = [
-  TOPIC_AUTHORIZATION_FAILED,
-  GROUP_AUTHORIZATION_FAILED,
-];
+const AUTHORIZATION_ERRORS: readonly unknown[] = [TOPIC_AUTHORIZATION_FAILED, GROUP_AUTHORIZATION_FAILED];
 
 /**
- * Whether a stored position cannot be read yet, but may be later: the topic is new, or a missing permission may still be
- * granted.
+ * Whether a stored position cannot be read yet, but may be later: the topic is new, a transaction is open, or a missing
+ * permission may still be granted.
  */
-export function isPending({ context: { brokerCode } }: ConnectorError): boolean {
-  return brokerCode === UNKNOWN_TOPIC_OR_PARTITION || AUTHORIZATION_ERRORS.includes(brokerCode);
+export function isPending(error: ConnectorError): boolean {
+  return isTemporary(error) || AUTHORIZATION_ERRORS.includes(error.context.brokerCode);
+}
+
+/** Whether it is pending for a reason that usually passes by itself. */
+export function isTemporary({ context: { brokerCode } }: ConnectorError): boolean {
+  return brokerCode === UNKNOWN_TOPIC_OR_PARTITION || brokerCode === UNSTABLE_OFFSET_COMMIT;
+}
+
+export function isPosition(
+  stored: StoredPosition | null | ConnectorError | undefined,
+): stored is StoredPosition {
+  return stored != null && !ConnectorError.is(stored);
+}
+
+/** The topics that these positions were read from, by name. */
+export function identitiesOf(
+  positions: readonly Pick<NewPosition, 'topic' | 'identity'>[],
+): ReadonlyMap<string, TopicIdentity> {
+  return new Map(positions.flatMap(({ topic, identity }) => (identity == null ? [] : [[topic, identity]])));
 }

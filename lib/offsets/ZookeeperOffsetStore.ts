@@ -1,11 +1,22 @@
+import type { StoredPosition } from '../cluster/TopicIdentity';
 import { ConnectorError } from '../common/errors';
+import { groupBy } from '../common/groupBy';
 import { inParallel } from '../common/inParallel';
 import { keyOf } from '../common/partitionNames';
 import type { NextOffset, TopicPartition } from '../common/types';
+import { NO_EPOCH } from '../kafka/protocol/leaderEpoch';
 import { decodeOffset, encodeOffset } from '../zookeeper/offsetText';
-import type { GroupPaths } from '../zookeeper/paths';
+import { BROKER_TOPICS_PATH, topicPath, type GroupPaths } from '../zookeeper/paths';
 import type { ZookeeperSession } from '../zookeeper/ZookeeperSession';
-import type { OffsetStore } from './OffsetStore';
+import type { OffsetStore, StoredPositions } from './OffsetStore';
+
+/** Told of topics that are newer than their offsets. */
+export interface OutdatedOffsets {
+  /** The offsets are those of an earlier topic with this name, so they count as none. */
+  readonly onRecreated: (topic: string) => void;
+  /** They may be, but ZooKeeper's data may also have been copied. They still count. */
+  readonly onDoubt: (topic: string) => void;
+}
 
 /**
  * Stores offsets in `/consumers/[group]/offsets/[topic]/[partition]`: persistent nodes with the decimal offset of the
@@ -16,19 +27,30 @@ export class ZookeeperOffsetStore implements OffsetStore {
   /** The session of the claim. An offset is never written in a later session. */
   readonly #session: ZookeeperSession;
   readonly #paths: GroupPaths;
+  readonly #outdated: OutdatedOffsets | undefined;
 
-  constructor(session: ZookeeperSession, paths: GroupPaths) {
+  constructor(session: ZookeeperSession, paths: GroupPaths, outdated?: OutdatedOffsets) {
     this.#session = session;
     this.#paths = paths;
+    this.#outdated = outdated;
   }
 
-  async read(partitions: readonly TopicPartition[]): Promise<Map<string, number | null | ConnectorError>> {
-    const entries = await inParallel(partitions, async (at) => {
-      const path = this.#paths.offset(at.topic, at.partition);
+  async read(partitions: readonly TopicPartition[]): Promise<StoredPositions> {
+    const positions = new Map<string, StoredPosition | null | ConnectorError>();
+    const stored: (TopicPartition & { readonly updatedBy: bigint })[] = [];
+    await inParallel(partitions, async ({ topic, partition }) => {
+      const path = this.#paths.offset(topic, partition);
       const node = await this.#session.read(path);
-      return [keyOf(at), node === null ? null : positionIn(node.data, path)] as const;
+      const offset = node === null ? null : positionIn(node.data, path);
+      const isOffset = typeof offset === 'number';
+      positions.set(
+        keyOf({ topic, partition }),
+        isOffset ? { nextOffset: offset, leaderEpoch: NO_EPOCH } : offset,
+      );
+      if (node !== null && isOffset) stored.push({ topic, partition, updatedBy: node.updatedBy });
     });
-    return new Map(entries);
+    for (const at of await this.#ofEarlierTopics(stored)) positions.set(keyOf(at), null);
+    return positions;
   }
 
   /** Does not retry: the session has already waited for its connection. */
@@ -47,6 +69,34 @@ export class ZookeeperOffsetStore implements OffsetStore {
 
   close(): void {
     // The session does not belong to this store.
+  }
+
+  /**
+   * Brokers leave these nodes alone when they delete a topic. An offset that was last written before its topic was
+   * created is of an earlier topic, unless both are copies. So a topic must also have been deleted in this ensemble,
+   * below a parent that is older than the offset.
+   */
+  async #ofEarlierTopics<P extends TopicPartition & { readonly updatedBy: bigint }>(
+    stored: readonly P[],
+  ): Promise<P[]> {
+    const outdated = this.#outdated;
+    if (outdated === undefined) return [];
+    const found = await inParallel(
+      groupBy(stored, ({ topic }) => topic),
+      async ([topic, offsets]) => {
+        const node = await this.#session.exists(topicPath(topic));
+        const older = offsets.filter(({ updatedBy }) => node !== null && updatedBy < node.createdBy);
+        const parent = older.length === 0 ? null : await this.#session.exists(BROKER_TOPICS_PATH);
+        if (parent === null) return [];
+        const earlier = older.filter(
+          ({ updatedBy }) => parent.childrenDeleted > 0 && parent.createdBy < updatedBy,
+        );
+        if (earlier.length > 0) outdated.onRecreated(topic);
+        else outdated.onDoubt(topic);
+        return earlier;
+      },
+    );
+    return found.flat();
   }
 
   async #write({ topic, partition, nextOffset }: NextOffset): Promise<void> {

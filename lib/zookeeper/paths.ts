@@ -1,6 +1,7 @@
 /** The paths of the connector's data, relative to the chroot. */
 export const BROKER_IDS_PATH = '/brokers/ids';
 export const BROKER_TOPICS_PATH = '/brokers/topics';
+export const CLUSTER_ID_PATH = '/cluster/id';
 /** The parent of all groups. */
 export const CONSUMERS_PATH = '/consumers';
 

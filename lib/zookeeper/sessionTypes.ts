@@ -7,6 +7,10 @@ import type { SaslLogin } from '../security/sasl/SaslExchange';
 export interface ZnodeStat {
   /** The id of the transaction that created the node. Later transactions have larger ids. */
   readonly createdBy: bigint;
+  /** The id of the transaction that last changed its data. */
+  readonly updatedBy: bigint;
+  /** How many of its children were deleted. */
+  readonly childrenDeleted: number;
   /** How many children it has had since its creation. */
   readonly childrenEver: number;
   readonly version: number;

@@ -1,17 +1,14 @@
 import { setMaxListeners } from 'node:events';
 
-import { bootstrapBrokers } from '../../cluster/bootstrapBrokers';
-import { ClusterView } from '../../cluster/ClusterView';
-import { ReachableListeners } from '../../cluster/ReachableListeners';
+import { Cluster } from '../../cluster/Cluster';
+import type { MetadataCache } from '../../cluster/MetadataCache';
 import { ConnectorError } from '../../common/errors';
+import { Events } from '../../common/events';
 import type { Codecs } from '../../kafka/compression/codecs';
 import { loadSocketSource } from '../../kafka/connection/brokerSocket';
-import type { BrokerEndpoint } from '../../kafka/connection/brokerVersions';
 import type { ClientSetup } from '../../setUpClient';
 import type { OffsetsStorage, Progress } from '../types';
-import { BrokerPool } from './BrokerPool';
 import { orError, orNull } from './orError';
-import { Topology } from './Topology';
 import { ZookeeperReader } from './ZookeeperReader';
 
 export interface AdminSetup extends ClientSetup {
@@ -30,8 +27,9 @@ export interface AdminSetup extends ClientSetup {
 export interface ClusterAccess extends AdminSetup {
   /** Null without `zookeeper.connect`. */
   readonly zookeeper: ZookeeperReader | ConnectorError | null;
-  readonly topology: Topology | ConnectorError;
-  readonly pool: BrokerPool;
+  readonly cluster: Cluster;
+  /** With all topics. */
+  readonly metadata: MetadataCache | ConnectorError;
 }
 
 /**
@@ -47,22 +45,25 @@ export async function withCluster<T>(
   const ending = new AbortController();
   const { signal } = ending;
   setMaxListeners(Infinity, signal, setup.signal); // one per broker and per call, which is not a leak
+  const { config, logger, connect, serverTimeoutMs } = setup;
+  const cluster = new Cluster({ config, logger, events: new Events(logger) }, { connect, serverTimeoutMs });
   let zookeeper: ClusterAccess['zookeeper'] = null;
   const end = (): void => {
     const text = `the time limit of ${setup.timeoutMs} ms is over; raise timeoutMs (--timeout)`;
-    ending.abort(new ConnectorError('BROKER_UNREACHABLE', text));
+    const reason = new ConnectorError('BROKER_UNREACHABLE', text);
+    ending.abort(reason);
+    cluster.close(reason);
     orNull(zookeeper)?.session.end();
   };
   const timer = setTimeout(end, setup.timeoutMs);
   setup.signal.addEventListener('abort', end);
   try {
-    const call = { ...setup, signal, connect: new ReachableListeners(setup.connect).connect };
+    const call = { ...setup, signal };
     progressOf(call, 'connecting', 0);
     if (setup.usesZookeeper) zookeeper = await orError(openZookeeper(call));
-    const pool = new BrokerPool(call.connect, setup.serverTimeoutMs, signal);
-    const topology = await orError(knownBrokers(call, zookeeper).then((known) => Topology.read(pool, known)));
-    if (ConnectorError.is(topology) && orNull(zookeeper) === null) throw topology;
-    return await work({ ...call, zookeeper, topology, pool });
+    const metadata = await orError(readMetadata(call, cluster, zookeeper));
+    if (ConnectorError.is(metadata) && orNull(zookeeper) === null) throw metadata;
+    return await work({ ...call, zookeeper, cluster, metadata });
   } finally {
     clearTimeout(timer);
     setup.signal.removeEventListener('abort', end);
@@ -92,19 +93,15 @@ async function openZookeeper({ openSession, logger, signal }: AdminSetup): Promi
   throw new ConnectorError(session.code, text, { ...session.context, cause: session.cause });
 }
 
-async function knownBrokers(
-  call: AdminSetup,
+/** Requests all topics, because brokers may create one that a request names. */
+async function readMetadata(
+  { config, signal }: AdminSetup,
+  cluster: Cluster,
   zookeeper: ClusterAccess['zookeeper'],
-): Promise<readonly BrokerEndpoint[]> {
-  const { config, connect } = call;
-  const bootstrap = bootstrapBrokers(config);
-  if (ConnectorError.is(zookeeper) && bootstrap.length === 0) throw zookeeper;
+): Promise<MetadataCache> {
+  if (ConnectorError.is(zookeeper) && config['bootstrap.servers'] === undefined) throw zookeeper;
   const session = orNull(zookeeper)?.session;
-  if (session === undefined) return bootstrap;
-  return new ClusterView(call, {
-    session,
-    connect,
-    bootstrap,
-    protocol: config['security.protocol'],
-  }).brokers();
+  if (session !== undefined) await cluster.useSession(session, signal);
+  await cluster.refresh('all', { signal });
+  return cluster.metadata;
 }

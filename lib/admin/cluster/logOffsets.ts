@@ -1,12 +1,12 @@
+import type { MetadataCache } from '../../cluster/MetadataCache';
 import { ConnectorError } from '../../common/errors';
-import { groupBy } from '../../common/groupBy';
+import { excerpt } from '../../common/excerpt';
 import { keyOf } from '../../common/partitionNames';
 import type { TopicPartition } from '../../common/types';
+import type { BrokerEndpoint } from '../../kafka/connection/brokerVersions';
 import { NONE } from '../../kafka/protocol/errorCodes';
-import { errorName } from '../../kafka/protocol/errorNames';
-import { LIST_OFFSETS, listOffsetsRequest, type OffsetQuery } from '../../kafka/protocol/listOffsets';
+import { LIST_OFFSETS, type OffsetQuery } from '../../kafka/protocol/listOffsets';
 import type { ClusterAccess } from './ClusterAccess';
-import { orError, orThrow } from './orError';
 
 /** By {@link keyOf}. Null if no message is as new as the requested time. */
 type LogOffsets = ReadonlyMap<string, number | null | ConnectorError>;
@@ -27,44 +27,50 @@ export async function logBounds(
   return { starts, ends };
 }
 
-/** Asks all leaders at the same time, each of them once. A partition may be listed several times. */
+/** A partition may be listed several times. */
 export async function logOffsets(
-  { topology, pool }: ClusterAccess,
+  { cluster, metadata, signal }: ClusterAccess,
   partitions: readonly TopicPartition[],
   time: OffsetQuery['time'],
 ): Promise<LogOffsets> {
-  const queries = new Map(
-    partitions.map((at) => [keyOf(at), { topic: at.topic, partition: at.partition, time }]),
-  );
-  const byLeader = groupBy(queries.values(), (at) =>
-    ConnectorError.is(topology) ? topology : topology.leaderOf(at),
-  );
+  if (ConnectorError.is(metadata)) return new Map(partitions.map((at) => [keyOf(at), metadata]));
+  if (typeof time === 'number' && metadata.versions?.of(LIST_OFFSETS) === 0) {
+    throw new ConnectorError(
+      'BROKER_ERROR',
+      'brokers before Kafka 0.10.1 cannot find messages by their time',
+    );
+  }
   const offsets = new Map<string, number | null | ConnectorError>();
-  const asked = Array.from(byLeader, async ([leader, led]) => {
-    const ask = async (): Promise<void> => {
-      const response = await pool.request(orThrow(leader), (versions) => {
-        if (versions.of(LIST_OFFSETS) === 0 && typeof time === 'number') {
-          throw new ConnectorError(
-            'BROKER_ERROR',
-            'brokers before Kafka 0.10.1 cannot find messages by their time',
-          );
-        }
-        return listOffsetsRequest(led, 'read_uncommitted');
-      });
-      for (const at of response)
-        offsets.set(keyOf(at), at.errorCode === NONE ? at.offset : refusal(at, errorName(at.errorCode)));
-    };
-    const failure = await orError(ask());
-    for (const at of led) {
-      if (!offsets.has(keyOf(at)))
-        offsets.set(keyOf(at), ConnectorError.is(failure) ? failure : refusal(at, 'nothing'));
-    }
+  const led = new Map<string, TopicPartition>();
+  for (const at of partitions) {
+    const leader = leaderOf(metadata, at);
+    if (ConnectorError.is(leader)) offsets.set(keyOf(at), leader);
+    else led.set(keyOf(at), at);
+  }
+  await cluster.lookUpOffsets([...led.values()], {
+    time,
+    isolationLevel: 'read_uncommitted',
+    signal,
+    onOffset: (at, offset) => offsets.set(keyOf(at), offset),
+    onError: (at, error) => {
+      if (!ConnectorError.is(error)) throw error;
+      offsets.set(keyOf(at), error.context.brokerCode === NONE ? null : error);
+    },
   });
-  await Promise.all(asked);
   return offsets;
 }
 
-function refusal({ topic, partition }: TopicPartition, response: string): ConnectorError {
-  const text = `the leader of ${topic}/${partition} responded with ${response} to ListOffsets`;
+/** For partitions that the user names, which need not exist. */
+export function leaderOf(metadata: MetadataCache, at: TopicPartition): BrokerEndpoint | ConnectorError {
+  const { topic, partition } = at;
+  if (!metadata.hasTopic(topic)) return unknownTopic(topic);
+  const leader = metadata.leaderOf(at);
+  if (leader !== null) return ConnectorError.is(leader) ? leader : leader.broker;
+  const text = `${keyOf(at)} does not exist: the topic has the partitions 0 to ${metadata.partitionsOf(topic).length - 1}`;
   return new ConnectorError('BROKER_ERROR', text, { topic, partition });
+}
+
+export function unknownTopic(topic: string): ConnectorError {
+  const text = `topic ${excerpt(topic)} does not exist, or the client needs Describe permission for it`;
+  return new ConnectorError('BROKER_ERROR', text, { topic });
 }

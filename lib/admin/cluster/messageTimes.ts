@@ -12,6 +12,7 @@ import { FETCH, fetchRequest, type FetchedPartition } from '../../kafka/protocol
 import { MessageCursor } from '../../kafka/records/MessageCursor';
 import { scanMessageSet } from '../../kafka/records/messageSet';
 import { progressOf, type ClusterAccess } from './ClusterAccess';
+import { leaderOf } from './logOffsets';
 import { orError, orThrow } from './orError';
 
 /**
@@ -43,7 +44,7 @@ export async function messageTimes(
     positions.map((at) => [placeOf(at), { at, offset: at.nextOffset }]),
   );
   const report = progressOf(access, 'reading timestamps', searches.size);
-  const byLeader = groupBy(searches.values(), ({ at }) => orThrow(orThrow(access.topology).leaderOf(at)));
+  const byLeader = groupBy(searches.values(), ({ at }) => orThrow(leaderOf(orThrow(access.metadata), at)));
   await Promise.all(Array.from(byLeader, ([leader, led]) => searchAt(access, leader, led, report)));
   return (at) => searches.get(placeOf(at))?.time ?? null;
 }
@@ -55,7 +56,7 @@ async function searchAt(
   report: (finished: number) => void,
 ): Promise<void> {
   // Timestamps came with version 2.
-  if (((await access.pool.versionsOf(leader)).of(FETCH) ?? 0) < 2) return;
+  if (((await access.cluster.pool.versionsOf(leader)).of(FETCH) ?? 0) < 2) return;
   const queue = new PQueue({ concurrency: REQUESTS_PER_BROKER });
   for (const maxBytes of FETCH_SIZES) {
     const requests = withDistinctPartitions(searches.filter(({ time }) => time === undefined)).flatMap(
@@ -85,7 +86,7 @@ function withDistinctPartitions(searches: readonly Search[]): Search[][] {
 }
 
 async function fetchFor(
-  { pool, codecs }: ClusterAccess,
+  { cluster: { pool }, codecs }: ClusterAccess,
   leader: BrokerEndpoint,
   searches: readonly Search[],
   maxBytes: number,
@@ -98,7 +99,7 @@ async function fetchFor(
   }));
   const limits = { maxWaitMs: 0, minBytes: 0, maxBytes: RESPONSE_BYTES };
   const response = await orError(
-    pool.request(leader, () => fetchRequest({ ...limits, isolationLevel: 'read_uncommitted', partitions })),
+    pool.request(leader, fetchRequest({ ...limits, isolationLevel: 'read_uncommitted', partitions })),
   );
   if (ConnectorError.is(response)) {
     for (const search of searches) search.time = response;

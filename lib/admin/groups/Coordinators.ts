@@ -1,3 +1,5 @@
+import type { Cluster } from '../../cluster/Cluster';
+import { findCoordinator } from '../../cluster/findCoordinator';
 import { ConnectorError } from '../../common/errors';
 import { excerpt } from '../../common/excerpt';
 import { brokerAddress, type BrokerEndpoint } from '../../kafka/connection/brokerVersions';
@@ -7,12 +9,9 @@ import {
   NONE,
 } from '../../kafka/protocol/errorCodes';
 import { errorName } from '../../kafka/protocol/errorNames';
-import { findCoordinatorRequest } from '../../kafka/protocol/findCoordinator';
 import { LIST_GROUPS, listGroupsRequest } from '../../kafka/protocol/listGroups';
 import { OFFSET_FETCH } from '../../kafka/protocol/offsetFetch';
-import type { BrokerPool } from '../cluster/BrokerPool';
 import { orError } from '../cluster/orError';
-import type { Topology } from '../cluster/Topology';
 
 const OFFSETS_TOPIC = '__consumer_offsets';
 
@@ -24,21 +23,20 @@ interface Listing {
 
 /** Finds out which groups the brokers know, and which broker coordinates each. */
 export class Coordinators {
-  readonly #pool: BrokerPool;
-  readonly #topology: Topology;
+  readonly #cluster: Cluster;
+  readonly #signal: AbortSignal;
   readonly #hasOffsetsTopic: boolean;
   #listing: Promise<Listing> | undefined;
 
-  constructor(pool: BrokerPool, topology: Topology) {
-    this.#pool = pool;
-    this.#topology = topology;
-    this.#hasOffsetsTopic = topology.hasTopic(OFFSETS_TOPIC);
+  constructor(cluster: Cluster, signal: AbortSignal) {
+    this.#cluster = cluster;
+    this.#signal = signal;
+    this.#hasOffsetsTopic = cluster.metadata.hasTopic(OFFSETS_TOPIC);
   }
 
   /** Whether there may be coordinator groups that the brokers do not list. */
   get mayHideGroups(): boolean {
-    const { versions } = this.#topology;
-    return this.#hasOffsetsTopic && versions.of(LIST_GROUPS) !== null && versions.of(OFFSET_FETCH) === 1;
+    return this.#hasOffsetsTopic && this.#canList && this.#listsOnlyActive;
   }
 
   /** Asks all brokers, once. */
@@ -57,23 +55,35 @@ export class Coordinators {
     const { groups, errors } = await this.list();
     const listed = groups.get(group);
     if (listed !== undefined) return listed.broker;
-    // Old brokers list only groups that have members.
-    const listsAll = !this.#hasOffsetsTopic || this.#topology.versions.of(OFFSET_FETCH) !== 1;
+    const listsAll = !this.#hasOffsetsTopic || !this.#listsOnlyActive;
     return listsAll && errors.length === 0 ? null : this.find(group);
   }
 
   async find(group: string): Promise<BrokerEndpoint> {
-    const { contact } = this.#topology;
-    const { errorCode, coordinator } = await this.#pool.request(contact, () => findCoordinatorRequest(group));
-    if (errorCode !== NONE) throw groupError(errorCode, 'FindCoordinator', contact, group);
-    return this.#topology.broker(coordinator);
+    const among = this.#cluster.brokers.inOrderToTry(this.#cluster.brokers.advertised);
+    try {
+      return await findCoordinator(this.#cluster, group, { signal: this.#signal, among });
+    } catch (error) {
+      const { broker, brokerCode } = ConnectorError.is(error) ? error.context : {};
+      if (broker === undefined || brokerCode === undefined) throw error;
+      throw groupError(brokerCode, 'FindCoordinator', broker, group);
+    }
+  }
+
+  get #canList(): boolean {
+    return this.#cluster.metadata.versions?.of(LIST_GROUPS) !== null;
+  }
+
+  /** Brokers before Kafka 0.10.2 list only groups that have members. */
+  get #listsOnlyActive(): boolean {
+    return this.#cluster.metadata.versions?.of(OFFSET_FETCH) === 1;
   }
 
   async #list(): Promise<Listing> {
-    const topology = this.#topology;
-    const results = await Promise.all(topology.brokers.map((broker) => orError(this.#listAt(broker))));
+    const { metadata, brokers } = this.#cluster;
+    const results = await Promise.all(brokers.advertised.map((broker) => orError(this.#listAt(broker))));
     const errors = results.filter((result) => ConnectorError.is(result));
-    if (topology.partitionsOf(OFFSETS_TOPIC).some((at) => ConnectorError.is(topology.leaderOf(at)))) {
+    if (metadata.partitionsOf(OFFSETS_TOPIC).some((at) => ConnectorError.is(metadata.leaderOf(at)))) {
       const text = `partitions of ${OFFSETS_TOPIC} have no leader, so their groups cannot be listed`;
       errors.push(new ConnectorError('BROKER_UNREACHABLE', text));
     }
@@ -84,8 +94,8 @@ export class Coordinators {
   }
 
   async #listAt(broker: BrokerEndpoint): Promise<Listing['groups']> {
-    if (this.#topology.versions.of(LIST_GROUPS) === null) return new Map();
-    const { errorCode, groups } = await this.#pool.request(broker, listGroupsRequest);
+    if (!this.#canList) return new Map();
+    const { errorCode, groups } = await this.#cluster.pool.request(broker, listGroupsRequest());
     if (errorCode !== NONE) throw groupError(errorCode, 'ListGroups', broker);
     return new Map(groups.map(({ group, protocolType }) => [group, { broker, protocolType }]));
   }
@@ -94,10 +104,10 @@ export class Coordinators {
 export function groupError(
   brokerCode: number,
   request: string,
-  endpoint: BrokerEndpoint,
+  endpoint: BrokerEndpoint | string,
   group?: string,
 ): ConnectorError {
-  const broker = brokerAddress(endpoint);
+  const broker = typeof endpoint === 'string' ? endpoint : brokerAddress(endpoint);
   let text = `broker ${broker} responded with ${errorName(brokerCode)} to ${request}`;
   if (group !== undefined) text += ` for group ${excerpt(group)}`;
   if (brokerCode === CLUSTER_AUTHORIZATION_FAILED)

@@ -1,3 +1,4 @@
+import type { BrokerPool } from '../../cluster/BrokerPool';
 import { ConnectorError } from '../../common/errors';
 import { excerpt } from '../../common/excerpt';
 import type { BrokerEndpoint } from '../../kafka/connection/brokerVersions';
@@ -13,7 +14,6 @@ import {
   type DescribedGroup,
 } from '../../kafka/protocol/describeGroups';
 import { GROUP_ID_NOT_FOUND, NONE, UNSUPPORTED_VERSION } from '../../kafka/protocol/errorCodes';
-import type { BrokerPool } from '../cluster/BrokerPool';
 import { groupError } from './Coordinators';
 
 /** The members of a group at its coordinator, whichever protocol they use. */
@@ -36,7 +36,7 @@ export async function coordinatedMembers(
   const results = new Map<string, CoordinatedMembers | ConnectorError>();
   const versions = await pool.versionsOf(broker);
   if (versions.of(DESCRIBE_GROUPS) === null) return results;
-  for (const described of await pool.request(broker, () => describeGroupsRequest(groups))) {
+  for (const described of await pool.request(broker, describeGroupsRequest(groups))) {
     const { errorCode, group, state } = described;
     if (errorCode !== NONE) results.set(group, groupError(errorCode, 'DescribeGroups', broker, group));
     else if (state !== 'Dead') results.set(group, classicMembers(described));
@@ -44,7 +44,8 @@ export async function coordinatedMembers(
   // DescribeGroups calls a live group dead if it has a member of KIP-848.
   const dead = groups.filter((group) => !results.has(group));
   if (dead.length === 0 || versions.of(CONSUMER_GROUP_DESCRIBE) === null) return results;
-  for (const { errorCode, group, ...members } of await pool.request(broker, () =>
+  for (const { errorCode, group, ...members } of await pool.request(
+    broker,
     consumerGroupDescribeRequest(dead),
   )) {
     // Kafka 3 knows the request, but refuses it unless the new protocol is enabled.

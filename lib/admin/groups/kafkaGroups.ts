@@ -13,6 +13,7 @@ import {
   type StoredPartition,
 } from '../../kafka/protocol/offsetFetch';
 import { positionIn } from '../../offsets/KafkaOffsetStore';
+import { isPosition } from '../../offsets/OffsetStore';
 import { progressOf, type ClusterAccess } from '../cluster/ClusterAccess';
 import { orError, orThrow } from '../cluster/orError';
 import { coordinatedMembers, topicsOfMembers, type CoordinatedMembers } from './coordinatedMembers';
@@ -91,7 +92,7 @@ async function readAt(
   groups: readonly string[],
   scope: KafkaScope,
 ): Promise<(KafkaGroup | ConnectorError | null)[]> {
-  const described = await coordinatedMembers(access.pool, coordinator, groups);
+  const described = await coordinatedMembers(access.cluster.pool, coordinator, groups);
   const readOne = async (group: string): Promise<KafkaGroup | null> => {
     const members = orThrow(described.get(group) ?? NO_MEMBERS);
     const topics = [...topicsOfMembers(members), ...scope.topicsInZookeeper(group)];
@@ -116,27 +117,30 @@ async function readOffsets(
   group: string,
   topics: readonly string[] | 'all',
 ): Promise<StoredOffset[]> {
-  const { pool } = access;
+  const { pool } = access.cluster;
   let stored: readonly StoredPartition[] = [];
   if ((await pool.versionsOf(broker)).of(OFFSET_FETCH) !== 1) {
-    const { errorCode, partitions } = await pool.request(broker, () => allOffsetsRequest(group));
+    const { errorCode, partitions } = await pool.request(broker, allOffsetsRequest(group));
     if (errorCode !== NONE) throw groupError(errorCode, 'OffsetFetch', broker, group);
     stored = partitions;
   } else {
-    const topology = orThrow(access.topology);
-    const partitions = (topics === 'all' ? topology.topics : topics).flatMap((topic) =>
-      topology.partitionsOf(topic),
+    const metadata = orThrow(access.metadata);
+    const partitions = (topics === 'all' ? metadata.topics : topics).flatMap((topic) =>
+      metadata.partitionsOf(topic),
     );
     if (partitions.length > 0)
-      stored = await pool.request(broker, () =>
-        offsetFetchRequest(group, partitions, { requireStable: false }),
-      );
+      stored = await pool.request(broker, offsetFetchRequest(group, partitions, { requireStable: false }));
   }
   return stored.flatMap((at) => {
     // Kafka 0.8.2 responds with this error if nothing is stored.
     if (at.errorCode === UNKNOWN_TOPIC_OR_PARTITION) return [];
     if (at.errorCode !== NONE) throw groupError(at.errorCode, 'OffsetFetch', broker, group);
-    const offset = positionIn(at);
-    return offset === null ? [] : { topic: at.topic, partition: at.partition, offset };
+    const stored = positionIn(at);
+    if (stored === null) return [];
+    return {
+      topic: at.topic,
+      partition: at.partition,
+      offset: isPosition(stored) ? stored.nextOffset : stored,
+    };
   });
 }

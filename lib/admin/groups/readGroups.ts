@@ -47,7 +47,7 @@ export async function readAllGroups(
   const withNodes = orNull(inZookeeper) ?? [];
   const groups = [...new Set([...withNodes, ...atBrokers.map(([group]) => group)])];
   const recordOf = await read(access, coordinators, { groups, withNodes }, { isOverview: true, topic });
-  const failures = [access.zookeeper, access.topology, inZookeeper].filter((one) => ConnectorError.is(one));
+  const failures = [access.zookeeper, access.metadata, inZookeeper].filter((one) => ConnectorError.is(one));
   return {
     records: groups.map(recordOf).filter((record) => exists(record) || record.errors.length > 0),
     errors: [...failures, ...(listing?.errors ?? [])],
@@ -124,8 +124,8 @@ function exists({ zookeeper, kafka }: GroupRecord): boolean {
   return zookeeper !== null || kafka !== null;
 }
 
-function coordinatorsOf({ pool, topology }: ClusterAccess): Coordinators | null {
-  return ConnectorError.is(topology) ? null : new Coordinators(pool, topology);
+function coordinatorsOf({ cluster, metadata, signal }: ClusterAccess): Coordinators | null {
+  return ConnectorError.is(metadata) ? null : new Coordinators(cluster, signal);
 }
 
 async function read(
@@ -142,7 +142,7 @@ async function read(
   const inKafka = coordinators && (await readKafkaGroups(access, coordinators, groups, kafkaScope));
   return (group) => {
     const [zookeeper, kafka] = [inZookeeper.get(group), inKafka?.get(group)];
-    const errors = [access.zookeeper, zookeeper, access.topology, kafka].filter((one) =>
+    const errors = [access.zookeeper, zookeeper, access.metadata, kafka].filter((one) =>
       ConnectorError.is(one),
     );
     return { group, zookeeper: orNull(zookeeper), kafka: orNull(kafka), hasNodes: zookeeper != null, errors };

@@ -62,7 +62,7 @@ async function writeTo(
       const [error] = (await store.write(some, { retryOnFailure: true })).values();
       if (error !== undefined) throw error;
       const stored = await store.read(some, signal);
-      const wrong = some.filter((at) => orThrow(stored.get(keyOf(at))) !== at.nextOffset);
+      const wrong = some.filter((at) => orThrow(stored.get(keyOf(at)))?.nextOffset !== at.nextOffset);
       if (wrong.length > 0) throw new Error(`other offsets were read back for ${namesOf(wrong)}`);
       report(some.length);
     }
@@ -73,7 +73,7 @@ async function writeTo(
 }
 
 function kafkaStore(
-  { topology, connect, config, logger, timeoutMs, serverTimeoutMs }: ClusterAccess,
+  { cluster, config, logger, timeoutMs, serverTimeoutMs }: ClusterAccess,
   group: string,
 ): OffsetStore {
   // The first commit in a cluster waits for the offsets topic to be created. Time remains to report why it has failed.
@@ -86,10 +86,7 @@ function kafkaStore(
   const context = { config: { ...config, ...limits }, logger };
   return new KafkaOffsetStore(context, {
     group,
-    connect,
-    clusterBrokers: () => Promise.resolve([orThrow(topology).contact]),
-    existingTopics: (topics) =>
-      Promise.resolve(Array.from(topics, (name) => ({ name, isToBeDeleted: false }))),
+    cluster,
     isValid: () => true,
   });
 }

@@ -161,7 +161,7 @@ async function readOffset(
 
 /** Includes stale registrations, because the members assign partitions to them, too. */
 async function subscribedBy(
-  { topology, signal }: ClusterAccess,
+  { metadata, signal }: ClusterAccess,
   nodes: readonly RegistrationNode[],
   owned: readonly TopicPartition[],
 ): Promise<Subscribed> {
@@ -171,6 +171,6 @@ async function subscribedBy(
   // Only owner nodes show whether the members exclude internal topics.
   const excluded = internalTopics.filter((name) => !owned.some(({ topic }) => topic === name));
   const subscriptions = new GroupSubscriptions(registrations, excluded, signal);
-  const topics = await subscriptions.topics(subscriptions.hasFilters ? (orNull(topology)?.topics ?? []) : []);
+  const topics = await subscriptions.topics(subscriptions.hasFilters ? (orNull(metadata)?.topics ?? []) : []);
   return { subscriptions, topics: [...topics] };
 }

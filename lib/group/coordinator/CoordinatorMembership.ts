@@ -1,5 +1,5 @@
-import { BrokerView } from '../../cluster/BrokerView';
-import type { Connect } from '../../cluster/metadataFromAnyOf';
+import { assertServed } from '../../cluster/assertServed';
+import { Cluster } from '../../cluster/Cluster';
 import type { ConnectorError } from '../../common/errors';
 import type { RebalanceTrigger } from '../../common/events';
 import type { SessionState } from '../../common/lease';
@@ -42,7 +42,7 @@ export class CoordinatorMembership implements GroupMembership {
   readonly #consumption: Consumption;
   readonly #runs: RebalanceRuns;
   readonly #handover: Handover;
-  readonly #cluster: BrokerView;
+  readonly #cluster: Cluster;
   readonly #session: GroupSession;
   readonly #store: KafkaOffsetStore;
   readonly #streams: ActiveStreams;
@@ -62,7 +62,6 @@ export class CoordinatorMembership implements GroupMembership {
     const { config, logger } = context;
     const { callbacks, consumption } = options;
     this.#consumption = consumption;
-    const connect: Connect = (broker, ending) => options.connect({ ...broker, kafka09: 'possible' }, ending);
     this.#runs = new RebalanceRuns(context, {
       callbacks,
       rebalance: (trigger) => this.#streams.include(() => this.#rebalance(trigger)),
@@ -70,7 +69,7 @@ export class CoordinatorMembership implements GroupMembership {
     });
     this.#context = this.#runs.context;
     this.#handover = new Handover(this.#runs, options);
-    this.#cluster = new BrokerView(this.#context, connect);
+    this.#cluster = new Cluster(context, { connect: options.connect, onReplaced: () => this.#startOver() });
     this.#session = new GroupSession(this.#context, {
       cluster: this.#cluster,
       onRebalance: () => this.#rejoin('members-changed'),
@@ -85,9 +84,7 @@ export class CoordinatorMembership implements GroupMembership {
     });
     this.#store = new KafkaOffsetStore(context, {
       group: config['group.id'],
-      clusterBrokers: () => this.#cluster.brokers(),
-      connect,
-      existingTopics: (topics) => this.#cluster.existingTopics(topics),
+      cluster: this.#cluster,
       isValid: () => this.#session.lease.isValid,
       member: this.#session,
     });
@@ -102,7 +99,7 @@ export class CoordinatorMembership implements GroupMembership {
       streams: this.#streams,
     });
     this.#newPartitions = new NewPartitions({ ...this.#context, logger }, this.#cluster, this.#store);
-    this.#leader = new GroupLeader(this.#cluster, this.#newPartitions, this.#context.logger);
+    this.#leader = new GroupLeader(this.#context, this.#cluster, this.#newPartitions);
   }
 
   get sessionState(): SessionState | null {
@@ -122,7 +119,10 @@ export class CoordinatorMembership implements GroupMembership {
   }
 
   async join(): Promise<void> {
-    await this.#runs.join(() => this.#cluster.assertServed(), this.#context.config['socket.timeout.ms']);
+    await this.#runs.join(
+      () => assertServed(this.#cluster, this.#context),
+      this.#context.config['socket.timeout.ms'],
+    );
     void this.#streams.watch(this.#context.signal);
   }
 
@@ -143,6 +143,16 @@ export class CoordinatorMembership implements GroupMembership {
     this.#assigned = null;
     this.#generationEnds.abort();
     this.#runs.trigger(trigger);
+  }
+
+  /** The cluster was replaced. Nothing that this member knew holds in the new one. */
+  #startOver(): void {
+    this.#consumption.forget();
+    this.#session.forget();
+    this.#newPartitions.forget();
+    this.#leader.resign();
+    this.#lastAssigned = null;
+    this.#rejoin('session-lost');
   }
 
   /** One attempt: all steps in this order. The coordinator accepts commits only until this member joins again. */
@@ -237,6 +247,7 @@ export class CoordinatorMembership implements GroupMembership {
     await this.#session.leave();
     this.#session.close();
     this.#store.close();
+    this.#cluster.close();
   }
 }
 

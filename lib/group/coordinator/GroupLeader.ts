@@ -1,6 +1,6 @@
-import type { BrokerView } from '../../cluster/BrokerView';
+import type { Cluster } from '../../cluster/Cluster';
 import { ConnectorError } from '../../common/errors';
-import type { Logger } from '../../common/logger';
+import type { Context } from '../../config/Context';
 import {
   decodeAssignment,
   decodeSubscription,
@@ -20,16 +20,20 @@ interface ReportingMember extends SubscribedMember {
  * the leader can start a rebalance.
  */
 export class GroupLeader {
-  readonly #cluster: BrokerView;
+  readonly #context: Pick<Context, 'logger' | 'signal'>;
+  readonly #cluster: Pick<Cluster, 'partitionsOf'>;
   readonly #newPartitions: NewPartitions;
-  readonly #logger: Logger;
   /** What this member has assigned to the group; null while it does not lead. */
   #assigned: Partitions | null = null;
 
-  constructor(cluster: BrokerView, newPartitions: NewPartitions, logger: Logger) {
+  constructor(
+    context: Pick<Context, 'logger' | 'signal'>,
+    cluster: Pick<Cluster, 'partitionsOf'>,
+    newPartitions: NewPartitions,
+  ) {
+    this.#context = context;
     this.#cluster = cluster;
     this.#newPartitions = newPartitions;
-    this.#logger = logger;
   }
 
   /** A new generation begins, and may have another leader. */
@@ -72,9 +76,12 @@ export class GroupLeader {
       const { topics, userData } = decodeSubscription(metadata);
       return { memberId, instanceId, topics: new Set(topics), report: userData };
     } catch (error) {
-      this.#logger.warn(`the subscription of member ${memberId} cannot be read: it gets no partitions`, {
-        error,
-      });
+      this.#context.logger.warn(
+        `the subscription of member ${memberId} cannot be read: it gets no partitions`,
+        {
+          error,
+        },
+      );
       return { memberId, instanceId, topics: new Set(), report: Buffer.alloc(0) };
     }
   }
@@ -82,10 +89,12 @@ export class GroupLeader {
   /** Of all these topics. A topic that cannot be described keeps the partitions that it had. */
   async #partitionsOf(topics: Iterable<string>): Promise<Partitions> {
     const partitions = new Map<string, readonly number[]>();
-    for (const [topic, found] of await this.#cluster.partitionsOf(topics)) {
+    for (const [topic, found] of await this.#cluster.partitionsOf(topics, this.#context.signal)) {
       if (!ConnectorError.is(found)) partitions.set(topic, found);
       else {
-        this.#logger.warn(`${found.message}. Its partitions are not reassigned until that is corrected`);
+        this.#context.logger.warn(
+          `${found.message}. Its partitions are not reassigned until that is corrected`,
+        );
         partitions.set(topic, this.#assigned?.get(topic) ?? []);
       }
     }

@@ -150,7 +150,7 @@ export class GroupSession implements CommittingMember {
   commitRefused(errorCode: number, identity: GenerationIdentity): void {
     const generation = this.#generation;
     if (generation?.identity !== identity) return;
-    // Commits do not name the static member, so the coordinator cannot say that another process has taken its place.
+    // The heartbeat tells whether another process has taken the place of this static member, or its own late join has.
     if (this.#isStatic) void this.#heartbeat();
     else this.#react(reactionTo('OffsetCommit', errorCode), generation);
   }
@@ -164,6 +164,12 @@ export class GroupSession implements CommittingMember {
     const memberId = this.#memberId;
     this.#memberId = '';
     await this.#sendLeave(memberId);
+  }
+
+  /** The coordinator belonged to a cluster that was replaced. */
+  forget(): void {
+    this.#lose('the cluster was replaced');
+    this.#memberId = this.#refusedId = '';
   }
 
   close(): void {

@@ -71,12 +71,7 @@ export class MemberRequests {
   constructor(context: Context, options: MemberRequestsOptions) {
     this.#context = context;
     this.#options = options;
-    const { cluster } = options;
-    this.#coordinator = new GroupCoordinator({
-      group: context.config['group.id'],
-      clusterBrokers: () => cluster.brokers(),
-      connect: cluster.connect,
-    });
+    this.#coordinator = new GroupCoordinator(options.cluster, context.config['group.id']);
   }
 
   /** Whether the coordinator knows `group.instance.id` (Kafka 2.3 and later). */

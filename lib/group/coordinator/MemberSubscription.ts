@@ -1,4 +1,4 @@
-import type { BrokerView } from '../../cluster/BrokerView';
+import type { Cluster } from '../../cluster/Cluster';
 import { ConnectorError } from '../../common/errors';
 import type { Context } from '../../config/Context';
 import { threadId } from '../consumerId';
@@ -18,7 +18,7 @@ export interface WantedTopics {
 export interface MemberSubscriptionOptions {
   readonly consumerId: string;
   readonly subscription: Subscription;
-  readonly cluster: BrokerView;
+  readonly cluster: Cluster;
   readonly streams: ActiveStreams;
 }
 
@@ -46,7 +46,7 @@ export class MemberSubscription {
       excludedTopics(config),
       signal,
     );
-    const existing = this.#evaluated.hasFilters ? await cluster.topics() : [];
+    const existing = this.#evaluated.hasFilters ? await cluster.topics(signal) : [];
     const selected = await this.#evaluated.topics(existing);
     const [first = 0] = subscription.subscription.values();
     const countOf = (topic: string): number =>
@@ -65,9 +65,9 @@ export class MemberSubscription {
 
   /** If the brokers are unavailable, there is more to report than this. */
   async #warnOfAbsent(topics: readonly string[]): Promise<void> {
-    const { logger } = this.#context;
+    const { logger, signal } = this.#context;
     const { cluster } = this.#options;
-    const partitions = await cluster.partitionsOf(topics).catch(() => null);
+    const partitions = await cluster.partitionsOf(topics, signal).catch(() => null);
     this.absentTopics = topics.filter((topic) => {
       const ids = partitions?.get(topic);
       return ids !== undefined && !ConnectorError.is(ids) && ids.length === 0;

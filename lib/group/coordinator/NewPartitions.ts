@@ -1,9 +1,9 @@
-import type { BrokerView } from '../../cluster/BrokerView';
+import type { Cluster } from '../../cluster/Cluster';
 import { ConnectorError } from '../../common/errors';
 import { keyOf } from '../../common/partitionNames';
 import type { TopicPartition } from '../../common/types';
 import type { Context } from '../../config/Context';
-import type { OffsetStore } from '../../offsets/OffsetStore';
+import { isPosition, type OffsetStore, type StoredPositions } from '../../offsets/OffsetStore';
 import {
   decodeReport,
   encodeReport,
@@ -25,13 +25,13 @@ const NO_REPORT = Buffer.alloc(0);
  */
 export class NewPartitions {
   readonly #context: Context;
-  readonly #cluster: BrokerView;
+  readonly #cluster: Cluster;
   readonly #store: OffsetStore;
   /** Null before `recordExisting`, and if all partitions start at their first message anyway. */
   #known: KnownPartitions | null = null;
   #hasJoinedBefore = false;
 
-  constructor(context: Context, cluster: BrokerView, store: OffsetStore) {
+  constructor(context: Context, cluster: Cluster, store: OffsetStore) {
     this.#context = context;
     this.#cluster = cluster;
     this.#store = store;
@@ -40,7 +40,7 @@ export class NewPartitions {
   /** Must be called before the first join, with the topics that this member subscribes to. */
   async recordExisting(topics: readonly string[]): Promise<void> {
     if (this.#context.config['auto.offset.reset'] !== 'largest' || this.#known !== null) return;
-    const found = await this.#cluster.partitionsOf(topics);
+    const found = await this.#cluster.partitionsOf(topics, this.#context.signal);
     this.#known = new Map(
       // What cannot be described does not count as new.
       Array.from(found, ([topic, ids]) => [
@@ -50,11 +50,20 @@ export class NewPartitions {
     );
   }
 
+  /** The cluster was replaced, so the group starts anew. */
+  forget(): void {
+    this.#known = null;
+    this.#hasJoinedBefore = false;
+  }
+
   /** What this member tells the leader. */
   report(topics: readonly string[]): Buffer {
     const known = this.#known;
     if (known === null) return NO_REPORT;
-    const ofTopics = new Map(topics.map((topic) => [topic, known.get(topic) ?? 0]));
+    // All partitions of a topic that was created again are new.
+    const countOf = (topic: string): number =>
+      this.#cluster.metadata.topic(topic).identity.isRecreated ? 0 : (known.get(topic) ?? 0);
+    const ofTopics = new Map(topics.map((topic) => [topic, countOf(topic)]));
     return encodeReport({ known: ofTopics, hasJoinedBefore: this.#hasJoinedBefore });
   }
 
@@ -102,14 +111,11 @@ export class NewPartitions {
   }
 
   /** The new ones among these partitions, by {@link keyOf}. A partition with a stored offset continues there. */
-  among(
-    partitions: readonly TopicPartition[],
-    offsets: ReadonlyMap<string, number | null | ConnectorError>,
-  ): ReadonlySet<string> {
+  among(partitions: readonly TopicPartition[], offsets: StoredPositions): ReadonlySet<string> {
     const known = this.#known;
     if (known === null) return NONE;
     return new Set(
-      partitions.filter((at) => typeof offsets.get(keyOf(at)) !== 'number' && isNew(at, known)).map(keyOf),
+      partitions.filter((at) => !isPosition(offsets.get(keyOf(at))) && isNew(at, known)).map(keyOf),
     );
   }
 
@@ -130,7 +136,7 @@ export class NewPartitions {
   async #withoutOffset(partitions: readonly TopicPartition[]): Promise<readonly TopicPartition[]> {
     if (partitions.length === 0) return partitions;
     const offsets = await this.#store.read(partitions, this.#context.signal).catch(() => null);
-    return partitions.filter((at) => typeof offsets?.get(keyOf(at)) !== 'number');
+    return partitions.filter((at) => !isPosition(offsets?.get(keyOf(at))));
   }
 
   /**
@@ -147,9 +153,7 @@ export class NewPartitions {
     const before = new Map(known);
     for (const [topic, count] of known) {
       if (!isDescribed(count)) continue;
-      const stored = partitions.filter(
-        (at) => at.topic === topic && typeof offsets.get(keyOf(at)) === 'number',
-      );
+      const stored = partitions.filter((at) => at.topic === topic && isPosition(offsets.get(keyOf(at))));
       const last = stored.at(-1);
       if (last !== undefined) before.set(topic, last.partition + 1);
     }

@@ -1,7 +1,7 @@
-import type { ConnectorError } from '../../common/errors';
 import { keyOf } from '../../common/partitionNames';
 import type { TopicPartition } from '../../common/types';
 import type { ResolvedConfig } from '../../config/configTable';
+import { isPosition, type StoredPositions } from '../../offsets/OffsetStore';
 import { consumerOfThread } from '../consumerId';
 import type { GroupMember, Plan } from './GroupMember';
 
@@ -40,7 +40,7 @@ export class AddedPartitions {
    */
   async among(
     plan: Plan,
-    offsets: ReadonlyMap<string, number | null | ConnectorError>,
+    offsets: StoredPositions,
     member: Pick<GroupMember, 'cluster' | 'storesSince'>,
   ): Promise<ReadonlySet<string>> {
     if (!this.#isLargest) return NONE;
@@ -51,7 +51,7 @@ export class AddedPartitions {
       ),
     );
     // For some of them the stored offset is not known yet.
-    const unread = plan.mine.filter((at) => typeof offsets.get(keyOf(at)) !== 'number');
+    const unread = plan.mine.filter((at) => !isPosition(offsets.get(keyOf(at))));
     if (unread.length === 0) return NONE;
     const createdBy = await member.cluster.partitionsCreatedBy(unread);
     const isAdded =

@@ -1,8 +1,7 @@
-import { bootstrapBrokers } from '../../cluster/bootstrapBrokers';
+import { assertServed } from '../../cluster/assertServed';
 import type { Cluster } from '../../cluster/Cluster';
-import { ClusterView } from '../../cluster/ClusterView';
-import type { Connect } from '../../cluster/metadataFromAnyOf';
 import type { OpenSession } from '../../cluster/openSessionWith';
+import { ConnectorError } from '../../common/errors';
 import { groupBy } from '../../common/groupBy';
 import { inParallel } from '../../common/inParallel';
 import type { SessionState } from '../../common/lease';
@@ -35,7 +34,7 @@ export interface GroupMemberEvents {
 export interface GroupMemberOptions {
   readonly consumerId: string;
   readonly subscription: Subscription;
-  readonly connect: Connect;
+  readonly cluster: Cluster;
   readonly openSession: OpenSession;
   /** How many owner nodes this member has created in all its sessions, by topic. */
   readonly ownerNodesCreated: Map<string, number>;
@@ -69,7 +68,7 @@ export interface Plan {
  */
 export class GroupMember {
   readonly session: ZookeeperSession;
-  readonly cluster: ClusterView;
+  readonly cluster: Cluster;
   readonly ownership: PartitionOwnership;
   readonly offsets: OffsetStore;
   /** As of the last plan. */
@@ -90,12 +89,7 @@ export class GroupMember {
   ) {
     const { config, logger } = context;
     this.session = session;
-    this.cluster = new ClusterView(context, {
-      session,
-      connect: options.connect,
-      protocol: config['security.protocol'],
-      bootstrap: bootstrapBrokers(config),
-    });
+    this.cluster = options.cluster;
     this.ownership = new PartitionOwnership(session, paths, options.ownerNodesCreated);
     this.offsets = offsetStoreOf(context, session, paths, this.cluster);
     this.#context = context;
@@ -130,8 +124,9 @@ export class GroupMember {
     onChange.stateChanged('connected', session);
     const member = new GroupMember(context, options, session, paths);
     try {
+      await member.cluster.useSession(session, signal);
       // A member that no broker accepts would only take partitions away from the others.
-      await member.cluster.assertServed();
+      await assertServed(member.cluster, context);
       await member.#registry.register(signal);
     } catch (error) {
       session.end();
@@ -151,7 +146,7 @@ export class GroupMember {
       members = await this.#registry.members();
     }
     const group = new GroupSubscriptions(members, this.#excluded, signal);
-    const partitions = await this.cluster.partitionsOf(await this.#topicsToAssign(group));
+    const partitions = await this.#partitionsOf(await this.#topicsToAssign(group));
     if (subscription.pattern === 'static') {
       const named = [...subscription.subscription.keys()];
       this.absentTopics = named.filter((topic) => partitions.get(topic)?.length === 0);
@@ -226,7 +221,19 @@ export class GroupMember {
       assignorOf(config).name === 'range'
         ? new GroupSubscriptions(new Map([[consumerId, own]]), this.#excluded, signal)
         : group;
-    return subscriptions.topics(subscriptions.hasFilters ? await this.cluster.topics() : []);
+    return subscriptions.topics(subscriptions.hasFilters ? await this.cluster.topics(signal) : []);
+  }
+
+  /** A topic that the brokers refuse to describe is left out, so that it does not block the others. */
+  async #partitionsOf(topics: Iterable<string>): Promise<Map<string, readonly number[]>> {
+    const { logger, signal } = this.#context;
+    const partitions = new Map<string, readonly number[]>();
+    for (const [topic, found] of await this.cluster.partitionsOf(topics, signal)) {
+      if (!ConnectorError.is(found)) partitions.set(topic, found);
+      else if (found.retriable) throw found;
+      else logger.warn(`${found.message}. It is ignored until this is corrected`, { error: found });
+    }
+    return partitions;
   }
 
   #assign(topics: readonly TopicToAssign[]): Assignment {
@@ -262,14 +269,19 @@ function offsetStoreOf(
   paths: GroupPaths,
   cluster: Cluster,
 ): OffsetStore {
-  const { config } = context;
-  const inZookeeper = new ZookeeperOffsetStore(session, paths);
+  const { config, logger } = context;
+  const inZookeeper = new ZookeeperOffsetStore(session, paths, {
+    onRecreated: (topic) => cluster.foundRecreated(topic),
+    onDoubt: (topic) =>
+      logger.warn(
+        `topic "${topic}" is newer in ZooKeeper than the group's offsets for it. Reading continues at these offsets, which is ` +
+          "right if ZooKeeper's data was copied. If the topic was created again, reset them",
+      ),
+  });
   if (config['offsets.storage'] === 'zookeeper') return inZookeeper;
   const inKafka = new KafkaOffsetStore(context, {
     group: config['group.id'],
-    clusterBrokers: () => cluster.brokers(),
-    connect: cluster.connect,
-    existingTopics: (topics) => cluster.existingTopics(topics),
+    cluster,
     isValid: () => session.isValid,
   });
   return config['dual.commit.enabled'] ? new DualOffsetStore(inKafka, inZookeeper) : inKafka;

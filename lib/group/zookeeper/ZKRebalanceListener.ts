@@ -1,5 +1,6 @@
 import { performance } from 'node:perf_hooks';
 
+import { Cluster } from '../../cluster/Cluster';
 import { ConnectorError } from '../../common/errors';
 import type { RebalanceTrigger } from '../../common/events';
 import type { SessionState } from '../../common/lease';
@@ -29,6 +30,7 @@ export class ZKRebalanceListener implements GroupMembership {
   readonly #consumption: Consumption;
   readonly #runs: RebalanceRuns;
   readonly #handover: Handover;
+  readonly #cluster: Cluster;
   /** This member, over all its sessions. */
   readonly #sessions: MemberSessions;
   /** Finds partitions that must be read from their first message. */
@@ -36,7 +38,7 @@ export class ZKRebalanceListener implements GroupMembership {
   readonly #move: PostponedMove;
   /** The inputs of the current assignment. */
   #inputs: string | null = null;
-  /** Aborted when the session of the current attempt is lost. */
+  /** Aborted when the session of the current attempt is lost, or its cluster is replaced. */
   #sessionEnds = new AbortController();
 
   constructor(context: Context, options: GroupMembershipOptions) {
@@ -50,11 +52,17 @@ export class ZKRebalanceListener implements GroupMembership {
     });
     this.#context = this.#runs.context;
     this.#handover = new Handover(this.#runs, options);
+    this.#cluster = new Cluster(context, {
+      connect,
+      onReplaced: () => {
+        this.#consumption.forget();
+        this.#sessionLost();
+      },
+    });
     this.#sessions = new MemberSessions(this.#context, {
       consumerId,
       subscription,
-      connect: (broker, signal) =>
-        connect(broker.registrationVersion === 2 ? { ...broker, kafka09: 'likely' } : broker, signal),
+      cluster: this.#cluster,
       openSession,
       ownerNodesCreated: new Map(),
       onChange: {
@@ -145,7 +153,7 @@ export class ZKRebalanceListener implements GroupMembership {
       owners: plan.assignment,
       tenures,
       store: member.offsets,
-      cluster: member.cluster,
+      cluster: this.#cluster,
       lease: member.session.lease,
       signal,
       findAdded: (offsets) => this.#added.among(plan, offsets, member),
@@ -195,6 +203,7 @@ export class ZKRebalanceListener implements GroupMembership {
     const release = async (): Promise<void> => this.#sessions.current?.ownership.release();
     await this.#handover.revoke(this.#consumption.partitions, { reason: 'shutdown', release });
     await this.#sessions.close();
+    this.#cluster.close();
   }
 
   /** The current member. If its session is over, it joins again in a new one. */

@@ -30,9 +30,9 @@ export const ASSIGNMENT_MUTATIONS: readonly Mutation[] = [
     fault: 'changes of a topic are not watched',
     edits: [
       {
-        file: 'lib/cluster/ClusterView.ts',
-        find: 'const node = await this.#options.session.read(path, { watch: true });',
-        replace: 'const node = await this.#options.session.read(path);',
+        file: 'lib/cluster/ZookeeperRegistry.ts',
+        find: 'const node = await this.#session.read(path, { watch: true });',
+        replace: 'const node = await this.#session.read(path);',
       },
     ],
     spec: SPECS.unchangedTopic,
@@ -41,7 +41,7 @@ export const ASSIGNMENT_MUTATIONS: readonly Mutation[] = [
     fault: 'a topic filter does not notice new topics',
     edits: [
       {
-        file: 'lib/cluster/ClusterView.ts',
+        file: 'lib/cluster/ZookeeperRegistry.ts',
         find: 'children(BROKER_TOPICS_PATH, { watch: true })',
         replace: 'children(BROKER_TOPICS_PATH)',
       },

@@ -1,0 +1,191 @@
+import { ConnectorError } from '../common/errors';
+import type { TopicPartition } from '../common/types';
+import type { Context } from '../config/Context';
+import type { BrokerEndpoint, BrokerVersions } from '../kafka/connection/brokerVersions';
+import { NONE, TOPIC_AUTHORIZATION_FAILED, UNKNOWN_TOPIC_OR_PARTITION } from '../kafka/protocol/errorCodes';
+import { errorName } from '../kafka/protocol/errorNames';
+import type { ClusterMetadata, TopicMetadata } from '../kafka/protocol/metadata';
+import { KnownTopic, type TopicChange } from './KnownTopic';
+import { requestMetadata, type MetadataSources } from './requestMetadata';
+import type { TopicIdentity } from './TopicIdentity';
+import type { ExistingTopic } from './ZookeeperRegistry';
+
+/** How many brokers are asked in a thorough refresh, and when the first one contradicts what we know. */
+const THOROUGH_VIEWS = 2;
+const SURPRISED_VIEWS = 3;
+/** Topics with short lives must not fill the memory of a member with a filter. */
+const FORGET_AFTER_MS = 3_600_000;
+
+/** Where to read a partition. */
+export interface Leader {
+  readonly broker: BrokerEndpoint;
+  /** `NO_EPOCH` before Kafka 2.4. */
+  readonly epoch: number;
+  readonly topic: TopicIdentity;
+}
+
+export interface RefreshOptions {
+  readonly signal: AbortSignal;
+  /** Also asks a second broker. One that is cut off from its cluster keeps responding with what it last knew. */
+  readonly thorough?: boolean;
+}
+
+/** The topics, partitions and leaders of the cluster, as of the last refresh of each topic. */
+export class MetadataCache {
+  readonly #context: Pick<Context, 'events' | 'logger'>;
+  readonly #sources: MetadataSources;
+  /** By name. */
+  readonly #topics = new Map<string, KnownTopic>();
+  /** Of the broker that has sent the last metadata; null before the first. */
+  #versions: BrokerVersions | null = null;
+  /** Increased by `clear`, so that responses of the former cluster are dropped. */
+  #clearings = 0;
+
+  constructor(context: Pick<Context, 'events' | 'logger'>, sources: MetadataSources) {
+    this.#context = context;
+    this.#sources = sources;
+  }
+
+  get versions(): BrokerVersions | null {
+    return this.#versions;
+  }
+
+  /** The names of the topics that exist, including those that the brokers list with an error. */
+  get topics(): string[] {
+    return [...this.#topics]
+      .filter(
+        ([, { partitions, errorCode }]) => partitions.size > 0 || errorCode !== UNKNOWN_TOPIC_OR_PARTITION,
+      )
+      .map(([name]) => name);
+  }
+
+  /** What is known of a topic, even if that is nothing. */
+  topic(name: string): KnownTopic {
+    const topic = this.#topics.get(name) ?? new KnownTopic();
+    this.#topics.set(name, topic);
+    return topic;
+  }
+
+  /** Ascending; none for an unknown topic. */
+  partitionsOf(topic: string): TopicPartition[] {
+    const ids = [...(this.#topics.get(topic)?.partitions.keys() ?? [])].sort((a, b) => a - b);
+    return ids.map((partition) => ({ topic, partition }));
+  }
+
+  has({ topic, partition }: TopicPartition): boolean {
+    return this.#topics.get(topic)?.partitions.has(partition) === true;
+  }
+
+  hasTopic(topic: string): boolean {
+    return this.has({ topic, partition: 0 });
+  }
+
+  /** Why the brokers neither describe the topic nor deny that it exists; null if they do one of these. */
+  errorOf(topic: string): ConnectorError | null {
+    const brokerCode = this.topic(topic).errorCode;
+    if (brokerCode === NONE || brokerCode === UNKNOWN_TOPIC_OR_PARTITION) return null;
+    const isRefused = brokerCode === TOPIC_AUTHORIZATION_FAILED;
+    const text =
+      `the brokers responded with ${errorName(brokerCode)} when asked for the partitions of topic "${topic}"` +
+      (isRefused ? ': the client needs Describe and Read permission for it' : '');
+    return new ConnectorError(isRefused ? 'BROKER_ERROR' : 'BROKER_UNREACHABLE', text, { topic, brokerCode });
+  }
+
+  /** The leader, or why there is none. Null if the brokers do not know the partition. */
+  leaderOf({ topic, partition }: TopicPartition): Leader | ConnectorError | null {
+    const context = { topic, partition };
+    const known = this.topic(topic);
+    if (known.errorCode === TOPIC_AUTHORIZATION_FAILED) {
+      const text = `topic "${topic}" cannot be read (TOPIC_AUTHORIZATION_FAILED): the client needs Describe and Read permission for it`;
+      return new ConnectorError('BROKER_ERROR', text, { ...context, brokerCode: known.errorCode });
+    }
+    const found = known.partitions.get(partition);
+    if (found === undefined || known.errorCode === UNKNOWN_TOPIC_OR_PARTITION) return null;
+    if (known.isBehind(found)) {
+      const text =
+        `the brokers name a former leader of ${topic}/${partition} (epoch ${found.leaderEpoch}), but its position is from a later one: ` +
+        'check that the brokers which this client can reach are connected to their controller';
+      return new ConnectorError('BROKER_UNREACHABLE', text, context);
+    }
+    const broker = this.#sources.brokers.byId(found.leader);
+    if (broker !== undefined) return { broker, epoch: found.leaderEpoch, topic: known.identity };
+    const replicas = found.replicas.length === 0 ? '' : ` (${found.replicas.join(', ')})`;
+    const text =
+      `${topic}/${partition} has no leader: start the brokers with its replicas${replicas}, ` +
+      'or check their logs for the reason why none of them can become leader';
+    return new ConnectorError('BROKER_UNREACHABLE', text, { ...context, brokerCode: found.errorCode });
+  }
+
+  /** Requests the metadata of these topics. Rejects if no broker of our cluster has any. */
+  async refresh(
+    topics: readonly ExistingTopic[] | 'all',
+    { signal, thorough = false }: RefreshOptions,
+  ): Promise<void> {
+    const clearings = this.#clearings;
+    const isFirst = this.#versions === null;
+    const named = topics === 'all' ? null : topics.map(({ name }) => name);
+    /** Those whose node in ZooKeeper cannot be replaced during this refresh. */
+    const lasting = new Set(
+      topics === 'all' ? [] : topics.filter(({ state }) => state === 'lasting').map(({ name }) => name),
+    );
+    const { views, isComplete } = await requestMetadata(this.#sources, {
+      topics: named ?? 'all',
+      mayBeAbsent: named !== null && lasting.size < named.length,
+      isFirst,
+      signal,
+      wanted: (first) => {
+        const reports = byName(first);
+        const names = named ?? [...this.#topics.keys()];
+        if (names.some((name) => this.topic(name).isSurprisedBy(reports.get(name)))) return SURPRISED_VIEWS;
+        return thorough || isFirst ? THOROUGH_VIEWS : 1;
+      },
+    });
+    if (clearings !== this.#clearings) return this.refresh(topics, { signal, thorough });
+
+    this.#versions = views[0].versions;
+    this.#sources.brokers.advertise(views.flatMap(({ brokers }) => brokers));
+    const reported = views.map(byName);
+    const names = named ?? new Set([this.#topics, ...reported].flatMap((topics) => [...topics.keys()]));
+    for (const name of names) {
+      const topic = this.topic(name);
+      const reports = reported.map((ofBroker) => ofBroker.get(name));
+      const hasSameNode = lasting.has(name);
+      this.report(name, topic.update({ reports, isComplete, hasSameNode }));
+      if (named === null && topic.missingMs > FORGET_AFTER_MS) this.#forget(name);
+    }
+  }
+
+  /** Tells the user of a change of a topic that this client reads. */
+  report(name: string, change: TopicChange): void {
+    const { events, logger } = this.#context;
+    if (change === null || !this.topic(name).isRead) return;
+    if (change === 'recreated') events.emit('topic:recreated', { topic: name });
+    else {
+      logger.warn(
+        `topic "${name}" has a new id, but nothing else shows that it was created again, so reading continues at the same ` +
+          'positions. If it was, reset the offsets of the group',
+      );
+    }
+  }
+
+  /** The numbers of ZooKeeper's transactions mean nothing in another ensemble. */
+  forgetNodes(): void {
+    for (const topic of this.#topics.values()) topic.createdBy = null;
+  }
+
+  /** Forgets everything, because the cluster was replaced. */
+  clear(): void {
+    for (const name of this.#topics.keys()) this.#forget(name);
+    this.#versions = null;
+    this.#clearings += 1;
+  }
+
+  #forget(name: string): void {
+    this.topic(name).identity.isGone = true;
+    this.#topics.delete(name);
+  }
+}
+
+function byName({ topics }: ClusterMetadata): ReadonlyMap<string, TopicMetadata> {
+  return new Map(topics.map((topic) => [topic.name, topic]));
+}

@@ -1,0 +1,92 @@
+import { ConnectorError } from '../common/errors';
+import type { Context } from '../config/Context';
+import type { BrokerEndpoint } from '../kafka/connection/brokerVersions';
+import { MechanismInterrupted } from '../kafka/connection/logIn';
+import { BROKER_IDS_PATH } from '../zookeeper/paths';
+import type { BrokerPool } from './BrokerPool';
+import type { Cluster } from './Cluster';
+
+/** Enough brokers to tell wrong settings from a faulty broker. */
+const MAX_BROKERS_TO_TRY = 3;
+/** A broker that has not responded by then counts as unreachable. */
+const LIMIT_MS = 5_000;
+
+type Pool = Pick<BrokerPool, 'take' | 'giveBack'>;
+
+/**
+ * Rejects if a member with these settings could not work: with BROKER_ERROR if brokers reject it for good, because of
+ * their registration or at the login. Unavailable brokers in ZooKeeper are ignored, because they may return. Without
+ * any, one of `bootstrap.servers` must be available, because only these know the partitions.
+ */
+export async function assertServed(cluster: Cluster, { config, logger, signal }: Context): Promise<void> {
+  let brokers: readonly BrokerEndpoint[];
+  try {
+    brokers = await cluster.brokers.all();
+  } catch (error) {
+    if (!ConnectorError.is(error) || error.code !== 'BROKER_UNREACHABLE') throw error;
+    logger.warn(error.message);
+    return;
+  }
+  const { areRegistered } = cluster.brokers;
+  // Registered brokers with a plaintext listener need no check.
+  if (areRegistered && config['security.protocol'] === 'PLAINTEXT') return;
+  if (brokers.some((broker) => cluster.pool.isConnected(broker))) return;
+  const failures = await connectionErrors(brokers, cluster.pool, signal);
+  const refusal = failures.find(({ code }) => code === 'BROKER_ERROR');
+  if (areRegistered && refusal !== undefined) throw refusal;
+  // A member that has known its cluster waits for it, or finds out that it was replaced.
+  if (areRegistered || failures.length === 0 || (cluster.brokers.advertised.length > 0 && !refusal)) return;
+  const where =
+    config['group.membership'] === 'zookeeper' ? `no broker is registered in ${BROKER_IDS_PATH}, and ` : '';
+  throw new ConnectorError(
+    refusal?.code ?? 'BROKER_UNREACHABLE',
+    `${where}none of bootstrap.servers accepts this client: ${failures.map(({ message }) => message).join('; ')}`,
+    { cause: refusal ?? failures[0] },
+  );
+}
+
+/**
+ * Tries to connect and authenticate at the first brokers in parallel. Returns no errors if one of them succeeds. Otherwise
+ * returns one per broker: BROKER_ERROR for a permanent refusal (credentials, certificate, protocol), BROKER_UNREACHABLE for
+ * a broker that cannot be reached.
+ */
+export async function connectionErrors(
+  brokers: readonly BrokerEndpoint[],
+  pool: Pool,
+  signal: AbortSignal,
+): Promise<readonly ConnectorError[]> {
+  const asked = brokers.slice(0, MAX_BROKERS_TO_TRY);
+  const failures = await tryAll(asked, pool, signal, LIMIT_MS);
+  // A slow KDC or token source says nothing about the broker. Its result decides, and the attempt limits the wait.
+  const undecided = asked.filter((_, at) => failures[at]?.cause instanceof MechanismInterrupted);
+  const final = undecided.length === 0 || signal.aborted ? failures : await tryAll(undecided, pool, signal);
+  return final.filter((error) => ConnectorError.is(error));
+}
+
+/** The errors in the order of the brokers; none if one of them lets this client in. */
+async function tryAll(
+  brokers: readonly BrokerEndpoint[],
+  pool: Pool,
+  signal: AbortSignal,
+  limitMs?: number,
+): Promise<readonly Error[]> {
+  const stopping = new AbortController();
+  const stop = (): void => stopping.abort(signal.reason);
+  const timer =
+    limitMs && setTimeout(() => stopping.abort(new Error(`no response within ${limitMs} ms`)), limitMs);
+  signal.addEventListener('abort', stop);
+  if (signal.aborted) stop();
+  const tries = brokers.map((broker) => pool.take(broker, stopping.signal));
+  for (const attempt of tries)
+    void attempt.then((connection) => pool.giveBack(connection)).catch(() => undefined);
+  try {
+    await Promise.any(tries);
+    return [];
+  } catch (failure) {
+    return (failure as { errors: readonly Error[] }).errors;
+  } finally {
+    clearTimeout(timer);
+    signal.removeEventListener('abort', stop);
+    stop();
+  }
+}
