@@ -4,6 +4,7 @@ import type { LocalSession } from '../zookeeper/LocalSession';
 import { BrokerConversation, type RespondingBroker } from './BrokerConversation';
 import { BrokerProperties } from './cluster/BrokerProperties';
 import { BrokerView } from './cluster/BrokerView';
+import { FetchSessions } from './cluster/FetchSessions';
 import type { LiveBroker } from './cluster/KafkaState';
 import {
   advertisedAddress,
@@ -16,7 +17,7 @@ import {
 const MAX_FRAME_BYTES = 100 * 1024 * 1024;
 
 /** What a broker needs from the cluster. */
-export interface BrokerContext extends Omit<RespondingBroker, 'id'> {
+export interface BrokerContext extends Omit<RespondingBroker, 'id' | 'fetchSessions'> {
   readonly network: EmbeddedNetwork;
   readonly openSession: () => LocalSession;
   /** Lines of server.properties, read at each start. */
@@ -32,6 +33,7 @@ export class Broker {
   readonly id: number;
   readonly #context: BrokerContext;
   readonly #view: BrokerView;
+  readonly #fetchSessions: FetchSessions;
   #listener: Listener;
   #properties: BrokerProperties;
   /** Null while the broker is stopped or isolated. */
@@ -47,6 +49,9 @@ export class Broker {
     this.id = id;
     this.#context = context;
     this.#view = new BrokerView(context.cluster);
+    this.#fetchSessions = new FetchSessions(id, () =>
+      Number(this.#properties.get('max.incremental.fetch.session.cache.slots')),
+    );
     this.#listener = this.#makeListener(0);
     this.#properties = new BrokerProperties(context.cluster.generation);
   }
@@ -189,6 +194,7 @@ export class Broker {
     this.#closeSession();
     this.#view.catchUp();
     await stopped;
+    this.#fetchSessions.closeAll();
   }
 
   #closeSession(): void {
@@ -240,7 +246,14 @@ export class Broker {
 
   #makeListener(port: number): Listener {
     const { network, groups, failures, onInternalError } = this.#context;
-    const broker: RespondingBroker = { id: this.id, cluster: this.#view, groups, failures, onInternalError };
+    const broker: RespondingBroker = {
+      id: this.id,
+      cluster: this.#view,
+      fetchSessions: this.#fetchSessions,
+      groups,
+      failures,
+      onInternalError,
+    };
     return new Listener(
       network,
       { server: 'broker', number: this.id, maxFrameBytes: MAX_FRAME_BYTES },

@@ -1,4 +1,5 @@
 import type { ClientConnection, Conversation } from '../network/Conversation';
+import type { FetchSessions } from './cluster/FetchSessions';
 import type { KafkaState } from './cluster/KafkaState';
 import type { GroupCoordinator } from './groups/GroupCoordinator';
 import { readHeader, readRequest, type RequestHeader, writeResponse } from './protocol/Api';
@@ -13,6 +14,7 @@ export interface RespondingBroker {
   readonly id: number;
   readonly cluster: KafkaState;
   readonly groups: GroupCoordinator;
+  readonly fetchSessions: FetchSessions;
   readonly failures: RequestFailures;
   /** Receives errors that are bugs of the embedded broker. */
   readonly onInternalError: (error: unknown) => void;
@@ -48,7 +50,7 @@ export class BrokerConversation implements Conversation {
   }
 
   async #respond(frame: Buffer): Promise<void> {
-    const { cluster, groups, id, failures } = this.#broker;
+    const { cluster, groups, fetchSessions, id, failures } = this.#broker;
     const { generation } = cluster;
     const read = this.#read(frame);
     if (read === null) return;
@@ -66,6 +68,7 @@ export class BrokerConversation implements Conversation {
       generation,
       cluster,
       groups,
+      fetchSessions,
       versions: versionsOf(generation),
     };
     const response = failures.take(request, context) ?? (await handler.respond(request, context));

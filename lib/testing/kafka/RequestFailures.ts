@@ -63,7 +63,7 @@ export class RequestFailures {
   take(request: unknown, context: RequestContext): unknown {
     if (this.#planned.isEmpty) return null;
     const due = this.#planned.take((failure) => matches(failure, request, context));
-    return due === null ? null : due.handler.fail(request, due.errorCode, context);
+    return due === null ? null : due.handler.failOnBroker(request, due.errorCode, context);
   }
 }
 

@@ -13,9 +13,9 @@ export async function startEmbedded(release: Release): Promise<Side> {
     chroot: CHROOT,
     brokerProperties: brokerPropertiesOf(release),
   });
-  if (usesZookeeper(release.kafka)) return cluster;
   return {
     brokers: cluster.brokers,
+    ...(usesZookeeper(release.kafka) && { zookeeperConnect: cluster.zookeeperConnect }),
     controls: cluster,
     stopBroker: (id) => cluster.stopBroker(id),
     startBroker: (id) => cluster.startBroker(id),

@@ -14,8 +14,6 @@ const REAL_PROPERTIES: BrokerProperties = {
   'replica.fetch.max.bytes': '20000',
   // It would move leaders at unpredictable times.
   'auto.leader.rebalance.enable': 'false',
-  // Embedded brokers respond like a broker that has no room for another fetch session.
-  'max.incremental.fetch.session.cache.slots': '0',
 };
 
 /**

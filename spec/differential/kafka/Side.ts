@@ -8,8 +8,8 @@ export interface Side {
   readonly brokers: readonly BrokerAddress[];
   /** "host:port[,host:port]/chroot"; missing if the brokers use no ZooKeeper. */
   readonly zookeeperConnect?: string;
-  /** Embedded brokers have no administrative requests, so without ZooKeeper their topics need these controls. */
-  readonly controls?: Pick<EmbeddedCluster, 'createTopic' | 'addPartitions' | 'deleteTopic'>;
+  /** Only on the embedded side: for its faults, and for its topics if the brokers use no ZooKeeper. */
+  readonly controls?: EmbeddedCluster;
   stopBroker(id: number): Promise<void>;
   startBroker(id: number): Promise<void>;
   stop(): Promise<void>;

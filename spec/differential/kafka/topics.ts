@@ -76,6 +76,27 @@ export async function deleteTopic(stage: Stage, topic: string): Promise<void> {
   );
 }
 
+/** Waits until this broker leads partition 0, knows that, and has no other in-sync replica. */
+export async function untilSoleLeader(stage: Stage, topic: string, broker: number): Promise<void> {
+  await waitFor(
+    async () => {
+      const [partition] = ((await metadataOf(stage, topic, broker))['partitions'] ?? []) as readonly Fields[];
+      const topics = [{ name: topic, partitions: [{ partitionIndex: 0, timestamp: -1 }] }];
+      const found = await stage.look(broker, 'ListOffsets', stage.newest('ListOffsets'), {
+        replicaId: -1,
+        topics,
+      });
+      const [offset] = (found['topics'] as readonly Fields[])[0]?.['partitions'] as readonly Fields[];
+      return (
+        offset?.['errorCode'] === 0 &&
+        partition?.['leaderId'] === broker &&
+        (partition['isrNodes'] as readonly unknown[]).length === 1
+      );
+    },
+    { timeoutMs: LIMIT_MS, description: `broker ${broker} to lead ${topic} alone` },
+  );
+}
+
 /** Returns the topic's id in hex, and gives it a name. Returns zeros before 2.8, where topics have no id. */
 export async function learnTopicId(stage: Stage, topic: string): Promise<string> {
   const id = await topicIdOf(stage, topic);
@@ -109,8 +130,8 @@ async function topicIdOf(stage: Stage, topic: string): Promise<Buffer | null> {
   return typeof id === 'string' ? Buffer.from(id, 'base64url') : null;
 }
 
-async function metadataOf(stage: Stage, name: string): Promise<Fields> {
-  const { topics } = await stage.look(1, 'Metadata', stage.newest('Metadata'), { topics: [{ name }] });
+async function metadataOf(stage: Stage, name: string, broker = 1): Promise<Fields> {
+  const { topics } = await stage.look(broker, 'Metadata', stage.newest('Metadata'), { topics: [{ name }] });
   return (topics as readonly Fields[])[0] ?? {};
 }
 

@@ -43,6 +43,7 @@ const KNOWN: Readonly<Record<string, Default>> = {
     '4': '3600000',
   },
   'log.message.timestamp.type': 'CreateTime',
+  'max.incremental.fetch.session.cache.slots': '1000',
   'message.max.bytes': {
     '0.8': '1000012',
     '0.9': '1000012',

@@ -1,5 +1,5 @@
 import type { LocalSession } from '../../zookeeper/LocalSession';
-import type { Generation } from '../protocol/Generation';
+import { type Generation, isSince } from '../protocol/Generation';
 import type { KafkaState, LiveBroker, TopicState } from './KafkaState';
 import { creationResult } from './Topic';
 
@@ -53,7 +53,8 @@ export class BrokerView implements KafkaState {
   /** A broker that does not hear from the controller creates nothing. */
   autoCreate(topic: string): number {
     if (this.#own === null) return this.#cluster.autoCreate(topic);
-    return creationResult(this.generation, this.liveBrokers.length > 0);
+    // Older brokers look for other brokers in ZooKeeper, not in their metadata.
+    return creationResult(this.generation, this.liveBrokers.length > 0 || !isSince(this.generation, '3.9'));
   }
 
   /** Keeps the metadata and the logs as they are now. */

@@ -33,12 +33,15 @@ export const TRANSACTIONAL_ID_AUTHORIZATION_FAILED = 53;
 export const NON_EMPTY_GROUP = 68;
 export const GROUP_ID_NOT_FOUND = 69;
 export const FETCH_SESSION_ID_NOT_FOUND = 70;
+export const INVALID_FETCH_SESSION_EPOCH = 71;
 export const FENCED_LEADER_EPOCH = 74;
 export const UNKNOWN_LEADER_EPOCH = 75;
 export const MEMBER_ID_REQUIRED = 79;
 export const FENCED_INSTANCE_ID = 82;
 export const INVALID_RECORD = 87;
 export const UNKNOWN_TOPIC_ID = 100;
+export const INCONSISTENT_TOPIC_ID = 103;
+export const FETCH_SESSION_TOPIC_ID_ERROR = 106;
 
 /** @throws RangeError for an unknown name */
 export function errorCodeOf(name: KafkaErrorName): number {

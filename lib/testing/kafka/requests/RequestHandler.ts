@@ -1,4 +1,5 @@
 import type { VersionRange } from '../../../kafka/protocol/wire';
+import type { FetchSessions } from '../cluster/FetchSessions';
 import type { KafkaState } from '../cluster/KafkaState';
 import type { GroupCoordinator } from '../groups/GroupCoordinator';
 import type { Api, RequestHeader } from '../protocol/Api';
@@ -14,9 +15,10 @@ export interface RequestContext {
   /** The broker that received the request. */
   readonly brokerId: number;
   readonly generation: Generation;
-  /** What all brokers of the cluster share. */
+  /** The cluster as this broker sees it. */
   readonly cluster: KafkaState;
   readonly groups: GroupCoordinator;
+  readonly fetchSessions: FetchSessions;
   /** By API key, the versions that the broker supports. */
   readonly versions: ReadonlyMap<number, VersionRange>;
 }
@@ -27,8 +29,10 @@ interface Handling<Q, R> {
    * closes the connection.
    */
   respond(request: Q, context: RequestContext): R | null | Promise<R | null>;
-  /** The response with the error code in every place that has one, for `failNextRequest`. */
+  /** The response with the error code in every place that has one. */
   fail(request: Q, errorCode: number, context: RequestContext): R;
+  /** The same for `failNextRequest`, if what the broker remembers of earlier requests matters. Default: `fail`. */
+  failOnBroker?(request: Q, errorCode: number, context: RequestContext): R;
   /** The topics that the request names. Default: none. */
   topicsOf?(request: Q, context: RequestContext): readonly (string | null | undefined)[];
 }
@@ -42,5 +46,5 @@ export function requestHandler<Q, R>(
   api: Api<Q, R>,
   handling: Handling<NoInfer<Q>, NoInfer<R>>,
 ): RequestHandler<Q, R> {
-  return { api, topicsOf: () => [], ...handling };
+  return { api, topicsOf: () => [], failOnBroker: (...all) => handling.fail(...all), ...handling };
 }

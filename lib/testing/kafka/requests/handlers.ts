@@ -12,6 +12,7 @@ import { listOffsetsHandler } from './listOffsets';
 import { metadataHandler } from './metadata';
 import { offsetCommitHandler } from './offsetCommit';
 import { offsetFetchHandler } from './offsetFetch';
+import { offsetForLeaderEpochHandler } from './offsetForLeaderEpoch';
 import { produceHandler } from './produce';
 import type { RequestHandler } from './RequestHandler';
 import { syncGroupHandler } from './syncGroup';
@@ -33,6 +34,7 @@ export const HANDLERS = {
   ListGroups: listGroupsHandler,
   ApiVersions: apiVersionsHandler,
   InitProducerId: initProducerIdHandler,
+  OffsetForLeaderEpoch: offsetForLeaderEpochHandler,
   DeleteGroups: deleteGroupsHandler,
 };
 

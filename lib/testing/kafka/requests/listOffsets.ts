@@ -140,7 +140,7 @@ function offsetAt(
 ): Pick<PartitionResponse, 'timestamp' | 'offset' | 'leaderEpoch'> {
   if (timestamp === LATEST) return { offset: log.endOffset, leaderEpoch };
   if (timestamp === EARLIEST || (isModern && timestamp === EARLIEST_LOCAL)) {
-    return { offset: log.startOffset, leaderEpoch };
+    return { offset: log.startOffset, leaderEpoch: log.firstEpoch };
   }
   if (isModern && timestamp === LATEST_TIERED) return {};
   const found =

@@ -1,6 +1,7 @@
 import { apiVersions } from './apiVersions';
 import { autoCreation } from './autoCreation';
 import { coordinator } from './coordinator';
+import { deposedLeader } from './deposedLeader';
 import { fetchLogs } from './fetchLogs';
 import { fetchPlaces } from './fetchPlaces';
 import { fetchSessions } from './fetchSessions';
@@ -15,6 +16,7 @@ import { offsets } from './offsets';
 import { produce } from './produce';
 import { producers } from './producers';
 import { topicNodes } from './topicNodes';
+import { uncleanElection } from './uncleanElection';
 
 /** The order matters: some scripts see what earlier ones have left. */
 export const SCRIPTS = [
@@ -35,4 +37,6 @@ export const SCRIPTS = [
   groupErrors,
   malformed,
   leaders,
+  uncleanElection,
+  deposedLeader,
 ];

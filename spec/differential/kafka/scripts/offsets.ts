@@ -1,7 +1,7 @@
 import type { Fields, Value } from '../definitions/messageDefinition';
 import type { Script } from '../script';
 import { SILENCE_MS, type Stage } from '../Stage';
-import { createTopic } from '../topics';
+import { createTopic, deleteTopic } from '../topics';
 import { coordinatorOf } from './coordinator';
 import { notePaths } from './nodes';
 
@@ -23,6 +23,7 @@ function committed(
   const entries = Object.entries(partitions).map(([index, offset]) => ({
     partitionIndex: Number(index),
     committedOffset: offset,
+    committedLeaderEpoch: offset % 2 === 0 ? -1 : 3,
     committedMetadata: metadata,
   }));
   return { name: topic, partitions: entries };
@@ -58,8 +59,25 @@ async function run(stage: Stage): Promise<void> {
   await createTopic(stage, OTHER);
   for (const version of stage.versions('OffsetCommit')) await commits(stage, version);
   for (const version of stage.versions('OffsetFetch')) await fetches(stage, version);
+  await afterRecreation(stage);
   stage.begin('Offsets in ZooKeeper');
   await notePaths(stage, '/consumers');
+}
+
+/** Brokers from 0.10.2 on drop the offsets of a deleted topic. */
+async function afterRecreation(stage: Stage): Promise<void> {
+  const [topic, group] = ['offsets-recreated', 'offsets-group-recreated'];
+  const [commit, fetch] = [stage.newest('OffsetCommit'), stage.newest('OffsetFetch')];
+  const coordinator = await coordinatorOf(stage, group);
+  await createTopic(stage, topic);
+  const fields = commitFields(commit, group, [committed(topic, { 0: 5 }), committed(OTHER, { 0: 7 })]);
+  await stage.request(coordinator, 'OffsetCommit', commit, fields, { note: 'before a deletion' });
+  await deleteTopic(stage, topic);
+  await createTopic(stage, topic);
+  const topics = [topic, OTHER].map((name) => ({ name, partitionIndexes: [0] }));
+  await stage.request(coordinator, 'OffsetFetch', fetch, fetchFields(fetch, group, topics), {
+    note: 'of a recreated topic',
+  });
 }
 
 async function commits(stage: Stage, version: number): Promise<void> {

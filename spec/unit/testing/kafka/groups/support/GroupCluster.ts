@@ -1,3 +1,4 @@
+import { FetchSessions } from '../../../../../../lib/testing/kafka/cluster/FetchSessions';
 import { BrokerProperties } from '../../../../../../lib/testing/kafka/cluster/BrokerProperties';
 import type { KafkaState } from '../../../../../../lib/testing/kafka/cluster/KafkaState';
 import { logOptionsOf } from '../../../../../../lib/testing/kafka/cluster/Topic';
@@ -98,6 +99,7 @@ export class GroupCluster implements KafkaState, Disposable {
       generation: this.generation,
       cluster: this,
       groups: this.groups,
+      fetchSessions: new FetchSessions(broker, () => 0),
       versions: new Map(),
     };
     const response = await handler.respond(request, context);
