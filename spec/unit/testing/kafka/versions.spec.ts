@@ -6,8 +6,8 @@ import { kafkaSchemas } from '../../../support/testing/kafkaSchemas';
 /** Key and newest version, as real brokers of these releases responded to ApiVersions; without the other keys. */
 const RESPONSES: [Generation, string][] = [
   ['0.10.2', '0:2 1:3 2:1 3:2 8:2 9:2 10:0 11:1 12:0 13:0 14:0 15:0 16:0 18:0'],
-  ['1.1', '0:5 1:7 2:2 3:5 8:3 9:3 10:1 11:2 12:1 13:1 14:1 15:1 16:1 18:1 22:0 42:0'],
-  ['3.9', '0:11 1:17 2:9 3:12 8:9 9:9 10:6 11:9 12:4 13:5 14:5 15:5 16:5 18:4 22:5 42:2'],
+  ['1.1', '0:5 1:7 2:2 3:5 8:3 9:3 10:1 11:2 12:1 13:1 14:1 15:1 16:1 18:1 22:0 23:0 42:0'],
+  ['3.9', '0:11 1:17 2:9 3:12 8:9 9:9 10:6 11:9 12:4 13:5 14:5 15:5 16:5 18:4 22:5 23:4 42:2'],
 ];
 
 describe('versionsOf', () => {

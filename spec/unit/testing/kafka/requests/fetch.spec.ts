@@ -129,8 +129,8 @@ describe('Fetch', () => {
     const topics = [unknown, known].map((topicId) => ({ ...fetchOf('', 0).topics[0], topicId }));
     const response = await client.request(fetch, 16, { ...fetchOf('', 0), topics });
     expect(response.responses).toMatchObject([
-      { topicId: unknown, partitions: [{ errorCode: 100, highWatermark: -1 }] },
       { topicId: known, partitions: [{ errorCode: 0, highWatermark: 1 }] },
+      { topicId: unknown, partitions: [{ errorCode: 100, highWatermark: -1 }] },
     ]);
   });
 

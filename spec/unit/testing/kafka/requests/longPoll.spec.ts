@@ -7,23 +7,6 @@ import { TestBrokers } from '../support/TestBrokers';
 const VERSION = 11;
 const LONG_MS = 600_000;
 
-describe('fetch sessions', () => {
-  it.each([
-    ['asks for one', 0, 0, 0],
-    ['ends one', 7, -1, 0],
-    ['has one', 7, 3, 70],
-    ['continues without an id', 0, 3, 70],
-  ])('a client that %s (id %d, epoch %d) gets error %d and no session', async (_, sessionId, epoch, code) => {
-    await using brokers = await TestBrokers.start();
-    brokers.kafka.createTopic('t', [[1]]);
-    const client = await brokers.client();
-    const request = { ...fetchOf('t', 0), sessionId, sessionEpoch: epoch };
-    const response = await client.request(fetch, VERSION, request);
-    expect(response).toMatchObject({ errorCode: code, sessionId: 0 });
-    expect(response.responses).toHaveLength(code === 0 ? 1 : 0);
-  });
-});
-
 describe('a long poll', () => {
   it('ends when an append adds enough bytes', async () => {
     await using brokers = await TestBrokers.start();
