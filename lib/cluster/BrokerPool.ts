@@ -12,8 +12,6 @@ import type { KafkaRequest } from '../kafka/protocol/wire';
 import type { Connect } from './connectWith';
 import { SharedConnection } from './SharedConnection';
 
-/** How long a connection that was given back waits for its next owner. */
-const SPARE_MS = 10_000;
 /** A connection may have died unnoticed while it was idle. After this much silence, a new one is tried. */
 const REUSED_SILENCE_MS = 3_000;
 /** Kafka 0.9 may be recognised only by 2 s of silence. */
@@ -23,6 +21,8 @@ export interface BrokerPoolOptions {
   readonly connect: Connect;
   /** `socket.timeout.ms` */
   readonly timeoutMs: number;
+  /** How long a connection that was given back waits for its next owner. */
+  readonly spareMs: number;
   /**
    * For a client that lives for one call: how long a broker may be silent. A broker that has failed is then not tried
    * again, so the call waits for it only once.
@@ -113,7 +113,7 @@ export class BrokerPool {
     const timer = setTimeout(() => {
       this.#spare.delete(connection);
       connection.close();
-    }, SPARE_MS);
+    }, this.#options.spareMs);
     this.#spare.set(connection, timer);
   }
 

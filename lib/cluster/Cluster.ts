@@ -1,3 +1,4 @@
+import { MAX_INT } from '../common/delay';
 import { ConnectorError } from '../common/errors';
 import type { TopicPartition } from '../common/types';
 import { withinTime } from '../common/withinTime';
@@ -25,6 +26,8 @@ export type { Leader } from './MetadataCache';
 const STARTING_MS = 2_000;
 /** How long a commit waits for its topics to be confirmed. */
 const CONFIRM_LIMIT_MS = 1_000;
+/** How long an unused connection of a fetcher or coordinator stays open: through an election. */
+const SPARE_MS = 10_000;
 /** A client that lives for one call turns to the next broker sooner. */
 const SHORT_HEAD_START_MS = 300;
 /** The first version of Metadata with the cluster id. */
@@ -62,7 +65,10 @@ export class Cluster {
     this.#options = options;
     const listeners = new ReachableListeners((broker, signal) => this.#connect(broker, signal));
     const timeoutMs = config['socket.timeout.ms'];
-    this.pool = new BrokerPool({ connect: listeners.connect, timeoutMs, serverTimeoutMs });
+    // A member that reads from replicas returns to their leaders for a moment in each period.
+    const periodMs = config['client.rack'] ? config['metadata.max.age.ms'] : 0;
+    const spareMs = Math.min(SPARE_MS + periodMs, MAX_INT);
+    this.pool = new BrokerPool({ connect: listeners.connect, timeoutMs, spareMs, serverTimeoutMs });
     this.brokers = new KnownBrokers(this.pool, bootstrapBrokers(config), () => this.#registry);
     this.metadata = new MetadataCache(context, {
       pool: this.pool,

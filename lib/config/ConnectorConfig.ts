@@ -399,7 +399,7 @@ export interface ConnectorConfig {
 
   /**
    * How long to wait before looking up the leaders of partitions again, for example after a broker has
-   * failed.
+   * failed. While a partition has no leader, the pause grows to 1 s.
    * - Allowed: a whole number from 1 to 2147483647 (ms)
    * - Default: 200
    * - Default in coordinator groups: the value of `retry.backoff.ms`
@@ -522,9 +522,9 @@ export interface ConnectorConfig {
   readonly 'rebalance.backoff.ms'?: number | string;
 
   /**
-   * How often to look for new topics and partitions. The default is less than that of the Java consumer (5
-   * minutes), so that messages in new partitions do not wait for long. ZooKeeper groups are notified of new
-   * partitions at once, unless their brokers run without ZooKeeper (KRaft).
+   * How often to look for new topics, partitions and leaders. The default is less than that of the Java
+   * consumer (5 minutes), so that messages in new partitions do not wait for long. ZooKeeper groups are
+   * notified of new partitions at once, unless their brokers run without ZooKeeper (KRaft).
    * - Allowed: a whole number from 0 to 2147483647 (ms)
    * - Default: 30000
    */

@@ -125,7 +125,7 @@ export const FETCH_SETTINGS = {
     // With 0, the leader of a partition that has none would be looked up in a busy loop.
     min: 1,
     inCoordinatorGroups: { default: { from: 'retry.backoff.ms' } },
-    doc: 'How long to wait before looking up the leaders of partitions again, for example after a broker has failed.',
+    doc: 'How long to wait before looking up the leaders of partitions again, for example after a broker has failed. While a partition has no leader, the pause grows to 1 s.',
     source: 'kafka.consumer.ConsumerConfig',
   },
   'consumer.timeout.ms': {

@@ -30,7 +30,7 @@ export const REBALANCE_SETTINGS = {
     default: 30_000,
     min: 0,
     raisedTo: 1000,
-    doc: 'How often to look for new topics and partitions. The default is less than that of the Java consumer (5 minutes), so that messages in new partitions do not wait for long. ZooKeeper groups are notified of new partitions at once, unless their brokers run without ZooKeeper (KRaft).',
+    doc: 'How often to look for new topics, partitions and leaders. The default is less than that of the Java consumer (5 minutes), so that messages in new partitions do not wait for long. ZooKeeper groups are notified of new partitions at once, unless their brokers run without ZooKeeper (KRaft).',
     source: 'org.apache.kafka.clients.CommonClientConfigs',
   },
   'partition.assignment.strategy': {

@@ -48,19 +48,55 @@ Kafka 0.9.0.1 does not know the request ApiVersions, which a connector of either
 starts. The broker logs an error, and loses the requests of other clients that it has read at the same moment. These
 clients wait until their request times out. A member repeats a lost join after 35 s, or 5 s after \`session.timeout.ms\`
 if that is later. On these brokers, avoid starting many members at once.
-
-Some features need later brokers:
-
-| Feature                                                                                 | Brokers         |
-| --------------------------------------------------------------------------------------- | --------------- |
-| A rebalance waits for slow members for \`max.poll.interval.ms\`, not \`session.timeout.ms\` | 0.10.1 or later |
-| Static members (\`group.instance.id\`)                                                    | 2.3 or later    |
-| Reading from the nearest replica (\`client.rack\`), in both kinds of groups               | 2.4 or later    |
 `;
 
 const GROUPS = `Each row below is tested with two real brokers and a steady load. A second member joins, the first one leaves, and a
 third one joins and is killed. ✅ means that every message was delivered, and that only messages which the killed member
 had not committed were repeated. Kafka 4 runs without ZooKeeper, so its ZooKeeper groups use a separate one.
+`;
+
+const KIPS = `## Supported KIPs
+
+The client uses each of these if the brokers have it, in both kinds of groups unless it concerns the coordinator's
+rebalances. Older brokers work without it.
+
+${table([
+  ['KIP', 'From Kafka', 'What it gives'],
+  ['KIP-32', '0.10.0', 'timestamps of messages'],
+  ['KIP-35', '0.10.0', 'the version of each request is negotiated'],
+  [
+    'KIP-43, KIP-84, KIP-152, KIP-255',
+    '0.10.0 to 2.0',
+    '[SASL](security.md) with PLAIN, SCRAM and OAUTHBEARER',
+  ],
+  [
+    'KIP-62',
+    '0.10.1',
+    'a rebalance waits for slow members for `max.poll.interval.ms`, not `session.timeout.ms`',
+  ],
+  ['KIP-74', '0.10.1', 'one size limit for a whole fetch'],
+  ['KIP-78', '0.10.1', '[cluster ids](delivery.md#replaced-cluster)'],
+  ['KIP-79', '0.10.1', 'offsets by time, in [zkconsumer](zkconsumer.md)'],
+  ['KIP-82, KIP-98', '0.11', 'headers, and `isolation.level=read_committed`'],
+  ['KIP-227', '1.1', '[fetch sessions](brokers.md#many-partitions)'],
+  ['KIP-219', '2.0', 'the client pauses when a broker throttles it'],
+  ['KIP-110', '2.1', 'zstd'],
+  ['KIP-368', '2.2', 'a login is renewed before it expires'],
+  ['KIP-345, KIP-814', '2.3, 3.2', '[static members](coordinator-groups.md#static-members)'],
+  ['KIP-320', '2.4', '[leader epochs](delivery.md#truncated-log)'],
+  ['KIP-392', '2.4', 'reading from the nearest replica (`client.rack`)'],
+  ['KIP-482', '2.4', 'flexible versions and tagged fields'],
+  ['KIP-447', '2.5', 'stable offsets: a partition waits for an offset in an open transaction'],
+  [
+    'KIP-516',
+    '2.8',
+    '[topic ids](delivery.md#recreated-topic), in fetches from 3.1, and in commits where the broker has OffsetCommit v10',
+  ],
+  ['KIP-405', '3.6', "`until: 'end'` waits for messages in tiered storage"],
+  ['KIP-896', '4.0', 'works without the old request versions'],
+])}
+Cooperative rebalancing (KIP-429) and the group protocol of KIP-848 are
+[not supported yet](coordinator-groups.md#not-supported-yet).
 `;
 
 const KRAFT = `## KRaft clusters
@@ -108,7 +144,7 @@ export function compatibilityMarkdown(results: MatrixResults, releases: readonly
     ...lacks.map((lack) => `${lack}: no run covers it`),
   ];
   if (wrong.length > 0) parts.push('## Failures\n', wrong.map((text) => `- ${RED} ${text}\n`).join(''));
-  parts.push(COORDINATOR, GROUPS, table([GROUP_COLUMNS, ...groupRows(groups)]), REPEAT, KRAFT);
+  parts.push(COORDINATOR, GROUPS, table([GROUP_COLUMNS, ...groupRows(groups)]), REPEAT, KIPS, KRAFT);
   return parts.join('\n');
 }
 
