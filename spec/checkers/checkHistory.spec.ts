@@ -5,6 +5,7 @@ import type { Action } from '../tools/schedules/plan/Schedule';
 
 const partition = 'a/0';
 const RULES: Rules = {
+  kafka: '3.9',
   membership: 'zookeeper',
   store: 'zookeeper',
   sessionMs: 6000,
@@ -107,6 +108,26 @@ const lateCommit = (store: 'kafka' | 'zookeeper'): Lines => ({
   newer: commit(1200, 'B', 3, { store }),
 });
 
+/** The log loses what A has read from this offset on. By default, B then reads the messages that replace it. */
+const rewritten = (cause: 'election' | 'recreation', endOffset: number, atMs = 950): Lines => {
+  const replaced = [0, 1].slice(endOffset);
+  return {
+    old: replaced.map((offset) => ({ atMs: 0, type: 'produced', partition, offset, value: `v${offset}` })),
+    rewrite: { atMs, type: 'rewritten', partition, endOffset, cause },
+    refill: replaced.map((offset) => ({ atMs, type: 'produced', partition, offset, value: `new${offset}` })),
+    anew: replaced.flatMap((offset) =>
+      read(1050 + 2 * offset, 'B', offset).map((one) => ({ ...one, value: `new${offset}` })),
+    ),
+  };
+};
+const TRUNCATED = rewritten('election', 1);
+const SKIPPED: Lines = { ...TRUNCATED, anew: [], finalCommit: commit(20_010, 'B', 1) };
+/** A commits its position long after the topic was created again. */
+const WRITTEN_BACK: Lines = {
+  ...rewritten('recreation', 0, -1000),
+  old: [0, 1].map((offset) => ({ atMs: -2000, type: 'produced', partition, offset, value: `v${offset}` })),
+};
+
 function brokenRules(changes: Lines, rules: Partial<Rules> = {}): Rule[] {
   const entries = Object.values({ ...CORRECT, ...changes }).flat();
   return checkHistory(new History(entries, { ...RULES, ...rules })).map(({ rule }) => rule);
@@ -165,6 +186,9 @@ const WRONG: Record<Rule, Cases> = {
         endOfB: event(20_050, 'B', 'killed'),
       },
     ],
+    'a message that has replaced a truncated one': [SKIPPED, IN_KAFKA],
+    'a message after the old end of a log, even without epochs': [{ ...SKIPPED, third: [] }, { kafka: '1.1' }],
+    'a message of a recreated topic': [{ ...rewritten('recreation', 0), anew: [], finalCommit: [], endOfB: event(20_050, 'B', 'killed') }],
     'a wrong payload': [{ produced: { atMs: 0, type: 'produced', partition, offset: 1, value: 'other' } }],
   },
   'nothing is repeated': {
@@ -174,6 +198,7 @@ const WRONG: Record<Rule, Cases> = {
       { ...REPEATED, BROKER_RESTART, endOfA: event(930, 'A', 'lost') },
     ],
     'a last shutdown without a commit': [{ finalCommit: [] }],
+    'a repeat of what has survived a truncation': [{ ...TRUNCATED, again: read(1040, 'B', 0) }, IN_KAFKA],
     'a repeat by the same owner': [{ again: read(300, 'A', 1) }],
     'a repeat of what a lost owner had committed': [
       { CUT_OFF, again: read(1050, 'B', 1), endOfA: event(930, 'A', 'lost') },
@@ -216,6 +241,7 @@ const WRONG: Record<Rule, Cases> = {
     'a commit of an undelivered message': [{ earlyCommit: commit(150, 'A', 2) }],
     'a commit of an unfinished message': [{ first: read(100, 'A', 0, 180) }],
   },
+  'no old offset is written back': { 'a position in the deleted topic': [WRITTEN_BACK] },
   'no crash': {
     'an unhandled rejection': [{ crash: { atMs: 5, member: 'A', type: 'crash', text: 'Error' } }],
   },
@@ -259,6 +285,11 @@ const ALLOWED: Cases = {
     { ...REPEATED, BROKER_RESTART, failed: event(925, 'A', 'not committed') },
     IN_KAFKA,
   ],
+  'a member that continues where the logs diverge': [{ ...TRUNCATED, back: commit(1020, 'B', 1) }, IN_KAFKA],
+  'a member that reads a recreated topic from its start': [rewritten('recreation', 0)],
+  'a skip after a truncation, with brokers that have no epochs': [SKIPPED, { ...IN_KAFKA, kafka: '1.1' }],
+  'a skip after a truncation, by a new owner with an offset from ZooKeeper': [SKIPPED],
+  'a skip after a commit that has raced with the recreation of its topic': [{ ...rewritten('recreation', 0, 915), anew: [] }],
   'a smaller offset that the server refused': [{ back: commit(1200, 'B', 1, { outcome: 'refused' }) }],
   'swapped messages with different keys, if the loop orders by key': [
     { ...SWAPPED, started: { atMs: 0, member: 'A', type: 'started', order: 'key' } },

@@ -1,3 +1,4 @@
+import type { Generation } from '../../../../lib/testing/kafka/protocol/Generation';
 import type { Fault, GroupPlan, MemberPlan } from '../plan/Schedule';
 
 /** What a member's application sees. Partitions are named "topic/number". */
@@ -70,6 +71,8 @@ export interface Survey {
 export type Fact =
   | ((MemberFact | WireFact | { readonly type: 'killed' }) & { readonly member: string })
   | { readonly type: 'produced'; readonly partition: string; readonly offset: number; readonly value: string }
+  /** The messages from `endOffset` on are gone, and new ones get their offsets. */
+  | { readonly type: 'rewritten'; readonly partition: string; readonly endOffset: number; readonly cause: 'election' | 'recreation' }
   | { readonly type: 'fault'; readonly id: number; readonly fault: Fault }
   | { readonly type: 'fault over'; readonly id: number }
   | { readonly type: 'healed' }
@@ -80,6 +83,7 @@ export type Entry = Fact & { readonly atMs: number };
 export type EntryOf<Type extends Entry['type']> = Extract<Entry, { type: Type }>;
 
 export interface Rules extends GroupPlan {
+  readonly kafka: Generation;
   /** How much a real machine may add to a time limit. 0 with a simulated clock. */
   readonly slackMs: number;
 }
@@ -131,7 +135,7 @@ export class History {
 
 function hitsOnlyBrokers(fault: Fault): boolean {
   if ('target' in fault) return fault.target !== 'all' && fault.target !== 'zookeeper';
-  return fault.kind === 'restart broker' || fault.kind === 'move coordinator';
+  return 'broker' in fault || fault.kind === 'move coordinator' || fault.kind === 'recreate topic';
 }
 
 const HARMLESS_TO_REQUESTS: readonly Fault['kind'][] = [
@@ -139,6 +143,7 @@ const HARMLESS_TO_REQUESTS: readonly Fault['kind'][] = [
   'leave',
   'slow work',
   'move leaders',
+  'unclean election',
   'add partitions',
   'add topic',
 ];

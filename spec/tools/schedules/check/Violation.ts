@@ -8,6 +8,7 @@ export type Rule =
   | 'only owners commit'
   | 'offsets never go back'
   | 'only processed messages are committed'
+  | 'no old offset is written back'
   | 'no crash'
   | 'shutdown in time'
   | 'nothing is left';

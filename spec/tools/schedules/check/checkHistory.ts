@@ -7,17 +7,17 @@ import {
 import { inOrder, nothingIsLostOrRepeated, oneReaderAtATime } from './deliveryRules';
 import type { History } from './History';
 import { claimsAreRolledBack, cleanProcesses, shutdownInTime } from './memberRules';
-import { partitionHistories } from './partitionHistories';
+import { partitionHistories, type PartitionHistory } from './partitionHistories';
+import { RewrittenLog } from './RewrittenLog';
 import { settles } from './settles';
 import type { Violation } from './Violation';
 
 const GROUP_RULES = [settles, claimsAreRolledBack, shutdownInTime, cleanProcesses];
-const PARTITION_RULES = [
-  oneReaderAtATime,
+const OWNER_RULES = [oneReaderAtATime, onlyOwnersCommit];
+const OFFSET_RULES = [
   inOrder,
   nothingIsLostOrRepeated,
   lastOwnerCommits,
-  onlyOwnersCommit,
   onlyProcessedIsCommitted,
   offsetsNeverGoBack,
 ];
@@ -27,7 +27,19 @@ export function checkHistory(history: History): Violation[] {
   const partitions = partitionHistories(history);
   const all = [
     ...GROUP_RULES.flatMap((check) => [...check(history, partitions)]),
-    ...PARTITION_RULES.flatMap((check) => partitions.flatMap((partition) => [...check(history, partition)])),
+    ...partitions.flatMap((partition) => [...checkPartition(history, partition)]),
   ].sort((a, b) => a.atMs - b.atMs);
   return all.filter((one) => one === all.find(({ rule }) => rule === one.rule));
+}
+
+function* checkPartition(history: History, partition: PartitionHistory): Iterable<Violation> {
+  for (const check of OWNER_RULES) yield* check(history, partition);
+  const rewrite = history.all('rewritten').find((one) => one.partition === partition.name);
+  const log = rewrite && new RewrittenLog(history, partition, rewrite);
+  if (log !== undefined) yield* log.noOldOffsetIsWrittenBack();
+  if (log?.isDetectable === false) yield* log.nothingElseIsLost();
+  else {
+    const remaining = log?.remaining ?? partition;
+    for (const check of OFFSET_RULES) yield* check(history, remaining);
+  }
 }

@@ -27,7 +27,7 @@ const ERRORS: Partial<Record<ApiName, readonly KafkaErrorName[]>> = {
 };
 
 /** After other errors, a commit may still be in the log of the next coordinator. */
-const REFUSALS = (['ILLEGAL_GENERATION', 'UNKNOWN_MEMBER_ID', 'REBALANCE_IN_PROGRESS'] as const).map(
+const REFUSALS = (['ILLEGAL_GENERATION', 'UNKNOWN_MEMBER_ID', 'REBALANCE_IN_PROGRESS', 'UNKNOWN_TOPIC_OR_PARTITION'] as const).map(
   errorCodeOf,
 );
 

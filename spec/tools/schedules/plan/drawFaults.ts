@@ -1,3 +1,4 @@
+import type { ClusterKind } from '../../../support/cluster/clusterKinds';
 import type { Draw } from '../../../support/Draw';
 import {
   BROKERS,
@@ -27,19 +28,28 @@ const WEIGHTS: Readonly<Record<Action['kind'], number>> = {
   'restart zookeeper': 1,
   'move leaders': 1,
   'move coordinator': 1,
+  'isolate broker': 1,
+  'empty metadata': 1,
+  'unclean election': 1,
+  'recreate topic': 1,
   'add partitions': 1,
   'add topic': 1,
 };
+
+/** Real servers have no controls for these. */
+const ONLY_EMBEDDED: readonly Action['kind'][] = ['isolate broker', 'empty metadata', 'unclean election', 'recreate topic'];
 
 /** Draws 10 to 30 faults, in the order of their start. */
 export function drawFaults(
   draw: Draw,
   start: Pick<Schedule, 'group' | 'zookeepers' | 'topics' | 'members'>,
   nextMember: () => MemberPlan,
+  cluster: ClusterKind,
 ): Fault[] {
   const { membership, store, sessionMs, drainMs } = start.group;
   const live = new Set(start.members.map(({ name }) => name));
   const topics = new Map(Object.entries(start.topics));
+  const rewritten = new Set<string>();
   const faults: Fault[] = [];
   const targets: Target[] = ['all', 'all', ...BROKERS];
   if (membership === 'zookeeper') targets.push('zookeeper', 'zookeeper', 'zookeeper', 'brokers');
@@ -84,7 +94,18 @@ export function drawFaults(
       case 'fail requests':
         return { kind, member, target, share: draw.one([0.03, 0.2, 1]) };
       case 'restart broker':
+      case 'isolate broker':
         return { kind, broker: draw.one(BROKERS) };
+      case 'empty metadata':
+        return { kind, broker: draw.one(BROKERS), keepBrokers: draw.chance(0.5), isRestarted: draw.chance(0.5) };
+      case 'unclean election':
+      case 'recreate topic': {
+        if (rewritten.has(topic)) return null;
+        rewritten.add(topic);
+        const refill = draw.one([0, 5, 200]);
+        if (kind === 'recreate topic') return { kind, topic, refill, isAtOnce: draw.chance(0.5) };
+        return { kind, topic, refill, lostWrites: draw.one([1, 3, 10]) };
+      }
       case 'restart zookeeper':
         return { kind, servers: start.zookeepers === 1 ? [1] : draw.one([[1], [2], [3], [2, 3]]) };
       case 'move leaders':
@@ -105,6 +126,7 @@ export function drawFaults(
   // Most seeds leave out some kinds. If all seeds had all kinds, the harshest ones would hide the effects of the others.
   const share = draw.one([0.3, 0.6, 1]);
   const kinds = (Object.keys(WEIGHTS) as Action['kind'][])
+    .filter((kind) => cluster === 'embedded' || !ONLY_EMBEDDED.includes(kind))
     .filter((kind) => kind === 'join' || kind === 'leave' || draw.chance(share))
     .flatMap((kind) => Array<Action['kind']>(WEIGHTS[kind]).fill(kind));
   const total = draw.between(10, 30);

@@ -36,7 +36,7 @@ export function scheduleOf(seed: number, cluster: ClusterKind): Schedule {
     expectsTimestamps: kafka !== '0.8' && kafka !== '0.9',
   });
   const members = Array.from({ length: draw.between(3, 8) }, nextMember);
-  const faults = drawFaults(draw, { group, zookeepers, topics, members }, nextMember);
+  const faults = drawFaults(draw, { group, zookeepers, topics, members }, nextMember, cluster);
   const healMs = (faults.at(-1)?.startMs ?? 0) + draw.one([100, 2000, group.sessionMs]);
   return { seed, kafka, zookeepers, group, topics, members, faults, healMs };
 }

@@ -9,6 +9,8 @@ const MAX_PAUSE_MS = 400;
 export class Load {
   /** The number of partitions of each topic that exists. */
   readonly topics = new Map<string, number>();
+  /** The first offset of each write, by partition. */
+  readonly #starts = new Map<string, number[]>();
   readonly #servers: Servers;
   readonly #draw: Draw;
   readonly #record: (fact: Fact) => void;
@@ -37,9 +39,16 @@ export class Load {
       value: `v${(this.#count += 1)}`,
     }));
     const first = await this.#servers.produce(topic, partition, messages, this.#draw.chance(0.2));
+    const name = `${topic}/${partition}`;
+    this.#starts.set(name, [...(this.#starts.get(name) ?? []), first]);
     for (const [index, { value }] of messages.entries()) {
-      this.#record({ type: 'produced', partition: `${topic}/${partition}`, offset: first + index, value });
+      this.#record({ type: 'produced', partition: name, offset: first + index, value });
     }
     return first;
+  }
+
+  /** Where the log of a partition would end without its last writes. */
+  endWithout(writes: number, partition: string): number {
+    return this.#starts.get(partition)?.at(-writes) ?? 0;
   }
 }

@@ -12,6 +12,7 @@ import { shutdownLimitMs } from '../check/memberRules';
 import { partitionHistories } from '../check/partitionHistories';
 import { flawsOf } from '../check/settles';
 import { BROKERS, GROUP, type Fault, type MemberPlan, type Schedule } from '../plan/Schedule';
+import { EmbeddedFaults } from './EmbeddedFaults';
 import { groupAtCoordinator, groupInZookeeper, removeMember } from './groupOnServers';
 import type { Journal } from './Journal';
 import { Load } from './Load';
@@ -30,10 +31,11 @@ export class Player {
   readonly #world: World;
   readonly #rules: Rules;
   readonly #journal: Journal;
-  /** Servers have one fault at a time, so that they lose no messages themselves. */
+  /** Servers have one fault at a time, so that they lose only the messages that the schedule names. */
   readonly #serverFaults = new PQueue({ concurrency: 1 });
   readonly #members = new Map<string, Member>();
   readonly #load: Load;
+  readonly #embeddedFaults: EmbeddedFaults;
   readonly #healing = new AbortController();
 
   constructor(schedule: Schedule, world: World, journal: Journal) {
@@ -42,6 +44,7 @@ export class Player {
     this.#journal = journal;
     this.#rules = journal.rules;
     this.#load = new Load(world.servers, new Draw(schedule.seed), this.#journal.record);
+    this.#embeddedFaults = new EmbeddedFaults(world.servers, this.#load, this.#journal.record);
     setMaxListeners(Infinity, this.#healing.signal);
   }
 
@@ -138,6 +141,12 @@ export class Player {
         for (const server of fault.servers) await servers.cluster.stopZookeeper(server);
         await untilOver();
         await Promise.all(fault.servers.map(async (server) => servers.cluster.startZookeeper(server)));
+        break;
+      case 'isolate broker':
+      case 'empty metadata':
+      case 'unclean election':
+      case 'recreate topic':
+        await this.#embeddedFaults.apply(fault, untilOver);
         break;
       case 'move leaders':
         await servers.moveLeaders(fault.topic);

@@ -1,3 +1,4 @@
+import type { EmbeddedCluster } from '../../../../lib/testing';
 import type { BrokerAddress, ServerAddress } from '../../../support/cluster/clusterFiles';
 import type { Command } from '../member/Application';
 import type { Recorder } from '../member/recordEvents';
@@ -31,6 +32,8 @@ export interface Servers {
     startZookeeper(server: number): Done;
     expireSession(id: string): Done;
   };
+  /** For the faults that real servers cannot play. */
+  readonly embedded?: EmbeddedCluster;
   /** Waits until all replicas are in sync again after a fault. */
   untilRecovered(): Done;
   /** Gives each partition another leader. */

@@ -1,4 +1,5 @@
 /** Plays seeds on embedded servers. Clock, sockets and random numbers are simulated, so a seed always has the same history. */
+import crypto from 'node:crypto';
 import net, { type ServerOpts, type TcpNetConnectOpts } from 'node:net';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 
@@ -29,6 +30,8 @@ Object.assign(net, {
   connect: (options: TcpNetConnectOpts) => network.connect(options),
   createServer: (options: ServerOpts, accept: () => void) => network.createServer(options, accept),
 });
+// The ids of clusters and topics appear in the traces.
+Object.assign(crypto, { randomUUID: () => Array.from({ length: 32 }, () => Math.floor(Math.random() * 16).toString(16)).join('') });
 redirect(() => simulation.current.routes);
 recordCrashes((fact) => journal?.record({ member: SOMEBODY, ...fact }));
 

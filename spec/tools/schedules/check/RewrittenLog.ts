@@ -1,0 +1,117 @@
+/**
+ * An unclean election or a recreated topic replaces the end of a log, so an offset can have had two messages. The rules
+ * about offsets apply to the log that remains. A schedule rewrites each log at most once.
+ */
+import { isSince } from '../../../../lib/testing/kafka/protocol/Generation';
+import type { EntryOf, History } from './History';
+import { firstUnprocessed, type Delivery, type PartitionHistory, type Tenure } from './partitionHistories';
+import type { Violation } from './Violation';
+
+/** How long a member relies on a topic id that a broker has confirmed, and the way of a commit to its proxy. */
+const TRUST_MS = 1_100;
+
+export class RewrittenLog {
+  readonly #history: History;
+  readonly #partition: PartitionHistory;
+  readonly #rewrite: EntryOf<'rewritten'>;
+  /** The messages that the rewrite has removed, by value. */
+  readonly #removed: ReadonlyMap<string, number>;
+  readonly #oldDeliveries: readonly Delivery[];
+  readonly #deliveries: readonly Delivery[];
+
+  constructor(history: History, partition: PartitionHistory, rewrite: EntryOf<'rewritten'>) {
+    this.#history = history;
+    this.#partition = partition;
+    this.#rewrite = rewrite;
+    const removed = history
+      .all('produced')
+      .filter((one) => one.partition === partition.name && one.atMs < rewrite.atMs && one.offset >= rewrite.endOffset);
+    this.#removed = new Map(removed.map(({ value, offset }) => [value, offset]));
+    const isRemoved = ({ value, offset }: Delivery): boolean => this.#removed.get(value) === offset;
+    this.#oldDeliveries = partition.deliveries.filter(isRemoved);
+    this.#deliveries = partition.deliveries.filter((one) => !isRemoved(one));
+  }
+
+  /** The partition without the removed messages. A position among them counts as the end of what was kept. */
+  get remaining(): PartitionHistory {
+    const { name, tenures, commits, produced } = this.#partition;
+    const { endOffset } = this.#rewrite;
+    const moved = (tenure: Tenure): Tenure =>
+      this.#startsInOldLog(tenure) ? { ...tenure, positions: { [name]: endOffset } } : tenure;
+    const movedTenures = new Map<Tenure | undefined, Tenure>(tenures.map((one) => [one, moved(one)]));
+    return {
+      name,
+      tenures: [...movedTenures.values()],
+      deliveries: this.#deliveries.map((one) => ({ ...one, tenure: movedTenures.get(one.tenure) })),
+      commits: commits.map((one) => (this.#isOld(one.offset, one.sentMs) ? { ...one, offset: endOffset } : one)),
+      produced: new Map([...produced].filter(([, value]) => !this.#removed.has(value))),
+    };
+  }
+
+  /** Whether the members could tell the old log from the new one. If not, they may skip or repeat messages. */
+  get isDetectable(): boolean {
+    const { kafka, store } = this.#history.rules;
+    const { cause, atMs } = this.#rewrite;
+    if (!isSince(kafka, '3.9')) return false;
+    if (cause === 'recreation' && this.#oldCommits.length > 0) return false;
+    // An offset in ZooKeeper has no epoch and no topic id. Only the node of a topic tells how old that is.
+    const isStoredSafely = store === 'kafka' || (cause === 'recreation' && kafka === '3.9');
+    return isStoredSafely || !this.#partition.tenures.some((one) => one.toMs > atMs && this.#startsInOldLog(one));
+  }
+
+  /** Even an undetectable rewrite hides only the messages that took the offsets of removed ones. */
+  *nothingElseIsLost(): Iterable<Violation> {
+    const { name, produced } = this.#partition;
+    const { endOffset } = this.#rewrite;
+    const survey = this.#history.all('survey').at(-1);
+    const probe = survey?.partitions.find(({ partition }) => partition === name)?.probe ?? -1;
+    const kept = firstUnprocessed(this.#deliveries, Infinity);
+    const offset = kept < endOffset ? kept : firstUnprocessed(this.#deliveries, Infinity, endOffset + this.#removed.size);
+    const wrong = this.#deliveries.find((one) => produced.get(one.offset) !== one.value);
+    const atMs = survey?.atMs ?? 0;
+    if (offset <= probe) yield { rule: 'nothing is lost', atMs, text: `nobody has processed ${name} at offset ${offset}` };
+    if (wrong) yield { rule: 'nothing is lost', atMs, text: `${name} at offset ${wrong.offset} had the value ${wrong.value}` };
+  }
+
+  /** A commit has no topic id, so one that was sent before its member could know is allowed. */
+  *noOldOffsetIsWrittenBack(): Iterable<Violation> {
+    const { cause, atMs: fromMs } = this.#rewrite;
+    if (cause !== 'recreation' || !isSince(this.#history.rules.kafka, '3.9')) return;
+    for (const { member, partition, offset, store, sentMs, atMs } of this.#oldCommits) {
+      if (sentMs < fromMs + TRUST_MS || this.#wasHeldUp(member, sentMs) || this.#hasInherited(member, sentMs)) continue;
+      const text = `${member} committed offset ${offset} of the deleted ${partition} to ${store}`;
+      yield { rule: 'no old offset is written back', atMs, text };
+    }
+  }
+
+  /** The commits of old positions that may have been stored after the rewrite. */
+  get #oldCommits(): readonly EntryOf<'commit'>[] {
+    return this.#partition.commits.filter(
+      ({ outcome, atMs, offset, sentMs }) => outcome !== 'refused' && atMs > this.#rewrite.atMs && this.#isOld(offset, sentMs),
+    );
+  }
+
+  /** The confirmation of the old id may have been on its way for long. */
+  #wasHeldUp(member: string, sentMs: number): boolean {
+    return this.#history
+      .faultsOf(member, { fromMs: this.#rewrite.atMs, toMs: sentMs })
+      .some(({ kind }) => ['stall', 'slow', 'silence', 'isolate broker'].includes(kind));
+  }
+
+  /** Whether the member has read the old offset from the store after the rewrite, and had no reason to doubt it. */
+  #hasInherited(member: string, sentMs: number): boolean {
+    const tenure = this.#partition.tenures.findLast((one) => one.member === member && one.fromMs <= sentMs);
+    return tenure !== undefined && tenure.fromMs > this.#rewrite.atMs && this.#startsInOldLog(tenure);
+  }
+
+  #startsInOldLog({ positions, fromMs }: Tenure): boolean {
+    return this.#isOld(positions[this.#partition.name] ?? -1, fromMs);
+  }
+
+  /** Whether only removed messages can explain this position at this time. */
+  #isOld(nextOffset: number, atMs: number): boolean {
+    const { endOffset } = this.#rewrite;
+    const reachedBy = (deliveries: readonly Delivery[]): number => firstUnprocessed(deliveries, atMs, endOffset);
+    return nextOffset > reachedBy(this.#deliveries) && nextOffset <= reachedBy(this.#oldDeliveries);
+  }
+}
