@@ -187,8 +187,13 @@ const WRONG: Record<Rule, Cases> = {
       },
     ],
     'a message that has replaced a truncated one': [SKIPPED, IN_KAFKA],
-    'a message after the old end of a log, even without epochs': [{ ...SKIPPED, third: [] }, { kafka: '1.1' }],
-    'a message of a recreated topic': [{ ...rewritten('recreation', 0), anew: [], finalCommit: [], endOfB: event(20_050, 'B', 'killed') }],
+    'a message after the old end of a log, even without epochs': [
+      { ...SKIPPED, third: [] },
+      { kafka: '1.1' },
+    ],
+    'a message of a recreated topic': [
+      { ...rewritten('recreation', 0), anew: [], finalCommit: [], endOfB: event(20_050, 'B', 'killed') },
+    ],
     'a wrong payload': [{ produced: { atMs: 0, type: 'produced', partition, offset: 1, value: 'other' } }],
   },
   'nothing is repeated': {
@@ -289,7 +294,9 @@ const ALLOWED: Cases = {
   'a member that reads a recreated topic from its start': [rewritten('recreation', 0)],
   'a skip after a truncation, with brokers that have no epochs': [SKIPPED, { ...IN_KAFKA, kafka: '1.1' }],
   'a skip after a truncation, by a new owner with an offset from ZooKeeper': [SKIPPED],
-  'a skip after a commit that has raced with the recreation of its topic': [{ ...rewritten('recreation', 0, 915), anew: [] }],
+  'a skip after a commit that has raced with the recreation of its topic': [
+    { ...rewritten('recreation', 0, 915), anew: [] },
+  ],
   'a smaller offset that the server refused': [{ back: commit(1200, 'B', 1, { outcome: 'refused' }) }],
   'swapped messages with different keys, if the loop orders by key': [
     { ...SWAPPED, started: { atMs: 0, member: 'A', type: 'started', order: 'key' } },

@@ -72,7 +72,12 @@ export type Fact =
   | ((MemberFact | WireFact | { readonly type: 'killed' }) & { readonly member: string })
   | { readonly type: 'produced'; readonly partition: string; readonly offset: number; readonly value: string }
   /** The messages from `endOffset` on are gone, and new ones get their offsets. */
-  | { readonly type: 'rewritten'; readonly partition: string; readonly endOffset: number; readonly cause: 'election' | 'recreation' }
+  | {
+      readonly type: 'rewritten';
+      readonly partition: string;
+      readonly endOffset: number;
+      readonly cause: 'election' | 'recreation';
+    }
   | { readonly type: 'fault'; readonly id: number; readonly fault: Fault }
   | { readonly type: 'fault over'; readonly id: number }
   | { readonly type: 'healed' }

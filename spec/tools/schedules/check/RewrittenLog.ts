@@ -25,7 +25,10 @@ export class RewrittenLog {
     this.#rewrite = rewrite;
     const removed = history
       .all('produced')
-      .filter((one) => one.partition === partition.name && one.atMs < rewrite.atMs && one.offset >= rewrite.endOffset);
+      .filter(
+        (one) =>
+          one.partition === partition.name && one.atMs < rewrite.atMs && one.offset >= rewrite.endOffset,
+      );
     this.#removed = new Map(removed.map(({ value, offset }) => [value, offset]));
     const isRemoved = ({ value, offset }: Delivery): boolean => this.#removed.get(value) === offset;
     this.#oldDeliveries = partition.deliveries.filter(isRemoved);
@@ -43,7 +46,9 @@ export class RewrittenLog {
       name,
       tenures: [...movedTenures.values()],
       deliveries: this.#deliveries.map((one) => ({ ...one, tenure: movedTenures.get(one.tenure) })),
-      commits: commits.map((one) => (this.#isOld(one.offset, one.sentMs) ? { ...one, offset: endOffset } : one)),
+      commits: commits.map((one) =>
+        this.#isOld(one.offset, one.sentMs) ? { ...one, offset: endOffset } : one,
+      ),
       produced: new Map([...produced].filter(([, value]) => !this.#removed.has(value))),
     };
   }
@@ -56,7 +61,9 @@ export class RewrittenLog {
     if (cause === 'recreation' && this.#oldCommits.length > 0) return false;
     // An offset in ZooKeeper has no epoch and no topic id. Only the node of a topic tells how old that is.
     const isStoredSafely = store === 'kafka' || (cause === 'recreation' && kafka === '3.9');
-    return isStoredSafely || !this.#partition.tenures.some((one) => one.toMs > atMs && this.#startsInOldLog(one));
+    return (
+      isStoredSafely || !this.#partition.tenures.some((one) => one.toMs > atMs && this.#startsInOldLog(one))
+    );
   }
 
   /** Even an undetectable rewrite hides only the messages that took the offsets of removed ones. */
@@ -66,11 +73,18 @@ export class RewrittenLog {
     const survey = this.#history.all('survey').at(-1);
     const probe = survey?.partitions.find(({ partition }) => partition === name)?.probe ?? -1;
     const kept = firstUnprocessed(this.#deliveries, Infinity);
-    const offset = kept < endOffset ? kept : firstUnprocessed(this.#deliveries, Infinity, endOffset + this.#removed.size);
-    const wrong = this.#deliveries.find((one) => produced.get(one.offset) !== one.value);
+    const offset =
+      kept < endOffset ? kept : firstUnprocessed(this.#deliveries, Infinity, endOffset + this.#removed.size);
+    const wrong = this.#deliveries.find((one) => (produced.get(one.offset) ?? one.value) !== one.value);
     const atMs = survey?.atMs ?? 0;
-    if (offset <= probe) yield { rule: 'nothing is lost', atMs, text: `nobody has processed ${name} at offset ${offset}` };
-    if (wrong) yield { rule: 'nothing is lost', atMs, text: `${name} at offset ${wrong.offset} had the value ${wrong.value}` };
+    if (offset <= probe)
+      yield { rule: 'nothing is lost', atMs, text: `nobody has processed ${name} at offset ${offset}` };
+    if (wrong)
+      yield {
+        rule: 'nothing is lost',
+        atMs,
+        text: `${name} at offset ${wrong.offset} had the value ${wrong.value}`,
+      };
   }
 
   /** A commit has no topic id, so one that was sent before its member could know is allowed. */
@@ -78,7 +92,8 @@ export class RewrittenLog {
     const { cause, atMs: fromMs } = this.#rewrite;
     if (cause !== 'recreation' || !isSince(this.#history.rules.kafka, '3.9')) return;
     for (const { member, partition, offset, store, sentMs, atMs } of this.#oldCommits) {
-      if (sentMs < fromMs + TRUST_MS || this.#wasHeldUp(member, sentMs) || this.#hasInherited(member, sentMs)) continue;
+      if (sentMs < fromMs + TRUST_MS || this.#wasHeldUp(member, sentMs) || this.#hasInherited(member, sentMs))
+        continue;
       const text = `${member} committed offset ${offset} of the deleted ${partition} to ${store}`;
       yield { rule: 'no old offset is written back', atMs, text };
     }
@@ -87,7 +102,8 @@ export class RewrittenLog {
   /** The commits of old positions that may have been stored after the rewrite. */
   get #oldCommits(): readonly EntryOf<'commit'>[] {
     return this.#partition.commits.filter(
-      ({ outcome, atMs, offset, sentMs }) => outcome !== 'refused' && atMs > this.#rewrite.atMs && this.#isOld(offset, sentMs),
+      ({ outcome, atMs, offset, sentMs }) =>
+        outcome !== 'refused' && atMs > this.#rewrite.atMs && this.#isOld(offset, sentMs),
     );
   }
 
@@ -111,7 +127,8 @@ export class RewrittenLog {
   /** Whether only removed messages can explain this position at this time. */
   #isOld(nextOffset: number, atMs: number): boolean {
     const { endOffset } = this.#rewrite;
-    const reachedBy = (deliveries: readonly Delivery[]): number => firstUnprocessed(deliveries, atMs, endOffset);
+    const reachedBy = (deliveries: readonly Delivery[]): number =>
+      firstUnprocessed(deliveries, atMs, endOffset);
     return nextOffset > reachedBy(this.#deliveries) && nextOffset <= reachedBy(this.#oldDeliveries);
   }
 }

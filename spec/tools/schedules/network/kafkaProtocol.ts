@@ -27,9 +27,9 @@ const ERRORS: Partial<Record<ApiName, readonly KafkaErrorName[]>> = {
 };
 
 /** After other errors, a commit may still be in the log of the next coordinator. */
-const REFUSALS = (['ILLEGAL_GENERATION', 'UNKNOWN_MEMBER_ID', 'REBALANCE_IN_PROGRESS', 'UNKNOWN_TOPIC_OR_PARTITION'] as const).map(
-  errorCodeOf,
-);
+const REFUSALS = (
+  ['ILLEGAL_GENERATION', 'UNKNOWN_MEMBER_ID', 'REBALANCE_IN_PROGRESS', 'UNKNOWN_TOPIC_OR_PARTITION'] as const
+).map(errorCodeOf);
 
 export const kafkaProtocol: Protocol = {
   hasHandshake: false,

@@ -61,10 +61,25 @@ export type Action =
   | { readonly kind: 'leave' | 'kill' | 'stall' | 'slow work' | 'expire'; readonly member: string }
   | { readonly kind: 'restart broker'; readonly broker: number }
   | { readonly kind: 'isolate broker'; readonly broker: number }
-  | { readonly kind: 'empty metadata'; readonly broker: number; readonly keepBrokers: boolean; readonly isRestarted: boolean }
+  | {
+      readonly kind: 'empty metadata';
+      readonly broker: number;
+      readonly keepBrokers: boolean;
+      readonly isRestarted: boolean;
+    }
   /** Each partition loses its last writes, or all of them. It then gets `refill` messages before any member notices. */
-  | { readonly kind: 'unclean election'; readonly topic: string; readonly lostWrites: number; readonly refill: number }
-  | { readonly kind: 'recreate topic'; readonly topic: string; readonly isAtOnce: boolean; readonly refill: number }
+  | {
+      readonly kind: 'unclean election';
+      readonly topic: string;
+      readonly lostWrites: number;
+      readonly refill: number;
+    }
+  | {
+      readonly kind: 'recreate topic';
+      readonly topic: string;
+      readonly isAtOnce: boolean;
+      readonly refill: number;
+    }
   | { readonly kind: 'restart zookeeper'; readonly servers: readonly number[] }
   | { readonly kind: 'move leaders'; readonly topic: string }
   | { readonly kind: 'move coordinator' }

@@ -37,7 +37,12 @@ const WEIGHTS: Readonly<Record<Action['kind'], number>> = {
 };
 
 /** Real servers have no controls for these. */
-const ONLY_EMBEDDED: readonly Action['kind'][] = ['isolate broker', 'empty metadata', 'unclean election', 'recreate topic'];
+const ONLY_EMBEDDED: readonly Action['kind'][] = [
+  'isolate broker',
+  'empty metadata',
+  'unclean election',
+  'recreate topic',
+];
 
 /** Draws 10 to 30 faults, in the order of their start. */
 export function drawFaults(
@@ -97,7 +102,12 @@ export function drawFaults(
       case 'isolate broker':
         return { kind, broker: draw.one(BROKERS) };
       case 'empty metadata':
-        return { kind, broker: draw.one(BROKERS), keepBrokers: draw.chance(0.5), isRestarted: draw.chance(0.5) };
+        return {
+          kind,
+          broker: draw.one(BROKERS),
+          keepBrokers: draw.chance(0.5),
+          isRestarted: draw.chance(0.5),
+        };
       case 'unclean election':
       case 'recreate topic': {
         if (rewritten.has(topic)) return null;

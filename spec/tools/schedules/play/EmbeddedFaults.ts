@@ -19,7 +19,10 @@ export class EmbeddedFaults {
     this.#record = record;
   }
 
-  async apply(fault: Rewrite | ActionOf<'isolate broker' | 'empty metadata'>, untilOver: () => Promise<void>): Promise<void> {
+  async apply(
+    fault: Rewrite | ActionOf<'isolate broker' | 'empty metadata'>,
+    untilOver: () => Promise<void>,
+  ): Promise<void> {
     const cluster = this.#servers.embedded;
     if (cluster === undefined) throw new Error(`Real servers cannot play "${fault.kind}"`);
     if ('topic' in fault) {
@@ -30,7 +33,8 @@ export class EmbeddedFaults {
     }
     if (fault.kind === 'isolate broker') cluster.isolateBroker(fault.broker);
     else {
-      if (fault.isRestarted) await cluster.stopBroker(fault.broker).then(() => cluster.startBroker(fault.broker));
+      if (fault.isRestarted)
+        await cluster.stopBroker(fault.broker).then(() => cluster.startBroker(fault.broker));
       cluster.clearMetadata(fault.broker, { keepBrokers: fault.keepBrokers });
     }
     await untilOver();
@@ -46,18 +50,28 @@ export class EmbeddedFaults {
     }
   }
 
-  async #recreate(cluster: EmbeddedCluster, { topic, isAtOnce }: ActionOf<'recreate topic'>, untilOver: () => Promise<void>): Promise<void> {
+  async #recreate(
+    cluster: EmbeddedCluster,
+    { topic, isAtOnce }: ActionOf<'recreate topic'>,
+    untilOver: () => Promise<void>,
+  ): Promise<void> {
     const partitions = cluster.describeTopic(topic);
     cluster.deleteTopic(topic);
     if (!isAtOnce) await untilOver();
     cluster.createTopic(topic, { partitions: partitions.length, replicas: BROKERS.length });
     for (const { partition } of partitions) {
-      this.#record({ type: 'rewritten', partition: `${topic}/${partition}`, endOffset: 0, cause: 'recreation' });
+      this.#record({
+        type: 'rewritten',
+        partition: `${topic}/${partition}`,
+        endOffset: 0,
+        cause: 'recreation',
+      });
     }
   }
 
   async #refill(cluster: EmbeddedCluster, { topic, refill }: Rewrite): Promise<void> {
     if (refill === 0) return;
-    for (const { partition } of cluster.describeTopic(topic)) await this.#load.write(topic, partition, refill);
+    for (const { partition } of cluster.describeTopic(topic))
+      await this.#load.write(topic, partition, refill);
   }
 }

@@ -44,7 +44,11 @@ async function resultOf(
   play: Play,
 ): Promise<Result> {
   const schedule = scheduleOf(seed, cluster);
-  const journal = new Journal({ ...schedule.group, kafka: schedule.kafka, slackMs: cluster === 'real' ? WAIT_LIMIT_MS : 0 });
+  const journal = new Journal({
+    ...schedule.group,
+    kafka: schedule.kafka,
+    slackMs: cluster === 'real' ? WAIT_LIMIT_MS : 0,
+  });
   const error = await play(schedule, journal).then(() => null, String);
   const { history } = journal;
   const violations = error === null ? checkHistory(history) : [];

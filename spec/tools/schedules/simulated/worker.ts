@@ -31,7 +31,9 @@ Object.assign(net, {
   createServer: (options: ServerOpts, accept: () => void) => network.createServer(options, accept),
 });
 // The ids of clusters and topics appear in the traces.
-Object.assign(crypto, { randomUUID: () => Array.from({ length: 32 }, () => Math.floor(Math.random() * 16).toString(16)).join('') });
+Object.assign(crypto, {
+  randomUUID: () => Array.from({ length: 32 }, () => Math.floor(Math.random() * 16).toString(16)).join(''),
+});
 redirect(() => simulation.current.routes);
 recordCrashes((fact) => journal?.record({ member: SOMEBODY, ...fact }));
 
