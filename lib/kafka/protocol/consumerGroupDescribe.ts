@@ -1,16 +1,6 @@
 import type { TopicPartition } from '../../common/types';
 import { field, struct } from './encoding/struct';
-import {
-  array,
-  bool,
-  int16,
-  int32,
-  int8,
-  lenientString,
-  nullableString,
-  string,
-  uuid,
-} from './encoding/types';
+import { array, bool, int16, int32, lenientString, nullableString, string, uuid } from './encoding/types';
 import { UNKNOWN_OPERATIONS } from './sharedLayouts';
 import { type Api, declaredRequest, type KafkaRequest } from './wire';
 
@@ -24,7 +14,7 @@ export const CONSUMER_GROUP_DESCRIBE = {
   key: 69,
   name: 'ConsumerGroupDescribe',
   flexibleSince: 0,
-  clientVersions: { min: 0, max: 1 },
+  clientVersions: { min: 0, max: 0 },
   request: struct({ groupIds: field(array(string)), includeAuthorizedOperations: field(bool) }),
   response: struct({
     throttleTimeMs: field(int32),
@@ -51,7 +41,6 @@ export const CONSUMER_GROUP_DESCRIBE = {
                 subscribedTopicRegex: field(nullableString),
                 assignment: field(assignment),
                 targetAssignment: field(assignment),
-                memberType: field(int8, { since: 1, fallback: -1 }),
               }),
             ),
           ),

@@ -10,7 +10,7 @@ const ROOT = path.resolve(__dirname, '../../..');
 const COPIED = [
   ...['lib', 'package.json', 'tsconfig.json', 'spec/tools/fuzz', 'spec/fixtures/fetch'],
   ...['spec/support/records', 'spec/support/corruption', 'spec/tools/capture', 'spec/support/randomOf.ts'],
-  'spec/unit/kafka/support',
+  ...['spec/unit/kafka/support', 'spec/support/testing', 'spec/fixtures/testing'],
 ];
 
 /** A copy of the code in which the fuzz command can run with planted faults. */

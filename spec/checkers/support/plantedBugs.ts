@@ -9,6 +9,7 @@ export interface PlantedBug {
 }
 
 const RECORDS = 'lib/kafka/records/';
+const PROTOCOL = 'lib/kafka/protocol/';
 const COMPRESSION = 'lib/kafka/compression/';
 
 /** One for each kind of length, one that allocates too much memory, and one that never ends. */
@@ -45,6 +46,29 @@ export const PLANTED_BUGS: readonly PlantedBug[] = [
       },
     ],
     found: /instead of {2}nothing|instead of MESSAGE_CORRUPT|for MESSAGE_CORRUPT/,
+  },
+  {
+    fault: 'the tagged fields of an aborted transaction are not skipped',
+    edits: [
+      {
+        file: `${PROTOCOL}fetch.ts`,
+        find: '  reader.tags();\n  return aborted;',
+        replace: '  return aborted;',
+      },
+    ],
+    found: /FAILED: Fetch v1[23]: /,
+  },
+  {
+    fault: 'a string may end after the end of its response',
+    edits: [
+      {
+        file: `${PROTOCOL}encoding/ByteReader.ts`,
+        find: "this.#take(sizeBytes);\n    return this.#bytes.toString('utf8'",
+        replace:
+          "this.#take(Math.min(sizeBytes, this.remainingBytes));\n    return this.#bytes.toString('utf8'",
+      },
+    ],
+    found: /an invalid response is accepted/,
   },
   {
     fault: 'an lz4 match may start before its block',

@@ -1,15 +1,14 @@
 import { changed, goOn, ints, framed, type Corruption } from './corruption';
-import { apiOf, fetchedParts } from './fetchedParts';
+import { apiOf, withChangedPart } from './fetchedParts';
 import { EXTREMES, frameCorruptions } from './frameCorruptions';
 import { recordCorruptions } from './recordCorruptions';
 
 const API_VERSIONS = 18;
 const FETCH = 1;
 /** These have message formats 0, 1 and 2. */
-const OLDER_VERSIONS = [0, 2, 3, 4, 8];
+const OLDER_VERSIONS = [0, 2, 3, 4, 8, 11];
 const APIS_AT = 14;
 const API_BYTES = 6;
-const ABORTED_BYTES = 16;
 const ID_AT = 4;
 const BODY_AT = 8;
 const CODES = Array.from({ length: 110 }, (_, n) => n - 1).filter((code) => code !== 0);
@@ -29,12 +28,7 @@ export const brokerCorruptions: readonly Corruption[] = [
   {
     kind: 'another error code of a partition',
     weight: 2,
-    apply({ frame, request }, chance) {
-      const parts = fetchedParts(frame, request);
-      if (parts.length === 0) return null;
-      const { errorAt } = chance.of(parts);
-      return goOn(changed(frame, (copy) => copy.writeInt16BE(chance.of(CODES), errorAt)));
-    },
+    apply: (response, chance) => withChangedPart(response, chance, () => ({ errorCode: chance.of(CODES) })),
   },
 ];
 
@@ -69,16 +63,16 @@ export const newerBrokerCorruptions: readonly Corruption[] = [
   {
     kind: 'other aborted transactions',
     isPlausible: true,
-    apply({ frame, request }, chance) {
-      const ats = fetchedParts(frame, request).flatMap(({ abortedAt }) => abortedAt ?? []);
-      if (ats.length === 0) return null;
-      const at = chance.of(ats);
-      const count = frame.readInt32BE(at);
-      const transactions = Array.from({ length: chance.below(5) }, () =>
-        ints(...Array.from({ length: 4 }, () => (chance.isTrue(0.6) ? 0 : chance.of(EXTREMES)))),
+    apply(response, chance) {
+      const half = (): number => (chance.isTrue(0.6) ? 0 : chance.of(EXTREMES));
+      const int64 = (): number => half() * 2 ** 32 + (half() >>> 0);
+      const abortedTransactions = Array.from({ length: chance.below(5) }, () => ({
+        producerId: int64(),
+        firstOffset: int64(),
+      }));
+      return withChangedPart(response, chance, (_part, version) =>
+        version >= 4 ? { abortedTransactions } : null,
       );
-      const rest = frame.subarray(at + 4 + ABORTED_BYTES * Math.max(0, count));
-      return goOn(framed(frame.subarray(ID_AT, at), ints(transactions.length), ...transactions, rest));
     },
   },
 ];

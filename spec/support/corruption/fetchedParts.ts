@@ -1,22 +1,12 @@
-const FETCH = 1;
+import { KafkaRequest, type ResponseFields } from '../proxy/kafkaFrames';
+import { framed, goOn, type Chance, type Corrupted, type Response } from './corruption';
+
+const LENGTH_BYTES = 4;
 /* Places in a request. Its length comes first. */
 const API_AT = 4;
-const VERSION_AT = 6;
 const CLIENT_ID_AT = 12;
-/** After the length and the correlation id. */
-const BODY_AT = 8;
-/** The producer id and the first offset. */
-const ABORTED_BYTES = 16;
 
-/** Where the parts of one partition are in a response to Fetch. */
-export interface FetchedPart {
-  readonly errorAt: number;
-  /** Where the count of aborted transactions is; null before version 4. */
-  readonly abortedAt: number | null;
-  readonly sizeAt: number;
-  readonly recordsAt: number;
-  readonly end: number;
-}
+type FetchedPart = ResponseFields<'Fetch'>['responses'][number]['partitions'][number];
 
 export function apiOf(request: Buffer | null): number | null {
   return request === null ? null : request.readInt16BE(API_AT);
@@ -29,31 +19,26 @@ export function clientIdOf(request: Buffer | null): string | null {
   return sizeBytes < 0 ? null : request.toString('utf8', CLIENT_ID_AT + 2, CLIENT_ID_AT + 2 + sizeBytes);
 }
 
-/** Both arguments include their lengths. The result is empty for other responses. */
-export function fetchedParts(frame: Buffer, request: Buffer | null): FetchedPart[] {
-  if (request === null || apiOf(request) !== FETCH) return [];
-  const version = request.readInt16BE(VERSION_AT);
-  const since = (first: number, sizeBytes: number): number => (version >= first ? sizeBytes : 0);
-  const parts: FetchedPart[] = [];
-  // The throttle time, then the error and the session.
-  let at = BODY_AT + since(1, 4) + since(7, 6);
-  const count = (): number => {
-    at += 4;
-    return frame.readInt32BE(at - 4);
-  };
-  for (let topics = count(); topics > 0; topics -= 1) {
-    at += 2 + frame.readInt16BE(at);
-    for (let partitions = count(); partitions > 0; partitions -= 1) {
-      const errorAt = at + 4;
-      // The partition number, the error and the high watermark, then the last stable offset, then the start of the log.
-      at += 14 + since(4, 8) + since(5, 8);
-      const abortedAt = version >= 4 ? at : null;
-      const abortedCount = version >= 4 ? count() : 0;
-      at += ABORTED_BYTES * Math.max(0, abortedCount);
-      const [sizeAt, recordsAt] = [at, at + 4];
-      at = recordsAt + Math.max(0, frame.readInt32BE(sizeAt));
-      parts.push({ errorAt, abortedAt, sizeAt, recordsAt, end: at });
-    }
+/**
+ * Changes fields of one partition in a response to Fetch, whose layout stays valid. Null for other responses, and if `change`
+ * returns null for all partitions.
+ */
+export function withChangedPart(
+  { frame, request }: Response,
+  chance: Chance,
+  change: (part: FetchedPart, version: number) => Partial<FetchedPart> | null,
+): Corrupted | null {
+  const fetch = request && new KafkaRequest(request.subarray(LENGTH_BYTES));
+  if (fetch?.api !== 'Fetch') return null;
+  const response = fetch.readResponse('Fetch', frame.subarray(LENGTH_BYTES));
+  for (const part of chance.shuffled(response.responses.flatMap(({ partitions }) => partitions))) {
+    const fields = change(part, fetch.header.version);
+    if (fields === null) continue;
+    const responses = response.responses.map((topic) => ({
+      ...topic,
+      partitions: topic.partitions.map((one) => (one === part ? { ...one, ...fields } : one)),
+    }));
+    return goOn(framed(fetch.writeResponse('Fetch', { ...response, responses })));
   }
-  return parts;
+  return null;
 }

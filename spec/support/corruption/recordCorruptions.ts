@@ -1,5 +1,5 @@
-import { changed, framed, goOn, ints, type Chance, type Corruption } from './corruption';
-import { fetchedParts, type FetchedPart } from './fetchedParts';
+import { changed, type Chance, type Corruption } from './corruption';
+import { withChangedPart } from './fetchedParts';
 import { EXTREMES } from './frameCorruptions';
 import {
   attributesAt,
@@ -45,15 +45,12 @@ function ofRecords(
     kind,
     isPlausible,
     weight: 2,
-    apply({ frame, request }, chance) {
-      const parts = fetchedParts(frame, request).filter(({ end, recordsAt }) => end > recordsAt);
-      if (parts.length === 0) return null;
-      const { sizeAt, recordsAt, end }: FetchedPart = chance.of(parts);
-      const entries = entriesOf(frame.subarray(recordsAt, end));
-      const records = entries.length === 0 ? null : change(entries, chance);
-      if (records === null) return null;
-      return goOn(framed(frame.subarray(4, sizeAt), ints(records.length), records, frame.subarray(end)));
-    },
+    apply: (response, chance) =>
+      withChangedPart(response, chance, (part) => {
+        const entries = part.records === null ? [] : entriesOf(part.records);
+        const records = entries.length === 0 ? null : change(entries, chance);
+        return records && { records };
+      }),
   };
 }
 

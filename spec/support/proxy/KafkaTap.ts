@@ -62,7 +62,7 @@ interface Hold extends Rule {
 export class KafkaTap implements AsyncDisposable {
   readonly proxy: FaultProxy;
   /** Called with each response to a fetch, including its length. */
-  tamper: (response: Buffer, version: number, clientId: string) => Tampered = (response) => response;
+  tamper: (response: Buffer) => Tampered = (response) => response;
   /** Whether connections are reset at their next request. */
   isRefusing = false;
   /** Whether ApiVersions is kept from the broker. A real one of 0.9 does not respond to it, and loses other requests over it. */
@@ -199,6 +199,7 @@ export class KafkaTap implements AsyncDisposable {
     let held: Promise<void> | undefined;
     link.onFrames('responses', (frame) => {
       const { request, hold } = pending.shift() ?? {};
+      request?.learnFrom(frame);
       const respond = (errorCode?: number): void => {
         let response = errorCode === undefined || request === undefined ? frame : request.refusal(errorCode);
         if (request !== undefined && !link.isSpared)
@@ -215,10 +216,7 @@ export class KafkaTap implements AsyncDisposable {
   #respond(link: Link, response: Buffer, request: KafkaRequest | undefined): void {
     const { client } = link;
     if (!client.writable) return;
-    const tampered =
-      request?.api === 'Fetch' && !link.isSpared
-        ? this.tamper(response, request.header.version, request.header.clientId ?? '')
-        : response;
+    const tampered = request?.api === 'Fetch' && !link.isSpared ? this.tamper(response) : response;
     if (Buffer.isBuffer(tampered)) {
       client.write(tampered);
       return;

@@ -1,5 +1,6 @@
-/** Reads the requests of Kafka with the schemas of the embedded brokers. Frames come without their lengths. */
+/** Reads Kafka's requests and responses with their layouts. Frames come without their lengths. */
 import { ByteReader } from '../../../lib/kafka/protocol/encoding/ByteReader';
+import { NO_UUID } from '../../../lib/kafka/protocol/encoding/types';
 import { hasTaggedResponseHeader, type Layout, type ResponseOf } from '../../../lib/kafka/protocol/wire';
 import {
   readHeader,
@@ -19,6 +20,26 @@ export type ResponseFields<A extends ClientApiName> = ResponseOf<(typeof CLIENT_
 export type ChangedResponse<A extends ClientApiName> = Parameters<
   (typeof CLIENT_APIS)[A]['response']['write']
 >[1];
+
+const FIRST_WITH_TOPIC_IDS = 10;
+/** By id, the topics that brokers have told clients about. Ids are unique, so all clusters can share this. */
+const TOPIC_NAMES = new Map<string, string>();
+
+/** Adds the names of topics to a message whose version has only their ids. */
+function withTopicNames<M extends object>(message: M): M {
+  const named = (entry: unknown): unknown => {
+    if (typeof entry !== 'object' || entry === null || !('topicId' in entry)) return entry;
+    const name = TOPIC_NAMES.get(String(entry.topicId));
+    if (name === undefined) return entry;
+    if ('topic' in entry) return { ...entry, topic: name };
+    return 'name' in entry && entry.name === '' ? { ...entry, name } : entry;
+  };
+  const fields = Object.entries(message).map(([key, value]: [string, unknown]) => [
+    key,
+    Array.isArray(value) ? value.map(named) : value,
+  ]);
+  return Object.fromEntries(fields) as M;
+}
 
 export class KafkaRequest {
   readonly frame: Buffer;
@@ -41,7 +62,7 @@ export class KafkaRequest {
 
   /** The decoded body; null if this is another kind of request. */
   as<A extends ApiName>(api: A): Fields<A> | null {
-    return api === this.api ? (this.#decoded as Fields<A>) : null;
+    return api === this.api ? (withTopicNames(this.#decoded as object) as Fields<A>) : null;
   }
 
   /** Decodes the response to this request, which must be of that kind. */
@@ -51,7 +72,15 @@ export class KafkaRequest {
     const reader = new ByteReader(frame, version, version >= layout.flexibleSince);
     reader.int32(); // correlation id
     if (hasTaggedResponseHeader(layout, version)) reader.tags();
-    return layout.response.read(reader) as ResponseFields<A>;
+    return withTopicNames(layout.response.read(reader)) as ResponseFields<A>;
+  }
+
+  /** Takes note of the ids in a response to Metadata, so that later messages have the names of these topics. */
+  learnFrom(frame: Buffer): void {
+    if (this.api !== 'Metadata' || this.header.version < FIRST_WITH_TOPIC_IDS) return;
+    for (const { name, topicId } of this.readResponse('Metadata', frame).topics) {
+      if (name !== null && topicId !== NO_UUID) TOPIC_NAMES.set(topicId, name);
+    }
   }
 
   /** Encodes a response to this request, which must be of that kind. */

@@ -1,15 +1,6 @@
 import type { AbortedTransaction, FetchResponse, SpecFetchVersion } from './fetchResponse';
 import { SlowReader, Unreadable } from './SlowReader';
 
-const MAX_EXACT = BigInt(Number.MAX_SAFE_INTEGER);
-
-/** Rejects numbers that the connector cannot represent exactly. */
-function exactInt64(reader: SlowReader): bigint {
-  const value = reader.int(8);
-  if (value > MAX_EXACT || value < -MAX_EXACT) throw new Unreadable('a number beyond 2^53-1');
-  return value;
-}
-
 function list<T>(reader: SlowReader, isNullable: boolean, read: () => T): T[] | null {
   const count = reader.int(4);
   if (count === -1n && isNullable) return null;
@@ -20,7 +11,7 @@ function list<T>(reader: SlowReader, isNullable: boolean, read: () => T): T[] | 
 }
 
 function aborted(reader: SlowReader): AbortedTransaction[] | null {
-  return list(reader, true, () => ({ producerId: exactInt64(reader), firstOffset: exactInt64(reader) }));
+  return list(reader, true, () => ({ producerId: reader.int(8), firstOffset: reader.int(8) }));
 }
 
 /** Decodes the body of a response to Fetch. Throws Unreadable if its layout is wrong. */
@@ -34,14 +25,13 @@ export function readResponse(version: SpecFetchVersion, body: Buffer): FetchResp
     const partitions = list(reader, false, () => ({
       partition: Number(reader.int(4)),
       errorCode: Number(reader.int(2)),
-      highWatermark: exactInt64(reader),
-      lastStableOffset: version >= 4 ? exactInt64(reader) : -1n,
-      logStartOffset: version >= 5 ? exactInt64(reader) : -1n,
+      highWatermark: reader.int(8),
+      lastStableOffset: version >= 4 ? reader.int(8) : -1n,
+      logStartOffset: version >= 5 ? reader.int(8) : -1n,
       aborted: version >= 4 ? aborted(reader) : null,
       records: reader.sized(reader.int(4)),
     }));
     return { topic, partitions: partitions ?? [] };
   });
-  if (reader.left > 0) throw new Unreadable('bytes after the response');
   return { version, throttleMs, errorCode, sessionId, topics: topics ?? [] };
 }

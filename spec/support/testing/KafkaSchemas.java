@@ -11,7 +11,6 @@ import org.apache.kafka.common.protocol.types.Schema;
 import org.apache.kafka.common.protocol.types.Struct;
 import org.apache.kafka.common.protocol.types.TaggedFields;
 import org.apache.kafka.common.protocol.types.Type;
-import org.apache.kafka.common.record.MemoryRecords;
 
 /**
  * Prints the layout of Kafka's own requests and responses in all versions, each with a sample encoded by Kafka. To
@@ -19,6 +18,10 @@ import org.apache.kafka.common.record.MemoryRecords;
  *
  *   JARS=$(dirname "$(find .cluster/jars -name kafka-clients-3.9.1.jar | head -1)")
  *   java -cp "$JARS/*" spec/support/testing/KafkaSchemas.java > spec/fixtures/testing/kafkaSchemas.json
+ *
+ * With arguments, it prints only these requests, from these versions on. For what 3.9.1 lacks, use the jars of 4.4.0:
+ *
+ *   java -cp "$JARS/*" spec/support/testing/KafkaSchemas.java OFFSET_COMMIT=10 > spec/fixtures/testing/kafka4Schemas.json
  */
 public class KafkaSchemas {
   private static final ApiMessageType[] APIS = {
@@ -26,7 +29,8 @@ public class KafkaSchemas {
     ApiMessageType.OFFSET_COMMIT, ApiMessageType.OFFSET_FETCH, ApiMessageType.FIND_COORDINATOR,
     ApiMessageType.JOIN_GROUP, ApiMessageType.HEARTBEAT, ApiMessageType.LEAVE_GROUP, ApiMessageType.SYNC_GROUP,
     ApiMessageType.DESCRIBE_GROUPS, ApiMessageType.LIST_GROUPS, ApiMessageType.API_VERSIONS,
-    ApiMessageType.INIT_PRODUCER_ID, ApiMessageType.DELETE_GROUPS,
+    ApiMessageType.INIT_PRODUCER_ID, ApiMessageType.DELETE_GROUPS, ApiMessageType.OFFSET_FOR_LEADER_EPOCH,
+    ApiMessageType.SASL_HANDSHAKE, ApiMessageType.SASL_AUTHENTICATE, ApiMessageType.CONSUMER_GROUP_DESCRIBE,
   };
 
   /** Counts the values of a sample, so that all of them differ. */
@@ -34,12 +38,18 @@ public class KafkaSchemas {
 
   public static void main(String[] args) {
     StringJoiner apis = new StringJoiner(",\n", "[\n", "\n]");
-    for (ApiMessageType api : APIS) {
-      apis.add("{\"key\": " + api.apiKey() + ", \"name\": \"" + api.name + "\",\n\"requestHeaders\": \""
-          + headers(api, true) + "\", \"responseHeaders\": \"" + headers(api, false) + "\",\n\"request\": "
-          + layouts(api.requestSchemas()) + ",\n\"response\": " + layouts(api.responseSchemas()) + "}");
+    if (args.length == 0) for (ApiMessageType api : APIS) apis.add(schema(api, 0));
+    for (String arg : args) {
+      String[] parts = arg.split("=");
+      apis.add(schema(ApiMessageType.valueOf(parts[0]), Integer.parseInt(parts[1])));
     }
     System.out.println(apis);
+  }
+
+  private static String schema(ApiMessageType api, int oldest) {
+    return "{\"key\": " + api.apiKey() + ", \"name\": \"" + api.name + "\",\n\"requestHeaders\": \""
+        + headers(api, true) + "\", \"responseHeaders\": \"" + headers(api, false) + "\",\n\"request\": "
+        + layouts(api.requestSchemas(), oldest) + ",\n\"response\": " + layouts(api.responseSchemas(), oldest) + "}";
   }
 
   /** One digit per version: the header version that belongs to it. */
@@ -52,9 +62,9 @@ public class KafkaSchemas {
   }
 
   /** Consecutive versions with the same layout share an entry. */
-  private static String layouts(Schema[] schemas) {
+  private static String layouts(Schema[] schemas, int oldest) {
     StringJoiner all = new StringJoiner(",\n", "[\n", "\n]");
-    for (int first = 0, next; first < schemas.length; first = next) {
+    for (int first = oldest, next; first < schemas.length; first = next) {
       String fields = fields(schemas[first]);
       for (next = first + 1; next < schemas.length && fields(schemas[next]).equals(fields); next++) {}
       all.add("{\"first\": " + first + ", \"last\": " + (next - 1) + ", \"fields\": \"" + fields
@@ -133,7 +143,8 @@ public class KafkaSchemas {
       case "BYTES": case "COMPACT_BYTES":
         return ByteBuffer.wrap(new byte[] {1, (byte) count});
       case "RECORDS": case "COMPACT_RECORDS":
-        return MemoryRecords.readableRecords(ByteBuffer.wrap(new byte[] {2, (byte) count, 3}));
+        return type.read(ByteBuffer.wrap(type == Type.RECORDS
+            ? new byte[] {0, 0, 0, 3, 2, (byte) count, 3} : new byte[] {4, 2, (byte) count, 3}));
       default: throw new IllegalArgumentException(type.toString());
     }
   }

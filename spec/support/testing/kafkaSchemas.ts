@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import path from 'node:path';
 
-const FILE = path.resolve(__dirname, '../../fixtures/testing/kafkaSchemas.json');
+const FOLDER = path.resolve(__dirname, '../../fixtures/testing');
 
 /** A layout that some versions of a request or a response share. */
 export interface KafkaLayout {
@@ -13,7 +13,7 @@ export interface KafkaLayout {
   readonly sample: string;
 }
 
-/** A request and its response, as Kafka 3.9.1 describes them; printed by KafkaSchemas.java. */
+/** A request and its response, as Kafka describes them; printed by KafkaSchemas.java. */
 export interface KafkaSchema {
   readonly key: number;
   readonly name: string;
@@ -24,6 +24,35 @@ export interface KafkaSchema {
   readonly response: readonly KafkaLayout[];
 }
 
+/** One version of a request or a response. */
+export interface KafkaMessage extends Pick<KafkaLayout, 'fields'> {
+  readonly key: number;
+  readonly version: number;
+  readonly hasTaggedHeader: boolean;
+  readonly sample: Buffer;
+}
+
+/** Those of Kafka 3.9.1, which has all old versions. */
 export function kafkaSchemas(): readonly KafkaSchema[] {
-  return JSON.parse(readFileSync(FILE, 'utf8')) as KafkaSchema[];
+  return schemasIn('kafkaSchemas.json');
+}
+
+/** All versions of Kafka 3.9.1, and the later ones that the client uses. */
+export function kafkaMessages(side: 'request' | 'response'): KafkaMessage[] {
+  return [...kafkaSchemas(), ...schemasIn('kafka4Schemas.json')].flatMap((schema) =>
+    schema[side].flatMap(({ first, last, fields, sample }) =>
+      Array.from({ length: last - first + 1 }, (_, index) => {
+        const version = first + index;
+        const hasTaggedHeader =
+          side === 'request'
+            ? schema.requestHeaders[version] === '2'
+            : schema.responseHeaders[version] === '1';
+        return { key: schema.key, version, hasTaggedHeader, fields, sample: Buffer.from(sample, 'base64') };
+      }),
+    ),
+  );
+}
+
+function schemasIn(file: string): KafkaSchema[] {
+  return JSON.parse(readFileSync(path.join(FOLDER, file), 'utf8')) as KafkaSchema[];
 }

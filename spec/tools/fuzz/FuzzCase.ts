@@ -30,6 +30,8 @@ export interface FuzzCase {
   readonly isolationLevel: 'read_committed' | 'read_uncommitted';
   /** Random source for the remaining choices. */
   readonly chance: Chance;
+  /** Random source for the response of any kind that the case also damages; see `LayoutCheck`. */
+  readonly layoutChance: Chance;
 }
 
 /** Corruptions, each repeated according to its weight. */
@@ -75,6 +77,7 @@ export function makeCase(samples: readonly Sample[], seed: number, number: numbe
     kinds,
     hasFixedChecksums,
     chance,
+    layoutChance: chanceOf(~seed, number),
     ...damaged,
     samples: [sample, other],
     isolationLevel: chance.of(['read_committed', 'read_uncommitted']),

@@ -14,6 +14,8 @@ export class FuzzReport {
   readonly errors = new Map<string, number>();
   /** How often each corruption was used. */
   readonly kinds = new Map<string, number>();
+  /** How many responses of each request were read, and how many were rejected. */
+  readonly layouts = new Map<string, number>();
   elapsedMs = 0;
 
   count(map: Map<string, number>, key: string): void {
@@ -35,6 +37,7 @@ export class FuzzReport {
       `and valid checksums:      ${share(this.pastChecksum)}\n` +
       `sets read: ${this.sets}, messages delivered: ${this.messages}\n` +
       `errors by code:\n${table(this.errors)}` +
+      `responses of all requests:\n${table(this.layouts)}` +
       `corruptions:\n${table(this.kinds)}`
     );
   }

@@ -2,18 +2,18 @@ import { performance } from 'node:perf_hooks';
 import vm from 'node:vm';
 
 import { errorCode } from '../../../lib/common/errorText';
-import type { FetchedPartition } from '../../../lib/kafka/protocol/fetch';
 import type { Chance } from '../../support/corruption/corruption';
 import { capturedResponses } from '../../support/records/capturedResponses';
 import type { ReferenceResult } from '../../support/records/referenceDecoder';
 import { sampleResponses, type Sample } from '../../support/records/sampleResponses';
 import { AllocationMeter } from './AllocationMeter';
 import { checkResponse } from './checkResponse';
-import { checkSet } from './checkSet';
+import { checkSet, type ReadPartition } from './checkSet';
 import { entriesIn } from './corruptions/entries';
 import { makeCase, type FuzzCase } from './FuzzCase';
 import { FuzzFailure, must } from './FuzzFailure';
 import { FuzzReport } from './FuzzReport';
+import { LayoutCheck } from './LayoutCheck';
 import { MAX_CASE_MS } from './limits';
 import { mustBeOriginal } from './originals';
 
@@ -36,6 +36,7 @@ export class Fuzzer {
   readonly #timeoutMs: number;
   readonly #samples: readonly Sample[];
   readonly #meter = new AllocationMeter();
+  readonly #layouts = new LayoutCheck(this.#meter);
   /** The case that is running. */
   #running = 0;
 
@@ -111,26 +112,31 @@ export class Fuzzer {
     report.cases += 1;
     if (one.hasFixedChecksums) report.withFixedChecksum += 1;
     for (const kind of one.kinds) report.count(report.kinds, kind);
+    report.count(report.layouts, this.#layouts.check(one.layoutChance));
     const response = checkResponse(one, this.#meter);
     if (response === null) {
       report.count(report.errors, 'BROKER_ERROR');
       return;
     }
     report.rightLayout += 1;
-    const { partitions } = response.ours;
+    const theirs = response.theirs.topics.flatMap((topic) => topic.partitions);
+    const partitions = response.ours.partitions.flatMap((fetched, index) => {
+      const byReference = theirs[index];
+      return byReference === undefined ? [] : [{ fetched, byReference }];
+    });
     if (partitions.length === 0) return;
     const chosen = one.chance.isTrue(0.5) ? [one.chance.of(partitions)] : partitions;
-    const results = chosen.map((fetched) => this.#checkPartition(one, fetched));
+    const results = chosen.map((partition) => this.#checkPartition(one, partition));
     if (results.every(({ failure }) => failure?.isChecksum !== true)) report.pastChecksum += 1;
     if (!one.hasFixedChecksums) for (const { messages } of results) mustBeOriginal(one, messages);
   }
 
-  #checkPartition({ chance, isolationLevel }: FuzzCase, fetched: FetchedPartition): ReferenceResult {
+  #checkPartition({ chance, isolationLevel }: FuzzCase, partition: ReadPartition): ReferenceResult {
     const { report } = this;
-    const from = startIn(fetched.records, chance);
+    const from = startIn(partition.fetched.records, chance);
     const isCommittedOnly = isolationLevel === 'read_committed';
     const unpinAt = chance.between(-4, 4);
-    const result = checkSet(fetched, from, { isCommittedOnly, unpinAt }, this.#meter);
+    const result = checkSet(partition, from, { isCommittedOnly, unpinAt }, this.#meter);
     report.sets += 1;
     report.messages += result.messages.length;
     if (result.failure !== null) report.count(report.errors, result.failure.code);

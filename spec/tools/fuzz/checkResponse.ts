@@ -8,6 +8,7 @@ import type { FuzzCase } from './FuzzCase';
 import { must } from './FuzzFailure';
 import { maxResponseBytes } from './limits';
 import { readResponseByLib } from './readByLib';
+import { numberOf } from './readBySchema';
 
 function byReference({ version, body }: FuzzCase): FetchResponse | null {
   try {
@@ -35,7 +36,7 @@ function mustAgree(ours: LibResponse, theirs: FetchResponse): void {
       one.topic === right.topic &&
       one.partition === right.partition &&
       one.errorCode === right.errorCode &&
-      BigInt(one.highWatermark) === right.highWatermark &&
+      one.highWatermark === numberOf(right.highWatermark) &&
       one.records.equals(right.records ?? Buffer.alloc(0)) &&
       listText(one.abortedTransactions) === listText(right.aborted ?? []);
     must(isRight, () => `partition ${index} of the response is decoded incorrectly`);
@@ -45,7 +46,7 @@ function mustAgree(ours: LibResponse, theirs: FetchResponse): void {
 function listText(
   list: readonly { readonly producerId: number | bigint; readonly firstOffset: number | bigint }[],
 ): string {
-  return list.map(({ producerId, firstOffset }) => `${producerId}@${firstOffset}`).join();
+  return list.map(({ producerId, firstOffset }) => `${Number(producerId)}@${numberOf(firstOffset)}`).join();
 }
 
 /**

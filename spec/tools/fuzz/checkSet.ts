@@ -1,5 +1,6 @@
 import type { FetchedPartition } from '../../../lib/kafka/protocol/fetch';
 import { scanMessageSet } from '../../../lib/kafka/records/messageSet';
+import type { PartitionResponse } from '../../support/records/fetchResponse';
 import {
   decodeByReference,
   type ReferenceFailure,
@@ -96,12 +97,18 @@ function checkScan(records: Buffer): void {
   );
 }
 
+/** A partition of a response, as both decoders have read it. */
+export interface ReadPartition {
+  readonly fetched: FetchedPartition;
+  readonly byReference: PartitionResponse;
+}
+
 /**
  * Reads a set from an offset with both decoders. Throws FuzzFailure if they differ or the code under test
  * allocates too much.
  */
 export function checkSet(
-  fetched: FetchedPartition,
+  { fetched, byReference }: ReadPartition,
   fromOffset: number,
   { isCommittedOnly, unpinAt }: { readonly isCommittedOnly: boolean; readonly unpinAt: number },
   meter: AllocationMeter,
@@ -113,10 +120,7 @@ export function checkSet(
       fromOffset: BigInt(fromOffset),
       maxInflatedBytes,
       zstd: zstdOfLib,
-      aborted: aborted.map((one) => ({
-        producerId: BigInt(one.producerId),
-        firstOffset: BigInt(one.firstOffset),
-      })),
+      aborted: isCommittedOnly ? (byReference.aborted ?? []) : [],
     });
   const theirs = decode(MAX_INFLATED_BYTES);
   checkScan(records);

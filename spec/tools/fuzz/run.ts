@@ -5,11 +5,12 @@ import { Fuzzer } from './Fuzzer';
 
 const DEFAULT_CASES = 300_000;
 
-const HELP = `Damages responses of all versions of Fetch, and compares what the package reads with a slow reference decoder.
+const HELP = `Damages responses, and compares what the package reads with slow reference decoders. Each case has a response to
+Fetch with its messages, and a response to any request in any version.
 
   npm run fuzz -- [--cases N] [--seconds N] [--seed N] [--case N]
 
-  --cases N      number of responses (default ${DEFAULT_CASES}, or as many as --seconds allows)
+  --cases N      number of cases (default ${DEFAULT_CASES}, or as many as --seconds allows)
   --seconds N    stops after this time
   --seed N       repeats a run: each run prints its seed
   --case N       runs only this case

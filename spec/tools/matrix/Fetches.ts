@@ -1,3 +1,4 @@
+import type { ResponseFields } from '../../support/proxy/kafkaFrames';
 import type { KafkaTap } from '../../support/proxy/KafkaTap';
 import { fetchedSets, type FetchedSet } from './fetchedSets';
 
@@ -9,10 +10,10 @@ export class Fetches {
 
   constructor(taps: readonly KafkaTap[]) {
     for (const tap of taps) {
-      tap.tamper = (response, version, clientId) => {
-        if (clientId.startsWith('member')) this.#record(version, response.subarray(4));
-        return response;
-      };
+      tap.rewrite('Fetch', (response, { header: { clientId, version } }) => {
+        if (clientId?.startsWith('member')) this.#record(version, response);
+        return undefined;
+      });
     }
   }
 
@@ -22,9 +23,9 @@ export class Fetches {
     return [...new Set(values)].sort((a, b) => a.localeCompare(b, 'en', { numeric: true }));
   }
 
-  #record(version: number, frame: Buffer): void {
+  #record(version: number, response: ResponseFields<'Fetch'>): void {
     try {
-      for (const set of fetchedSets(version, frame)) this.#sets.push({ ...set, version });
+      for (const set of fetchedSets(response)) this.#sets.push({ ...set, version });
     } catch (error) {
       this.errors.push(`cannot decode a response to Fetch v${version}: ${String(error)}`);
     }

@@ -1,3 +1,4 @@
+import { CLIENT_APIS } from '../../../support/proxy/clientApis';
 import { FUZZ_CORRUPTIONS } from '../../../tools/fuzz/corruptions/corruptions';
 import { failureText } from '../../../tools/fuzz/failureText';
 import { Fuzzer, type FailedCase } from '../../../tools/fuzz/Fuzzer';
@@ -39,6 +40,12 @@ describe('the decoders with 20,000 damaged responses', () => {
       'MESSAGE_CORRUPT',
       'MESSAGE_TOO_LARGE',
     ]);
+  });
+
+  it('both read and reject responses to every request', () => {
+    const outcomes = Object.keys(CLIENT_APIS).flatMap((name) => [`${name} read`, `${name} rejected`]);
+
+    expect(outcomes.filter((outcome) => (report.layouts.get(outcome) ?? 0) < 10)).toEqual([]);
   });
 
   it('encounter each kind of corruption often', () => {

@@ -20,7 +20,9 @@ describe('versionsOf', () => {
   });
 
   it('includes for 3.9 all versions of the fixture', () => {
-    for (const { key, request } of kafkaSchemas()) {
+    for (const { key, request } of kafkaSchemas().filter((schema) =>
+      ALL_APIS.some((api) => api.key === schema.key),
+    )) {
       expect({ key, max: versionsOf('3.9').get(key)?.max }).toEqual({ key, max: request.at(-1)?.last });
     }
   });

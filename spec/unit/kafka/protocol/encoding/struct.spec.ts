@@ -46,7 +46,7 @@ describe('a field of some versions', () => {
     expect(readHex(type, '0002000161', { version: 2 })).toEqual({ old: -1, kept: 2, late: 'a' });
   });
 
-  it('is written as its fallback if a response leaves it out', () => {
+  it('is written as its fallback if a message leaves it out', () => {
     expect(hexOf(type, { kept: 2 }, { version: 1 })).toBe('ffff000200046e6f6e65');
   });
 });
@@ -59,7 +59,7 @@ describe('a field that can be null from some version on', () => {
     expect(readHex(type, 'ffff', { version: 2 })).toEqual({ name: null });
   });
 
-  it('is written as its fallback before that, and null in a request is refused', () => {
+  it('is written as its fallback before that, and refused when it is read', () => {
     expect(hexOf(type, { name: null }, { version: 1 })).toBe('0000');
     expect(() => readHex(type, 'ffff', { version: 1 })).toThrow('null in name');
   });

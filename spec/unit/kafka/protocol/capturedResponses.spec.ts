@@ -1,7 +1,7 @@
-import { ByteReader } from '../../../../../lib/kafka/protocol/encoding/ByteReader';
-import { ByteWriter } from '../../../../../lib/kafka/protocol/encoding/ByteWriter';
-import { fetch } from '../../../../../lib/testing/kafka/requests/fetch';
-import { capturedTopics } from '../../../../support/records/capturedResponses';
+import { ByteReader } from '../../../../lib/kafka/protocol/encoding/ByteReader';
+import { ByteWriter } from '../../../../lib/kafka/protocol/encoding/ByteWriter';
+import { FETCH } from '../../../../lib/kafka/protocol/fetch';
+import { capturedTopics } from '../../../support/records/capturedResponses';
 
 const TOPICS = capturedTopics();
 
@@ -12,13 +12,13 @@ describe('the response to Fetch', () => {
       for (const { fetchVersions, body, errorCode, highWatermark } of captures) {
         for (const version of fetchVersions) {
           const reader = new ByteReader(Buffer.from(body, 'base64'), version);
-          const response = fetch.response.read(reader);
+          const response = FETCH.response.read(reader);
           expect(reader.remainingBytes).toBe(0);
           expect(response.responses).toMatchObject([
             { topic: name, partitions: [{ partitionIndex: 0, errorCode, highWatermark }] },
           ]);
           const writer = new ByteWriter(version);
-          fetch.response.write(writer, response);
+          FETCH.response.write(writer, response);
           expect(writer.toBuffer().toString('base64')).toBe(body);
         }
       }
