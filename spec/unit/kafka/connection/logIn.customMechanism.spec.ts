@@ -1,5 +1,5 @@
 import type { SaslContext, SaslLogin } from '../../../../lib';
-import { connectionErrors } from '../../../../lib/cluster/connectionErrors';
+import { connectionErrors } from '../../../../lib/cluster/assertServed';
 import {
   BrokerConnection,
   type BrokerConnectionOptions,
@@ -110,7 +110,7 @@ describe("An application's mechanism", () => {
     const options = optionsWith(hanging(() => jest.advanceTimersToNextTimer()));
     const failures = await connectionErrors(
       [broker.endpoint],
-      (endpoint, signal) => BrokerConnection.connect(endpoint, { ...options, signal }),
+      { take: (endpoint, signal) => BrokerConnection.connect(endpoint, { ...options, signal }), giveBack: (connection) => connection.close() },
       new AbortController().signal,
     );
     jest.useRealTimers();

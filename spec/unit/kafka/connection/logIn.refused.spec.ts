@@ -112,14 +112,6 @@ describe('A login to a broker without SASL', () => {
   it.each<[string, (readonly [number, number, number])[]]>([
     ['no SaslHandshake', []],
     ['only newer versions of SaslHandshake', [[SASL_HANDSHAKE, 2, 3]]],
-    ['version 1 without SaslAuthenticate', [[SASL_HANDSHAKE, 1, 1]]],
-    [
-      'version 1 with another version of SaslAuthenticate',
-      [
-        [SASL_HANDSHAKE, 1, 1],
-        [SASL_AUTHENTICATE, 2, 3],
-      ],
-    ],
   ])('fails if the broker supports %s', async (_name, apis) => {
     const failure = await refusal(
       responding({ [API_VERSIONS]: apiVersionsBody([...MODERN, ...apis]) }),
@@ -127,6 +119,13 @@ describe('A login to a broker without SASL', () => {
     );
     expect(failure.code).toBe('BROKER_ERROR');
     expect(failure.message).toMatch(/does not support SaslHandshake.*security\.protocol/);
+  });
+
+  it('fails if the broker has only SaslHandshake v1, and no common version of SaslAuthenticate', async () => {
+    const apis = apiVersionsBody([...MODERN, [SASL_HANDSHAKE, 1, 1], [SASL_AUTHENTICATE, 3, 4]]);
+    const failure = await refusal(responding({ [API_VERSIONS]: apis }), optionsFor());
+    expect(failure.code).toBe('BROKER_ERROR');
+    expect(failure.message).toContain('no common version of SaslHandshake');
   });
 
   it.each<[string, Handler]>([

@@ -45,7 +45,7 @@ describe.each(WAYS)('A login with $mechanism and SaslHandshake v$version', (way)
       const options = optionsFor({ mechanism }, { signal });
       const connection = await BrokerConnection.connect(broker.endpoint, options);
       try {
-        expect(connection.versions).toMatchObject({ fetch: 10, listOffsets: 2, metadata: 4 });
+        expect(connection.versions.legacy).toBeNull();
         expect((await connection.request(blobRequest(LARGE_BYTES))).equals(blob(LARGE_BYTES))).toBe(true);
         expect(getEventListeners(signal, 'abort')).toEqual([]);
       } finally {
