@@ -3,12 +3,14 @@
  * about offsets apply to the log that remains. A schedule rewrites each log at most once.
  */
 import { isSince } from '../../../../lib/testing/kafka/protocol/Generation';
+import type { Fault } from '../plan/Schedule';
 import type { EntryOf, History } from './History';
 import { firstUnprocessed, type Delivery, type PartitionHistory, type Tenure } from './partitionHistories';
 import type { Violation } from './Violation';
 
 /** How long a member relies on a topic id that a broker has confirmed, and the way of a commit to its proxy. */
 const TRUST_MS = 1_100;
+const DELAYS: readonly Fault['kind'][] = ['stall', 'slow', 'silence', 'isolate broker'];
 
 export class RewrittenLog {
   readonly #history: History;
@@ -58,7 +60,7 @@ export class RewrittenLog {
     const { kafka, store } = this.#history.rules;
     const { cause, atMs } = this.#rewrite;
     if (!isSince(kafka, '3.9')) return false;
-    if (cause === 'recreation' && this.#oldCommits.length > 0) return false;
+    if (this.#writtenBack.some((commit) => this.#hasRaced(commit))) return false;
     // An offset in ZooKeeper has no epoch and no topic id. Only the node of a topic tells how old that is.
     const isStoredSafely = store === 'kafka' || (cause === 'recreation' && kafka === '3.9');
     return (
@@ -87,37 +89,27 @@ export class RewrittenLog {
       };
   }
 
-  /** A commit has no topic id, so one that was sent before its member could know is allowed. */
   *noOldOffsetIsWrittenBack(): Iterable<Violation> {
-    const { cause, atMs: fromMs } = this.#rewrite;
-    if (cause !== 'recreation' || !isSince(this.#history.rules.kafka, '3.9')) return;
-    for (const { member, partition, offset, store, sentMs, atMs } of this.#oldCommits) {
-      if (sentMs < fromMs + TRUST_MS || this.#wasHeldUp(member, sentMs) || this.#hasInherited(member, sentMs))
-        continue;
+    for (const { member, partition, offset, store, atMs } of this.#writtenBack) {
       const text = `${member} committed offset ${offset} of the deleted ${partition} to ${store}`;
       yield { rule: 'no old offset is written back', atMs, text };
     }
   }
 
-  /** The commits of old positions that may have been stored after the rewrite. */
-  get #oldCommits(): readonly EntryOf<'commit'>[] {
+  /** The commits of positions in a deleted topic that may have been stored for the new one. */
+  get #writtenBack(): readonly EntryOf<'commit'>[] {
+    if (this.#rewrite.cause !== 'recreation') return [];
     return this.#partition.commits.filter(
       ({ outcome, atMs, offset, sentMs }) =>
         outcome !== 'refused' && atMs > this.#rewrite.atMs && this.#isOld(offset, sentMs),
     );
   }
 
-  /** The confirmation of the old id may have been on its way for long. */
-  #wasHeldUp(member: string, sentMs: number): boolean {
-    return this.#history
-      .faultsOf(member, { fromMs: this.#rewrite.atMs, toMs: sentMs })
-      .some(({ kind }) => ['stall', 'slow', 'silence', 'isolate broker'].includes(kind));
-  }
-
-  /** Whether the member has read the old offset from the store after the rewrite, and had no reason to doubt it. */
-  #hasInherited(member: string, sentMs: number): boolean {
-    const tenure = this.#partition.tenures.findLast((one) => one.member === member && one.fromMs <= sentMs);
-    return tenure !== undefined && tenure.fromMs > this.#rewrite.atMs && this.#startsInOldLog(tenure);
+  /** A commit has no topic id. Its member may have relied on a confirmation that was recent, or was held up on its way. */
+  #hasRaced({ member, sentMs }: EntryOf<'commit'>): boolean {
+    const fromMs = this.#rewrite.atMs;
+    const faults = this.#history.faultsOf(member, { fromMs, toMs: sentMs });
+    return sentMs < fromMs + TRUST_MS || faults.some(({ kind }) => DELAYS.includes(kind));
   }
 
   #startsInOldLog({ positions, fromMs }: Tenure): boolean {

@@ -36,10 +36,11 @@ function* checkPartition(history: History, partition: PartitionHistory): Iterabl
   for (const check of OWNER_RULES) yield* check(history, partition);
   const rewrite = history.all('rewritten').find((one) => one.partition === partition.name);
   const log = rewrite && new RewrittenLog(history, partition, rewrite);
-  if (log !== undefined) yield* log.noOldOffsetIsWrittenBack();
-  if (log?.isDetectable === false) yield* log.nothingElseIsLost();
-  else {
-    const remaining = log?.remaining ?? partition;
-    for (const check of OFFSET_RULES) yield* check(history, remaining);
+  if (log?.isDetectable === false) {
+    yield* log.nothingElseIsLost();
+    return;
   }
+  if (log !== undefined) yield* log.noOldOffsetIsWrittenBack();
+  const remaining = log?.remaining ?? partition;
+  for (const check of OFFSET_RULES) yield* check(history, remaining);
 }
