@@ -81,8 +81,10 @@ export class BrokerPool {
       }, signal);
     if (serverTimeoutMs !== undefined) return send(serverTimeoutMs);
     if (!this.isConnected(broker)) return send(timeoutMs);
+    // Behind another request, silence says nothing about the connection.
+    const { isIdle } = this.#sharedWith(broker);
     try {
-      return await send(Math.min(timeoutMs, REUSED_SILENCE_MS));
+      return await send(isIdle ? Math.min(timeoutMs, REUSED_SILENCE_MS) : timeoutMs);
     } catch (error) {
       if (signal.aborted || !ConnectorError.is(error) || error.code !== 'BROKER_UNREACHABLE') throw error;
       return send(timeoutMs);

@@ -107,7 +107,10 @@ export class Cluster {
   /** The names of all topics. In ZooKeeper it sets a watch for changes. */
   async topics(signal: AbortSignal): Promise<readonly string[]> {
     const registered = await this.#registry?.topics();
-    if (registered !== undefined && (await this.#currentRegistry()) !== null) return registered;
+    if (registered !== undefined && (await this.#currentRegistry()) !== null) {
+      this.metadata.keepOnly(new Set(registered));
+      return registered;
+    }
     await this.refresh('all', { signal });
     return this.metadata.topics;
   }
@@ -160,7 +163,7 @@ export class Cluster {
       if (!options.signal.aborted && this.#identity.hasOnlyForeign(askedMs)) {
         // The offsets of a group in ZooKeeper belong to the cluster that ZooKeeper names, wherever addresses lead.
         const named = await (await this.#currentRegistry())?.clusterId();
-        const successor = named ?? this.#identity.successorAt(this.brokers.advertised);
+        const successor = named ?? this.#identity.successorAt(this.brokers.advertised, askedMs);
         if (successor !== null) this.#replaceBy(successor);
       }
       throw error;
@@ -260,13 +263,14 @@ export class Cluster {
       if (isNewer()) {
         const id = await registry.topicId(name);
         if (!isNewer()) continue; // another look-up was quicker
-        if (id === null || id !== topic.identity.id) {
+        if (id === null || id !== topic.identity.id || topic.hasNewId) {
           topic.recreate(id);
           this.metadata.report(name, 'recreated');
         }
         topic.createdBy = createdBy;
       }
       topic.createdBy ??= createdBy;
+      topic.hasNewId = false;
     }
     return nodes;
   }
@@ -277,10 +281,12 @@ export class Cluster {
     const late = (): Error => new Error('no response');
     return withinTime({ limitMs: STARTING_MS, late, signal }, (ending) =>
       Promise.any(registered.map(async (broker) => (await this.pool.take(broker, ending)).close())),
-    ).then(
-      () => true,
-      () => false,
-    );
+    )
+      .then(
+        () => true,
+        () => false,
+      )
+      .finally(() => signal.throwIfAborted());
   }
 
   #replaceBy(to: string): void {

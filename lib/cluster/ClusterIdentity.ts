@@ -4,6 +4,13 @@ import { brokerAddress, type BrokerEndpoint } from '../kafka/connection/brokerVe
 /** If only some addresses lead to another cluster, ours gets this long to come back. */
 const ABSENT_MS = 10_000;
 
+/** A broker of another cluster. The times are by performance.now(). */
+interface Sighting {
+  readonly id: string;
+  readonly firstMs: number;
+  readonly lastMs: number;
+}
+
 /**
  * Which cluster this client belongs to: the one that ZooKeeper names, or else the first that responds. Addresses may
  * later lead to another one, whose topics have the same names but other offsets. Brokers have ids since Kafka 0.10.1.
@@ -11,7 +18,7 @@ const ABSENT_MS = 10_000;
 export class ClusterIdentity {
   #id: string | null = null;
   /** The addresses that have shown another id since one of our brokers last responded. */
-  readonly #foreign = new Map<string, { readonly id: string; readonly sinceMs: number }>();
+  readonly #foreign = new Map<string, Sighting>();
   /** When one of our brokers last responded, by performance.now(). */
   #seenMs = Number.NEGATIVE_INFINITY;
 
@@ -29,7 +36,8 @@ export class ClusterIdentity {
     // Some servers that only speak Kafka's protocol send an empty id.
     if (id !== null && id !== '' && id !== (this.#id ??= id)) {
       const broker = brokerAddress(endpoint);
-      if (this.#foreign.get(broker)?.id !== id) this.#foreign.set(broker, { id, sinceMs: performance.now() });
+      const [seen, lastMs] = [this.#foreign.get(broker), performance.now()];
+      this.#foreign.set(broker, { id, firstMs: seen?.id === id ? seen.firstMs : lastMs, lastMs });
       const text = `the broker at ${broker} belongs to cluster ${id}, not to ${this.#id}: check where that address leads`;
       throw new ConnectorError('BROKER_UNREACHABLE', text, { broker });
     }
@@ -39,18 +47,20 @@ export class ClusterIdentity {
 
   /** Whether only brokers of other clusters have responded since then. */
   hasOnlyForeign(sinceMs: number): boolean {
-    return this.#seenMs < sinceMs && this.#foreign.size > 0;
+    return this.#seenMs < sinceMs && [...this.#foreign.values()].some(({ lastMs }) => lastMs >= sinceMs);
   }
 
   /**
    * The id of the cluster that has taken over our addresses, or null.
    *
    * @param known - our brokers, as of the last metadata
+   * @param sinceMs - an address counts only if it has responded since then
    */
-  successorAt(known: readonly BrokerEndpoint[]): string | null {
-    for (const { id, sinceMs } of this.#foreign.values()) {
-      const hasAll = known.every((broker) => this.#foreign.get(brokerAddress(broker))?.id === id);
-      if ((hasAll && known.length > 0) || performance.now() - sinceMs >= ABSENT_MS) return id;
+  successorAt(known: readonly BrokerEndpoint[], sinceMs: number): string | null {
+    const current = new Map([...this.#foreign].filter(([, { lastMs }]) => lastMs >= sinceMs));
+    for (const { id, firstMs, lastMs } of current.values()) {
+      const hasAll = known.every((broker) => current.get(brokerAddress(broker))?.id === id);
+      if ((hasAll && known.length > 0) || lastMs - firstMs >= ABSENT_MS) return id;
     }
     return null;
   }

@@ -5,6 +5,9 @@ import { TopicIdentity } from './TopicIdentity';
 
 /** A broker that has just started may know no topics. So one that we knew counts as deleted only after this time. */
 const DELETED_AFTER_MS = 3_000;
+/** A lagging broker may report an id that we have never seen. If no other broker responds, it counts after this time. */
+const UNSECONDED_ID_MS = 3_000;
+const MAX_FORMER_IDS = 8;
 /** If all brokers insist on older metadata for this long, it is we who are wrong. */
 const OVERRULED_AFTER_MS = 10_000;
 
@@ -16,6 +19,8 @@ export interface TopicReports {
   readonly isComplete: boolean;
   /** Whether ZooKeeper shows that it is still the topic that we knew. */
   readonly hasSameNode: boolean;
+  /** In KRaft mode, a topic never changes its id. */
+  readonly isKraft: boolean;
 }
 
 /** What the user should know of an update. */
@@ -30,12 +35,16 @@ export class KnownTopic {
   partitions: ReadonlyMap<number, PartitionMetadata> = new Map();
   /** The transaction that created its node in ZooKeeper; null if that is unknown. */
   createdBy: bigint | null = null;
+  /** Whether it has taken a new id since that node was last seen. */
+  hasNewId = false;
   /** Whether this client has read it, so that its changes matter to the user. */
   isRead = false;
   /** The newest leader epoch that we know of, by partition. Older metadata is ignored (KIP-320). */
   readonly #epochs = new Map<number, number>();
-  /** The id of the topic that had this name before. A lagging broker may still report it. */
-  #formerId: string | null = null;
+  /** The ids that this name had before. A lagging broker may still report them. */
+  #formerIds: readonly string[] = [];
+  /** Since when the brokers have reported only other ids than ours, by performance.now(). */
+  #otherIdSinceMs: number | null = null;
   /** Since when the brokers have not known it, by performance.now(). */
   #missingSinceMs: number | null = null;
   /** Since when all brokers have reported an older state than ours, by performance.now(). */
@@ -62,7 +71,7 @@ export class KnownTopic {
     return this.#hasOtherId(report) || this.#isOlder(report);
   }
 
-  update({ reports, isComplete, hasSameNode }: TopicReports): TopicChange {
+  update({ reports, isComplete, hasSameNode, isKraft }: TopicReports): TopicChange {
     const present = reports.filter(isListed);
     const described = present.filter(({ partitions }) => partitions.length > 0);
     const [first] = described;
@@ -70,29 +79,34 @@ export class KnownTopic {
     // 1. No broker describes it.
     if (first === undefined) {
       this.errorCode = present[0]?.errorCode ?? UNKNOWN_TOPIC_OR_PARTITION;
-      if (present.length === 0) this.#missing();
+      if (present.length === 0) this.markMissing();
       return null;
     }
     this.#missingSinceMs = null;
 
-    // 2. Its id has changed, unless one broker still reports ours, or all report the former one.
+    // 2. Its id has changed, unless one broker still reports ours, or all report a former one.
     let change: TopicChange = null;
     if (described.every((report) => this.#hasOtherId(report))) {
-      const next = described.find(({ id }) => id !== this.#formerId);
-      if (next === undefined && !this.#isOverruled(isComplete)) {
+      const next = this.#successorIn(described, isComplete);
+      if (next === undefined) {
         this.errorCode = UNKNOWN_TOPIC_OR_PARTITION;
+        this.identity.doubt();
         return null;
       }
-      const { id } = next ?? first;
-      change = hasSameNode || this.#continuesIn(next ?? first) ? 'new id' : 'recreated';
-      if (change === 'recreated') this.recreate(id);
-      else [this.#formerId, this.identity.id] = [this.identity.id, id];
+      change = hasSameNode || (!isKraft && this.#continuesIn(next)) ? 'new id' : 'recreated';
+      if (change === 'recreated') this.recreate(next.id);
+      else {
+        this.#replaceId(next.id);
+        this.identity.id = next.id;
+        this.hasNewId = true;
+      }
     }
-    this.identity.id ??= described.find(({ id }) => id !== null)?.id ?? null;
+    this.#otherIdSinceMs = null;
+    const ours = described.filter((report) => !this.#hasOtherId(report));
+    this.identity.id ??= ours.find(({ id }) => id !== null)?.id ?? null;
     this.errorCode = NONE;
 
     // 3. Take the newest state of each partition.
-    const ours = described.filter((report) => !this.#hasOtherId(report));
     if (ours.some((report) => !this.#isOlder(report))) this.#contradictedSinceMs = null;
     else if (this.#isOverruled(isComplete)) this.#forgetPartitions();
     const newest = new Map(this.identity.id === null ? this.#stillListed(ours) : this.partitions);
@@ -108,12 +122,22 @@ export class KnownTopic {
 
   /** Another topic has taken its name. */
   recreate(id: string | null): void {
-    this.#formerId = this.identity.id;
+    this.#replaceId(id);
     this.identity.isGone = true;
     this.identity = new TopicIdentity(true);
     this.identity.id = id;
     this.createdBy = null;
+    this.hasNewId = false;
     this.#forgetPartitions();
+  }
+
+  /** Nobody lists it. */
+  markMissing(): void {
+    this.identity.doubt();
+    this.#missingSinceMs ??= performance.now();
+    // Without an id we cannot tell whether it comes back as a new topic, whose epochs start at 0.
+    if (this.identity.id === null) this.#epochs.clear();
+    if (this.missingMs >= DELETED_AFTER_MS) this.#forgetPartitions();
   }
 
   #stillListed(reports: readonly TopicMetadata[]): [number, PartitionMetadata][] {
@@ -121,12 +145,18 @@ export class KnownTopic {
     return [...this.partitions].filter(([id]) => id < count);
   }
 
-  #missing(): void {
-    this.identity.doubt();
-    this.#missingSinceMs ??= performance.now();
-    // Without an id we cannot tell whether it comes back as a new topic, whose epochs start at 0.
-    if (this.identity.id === null) this.#epochs.clear();
-    if (this.missingMs >= DELETED_AFTER_MS) this.#forgetPartitions();
+  /** The report with the id that counts from now on, if one does yet. */
+  #successorIn(reports: readonly TopicMetadata[], isComplete: boolean): TopicMetadata | undefined {
+    const next = reports.find(({ id }) => !this.#formerIds.includes(id ?? ''));
+    if (next === undefined) return this.#isOverruled(isComplete) ? reports[0] : undefined;
+    this.#otherIdSinceMs ??= performance.now();
+    const isSeconded = isComplete || reports.filter(({ id }) => id === next.id).length > 1;
+    return isSeconded || performance.now() - this.#otherIdSinceMs >= UNSECONDED_ID_MS ? next : undefined;
+  }
+
+  #replaceId(next: string | null): void {
+    const ids = [...this.#formerIds, this.identity.id].filter((id) => id !== null);
+    this.#formerIds = ids.filter((id) => id !== next).slice(-MAX_FORMER_IDS);
   }
 
   #forgetPartitions(): void {
@@ -136,7 +166,7 @@ export class KnownTopic {
   }
 
   #hasOtherId({ id }: TopicMetadata): boolean {
-    return id !== null && this.identity.id !== null && id !== this.identity.id;
+    return id !== null && (id !== (this.identity.id ?? id) || this.#formerIds.includes(id));
   }
 
   /** A topic never loses partitions. But without an id, a smaller one that was created again looks the same. */

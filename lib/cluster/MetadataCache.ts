@@ -144,15 +144,16 @@ export class MetadataCache {
 
     this.#versions = views[0].versions;
     this.#sources.brokers.advertise(views.flatMap(({ brokers }) => brokers));
+    const { isKraft } = views[0].versions;
     const reported = views.map(byName);
     const names = named ?? new Set([this.#topics, ...reported].flatMap((topics) => [...topics.keys()]));
     for (const name of names) {
       const topic = this.topic(name);
       const reports = reported.map((ofBroker) => ofBroker.get(name));
       const hasSameNode = lasting.has(name);
-      this.report(name, topic.update({ reports, isComplete, hasSameNode }));
-      if (named === null && topic.missingMs > FORGET_AFTER_MS) this.#forget(name);
+      this.report(name, topic.update({ reports, isComplete, hasSameNode, isKraft }));
     }
+    if (named === null) this.#forgetDeleted();
   }
 
   /** Tells the user of a change of a topic that this client reads. */
@@ -168,6 +169,12 @@ export class MetadataCache {
     }
   }
 
+  /** ZooKeeper has only these topics. */
+  keepOnly(names: ReadonlySet<string>): void {
+    for (const [name, topic] of this.#topics) if (!names.has(name)) topic.markMissing();
+    this.#forgetDeleted();
+  }
+
   /** The numbers of ZooKeeper's transactions mean nothing in another ensemble. */
   forgetNodes(): void {
     for (const topic of this.#topics.values()) topic.createdBy = null;
@@ -178,6 +185,10 @@ export class MetadataCache {
     for (const name of this.#topics.keys()) this.#forget(name);
     this.#versions = null;
     this.#clearings += 1;
+  }
+
+  #forgetDeleted(): void {
+    for (const [name, { missingMs }] of this.#topics) if (missingMs > FORGET_AFTER_MS) this.#forget(name);
   }
 
   #forget(name: string): void {

@@ -2,10 +2,10 @@ import { ConnectorError } from '../common/errors';
 import { untilAborted } from '../common/withinTime';
 import type { BrokerConnection } from '../kafka/connection/BrokerConnection';
 
-/** If a caller has given up, and its response is still missing after this time, later ones use a new connection. */
+/** If a caller has given up, later ones use a new connection while what it waited for is this much overdue. */
 const SILENT_MS = 1_000;
 /**
- * How long a retired attempt to connect continues without callers. Brokers of 0.9 may be recognised only after 2 s of
+ * How long an attempt to connect continues without callers. Brokers of 0.9 may be recognised only after 2 s of
  * silence, and the next attempt should not have to wait for that again.
  */
 const ABANDONED_MS = 3_000;
@@ -22,13 +22,17 @@ export class SharedConnection {
   #isRetired = false;
   /** Ends the attempt to connect. */
   readonly #closing = new AbortController();
-  readonly #timers = new Set<NodeJS.Timeout>();
+  /** When the callers began that have given up, and whose work has not ended yet. */
+  readonly #abandoned = new Set<{ readonly startedMs: number }>();
+  /** Ends an attempt to connect that has no callers. */
+  #timer: NodeJS.Timeout | undefined;
 
   constructor(open: (signal: AbortSignal) => Promise<BrokerConnection>) {
     this.#opening = open(this.#closing.signal);
     this.#opening.then(
       (connection) => {
         this.#connection = connection;
+        clearTimeout(this.#timer);
         if (this.#closing.signal.aborted) connection.close();
         else this.#closeIfUnused();
       },
@@ -38,7 +42,13 @@ export class SharedConnection {
 
   /** Whether new callers may use it. */
   get isUsable(): boolean {
-    return !this.#isRetired && this.#connection?.closed !== true;
+    const isSilent = [...this.#abandoned].some(({ startedMs }) => performance.now() - startedMs >= SILENT_MS);
+    return !this.#isRetired && !isSilent && this.#connection?.closed !== true;
+  }
+
+  /** Whether no request is pending on it. */
+  get isIdle(): boolean {
+    return this.#callers === 0 && this.#abandoned.size === 0;
   }
 
   get isOpen(): boolean {
@@ -52,17 +62,22 @@ export class SharedConnection {
 
   /** Rejects with the reason of the signal as soon as it is aborted. */
   async use<T>(work: (connection: BrokerConnection) => T | Promise<T>, signal: AbortSignal): Promise<T> {
-    const startedMs = performance.now();
+    const call = { startedMs: performance.now() };
     const result = this.#opening.then((connection) => {
       signal.throwIfAborted();
       return work(connection);
     });
     this.#callers += 1;
+    clearTimeout(this.#timer);
     try {
       return await untilAborted(result, signal);
     } finally {
       this.#callers -= 1;
-      if (signal.aborted) this.#retireUnless(result, startedMs + SILENT_MS - performance.now());
+      if (signal.aborted) {
+        const ended = (): boolean => this.#abandoned.delete(call);
+        this.#abandoned.add(call);
+        result.then(ended, ended);
+      }
       this.#closeIfUnused();
     }
   }
@@ -77,29 +92,14 @@ export class SharedConnection {
     this.#isRetired = true;
     this.#closing.abort(new ConnectorError('BROKER_UNREACHABLE', 'the connection is no longer needed'));
     this.#connection?.close();
-    for (const timer of this.#timers) clearTimeout(timer);
-  }
-
-  #retireUnless(result: Promise<unknown>, withinMs: number): void {
-    if (withinMs <= 0) return this.retire();
-    const cancel = this.#after(withinMs, () => this.retire());
-    result.then(cancel, cancel);
+    clearTimeout(this.#timer);
   }
 
   #closeIfUnused(): void {
-    if (this.isUsable || this.#callers > 0) return;
-    if (this.#connection === null) this.#after(ABANDONED_MS, () => this.close());
-    else this.close();
-  }
-
-  /** Returns the function that cancels it. */
-  #after(ms: number, task: () => void): () => void {
-    if (this.isClosed) return () => undefined;
-    const timer = setTimeout(task, ms);
-    this.#timers.add(timer);
-    return () => {
-      clearTimeout(timer);
-      this.#timers.delete(timer);
-    };
+    if (this.isClosed || this.#callers > 0) return;
+    if (this.#connection === null) {
+      clearTimeout(this.#timer);
+      this.#timer = setTimeout(() => this.close(), ABANDONED_MS);
+    } else if (this.#isRetired || this.#connection.closed) this.close();
   }
 }

@@ -46,7 +46,10 @@ export class FirstPositions {
     const isOver = (): boolean => signal.aborted;
     let failures = 0;
     while (!isOver()) {
-      const unstored = (claimed() ?? []).filter((info) => info.isUnstored);
+      // Commits skip the positions of a topic that is gone, until the fetcher has replaced them.
+      const unstored = (claimed() ?? []).filter(
+        (info) => info.isUnstored && info.history.topic?.isGone !== true,
+      );
       if (unstored.length === 0) {
         failures = 0;
         await this.#found.wait(signal);

@@ -71,6 +71,8 @@ const LEGACY_VERSIONS: readonly (readonly [api: Api, in08: number | null, in09: 
   [LIST_GROUPS, null, 0],
 ];
 
+const LEADER_AND_ISR_API_KEY = 4;
+
 /** The versions of requests that a broker supports. */
 export class BrokerVersions {
   /** The release of a broker that does not respond to ApiVersions. */
@@ -113,6 +115,11 @@ export class BrokerVersions {
     const versions = new BrokerVersions(endpoint, null, ranges);
     for (const api of [FETCH, LIST_OFFSETS, METADATA]) versions.choose({ api });
     return versions;
+  }
+
+  /** Whether the broker runs in KRaft mode. Others accept the requests of a controller in ZooKeeper. */
+  get isKraft(): boolean {
+    return this.legacy === null && !this.#ranges.has(LEADER_AND_ISR_API_KEY);
   }
 
   /** The highest version that the broker and this client share; null if there is none. */
