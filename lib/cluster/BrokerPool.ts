@@ -60,7 +60,10 @@ export class BrokerPool {
     return shared !== undefined && shared.isUsable && shared.isOpen;
   }
 
-  async versionsOf(broker: BrokerEndpoint, signal = new AbortController().signal): Promise<BrokerVersions> {
+  async versionsOf(
+    broker: BrokerEndpoint,
+    signal: AbortSignal = new AbortController().signal,
+  ): Promise<BrokerVersions> {
     return this.#sharedWith(broker).use(({ versions }) => versions, signal);
   }
 

@@ -3,7 +3,6 @@ import { delay } from '../common/delay';
 import type { Logger } from '../common/logger';
 import { namesOf } from '../common/partitionNames';
 import { Wakeup } from '../common/Wakeup';
-import { UNSTABLE_OFFSET_COMMIT } from '../kafka/protocol/errorCodes';
 import type { PartitionTopicInfo } from '../stream/PartitionTopicInfo';
 
 /** After failures to store positions. */
@@ -93,8 +92,7 @@ export class FirstPositions {
   }
 
   #isSettled(info: PartitionTopicInfo): boolean {
-    // A transaction may abort, and leave the partition without an offset.
-    if (info.failure !== null) return info.failure.context.brokerCode !== UNSTABLE_OFFSET_COMMIT;
+    if (info.failure !== null) return true;
     return info.processedOffset !== null && (this.#options.commit === null || !info.isUnstored);
   }
 }
