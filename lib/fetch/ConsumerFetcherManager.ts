@@ -1,8 +1,8 @@
 import { setMaxListeners } from 'node:events';
 
-import type { Cluster } from '../cluster/Cluster';
+import type { Cluster, Leader } from '../cluster/Cluster';
 import { delay } from '../common/delay';
-import { ConnectorError } from '../common/errors';
+import type { ConnectorError } from '../common/errors';
 import { javaHashCode } from '../common/javaString';
 import type { TopicPartition } from '../common/types';
 import { untilAnyAborted } from '../common/withinTime';
@@ -12,6 +12,7 @@ import { brokerAddress, type BrokerEndpoint } from '../kafka/connection/brokerVe
 import type { Share } from '../stream/EndOffsets';
 import type { PartitionTopicInfo } from '../stream/PartitionTopicInfo';
 import { BrokerFetcher, type ReadSource } from './BrokerFetcher';
+import { abandonedSessionsAt } from './FetchSession';
 import { LeaderFinder } from './LeaderFinder';
 import { findEnds } from './logEnds';
 import { StalledPartitions, type Stall } from './StalledPartitions';
@@ -23,8 +24,15 @@ export interface ConsumerFetcherManagerSettings {
   /** Decompresses messages. */
   readonly codecs: Codecs;
   readonly cluster: Cluster;
-  /** Called when positions have been set by `auto.offset.reset`. */
+  /** Called when positions have been set by `auto.offset.reset` or a truncation. */
   readonly onReset: () => void;
+}
+
+/** Who fetches a partition, and on what grounds. */
+interface Assignment {
+  readonly fetcher: BrokerFetcher;
+  readonly source: ReadSource;
+  readonly leader: Leader;
 }
 
 /**
@@ -36,6 +44,7 @@ export class ConsumerFetcherManager {
   readonly #settings: ConsumerFetcherManagerSettings;
   /** Fetchers by broker and fetcher id. */
   readonly #fetchers = new Map<string, BrokerFetcher>();
+  readonly #assignments = new Map<PartitionTopicInfo, Assignment>();
   readonly #leaderFinder: LeaderFinder;
   readonly #stalled: StalledPartitions;
   /**
@@ -56,13 +65,17 @@ export class ConsumerFetcherManager {
     this.#context = { ...context, signal: this.#stopping.signal };
     this.#settings = settings;
     setMaxListeners(Infinity, this.#stopping.signal); // looking up many positions at once is not a leak
-    this.#stalled = new StalledPartitions(this.#context, (info) =>
-      [...this.#fetchers.values()].some((fetcher) => fetcher.serves(info)),
+    this.#stalled = new StalledPartitions(
+      this.#context,
+      (info) => this.#assignments.get(info)?.fetcher.hasConnected === true,
     );
     this.#leaderFinder = new LeaderFinder(this.#context, {
       cluster: settings.cluster,
       stalled: this.#stalled,
-      onLeader: (info, leader) => this.#assign(info, leader, this.#sourceOf(info)),
+      assignments: this.#assignments,
+      onLeader: (info, leader) =>
+        this.#assign(info, leader, this.#replicaFailed.has(info) ? 'fallback' : 'leader'),
+      onReview: (info, leader) => this.#review(info, leader),
       onUnauthorized: (info, error) => this.#reportUnauthorized(info, error),
     });
   }
@@ -72,6 +85,7 @@ export class ConsumerFetcherManager {
     this.#leaderFinder.add(infos);
     if (this.#running.size > 0) return;
     this.#track(this.#leaderFinder.run());
+    this.#track(this.#leaderFinder.review());
     this.#track(this.#stalled.run());
   }
 
@@ -85,19 +99,10 @@ export class ConsumerFetcherManager {
     return this.#stopping.signal;
   }
 
-  /** The partitions that cannot be fetched at the moment. A silent broker counts long before its connection times out. */
+  /** The partitions that cannot be fetched at the moment. */
   get stalls(): Stall[] {
-    const overdue = [...this.#fetchers.values()].flatMap(({ pending }) => {
-      if (pending === null || pending.dueMs > performance.now()) return [];
-      const { broker, requested, dueMs } = pending;
-      const error = new ConnectorError(
-        'BROKER_UNREACHABLE',
-        `broker ${broker} has not responded to a fetch`,
-        { broker },
-      );
-      return requested.map(({ info }) => ({ info, error, sinceMs: dueMs }));
-    });
-    const all = [...overdue, ...this.#stalled.all, ...this.#unauthorized.values()];
+    const ofFetchers = [...this.#fetchers.values()].flatMap(({ stalls }) => stalls);
+    const all = [...ofFetchers, ...this.#stalled.all, ...this.#unauthorized.values()];
     return [...new Map(all.map((stall) => [stall.info, stall])).values()].filter(
       ({ info }) => info.failure === null,
     );
@@ -118,14 +123,10 @@ export class ConsumerFetcherManager {
     });
   }
 
-  readonly findEnds: Share['findEnds'] = (infos, onOffset, loopEnds) => {
-    const { config, logger } = this.#context;
-    const { cluster } = this.#settings;
-    const isolationLevel = config['isolation.level'];
-    return untilAnyAborted([loopEnds, this.stopped], (signal) =>
-      findEnds(infos, { cluster, isolationLevel, signal, onOffset }, logger),
+  readonly findEnds: Share['findEnds'] = (infos, onEnd, loopEnds) =>
+    untilAnyAborted([loopEnds, this.stopped], (signal) =>
+      findEnds({ ...this.#context, signal }, this.#settings.cluster, infos, onEnd),
     );
-  };
 
   /** Resolves when everything has ended. No message arrives after that. */
   async stop(): Promise<void> {
@@ -134,68 +135,62 @@ export class ConsumerFetcherManager {
     await Promise.all(this.#running);
   }
 
-  /** How to read from the leader of a partition. */
-  #sourceOf(info: PartitionTopicInfo): ReadSource {
-    const rack = this.#context.config['client.rack'];
-    if (rack === undefined || rack === '') return 'leader';
-    return this.#replicaFailed.has(info) ? 'fallback' : 'nearest';
-  }
-
-  #assign(info: PartitionTopicInfo, broker: BrokerEndpoint, source: ReadSource): void {
+  #assign(info: PartitionTopicInfo, leader: Leader, source: ReadSource, broker = leader.broker): void {
     if (this.#stopping.signal.aborted) return;
-    const { config } = this.#context;
-    const { codecs, cluster, onReset } = this.#settings;
-    const address = brokerAddress(broker);
-    const fetcherId = fetcherIdOf(info.topic, info.partition, config['num.consumer.fetchers']);
-    const key = `${fetcherId}-${source}-${broker.id ?? 'unknown'}-${address}`;
-    let fetcher = this.#fetchers.get(key);
-    if (fetcher === undefined) {
-      fetcher = new BrokerFetcher(this.#context, {
-        broker: address,
-        source,
-        codecs,
-        onReset,
-        connect: (signal) => cluster.pool.take(broker, signal),
-        onWait: (infos, error) => this.#addStalled(infos, error),
-        onRead: (one) => this.#read(one),
-        onThrottled: (by) => this.#warnOfQuota(by),
-        onUnauthorized: (one, error) => this.#reportUnauthorized(one, error),
-        onPreferredReplica: (one, id) =>
-          this.#follow(one, source === 'nearest' ? this.#leaderFinder.broker(id) : undefined),
-        onReview: (infos) => {
-          for (const one of infos) this.#replicaFailed.delete(one);
-          this.#lookUpLeaders(infos);
-        },
-        giveBack: (infos, error) => {
-          if (source === 'replica') for (const one of infos) this.#replicaFailed.add(one);
-          this.#addStalled(infos, error, fetcher?.pending?.dueMs);
-          this.#lookUpLeaders(infos);
-        },
-      });
-      this.#fetchers.set(key, fetcher);
-      this.#track(fetcher.run());
-    }
-    fetcher.add(info);
+    const fetcherId = fetcherIdOf(info.topic, info.partition, this.#context.config['num.consumer.fetchers']);
+    const key = `${fetcherId}-${source}-${nameOf(broker)}`;
+    const running = this.#fetchers.get(key);
+    const fetcher = running ?? this.#newFetcher(key, broker, source);
+    this.#fetchers.set(key, fetcher);
+    this.#assignments.set(info, { fetcher, source, leader });
+    fetcher.add(info, leader);
+    if (running === undefined) this.#track(fetcher.run());
   }
 
-  /**
-   * Reads a partition from the replica that its leader has named. Undefined if the address is unknown, or if another
-   * replica has named it: two replicas could name each other forever.
-   */
-  #follow(info: PartitionTopicInfo, replica: BrokerEndpoint | undefined): void {
-    if (replica === undefined) {
-      this.#replicaFailed.add(info);
-      this.#lookUpLeaders([info]);
-    } else {
-      this.#assign(info, replica, 'replica');
-      this.#endIdle();
-    }
+  #newFetcher(key: string, broker: BrokerEndpoint, source: ReadSource): BrokerFetcher {
+    const { codecs, cluster, onReset } = this.#settings;
+    return new BrokerFetcher(this.#context, {
+      broker,
+      source,
+      codecs,
+      onReset,
+      pool: cluster.pool,
+      abandonedSessions: abandonedSessionsAt(cluster, brokerAddress(broker)),
+      onWait: (infos, error) => this.#addStalled(infos, error),
+      onRead: (info) => this.#read(info),
+      onThrottled: (by) => this.#warnOfQuota(by),
+      onUnauthorized: (info, error) => this.#reportUnauthorized(info, error),
+      onReferred: (info, leader, id) => {
+        // Two replicas could name each other forever.
+        const replica = source === 'leader' && id !== null ? cluster.broker(id) : undefined;
+        if (replica === undefined) {
+          this.#replicaFailed.add(info);
+          this.#lookUpLeaders([info]);
+        } else this.#assign(info, leader, 'replica', replica);
+      },
+      onDoubt: (infos) => this.#lookUpLeaders(infos, { thorough: true }),
+      giveBack: (infos, error, dueMs) => {
+        if (source === 'replica') for (const info of infos) this.#replicaFailed.add(info);
+        this.#addStalled(infos, error, dueMs);
+        this.#lookUpLeaders(infos);
+      },
+      onEnd: () => this.#fetchers.delete(key),
+    });
+  }
+
+  /** Moves a partition if anything about its leader has changed, or if the leader must be asked for a replica again. */
+  #review(info: PartitionTopicInfo, leader: Leader): void {
+    const current = this.#assignments.get(info);
+    if (current?.source === 'leader' && isSame(current.leader, leader)) return;
+    current?.fetcher.remove(info);
+    this.#replicaFailed.delete(info);
+    this.#assign(info, leader, 'leader');
   }
 
   /** Their fetcher has released these partitions. */
-  #lookUpLeaders(infos: readonly PartitionTopicInfo[]): void {
-    this.#leaderFinder.add(infos);
-    this.#endIdle();
+  #lookUpLeaders(infos: readonly PartitionTopicInfo[], options?: { thorough: boolean }): void {
+    for (const info of infos) this.#assignments.delete(info);
+    this.#leaderFinder.add(infos, options);
   }
 
   #addStalled(infos: readonly PartitionTopicInfo[], error: ConnectorError, dueMs?: number): void {
@@ -212,6 +207,7 @@ export class ConsumerFetcherManager {
    * been granted.
    */
   #reportUnauthorized(info: PartitionTopicInfo, error: ConnectorError): void {
+    this.#assignments.delete(info);
     this.#stalled.remove(info);
     const key = streamOf(info);
     const reported = this.#unauthorized.get(key);
@@ -235,19 +231,18 @@ export class ConsumerFetcherManager {
     );
   }
 
-  /** Ends fetchers that have no partitions left, including those whose broker failed. */
-  #endIdle(): void {
-    for (const [key, fetcher] of this.#fetchers) {
-      if (!fetcher.isEmpty) continue;
-      this.#fetchers.delete(key);
-      fetcher.stop();
-    }
-  }
-
   #track(run: Promise<void>): void {
     const tracked = run.finally(() => this.#running.delete(tracked));
     this.#running.add(tracked);
   }
+}
+
+function nameOf(broker: BrokerEndpoint): string {
+  return `${broker.id ?? 'unknown'}-${brokerAddress(broker)}`;
+}
+
+function isSame(a: Leader, b: Leader): boolean {
+  return a.epoch === b.epoch && a.topic === b.topic && nameOf(a.broker) === nameOf(b.broker);
 }
 
 function streamOf({ topic, threadId }: PartitionTopicInfo): string {

@@ -1,15 +1,33 @@
+import type { Leader } from '../cluster/Cluster';
 import { keyOf } from '../common/partitionNames';
+import type { TopicPartition } from '../common/types';
 import type { FetchAllowance } from '../stream/memory/PartitionMemory';
 import type { PartitionTopicInfo } from '../stream/PartitionTopicInfo';
 
 /** Which partitions a fetch leaves out: those of full streams, or also those that did not fit into the size limit. */
 export type LeftOut = 'nothing' | 'full' | 'too-much';
 
-/** A partition as it was requested. */
-export interface RequestedPartition extends FetchAllowance {
+/** A partition from its assignment to a fetcher until it leaves. Responses for an earlier assignment do not count. */
+export interface AssignedPartition {
   readonly info: PartitionTopicInfo;
+  readonly key: string;
+  readonly leader: Leader;
+  /** What the last fetch has requested; null if it has left the partition out. */
+  requested: RequestedPartition | null;
+}
+
+/** A partition as it was requested. Fetches that request the same share this object. */
+export interface RequestedPartition extends FetchAllowance {
+  readonly assigned: AssignedPartition;
   readonly revision: number;
   readonly offset: number;
+}
+
+export interface FetchLimits {
+  /** Whether the broker limits the size of the whole response. */
+  readonly brokerLimits: boolean;
+  readonly limitBytes: number;
+  readonly isInSession: boolean;
 }
 
 export interface FetchChoice {
@@ -21,11 +39,11 @@ export interface FetchChoice {
 
 /** The partitions of one fetcher. Those that were fetched last are at the end, so that each gets its turn. */
 export class FetchOrder {
-  readonly #partitions = new Map<string, PartitionTopicInfo>();
+  readonly #partitions = new Map<string, AssignedPartition>();
   /** The partitions of the current fetch. */
   #requested: readonly RequestedPartition[] = [];
 
-  get all(): PartitionTopicInfo[] {
+  get all(): AssignedPartition[] {
     return [...this.#partitions.values()];
   }
 
@@ -33,8 +51,17 @@ export class FetchOrder {
     return this.#partitions.size === 0;
   }
 
-  add(info: PartitionTopicInfo): void {
-    this.#partitions.set(keyOf(info), info);
+  get(at: TopicPartition): AssignedPartition | undefined {
+    return this.#partitions.get(keyOf(at));
+  }
+
+  has(assigned: AssignedPartition): boolean {
+    return this.#partitions.get(assigned.key) === assigned;
+  }
+
+  add(info: PartitionTopicInfo, leader: Leader): void {
+    const key = keyOf(info);
+    this.#partitions.set(key, { info, key, leader, requested: null });
   }
 
   remove(info: PartitionTopicInfo): void {
@@ -42,25 +69,34 @@ export class FetchOrder {
   }
 
   /**
-   * The partitions to request. Their memory is reserved until `settle`.
+   * Which of these partitions to request; null if none has space. Their memory is reserved until `settle`.
    *
    * Before version 3, a fetch has no limit for all partitions together. So the client limits the sum of their sizes,
    * and every requested partition moves to the end of the queue. From version 3 on, all partitions are requested and
    * the broker serves the first ones first, so only partitions that returned messages move to the end.
    */
-  choose(brokerLimits: boolean, limitBytes: number): FetchChoice {
+  choose(candidates: readonly AssignedPartition[], limits: FetchLimits): FetchChoice | null {
+    const { brokerLimits, limitBytes, isInSession } = limits;
     const requested: RequestedPartition[] = [];
     let leftOut: LeftOut = 'nothing';
     let sizeBytes = 0;
     let enoughBytes = Infinity;
-    for (const info of this.#partitions.values()) {
-      if (info.paused || info.failure !== null || info.fetchOffset === null || info.endsInDamage) continue;
-      const isBehind = info.readableEnd > info.fetchOffset;
+    for (const assigned of candidates) {
+      const { info, requested: last } = assigned;
+      const { fetchOffset: offset, revision } = info;
+      assigned.requested = null;
+      if (info.paused || info.failure !== null || offset === null || info.endsInDamage) continue;
+      const unmoved = last?.offset === offset && last.revision === revision ? last : null;
+      const isBehind = info.readableEnd > offset;
       const allowance = info.queue.accepts(info)
         ? info.memory.allowFetch(info.fetchSizeBytes, isBehind)
         : null;
       if (allowance === null) {
-        leftOut = 'full';
+        // An idle partition goes on waiting for its next chunk, as in one long fetch. Otherwise thousands would leave
+        // the session and return whenever their stream is full for a moment.
+        if (isInSession && !isBehind && unmoved?.loanBytes === 0)
+          requested.push((assigned.requested = unmoved));
+        else leftOut = 'full';
         continue;
       }
       const { maxBytes, loanBytes } = allowance;
@@ -70,22 +106,32 @@ export class FetchOrder {
         break;
       }
       if (isBehind && maxBytes < info.fetchSizeBytes) enoughBytes = Math.min(enoughBytes, maxBytes);
-      requested.push({ info, revision: info.revision, offset: info.fetchOffset, maxBytes, loanBytes });
+      const isSame = unmoved?.maxBytes === maxBytes && unmoved.loanBytes === loanBytes;
+      assigned.requested = isSame ? unmoved : { assigned, revision, offset, maxBytes, loanBytes };
+      requested.push(assigned.requested);
       info.queue.budget.borrowedBytes += loanBytes;
     }
-    if (!brokerLimits) for (const { info } of requested) this.moveToEnd(info);
+    if (sizeBytes === 0) return null;
+    if (!brokerLimits) for (const { assigned } of requested) this.moveToEnd(assigned);
     this.#requested = requested;
     return { requested, leftOut, enoughBytes };
   }
 
   /** The fetch has failed, or its chunks are counted by now. */
   settle(): void {
-    for (const { info, loanBytes } of this.#requested) info.queue.budget.borrowedBytes -= loanBytes;
+    for (const { assigned, loanBytes } of this.#requested)
+      assigned.info.queue.budget.borrowedBytes -= loanBytes;
     this.#requested = [];
   }
 
-  moveToEnd(info: PartitionTopicInfo): void {
-    this.remove(info);
-    this.add(info);
+  moveToEnd(assigned: AssignedPartition): void {
+    if (!this.has(assigned)) return;
+    this.#partitions.delete(assigned.key);
+    this.#partitions.set(assigned.key, assigned);
   }
+}
+
+/** Whether the position has been moved since the request. */
+export function isOutdated({ assigned: { info }, revision, offset }: RequestedPartition): boolean {
+  return revision !== info.revision || offset !== info.fetchOffset;
 }

@@ -1,38 +1,39 @@
-import type { Cluster } from '../cluster/Cluster';
+import type { Cluster, Leader } from '../cluster/Cluster';
+import { backoff } from '../common/backoff';
 import { delay } from '../common/delay';
 import { ConnectorError } from '../common/errors';
-import { keyOf } from '../common/partitionNames';
 import { Wakeup } from '../common/Wakeup';
 import type { Context } from '../config/Context';
-import type { BrokerEndpoint } from '../kafka/connection/brokerVersions';
-import { UNKNOWN_TOPIC_OR_PARTITION } from '../kafka/protocol/errorCodes';
 import type { PartitionTopicInfo } from '../stream/PartitionTopicInfo';
 import { isUnauthorized } from './fetchErrors';
 import type { StalledPartitions } from './StalledPartitions';
 
-/**
- * Brokers may not know a new topic for this long. Some brokers report a topic as unknown forever if the client is not
- * authorized to read it.
- */
-const NEW_TOPIC_MS = 10_000;
+/** While partitions have no leader, the pauses between look-ups grow to this. */
+const MAX_PAUSE_MS = 1_000;
 
 export interface LeaderFinderSettings {
   readonly cluster: Cluster;
   /** Collects partitions that have no leader. */
   readonly stalled: StalledPartitions;
+  /** The partitions that fetchers have. Each assignment is a new object. */
+  readonly assignments: ReadonlyMap<PartitionTopicInfo, object>;
   /** Called for each leader that was found. */
-  readonly onLeader: (info: PartitionTopicInfo, broker: BrokerEndpoint) => void;
+  readonly onLeader: (info: PartitionTopicInfo, leader: Leader) => void;
+  /** Called with the current leader of a partition that a fetcher has. */
+  readonly onReview: (info: PartitionTopicInfo, leader: Leader) => void;
   /** Called for a partition that the client is not authorized to read. Its leader is no longer looked up here. */
   readonly onUnauthorized: (info: PartitionTopicInfo, error: ConnectorError) => void;
 }
 
 /**
  * Finds the leaders of partitions (the JVM's leader-finder thread): of all partitions at the start, later of those that
- * fetchers have returned. After each look-up it waits for `refresh.leader.backoff.ms`.
+ * fetchers have returned. After each look-up it waits for at least `refresh.leader.backoff.ms`.
  */
 export class LeaderFinder {
-  /** Partitions whose leader is unknown, by key. */
-  readonly #leaderless = new Map<string, PartitionTopicInfo>();
+  /** Partitions whose leader is unknown, and whether one broker's word is not enough for them. */
+  readonly #leaderless = new Map<PartitionTopicInfo, boolean>();
+  /** Look-ups since partitions were last added. */
+  #retries = 0;
   /** Wakes the loop when partitions have been added. */
   readonly #wakeup = new Wakeup();
   readonly #context: Context;
@@ -43,59 +44,83 @@ export class LeaderFinder {
     this.#settings = settings;
   }
 
-  add(infos: Iterable<PartitionTopicInfo>): void {
-    for (const info of infos) this.#leaderless.set(keyOf(info), info);
+  add(infos: Iterable<PartitionTopicInfo>, { thorough = false } = {}): void {
+    for (const info of infos) this.#leaderless.set(info, thorough);
+    this.#retries = 0;
     this.#wakeup.wake();
-  }
-
-  /** The broker with this id; undefined if the last metadata does not have it. */
-  broker(id: number): BrokerEndpoint | undefined {
-    return this.#settings.cluster.broker(id);
   }
 
   /** Runs until the context's signal is aborted. Never rejects. */
   async run(): Promise<void> {
     const { config, signal } = this.#context;
+    const firstMs = config['refresh.leader.backoff.ms'];
+    const limits = { firstMs: Math.max(1, firstMs), maxMs: Math.max(firstMs, MAX_PAUSE_MS) };
     const isOver = (): boolean => signal.aborted;
     while (!isOver()) {
       if (this.#leaderless.size === 0) {
         await this.#wakeup.wait(signal);
         continue;
       }
+      const pauseMs = Math.max(firstMs, backoff(this.#retries++, limits));
       try {
         await this.#lookUp(signal);
       } catch (error) {
         if (isOver()) return;
-        this.#failed(error);
+        this.#failed(error, pauseMs);
       }
-      await delay(config['refresh.leader.backoff.ms'], signal);
+      await delay(firstMs, signal);
+      await this.#wakeup.wait(signal, pauseMs - firstMs);
     }
   }
 
-  #failed(cause: unknown): void {
+  /**
+   * Looks up the leaders of the assigned partitions every `metadata.max.age.ms`, because a deposed leader may go on
+   * responding without an error. Runs until the context's signal is aborted. Never rejects.
+   */
+  async review(): Promise<void> {
+    const { config, logger, signal } = this.#context;
+    const { cluster, assignments, onReview } = this.#settings;
+    for (;;) {
+      await delay(config['metadata.max.age.ms'], signal);
+      if (signal.aborted) return;
+      const before = new Map(assignments);
+      if (before.size === 0) continue;
+      try {
+        for (const [info, leader] of await cluster.findLeaders([...before.keys()], {
+          signal,
+          thorough: true,
+        })) {
+          // A partition that has moved in the meantime may have a newer leader.
+          if (!ConnectorError.is(leader) && assignments.get(info) === before.get(info))
+            onReview(info, leader);
+        }
+      } catch (error) {
+        logger.debug('the leaders could not be reviewed', { error });
+      }
+    }
+  }
+
+  #failed(cause: unknown, retryInMs: number): void {
     const text = `looking up the leaders failed: ${String(cause)}`;
     const error = ConnectorError.is(cause) ? cause : new ConnectorError('BROKER_ERROR', text, { cause });
-    const { config, events } = this.#context;
-    const { stalled } = this.#settings;
-    for (const info of this.#leaderless.values()) stalled.add(info, error);
-    const retryInMs = config['refresh.leader.backoff.ms'];
-    events.emit('fetch:failed', { broker: error.context.broker ?? null, error, retryInMs });
+    for (const info of this.#leaderless.keys()) this.#settings.stalled.add(info, error);
+    this.#context.events.emit('fetch:failed', { broker: error.context.broker ?? null, error, retryInMs });
   }
 
   async #lookUp(signal: AbortSignal): Promise<void> {
     const { cluster, stalled, onLeader, onUnauthorized } = this.#settings;
-    const leaders = await cluster.findLeaders([...this.#leaderless.values()], { signal });
-    for (const [info, leader] of leaders) {
-      if (!ConnectorError.is(leader)) {
-        this.#leaderless.delete(keyOf(info));
-        onLeader(info, leader.broker);
+    const thorough = [...this.#leaderless.values()].includes(true);
+    for (const [info, leader] of await cluster.findLeaders([...this.#leaderless.keys()], {
+      signal,
+      thorough,
+    })) {
+      if (ConnectorError.is(leader) && !isUnauthorized(leader)) {
+        stalled.add(info, leader);
         continue;
       }
-      const isUnknown = leader.context.brokerCode === UNKNOWN_TOPIC_OR_PARTITION;
-      if (isUnauthorized(leader) || (stalled.add(info, leader) > NEW_TOPIC_MS && isUnknown)) {
-        this.#leaderless.delete(keyOf(info));
-        onUnauthorized(info, leader);
-      }
+      this.#leaderless.delete(info);
+      if (ConnectorError.is(leader)) onUnauthorized(info, leader);
+      else onLeader(info, leader);
     }
   }
 }

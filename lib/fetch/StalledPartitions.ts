@@ -15,6 +15,8 @@ export interface Stall {
   /** By performance.now(). */
   readonly sinceMs: number;
   error: ConnectorError;
+  /** Set if the broker responds, but without the messages that it has. */
+  readonly isEmpty?: true;
 }
 
 interface Entry extends Stall {
@@ -45,10 +47,10 @@ export class StalledPartitions {
   }
 
   /**
-   * Adds a partition, and returns how long its stream has been waiting for it.
+   * Adds a partition, or replaces its error.
    * @param dueMs - when the response was due, if a fetch has received none
    */
-  add(info: PartitionTopicInfo, error: ConnectorError, dueMs = Infinity): number {
+  add(info: PartitionTopicInfo, error: ConnectorError, dueMs = Infinity): void {
     const nowMs = performance.now();
     const known = this.#partitions.get(info);
     const sinceMs = Math.min(nowMs, dueMs);
@@ -56,7 +58,6 @@ export class StalledPartitions {
       this.#partitions.set(info, { info, sinceMs, wantedSinceMs: nowMs, error, isLogged: false });
     else known.error = error;
     this.#wakeup.wake();
-    return nowMs - (known?.wantedSinceMs ?? nowMs);
   }
 
   /** The partition is read again, or no longer wanted. */

@@ -2,12 +2,26 @@ import { ConnectorError } from '../common/errors';
 import type { TopicPartition } from '../common/types';
 import {
   CORRUPT_MESSAGE,
+  INCONSISTENT_TOPIC_ID,
   TOPIC_AUTHORIZATION_FAILED,
+  UNKNOWN_TOPIC_ID,
+  UNKNOWN_TOPIC_OR_PARTITION,
   UNSUPPORTED_COMPRESSION_TYPE,
   UNSUPPORTED_VERSION,
 } from '../kafka/protocol/errorCodes';
 import { errorName } from '../kafka/protocol/errorNames';
 import { lastOffsetOfCut } from '../kafka/records/messageSet';
+import type { AssignedPartition } from './FetchOrder';
+
+/** The partitions that a broker did not serve. */
+export type Failures = Map<AssignedPartition, ConnectorError>;
+
+/** Whether the broker does not know the topic, or knows it by another id. */
+export function isUnknownTopic({ context: { brokerCode } }: ConnectorError): boolean {
+  return [UNKNOWN_TOPIC_OR_PARTITION, UNKNOWN_TOPIC_ID, INCONSISTENT_TOPIC_ID].some(
+    (code) => code === brokerCode,
+  );
+}
 
 /** Whether the client is not authorized to read the topic. The permission may be granted at any time. */
 export function isUnauthorized({ context }: ConnectorError): boolean {
@@ -68,6 +82,24 @@ export function partitionFailure(
         context,
       );
   }
+}
+
+/** The error for a partition whose position the leader has not validated. Only a missing permission is not retriable. */
+export function validationFailure(
+  at: TopicPartition,
+  offset: number,
+  code: number,
+  broker: string,
+): ConnectorError {
+  if (code === TOPIC_AUTHORIZATION_FAILED) return partitionFailure(at, offset, code, broker);
+  const { topic, partition } = at;
+  const text = `validating offset ${offset} of ${topic}/${partition} at ${broker} failed with ${errorName(code)}`;
+  return new ConnectorError('BROKER_UNREACHABLE', text, { topic, partition, broker, brokerCode: code });
+}
+
+export function offsetTooLarge({ topic, partition }: TopicPartition, broker: string): ConnectorError {
+  const text = `broker ${broker} reports an offset above 2^53 for ${topic}/${partition}, which a JavaScript number cannot hold`;
+  return new ConnectorError('OFFSET_INVALID', text, { topic, partition, broker });
 }
 
 /**

@@ -27,7 +27,8 @@ export function* fetchSymptoms(stalls: readonly Stall[]): Generator<Symptom> {
   }
 }
 
-function codeOf({ error }: Stall): HealthProblemCode {
+function codeOf({ error, isEmpty }: Stall): HealthProblemCode {
+  if (isEmpty) return 'FETCH_EMPTY';
   if (isUnauthorized(error)) return 'PARTITION_FAILED';
   return error.context.partition === undefined ? 'BROKER_UNREACHABLE' : 'NO_LEADER';
 }

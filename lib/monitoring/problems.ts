@@ -10,6 +10,7 @@ export type HealthProblemCode =
   | 'NO_LEADER'
   | 'NO_POSITION'
   | 'BROKER_UNREACHABLE'
+  | 'FETCH_EMPTY'
   | 'PARTITION_FAILED'
   | 'STREAM_STALLED'
   | 'COMMIT_FAILED';
@@ -79,6 +80,11 @@ export const PROBLEMS: Readonly<
     thresholdMs: 5_000,
     advice:
       'Check that the broker is running, that its advertised address is reachable, and that it accepts this client without throttling it.',
+  },
+  FETCH_EMPTY: {
+    thresholdMs: 5_000,
+    advice:
+      "Check the broker's log, and its remote storage (remote.fetch.max.wait.ms). The connector keeps trying.",
   },
   PARTITION_FAILED: {
     thresholdMs: 0,

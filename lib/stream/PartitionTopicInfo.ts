@@ -137,10 +137,13 @@ export class PartitionTopicInfo implements TopicPartition {
     this.history = this.fetchHistory = new LogHistory(stored?.topic ?? this.history.topic, stored);
   }
 
-  /** Sets the topic that its leader serves. If that has replaced another one, the positions are forgotten. */
+  /** Called for each new leader, with its topic. If that has replaced another one, the positions are forgotten. */
   bind(topic: TopicIdentity): void {
     this.forgetIfGone();
     this.history.topic = this.fetchHistory.topic = topic;
+    // This leader may have the offset that the last one lacked.
+    this.fetchOffset ??= this.outOfRangeOffset;
+    this.outOfRangeOffset = null;
   }
 
   /** Forgets all positions and everything that is queued or in progress, if they belong to a topic that is gone. */
@@ -157,6 +160,18 @@ export class PartitionTopicInfo implements TopicPartition {
     this.history = new LogHistory(topic);
     this.discardFetched();
     this.queue.onChunk(); // stale chunks take up space until the stream discards them
+  }
+
+  /** The leader has called the fetch position out of range. It is validated again before that is believed. */
+  doubtPosition(): void {
+    this.doubtedOffset = this.fetchOffset;
+    this.fetchHistory.validatedEpoch = NO_EPOCH;
+  }
+
+  /** Nothing more is fetched until a seek. The stream receives the error after the queued messages. */
+  stopFetching(error: ConnectorError): void {
+    this.failure = error;
+    this.queue.put({ kind: 'failure', info: this, revision: this.revision, error });
   }
 
   /**

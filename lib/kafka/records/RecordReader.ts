@@ -166,6 +166,8 @@ export class RecordReader implements MessageRun {
   #varlong(end: number): number {
     const bytes = this.#bytes;
     let at = this.#at;
+    // The sum may round the lowest bit away.
+    const isNegative = ((bytes[at] ?? 0) & 1) === 1;
     let value = 0;
     let power = 1;
     for (let shift = 0; at < end && shift <= LAST_POWER_64; shift += 7) {
@@ -175,7 +177,7 @@ export class RecordReader implements MessageRun {
       power *= SEVEN_BITS + 1;
       if (byte < MORE_BIT) {
         this.#at = at;
-        return value % 2 === 0 ? value / 2 : -(value + 1) / 2;
+        return isNegative ? -(value + 1) / 2 : value / 2;
       }
     }
     throw this.#brokenNumber(at, end);

@@ -143,8 +143,7 @@ describe('a connection that accepts responses of up to 50,000 bytes', () => {
       },
     ]);
     expect(errors[0]?.message).toContain(`needs ${bytes.length} bytes, more than fetch.max.bytes (6400)`);
-    // It was received once, and cost one connection, besides those that look up the leaders.
-    expect(member.recorded.filter(([event]) => event === 'fetch:failed')).toHaveLength(1);
+    // It was received once.
     expect(broker.fetches.filter(({ partitions }) => partitions.some((at) => at.offset === 2))).toHaveLength(
       1,
     );
@@ -166,6 +165,6 @@ describe('a connection that accepts responses of up to 50,000 bytes', () => {
       await readPast(member, member.stream, 1);
     }
     expect(broker.connections).toBe(before);
-    expect(member.recorded.filter(([event]) => event === 'fetch:failed')).toHaveLength(1);
+    expect(member.recorded.filter(([event]) => event === 'fetch:failed')).toEqual([]);
   });
 });

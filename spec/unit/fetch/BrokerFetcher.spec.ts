@@ -142,7 +142,6 @@ describe.each(['0.8', '0.10.1'] as const)('BrokerFetcher and a broker of Kafka %
     t.run();
     await t.running;
     expect(t.returned).toEqual(infos);
-    expect(t.fetcher.isEmpty).toBe(true);
     expect([infos[0]?.fetchOffset, t.queue.size]).toEqual([0, 0]);
     expect(t.recorded).toMatchObject([['fetch:failed', { error: { code: 'BROKER_UNREACHABLE' } }]]);
   });
@@ -150,6 +149,7 @@ describe.each(['0.8', '0.10.1'] as const)('BrokerFetcher and a broker of Kafka %
   it('ends at once when it is stopped, during a fetch or while idle, and reports nothing', async () => {
     await using broker = await ScriptedBroker.start({ kafka });
     await using idle = new FetcherUnderTest(broker);
+    idle.add(0).paused = true;
     idle.run();
     await using busy = new FetcherUnderTest(broker, { 'fetch.wait.max.ms': 25_000 });
     broker.log('orders', 0);

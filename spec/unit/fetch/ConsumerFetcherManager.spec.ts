@@ -1,9 +1,13 @@
-import type { Cluster } from '../../../lib/cluster/Cluster';
 import { fetcherIdOf } from '../../../lib/fetch/ConsumerFetcherManager';
-import { TOPIC_AUTHORIZATION_FAILED } from '../../../lib/kafka/protocol/errorCodes';
+import {
+  NOT_LEADER_OR_FOLLOWER,
+  TOPIC_AUTHORIZATION_FAILED,
+  UNKNOWN_TOPIC_OR_PARTITION,
+} from '../../../lib/kafka/protocol/errorCodes';
 import { ManagerUnderTest } from './support/ManagerUnderTest';
-import { clusterOf, existingTopic, values } from './support/parts';
+import { clusterOf, values } from './support/parts';
 import { ScriptedBroker } from './support/ScriptedBroker';
+import { SkippingClock } from './support/SkippingClock';
 
 describe('ConsumerFetcherManager', () => {
   it('fetches each partition with one fetcher, with num.consumer.fetchers per broker', async () => {
@@ -60,17 +64,69 @@ describe('ConsumerFetcherManager', () => {
     expect(t.recorded.length).toBeGreaterThanOrEqual(6);
   });
 
-  it('waits while there is no leader, with at most one request per refresh.leader.backoff.ms', async () => {
+  it('asks less and less often while there is no leader, without opening connections', async () => {
     await using broker = await ScriptedBroker.start();
     broker.produce('t12', 0, 'a');
     broker.leaderOf = () => null;
     await using t = new ManagerUnderTest(clusterOf([broker]), { 'refresh.leader.backoff.ms': 30 });
     const startedMs = performance.now();
     t.start(1);
-    await t.until('some look-ups', () => broker.metadataRequests >= 4);
-    expect(performance.now() - startedMs).toBeGreaterThan(85);
+    await t.until('some look-ups', () => broker.metadataRequests >= 5);
+    // 30 ms, doubled three times, less the jitter
+    expect(performance.now() - startedMs).toBeGreaterThan(350);
+    expect(broker.connections).toBe(1);
     broker.leaderOf = () => broker;
     await t.until('the message', () => t.got.length === 1);
+  });
+
+  it('opens no connection while the named leader refuses the partition', async () => {
+    await using broker = await ScriptedBroker.start();
+    broker.log('t12', 0).errorCode = NOT_LEADER_OR_FOLLOWER;
+    await using t = new ManagerUnderTest(clusterOf([broker]));
+    t.start(1);
+    await t.until('some fetches', () => broker.fetches.length >= 5);
+    expect(broker.connections).toBe(2);
+  });
+
+  it('keeps waiting for a topic that the brokers do not know, and shows it as stalled', async () => {
+    await using broker = await ScriptedBroker.start();
+    broker.produce('t12', 0, 'a');
+    broker.topicErrors.set('t12', UNKNOWN_TOPIC_OR_PARTITION);
+    await using t = new ManagerUnderTest(clusterOf([broker]));
+    const [info] = t.start(1);
+    await t.until('the stall', () => t.manager.stalls.length > 0);
+    using clock = new SkippingClock();
+    clock.skip(60_000);
+    await t.until('the warning', () => t.warnings.length > 0);
+    const before = broker.metadataRequests;
+    await t.until('another look-up', () => broker.metadataRequests > before);
+    expect(t.manager.stalls).toMatchObject([{ info, error: { retriable: true } }]);
+    broker.topicErrors.clear();
+    await t.until('the message', () => t.got.length > 0);
+    expect([t.got, t.manager.stalls]).toEqual([['0@0'], []]);
+  });
+
+  it('leaves a deposed leader at the next review, even during a fetch, and ignores its response', async () => {
+    await using old = await ScriptedBroker.start({ id: 1 });
+    await using next = await ScriptedBroker.start({ id: 2 });
+    let leader: ScriptedBroker | null = old;
+    old.leaderOf = next.leaderOf = () => leader;
+    old.produce('t12', 0, ...values(2));
+    next.produce('t12', 0, ...values(3));
+    const settings = { 'metadata.max.age.ms': 1000, 'fetch.wait.max.ms': 25_000 };
+    await using t = new ManagerUnderTest(clusterOf([old, next]), settings);
+    t.start(1);
+    await t.until('a waiting fetch', () => old.fetches.length === 2);
+    leader = null;
+    const lookUps = (): number => old.metadataRequests + next.metadataRequests;
+    const before = lookUps();
+    await t.until('a review without a leader', () => lookUps() > before);
+    leader = next;
+    await t.until('the message of the new leader', () => t.got.length === 3);
+    old.produce('t12', 0, 'not', 'replicated');
+    next.produce('t12', 0, 'd');
+    await t.until('its next message', () => next.fetches.length === 3 && t.got.length > 3);
+    expect([t.got, t.recorded, old.fetches.length]).toEqual([['0@0', '0@1', '0@2', '0@3'], [], 2]);
   });
 
   it('logs a partition without a leader once after some seconds, and reads it when it has one', async () => {
@@ -114,22 +170,14 @@ describe('ConsumerFetcherManager', () => {
     expect(t.got.slice(2).sort()).toEqual(['1@0', '2@0']);
   });
 
-  it('survives an unavailable cluster, and requests only topics that exist', async () => {
+  it('survives a look-up that fails', async () => {
     await using broker = await ScriptedBroker.start();
     broker.produce('t12', 0, 'a');
-    let asked = 0;
-    const cluster: Cluster = {
-      ...clusterOf([broker]),
-      existingTopics: (topics) => {
-        asked += 1;
-        if (asked === 1) return Promise.reject(new Error('no ZooKeeper'));
-        return Promise.resolve(asked === 2 ? [] : Array.from(topics, existingTopic));
-      },
-    };
+    const cluster = clusterOf([broker]);
+    jest.spyOn(cluster, 'findLeaders').mockRejectedValueOnce(new Error('no ZooKeeper'));
     await using t = new ManagerUnderTest(cluster);
     t.start(1);
     await t.until('the message', () => t.got.length === 1);
-    expect([asked, broker.metadataRequests]).toEqual([3, 1]);
     expect(t.recorded).toMatchObject([['fetch:failed', { broker: null, retryInMs: 20 }]]);
   });
 
@@ -181,7 +229,7 @@ describe('ConsumerFetcherManager', () => {
       refused,
     );
     await manager.stop();
-    await expect(manager.lookUpOffset(at, 'smallest')).rejects.toMatchObject(refused);
+    await expect(manager.lookUpOffset(at, 'smallest')).rejects.toMatchObject({ name: 'AbortError' });
   });
 });
 

@@ -10,7 +10,6 @@ import { clusterOf, values } from './support/parts';
 import { ScriptedBroker, type ScriptedKafka } from './support/ScriptedBroker';
 
 const OFFSET_NOT_AVAILABLE = 78;
-const REVIEW_MS = 300_000;
 const NEAR = 2;
 
 /** A leader that sends clients in rack "a" to a follower. */
@@ -60,10 +59,6 @@ function offsets(count: number): string[] {
 }
 
 describe('client.rack', () => {
-  afterEach(() => {
-    jest.restoreAllMocks();
-  });
-
   it('reads from the replica that the leader names, and asks the leader only once', async () => {
     await using replicas = await Replicas.start();
     replicas.produce(3);
@@ -78,8 +73,8 @@ describe('client.rack', () => {
   });
 
   it.each([
-    ['without client.rack', '2.4', {}, 10],
-    ['with an empty client.rack', '2.4', { 'client.rack': '' }, 10],
+    ['without client.rack', '2.4', {}, 11],
+    ['with an empty client.rack', '2.4', { 'client.rack': '' }, 11],
     ['with brokers before 2.4', '2.1', { 'client.rack': 'a' }, 10],
     ['if the leader names no replica for the rack', '2.4', { 'client.rack': 'b' }, 11],
   ] as const)('reads from the leader %s', async (_, kafka, settings, version) => {
@@ -89,7 +84,7 @@ describe('client.rack', () => {
     t.start(1);
     expect(await received(t, 3)).toEqual(offsets(3));
     expect(new Set(replicas.leader.fetches.map((fetch) => fetch.version))).toEqual(new Set([version]));
-    expect(replicas.follower.connections).toBe(0);
+    expect(replicas.follower.fetches).toEqual([]);
   });
 
   it.each([
@@ -113,6 +108,16 @@ describe('client.rack', () => {
     expect(new Set(replicas.racks.slice(1))).toEqual(new Set([null]));
     expect(t.recorded).toMatchObject([['fetch:failed', { error: { context: { brokerCode: errorCode } } }]]);
     expect(leader.listed).toEqual([]);
+  });
+
+  it('uses a version that only leaders serve if the epoch is unknown', async () => {
+    await using replicas = await Replicas.start();
+    replicas.leader.leaderEpoch = replicas.follower.leaderEpoch = -1;
+    replicas.produce(3);
+    await using t = replicas.manager();
+    t.start(1);
+    await received(t, 3);
+    expect(new Set(replicas.leader.fetches.map(({ version }) => version))).toEqual(new Set([10]));
   });
 
   it('resets the position only if it is out of range at the leader, too', async () => {
@@ -152,28 +157,23 @@ describe('client.rack', () => {
     expect(replicas.racks.slice(0, 2)).toEqual(['a', null]);
   });
 
-  it('asks the leader again after 5 minutes, also if the replica had failed', async () => {
+  it('asks the leader again after metadata.max.age.ms, also if the replica had failed', async () => {
     await using replicas = await Replicas.start();
     const { follower } = replicas;
-    const now = performance.now.bind(performance);
-    let passedMs = 0;
-    jest.spyOn(performance, 'now').mockImplementation(() => now() + passedMs);
     const asked = (): number => replicas.racks.filter((rack) => rack === 'a').length;
     replicas.produce(3);
-    await using t = replicas.manager();
+    await using t = replicas.manager({ 'client.rack': 'a', 'metadata.max.age.ms': 1000 });
     t.start(1);
     await received(t, 3);
-    passedMs = REVIEW_MS;
     await t.until('a second question', () => asked() === 2);
     follower.log('t12', 0).errorCode = REPLICA_NOT_AVAILABLE;
     replicas.produce(3);
     await received(t, 6);
     follower.log('t12', 0).errorCode = 0;
     const before = follower.fetches.length;
-    passedMs = 2 * REVIEW_MS;
     await t.until('the replica again', () => follower.fetches.length > before);
     replicas.produce(3);
     expect(await received(t, 9)).toEqual(offsets(9));
-    expect(asked()).toBe(3);
+    expect(asked()).toBeGreaterThanOrEqual(3);
   });
 });

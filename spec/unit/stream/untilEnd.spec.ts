@@ -41,7 +41,8 @@ describe.each(Object.entries(LOOPS))("%s with until: 'end'", (_, loop) => {
   });
 
   it('ends on a stream without partitions', async () => {
-    await using member = new MemberUnderTest(clusterOf([]));
+    await using broker = await brokerWith(0);
+    await using member = new MemberUnderTest(clusterOf([broker]));
     await member.claim([]);
     expect(await readAll(member)).toEqual([]);
   });
@@ -104,6 +105,20 @@ describe.each(Object.entries(LOOPS))("%s with until: 'end'", (_, loop) => {
     expect(await readAll(member)).toEqual(range(0, 0, 1));
   });
 
+  it('ends after the log has become shorter than the messages in the queue', async () => {
+    await using broker = await brokerWith(5);
+    await using member = new MemberUnderTest(clusterOf([broker]));
+    await member.claim([0]);
+    await until('the queued messages', () => member.stream.queue.size === 1);
+    for await (const { offset } of member.stream) if (offset === 2) break;
+    broker.log('orders', 0).truncate(1);
+    await until(
+      'the reset',
+      () => member.recorded.filter(([event]) => event === 'offset:reset').length === 2,
+    );
+    expect(await readAll(member)).toEqual(['0@0', '0@3', '0@4']);
+  });
+
   it('reads other partitions while an end is unknown, and keeps known ends in a rebalance', async () => {
     await using broker = await brokerWith(1, 3);
     broker.log('orders', 1).listErrorCode = NOT_LEADER;
@@ -129,6 +144,14 @@ describe.each(Object.entries(LOOPS))("%s with until: 'end'", (_, loop) => {
     await expect(readAll(member)).rejects.toMatchObject({ code: 'MESSAGE_CORRUPT' });
     await member.consumption.seek(member.at(0), 2);
     expect(await readAll(member)).toEqual(['0@2']);
+  });
+
+  it('rejects if the end is too large for a number', async () => {
+    await using broker = await brokerWith(0);
+    broker.log('orders', 0).end = Infinity;
+    await using member = new MemberUnderTest(clusterOf([broker]));
+    await member.claim([0]);
+    await expect(readAll(member)).rejects.toMatchObject({ code: 'OFFSET_INVALID' });
   });
 
   it('rejects without the permission to read the topic', async () => {

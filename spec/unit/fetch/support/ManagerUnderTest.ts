@@ -16,10 +16,12 @@ export class ManagerUnderTest implements AsyncDisposable {
   readonly queue = new BlockingQueue(2);
   readonly got: string[] = [];
   readonly warnings: string[] = [];
+  readonly #cluster: Cluster;
 
   constructor(cluster: Cluster, settings: Partial<ConnectorConfig> = {}) {
     const { events, recorded } = recordedEvents();
     this.recorded = recorded;
+    this.#cluster = cluster;
     const config = configOf({ 'refresh.leader.backoff.ms': 20, ...settings });
     const logger = { ...silentLogger, warn: (message: string) => void this.warnings.push(message) };
     this.manager = new ConsumerFetcherManager(contextOf({ config, events, logger }), {
@@ -48,5 +50,6 @@ export class ManagerUnderTest implements AsyncDisposable {
 
   async [Symbol.asyncDispose](): Promise<void> {
     await this.manager.stop();
+    this.#cluster.pool.closeAll();
   }
 }

@@ -1,33 +1,43 @@
 import { ByteReader } from '../../../../lib/kafka/protocol/encoding/ByteReader';
-import { array, bytes, int16, int32, int64, int8, string } from '../../kafka/support/bytes';
+import { ByteWriter } from '../../../../lib/kafka/protocol/encoding/ByteWriter';
+import type { Type } from '../../../../lib/kafka/protocol/encoding/types';
+import { FETCH } from '../../../../lib/kafka/protocol/fetch';
+import { LIST_OFFSETS } from '../../../../lib/kafka/protocol/listOffsets';
+import { METADATA } from '../../../../lib/kafka/protocol/metadata';
+import { OFFSET_FOR_LEADER_EPOCH } from '../../../../lib/kafka/protocol/offsetForLeaderEpoch';
+import { byTopic } from '../../../../lib/kafka/protocol/topicGroups';
 import {
   ancient,
   API_VERSIONS,
   apiVersionsBody,
   FakeBroker,
   frame,
-  METADATA,
   type ReceivedRequest,
 } from '../../kafka/support/FakeBroker';
 import { ScriptedLog } from './ScriptedLog';
 
-const FETCH = 1;
-const LIST_OFFSETS = 2;
 const OUT_OF_RANGE = 1;
 const UNKNOWN_PARTITION = 3;
 const LEADERLESS = 5;
 const NOTHING = Buffer.alloc(0);
 const NO_REPLICA = -1;
-const LARGEST = -1;
-/** The highest versions of Fetch, ListOffsets and Metadata that it can respond to. 0.8 does not report them. */
-const APIS = {
-  '0.10.1': [3, 1, 1],
-  '0.11': [5, 2, 4],
-  '2.1': [10, 2, 4],
-  '2.4': [11, 2, 4],
+const APIS = [FETCH, LIST_OFFSETS, METADATA, OFFSET_FOR_LEADER_EPOCH];
+/** The highest version of each of them. 0.8 does not report any. */
+const VERSIONS = {
+  '0.10.1': [3, 1, 2],
+  '0.11': [5, 2, 4, 0],
+  '2.1': [10, 4, 7, 2],
+  '2.4': [11, 5, 9, 3],
+  '3.9': [17, 9, 12, 4],
 } as const;
 
-export type ScriptedKafka = '0.8' | keyof typeof APIS;
+interface Layout<Request, Response> {
+  readonly flexibleSince: number;
+  readonly request: Pick<Type<Request, never>, 'read'>;
+  readonly response: Pick<Type<unknown, Response>, 'write'>;
+}
+
+export type ScriptedKafka = '0.8' | keyof typeof VERSIONS;
 
 /** A partition as a fetch has requested it. */
 export interface SeenPosition {
@@ -35,6 +45,7 @@ export interface SeenPosition {
   readonly partition: number;
   readonly offset: number;
   readonly maxBytes: number;
+  readonly currentLeaderEpoch: number;
 }
 
 export interface SeenFetch {
@@ -67,7 +78,7 @@ export interface ScriptedBrokerOptions {
 
 /**
  * A broker on a loopback socket that keeps its logs in memory, counts its requests, and fails on demand. It
- * responds to ApiVersions, Metadata, ListOffsets and Fetch; `kafka: '0.8'` knows only v0.
+ * has only the requests of fetchers, and neither topic ids nor fetch sessions; `kafka: '0.8'` knows only v0.
  */
 export class ScriptedBroker implements AsyncDisposable {
   readonly id: number;
@@ -75,6 +86,8 @@ export class ScriptedBroker implements AsyncDisposable {
   readonly endpoint: { readonly id: number; readonly host: string; readonly port: number };
   /** The leaders in metadata responses. By default this broker leads every partition that it has a log of. */
   leaderOf: (topic: string, partition: number) => ScriptedBroker | null = () => this;
+  /** In metadata responses. */
+  leaderEpoch = 0;
   /** Other brokers in metadata responses, besides the leaders. */
   readonly others = new Set<ScriptedBroker>();
   /** The id of the replica that a client with this rack is sent to, if it says its rack. */
@@ -95,6 +108,9 @@ export class ScriptedBroker implements AsyncDisposable {
   isDeaf = false;
   readonly fetches: SeenFetch[] = [];
   readonly listed: string[] = [];
+  /** The epochs whose ends were requested. */
+  readonly validated: number[] = [];
+  /** Without those for no topic, which only check the cluster. */
   metadataRequests = 0;
   /** The most fetches that ran at once on one connection. */
   maxInFlight = 0;
@@ -114,12 +130,7 @@ export class ScriptedBroker implements AsyncDisposable {
       kafka === '0.8'
         ? ancient(handle)
         : (request) => {
-            const [fetch, listOffsets, metadata] = APIS[kafka];
-            const apis = [
-              [FETCH, 0, fetch],
-              [LIST_OFFSETS, 0, listOffsets],
-              [METADATA, 0, metadata],
-            ] as const;
+            const apis = VERSIONS[kafka].map((max, at) => [APIS[at]?.key ?? -1, 0, max] as const);
             if (request.apiKey === API_VERSIONS) this.#respond(request, apiVersionsBody(apis));
             else handle(request);
           };
@@ -164,113 +175,107 @@ export class ScriptedBroker implements AsyncDisposable {
   }
 
   #handle(request: ReceivedRequest): void {
-    const reader = new ByteReader(request.body);
-    switch (request.apiKey) {
-      case METADATA:
-        this.#metadata(request, reader);
-        return;
-      case LIST_OFFSETS:
-        this.#listOffsets(request, reader);
-        return;
-      case FETCH:
-        void this.#fetch(request, reader);
-    }
+    if (request.apiKey === METADATA.key) this.#metadata(request);
+    else if (request.apiKey === LIST_OFFSETS.key) this.#listOffsets(request);
+    else if (request.apiKey === OFFSET_FOR_LEADER_EPOCH.key) this.#epochEnds(request);
+    else void this.#fetch(request);
   }
 
-  #metadata(request: ReceivedRequest, reader: ByteReader): void {
-    this.metadataRequests += 1;
-    const version = request.apiVersion;
-    const since1 = (part: Buffer): Buffer => (version > 0 ? part : NOTHING);
-    const since4 = (part: Buffer): Buffer => (version === 4 ? part : NOTHING);
-    const partitionsOf = (topic: string): number[] =>
-      [...this.#logs.keys()].flatMap((key) =>
-        key.startsWith(`${topic}/`) ? [Number(key.split('/')[1])] : [],
-      );
+  /** Returns the fields of a request, and the function that responds to it. */
+  #open<Request, Response>(
+    api: Layout<Request, Response>,
+    request: ReceivedRequest,
+  ): [Request, (response: Response) => void] {
+    const { body, apiVersion: version } = request;
+    const isFlexible = version >= api.flexibleSince;
+    const reader = new ByteReader(body, version, isFlexible);
+    reader.tags();
+    const respond = (response: Response): void => {
+      const writer = new ByteWriter(version, isFlexible);
+      if (isFlexible) writer.unsignedVarint(0); // the tags of the header
+      api.response.write(writer, response);
+      this.#respond(request, writer.toBuffer());
+    };
+    return [api.request.read(reader), respond];
+  }
+
+  #metadata(request: ReceivedRequest): void {
+    const [fields, respond] = this.#open(METADATA, request);
+    const known = Array.from(this.#logs.keys(), (key) => key.split('/'));
+    const wantsAll = fields.topics === null || (request.apiVersion === 0 && fields.topics.length === 0);
+    const names = wantsAll ? known.map(([topic]) => topic) : fields.topics.map(({ name }) => name);
+    if (wantsAll || names.length > 0) this.metadataRequests += 1;
     const brokers = new Set<ScriptedBroker>([this, ...this.others]);
-    const topics = reader.array(2, () => {
-      const topic = reader.string();
-      const errorCode = this.topicErrors.get(topic) ?? 0;
-      const partitions = (errorCode === 0 ? partitionsOf(topic) : []).map((partition) => {
-        const leader = this.leaderOf(topic, partition);
+    const topics = Array.from(new Set(names), (given) => {
+      const name = given ?? '';
+      const errorCode = this.topicErrors.get(name) ?? 0;
+      const partitions = (errorCode === 0 ? known.filter(([topic]) => topic === name) : []).map(([, id]) => {
+        const leader = this.leaderOf(name, Number(id));
         if (leader !== null) brokers.add(leader);
-        return [
-          int16(leader === null ? LEADERLESS : 0),
-          int32(partition),
-          int32(leader?.id ?? -1),
-          int32(0),
-          int32(0),
-        ];
+        return {
+          errorCode: leader === null ? LEADERLESS : 0,
+          partitionIndex: Number(id),
+          leaderId: leader?.id ?? -1,
+          leaderEpoch: this.leaderEpoch,
+        };
       });
-      return [int16(errorCode), string(topic), since1(int8(0)), array(partitions)];
+      return { errorCode, name, partitions };
     });
-    const endpoints = Array.from(brokers, ({ endpoint: { id, host, port } }) => [
-      ...[int32(id), string(host), int32(port)],
-      since1(string(null)),
-    ]);
-    const parts = [
-      since4(int32(0)),
-      array(endpoints),
-      since4(string(null)),
-      since1(int32(-1)),
-      array(topics),
-    ];
-    this.#respond(request, Buffer.concat(parts));
+    respond({ brokers: Array.from(brokers, ({ id, endpoint }) => ({ ...endpoint, nodeId: id })), topics });
   }
 
-  #listOffsets(request: ReceivedRequest, reader: ByteReader): void {
-    reader.int32();
-    const version = request.apiVersion;
-    if (version >= 2) reader.int8();
-    const topics = reader.array(6, () => {
-      const topic = reader.string();
-      const partitions = reader.array(12, () => {
-        const partition = reader.int32();
-        const time = reader.int64();
-        if (version === 0) reader.int32();
-        this.listed.push(`${topic}/${partition}`);
-        const { listErrorCode: errorCode, start, end } = this.log(topic, partition);
-        const offset = int64(time === LARGEST ? end : start);
-        const offsets = version === 0 ? array(errorCode === 0 ? [[offset]] : []) : NOTHING;
-        const stamped =
-          version === 0 ? NOTHING : Buffer.concat([int64(-1), errorCode === 0 ? offset : int64(-1)]);
-        return [int32(partition), int16(errorCode), offsets, stamped];
-      });
-      return [string(topic), array(partitions)];
+  #listOffsets(request: ReceivedRequest): void {
+    const [{ topics }, respond] = this.#open(LIST_OFFSETS, request);
+    respond({
+      topics: topics.map(({ name, partitions }) => ({
+        name,
+        partitions: partitions.map(({ partitionIndex, timestamp }) => {
+          this.listed.push(`${name}/${partitionIndex}`);
+          const log = this.log(name, partitionIndex);
+          const errorCode = log.listErrorCode;
+          const offset = errorCode === 0 ? log.offsetAt(timestamp) : -1;
+          return { partitionIndex, errorCode, offset, oldStyleOffsets: offset < 0 ? [] : [offset] };
+        }),
+      })),
     });
-    this.#respond(request, Buffer.concat([version >= 2 ? int32(0) : NOTHING, array(topics)]));
   }
 
-  async #fetch(request: ReceivedRequest, reader: ByteReader): Promise<void> {
+  #epochEnds(request: ReceivedRequest): void {
+    const [{ topics }, respond] = this.#open(OFFSET_FOR_LEADER_EPOCH, request);
+    respond({
+      topics: topics.map(({ topic, partitions }) => ({
+        topic,
+        partitions: partitions.map(({ partition, leaderEpoch }) => {
+          this.validated.push(leaderEpoch);
+          return { partition, ...this.log(topic, partition).endOfEpoch(leaderEpoch) };
+        }),
+      })),
+    });
+  }
+
+  async #fetch(request: ReceivedRequest): Promise<void> {
     const { connection, apiVersion: version } = request;
-    reader.int32();
-    const maxWaitMs = reader.int32();
-    const minBytes = reader.int32();
-    const maxBytes = version >= 3 ? reader.int32() : Number.POSITIVE_INFINITY;
-    const isolationLevel = version >= 4 ? reader.int8() : -1;
-    if (version >= 7) reader.int64(); // session
-    const partitions = reader
-      .array(6, () => {
-        const topic = reader.string();
-        return reader.array(16, () => {
-          const partition = reader.int32();
-          if (version >= 9) reader.int32();
-          const offset = reader.int64();
-          if (version >= 5) reader.int64();
-          return { topic, partition, offset, maxBytes: reader.int32() };
-        });
-      })
-      .flat();
-    if (version >= 7) reader.array(6, () => undefined); // partitions to remove from the session
-    const rack = version >= 11 ? reader.string() : null;
+    const [{ maxWaitMs, minBytes, maxBytes, isolationLevel, rackId, topics }, respond] = this.#open(
+      FETCH,
+      request,
+    );
     const seen: SeenFetch = {
       atMs: performance.now(),
       version,
       maxWaitMs,
       minBytes,
-      maxBytes,
-      isolationLevel,
-      rack,
-      partitions,
+      maxBytes: version >= 3 ? maxBytes : Number.POSITIVE_INFINITY,
+      isolationLevel: version >= 4 ? isolationLevel : -1,
+      rack: version >= 11 ? rackId : null,
+      partitions: topics.flatMap(({ topic, partitions }) =>
+        partitions.map(({ partition, fetchOffset, partitionMaxBytes, currentLeaderEpoch }) => ({
+          topic,
+          partition,
+          offset: fetchOffset,
+          maxBytes: partitionMaxBytes,
+          currentLeaderEpoch,
+        })),
+      ),
     };
     this.fetches.push(seen);
     const inFlight = (this.#inFlight.get(connection) ?? 0) + 1;
@@ -278,37 +283,17 @@ export class ScriptedBroker implements AsyncDisposable {
     this.maxInFlight = Math.max(this.maxInFlight, inFlight);
     this.onFetch(seen);
     await this.gate;
-    const responses = await this.#whenReady(seen);
+    const fetched = await this.#whenReady(seen);
     this.#inFlight.set(connection, inFlight - 1);
-    const byTopic = new Map<string, (readonly Buffer[])[]>();
-    for (const {
-      topic,
-      partition,
-      errorCode,
-      highWatermark,
-      preferredReplica,
-      aborted,
-      records,
-    } of responses) {
-      const group = byTopic.get(topic) ?? [];
-      const transactions = isolationLevel === 1 ? aborted : null;
-      group.push([
-        ...[int32(partition), int16(errorCode), int64(highWatermark)],
-        version >= 4 ? int64(highWatermark) : NOTHING,
-        version >= 5 ? int64(0) : NOTHING,
-        version >= 4 ? transactionsBody(transactions) : NOTHING,
-        version >= 11 ? int32(preferredReplica) : NOTHING,
-        bytes(records),
-      ]);
-      byTopic.set(topic, group);
-    }
-    const topics = Array.from(byTopic, ([topic, group]) => [string(topic), array(group)]);
-    const parts = [
-      version >= 1 ? int32(this.throttleMs) : NOTHING,
-      version >= 7 ? Buffer.concat([int16(this.fetchErrorCode), int32(0)]) : NOTHING,
-      array(this.fetchErrorCode === 0 || version < 7 ? topics : []),
-    ];
-    this.#respond(request, Buffer.concat(parts));
+    const isRefused = this.fetchErrorCode !== 0 && version >= 7;
+    const responses = byTopic(isRefused ? [] : fetched, (one) => ({
+      ...one,
+      partitionIndex: one.partition,
+      lastStableOffset: one.highWatermark,
+      abortedTransactions: isolationLevel === 1 ? one.aborted : null,
+      preferredReadReplica: one.preferredReplica,
+    })).map(({ name, partitions }) => ({ topic: name, partitions }));
+    respond({ throttleTimeMs: this.throttleMs, errorCode: this.fetchErrorCode, responses });
   }
 
   /** Responds like a broker: at once if there are messages, otherwise when there are, or when the time is over. */
@@ -368,14 +353,9 @@ export class ScriptedBroker implements AsyncDisposable {
   #respond({ socket, correlationId, apiKey }: ReceivedRequest, body: Buffer): void {
     if (this.isDeaf) return;
     const response = frame(correlationId, body);
-    if (this.closesInResponse && apiKey === FETCH) {
+    if (this.closesInResponse && apiKey === FETCH.key) {
       this.closesInResponse = false;
       socket.end(response.subarray(0, response.length / 2));
     } else if (!socket.destroyed) socket.write(response);
   }
-}
-
-function transactionsBody(aborted: ScriptedLog['aborted'] | null): Buffer {
-  if (aborted === null) return int32(-1);
-  return array(aborted.map(({ producerId, firstOffset }) => [int64(producerId), int64(firstOffset)]));
 }

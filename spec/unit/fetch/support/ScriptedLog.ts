@@ -1,5 +1,8 @@
 import { entry, type SpecMessage } from '../../kafka/support/encodeMessageSet';
 
+/** The timestamps of ListOffsets that have a meaning. */
+const [LARGEST, NEWEST, SMALLEST_LOCAL] = [-1, -3, -4];
+
 /** The log of one partition, as a broker stores it. */
 export class ScriptedLog {
   readonly #entries: { readonly offset: number; readonly bytes: Buffer }[] = [];
@@ -7,6 +10,13 @@ export class ScriptedLog {
   start = 0;
   /** The offset after the last message. */
   end = 0;
+  /** The first offset that is not only in remote storage. */
+  localStart = 0;
+  /** The response to OffsetForLeaderEpoch. */
+  endOfEpoch = (leaderEpoch: number): { leaderEpoch?: number; endOffset?: number; errorCode?: number } => ({
+    leaderEpoch,
+    endOffset: this.end,
+  });
   /** The error code that is returned instead of messages. */
   errorCode = 0;
   /** The error code in responses to ListOffsets. */
@@ -32,6 +42,19 @@ export class ScriptedLog {
   deleteBelow(offset: number): void {
     this.start = offset;
     this.end = Math.max(this.end, offset);
+  }
+
+  /** Deletes everything from this offset on. */
+  truncate(offset: number): void {
+    this.#entries.length = this.#entries.findLastIndex((one) => one.offset < offset) + 1;
+    this.end = offset;
+  }
+
+  /** The response to ListOffsets. */
+  offsetAt(timestamp: number): number {
+    if (timestamp === LARGEST) return this.end;
+    if (timestamp === NEWEST) return this.#entries.at(-1)?.offset ?? -1;
+    return timestamp === SMALLEST_LOCAL ? Math.max(this.start, this.localStart) : this.start;
   }
 
   read(offset: number, maxBytes: number): Buffer {

@@ -1,4 +1,5 @@
-import type { Cluster, ExistingTopic } from '../../../../lib/cluster/Cluster';
+import { Cluster, type Leader } from '../../../../lib/cluster/Cluster';
+import { TopicIdentity } from '../../../../lib/cluster/TopicIdentity';
 import { ConnectorError } from '../../../../lib/common/errors';
 import { Events, type ConnectorEvents } from '../../../../lib/common/events';
 import { silentLogger } from '../../../../lib/common/logger';
@@ -8,7 +9,8 @@ import { resolveConfig, type ResolvedConfig } from '../../../../lib/config/resol
 import { BrokerFetcher } from '../../../../lib/fetch/BrokerFetcher';
 import { builtInCodecs } from '../../../../lib/kafka/compression/codecs';
 import { BrokerConnection } from '../../../../lib/kafka/connection/BrokerConnection';
-import { brokerAddress } from '../../../../lib/kafka/connection/brokerVersions';
+import { brokerAddress, type BrokerEndpoint } from '../../../../lib/kafka/connection/brokerVersions';
+import { NO_EPOCH } from '../../../../lib/kafka/protocol/leaderEpoch';
 import { BlockingQueue, type Chunk } from '../../../../lib/stream/BlockingQueue';
 import type { PartitionTopicInfo } from '../../../../lib/stream/PartitionTopicInfo';
 import { infoOf } from '../../stream/support/parts';
@@ -33,6 +35,7 @@ const RECORDED = [
   'fetch:failed',
   'offset:reset',
   'offsets:committed',
+  'partition:truncated',
   'partitions:released',
   'partitions:lost',
 ] as const;
@@ -46,23 +49,20 @@ export function recordedEvents(): { events: Events; recorded: RecordedEvent[] } 
   return { events, recorded };
 }
 
-/** A topic that is not being deleted. */
-export function existingTopic(name: string): ExistingTopic {
-  return { name, isToBeDeleted: false };
-}
-
-/** The list of brokers replaces ZooKeeper. */
+/** A cluster that knows these brokers from `bootstrap.servers`. Its connections stay open until `pool.closeAll()`. */
 export function clusterOf(
-  brokers: readonly ScriptedBroker[],
+  brokers: readonly { readonly endpoint: BrokerEndpoint }[],
   timeoutMs = 5000,
   maxFrameBytes = 2 ** 26,
 ): Cluster {
-  return {
-    brokers: () => Promise.resolve(brokers.map(({ endpoint }) => endpoint)),
-    existingTopics: (topics) => Promise.resolve(Array.from(topics, existingTopic)),
+  const config = configOf({
+    'bootstrap.servers': brokers.map(({ endpoint }) => brokerAddress(endpoint)).join(),
+    'socket.timeout.ms': timeoutMs,
+  });
+  return new Cluster(contextOf({ config }), {
     connect: (broker, signal) =>
       BrokerConnection.connect(broker, { clientId: 'spec', timeoutMs, maxFrameBytes, signal }),
-  };
+  });
 }
 
 /** "partition@offset" of each queued message; "partition!CODE" for failures, "partition>position" for resets. */
@@ -91,6 +91,11 @@ export class FetcherUnderTest implements AsyncDisposable {
   readonly config: ResolvedConfig;
   readonly recorded: RecordedEvent[];
   readonly returned: PartitionTopicInfo[] = [];
+  readonly warnings: string[] = [];
+  /** Handed back without an error. They are added again at once. */
+  readonly doubted: PartitionTopicInfo[] = [];
+  /** Of the partitions that are added from now on. */
+  leader: Leader;
   readonly unauthorized: (readonly [PartitionTopicInfo, ConnectorError])[] = [];
   /** How often throttling was reported. */
   throttled = 0;
@@ -98,24 +103,32 @@ export class FetcherUnderTest implements AsyncDisposable {
   readonly queue: BlockingQueue;
   /** Resolves when the fetcher has ended. */
   running: Promise<void> = Promise.resolve();
+  readonly #cluster: Cluster;
 
   constructor(broker: ScriptedBroker, settings: Partial<ConnectorConfig> = {}, timeoutMs?: number) {
     this.config = configOf(settings);
     const { events, recorded } = recordedEvents();
     this.recorded = recorded;
-    const cluster = clusterOf([broker], timeoutMs);
-    this.fetcher = new BrokerFetcher(contextOf({ config: this.config, events }), {
-      broker: brokerAddress(broker.endpoint),
+    this.#cluster = clusterOf([broker], timeoutMs);
+    this.leader = { broker: broker.endpoint, epoch: NO_EPOCH, topic: new TopicIdentity() };
+    const logger = { ...silentLogger, warn: (text: string) => void this.warnings.push(text) };
+    this.fetcher = new BrokerFetcher(contextOf({ config: this.config, events, logger }), {
+      broker: broker.endpoint,
       source: 'leader',
       codecs: builtInCodecs,
-      connect: (signal) => cluster.connect(broker.endpoint, signal),
+      pool: this.#cluster.pool,
+      abandonedSessions: [],
       onReset: () => undefined,
       onWait: () => undefined,
       onRead: () => undefined,
       onThrottled: () => void (this.throttled += 1),
       onUnauthorized: (info, error) => this.unauthorized.push([info, error]),
-      onPreferredReplica: () => undefined,
-      onReview: () => undefined,
+      onReferred: () => undefined,
+      onDoubt: (infos) => {
+        this.doubted.push(...infos);
+        for (const info of infos) this.fetcher.add(info, this.leader);
+      },
+      onEnd: () => undefined,
       giveBack: (infos) => this.returned.push(...infos),
     });
     this.queue = this.newQueue();
@@ -128,11 +141,14 @@ export class FetcherUnderTest implements AsyncDisposable {
   }
 
   /** A partition of `orders`, fetched from now on. */
-  add(partition: number, at: { stored?: number | null; queue?: BlockingQueue } = {}): PartitionTopicInfo {
-    const { stored = 0, queue = this.queue } = at;
-    const info = infoOf(queue, { partition, stored });
+  add(
+    partition: number,
+    at: { stored?: number | null; epoch?: number; queue?: BlockingQueue } = {},
+  ): PartitionTopicInfo {
+    const { stored = 0, epoch = NO_EPOCH, queue = this.queue } = at;
+    const info = infoOf(queue, { partition, stored, epoch });
     info.fetchSizeBytes = this.config['fetch.message.max.bytes'];
-    this.fetcher.add(info);
+    this.fetcher.add(info, this.leader);
     return info;
   }
 
@@ -143,6 +159,7 @@ export class FetcherUnderTest implements AsyncDisposable {
   async [Symbol.asyncDispose](): Promise<void> {
     this.fetcher.stop();
     await this.running;
+    this.#cluster.close();
   }
 }
 

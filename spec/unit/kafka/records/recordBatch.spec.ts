@@ -44,6 +44,19 @@ const NULLS = Buffer.concat([varint(-1), varint(-1)]);
 const NO_HEADERS = varint(0);
 
 describe('record batches', () => {
+  it('round timestamps above 2^53, such as those in nanoseconds', () => {
+    const nanos = 1_700_000_000_123_456_789n;
+    const set = encodeBatch({
+      baseOffset: 0,
+      baseTimestamp: nanos,
+      records: [0n, 1n - nanos].map((timestampDelta, offsetDelta) => ({ offsetDelta, timestampDelta })),
+    });
+    const cursor = new MessageCursor(set, 0, 't', 0);
+    expect([cursor.advance(), cursor.timestamp]).toEqual([true, Number(nanos)]);
+    expect(cursor.advance()).toBe(true);
+    expect(Math.abs(cursor.timestamp ?? NaN)).toBeLessThan(1_000);
+  });
+
   it('have offsets, timestamps, keys, values and headers', () => {
     const set = encodeBatch({
       baseOffset: 100,

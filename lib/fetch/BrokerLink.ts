@@ -1,0 +1,104 @@
+import type { Cluster } from '../cluster/Cluster';
+import { keyOf } from '../common/partitionNames';
+import type { TopicPartition } from '../common/types';
+import { withinTime } from '../common/withinTime';
+import type { Context } from '../config/Context';
+import type { BrokerConnection } from '../kafka/connection/BrokerConnection';
+import { brokerAddress } from '../kafka/connection/brokerVersions';
+import { FETCH, fetchRequest, type FetchArguments, type FetchResponse } from '../kafka/protocol/fetch';
+import { listOffsetsRequest, type ListedOffset, type OffsetQuery } from '../kafka/protocol/listOffsets';
+import {
+  offsetForLeaderEpochRequest,
+  type EpochEnd,
+  type EpochQuery,
+} from '../kafka/protocol/offsetForLeaderEpoch';
+import type { KafkaRequest } from '../kafka/protocol/wire';
+import type { AssignedPartition } from './FetchOrder';
+import { holdsBack } from './FetchPace';
+
+/**
+ * Brokers may delay a response for any time to enforce a quota. The Java consumer waits this long (request.timeout.ms).
+ */
+const MAX_HOLD_MS = 305_000;
+/** For the check whether a silent broker is alive. */
+const ALIVE_LIMIT_MS = 5_000;
+
+/** The requests of one fetcher on its own connection. The context's signal aborts them. */
+export class BrokerLink {
+  readonly connection: BrokerConnection;
+  /** `host:port`, for log and error messages. */
+  readonly broker: string;
+  readonly #context: Context;
+  readonly #pool: Cluster['pool'];
+
+  constructor(context: Context, pool: Cluster['pool'], connection: BrokerConnection) {
+    this.#context = context;
+    this.#pool = pool;
+    this.connection = connection;
+    this.broker = brokerAddress(connection.broker);
+  }
+
+  /** @param onHeldBack - called when the response is overdue although the broker is alive: it enforces a quota */
+  fetch(args: FetchArguments, onHeldBack: () => void): Promise<FetchResponse> {
+    const { config, signal } = this.#context;
+    const request = fetchRequest(args);
+    const startedMs = performance.now();
+    const isHeldBack = async (): Promise<boolean> => {
+      if (performance.now() - startedMs > MAX_HOLD_MS || !(await this.#isAlive(args))) return false;
+      onHeldBack();
+      return true;
+    };
+    return this.connection.request(request, {
+      signal,
+      timeoutMs: config['socket.timeout.ms'],
+      ...(holdsBack(this.fetchVersion(args.maxVersion)) && { isHeldBack }),
+    });
+  }
+
+  fetchVersion(maxVersion = Infinity): number {
+    return this.connection.versions.choose({ api: FETCH, maxVersion });
+  }
+
+  /** The results by key. */
+  listOffsets(
+    partitions: readonly AssignedPartition[],
+    timeOf: (assigned: AssignedPartition) => OffsetQuery['time'],
+  ): Promise<ReadonlyMap<string, ListedOffset>> {
+    const queries = partitions.map((assigned) => {
+      const { topic, partition } = assigned.info;
+      return { topic, partition, time: timeOf(assigned), currentLeaderEpoch: assigned.leader.epoch };
+    });
+    return this.#byKey(listOffsetsRequest(queries, this.#context.config['isolation.level']));
+  }
+
+  /** The results by key. */
+  epochEnds(queries: readonly EpochQuery[]): Promise<ReadonlyMap<string, EpochEnd>> {
+    return this.#byKey(offsetForLeaderEpochRequest(queries));
+  }
+
+  async #byKey<T extends TopicPartition>(
+    request: KafkaRequest<readonly T[]>,
+  ): Promise<ReadonlyMap<string, T>> {
+    const { config, signal } = this.#context;
+    const results = await this.connection.request(request, {
+      signal,
+      timeoutMs: config['socket.timeout.ms'],
+    });
+    return new Map(results.map((result) => [keyOf(result), result]));
+  }
+
+  /** Whether the broker responds on another connection. Any response about a partition will do. */
+  #isAlive({ partitions }: FetchArguments): Promise<boolean> {
+    const late = (): Error => new Error(`no response within ${ALIVE_LIMIT_MS} ms`);
+    const queries = partitions
+      .slice(0, 1)
+      .map(({ topic, partition }) => ({ topic, partition, time: 'largest' as const }));
+    const request = listOffsetsRequest(queries, 'read_uncommitted');
+    return withinTime({ limitMs: ALIVE_LIMIT_MS, late, signal: this.#context.signal }, (signal) =>
+      this.#pool.request(this.connection.broker, request, { signal }),
+    ).then(
+      () => true,
+      () => false,
+    );
+  }
+}

@@ -1,0 +1,170 @@
+import { namesOf } from '../common/partitionNames';
+import type { Context } from '../config/Context';
+import { NONE } from '../kafka/protocol/errorCodes';
+import { NO_EPOCH } from '../kafka/protocol/leaderEpoch';
+import { OFFSET_FOR_LEADER_EPOCH } from '../kafka/protocol/offsetForLeaderEpoch';
+import { LogHistory } from '../stream/LogHistory';
+import type { BrokerLink } from './BrokerLink';
+import { offsetTooLarge, partitionFailure, validationFailure, type Failures } from './fetchErrors';
+import type { AssignedPartition, FetchOrder } from './FetchOrder';
+
+/** The search for the last position that the leader's log shares with ours. */
+interface Validation {
+  readonly assigned: AssignedPartition;
+  readonly revision: number;
+  /** The fetch position. */
+  readonly from: number;
+  /** The position to ask about next, and the history up to it. */
+  readonly offset: number;
+  readonly history: LogHistory;
+}
+
+/** Makes sure that the partitions of a fetcher have positions, and that these lie in the leader's log. */
+export class FetchPositions {
+  readonly #context: Context;
+  readonly #partitions: FetchOrder;
+
+  constructor(context: Context, partitions: FetchOrder) {
+    this.#context = context;
+    this.#partitions = partitions;
+  }
+
+  /** Those of these partitions that cannot be fetched before `establish`. */
+  pendingAmong(partitions: readonly AssignedPartition[], { connection }: BrokerLink): AssignedPartition[] {
+    return partitions.filter(({ info, leader }) => {
+      if (info.failure !== null) return false;
+      if (info.fetchOffset === null) return true;
+      if (info.fetchHistory.validatedEpoch === leader.epoch) return false;
+      const hasEpochs = leader.epoch !== NO_EPOCH && info.knownEpoch !== NO_EPOCH;
+      if (hasEpochs && connection.versions.of(OFFSET_FOR_LEADER_EPOCH) !== null) return true;
+      // There is nothing to compare, and all that is fetched from now on comes from this leader.
+      info.fetchHistory.validatedEpoch = leader.epoch;
+      return false;
+    });
+  }
+
+  /** Looks up unknown positions and validates the others. Returns the errors of those for which that has failed. */
+  async establish(pending: readonly AssignedPartition[], link: BrokerLink): Promise<Failures> {
+    const failures: Failures = new Map();
+    const unknown = pending.filter(({ info }) => info.fetchOffset === null);
+    let validations = pending.flatMap((assigned): Validation | [] => {
+      const { revision, fetchOffset: from, fetchHistory: history } = assigned.info;
+      return from === null ? [] : { assigned, revision, from, offset: from, history };
+    });
+    if (unknown.length > 0) await this.#reset(unknown, link, failures);
+    while (validations.length > 0) validations = await this.#validate(validations, link, failures);
+    return failures;
+  }
+
+  /** Looks up the start of partitions whose position is unknown or out of range (`auto.offset.reset`). */
+  async #reset(
+    partitions: readonly AssignedPartition[],
+    link: BrokerLink,
+    failures: Failures,
+  ): Promise<void> {
+    const { config, events } = this.#context;
+    const requested = partitions.map((assigned) => ({ assigned, revision: assigned.info.revision }));
+    const offsets = await link.listOffsets(partitions, ({ info, leader }) => {
+      const isNew = info.isAdded || leader.topic.isRecreated;
+      return isNew && info.outOfRangeOffset === null ? 'smallest' : config['auto.offset.reset'];
+    });
+    for (const { assigned, revision } of requested) {
+      if (!this.#isCurrent(assigned, revision)) continue;
+      const { info, leader, key } = assigned;
+      const { topic, partition, outOfRangeOffset: from } = info;
+      const { offset: to = null, errorCode = NONE, leaderEpoch = NO_EPOCH } = offsets.get(key) ?? {};
+      if (to === null) failures.set(assigned, partitionFailure(info, from, errorCode, link.broker));
+      else if (to === Infinity) failures.set(assigned, offsetTooLarge(info, link.broker));
+      else {
+        const history = new LogHistory(leader.topic, { nextOffset: to, leaderEpoch });
+        history.validatedEpoch = leader.epoch;
+        info.resetsInARow += 1;
+        info.reset(from, to, history);
+        events.emit('offset:reset', {
+          topic,
+          partition,
+          from,
+          to,
+          why: from === null ? 'none' : 'out-of-range',
+        });
+      }
+    }
+  }
+
+  /**
+   * Asks where the epochs of positions end in the leader's log (KIP-320). Returns the validations that have moved back
+   * into an earlier epoch, which the leader may not have in full either.
+   */
+  async #validate(
+    validations: readonly Validation[],
+    link: BrokerLink,
+    failures: Failures,
+  ): Promise<Validation[]> {
+    const ends = await link.epochEnds(
+      validations.map(({ assigned: { info, leader }, offset, history }) => ({
+        topic: info.topic,
+        partition: info.partition,
+        currentLeaderEpoch: leader.epoch,
+        leaderEpoch: history.epochBefore(offset),
+      })),
+    );
+    const unfinished: Validation[] = [];
+    const doubtful: Validation[] = [];
+    for (const validation of validations) {
+      const { assigned, revision, offset, history } = validation;
+      if (!this.#isCurrent(assigned, revision)) continue;
+      const end = ends.get(assigned.key);
+      if (end?.errorCode !== NONE) {
+        failures.set(assigned, validationFailure(assigned.info, offset, end?.errorCode ?? NONE, link.broker));
+        continue;
+      }
+      const { leaderEpoch, endOffset } = end;
+      if (leaderEpoch < 0 || endOffset < 0) {
+        history.forgetEpochs();
+        doubtful.push(validation);
+        this.#complete(validation);
+        continue;
+      }
+      // If the leader lacks our epoch, the logs diverge where either of them leaves the one that it names.
+      const lacksEpoch = leaderEpoch < history.epochBefore(offset);
+      const nextOffset = Math.min(endOffset, lacksEpoch ? history.endOf(leaderEpoch) : Infinity);
+      if (nextOffset >= offset) {
+        this.#complete(validation);
+        continue;
+      }
+      const earlier = {
+        ...validation,
+        offset: nextOffset,
+        history: history.upTo({ nextOffset, leaderEpoch }),
+      };
+      if ([leaderEpoch, NO_EPOCH].includes(earlier.history.epochBefore(nextOffset))) this.#complete(earlier);
+      else unfinished.push(earlier);
+    }
+    if (doubtful.length > 0) {
+      this.#context.logger.warn(
+        `broker ${link.broker} does not know the leader epochs of the positions of ${namesOf(doubtful.map(({ assigned }) => assigned.info))}, ` +
+          'so reading continues at their offsets. If the logs were truncated or replaced, messages may be skipped',
+      );
+    }
+    return unfinished;
+  }
+
+  #complete({ assigned: { info, leader }, from, offset: to, history }: Validation): void {
+    history.validatedEpoch = leader.epoch;
+    if (to === from) return;
+    info.reset(from, to, history);
+    this.#context.events.emit('partition:truncated', {
+      topic: info.topic,
+      partition: info.partition,
+      from,
+      to,
+    });
+  }
+
+  /** False if a seek has set the position, the partition has moved, or its topic is gone. */
+  #isCurrent(assigned: AssignedPartition, revision: number): boolean {
+    return (
+      assigned.info.revision === revision && this.#partitions.has(assigned) && !assigned.leader.topic.isGone
+    );
+  }
+}

@@ -1,0 +1,133 @@
+import type { Cluster } from '../cluster/Cluster';
+import { MAX_INT } from '../common/delay';
+import {
+  FETCH_SESSION_ID_NOT_FOUND,
+  FETCH_SESSION_TOPIC_ID_ERROR,
+  INVALID_FETCH_SESSION_EPOCH,
+  NONE,
+} from '../kafka/protocol/errorCodes';
+import type { FetchArguments, FetchPosition, FetchResponse } from '../kafka/protocol/fetch';
+import type { RequestedPartition } from './FetchOrder';
+
+const NO_SESSION = 0;
+/** A fetch with this epoch has all partitions. It closes the session that it names, and asks for a new one. */
+const FULL = 0;
+const FIRST_WITH_SESSIONS = 7;
+const FIRST_WITH_TOPIC_IDS = 13;
+const SESSION_ERRORS = [
+  FETCH_SESSION_ID_NOT_FOUND,
+  INVALID_FETCH_SESSION_EPOCH,
+  FETCH_SESSION_TOPIC_ID_ERROR,
+];
+
+/** By cluster, because they outlive the fetchers of a claim, and then by the address of the broker. */
+const ABANDONED = new WeakMap<Cluster, Map<string, number[]>>();
+
+/** The ids of the sessions that fetchers have left at a broker. */
+export function abandonedSessionsAt(cluster: Cluster, broker: string): number[] {
+  const byBroker = ABANDONED.get(cluster) ?? new Map<string, number[]>();
+  const ids = byBroker.get(broker) ?? [];
+  ABANDONED.set(cluster, byBroker.set(broker, ids));
+  return ids;
+}
+
+/** How a fetch names its partitions. */
+export type FetchContent = Pick<FetchArguments, 'partitions' | 'session' | 'topicNames' | 'maxVersion'>;
+
+/**
+ * What a broker remembers of one fetcher's partitions (KIP-227). After a full fetch, a request has only the partitions
+ * that have changed, and a response only those with messages, an error or new watermarks. A broker without a free slot
+ * refuses the session, so each fetch is a full one and asks again.
+ */
+export class FetchSession {
+  /** The ids of the sessions that earlier fetchers have left at this broker. */
+  readonly #abandoned: number[];
+  #id = NO_SESSION;
+  #epoch = FULL;
+  #version = -1;
+  /** By key. */
+  readonly #sent = new Map<string, RequestedPartition>();
+  readonly #topicNames = new Map<string, string>();
+
+  constructor(abandoned: number[]) {
+    this.#abandoned = abandoned;
+  }
+
+  /** Whether the broker keeps the partitions. */
+  get isOpen(): boolean {
+    return this.#epoch !== FULL;
+  }
+
+  /** What to send, so that the broker fetches exactly these partitions. */
+  contentFor(requested: readonly RequestedPartition[], version: number): FetchContent {
+    if (version < FIRST_WITH_SESSIONS) return withoutSession(requested, version);
+    const sent = this.#sent;
+    let changed = requested.filter((one) => sent.get(one.assigned.key) !== one);
+    // The broker would not repeat the watermarks of a partition that has been assigned again, and its id may be another.
+    const isReassigned = ({ assigned }: RequestedPartition): boolean =>
+      (sent.get(assigned.key)?.assigned ?? assigned) !== assigned;
+    if (version !== this.#version || changed.some(isReassigned)) this.#epoch = FULL;
+    if (this.#epoch === FULL) {
+      if (this.#id === NO_SESSION) this.#id = this.#abandoned.pop() ?? NO_SESSION;
+      this.#version = version;
+      this.#topicNames.clear();
+      sent.clear();
+      changed = [...requested];
+    }
+    for (const one of changed) sent.set(one.assigned.key, one);
+    const session = {
+      id: this.#id,
+      epoch: this.#epoch,
+      forgotten: this.#keepOnly(requested).map(positionOf),
+    };
+    return { ...withoutSession(changed, version, this.#topicNames), session };
+  }
+
+  /** Follows the response to the last request. Returns true if it has an error that a full fetch will repair. */
+  advance({ errorCode, sessionId, isCut }: FetchResponse): boolean {
+    const wasOpen = this.isOpen;
+    if (errorCode === NONE) this.#id = sessionId;
+    // The broker takes the watermarks in the rest of a response that was cut for known.
+    const continues = errorCode === NONE && sessionId !== NO_SESSION && !isCut;
+    this.#epoch = continues ? (this.#epoch % MAX_INT) + 1 : FULL;
+    return wasOpen && SESSION_ERRORS.includes(errorCode);
+  }
+
+  /**
+   * Leaves the session for the next fetcher of this broker to close with its first fetch. A fetcher that is stopped
+   * cannot close it: its connection is waiting for a response.
+   */
+  abandon(): void {
+    if (this.#id !== NO_SESSION) this.#abandoned.push(this.#id);
+  }
+
+  /** Removes and returns the other partitions. */
+  #keepOnly(requested: readonly RequestedPartition[]): RequestedPartition[] {
+    if (this.#sent.size === requested.length) return [];
+    const kept = new Set(requested);
+    const others = [...this.#sent.values()].filter((one) => !kept.has(one));
+    for (const { assigned } of others) this.#sent.delete(assigned.key);
+    return others;
+  }
+}
+
+/** A fetch of these partitions that neither uses nor disturbs a session. Adds their topics to `topicNames`. */
+export function withoutSession(
+  requested: readonly RequestedPartition[],
+  version: number,
+  topicNames = new Map<string, string>(),
+): FetchContent {
+  const partitions = requested.map(positionOf);
+  if (version < FIRST_WITH_TOPIC_IDS) return { partitions, maxVersion: version };
+  for (const { topic, topicId } of partitions) if (topicId !== null) topicNames.set(topicId, topic);
+  return { partitions, maxVersion: version, topicNames };
+}
+
+function positionOf({
+  assigned: { info, leader },
+  offset,
+  maxBytes,
+}: RequestedPartition): Required<FetchPosition> {
+  const { topic, partition } = info;
+  return { topic, partition, offset, maxBytes, currentLeaderEpoch: leader.epoch, topicId: leader.topic.id };
+}

@@ -1,0 +1,179 @@
+import { WorkSlice } from '../common/WorkSlice';
+import type { Context } from '../config/Context';
+import type { Codecs } from '../kafka/compression/codecs';
+import { NONE, OFFSET_OUT_OF_RANGE } from '../kafka/protocol/errorCodes';
+import type { FetchedPartition, FetchResponse } from '../kafka/protocol/fetch';
+import { MessageCursor } from '../kafka/records/MessageCursor';
+import { scanMessageSet } from '../kafka/records/messageSet';
+import { NO_END, type PartitionTopicInfo } from '../stream/PartitionTopicInfo';
+import { offsetTooLarge, partitionFailure, tooLarge, type Failures } from './fetchErrors';
+import { isOutdated, type AssignedPartition, type FetchOrder, type RequestedPartition } from './FetchOrder';
+
+export interface ResponseReaderSettings {
+  /** `host:port`, for error messages. */
+  readonly broker: string;
+  /** Only the leader decides whether a position is out of range. */
+  readonly isLeader: boolean;
+  /** Decompresses messages. */
+  readonly codecs: Codecs;
+  /** Called when the broker has responded for a partition. */
+  readonly onRead: (info: PartitionTopicInfo) => void;
+}
+
+/** What a response asks of its fetcher. */
+export interface ResponseOutcome {
+  /** Whether there was anything new. */
+  hasMoved: boolean;
+  readonly failures: Failures;
+  /** Out of range for the first time. */
+  readonly doubted: AssignedPartition[];
+  /** With the ids of the replicas that the broker wants the client to read from. */
+  readonly referred: Map<AssignedPartition, number>;
+}
+
+/** Turns the responses of one fetcher into chunks and new positions. */
+export class ResponseReader {
+  readonly #context: Context;
+  readonly #partitions: FetchOrder;
+  readonly #settings: ResponseReaderSettings;
+  /** The chunks of the last response. Each of them keeps the whole response in memory. */
+  #pinning: MessageCursor[] = [];
+
+  constructor(context: Context, partitions: FetchOrder, settings: ResponseReaderSettings) {
+    this.#context = context;
+    this.#partitions = partitions;
+    this.#settings = settings;
+  }
+
+  get isPinned(): boolean {
+    return this.#pinning.length > 0;
+  }
+
+  /** Lets the event loop turn if the response is large. Partitions that it does not mention are unchanged. */
+  async read({ partitions, isCut }: FetchResponse): Promise<ResponseOutcome> {
+    const outcome: ResponseOutcome = {
+      hasMoved: false,
+      failures: new Map(),
+      doubted: [],
+      referred: new Map(),
+    };
+    await this.unpin();
+    const slice = new WorkSlice();
+    for (const fetched of partitions) {
+      if (slice.isOver) await slice.next();
+      if (this.#context.signal.aborted) break;
+      const requested = this.#partitions.get(fetched)?.requested ?? null;
+      if (requested === null || requested.assigned.leader.topic.isGone) continue;
+      if (fetched.errorCode !== NONE) this.#readError(requested, fetched.errorCode, outcome);
+      else this.#readPartition(requested, fetched, isCut && fetched === partitions.at(-1), outcome);
+    }
+    return outcome;
+  }
+
+  /**
+   * Detaches the queued chunks from the last response, so that they do not keep all of it in memory. A slow or paused
+   * stream may leave one small chunk of it for hours. Most chunks have been read by the next response, so little is
+   * copied.
+   */
+  async unpin(): Promise<void> {
+    const slice = new WorkSlice();
+    for (const cursor of this.#pinning.splice(0)) {
+      if (slice.isOver) await slice.next();
+      cursor.unpin();
+    }
+  }
+
+  #readPartition(
+    requested: RequestedPartition,
+    fetched: FetchedPartition,
+    isCut: boolean,
+    outcome: ResponseOutcome,
+  ): void {
+    const { assigned } = requested;
+    const { info } = assigned;
+    const { highWatermark, lastStableOffset, preferredReplica } = fetched;
+    if (highWatermark === Infinity || lastStableOffset === Infinity) {
+      outcome.failures.set(assigned, offsetTooLarge(info, this.#settings.broker));
+      return;
+    }
+    // Also after a seek, because a session does not repeat the watermarks.
+    this.#settings.onRead(info);
+    info.highWatermark = highWatermark;
+    info.readableEnd =
+      this.#context.config['isolation.level'] === 'read_committed' ? lastStableOffset : highWatermark;
+    if (isOutdated(requested)) return;
+    if (preferredReplica >= 0) {
+      outcome.hasMoved = true;
+      outcome.referred.set(assigned, preferredReplica);
+      return;
+    }
+    info.doubtedOffset = null;
+    if (this.#enqueue(requested, fetched, isCut, outcome.failures)) {
+      outcome.hasMoved = true;
+      this.#partitions.moveToEnd(assigned);
+    } else if (info.endOffset !== NO_END) info.queue.onChunk(); // the watermark may show that a loop is at its end
+  }
+
+  #readError(requested: RequestedPartition, errorCode: number, outcome: ResponseOutcome): void {
+    if (isOutdated(requested)) return;
+    const { broker, isLeader } = this.#settings;
+    const { assigned, offset } = requested;
+    const { info } = assigned;
+    if (errorCode !== OFFSET_OUT_OF_RANGE || !isLeader || info.resetsInARow > 0) {
+      outcome.failures.set(assigned, partitionFailure(info, offset, errorCode, broker));
+      return;
+    }
+    outcome.hasMoved = true;
+    if (info.doubtedOffset === offset) {
+      info.outOfRangeOffset = offset;
+      info.fetchOffset = null;
+    } else outcome.doubted.push(assigned);
+  }
+
+  /** Queues the fetched messages. Returns true if there were any. */
+  #enqueue(
+    requested: RequestedPartition,
+    fetched: FetchedPartition,
+    isCut: boolean,
+    failures: Failures,
+  ): boolean {
+    const { config } = this.#context;
+    const { codecs } = this.#settings;
+    const { assigned, offset, maxBytes } = requested;
+    const { info } = assigned;
+    const { records, abortedTransactions } = fetched;
+    if (records.length === 0) return false;
+    const scan = scanMessageSet(records, fetched.highWatermark);
+    const nextOffset = Math.max(offset, scan.nextOffset);
+    if (nextOffset === offset && !scan.damaged) {
+      info.memory.neededBytes = scan.needsBytes > maxBytes ? scan.needsBytes : maxBytes * 2;
+      // A fetch that was made smaller to save memory says nothing about the configured sizes.
+      if (maxBytes < info.fetchSizeBytes && !isCut) return true;
+      // Not even one complete message: request more, up to the limit. A message that was too long for the connection is
+      // above the limit already.
+      const limitBytes = config['fetch.max.bytes'];
+      if (scan.partial && (isCut || info.fetchSizeBytes >= limitBytes)) {
+        failures.set(
+          assigned,
+          tooLarge(info, offset, records.subarray(scan.validBytes), scan.needsBytes, limitBytes),
+        );
+      }
+      info.fetchSizeBytes = Math.min(limitBytes, Math.max(scan.needsBytes, info.fetchSizeBytes * 2));
+      // If there is not even the beginning of a message, this is the padding of a converted set (transaction markers),
+      // or a compressed set whose last messages are gone. What follows may need more space, or may not have been
+      // written yet.
+      return scan.partial;
+    }
+    info.fetchOffset = nextOffset;
+    info.fetchHistory.record(offset, scan.epochs);
+    info.endsInDamage = scan.damaged;
+    info.fetchSizeBytes = config['fetch.message.max.bytes'];
+    info.resetsInARow = 0;
+    const memory = info.memory.hold(records.length);
+    const options = { codecs, abortedTransactions, memory };
+    const cursor = new MessageCursor(records, offset, info.topic, info.partition, options);
+    this.#pinning.push(cursor);
+    info.queue.put({ kind: 'messages', info, revision: info.revision, cursor, memory, nextOffset });
+    return true;
+  }
+}

@@ -1,0 +1,182 @@
+import type { ConnectorConfig } from '../../../lib/config/ConnectorConfig';
+import { BrokerLink } from '../../../lib/fetch/BrokerLink';
+import { FetchTiming } from '../../../lib/fetch/FetchTiming';
+import type { FetchArguments } from '../../../lib/kafka/protocol/fetch';
+import { BlockingQueue } from '../../../lib/stream/BlockingQueue';
+import { EmbeddedCluster, type EmbeddedClusterOptions } from '../../../lib/testing';
+import { infoOf } from '../stream/support/parts';
+import { ManagerUnderTest } from './support/ManagerUnderTest';
+import { clusterOf, takeAll } from './support/parts';
+
+const PARTITIONS = 6;
+
+/** An embedded broker, and the fetches that it gets. */
+class Sessions implements AsyncDisposable {
+  readonly servers: EmbeddedCluster;
+  readonly #cluster: ReturnType<typeof clusterOf>;
+  readonly #spy = jest.spyOn(BrokerLink.prototype, 'fetch');
+
+  private constructor(servers: EmbeddedCluster) {
+    this.servers = servers;
+    this.#cluster = clusterOf(servers.brokers.map((endpoint) => ({ endpoint })));
+    servers.createTopic('t12', { partitions: PARTITIONS });
+  }
+
+  static async start(options: EmbeddedClusterOptions = {}): Promise<Sessions> {
+    return new Sessions(await EmbeddedCluster.start({ kafka: '3.9', ...options }));
+  }
+
+  get fetches(): FetchArguments[] {
+    return this.#spy.mock.calls.map(([args]) => args);
+  }
+
+  manager(settings: Partial<ConnectorConfig> = {}): ManagerUnderTest {
+    return new ManagerUnderTest(this.#cluster, { 'fetch.wait.max.ms': 15, ...settings });
+  }
+
+  /** The next fetches, each as its partitions and, with a minus, those to forget. */
+  async next(t: ManagerUnderTest, count: number): Promise<string[]> {
+    const before = this.fetches.length;
+    await t.until(`${count} more fetches`, () => this.fetches.length >= before + count);
+    return this.fetches
+      .slice(before)
+      .map(({ partitions, session }) =>
+        [
+          ...partitions.map((at) => at.partition),
+          ...(session?.forgotten ?? []).map((at) => `-${at.partition}`),
+        ].join(),
+      );
+  }
+
+  produce(partition: number): void {
+    this.servers.produce('t12', [{ value: 'x', partition }]);
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    this.#spy.mockRestore();
+    await this.servers.stop();
+  }
+}
+
+const changes = (fetches: readonly string[]): string[] => fetches.filter((fetch) => fetch !== '');
+
+describe('a fetch session', () => {
+  it.each(['1.1', '3.9'] as const)(
+    'names only the partitions that have changed (Kafka %s)',
+    async (kafka) => {
+      await using s = await Sessions.start({ kafka });
+      await using t = s.manager();
+      const infos = t.start(PARTITIONS);
+      expect(changes(await s.next(t, 3))).toEqual(['0,1,2,3,4,5']);
+      s.produce(4);
+      expect(new Set(changes(await s.next(t, 4)))).toEqual(new Set(['4']));
+      expect([t.got, t.recorded]).toEqual([['4@0'], []]);
+      expect(infos.map(({ highWatermark }) => highWatermark)).toEqual([0, 0, 0, 0, 1, 0]);
+    },
+  );
+
+  it('fetches by topic id, which confirms the topic', async () => {
+    await using s = await Sessions.start();
+    await using t = s.manager();
+    const [info] = t.start(1);
+    await s.next(t, 2);
+    const topic = info?.history.topic;
+    expect([...(s.fetches[1]?.topicNames ?? [])]).toEqual([[topic?.id, 't12']]);
+    const confirm = topic && jest.spyOn(topic, 'confirm');
+    await s.next(t, 2);
+    expect(confirm).toHaveBeenCalled();
+  });
+
+  it('forgets a paused partition, and takes it back', async () => {
+    await using s = await Sessions.start();
+    await using t = s.manager();
+    const paused = t.start(PARTITIONS).slice(2, 3);
+    await s.next(t, 2);
+    for (const info of paused) info.paused = true;
+    expect(changes(await s.next(t, 2))).toEqual(['-2']);
+    s.produce(2);
+    await s.next(t, 2);
+    expect(t.queue.size).toBe(0);
+    for (const info of paused) info.paused = false;
+    await t.until('its message', () => t.got.length > 0);
+    expect(t.got).toEqual(['2@0']);
+  });
+
+  it('keeps the idle partitions of a full stream until each has brought one chunk', async () => {
+    await using s = await Sessions.start();
+    await using t = s.manager();
+    const full = new BlockingQueue(1);
+    t.start(1);
+    t.manager.start([1, 2, 3].map((partition) => infoOf(full, { topic: 't12', partition })));
+    await t.until('all partitions', () =>
+      s.fetches.some(({ partitions }) => partitions.at(-1)?.partition === 3),
+    );
+    await s.next(t, 2);
+    for (const [partition, expected] of [
+      [1, ['-1']],
+      [2, ['-2']],
+      [2, []],
+    ] as const) {
+      s.produce(partition);
+      expect(changes(await s.next(t, 4))).toEqual(expected);
+    }
+    const got = takeAll(full);
+    await t.until('the last message', () => got.push(...takeAll(full)) === 3);
+    expect(got).toEqual(['1@0', '2@0', '2@1']);
+  });
+
+  it('delivers a message again after a seek to the offset that the broker still has', async () => {
+    await using s = await Sessions.start();
+    await using t = s.manager();
+    const [info] = t.start(1);
+    await s.next(t, 2);
+    s.produce(0);
+    info?.jump(0); // the response to the pending fetch no longer counts
+    await t.until('the message', () => t.got.length > 0);
+    expect([t.got, info?.highWatermark]).toEqual([['0@0'], 1]);
+  });
+
+  it.each([
+    'FETCH_SESSION_ID_NOT_FOUND',
+    'INVALID_FETCH_SESSION_EPOCH',
+    'FETCH_SESSION_TOPIC_ID_ERROR',
+  ] as const)('is replaced quietly after %s', async (errorCode) => {
+    await using s = await Sessions.start();
+    await using t = s.manager();
+    t.start(2);
+    await s.next(t, 2);
+    s.servers.failNextRequest({ api: 'Fetch', errorCode });
+    expect(changes(await s.next(t, 4))).toEqual(['0,1']);
+    s.produce(1);
+    await t.until('the message', () => t.got.length > 0);
+    expect([t.got, t.recorded]).toEqual([['1@0'], []]);
+  });
+
+  it('is requested with each full fetch while the broker refuses it', async () => {
+    await using s = await Sessions.start({
+      brokerProperties: { 'max.incremental.fetch.session.cache.slots': '0' },
+    });
+    await using t = s.manager();
+    t.start(2);
+    expect(new Set(await s.next(t, 3))).toEqual(new Set(['0,1']));
+    expect(s.fetches.at(-1)?.session).toEqual({ id: 0, epoch: 0, forgotten: [] });
+  });
+
+  it('is closed by the next fetcher, so that one slot is enough for any number of rebalances', async () => {
+    await using s = await Sessions.start({
+      brokerProperties: { 'max.incremental.fetch.session.cache.slots': '1' },
+    });
+    for (let claim = 0; claim < 3; claim += 1) {
+      await using t = s.manager();
+      t.start(2);
+      expect(changes(await s.next(t, 3))).toEqual(['0,1']);
+    }
+  });
+});
+
+describe('FetchTiming', () => {
+  it('pauses between the fetches of a session only if it has many partitions, and longer with more', () => {
+    const pausesMs = [0, 50, 1_000, 10_000].map((count) => new FetchTiming(100).pauseMs(true, 1, count));
+    expect(pausesMs).toEqual([0, 0, 10, 100]);
+  });
+});
