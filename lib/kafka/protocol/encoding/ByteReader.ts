@@ -11,6 +11,8 @@ const EMPTY = Buffer.alloc(0);
  */
 export class ByteReader {
   readonly #bytes: Buffer;
+  /** Reads numbers faster than the buffer does. */
+  readonly #view: DataView;
   readonly version: number;
   /** True for versions with compact lengths and tagged fields (KIP-482). */
   readonly isFlexible: boolean;
@@ -21,6 +23,7 @@ export class ByteReader {
 
   constructor(bytes: Buffer, version = 0, isFlexible = false, isCut = false) {
     this.#bytes = bytes;
+    this.#view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
     this.version = version;
     this.isFlexible = isFlexible;
     this.isCut = isCut;
@@ -36,15 +39,15 @@ export class ByteReader {
   }
 
   int8(): number {
-    return this.#bytes.readInt8(this.#take(1));
+    return this.#view.getInt8(this.#take(1));
   }
 
   int16(): number {
-    return this.#bytes.readInt16BE(this.#take(2));
+    return this.#view.getInt16(this.#take(2));
   }
 
   int32(): number {
-    return this.#bytes.readInt32BE(this.#take(4));
+    return this.#view.getInt32(this.#take(4));
   }
 
   /** Infinity or -Infinity if a number cannot hold the value exactly, so that nobody takes it for a neighbouring one. */
@@ -55,7 +58,7 @@ export class ByteReader {
 
   roundedInt64(): number {
     const at = this.#take(8);
-    return this.#bytes.readInt32BE(at) * WORD + this.#bytes.readUInt32BE(at + 4);
+    return this.#view.getInt32(at) * WORD + this.#view.getUint32(at + 4);
   }
 
   unsignedVarint(): number {
@@ -102,6 +105,7 @@ export class ByteReader {
   /** A view of the next bytes. */
   raw(sizeBytes: number): Buffer {
     if (sizeBytes < 0) throw this.malformed(`length ${sizeBytes}`);
+    if (sizeBytes === 0) return EMPTY;
     const at = this.#take(sizeBytes);
     return this.#bytes.subarray(at, at + sizeBytes);
   }
