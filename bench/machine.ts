@@ -1,5 +1,5 @@
 import { execFile } from 'node:child_process';
-import { readFile } from 'node:fs/promises';
+import { readdir, readFile } from 'node:fs/promises';
 import os from 'node:os';
 import { promisify } from 'node:util';
 
@@ -49,7 +49,19 @@ const TICK_MS = 10;
 
 /** Processor time of a process since its start; 0 without /proc. */
 export async function processCpuMs(pid: number): Promise<number> {
-  const text = await readFile(`/proc/${pid}/stat`, 'utf8').catch(() => '');
+  return cpuMsIn(await readFile(`/proc/${pid}/stat`, 'utf8').catch(() => ''));
+}
+
+/** The same for its running threads, except the compilers of a JVM, whose work depends on what has run before. */
+export async function workingCpuMs(pid: number): Promise<number> {
+  const threads = await readdir(`/proc/${pid}/task`).catch(() => []);
+  const stats = await Promise.all(
+    threads.map((id) => readFile(`/proc/${pid}/task/${id}/stat`, 'utf8').catch(() => '')),
+  );
+  return stats.reduce((sum, text) => (text.includes('CompilerThre') ? sum : sum + cpuMsIn(text)), 0);
+}
+
+function cpuMsIn(text: string): number {
   // The program name is in parentheses and may contain spaces. User and system time are the 12th and 13th fields after
   // it.
   const fields = text.slice(text.lastIndexOf(')') + 2).split(' ');

@@ -7,6 +7,11 @@ import { buildClients, installPeers, javaClasspath, ROOT } from './build';
 import { cellName, cellsOf, type KafkaVersion } from './cells';
 import { clientNamed, type Client } from './clientTable';
 import { isRed } from './figures';
+import { loadMarkdown } from './load/markdown';
+import { measureConnections } from './load/measureConnections';
+import { measureFetches } from './load/measureFetches';
+import { KAFKA, loadPlanOf } from './load/plan';
+import { loadVerdictsOf } from './load/verdicts';
 import { currentCommit, machineFacts } from './machine';
 import { resultsMarkdown } from './markdown';
 import { measureCell, redCell, type Surroundings } from './measureCell';
@@ -16,7 +21,7 @@ import type { CellResult, RunFacts } from './results';
 import { compare } from './targets/compare';
 import { targetsMarkdown } from './targets/markdown';
 import { TOPIC_KIND } from './targets/plan';
-import { verdictsOf } from './targets/verdicts';
+import { verdictsOf, type Verdict } from './targets/verdicts';
 
 const RESULTS = path.join(__dirname, 'results');
 /** Compile fully, and leave room for the producer's load. Specs need less. */
@@ -28,6 +33,7 @@ const log = (line: string): void => void process.stderr.write(`${line}\n`);
 const MEASURE: Readonly<Record<Part, (options: BenchOptions) => Promise<boolean>>> = {
   throughput: measureThroughput,
   targets: measureTargets,
+  load: measureLoad,
 };
 
 /** Returns a function that describes the run from now until it is called. */
@@ -84,7 +90,29 @@ async function measureTargets(options: BenchOptions): Promise<boolean> {
   const page = targetsMarkdown(results);
   process.stdout.write(page);
   if (options.isSaved) await save('targets.md', page, 'targets.json', results);
-  const missed = verdictsOf(results).filter(({ isMet }) => !isMet);
+  return areMet(verdictsOf(results));
+}
+
+async function measureLoad(options: BenchOptions): Promise<boolean> {
+  const plan = loadPlanOf(options.isQuick, options.baseline);
+  const facts = await beginRun({ ...options, rounds: plan.rounds });
+  const surroundings = { plan, javaClasspath: await javaClasspath(KAFKA), log };
+  const figures = {
+    windowMs: plan.windowMs,
+    baseline: plan.baseline === null ? null : await currentCommit(plan.baseline),
+    connections: await measureConnections(surroundings),
+    fetches: await measureFetches(surroundings),
+  };
+  const results = { ...(await facts()), ...figures };
+  const page = loadMarkdown(results);
+  process.stdout.write(page);
+  if (options.isSaved) await save('load.md', page, 'load.json', results);
+  return areMet(loadVerdictsOf(results));
+}
+
+/** Logs those that are not. */
+function areMet(verdicts: readonly Verdict[]): boolean {
+  const missed = verdicts.filter(({ isMet }) => !isMet);
   for (const { target, measured } of missed) log(`MISSED: ${target} (${measured})`);
   return missed.length === 0;
 }

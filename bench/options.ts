@@ -1,10 +1,11 @@
+import path from 'node:path';
 import { parseArgs } from 'node:util';
 
 import { CODECS, KAFKAS, SIZES, type CellChoice } from './cells';
 import { CLIENT_NAMES, TARGET_CLIENT_NAMES, type ClientName } from './clientTable';
 
-const PARTS = ['throughput', 'targets'] as const;
-/** Options that do not apply to the targets, whose clients and topics are fixed. */
+const PARTS = ['throughput', 'targets', 'load'] as const;
+/** Options that do not apply to the other parts, whose clients and topics are fixed. */
 const THROUGHPUT_OPTIONS = ['kafka', 'size', 'codec', 'clients'] as const;
 
 export type Part = (typeof PARTS)[number];
@@ -13,6 +14,9 @@ export interface BenchOptions extends CellChoice {
   readonly parts: readonly Part[];
   readonly clients: readonly ClientName[];
   readonly rounds: number;
+  readonly isQuick: boolean;
+  /** The folder of another build of this package, for the part "load". */
+  readonly baseline: string | null;
   /** Whether to write results/ even for a partial run. */
   readonly isSaved: boolean;
   /** Whether to use the existing build. */
@@ -25,13 +29,14 @@ export const HELP = `Compares this package with other clients on real clusters a
 
   npm run bench -- [options]
 
-  --part ${PARTS.join(',')}          only these parts
+  --part ${PARTS.join(',')}     only these parts
   --kafka ${KAFKAS.join(',')}             only these releases
   --size ${SIZES.join(',')}                    only values of these sizes in bytes
   --codec ${CODECS.join(',')}  only these codecs
   --clients NAMES                    only some of ${CLIENT_NAMES.join(', ')}
   --rounds N                         number of runs of each client in each cell (default 5)
   --messages N                       number of messages for fast clients (default: enough for a second or two)
+  --baseline FOLDER                  also run the package that is built in this checkout, in the part "load"
   --quick                            a quick check that everything works: one round, few messages, few cells
   --save                             write bench/results/ even for a partial run
   --no-build                         use the existing build
@@ -40,8 +45,10 @@ export const HELP = `Compares this package with other clients on real clusters a
   --help                             print this text
 
 The part "throughput" runs all clients on each release, size and codec, and writes latest.md. Slow clients read fewer
-messages. --kafka, --size, --codec and --clients select from this part, and leave out the other one.
+messages. --kafka, --size, --codec and --clients select from this part, and leave out the others.
 The part "targets" measures rebalances and speeds that have a target, writes targets.md, and fails if one is missed.
+The part "load" counts connections, and the bytes and the broker's processor time for fetches of up to 10,000
+partitions, for which the broker needs as many open files. It writes load.md, and fails if a target is missed.
 Only a full run of a part writes its page, unless --save is given.
 `;
 
@@ -61,8 +68,9 @@ export function readOptions(args: string[]): BenchOptions | 'help' {
   const filter = THROUGHPUT_OPTIONS.find((option) => values[option] !== undefined);
   const parts: readonly Part[] =
     chosen('--part', values.part, PARTS) ?? (filter === undefined ? PARTS : ['throughput']);
-  if (filter !== undefined && parts.includes('targets'))
-    throw new UsageError(`--${filter} does not apply to the part "targets"`);
+  const fixed = parts.find((part) => part !== 'throughput');
+  if (filter !== undefined && fixed !== undefined)
+    throw new UsageError(`--${filter} does not apply to the part "${fixed}"`);
   const isWhole = !isQuick && (filter ?? values.rounds ?? values.messages) === undefined;
   return {
     parts,
@@ -72,6 +80,8 @@ export function readOptions(args: string[]): BenchOptions | 'help' {
     messages: wholeNumber('--messages', values.messages) ?? (isQuick ? QUICK.messages : null),
     rounds: wholeNumber('--rounds', values.rounds) ?? (isQuick ? QUICK.rounds : DEFAULT_ROUNDS),
     clients,
+    isQuick,
+    baseline: values.baseline === undefined ? null : path.resolve(values.baseline),
     isSaved: values.save || isWhole,
     isBuilt: values['no-build'],
     profile: profile[0] ?? null,
@@ -90,6 +100,7 @@ function parse(args: string[]) {
         clients: { type: 'string' },
         rounds: { type: 'string' },
         messages: { type: 'string' },
+        baseline: { type: 'string' },
         quick: { type: 'boolean', default: false },
         save: { type: 'boolean', default: false },
         'no-build': { type: 'boolean', default: false },

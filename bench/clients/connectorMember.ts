@@ -1,16 +1,21 @@
-import { ZookeeperConsumerConnector } from '../../lib';
+import { createRequire } from 'node:module';
+
+import * as thisBuild from '../../lib';
 import { failAndExit } from './job';
 import { readMemberJob, startReporting } from './member';
 
 async function main(): Promise<void> {
   const job = readMemberJob();
   const report = startReporting();
+  const { ZookeeperConsumerConnector } =
+    job.library === undefined ? thisBuild : (createRequire(__filename)(job.library) as typeof thisBuild);
   const connector = new ZookeeperConsumerConnector({
     'group.membership': 'coordinator',
     'bootstrap.servers': job.broker,
     'group.id': job.group,
     'heartbeat.interval.ms': job.heartbeatMs,
     'session.timeout.ms': job.sessionMs,
+    ...job.settings,
   });
   const streams = await connector.createMessageStreams({ [job.topic]: 1 });
   const stream = streams.get(job.topic)?.[0];

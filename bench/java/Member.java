@@ -6,7 +6,7 @@ import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 
 /**
  * Joins a group and prints "PARTITION OFFSET TIME" for each message, like clients/member.ts.
- * Arguments: BROKER TOPIC GROUP HEARTBEAT_MS SESSION_MS.
+ * Arguments: BROKER TOPIC GROUP HEARTBEAT_MS SESSION_MS [SETTING VALUE]...
  */
 public class Member {
     private static final long PRINT_INTERVAL_MS = 100;
@@ -20,6 +20,7 @@ public class Member {
         properties.put("group.id", args[2]);
         properties.put("heartbeat.interval.ms", args[3]);
         properties.put("session.timeout.ms", args[4]);
+        for (int at = 5; at < args.length; at += 2) properties.put(args[at], args[at + 1]);
         ByteArrayDeserializer bytes = new ByteArrayDeserializer();
         try (KafkaConsumer<byte[], byte[]> consumer = new KafkaConsumer<>(properties, bytes, bytes)) {
             consumer.subscribe(Collections.singletonList(args[1]));

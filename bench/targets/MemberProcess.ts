@@ -12,10 +12,11 @@ export class MemberProcess implements AsyncDisposable {
   readonly #lastMs = new Map<number, number>();
 
   constructor(name: MemberName, job: MemberJob, javaClasspath: string) {
-    const { broker, topic, group, heartbeatMs, sessionMs } = job;
+    const { broker, topic, group, heartbeatMs, sessionMs, settings = {} } = job;
+    const more = Object.entries(settings).flat();
     const [command, args] =
       name === 'java'
-        ? javaCommand(javaClasspath, 'Member', [broker, topic, group, heartbeatMs, sessionMs])
+        ? javaCommand(javaClasspath, 'Member', [broker, topic, group, heartbeatMs, sessionMs, ...more])
         : nodeCommand(`${name}Member`, job);
     this.process = new LineProcess({ command, args, onLine: (line) => this.#record(line) });
   }

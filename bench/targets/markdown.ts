@@ -3,16 +3,11 @@ import { PARTITIONS } from '../loadTopic';
 import { cellTable, factLines, othersText, table } from '../markdown';
 import { JOIN, MEMBER_TITLES, MEMBERS, TOPIC_KIND } from './plan';
 import type { JoinResult, JoinRun, TargetResults } from './results';
-import { silenceOf, verdictsOf } from './verdicts';
+import { silenceOf, verdictsOf, type Verdict } from './verdicts';
 
 /** Formats the targets, the method and the figures as a Markdown page. */
 export function targetsMarkdown(results: TargetResults): string {
   const { joins, speeds, rounds } = results;
-  const verdicts = verdictsOf(results).map(({ target, measured, isMet }) => [
-    target,
-    measured,
-    isMet ? 'met' : '**MISSED**',
-  ]);
   const lines = [
     '# Performance targets',
     '',
@@ -20,7 +15,7 @@ export function targetsMarkdown(results: TargetResults): string {
     `- ZooKeeper and one broker of Kafka ${TOPIC_KIND.kafka} run in one JVM, on the same cores as the clients. They have default settings, except for smaller internal topics, indexes and buffers. The Java clients are of the same release.`,
     `- Messages have ${TOPIC_KIND.sizeBytes} bytes and are not compressed. The clients run in separate processes and take turns for ${rounds} rounds. Targets apply to the medians.`,
     '',
-    ...table(['target', 'measured', 'result'], verdicts),
+    ...verdictTable(verdictsOf(results)),
     '',
     '## Silence when a second member joins',
     '',
@@ -41,6 +36,15 @@ export function targetsMarkdown(results: TargetResults): string {
     ...speeds.flatMap(({ target, cell }) => ['', `### ${target.title}`, '', ...cellTable(cell)]),
   ];
   return `${lines.join('\n')}\n`;
+}
+
+export function verdictTable(verdicts: readonly Verdict[]): string[] {
+  const rows = verdicts.map(({ target, measured, isMet }) => [
+    target,
+    measured,
+    isMet ? 'met' : '**MISSED**',
+  ]);
+  return table(['target', 'measured', 'result'], rows);
 }
 
 function joinTable(joins: readonly JoinResult[]): string[] {

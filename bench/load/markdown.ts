@@ -1,0 +1,76 @@
+import { factLines, table } from '../markdown';
+import { verdictTable } from '../targets/markdown';
+import { KAFKA, LOAD, LOAD_TITLES } from './plan';
+import type { FetchRun, LoadResults, WindowFigures } from './results';
+import { figureOf, loadVerdictsOf, partitionCountsOf } from './verdicts';
+
+type Column = readonly [heading: string, figure: (run: FetchRun) => number];
+
+/** Formats the targets, the method and the figures as a Markdown page. */
+export function loadMarkdown(results: LoadResults): string {
+  const { baseline, connections, rounds, windowMs } = results;
+  const seconds = windowMs / 1_000;
+  const lines = [
+    '# Load on the brokers',
+    '',
+    ...factLines(results),
+    `- ZooKeeper and the brokers of Kafka ${KAFKA} run in one JVM, on the same cores as the clients. The Java client is of the same release. A proxy in front of each broker counts connections and bytes.`,
+    `- Each client is the only member of a new coordinator group, with a fetch wait of ${LOAD.fetchWaitMs} ms.`,
+    ...(baseline === null ? [] : [`- The baseline is this package at commit ${baseline}.`]),
+    '',
+    ...verdictTable(loadVerdictsOf(results)),
+    '',
+    '## Connections',
+    '',
+    `Two brokers have one partition each, and \`metadata.max.age.ms\` is ${LOAD.metadataAgeMs}. Joining includes the ${(2 * LOAD.settleMs) / 1_000} s after the last client's first fetches. The last two columns count new connections in ${2 * seconds} s; for the last one, the second broker has stopped.`,
+    '',
+    ...table(
+      ['client', 'to join, by broker: fetching + others', 'steady state', 'without a leader'],
+      connections.map(({ client, toJoin, steady, withoutLeader }) => [
+        LOAD_TITLES[client],
+        toJoin.map(({ fetching, others }) => `${fetching} + ${others}`).join(', '),
+        String(steady),
+        String(withoutLeader),
+      ]),
+    ),
+    '',
+    '## Idle partitions',
+    '',
+    `One broker has all partitions, and the clients take turns without committing. Each figure is the median of ${rounds} windows of ${seconds} s. Bytes are those of a request and its response. Processor time leaves out the compiler threads of a JVM.`,
+    '',
+    ...fetchTable(results, columnsOf('idle')),
+    '',
+    `## ${LOAD.messagesPerSecond} messages per second`,
+    '',
+    `Each message has ${LOAD.messageBytes} bytes and goes to a random partition. The broker's time includes writing them. The delay is the median time from sending to delivery.`,
+    '',
+    ...fetchTable(results, [...columnsOf('busy'), ['delay in ms', ({ busy }) => busy.delayMs]]),
+  ];
+  return `${lines.join('\n')}\n`;
+}
+
+function columnsOf(state: 'idle' | 'busy'): Column[] {
+  const column = (heading: string, figure: keyof WindowFigures): Column => [
+    heading,
+    (run) => run[state][figure],
+  ];
+  return [
+    column('bytes per fetch', 'bytesPerFetch'),
+    column('fetches/s', 'fetchesPerSecond'),
+    column('broker ms/s', 'brokerMsPerSecond'),
+    column('client ms/s', 'clientMsPerSecond'),
+  ];
+}
+
+function fetchTable(results: LoadResults, columns: readonly Column[]): string[] {
+  const shown = (value: number): string =>
+    value.toLocaleString('en-US', { maximumFractionDigits: value < 10 ? 1 : 0 });
+  const rows = partitionCountsOf(results).flatMap((partitions) =>
+    results.connections.map(({ client }) => [
+      shown(partitions),
+      LOAD_TITLES[client],
+      ...columns.map(([, figure]) => shown(figureOf(results, client, partitions, figure))),
+    ]),
+  );
+  return table(['partitions', 'client', ...columns.map(([heading]) => heading)], rows);
+}

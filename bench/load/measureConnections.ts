@@ -1,0 +1,52 @@
+import { setTimeout as delay } from 'node:timers/promises';
+
+import { LoadCluster, TOPIC, type LoadSurroundings } from './LoadCluster';
+import { LOAD } from './plan';
+import type { ConnectionResult } from './results';
+
+/** Counts the connections of all clients at once, to two brokers with one partition each. Then the second one stops. */
+export async function measureConnections(surroundings: LoadSurroundings): Promise<ConnectionResult[]> {
+  const { clients, windowMs } = surroundings.plan;
+  await using cluster = await LoadCluster.start(surroundings, 2);
+  const { servers, traffic } = cluster;
+  await servers.createTopic(TOPIC, { partitions: 2 });
+  // The first group waits for the brokers to create the offsets topic.
+  {
+    await using first = cluster.startMember('connector', 'first', {});
+    await cluster.untilFetching(first, 'first');
+  }
+  const settings = { 'metadata.max.age.ms': String(LOAD.metadataAgeMs) };
+  const members = clients.map((client) => ({
+    client,
+    member: cluster.startMember(client, client, settings),
+  }));
+  const openedInWindow = async (): Promise<number[]> => {
+    const before = clients.map((client) => traffic.connectionsOf(client).length);
+    await delay(2 * windowMs);
+    return clients.map((client, at) => traffic.connectionsOf(client).length - (before[at] ?? 0));
+  };
+  try {
+    for (const { client, member } of members) await cluster.untilFetching(member, client);
+    // A client may open a connection for its first commit, heartbeat or metadata refresh.
+    await delay(2 * LOAD.settleMs);
+    const toJoin = clients.map((client) =>
+      servers.brokers.map(({ id }) => {
+        const all = traffic.connectionsOf(client).filter(({ brokerId }) => brokerId === id);
+        const fetching = all.filter(({ fetches }) => fetches > 0).length;
+        return { fetching, others: all.length - fetching };
+      }),
+    );
+    const steady = await openedInWindow();
+    await servers.stopBroker(2);
+    await delay(2 * LOAD.settleMs); // the coordinator may have moved
+    const withoutLeader = await openedInWindow();
+    return clients.map((client, at) => ({
+      client,
+      toJoin: toJoin[at] ?? [],
+      steady: steady[at] ?? NaN,
+      withoutLeader: withoutLeader[at] ?? NaN,
+    }));
+  } finally {
+    for (const { member } of members) await member.process.kill();
+  }
+}

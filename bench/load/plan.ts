@@ -1,0 +1,43 @@
+export const KAFKA = '3.9.1';
+
+/** The baseline is another build of this package. */
+export const LOAD_TITLES = {
+  connector: 'connector',
+  baseline: 'baseline',
+  java: 'KafkaConsumer (Java)',
+} as const;
+
+export type LoadClient = keyof typeof LOAD_TITLES;
+
+export interface LoadPlan {
+  readonly clients: readonly LoadClient[];
+  /** The folder of the baseline package; null if there is none. */
+  readonly baseline: string | null;
+  readonly partitionCounts: readonly number[];
+  readonly rounds: number;
+  /** How long each figure is measured. */
+  readonly windowMs: number;
+}
+
+export const LOAD = {
+  /** The default of ZooKeeper groups. That of coordinator groups and of Java is 500, which makes idling cheaper. */
+  fetchWaitMs: 100,
+  /** Shorter than any default, so that a window includes several refreshes. */
+  metadataAgeMs: 3_000,
+  messagesPerSecond: 200,
+  messageBytes: 100,
+  /** Before each window. */
+  settleMs: 3_000,
+} as const;
+
+export const LOAD_TARGETS = { otherConnections: 3, idleBytes: 200 } as const;
+
+export function loadPlanOf(isQuick: boolean, baseline: string | null): LoadPlan {
+  return {
+    clients: baseline === null ? ['connector', 'java'] : ['connector', 'baseline', 'java'],
+    baseline,
+    ...(isQuick
+      ? { partitionCounts: [100], rounds: 1, windowMs: 2_000 }
+      : { partitionCounts: [1_000, 10_000], rounds: 2, windowMs: 6_000 }),
+  };
+}
