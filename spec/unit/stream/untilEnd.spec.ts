@@ -41,8 +41,7 @@ describe.each(Object.entries(LOOPS))("%s with until: 'end'", (_, loop) => {
   });
 
   it('ends on a stream without partitions', async () => {
-    await using broker = await brokerWith(0);
-    await using member = new MemberUnderTest(clusterOf([broker]));
+    await using member = new MemberUnderTest(clusterOf([]));
     await member.claim([]);
     expect(await readAll(member)).toEqual([]);
   });

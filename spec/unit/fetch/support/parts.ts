@@ -56,7 +56,9 @@ export function clusterOf(
   maxFrameBytes = 2 ** 26,
 ): Cluster {
   const config = configOf({
-    'bootstrap.servers': brokers.map(({ endpoint }) => brokerAddress(endpoint)).join(),
+    ...(brokers.length > 0 && {
+      'bootstrap.servers': brokers.map(({ endpoint }) => brokerAddress(endpoint)).join(),
+    }),
     'socket.timeout.ms': timeoutMs,
   });
   return new Cluster(contextOf({ config }), {
