@@ -109,8 +109,9 @@ describe.each(['0.8.2.2', '0.9.0.1', '0.10.2.2', '1.1.1', '2.8.2', '3.9.1', '4.4
   }
 
   it('describes its topics and logs', async () => {
+    const anyId = expect.any(String) as string;
     await expectInAll(metadataRequest(['t']), (version) => ({
-      clusterId: version >= 2 ? (expect.any(String) as string) : null,
+      clusterId: version >= 2 ? anyId : null,
       topics: [
         {
           name: 't',

@@ -25,7 +25,7 @@ export function byTopic<P extends { readonly topic: string; readonly topicId?: s
     groupBy(partitions, ({ topic }) => topic),
     ([name, group]) => ({
       name,
-      topicId: group[0]?.topicId ?? NO_UUID,
+      topicId: group[0].topicId ?? NO_UUID,
       partitions: group.map(fieldsOf),
     }),
   );
