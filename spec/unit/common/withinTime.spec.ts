@@ -1,4 +1,6 @@
-import { untilAnyAborted, withinTime } from '../../../lib/common/withinTime';
+import { getEventListeners } from 'node:events';
+
+import { untilAborted, untilAnyAborted, withinTime } from '../../../lib/common/withinTime';
 import { leavesNothing } from '../kafka/support/leavesNothing';
 
 const LATE = new Error('late');
@@ -39,6 +41,23 @@ describe('withinTime', () => {
       await expect(withinTime(limit(60_000, ending.signal), work)).rejects.toBe(reason);
       expect(work).toHaveBeenCalledTimes(1);
     });
+  });
+});
+
+describe('untilAborted', () => {
+  it('settles like the result, and removes its listener', async () => {
+    const { signal } = new AbortController();
+    await expect(untilAborted(Promise.resolve(5), signal)).resolves.toBe(5);
+    await expect(untilAborted(Promise.reject(LATE), signal)).rejects.toBe(LATE);
+    expect(getEventListeners(signal, 'abort')).toEqual([]);
+  });
+
+  it('rejects with the reason of the signal, whether it is aborted before or during the wait', async () => {
+    const ending = new AbortController();
+    const waiting = untilAborted(never(), ending.signal);
+    ending.abort(LATE);
+    await expect(waiting).rejects.toBe(LATE);
+    await expect(untilAborted(Promise.resolve(5), ending.signal)).rejects.toBe(LATE);
   });
 });
 

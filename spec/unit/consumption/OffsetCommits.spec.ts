@@ -1,5 +1,7 @@
+import type { Cluster } from '../../../lib/cluster/Cluster';
+import { TopicIdentity } from '../../../lib/cluster/TopicIdentity';
 import { ConnectorError } from '../../../lib/common/errors';
-import { OffsetCommits, type WantedCommit } from '../../../lib/consumption/OffsetCommits';
+import { OffsetCommits, wantedCommit, type WantedCommit } from '../../../lib/consumption/OffsetCommits';
 import { BlockingQueue } from '../../../lib/stream/BlockingQueue';
 import type { PartitionTopicInfo } from '../../../lib/stream/PartitionTopicInfo';
 import { recordedEvents, type RecordedEvent } from '../fetch/support/parts';
@@ -30,31 +32,35 @@ function parts(): Parts {
   };
 }
 
+function to(store: MemoryOffsetStore, confirmTopics: Cluster['confirmTopics'] = () => Promise.resolve()) {
+  return { store, cluster: { confirmTopics } };
+}
+
 function wanted(infos: readonly PartitionTopicInfo[], ...offsets: number[]): WantedCommit[] {
   return infos.flatMap((info, index) => {
     const nextOffset = offsets[index];
-    return nextOffset === undefined ? [] : [{ info, nextOffset, jumps: info.jumps }];
+    return nextOffset === undefined ? [] : [wantedCommit(info, nextOffset)];
   });
 }
 
 describe('OffsetCommits', () => {
   it('stores new positions, and reports them', async () => {
     const { commits, store, recorded, infos } = parts();
-    await commits.commit(store, wanted(infos, 11, 10, 9), ONCE);
+    await commits.commit(to(store), wanted(infos, 11, 10, 9), ONCE);
     expect(store.writes).toEqual(['orders/0=11']);
     expect(recorded).toEqual([
       ['offsets:committed', { offsets: [{ topic: 'orders', partition: 0, nextOffset: 11 }] }],
     ]);
-    await commits.commit(store, wanted(infos, 11, 10), ONCE);
+    await commits.commit(to(store), wanted(infos, 11, 10), ONCE);
     expect([store.writes.length, recorded.length]).toEqual([1, 1]);
   });
 
   it('stores one commit after the other, so that they stay in order', async () => {
     const { commits, store, infos } = parts();
     const open = store.block();
-    const first = commits.commit(store, wanted(infos, 20), ONCE);
-    const second = commits.commit(store, wanted(infos, 15), ONCE);
-    const third = commits.commit(store, wanted(infos, 25), ONCE);
+    const first = commits.commit(to(store), wanted(infos, 20), ONCE);
+    const second = commits.commit(to(store), wanted(infos, 15), ONCE);
+    const third = commits.commit(to(store), wanted(infos, 25), ONCE);
     expect(await isPending(Promise.race([first, second, third]))).toBe(true);
     expect(store.writes).toEqual(['orders/0=20']);
     open();
@@ -65,7 +71,7 @@ describe('OffsetCommits', () => {
   it('stores all commits that wait in one write, so that they cannot pile up', async () => {
     const { commits, store, infos } = parts();
     const open = store.block();
-    const all = [20, 21, 23, 22].map((offset) => commits.commit(store, wanted(infos, offset), ONCE));
+    const all = [20, 21, 23, 22].map((offset) => commits.commit(to(store), wanted(infos, offset), ONCE));
     open();
     await Promise.all(all);
     expect(store.writes).toEqual(['orders/0=20', 'orders/0=23']);
@@ -74,9 +80,9 @@ describe('OffsetCommits', () => {
   it('stores the position after a seek, not a larger one that waits from before it', async () => {
     const { commits, store, infos } = parts();
     const open = store.block();
-    const before = [20, 30].map((offset) => commits.commit(store, wanted(infos, offset), ONCE));
+    const before = [20, 30].map((offset) => commits.commit(to(store), wanted(infos, offset), ONCE));
     infos[0]?.jump(5);
-    const after = commits.commit(store, wanted(infos, 5), ONCE);
+    const after = commits.commit(to(store), wanted(infos, 5), ONCE);
     open();
     await Promise.all([...before, after]);
     expect(store.writes).toEqual(['orders/0=20', 'orders/0=5']);
@@ -85,7 +91,7 @@ describe('OffsetCommits', () => {
   it('rejects a waiting commit only for its own partitions', async () => {
     const { commits, store, owned, infos } = parts();
     const open = store.block();
-    const all = infos.map((info) => commits.commit(store, wanted([info], 20), ONCE));
+    const all = infos.map((info) => commits.commit(to(store), wanted([info], 20), ONCE));
     for (const info of infos.slice(2)) owned.delete(info);
     open();
     const results = await Promise.allSettled(all);
@@ -95,8 +101,8 @@ describe('OffsetCommits', () => {
   it('rejects without storing anything for partitions that were released before the commit started', async () => {
     const { commits, store, recorded, owned, infos } = parts();
     const open = store.block();
-    const first = commits.commit(store, wanted(infos, 20), ONCE);
-    const second = commits.commit(store, wanted(infos, 30, 30), ONCE);
+    const first = commits.commit(to(store), wanted(infos, 20), ONCE);
+    const second = commits.commit(to(store), wanted(infos, 30, 30), ONCE);
     expect(await isPending(first)).toBe(true);
     for (const info of infos) owned.delete(info);
     open();
@@ -110,22 +116,22 @@ describe('OffsetCommits', () => {
     const { commits, store, infos } = parts();
     const [info] = infos as [PartitionTopicInfo];
     const open = store.block();
-    const slow = commits.commit(store, wanted(infos, 20), ONCE);
-    const queued = commits.commit(store, wanted(infos, 30), ONCE);
+    const slow = commits.commit(to(store), wanted(infos, 20), ONCE);
+    const queued = commits.commit(to(store), wanted(infos, 30), ONCE);
     expect(await isPending(slow)).toBe(true);
     info.jump(5);
     open();
     await Promise.all([slow, queued]);
-    await commits.commit(store, wanted(infos, 6), ONCE);
+    await commits.commit(to(store), wanted(infos, 6), ONCE);
     expect(store.writes).toEqual(['orders/0=20', 'orders/0=30', 'orders/0=6']);
-    await commits.commit(store, wanted(infos, 5), ONCE);
+    await commits.commit(to(store), wanted(infos, 5), ONCE);
     expect(store.writes).toHaveLength(3);
   });
 
   it('rejects with COMMIT_FAILED if one position cannot be stored, stores the others, and retries with the next commit', async () => {
     const { commits, store, recorded, infos } = parts();
     store.failing.set('orders/1', new ConnectorError('NO_AUTH', 'not allowed', { path: '/consumers/g' }));
-    await expect(commits.commit(store, wanted(infos, 11, 12, 13), ONCE)).rejects.toMatchObject({
+    await expect(commits.commit(to(store), wanted(infos, 11, 12, 13), ONCE)).rejects.toMatchObject({
       code: 'COMMIT_FAILED',
       retriable: true,
       message: expect.stringContaining('1 of 3') as string,
@@ -140,16 +146,16 @@ describe('OffsetCommits', () => {
     );
     expect(recorded).toHaveLength(1);
     store.failing.clear();
-    await commits.commit(store, wanted(infos, 11, 12, 13), ONCE);
+    await commits.commit(to(store), wanted(infos, 11, 12, 13), ONCE);
     expect(store.stored.get('orders/1')).toBe(12);
   });
 
   it('continues after a failed commit, even after an unexpected error', async () => {
     const { commits, store, infos } = parts();
     store.rejection = new TypeError('unexpected');
-    const failing = commits.commit(store, wanted(infos, 11, 12), ONCE);
+    const failing = commits.commit(to(store), wanted(infos, 11, 12), ONCE);
     const open = store.block();
-    const behind = commits.commit(store, wanted(infos.slice(1), 12), ONCE);
+    const behind = commits.commit(to(store), wanted(infos.slice(1), 12), ONCE);
     await expect(failing).rejects.toMatchObject({
       code: 'COMMIT_FAILED',
       message: expect.stringMatching(/2 of 2 .*unexpected/) as string,
@@ -162,21 +168,71 @@ describe('OffsetCommits', () => {
 
   it('stores a commit with one call, and passes on whether to retry', async () => {
     const { commits, store, infos } = parts();
-    await commits.commit(store, wanted(infos, 11, 12, 13), { retryOnFailure: true });
-    await commits.commit(store, wanted(infos, 21, 12), ONCE);
+    await commits.commit(to(store), wanted(infos, 11, 12, 13), { retryOnFailure: true });
+    await commits.commit(to(store), wanted(infos, 21, 12), ONCE);
     expect(store.calls).toEqual([{ retryOnFailure: true }, { retryOnFailure: false }]);
     expect(store.writes).toEqual(['orders/0=11', 'orders/1=12', 'orders/2=13', 'orders/0=21']);
+  });
+
+  it('stores a position with the epoch of the message before it', async () => {
+    const { commits, store, owned } = parts();
+    const info = infoOf(new BlockingQueue(2), { stored: 10, epoch: 3 });
+    owned.add(info);
+    const write = jest.spyOn(store, 'write');
+    store.forgets = true;
+    await commits.commit(to(store), wanted([info], 10), ONCE);
+    expect(write.mock.calls[0]?.[0]).toMatchObject([{ nextOffset: 10, leaderEpoch: 3 }]);
+  });
+
+  describe('for a topic that was created again', () => {
+    function withTopic(): Parts & { readonly topic: TopicIdentity } {
+      const all = parts();
+      const topic = new TopicIdentity();
+      all.infos[0]?.bind(topic);
+      return { ...all, topic };
+    }
+
+    it('checks before it writes, drops the position, and stores the others', async () => {
+      const { commits, store, infos } = withTopic();
+      const findsRecreated: Cluster['confirmTopics'] = async (topics) => {
+        await Promise.resolve();
+        for (const topic of topics.values()) topic.isGone = true;
+      };
+      await commits.commit(to(store, findsRecreated), wanted(infos, 11, 12), ONCE);
+      expect(store.writes).toEqual(['orders/1=12']);
+    });
+
+    it('drops a waiting position, although its partition already reads the new topic', async () => {
+      const { commits, store, infos, topic } = withTopic();
+      const old = wanted(infos, 11);
+      topic.isGone = true;
+      infos[0]?.bind(new TopicIdentity(true));
+      await commits.commit(to(store), old, ONCE);
+      expect(store.writes).toEqual([]);
+    });
+
+    it('neither fails nor reports a commit that was running', async () => {
+      const { commits, store, recorded, infos, topic } = withTopic();
+      const open = store.block();
+      store.failing.set('orders/0', new ConnectorError('BROKER_UNREACHABLE', 'unknown topic'));
+      const running = commits.commit(to(store), wanted(infos, 11), ONCE);
+      expect(await isPending(running)).toBe(true);
+      topic.isGone = true;
+      open();
+      await running;
+      expect([store.writes, recorded]).toEqual([['orders/0=11'], []]);
+    });
   });
 
   describe('in a store that deletes old offsets', () => {
     it('stores unchanged positions again, but no lower ones', async () => {
       const { commits, store, recorded, infos } = parts();
       store.forgets = true;
-      await commits.commit(store, wanted(infos, 11, 10, 9), ONCE);
+      await commits.commit(to(store), wanted(infos, 11, 10, 9), ONCE);
       expect(store.writes).toEqual(['orders/0=11', 'orders/1=10']);
-      await commits.commit(store, wanted(infos, 11, 10, 9), ONCE);
+      await commits.commit(to(store), wanted(infos, 11, 10, 9), ONCE);
       expect(store.writes.slice(2)).toEqual(['orders/0=11', 'orders/1=10']);
-      await commits.commit(store, wanted(infos, 10), ONCE);
+      await commits.commit(to(store), wanted(infos, 10), ONCE);
       expect(store.writes).toHaveLength(4);
       expect(recorded).toHaveLength(2);
     });
@@ -185,8 +241,8 @@ describe('OffsetCommits', () => {
       const { commits, store, owned, infos } = parts();
       store.forgets = true;
       owned.clear();
-      await commits.commit(store, wanted(infos, 10, 10, 10), ONCE);
-      await expect(commits.commit(store, wanted(infos, 10, 11), ONCE)).rejects.toMatchObject({
+      await commits.commit(to(store), wanted(infos, 10, 10, 10), ONCE);
+      await expect(commits.commit(to(store), wanted(infos, 10, 11), ONCE)).rejects.toMatchObject({
         code: 'COMMIT_FAILED',
         message: expect.stringContaining('1 of 1') as string,
       });

@@ -3,7 +3,7 @@ import fc from 'fast-check';
 import { ConnectorError } from '../../../lib/common/errors';
 import { DualOffsetStore } from '../../../lib/offsets/DualOffsetStore';
 import { AGAIN, NO_END, ONCE, positions } from './support/kafkaStoreOf';
-import { MemoryOffsetStore } from './support/MemoryOffsetStore';
+import { MemoryOffsetStore, withoutEpoch } from './support/MemoryOffsetStore';
 
 const AT = { topic: 't', partition: 0 };
 const FAILURE = new ConnectorError('BROKER_UNREACHABLE', 'no');
@@ -32,11 +32,19 @@ describe('reading offsets from both stores', () => {
         expect([...read]).toEqual(
           pairs.map((pair, partition) => {
             const there = pair.filter((one) => one !== null);
-            return [`t/${partition}`, there.length === 0 ? null : there.sort((a, b) => b - a)[0]];
+            return [`t/${partition}`, there.length === 0 ? null : withoutEpoch(Math.max(...there))];
           }),
         );
       }),
     );
+  });
+
+  it('keeps the epoch from Kafka if both have the same offset', async () => {
+    const { kafka, zookeeper, dual } = parts();
+    const inKafka = new Map([['t/0', { nextOffset: 5, leaderEpoch: 3 }]]);
+    kafka.read = () => Promise.resolve(inKafka);
+    zookeeper.stored.set('t/0', 5);
+    await expect(dual.read([AT], NO_END)).resolves.toEqual(inKafka);
   });
 
   it.each([

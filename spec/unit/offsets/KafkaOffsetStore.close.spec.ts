@@ -16,7 +16,7 @@ describe('close() of a KafkaOffsetStore', () => {
       await leavesNothing(async () => {
         await using broker = await ScriptedCoordinator.start();
         broker.fate = (asked) => (asked === name ? 'silence' : 'respond');
-        const store = kafkaStoreOf([broker.endpoint], { 'offsets.channel.socket.timeout.ms': 60_000 });
+        using store = kafkaStoreOf([broker.endpoint], { 'offsets.channel.socket.timeout.ms': 60_000 });
         const work = failureOf(name === 'OffsetFetch' ? store.read(AT, NO_END) : store.write(AT, AGAIN));
         await waitFor(() => broker.asked.at(-1)?.startsWith(name), { description: name });
         store.close();
@@ -29,9 +29,9 @@ describe('close() of a KafkaOffsetStore', () => {
     await leavesNothing(async () => {
       await using broker = await ScriptedCoordinator.start();
       broker.commitErrorCode = () => 7;
-      broker.stored = () => ({ offset: -1n, errorCode: 7 });
+      broker.stored = () => ({ offset: -1, errorCode: 7 });
       const settings = { 'offsets.channel.backoff.ms': 30_000, 'offsets.channel.socket.timeout.ms': 60_000 };
-      const store = kafkaStoreOf([broker.endpoint], settings);
+      using store = kafkaStoreOf([broker.endpoint], settings);
       const ending = new AbortController();
       const reading = failureOf(store.read(AT, ending.signal));
       await waitFor(() => broker.asked.length === 2, { description: 'the fetch' });
@@ -46,7 +46,7 @@ describe('close() of a KafkaOffsetStore', () => {
 
   it('ends the wait for the list of brokers, and all later requests', async () => {
     await leavesNothing(async () => {
-      const store = kafkaStoreOf([], {}, { clusterBrokers: () => new Promise(() => undefined) });
+      using store = kafkaStoreOf([], {}, { clusterBrokers: () => new Promise(() => undefined) });
       const writing = failureOf(store.write(AT, AGAIN));
       store.close();
       expect(await writing).toMatchObject({ code: 'BROKER_UNREACHABLE' });
@@ -55,13 +55,14 @@ describe('close() of a KafkaOffsetStore', () => {
     });
   });
 
-  it('closes the open connection', async () => {
+  it('closes its connection to the coordinator', async () => {
     await leavesNothing(async () => {
       await using broker = await ScriptedCoordinator.start();
-      const store = kafkaStoreOf([broker.endpoint]);
+      using store = kafkaStoreOf([broker.endpoint]);
       await store.write(AT, ONCE);
-      expect(broker.openConnections).toBe(1);
+      expect(broker.openConnections).toBe(2);
       store.close();
+      await waitFor(() => broker.openConnections === 1, { description: 'only the shared connection' });
     });
   });
 });

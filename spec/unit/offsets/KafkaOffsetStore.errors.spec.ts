@@ -1,11 +1,12 @@
 import { setTimeout as delay } from 'node:timers/promises';
 
+import { TopicIdentity } from '../../../lib/cluster/TopicIdentity';
 import { ConnectorError } from '../../../lib/common/errors';
 import { BrokerConnection } from '../../../lib/kafka/connection/BrokerConnection';
-import { existingTopic } from '../fetch/support/parts';
 import { failureOf } from '../kafka/support/failureOf';
-import { AGAIN, kafkaStoreOf, NO_END, ONCE, positions } from './support/kafkaStoreOf';
-import { ScriptedCoordinator } from './support/ScriptedCoordinator';
+import { AGAIN, kafkaStoreOf, lasting, NO_END, ONCE, positions } from './support/kafkaStoreOf';
+import { withoutEpoch } from './support/MemoryOffsetStore';
+import { APIS, ScriptedCoordinator } from './support/ScriptedCoordinator';
 
 const AT = positions(['t/0', 5], ['t/1', 0], ['u/0', 7]);
 const ALL = ' t/0=5 t/1=0 u/0=7';
@@ -40,8 +41,7 @@ const fetches = (broker: ScriptedCoordinator): string[] =>
   broker.asked.filter((one) => one.startsWith('OffsetFetch'));
 
 /** As if "u" had been deleted. */
-const withoutU = (topics: ReadonlySet<string>) =>
-  Promise.resolve([...topics].filter((topic) => topic !== 'u').map(existingTopic));
+const withoutU = (topics: Iterable<string>) => lasting([...topics].filter((topic) => topic !== 'u'));
 
 describe('a commit to Kafka', () => {
   it.each(RETRIABLE)('retries after %s, but only the failed offsets', async (_, code) => {
@@ -222,25 +222,32 @@ describe('a commit to Kafka', () => {
     expect(commits(broker)).toHaveLength(1);
   });
 
-  it('fails for a partition that is missing in the response', async () => {
+  it('does not retry for a topic that was unknown, and is back as a new one', async () => {
     await using broker = await ScriptedCoordinator.start();
-    broker.inResponse = (asked) => asked.slice(1);
-    using store = kafkaStoreOf([broker.endpoint]);
-    const errors = await store.write(AT, AGAIN);
-    expect([...errors]).toMatchObject([
-      ['t/0', { code: 'BROKER_ERROR', context: { topic: 't', partition: 0 } }],
-    ]);
+    broker.commitErrorCode = (_, nth) => (nth === 1 ? 3 : 0);
+    const identity = new TopicIdentity();
+    identity.confirm();
+    const confirmTopics = (): Promise<void> => {
+      identity.isGone = !identity.isConfirmed;
+      return Promise.resolve();
+    };
+    using store = kafkaStoreOf([broker.endpoint], {}, { confirmTopics });
+    await store.write(
+      AT.map((at) => (at.topic === 'u' ? { ...at, identity } : at)),
+      AGAIN,
+    );
+    expect(commits(broker)).toEqual([`OffsetCommit${ALL}`, 'OffsetCommit t/0=5 t/1=0']);
   });
 
-  it.each([
-    ['names a foreign partition', { topic: 'v', partition: 0 }],
-    ['names a partition twice', { topic: 't', partition: 0 }],
-  ])('fails if the response %s', async (_, more) => {
+  it.each<[string, ScriptedCoordinator['inResponse']]>([
+    ['leaves out a partition', (asked) => asked.slice(1)],
+    ['names a foreign partition', (asked) => [...asked, { topic: 'v', partition: 0 }]],
+    ['names a partition twice', (asked) => [...asked, { topic: 't', partition: 0 }]],
+  ])('succeeds if the response %s, as in Java', async (_, inResponse) => {
     await using broker = await ScriptedCoordinator.start();
-    broker.inResponse = (asked) => [...asked, more];
+    broker.inResponse = inResponse;
     using store = kafkaStoreOf([broker.endpoint]);
-    const errors = await store.write(AT, AGAIN);
-    expect([...errors.values()]).toMatchObject(AT.map(() => ({ code: 'BROKER_ERROR' })));
+    await expect(store.write(AT, AGAIN)).resolves.toEqual(new Map());
     expect(commits(broker)).toHaveLength(1);
   });
 
@@ -259,9 +266,9 @@ describe('reading offsets from Kafka', () => {
     async (_, errorCode) => {
       await using broker = await ScriptedCoordinator.start();
       broker.stored = (at, nth) =>
-        nth < 3 && !keyIs('t/1')(at) ? { offset: -1n, errorCode } : { offset: 9n, errorCode: 0 };
+        nth < 3 && !keyIs('t/1')(at) ? { offset: -1, errorCode } : { offset: 9, errorCode: 0 };
       using store = kafkaStoreOf([broker.endpoint]);
-      expect([...(await store.read(AT, NO_END)).values()].sort()).toEqual([9, 9, 9]);
+      expect([...(await store.read(AT, NO_END)).values()]).toEqual([9, 9, 9].map(withoutEpoch));
       expect(fetches(broker)).toEqual([
         'OffsetFetch t/0 t/1 u/0',
         'OffsetFetch t/0 u/0',
@@ -272,7 +279,7 @@ describe('reading offsets from Kafka', () => {
 
   it.each(RETRIABLE)('rejects if the error %s persists', async (name, errorCode) => {
     await using broker = await ScriptedCoordinator.start();
-    broker.stored = (at) => ({ offset: -1n, errorCode: keyIs('t/1')(at) ? errorCode : 0 });
+    broker.stored = (at) => ({ offset: -1, errorCode: keyIs('t/1')(at) ? errorCode : 0 });
     using store = kafkaStoreOf([broker.endpoint], { 'offsets.commit.max.retries': 2 });
     const error = await failureOf(store.read(AT, NO_END));
     expect(error).toMatchObject({ code: 'BROKER_UNREACHABLE', context: { brokerCode: errorCode } });
@@ -282,13 +289,13 @@ describe('reading offsets from Kafka', () => {
 
   it.each(FINAL_OF_PARTITION)('returns %s for its partition, and reads the others', async (_, errorCode) => {
     await using broker = await ScriptedCoordinator.start();
-    broker.stored = (at) => (keyIs('t/1')(at) ? { offset: -1n, errorCode } : { offset: 9n, errorCode: 0 });
+    broker.stored = (at) => (keyIs('t/1')(at) ? { offset: -1, errorCode } : { offset: 9, errorCode: 0 });
     using store = kafkaStoreOf([broker.endpoint]);
     const read = await store.read(AT, NO_END);
     expect([...read]).toMatchObject([
-      ['t/0', 9],
+      ['t/0', withoutEpoch(9)],
       ['t/1', { code: 'BROKER_ERROR', context: { topic: 't', partition: 1, brokerCode: errorCode } }],
-      ['u/0', 9],
+      ['u/0', withoutEpoch(9)],
     ]);
     expect(fetches(broker)).toHaveLength(1);
   });
@@ -298,7 +305,7 @@ describe('reading offsets from Kafka', () => {
     async (_, code, advice) => {
       for (const isInPartitions of [true, false]) {
         await using broker = await ScriptedCoordinator.start();
-        if (isInPartitions) broker.stored = () => ({ offset: -1n, errorCode: code });
+        if (isInPartitions) broker.stored = () => ({ offset: -1, errorCode: code });
         else broker.groupErrorCode = code;
         using store = kafkaStoreOf([broker.endpoint]);
         const error = await failureOf(store.read(AT, NO_END));
@@ -311,12 +318,12 @@ describe('reading offsets from Kafka', () => {
 
   it('returns an error for partitions that stay unknown, or if the client is not authorized for the topic or group', async () => {
     await using broker = await ScriptedCoordinator.start();
-    broker.stored = (at) => (keyIs('t/1')(at) ? { offset: -1n, errorCode: 3 } : { offset: 9n, errorCode: 0 });
+    broker.stored = (at) => (keyIs('t/1')(at) ? { offset: -1, errorCode: 3 } : { offset: 9, errorCode: 0 });
     using store = kafkaStoreOf([broker.endpoint], { 'offsets.commit.max.retries': 1 });
     expect([...(await store.read(AT, NO_END))]).toMatchObject([
-      ['t/0', 9],
+      ['t/0', withoutEpoch(9)],
       ['t/1', { context: { partition: 1, brokerCode: 3 } }],
-      ['u/0', 9],
+      ['u/0', withoutEpoch(9)],
     ]);
     broker.groupErrorCode = 30;
     const refused = [...(await store.read(AT, NO_END)).values()];
@@ -327,12 +334,12 @@ describe('reading offsets from Kafka', () => {
   it('finds no offset for unknown partitions of a deleted topic, and continues with the others', async () => {
     await using broker = await ScriptedCoordinator.start();
     broker.stored = ({ topic }, nth) =>
-      topic === 'u' || nth === 1 ? { offset: -1n, errorCode: 3 } : { offset: 4n, errorCode: 0 };
+      topic === 'u' || nth === 1 ? { offset: -1, errorCode: 3 } : { offset: 4, errorCode: 0 };
     using store = kafkaStoreOf([broker.endpoint], {}, { existingTopics: withoutU });
     await expect(store.read(AT, NO_END)).resolves.toEqual(
       new Map([
-        ['t/0', 4],
-        ['t/1', 4],
+        ['t/0', withoutEpoch(4)],
+        ['t/1', withoutEpoch(4)],
         ['u/0', null],
       ]),
     );
@@ -342,9 +349,8 @@ describe('reading offsets from Kafka', () => {
   it('returns an error at once for unknown partitions of a topic that may be deleted, because it may continue to exist', async () => {
     await using broker = await ScriptedCoordinator.start();
     broker.stored = ({ topic }) =>
-      topic === 'u' ? { offset: -1n, errorCode: 3 } : { offset: 4n, errorCode: 0 };
-    const existingTopics = (topics: ReadonlySet<string>) =>
-      Promise.resolve(Array.from(topics, (name) => ({ name, isToBeDeleted: name === 'u' })));
+      topic === 'u' ? { offset: -1, errorCode: 3 } : { offset: 4, errorCode: 0 };
+    const existingTopics = () => Promise.resolve([{ name: 'u', state: 'to be deleted' } as const]);
     using store = kafkaStoreOf([broker.endpoint], {}, { existingTopics });
     expect((await store.read(AT, NO_END)).get('u/0')).toMatchObject({ context: { brokerCode: 3 } });
     expect(fetches(broker)).toEqual(['OffsetFetch t/0 t/1 u/0']);
@@ -352,33 +358,43 @@ describe('reading offsets from Kafka', () => {
 
   it('reads -1 as no offset, 0 as a position, and returns an error for an offset that is too large', async () => {
     await using broker = await ScriptedCoordinator.start();
-    const offsets = [-1n, 0n, 2n ** 53n - 1n, 2n ** 53n, 2n ** 63n - 1n, -(2n ** 63n)];
-    broker.stored = ({ partition }) => ({ offset: offsets[partition] ?? 0n, errorCode: 0 });
+    const offsets = [-1, 0, 2 ** 53 - 1, 2 ** 53, Infinity, -Infinity];
+    broker.stored = ({ partition }) => ({ offset: offsets[partition] ?? 0, errorCode: 0 });
     using store = kafkaStoreOf([broker.endpoint]);
     const read = await store.read(
       offsets.map((_, partition) => ({ topic: 't', partition })),
       NO_END,
     );
     const invalid = { code: 'OFFSET_INVALID' };
-    expect([...read.values()]).toMatchObject([null, 0, 2 ** 53 - 1, invalid, invalid, null]);
+    expect([...read.values()]).toMatchObject([null, withoutEpoch(0), withoutEpoch(2 ** 53 - 1), invalid, invalid, null]);
     expect(read.get('t/3')).toMatchObject({
       message: expect.stringContaining('more than 2^53-1') as string,
       context: { topic: 't', partition: 3 },
     });
   });
 
-  it('returns an error for a partition that is missing in the response, and rejects if there is an unexpected one', async () => {
+  it('finds no offset for a partition that is missing in the response, and ignores an unexpected one', async () => {
     await using broker = await ScriptedCoordinator.start();
-    broker.inResponse = (asked) => asked.slice(1);
+    broker.stored = () => ({ offset: 9, errorCode: 0 });
+    broker.inResponse = (asked) => [...asked.slice(1), { topic: 'v', partition: 0 }];
     using store = kafkaStoreOf([broker.endpoint]);
-    const read = await store.read(AT, NO_END);
-    expect([...read]).toMatchObject([
-      ['t/1', null],
-      ['u/0', null],
-      ['t/0', { code: 'BROKER_ERROR' }],
+    expect([...(await store.read(AT, NO_END))]).toEqual([
+      ['t/0', null],
+      ['t/1', withoutEpoch(9)],
+      ['u/0', withoutEpoch(9)],
     ]);
-    broker.inResponse = (asked) => [...asked, { topic: 'v', partition: 0 }];
-    await expect(store.read(AT, NO_END)).rejects.toMatchObject({ code: 'BROKER_ERROR' });
+  });
+
+  it('returns an error at once for an offset in an open transaction, and reads the others', async () => {
+    await using broker = await ScriptedCoordinator.start({ apis: [...APIS, [9, 0, 7]] });
+    broker.stored = (at) => ({ offset: 9, errorCode: 0, isInTransaction: keyIs('t/1')(at) });
+    using store = kafkaStoreOf([broker.endpoint]);
+    expect([...(await store.read(AT, NO_END))]).toMatchObject([
+      ['t/0', withoutEpoch(9)],
+      ['t/1', { retriable: true, context: { partition: 1, brokerCode: 88 } }],
+      ['u/0', withoutEpoch(9)],
+    ]);
+    expect(fetches(broker)).toHaveLength(1);
   });
 
   it('works even after the lease has expired, because it changes nothing', async () => {

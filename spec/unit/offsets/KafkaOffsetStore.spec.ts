@@ -2,6 +2,7 @@ import type { ConnectorConfig } from '../../../lib/config/ConnectorConfig';
 import { EmbeddedCluster } from '../../../lib/testing/EmbeddedCluster';
 import { GENERATIONS, type Generation } from '../../../lib/testing/kafka/protocol/Generation';
 import { AGAIN, kafkaStoreOf, NO_END, ONCE, positions } from './support/kafkaStoreOf';
+import { withoutEpoch } from './support/MemoryOffsetStore';
 
 const AT = positions(['t/0', 5], ['t/1', 0], ['u/0', 7]);
 
@@ -32,9 +33,9 @@ describe.each(GENERATIONS)('offsets with the coordinator of Kafka %s', (kafka) =
     using next = newStore();
     await expect(next.read([...AT, { topic: 'u', partition: 1 }], NO_END)).resolves.toEqual(
       new Map([
-        ['t/0', 4],
-        ['t/1', 0],
-        ['u/0', 7],
+        ['t/0', withoutEpoch(4)],
+        ['t/1', withoutEpoch(0)],
+        ['u/0', withoutEpoch(7)],
         ['u/1', null],
       ]),
     );
@@ -50,7 +51,7 @@ describe.each(GENERATIONS)('offsets with the coordinator of Kafka %s', (kafka) =
         cluster.failNextRequest({ api, errorCode, times: 2 }),
       );
       await expect(store.write(AT, AGAIN)).resolves.toEqual(new Map());
-      await expect(store.read(AT.slice(0, 1), NO_END)).resolves.toEqual(new Map([['t/0', 5]]));
+      await expect(store.read(AT.slice(0, 1), NO_END)).resolves.toEqual(new Map([['t/0', withoutEpoch(5)]]));
       expect(failures.map(({ timesLeft }) => timesLeft)).toEqual([0, 0, 0]);
     },
   );
@@ -65,7 +66,7 @@ describe.each(GENERATIONS)('offsets with the coordinator of Kafka %s', (kafka) =
       await expect(store.write(positions(['t/0', 10 + n]), AGAIN)).resolves.toEqual(new Map());
       await cluster.startBroker(id);
     }
-    await expect(store.read(AT.slice(0, 1), NO_END)).resolves.toEqual(new Map([['t/0', 12]]));
+    await expect(store.read(AT.slice(0, 1), NO_END)).resolves.toEqual(new Map([['t/0', withoutEpoch(12)]]));
   });
 });
 
@@ -81,4 +82,13 @@ it('commits for a group with members that the brokers coordinate fail, and the e
       context: { brokerCode: 25 },
     },
   ]);
+});
+
+it('the leader epoch of a position is stored and read with it', async () => {
+  await using cluster = await EmbeddedCluster.start({ kafka: '4', topics: { t: 1 } });
+  using store = kafkaStoreOf(cluster.brokers);
+  const at = { topic: 't', partition: 0 };
+  await store.write([{ ...at, nextOffset: 5, leaderEpoch: 3 }], ONCE);
+  expect(cluster.committedOffsets('g').get('t')?.get(0)).toMatchObject({ offset: 5, leaderEpoch: 3 });
+  expect((await store.read([at], NO_END)).get('t/0')).toEqual({ nextOffset: 5, leaderEpoch: 3 });
 });

@@ -2,6 +2,7 @@ import { ConnectorError } from '../../../lib/common/errors';
 import { ZookeeperOffsetStore } from '../../../lib/offsets/ZookeeperOffsetStore';
 import { GroupPaths } from '../../../lib/zookeeper/paths';
 import { FakeSession } from '../zookeeper/support/FakeSession';
+import { withoutEpoch } from './support/MemoryOffsetStore';
 
 /* Defects of kafka-node's offset requests, which are not used. The store must not have them either. */
 
@@ -17,7 +18,7 @@ describe('a stored position', () => {
   it('of 0 is a position', async () => {
     const { store } = make();
     await store.write([{ ...at, nextOffset: 0 }]);
-    expect(await store.read([at])).toEqual(new Map([['t/0', 0]]));
+    expect(await store.read([at])).toEqual(new Map([['t/0', withoutEpoch(0)]]));
   });
 
   it('that cannot be read is an error, not a missing one', async () => {

@@ -2,6 +2,7 @@ import { ConnectorError } from '../../../lib/common/errors';
 import { ZookeeperOffsetStore } from '../../../lib/offsets/ZookeeperOffsetStore';
 import { GroupPaths } from '../../../lib/zookeeper/paths';
 import { FakeSession } from '../zookeeper/support/FakeSession';
+import { withoutEpoch } from './support/MemoryOffsetStore';
 
 const paths = new GroupPaths('g');
 const at = { topic: 't', partition: 0 };
@@ -69,8 +70,56 @@ it('reads positions, null for a missing node or a negative number, and an error 
   const texts = ['5', '-1', 'five'];
   for (const [partition, text] of texts.entries()) fake.put(paths.offset('t', partition), text, '0x0');
   const read = await store.read([0, 1, 2, 3].map((partition) => ({ topic: 't', partition })));
-  expect(read.get('t/0')).toBe(5);
+  expect(read.get('t/0')).toEqual(withoutEpoch(5));
   expect(read.get('t/1')).toBeNull();
   expect(read.get('t/2')).toMatchObject({ code: 'OFFSET_INVALID' });
   expect(read.get('t/3')).toBeNull();
+});
+
+describe('an offset of a topic', () => {
+  const NODES: Record<string, string> = {
+    parent: '/brokers/topics',
+    topic: '/brokers/topics/t',
+    other: '/brokers/topics/u',
+    offset: path,
+    later: paths.offset('t', 1),
+  };
+
+  /** @param history - the nodes in the order in which they were written, or with a minus deleted */
+  async function readAfter(history: string): Promise<{ positions: unknown[]; reports: string[] }> {
+    const fake = new FakeSession();
+    for (const step of history.split(' ')) {
+      const node = NODES[step.replace('-', '')] ?? step;
+      if (step.startsWith('-')) fake.delete(node);
+      else fake.put(node, '5', '0x0');
+    }
+    const reports: string[] = [];
+    const store = new ZookeeperOffsetStore(fake.session, paths, {
+      onRecreated: (topic) => reports.push(`${topic} recreated`),
+      onDoubt: (topic) => reports.push(`${topic} doubted`),
+    });
+    const read = await store.read([at, { ...at, partition: 1 }]);
+    return { positions: [read.get('t/0'), read.get('t/1')], reports };
+  }
+
+  it('that was created again counts as none, unless it was written since', async () => {
+    expect(await readAfter('parent topic offset later -topic topic later')).toEqual({
+      positions: [null, withoutEpoch(5)],
+      reports: ['t recreated'],
+    });
+  });
+
+  it.each([
+    ['was reassigned', 'parent topic offset other -other topic'],
+    ['is deleted', 'parent topic offset -topic'],
+  ])('that %s counts', async (_, history) => {
+    expect(await readAfter(history)).toEqual({ positions: [withoutEpoch(5), null], reports: [] });
+  });
+
+  it.each([
+    ['no topic was ever deleted', 'parent offset topic'],
+    ['all topics are newer than it', 'offset parent topic other -other'],
+  ])('that may have been copied counts with a warning, if %s', async (_, history) => {
+    expect(await readAfter(history)).toEqual({ positions: [withoutEpoch(5), null], reports: ['t doubted'] });
+  });
 });

@@ -1,11 +1,10 @@
-import type { BrokerView } from '../../../../lib/cluster/BrokerView';
 import { ConnectorError } from '../../../../lib/common/errors';
-import { silentLogger } from '../../../../lib/common/logger';
 import type { TopicPartition } from '../../../../lib/common/types';
 import { GroupLeader } from '../../../../lib/group/coordinator/GroupLeader';
 import type { LedGroup } from '../../../../lib/group/coordinator/joinGroup';
 import type { NewPartitions } from '../../../../lib/group/coordinator/NewPartitions';
 import { decodeAssignment, encodeSubscription } from '../../../../lib/kafka/protocol/consumerProtocol';
+import { contextOf } from '../../fetch/support/parts';
 
 const NO_DATA = Buffer.alloc(0);
 
@@ -18,12 +17,12 @@ function leaderOf(topics: Record<string, number | ConnectorError>): GroupLeader 
   const cluster = {
     partitionsOf: (names: Iterable<string>) =>
       Promise.resolve(new Map(Array.from(names, (name) => [name, describe(name)]))),
-  } as unknown as BrokerView;
+  };
   const newPartitions = {
     corrections: () => Promise.resolve(new Map()),
     inherit: () => undefined,
   } as unknown as NewPartitions;
-  return new GroupLeader(cluster, newPartitions, silentLogger);
+  return new GroupLeader(contextOf(), cluster, newPartitions);
 }
 
 function joined(metadata: Record<string, Buffer>, options: Partial<LedGroup> = {}): LedGroup {

@@ -2,6 +2,7 @@ import { ConnectorError } from '../../../../lib/common/errors';
 import { AddedPartitions } from '../../../../lib/group/zookeeper/AddedPartitions';
 import type { GroupMember, Plan } from '../../../../lib/group/zookeeper/GroupMember';
 import { configOf } from '../../fetch/support/parts';
+import { withoutEpoch } from '../../offsets/support/MemoryOffsetStore';
 
 /**
  * A plan that assigns these partitions of "t" to this member, g_a, in a group whose members registered with these
@@ -49,7 +50,7 @@ describe('the partitions that were created while the group was running', () => {
   it('are newer than the oldest member, or have never had a leader, and have no stored offset', async () => {
     const plan = planOf([0, 1, 2, 3], { g_b: 10n, g_a: 20n });
     const cluster = clusterOf(9n, 11n, null, 12n);
-    await expect(make().among(plan, new Map([['t/3', 5]]), cluster)).resolves.toEqual(
+    await expect(make().among(plan, new Map([['t/3', withoutEpoch(5)]]), cluster)).resolves.toEqual(
       new Set(['t/1', 't/2']),
     );
   });

@@ -1,7 +1,13 @@
+import type { StoredPosition } from '../../../../lib/cluster/TopicIdentity';
 import type { ConnectorError } from '../../../../lib/common/errors';
 import { keyOf } from '../../../../lib/common/partitionNames';
 import type { NextOffset, TopicPartition } from '../../../../lib/common/types';
-import type { OffsetStore, WriteOptions } from '../../../../lib/offsets/OffsetStore';
+import { NO_EPOCH } from '../../../../lib/kafka/protocol/leaderEpoch';
+import type { OffsetStore, StoredPositions, WriteOptions } from '../../../../lib/offsets/OffsetStore';
+
+export function withoutEpoch(nextOffset: number): StoredPosition {
+  return { nextOffset, leaderEpoch: NO_EPOCH };
+}
 
 /** Stores positions in memory. Writes can be delayed and made to fail. */
 export class MemoryOffsetStore implements OffsetStore {
@@ -18,9 +24,13 @@ export class MemoryOffsetStore implements OffsetStore {
   isClosed = false;
   #gate: Promise<void> = Promise.resolve();
 
-  read(partitions: readonly TopicPartition[]): Promise<Map<string, number | null | ConnectorError>> {
+  read(partitions: readonly TopicPartition[]): Promise<StoredPositions> {
     if (this.rejection !== null) return Promise.reject(this.rejection);
-    return Promise.resolve(new Map(partitions.map((at) => [keyOf(at), this.stored.get(keyOf(at)) ?? null])));
+    const positionOf = (key: string): StoredPosition | null | ConnectorError => {
+      const stored = this.stored.get(key) ?? null;
+      return typeof stored === 'number' ? withoutEpoch(stored) : stored;
+    };
+    return Promise.resolve(new Map(partitions.map(keyOf).map((key) => [key, positionOf(key)])));
   }
 
   async write(

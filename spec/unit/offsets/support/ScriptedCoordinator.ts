@@ -1,6 +1,10 @@
+import { keyOf } from '../../../../lib/common/partitionNames';
 import type { TopicPartition } from '../../../../lib/common/types';
-import { ByteReader } from '../../../../lib/kafka/protocol/encoding/ByteReader';
-import { array, int16, int32, string } from '../../kafka/support/bytes';
+import { UNSTABLE_OFFSET_COMMIT } from '../../../../lib/kafka/protocol/errorCodes';
+import { FIND_COORDINATOR } from '../../../../lib/kafka/protocol/findCoordinator';
+import { OFFSET_COMMIT } from '../../../../lib/kafka/protocol/offsetCommit';
+import { OFFSET_FETCH } from '../../../../lib/kafka/protocol/offsetFetch';
+import { serve } from '../../cluster/support/serve';
 import {
   ancient,
   API_VERSIONS,
@@ -11,27 +15,22 @@ import {
   type ReceivedRequest,
 } from '../../kafka/support/FakeBroker';
 
-const OFFSET_COMMIT = 8;
-const OFFSET_FETCH = 9;
-const FIND_COORDINATOR = 10;
-const NAMES: ReadonlyMap<number, string> = new Map([
-  [OFFSET_COMMIT, 'OffsetCommit'],
-  [OFFSET_FETCH, 'OffsetFetch'],
-  [FIND_COORDINATOR, 'FindCoordinator'],
-]);
+const NAMES = new Map([OFFSET_COMMIT, OFFSET_FETCH, FIND_COORDINATOR].map(({ key, name }) => [key, name]));
 /** The supported versions of each API in brokers from 0.10.2 on. */
-const APIS = [
+export const APIS = [
   [1, 0, 3],
   [2, 0, 1],
   [METADATA, 0, 2],
-  [OFFSET_COMMIT, 0, 2],
-  [OFFSET_FETCH, 0, 2],
-  [FIND_COORDINATOR, 0, 0],
+  [OFFSET_COMMIT.key, 0, 2],
+  [OFFSET_FETCH.key, 0, 2],
+  [FIND_COORDINATOR.key, 0, 0],
 ] as const;
 
 export interface ScriptedPosition {
-  readonly offset: bigint;
+  readonly offset: number;
   readonly errorCode: number;
+  /** Whether an open transaction has a newer offset. */
+  readonly isInTransaction?: boolean;
 }
 
 /** The reaction to a request: a response, no response, or the end of the connection. */
@@ -60,7 +59,7 @@ export class ScriptedCoordinator implements AsyncDisposable {
   /** The partitions in the response to a commit or a fetch. */
   inResponse: (asked: readonly TopicPartition[]) => readonly TopicPartition[] = (asked) => asked;
   /** The partitions in the response to the nth fetch. */
-  stored: (at: TopicPartition, nth: number) => ScriptedPosition = () => ({ offset: -1n, errorCode: 0 });
+  stored: (at: TopicPartition, nth: number) => ScriptedPosition = () => ({ offset: -1, errorCode: 0 });
   /** The error code of the group in the response to a fetch. */
   groupErrorCode = 0;
   readonly #fake: FakeBroker;
@@ -73,7 +72,7 @@ export class ScriptedCoordinator implements AsyncDisposable {
       apis === null
         ? ancient(handle)
         : (request) => {
-            if (request.apiKey === API_VERSIONS) respond(request, [apiVersionsBody(apis)]);
+            if (request.apiKey === API_VERSIONS) respond(request, apiVersionsBody(apis));
             else handle(request);
           };
   }
@@ -105,69 +104,56 @@ export class ScriptedCoordinator implements AsyncDisposable {
   #handle(request: ReceivedRequest): void {
     const name = NAMES.get(request.apiKey) ?? `request ${request.apiKey}`;
     const nth = this.asked.filter((one) => one.startsWith(name)).length + 1;
-    const { text, parts } = this.#read(request, nth);
+    const { text, body } = this.#read(request, nth);
     this.asked.push(`${name}${text}`);
     this.askedMs.push(performance.now());
     const fate = this.fate(name, nth);
     if (fate === 'hang up') request.socket.destroy();
-    if (fate === 'respond') respond(request, parts);
+    if (fate === 'respond') respond(request, body);
   }
 
-  #read(request: ReceivedRequest, nth: number): { text: string; parts: readonly Buffer[] } {
-    const reader = new ByteReader(request.body);
-    const { apiKey, apiVersion } = request;
-    reader.string(); // group
-    if (apiKey === FIND_COORDINATOR) {
-      const { id, host, port } = this.coordinator().endpoint;
-      const isFound = this.findErrorCode === 0;
-      const parts = isFound ? [int32(id), string(host), int32(port)] : [int32(-1), string(''), int32(-1)];
-      return { text: '', parts: [int16(this.findErrorCode), ...parts] };
+  #read({ apiKey, apiVersion, body: bytes }: ReceivedRequest, nth: number): { text: string; body: Buffer } {
+    let text = '';
+    const exchange = { bytes, version: apiVersion };
+    if (apiKey === FIND_COORDINATOR.key) {
+      const errorCode = this.findErrorCode;
+      const { id, host, port } = errorCode === 0 ? this.coordinator().endpoint : { id: -1, host: '', port: -1 };
+      return { text, body: serve(FIND_COORDINATOR, exchange, () => ({ errorCode, nodeId: id, host, port })) };
     }
-    if (apiKey === OFFSET_FETCH) {
-      const asked = reader.array(6, () => {
-        const topic = reader.string();
-        return reader.array(4, () => ({ topic, partition: reader.int32() }));
+    if (apiKey === OFFSET_FETCH.key) {
+      const body = serve(OFFSET_FETCH, exchange, ({ topics, requireStable }) => {
+        const asked = (topics ?? []).flatMap(({ name, partitionIndexes }) =>
+          partitionIndexes.map((partition) => ({ topic: name, partition })),
+        );
+        text = asked.map((at) => ` ${keyOf(at)}`).join('');
+        const stored = this.#topicsFor(asked, (at) => {
+          const { offset, errorCode, isInTransaction = false } = this.stored(at, nth);
+          if (isInTransaction && requireStable) return { committedOffset: -1, errorCode: UNSTABLE_OFFSET_COMMIT };
+          return { committedOffset: offset, errorCode };
+        });
+        return { topics: stored, errorCode: this.groupErrorCode };
       });
-      const partitions = asked.flat();
-      const topics = byTopic(this.inResponse(partitions), (at) => {
-        const { offset, errorCode } = this.stored(at, nth);
-        const bytes = Buffer.alloc(8);
-        bytes.writeBigInt64BE(offset);
-        return [int32(at.partition), bytes, string(''), int16(errorCode)];
-      });
-      const text = partitions.map(({ topic, partition }) => ` ${topic}/${partition}`).join('');
-      return { text, parts: [topics, ...(apiVersion >= 2 ? [int16(this.groupErrorCode)] : [])] };
+      return { text, body };
     }
-    reader.int32(); // generation
-    reader.string(); // member
-    if (apiVersion >= 2) reader.int64(); // retention
-    const asked = reader.array(6, () => {
-      const topic = reader.string();
-      return reader.array(14, () => {
-        const at = { topic, partition: reader.int32(), nextOffset: reader.int64() };
-        if (apiVersion === 1) reader.int64(); // time
-        reader.string(); // metadata
-        return at;
-      });
+    const body = serve(OFFSET_COMMIT, exchange, ({ topics }) => {
+      const asked = topics.flatMap(({ name, partitions }) =>
+        partitions.map((one) => ({ topic: name, partition: one.partitionIndex, offset: one.committedOffset })),
+      );
+      text = asked.map((at) => ` ${keyOf(at)}=${at.offset}`).join('');
+      return { topics: this.#topicsFor(asked, (at) => ({ errorCode: this.commitErrorCode(at, nth) })) };
     });
-    const positions = asked.flat();
-    const topics = byTopic(this.inResponse(positions), (at) => [
-      int32(at.partition),
-      int16(this.commitErrorCode(at, nth)),
-    ]);
-    const text = positions.map(({ topic, partition, nextOffset }) => ` ${topic}/${partition}=${nextOffset}`);
-    return { text: text.join(''), parts: [topics] };
+    return { text, body };
+  }
+
+  /** Each partition separately, because a topic may appear twice. */
+  #topicsFor<F>(asked: readonly TopicPartition[], fieldsOf: (at: TopicPartition) => F) {
+    return this.inResponse(asked).map((at) => ({
+      name: at.topic,
+      partitions: [{ partitionIndex: at.partition, ...fieldsOf(at) }],
+    }));
   }
 }
 
-function respond({ socket, correlationId }: ReceivedRequest, parts: readonly Buffer[]): void {
-  socket.write(frame(correlationId, Buffer.concat(parts)));
-}
-
-/** Each partition separately, because a topic may appear twice. */
-function byTopic(
-  partitions: readonly TopicPartition[],
-  write: (at: TopicPartition) => readonly Buffer[],
-): Buffer {
-  return array(partitions.map((at) => [string(at.topic), array([write(at)])]));
+function respond({ socket, correlationId }: ReceivedRequest, body: Buffer): void {
+  socket.write(frame(correlationId, body));
 }

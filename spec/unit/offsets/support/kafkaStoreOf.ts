@@ -1,33 +1,61 @@
+import { BrokerPool } from '../../../../lib/cluster/BrokerPool';
+import type { Cluster } from '../../../../lib/cluster/Cluster';
+import type { Connect } from '../../../../lib/cluster/connectWith';
+import { KnownBrokers } from '../../../../lib/cluster/KnownBrokers';
+import type { ExistingTopic } from '../../../../lib/cluster/ZookeeperRegistry';
 import type { NextOffset } from '../../../../lib/common/types';
 import type { ConnectorConfig } from '../../../../lib/config/ConnectorConfig';
 import { BrokerConnection } from '../../../../lib/kafka/connection/BrokerConnection';
 import type { BrokerEndpoint } from '../../../../lib/kafka/connection/brokerVersions';
 import { BrokerVersionsMemory } from '../../../../lib/kafka/connection/BrokerVersionsMemory';
-import { KafkaOffsetStore, type KafkaOffsetStoreOptions } from '../../../../lib/offsets/KafkaOffsetStore';
-import { configOf, contextOf, existingTopic } from '../../fetch/support/parts';
+import { KafkaOffsetStore } from '../../../../lib/offsets/KafkaOffsetStore';
+import { configOf, contextOf } from '../../fetch/support/parts';
 
 const SETTINGS = { 'offsets.channel.backoff.ms': 10, 'offsets.channel.socket.timeout.ms': 2000 } as const;
 
 const CONNECTING = { clientId: 'spec', timeoutMs: 5000, maxFrameBytes: 2 ** 20 };
 
-/** A store for group `g` with these brokers. Disposing closes it. */
+/** What a spec replaces. */
+interface Given extends Partial<Pick<Cluster, 'existingTopics' | 'confirmTopics'>> {
+  readonly clusterBrokers?: KnownBrokers['all'];
+  readonly connect?: Connect;
+  readonly isValid?: () => boolean;
+}
+
+/** Topics that are not being deleted. */
+export function lasting(topics: Iterable<string>): Promise<ExistingTopic[]> {
+  return Promise.resolve(Array.from(topics, (name) => ({ name, state: 'lasting' })));
+}
+
+/** A store for group `g` with these brokers. Disposing closes it, and the connections of its look-ups. */
 export function kafkaStoreOf(
   brokers: readonly BrokerEndpoint[],
   settings: Partial<ConnectorConfig> = {},
-  options: Partial<KafkaOffsetStoreOptions> = {},
+  given: Given = {},
 ): KafkaOffsetStore & Disposable {
   const memory = new BrokerVersionsMemory();
   // With 0.9 each first connection would have to wait.
   for (const broker of brokers) if (broker.registrationVersion === 2) memory.markNoApiVersions(broker);
+  const {
+    connect = (broker, signal) => BrokerConnection.connect(broker, { ...CONNECTING, memory, signal }),
+    existingTopics = lasting,
+    confirmTopics = () => Promise.resolve(),
+    isValid = () => true,
+  } = given;
+  const pool = new BrokerPool({ connect, timeoutMs: CONNECTING.timeoutMs });
+  const known = new KnownBrokers(pool, brokers, () => null);
+  if (given.clusterBrokers !== undefined) known.all = given.clusterBrokers;
   const store = new KafkaOffsetStore(contextOf({ config: configOf({ ...SETTINGS, ...settings }) }), {
     group: 'g',
-    clusterBrokers: () => Promise.resolve(brokers),
-    connect: (broker, signal) => BrokerConnection.connect(broker, { ...CONNECTING, memory, signal }),
-    existingTopics: (topics) => Promise.resolve(Array.from(topics, existingTopic)),
-    isValid: () => true,
-    ...options,
+    cluster: { pool, brokers: known, existingTopics, confirmTopics },
+    isValid,
   });
-  return Object.assign(store, { [Symbol.dispose]: () => store.close() });
+  return Object.assign(store, {
+    [Symbol.dispose]: () => {
+      store.close();
+      pool.close(new Error('disposed'));
+    },
+  });
 }
 
 /** Never aborted. */

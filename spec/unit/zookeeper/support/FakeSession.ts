@@ -1,3 +1,5 @@
+import { posix } from 'node:path';
+
 import type {
   Znode,
   ZnodeKind,
@@ -42,6 +44,9 @@ export class FakeSession implements Part {
   before: (request: string) => void = () => undefined;
   /** Called after each request, before its response. */
   after: (request: string) => void = () => undefined;
+  /** The id of the last transaction. */
+  #zxid = 0n;
+  readonly #stats = new Map<string, Pick<ZnodeStat, 'createdBy' | 'updatedBy' | 'childrenDeleted'>>();
 
   /** For a constructor that needs the real type. */
   get session(): ZookeeperSession {
@@ -49,7 +54,19 @@ export class FakeSession implements Part {
   }
 
   put(path: string, data: string, owner: string): void {
+    const updatedBy = (this.#zxid += 1n);
+    const before = this.nodes.has(path) ? this.#stats.get(path) : undefined;
+    this.#stats.set(path, { createdBy: updatedBy, childrenDeleted: 0, ...before, updatedBy });
     this.nodes.set(path, { data: Buffer.from(data), owner });
+  }
+
+  /** Whether the node existed. */
+  delete(path: string): boolean {
+    if (!this.nodes.delete(path)) return false;
+    const parent = posix.dirname(path);
+    const stat = this.#stats.get(parent);
+    if (stat !== undefined) this.#stats.set(parent, { ...stat, childrenDeleted: stat.childrenDeleted + 1 });
+    return true;
   }
 
   setHeartbeatPath(path: string): void {
@@ -89,14 +106,14 @@ export class FakeSession implements Part {
   }
 
   remove(path: string): Promise<'removed' | 'absent'> {
-    return this.#respond(`remove ${path}`, () => (this.nodes.delete(path) ? 'removed' : 'absent'));
+    return this.#respond(`remove ${path}`, () => (this.delete(path) ? 'removed' : 'absent'));
   }
 
   #node(path: string): Znode | null {
     const node = this.nodes.get(path);
-    return node === undefined
-      ? null
-      : { data: node.data, ephemeralOwner: node.owner, version: 0, createdBy: 0n, childrenEver: 0 };
+    const stat = this.#stats.get(path);
+    if (node === undefined || stat === undefined) return null;
+    return { ...stat, data: node.data, ephemeralOwner: node.owner, version: 0, childrenEver: 0 };
   }
 
   async #respond<T>(request: string, work: () => T): Promise<T> {
