@@ -153,9 +153,12 @@ describe('OffsetCommits', () => {
   it('continues after a failed commit, even after an unexpected error', async () => {
     const { commits, store, infos } = parts();
     store.rejection = new TypeError('unexpected');
+    const fail = store.block();
     const failing = commits.commit(to(store), wanted(infos, 11, 12), ONCE);
+    expect(await isPending(failing)).toBe(true);
     const open = store.block();
     const behind = commits.commit(to(store), wanted(infos.slice(1), 12), ONCE);
+    fail();
     await expect(failing).rejects.toMatchObject({
       code: 'COMMIT_FAILED',
       message: expect.stringMatching(/2 of 2 .*unexpected/) as string,

@@ -88,7 +88,7 @@ it('the leader epoch of a position is stored and read with it', async () => {
   await using cluster = await EmbeddedCluster.start({ kafka: '4', topics: { t: 1 } });
   using store = kafkaStoreOf(cluster.brokers);
   const at = { topic: 't', partition: 0 };
-  await store.write([{ ...at, nextOffset: 5, leaderEpoch: 3 }], ONCE);
+  await store.write([{ ...at, nextOffset: 5, leaderEpoch: 3 }], AGAIN);
   expect(cluster.committedOffsets('g').get('t')?.get(0)).toMatchObject({ offset: 5, leaderEpoch: 3 });
   expect((await store.read([at], NO_END)).get('t/0')).toEqual({ nextOffset: 5, leaderEpoch: 3 });
 });

@@ -1,0 +1,219 @@
+import type { ConnectorConfig } from '../../../lib/config/ConnectorConfig';
+import type { FakeSession } from '../zookeeper/support/FakeSession';
+import { FakeNetwork, NEVER } from './support/FakeNetwork';
+import { idOf, pass, registration, settled, signal, T0, topicOf, viewOf, withFakeTimers, zookeeperOf, type ClusterParts } from './support/parts';
+
+const BROKER = { 1: registration('PLAINTEXT://b1:1') };
+const BOOTSTRAP = { 'bootstrap.servers': 'b1:1' };
+const NODE = '/brokers/topics/t';
+
+withFakeTimers();
+
+async function viewIn(
+  zookeeper: FakeSession,
+  network = new FakeNetwork(),
+  settings: Partial<ConnectorConfig> = {},
+): Promise<ClusterParts> {
+  const view = viewOf(network, settings);
+  await view.cluster.useSession(zookeeper.session, signal);
+  return view;
+}
+
+function putTopic(zookeeper: FakeSession, id: string | null = null): void {
+  const fields = { version: 3, partitions: { 0: [1] }, ...(id !== null && { topic_id: idOf(id) }) };
+  zookeeper.put(NODE, JSON.stringify(fields), '0x0');
+}
+
+describe('the brokers', () => {
+  it('are those with a listener for the security protocol, and others are logged and left out', async () => {
+    const zookeeper = zookeeperOf({ 1: registration('SSL://a:1'), 2: registration('PLAINTEXT://b:2'), 3: 'no JSON' });
+    const { cluster, warnings } = await viewIn(zookeeper, undefined, { 'security.protocol': 'SSL' });
+    for (let look = 0; look < 3; look += 1) {
+      expect(await cluster.brokers.all()).toEqual([{ id: 1, host: 'a', port: 1, registrationVersion: 4 }]);
+    }
+    // Once each, however often they are read.
+    expect(warnings.sort()).toEqual([
+      expect.stringMatching(/\/brokers\/ids\/2 has no SSL listener.* ignored until/),
+      expect.stringMatching(/\/brokers\/ids\/3 is not JSON.* ignored until/),
+    ]);
+  });
+
+  it('cause an error if none of the registered ones is usable, or none is registered', async () => {
+    const { cluster } = await viewIn(zookeeperOf({ 1: registration('SSL://a:1') }));
+    await expect(cluster.brokers.all()).rejects.toMatchObject({
+      code: 'BROKER_ERROR',
+      message: expect.stringMatching(/no PLAINTEXT listener, which security.protocol requires; it has SSL/) as string,
+    });
+    const none = (await viewIn(zookeeperOf())).cluster.brokers.all();
+    await expect(none).rejects.toMatchObject({ code: 'BROKER_UNREACHABLE', context: { path: '/brokers/ids' } });
+    await expect(none).rejects.toThrow(/chroot.*KRaft; then set bootstrap\.servers/);
+  });
+
+  it('are only those of bootstrap.servers while none is registered, and then all of them', async () => {
+    const zookeeper = zookeeperOf();
+    const { cluster } = await viewIn(zookeeper, undefined, BOOTSTRAP);
+    expect(await cluster.brokers.all()).toMatchObject([{ host: 'b1' }]);
+    zookeeper.put('/brokers/ids/1', registration('PLAINTEXT://a:1'), '0x2');
+    expect(await cluster.brokers.all()).toMatchObject([{ host: 'b1', registrationVersion: 4 }, { host: 'a' }]);
+  });
+});
+
+it('a broker with several listeners is reached at the one that works, which is then tried first', async () => {
+  const network = new FakeNetwork();
+  const connect = jest.fn(network.connect);
+  const endpoints = ['INTERNAL://inside:1', 'EXTERNAL://b1:1'];
+  const registered = { version: 4, endpoints, listener_security_protocol_map: { INTERNAL: 'PLAINTEXT', EXTERNAL: 'PLAINTEXT' } }; // prettier-ignore
+  const { cluster } = viewOf({ connect }, {});
+  await cluster.useSession(zookeeperOf({ 1: JSON.stringify(registered) }).session, signal);
+  for (let time = 0; time < 2; time += 1) {
+    for (const broker of await cluster.brokers.all()) await settled(cluster.pool.take(broker, signal));
+  }
+  expect(connect.mock.calls.map(([{ host }]) => host)).toEqual(['inside', 'b1', 'b1']);
+});
+
+it('partitions are read from the brokers while none is registered in ZooKeeper, whatever is still stored there', async () => {
+  const topic = topicOf('A', [0, 0, 0]);
+  const network = new FakeNetwork(1, [{ ...topic, partitions: topic.partitions.toReversed() }]);
+  const zookeeper = zookeeperOf();
+  putTopic(zookeeper);
+  const { cluster } = await viewIn(zookeeper, network, BOOTSTRAP);
+  const both = ['t', 'none'];
+  expect(Object.fromEntries(await cluster.partitionsOf(both, signal))).toEqual({ t: [0, 1, 2], none: [] });
+  expect(await cluster.existingTopics(both)).toEqual(both.map((name) => ({ name, state: 'assumed' })));
+  expect(await cluster.partitionsOf([], signal)).toEqual(new Map());
+  zookeeper.put('/brokers/ids/1', BROKER[1], '0x2');
+  expect(await cluster.partitionsOf(['t'], signal)).toEqual(new Map([['t', [0]]]));
+  expect(await cluster.existingTopics(both)).toMatchObject([{ name: 't', state: 'lasting' }]);
+  zookeeper.put('/admin/delete_topics/t', '', '0x0');
+  expect(await cluster.existingTopics(['t'])).toMatchObject([{ name: 't', state: 'to be deleted' }]);
+});
+
+describe('a topic in ZooKeeper', () => {
+  /** A client that has found the leader of "t". */
+  async function reading(id: string | null) {
+    const network = new FakeNetwork(1, [topicOf(id, [0])]);
+    const zookeeper = zookeeperOf(BROKER);
+    putTopic(zookeeper, id);
+    const view = await viewIn(zookeeper, network);
+    const leader = async () => (await settled(view.cluster.findLeaders([T0], { signal }))).get(T0);
+    await leader();
+    const recreate = (next: string | null): void => {
+      zookeeper.delete(NODE);
+      putTopic(zookeeper, next);
+    };
+    return { ...view, network, zookeeper, leader, recreate, identity: view.cluster.metadata.topic('t').identity };
+  }
+
+  it.each([
+    [null, null],
+    ['A', null],
+    ['A', 'B'],
+  ])('with id %s was created again if it has a new node with id %s', async (before, after) => {
+    const { cluster, events, identity, recreate } = await reading(before);
+    recreate(after);
+    await pass(1_000);
+    const confirm = (): Promise<void> => cluster.confirmTopics(new Map([['t', identity]]));
+    await Promise.all([confirm(), confirm()]);
+    expect([identity.isGone, events]).toEqual([true, ['topic:recreated t']]);
+  });
+
+  it('is the same if its new node has its id', async () => {
+    const { leader, identity, recreate } = await reading('A');
+    recreate('A');
+    await leader();
+    expect(identity.isGone).toBe(false);
+  });
+
+  it("is the same in a copy of ZooKeeper's data", async () => {
+    const { cluster, zookeeper, leader, identity, recreate } = await reading(null);
+    zookeeper.delete('/brokers/topics');
+    zookeeper.put('/brokers/topics', '', '0x0');
+    recreate(null);
+    await cluster.useSession(zookeeper.session, signal);
+    await leader();
+    expect(identity.isGone).toBe(false);
+  });
+
+  it('is the same if it gets another id in its node, which is logged', async () => {
+    const { network, zookeeper, leader, identity, warnings } = await reading('A');
+    putTopic(zookeeper, 'B');
+    network.setAll({ topics: [topicOf('B', [0])] });
+    await leader();
+    await leader();
+    expect(identity).toMatchObject({ id: idOf('B'), isGone: false });
+    expect(warnings).toEqual([expect.stringContaining('has a new id')]);
+  });
+
+  it('was created again even if the brokers have shown its new id before ZooKeeper', async () => {
+    const { network, leader, identity, recreate } = await reading('A');
+    network.setAll({ topics: [topicOf('B', [0])] });
+    await leader();
+    recreate('B');
+    await leader();
+    expect(identity.isGone).toBe(true);
+  });
+
+  it('is not named to brokers once it is deleted, and is forgotten after an hour', async () => {
+    const { cluster, network, zookeeper, leader, identity } = await reading('A');
+    zookeeper.delete(NODE);
+    network.asked.length = 0;
+    expect(await leader()).toMatchObject({ code: 'BROKER_UNREACHABLE' });
+    await cluster.topics(signal);
+    expect([network.asked, identity.isGone]).toEqual([[], false]);
+    await pass(3_600_001);
+    await cluster.topics(signal);
+    expect(identity.isGone).toBe(true);
+  });
+
+  it('is reported once if stored offsets show that it was created again', async () => {
+    const { cluster, events, identity } = await reading(null);
+    cluster.foundRecreated('t');
+    cluster.foundRecreated('t');
+    expect([identity.isRecreated, identity.isGone, events]).toEqual([true, false, ['topic:recreated t']]);
+  });
+});
+
+describe('the cluster id in ZooKeeper', () => {
+  function naming(id: string, zookeeper = zookeeperOf(BROKER)): FakeSession {
+    zookeeper.put('/cluster/id', JSON.stringify({ version: '1', id }), '0x0');
+    return zookeeper;
+  }
+
+  it('decides which brokers are foreign, until it changes as well', async () => {
+    const network = new FakeNetwork(1, [topicOf('A', [0])]);
+    network.setAll({ clusterId: 'other' });
+    const zookeeper = naming('ours');
+    const { cluster, events } = await viewIn(zookeeper, network);
+    const refresh = (): Promise<void> => settled(cluster.refresh('all', { signal }));
+    for (let time = 0; time < 2; time += 1) {
+      await expect(refresh()).rejects.toThrow(/belongs to cluster other, not to ours/);
+      await pass(60_000);
+    }
+    expect(events).toEqual([]);
+    naming('other', zookeeper);
+    await expect(refresh()).rejects.toThrow();
+    expect(events).toEqual(['cluster:replaced ours other']);
+    await refresh();
+  });
+
+  it.each([
+    ['other', ['cluster:replaced ours other']],
+    ['ours', []],
+  ])('replaces the cluster in a new session only with its brokers (theirs: %s)', async (clusterId, expected) => {
+    const network = new FakeNetwork();
+    const { cluster, events } = await viewIn(naming('ours'), network);
+    network.setAll({ clusterId });
+    await settled(cluster.useSession(naming('other').session, signal));
+    expect([events, network.open]).toEqual([expected, []]);
+  });
+
+  it('replaces nothing if the client stops while it asks the brokers', async () => {
+    const network = new FakeNetwork();
+    const { cluster, events } = await viewIn(naming('ours'), network);
+    network.setAll({ connectMs: NEVER });
+    const stopping = new AbortController();
+    setTimeout(() => stopping.abort(new Error('stopped')), 100);
+    await expect(settled(cluster.useSession(naming('other').session, stopping.signal))).rejects.toThrow('stopped');
+    expect(events).toEqual([]);
+  });
+});
