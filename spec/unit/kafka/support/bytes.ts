@@ -2,10 +2,6 @@ import { int64 } from './encodeMessageSet';
 
 /* Parts of the protocol, to write responses by hand. */
 
-export function int8(value: number): Buffer {
-  return Buffer.from([value & 0xff]);
-}
-
 export function int16(value: number): Buffer {
   const bytes = Buffer.alloc(2);
   bytes.writeInt16BE(value);
