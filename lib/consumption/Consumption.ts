@@ -132,7 +132,10 @@ export class Consumption {
       this.#run([...others]);
     }
     await this.#drain(isStopped);
-    for (const info of stopping) info.discardFetched();
+    for (const info of stopping) {
+      info.discardFetched();
+      info.history.topic?.doubt(); // nobody would correct a last commit to a topic that was just created again
+    }
   }
 
   /**

@@ -100,14 +100,15 @@ export class OffsetCommits {
       ({ info, nextOffset }) =>
         info.needsCommit(nextOffset) || (store.forgets && nextOffset === info.storedOffset),
     );
-    await cluster.confirmTopics(identitiesOf(needed));
-    const due: WantedCommit[] = [];
     const outcomes = new Map<PartitionTopicInfo, unknown>();
-    for (const one of needed.filter(isCurrent)) {
-      const { info, nextOffset } = one;
-      if (this.#isOwned(info)) due.push(one);
-      else if (info.needsCommit(nextOffset)) outcomes.set(info, noLongerOwned(info));
+    const owned = needed.filter(({ info }) => this.#isOwned(info));
+    for (const { info, nextOffset } of needed) {
+      if (!this.#isOwned(info) && info.needsCommit(nextOffset)) outcomes.set(info, noLongerOwned(info));
     }
+    // No fetch would have reported the deletion of these.
+    for (const { info, identity } of owned) if (info.paused) identity?.doubt();
+    await cluster.confirmTopics(identitiesOf(owned));
+    const due = owned.filter(isCurrent);
     const startedMs = performance.now();
     const errors = await errorsOf(store, due, { retryOnFailure });
     if (due.length > 0)
