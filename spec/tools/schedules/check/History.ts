@@ -140,7 +140,7 @@ export class History {
 
 function hitsOnlyBrokers(fault: Fault): boolean {
   if ('target' in fault) return fault.target !== 'all' && fault.target !== 'zookeeper';
-  return 'broker' in fault || fault.kind === 'move coordinator' || fault.kind === 'recreate topic';
+  return 'broker' in fault || 'isolated' in fault || fault.kind === 'move coordinator';
 }
 
 const HARMLESS_TO_REQUESTS: readonly Fault['kind'][] = [
@@ -148,7 +148,6 @@ const HARMLESS_TO_REQUESTS: readonly Fault['kind'][] = [
   'leave',
   'slow work',
   'move leaders',
-  'unclean election',
   'add partitions',
   'add topic',
 ];

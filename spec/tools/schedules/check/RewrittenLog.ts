@@ -57,14 +57,13 @@ export class RewrittenLog {
 
   /** Whether the members could tell the old log from the new one. If not, they may skip or repeat messages. */
   get isDetectable(): boolean {
-    const { kafka, store } = this.#history.rules;
+    const { kafka, membership } = this.#history.rules;
     const { cause, atMs } = this.#rewrite;
-    if (!isSince(kafka, '3.9')) return false;
-    if (this.#writtenBack.some((commit) => this.#hasRaced(commit))) return false;
-    // An offset in ZooKeeper has no epoch and no topic id. Only the node of a topic tells how old that is.
-    const isStoredSafely = store === 'kafka' || (cause === 'recreation' && kafka === '3.9');
+    const isSeenByOwner = isSince(kafka, '3.9') || (cause === 'recreation' && membership === 'zookeeper');
+    if (!isSeenByOwner || this.#writtenBack.some((commit) => this.#hasRaced(commit))) return false;
     return (
-      isStoredSafely || !this.#partition.tenures.some((one) => one.toMs > atMs && this.#startsInOldLog(one))
+      this.#isSeenByNextOwner ||
+      !this.#partition.tenures.some((one) => one.toMs > atMs && this.#startsInOldLog(one))
     );
   }
 
@@ -96,6 +95,15 @@ export class RewrittenLog {
     }
   }
 
+  /** Whether the stored offset cannot mislead a member that has never read the old log. */
+  get #isSeenByNextOwner(): boolean {
+    const { kafka, store } = this.#history.rules;
+    if (this.#rewrite.cause === 'election') return store === 'kafka';
+    const isDroppedByKafka = isSince(kafka, '0.10.2');
+    const hasTopicNode = kafka !== '4';
+    return (store === 'zookeeper' || isDroppedByKafka) && (store === 'kafka' || hasTopicNode);
+  }
+
   /** The commits of positions in a deleted topic that may have been stored for the new one. */
   get #writtenBack(): readonly EntryOf<'commit'>[] {
     if (this.#rewrite.cause !== 'recreation') return [];
@@ -105,11 +113,14 @@ export class RewrittenLog {
     );
   }
 
-  /** A commit has no topic id. Its member may have relied on a confirmation that was recent, or was held up on its way. */
+  /** A commit has no topic id. Its member may have relied on a confirmation that was recent, held up or from a stale broker. */
   #hasRaced({ member, sentMs }: EntryOf<'commit'>): boolean {
     const fromMs = this.#rewrite.atMs;
     const faults = this.#history.faultsOf(member, { fromMs, toMs: sentMs });
-    return sentMs < fromMs + TRUST_MS || faults.some(({ kind }) => DELAYS.includes(kind));
+    return (
+      sentMs < fromMs + TRUST_MS ||
+      faults.some((fault) => DELAYS.includes(fault.kind) || ('isolated' in fault && fault.isolated !== null))
+    );
   }
 
   #startsInOldLog({ positions, fromMs }: Tenure): boolean {

@@ -55,6 +55,18 @@ export type NetworkFault = { readonly member: string; readonly target: Target } 
     | { readonly kind: 'fail requests'; readonly share: number }
   );
 
+/** Replaces messages of each partition of a topic. */
+export type Rewrite = {
+  readonly topic: string;
+  /** How many new messages each partition gets before any member can notice. */
+  readonly refill: number;
+  /** A broker that goes on serving the old logs. */
+  readonly isolated: number | null;
+} & (
+  | { readonly kind: 'unclean election'; readonly lostWrites: number }
+  | { readonly kind: 'recreate topic'; readonly isAtOnce: boolean }
+);
+
 export type Action =
   | NetworkFault
   | { readonly kind: 'join'; readonly member: string; readonly plan: MemberPlan }
@@ -67,19 +79,7 @@ export type Action =
       readonly keepBrokers: boolean;
       readonly isRestarted: boolean;
     }
-  /** Each partition loses its last writes, or all of them. It then gets `refill` messages before any member notices. */
-  | {
-      readonly kind: 'unclean election';
-      readonly topic: string;
-      readonly lostWrites: number;
-      readonly refill: number;
-    }
-  | {
-      readonly kind: 'recreate topic';
-      readonly topic: string;
-      readonly isAtOnce: boolean;
-      readonly refill: number;
-    }
+  | Rewrite
   | { readonly kind: 'restart zookeeper'; readonly servers: readonly number[] }
   | { readonly kind: 'move leaders'; readonly topic: string }
   | { readonly kind: 'move coordinator' }

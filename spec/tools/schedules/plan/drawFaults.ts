@@ -112,9 +112,13 @@ export function drawFaults(
       case 'recreate topic': {
         if (rewritten.has(topic)) return null;
         rewritten.add(topic);
-        const refill = draw.one([0, 5, 200]);
-        if (kind === 'recreate topic') return { kind, topic, refill, isAtOnce: draw.chance(0.5) };
-        return { kind, topic, refill, lostWrites: draw.one([1, 3, 10]) };
+        const rewrite = {
+          topic,
+          refill: draw.one([0, 5, 200]),
+          isolated: draw.chance(0.3) ? draw.one(BROKERS) : null,
+        };
+        if (kind === 'recreate topic') return { kind, ...rewrite, isAtOnce: draw.chance(0.5) };
+        return { kind, ...rewrite, lostWrites: draw.one([1, 3, 10]) };
       }
       case 'restart zookeeper':
         return { kind, servers: start.zookeepers === 1 ? [1] : draw.one([[1], [2], [3], [2, 3]]) };

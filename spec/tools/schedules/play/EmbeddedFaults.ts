@@ -1,11 +1,10 @@
 import type { EmbeddedCluster } from '../../../../lib/testing';
 import type { Fact } from '../check/History';
-import { BROKERS, type Action } from '../plan/Schedule';
+import { BROKERS, type Action, type Rewrite } from '../plan/Schedule';
 import type { Load } from './Load';
 import type { Servers } from './World';
 
 type ActionOf<Kind extends Action['kind']> = Extract<Action, { kind: Kind }>;
-type Rewrite = ActionOf<'unclean election' | 'recreate topic'>;
 
 /** Plays the faults that need the controls of an embedded cluster. */
 export class EmbeddedFaults {
@@ -26,9 +25,7 @@ export class EmbeddedFaults {
     const cluster = this.#servers.embedded;
     if (cluster === undefined) throw new Error(`Real servers cannot play "${fault.kind}"`);
     if ('topic' in fault) {
-      if (fault.kind === 'unclean election') this.#elect(cluster, fault);
-      else await this.#recreate(cluster, fault, untilOver);
-      await this.#refill(cluster, fault);
+      await this.#rewrite(cluster, fault, untilOver);
       return;
     }
     if (fault.kind === 'isolate broker') cluster.isolateBroker(fault.broker);
@@ -41,11 +38,24 @@ export class EmbeddedFaults {
     cluster.restoreBroker(fault.broker);
   }
 
+  async #rewrite(cluster: EmbeddedCluster, fault: Rewrite, untilOver: () => Promise<void>): Promise<void> {
+    const { topic, refill, isolated } = fault;
+    if (isolated !== null) cluster.isolateBroker(isolated);
+    if (fault.kind === 'unclean election') this.#elect(cluster, fault);
+    else await this.#recreate(cluster, fault, untilOver);
+    if (refill > 0)
+      for (const { partition } of cluster.describeTopic(topic))
+        await this.#load.write(topic, partition, refill);
+    if (isolated === null) return;
+    await untilOver();
+    cluster.restoreBroker(isolated);
+  }
+
   #elect(cluster: EmbeddedCluster, { topic, lostWrites }: ActionOf<'unclean election'>): void {
-    for (const { partition, leader } of cluster.describeTopic(topic)) {
+    for (const { partition, leader, isr } of cluster.describeTopic(topic)) {
       const name = `${topic}/${partition}`;
       const endOffset = this.#load.endWithout(lostWrites, name);
-      cluster.electUncleanLeader(topic, partition, (leader % BROKERS.length) + 1, endOffset);
+      cluster.electUncleanLeader(topic, partition, isr.find((id) => id !== leader) ?? leader, endOffset);
       this.#record({ type: 'rewritten', partition: name, endOffset, cause: 'election' });
     }
   }
@@ -67,11 +77,5 @@ export class EmbeddedFaults {
         cause: 'recreation',
       });
     }
-  }
-
-  async #refill(cluster: EmbeddedCluster, { topic, refill }: Rewrite): Promise<void> {
-    if (refill === 0) return;
-    for (const { partition } of cluster.describeTopic(topic))
-      await this.#load.write(topic, partition, refill);
   }
 }
