@@ -12,6 +12,8 @@ const EMPTY_BACKOFF = { firstMs: MIN_ROUND_MS, maxMs: 100 };
  * pause of 1 ms for this many partitions, it would get more fetches and work harder than without sessions.
  */
 const PARTITIONS_PER_MS = 100;
+/** After a response without messages, that pause is up to three times as long, but at most this much longer. */
+const MAX_IDLE_EXTRA_MS = 25;
 
 /** Decides how long the broker waits for messages in each fetch, and how long a fetcher pauses after it. */
 export class FetchTiming {
@@ -46,7 +48,8 @@ export class FetchTiming {
    */
   pauseMs(hasMoved: boolean, tookMs: number, caughtUpCount: number): number {
     this.#emptyRounds = hasMoved ? 0 : this.#emptyRounds + 1;
-    const restMs = Math.floor(caughtUpCount / PARTITIONS_PER_MS);
+    const busyMs = Math.floor(caughtUpCount / PARTITIONS_PER_MS);
+    const restMs = hasMoved ? busyMs : busyMs + Math.min(2 * busyMs, MAX_IDLE_EXTRA_MS);
     if (!hasMoved && tookMs < MIN_ROUND_MS)
       return Math.max(restMs, backoff(this.#instantRounds++, EMPTY_BACKOFF));
     this.#instantRounds = 0;

@@ -176,7 +176,9 @@ describe('a fetch session', () => {
 
 describe('FetchTiming', () => {
   it('pauses between the fetches of a session only if it has many partitions, and longer with more', () => {
-    const pausesMs = [0, 50, 1_000, 10_000].map((count) => new FetchTiming(100).pauseMs(true, 1, count));
-    expect(pausesMs).toEqual([0, 0, 10, 100]);
+    const pausesMs = (hasMoved: boolean): number[] =>
+      [0, 50, 1_000, 10_000].map((count) => new FetchTiming(100).pauseMs(hasMoved, 100, count));
+    expect(pausesMs(true)).toEqual([0, 0, 10, 100]);
+    expect(pausesMs(false)).toEqual([0, 0, 30, 125]);
   });
 });

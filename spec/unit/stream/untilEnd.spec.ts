@@ -3,6 +3,7 @@ import { TOPIC_AUTHORIZATION_FAILED } from '../../../lib/kafka/protocol/errorCod
 import { brokerWith, range, until } from '../fetch/support/consumption';
 import { MemberUnderTest } from '../fetch/support/MemberUnderTest';
 import { clusterOf, values } from '../fetch/support/parts';
+import { SkippingClock } from '../fetch/support/SkippingClock';
 import { CRC_AT, damaged, entry } from '../kafka/support/encodeMessageSet';
 import { isPending } from './support/parts';
 
@@ -67,6 +68,8 @@ describe.each(Object.entries(LOOPS))("%s with until: 'end'", (_, loop) => {
   it('ends if compaction has removed the last messages', async () => {
     await using broker = await brokerWith(2);
     broker.log('orders', 0).end = 9;
+    using clock = new SkippingClock();
+    broker.onFetch = () => clock.skip(1_000);
     await using member = new MemberUnderTest(clusterOf([broker]));
     await member.claim([0]);
     expect(await readAll(member)).toEqual(range(0, 0, 1));
