@@ -193,6 +193,7 @@ export class Consumption {
       );
     }
     const lost = this.#disown(this.partitions);
+    this.#commits.abandon();
     this.#running = null;
     for (const stream of this.#streams.values()) {
       stream.stop();

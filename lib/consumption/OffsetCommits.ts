@@ -51,6 +51,8 @@ export class OffsetCommits {
   readonly #queue = new PQueue({ concurrency: 1 });
   /** One by one, commits could pile up until the last one before a release runs out of time. */
   #waiting: Batch | null = null;
+  /** How often the claim was lost. */
+  #losses = 0;
 
   constructor(events: Events, isOwned: (info: PartitionTopicInfo) => boolean) {
     this.#events = events;
@@ -88,6 +90,11 @@ export class OffsetCommits {
     );
   }
 
+  /** The claim is lost. A commit that has not been sent yet must not go out with the next one's generation. */
+  abandon(): void {
+    this.#losses += 1;
+  }
+
   /** Resolves when no commit is running or waiting. */
   idle(): Promise<void> {
     return this.#queue.onIdle();
@@ -107,7 +114,9 @@ export class OffsetCommits {
     }
     // No fetch would have reported the deletion of these.
     for (const { info, identity } of owned) if (info.paused) identity?.doubt();
+    const losses = this.#losses;
     await cluster.confirmTopics(identitiesOf(owned));
+    if (losses !== this.#losses) return new Map(needed.map(({ info }) => [info, noLongerOwned(info)]));
     const due = owned.filter(isCurrent);
     const startedMs = performance.now();
     const errors = await errorsOf(store, due, { retryOnFailure });
