@@ -2,13 +2,12 @@ import { readFile } from 'node:fs/promises';
 import path from 'node:path';
 
 import { ConnectorError, type Message } from '../../lib';
-import { BrokerConnection } from '../../lib/kafka/connection/BrokerConnection';
 import type { Codec, JvmOutgoing } from '../support/jvm/JvmProducer';
 import { offsetsIn, range } from '../support/members/readOn';
 import { OneBroker } from '../support/OneBroker';
 import { waitFor } from '../support/waitFor';
 import { MemberUnderTest } from '../unit/fetch/support/MemberUnderTest';
-import { existingTopic } from '../unit/fetch/support/parts';
+import { clusterOf } from '../unit/fetch/support/parts';
 
 // Real servers: batches from each release's own producer, and compaction, which the embedded brokers do not support.
 
@@ -189,17 +188,11 @@ describe.each(['1.1.1', '2.8.2', '3.9.1'])('record batches of Kafka %s', (kafka)
       await producer.send(topic, 1, values('after', 1));
       await producer.send(topic, 2, values('other', 1));
       await using member = new MemberUnderTest(
-        {
-          brokers: () => Promise.resolve(scene.cluster.brokers),
-          existingTopics: (topics) => Promise.resolve(Array.from(topics, existingTopic)),
-          connect: (broker, signal) =>
-            BrokerConnection.connect(broker, {
-              clientId: 'spec',
-              timeoutMs: LIMIT_MS,
-              maxFrameBytes: 1_000_000,
-              signal,
-            }),
-        },
+        clusterOf(
+          scene.cluster.brokers.map((endpoint) => ({ endpoint })),
+          LIMIT_MS,
+          1_000_000,
+        ),
         { topic },
       );
       await member.claim([0, 1, 2]);

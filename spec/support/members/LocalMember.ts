@@ -12,6 +12,7 @@ import {
   type TopicPartition,
 } from '../../../lib';
 import { EVENT_NAMES } from '../../../lib/common/events';
+import { silentLogger } from '../../../lib/common/logger';
 import { nextInOrder } from '../order';
 import { waitFor } from '../waitFor';
 import { subscribe, type MemberSubscription } from './subscription';
@@ -80,6 +81,8 @@ export class LocalMember<K = Buffer, V = Buffer> implements AsyncDisposable {
   /** What ended a loop other than shutdown. */
   readonly errors: unknown[] = [];
   readonly events: EmittedEvent[] = [];
+  /** What it has logged, unless it was given a logger. */
+  readonly logged: Readonly<Record<'warnings' | 'errors', string[]>> = { warnings: [], errors: [] };
   /** Threads whose loop has ended. */
   readonly endedThreads = new Set<string>();
   /** By topic, or by the regex of a filter; set when there are streams. */
@@ -99,7 +102,11 @@ export class LocalMember<K = Buffer, V = Buffer> implements AsyncDisposable {
         ...options.properties,
       },
       {
-        logger: options.logger ?? null,
+        logger: options.logger ?? {
+          ...silentLogger,
+          warn: (message) => void this.logged.warnings.push(message),
+          error: (message) => void this.logged.errors.push(message),
+        },
         ...(options.codecs === undefined ? {} : { codecs: options.codecs }),
         ...(options.sasl && { sasl: options.sasl }),
       },

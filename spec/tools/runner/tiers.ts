@@ -15,6 +15,8 @@ export const TIERS = {
   ci: [
     'package/',
     'real/coordinatorGroup/releases.spec.ts',
+    'real/cluster/elections.spec.ts',
+    'real/cluster/oneBroker.spec.ts',
     'real/security/brokers.spec.ts',
     'real/security/zookeeper.spec.ts',
     'interop/scala/twoMembers.spec.ts',
@@ -29,6 +31,8 @@ export const TIERS = {
     'integration/fetch/load.spec.ts',
     'integration/fetch/memory.spec.ts',
     'integration/lifecycle/processExit.spec.ts',
+    'integration/cluster/longFaults.spec.ts',
+    'integration/cluster/recreatedTopic.spec.ts',
     'integration/admin/faults.spec.ts',
     'integration/coordinatorGroup/stoppedMember.spec.ts',
     'integration/zookeeperGroup/crashingMembers.spec.ts',

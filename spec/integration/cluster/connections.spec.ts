@@ -1,0 +1,112 @@
+import {
+  alike,
+  BOTH_MEMBERSHIPS,
+  EVERY_KIND,
+  joinAs,
+  outcomesOf,
+  untilValue,
+  WITH_OFFSETS_IN_KAFKA,
+} from '../../support/group/everyKind';
+import { startScene, type Scene } from '../support/scene';
+
+const MAX_BESIDES_FETCHER = 3;
+const OFTEN = { 'metadata.max.age.ms': 1_000, 'auto.commit.interval.ms': 50 };
+/** A request that waits behind a held one then waits for longer than the spec. */
+const PATIENT = { ...OFTEN, 'socket.timeout.ms': 600_000 };
+const SPREAD = { brokers: 2, topics: { t: { assignment: [[1], [2]] } } };
+
+/** How many connections each broker has accepted so far. */
+function acceptedBy({ taps }: Scene): number[] {
+  return taps.all.map(({ proxy }) => proxy.acceptedAtMs.length);
+}
+
+/** Resolves after this many more of what is counted. */
+async function untilMore({ group }: Scene, more: number, count: () => number): Promise<void> {
+  const wanted = count() + more;
+  await group.until(`${more} more requests`, () => count() >= wanted);
+}
+
+function produceToBoth({ cluster }: Scene, value: string): void {
+  cluster.produce(
+    't',
+    [0, 1].map((partition) => ({ value, partition })),
+  );
+}
+
+describe.each(['0.10.2', '3.9'] as const)('a member on Kafka %s', (kafka) => {
+  it.concurrent.each(EVERY_KIND)(
+    'needs few connections, and no new one in a steady state (%s)',
+    async (kind) => {
+      await using scene = await startScene({ kafka, ...SPREAD, properties: OFTEN });
+      const member = await joinAs(scene.group, kind, 'g');
+      produceToBoth(scene, 'first');
+      await member.untilReceived(2);
+      await member.connector.commitOffsets();
+      await untilMore(scene, 1, () => scene.taps.metadataRequests.length);
+      const atStart = acceptedBy(scene);
+      expect(Math.max(...atStart)).toBeLessThanOrEqual(MAX_BESIDES_FETCHER + 1);
+      const startMs = performance.now();
+      await scene.group.until('two periodic checks', () => {
+        produceToBoth(scene, 'more');
+        return scene.taps.metadataRequests.some(({ atMs }) => atMs > startMs + OFTEN['metadata.max.age.ms']);
+      });
+      expect(acceptedBy(scene)).toEqual(atStart);
+    },
+  );
+});
+
+describe.each(BOTH_MEMBERSHIPS)('a member of a %s group', (kind) => {
+  it.concurrent('opens no connection while a partition has no leader', async () => {
+    await using scene = await startScene(SPREAD);
+    const member = await joinAs(scene.group, kind, 'g');
+    produceToBoth(scene, 'before');
+    await member.untilReceived(2);
+    await scene.cluster.stopBroker(2);
+    const lookUps = (): number => scene.taps.of(1).metadataRequests.length;
+    await untilMore(scene, 2, lookUps);
+    const before = acceptedBy(scene);
+    await untilMore(scene, 3, lookUps);
+    expect(acceptedBy(scene)).toEqual(before);
+    expect(before[0]).toBeLessThanOrEqual(MAX_BESIDES_FETCHER + 1);
+  });
+
+  it.concurrent('opens no connection to a broker for a rebalance', async () => {
+    await using scene = await startScene({ topics: { t: 4 } });
+    const member = await joinAs(scene.group, kind, 'g');
+    const tap = scene.taps.of(1);
+    for (let round = 0; round < 3; round += 1) {
+      const other = await joinAs(scene.group, kind, 'g');
+      await scene.group.until('a half for each', () => member.owned.length === 2 && other.owned.length === 2);
+      await other.stop();
+      await scene.group.until('all partitions', () => member.owned.length === 4);
+    }
+    scene.cluster.produce('t', ['last']);
+    await untilValue([member], 'last');
+    // Each connection starts with one ApiVersions. A fetcher's is closed if its fetch was pending.
+    const opened = tap.requests('ApiVersions', 'member0').length;
+    expect(opened - tap.fetchersOf('member0', 'all').length).toBeLessThanOrEqual(MAX_BESIDES_FETCHER);
+  });
+});
+
+describe('behind a slow response', () => {
+  it.concurrent.each([
+    ...BOTH_MEMBERSHIPS.map((kind) => ['Metadata', kind] as const),
+    ...WITH_OFFSETS_IN_KAFKA.map((kind) => ['OffsetCommit', kind] as const),
+  ])('to %s, fetches and heartbeats do not wait (%s)', async (api, kind) => {
+    await using scene = await startScene({ properties: PATIENT });
+    const members = [await joinAs(scene.group, kind, 'g')];
+    const tap = scene.taps.of(1);
+    scene.cluster.produce('t', ['before']);
+    await untilValue(members, 'before');
+    const held = tap.hold(api);
+    scene.cluster.produce('t', ['to commit']);
+    await held.arrived;
+    if (kind === 'coordinator') await untilMore(scene, 3, () => tap.requests('Heartbeat').length);
+    await untilMore(scene, 2, () => tap.fetchCount);
+    scene.cluster.produce('t', ['after']);
+    expect(await outcomesOf(members, 'after')).toEqual(
+      alike(members, { values: ['before', 'to commit', 'after'] }),
+    );
+    held.release();
+  });
+});

@@ -1,0 +1,189 @@
+// The members belong to the cluster "blue". Some or all of their addresses begin to lead to "green".
+import type { EmbeddedCluster } from '../../../lib/testing';
+import type { ServerAddress } from '../../support/cluster/clusterFiles';
+import { numbered } from '../../support/group/embeddedGroup';
+import {
+  alike,
+  BOTH_MEMBERSHIPS,
+  EVERY_KIND,
+  IN_ZOOKEEPER,
+  joinEach,
+  outcomesOf,
+  stopEach,
+  untilEach,
+  untilValue,
+} from '../../support/group/everyKind';
+import { GroupOffsets } from '../../support/GroupOffsets';
+import { withKeywords } from '../../support/keywords';
+import { FaultProxy } from '../../support/proxy/FaultProxy';
+import { clusterIdOf, committedTo, redirect, startScene, storedIn, type Scene } from '../support/scene';
+
+const [BLUE, LATER, GREEN] = [numbered(10, 'blue'), numbered(4, 'later'), numbered(13, 'green')];
+const ON_BOTH = { brokers: 2, topics: { t: { assignment: [[1, 2]] } } };
+const BUSY = { 'auto.commit.interval.ms': 50, 'metadata.max.age.ms': 1_000 };
+
+/** The offsets of all kinds of groups, from both stores. */
+function offsetsIn(cluster: EmbeddedCluster): string[] {
+  const all = EVERY_KIND.flatMap((kind) => [
+    committedTo(cluster, `g-${kind}`)?.offset,
+    storedIn(cluster, `g-${kind}`),
+  ]);
+  return [...new Set(all.flatMap((offset) => (offset === undefined ? [] : [String(offset)])))];
+}
+
+async function startGreen(options: Parameters<typeof startScene>[0] = {}): Promise<Scene> {
+  const green = await startScene(options);
+  green.cluster.produce('t', GREEN);
+  return green;
+}
+
+function zookeeperOf({ cluster }: Scene): ServerAddress {
+  const [server] = cluster.zookeeperServers;
+  if (server === undefined) throw new Error('The cluster has no ZooKeeper');
+  return server;
+}
+
+/** The requests that make use of a broker. */
+function usesOf({ taps }: Scene): unknown[] {
+  const apis = ['Fetch', 'ListOffsets', 'OffsetCommit', 'OffsetFetch', 'JoinGroup', 'Heartbeat'] as const;
+  return taps.all.flatMap((tap) => apis.filter((api) => tap.requests(api).length > 0));
+}
+
+describe('a broker of another cluster', () => {
+  it.concurrent('is not used if bootstrap.servers leads to it', async () => {
+    await using green = await startGreen();
+    await using blue = await startScene({ ...ON_BOTH, properties: BUSY });
+    await using front = await FaultProxy.to(blue.taps.of(1).proxy);
+    blue.cluster.produce('t', BLUE);
+    const members = await joinEach(blue.group, EVERY_KIND, 'g', {
+      properties: { 'bootstrap.servers': front.address },
+    });
+    await untilValue(members, 'blue9');
+    redirect(front, green.taps.of(1).proxy);
+    for (const { proxy } of blue.taps.all) proxy.cut();
+    blue.cluster.moveLeader('t', 0, 2);
+    blue.cluster.produce('t', LATER);
+    expect(await outcomesOf(members, 'later3')).toEqual(alike(members, { values: [...BLUE, ...LATER] }));
+    await stopEach(members);
+    expect(usesOf(green)).toEqual([]);
+    expect(offsetsIn(blue.cluster)).toEqual(['14']);
+  });
+
+  it.concurrent.each([
+    { role: 'leader', id: 2 },
+    { role: 'coordinator', id: 1 },
+  ])(
+    'is not used if it has taken the address of the $role, while another of ours responds',
+    async ({ id }) => {
+      const layout = { brokers: 2, topics: { t: { assignment: [[2]] } } };
+      await using green = await startGreen(layout);
+      await using blue = await startScene({ ...layout, properties: BUSY });
+      blue.cluster.produce('t', BLUE);
+      const members = await joinEach(blue.group, id === 2 ? EVERY_KIND : ['kafka', 'coordinator'], 'g');
+      await untilValue(members, 'blue9');
+      const { proxy } = blue.taps.of(id);
+      const own = proxy.target;
+      redirect(proxy, green.taps.of(id).proxy);
+      blue.cluster.produce('t', LATER);
+      await blue.group.until('several attempts of each member', () =>
+        members.every((_, n) => green.taps.of(id).requests('Metadata', `member${n}`).length >= 2),
+      );
+      redirect(proxy, own);
+      expect(await outcomesOf(members, 'later3')).toEqual(alike(members, { values: [...BLUE, ...LATER] }));
+      await stopEach(members);
+      expect(usesOf(green)).toEqual([]);
+      expect(offsetsIn(blue.cluster)).toEqual(['14']);
+    },
+  );
+});
+
+describe('a cluster that is replaced', () => {
+  it.concurrent.each(['0.10.2', '3.9'] as const)(
+    'at the addresses of its brokers is reported, and the group joined again (%s)',
+    async (kafka) => {
+      await using green = await startGreen({ kafka });
+      await using blue = await startScene({ kafka });
+      await new GroupOffsets(green.cluster.brokers, 'known-coordinator').store('t', 0, 3);
+      blue.cluster.produce('t', BLUE);
+      const unknown = await joinEach(blue.group, ['coordinator'], 'g');
+      const known = await joinEach(blue.group, ['coordinator'], 'known');
+      await untilValue([...unknown, ...known], 'blue9');
+      const replaced = [{ from: clusterIdOf(blue), to: clusterIdOf(green) }];
+      redirect(blue.taps.of(1).proxy, green.taps.of(1).proxy);
+      expect(await outcomesOf(unknown, 'green12')).toEqual(
+        alike(unknown, { values: [...BLUE, ...GREEN], replaced }),
+      );
+      expect(await outcomesOf(known, 'green12')).toEqual(
+        alike(known, { values: [...BLUE, ...GREEN.slice(3)], replaced }),
+      );
+      for (const { logged } of [...unknown, ...known])
+        expect(logged.errors).toContainEqual(withKeywords('cluster … replaced'));
+      await stopEach([...unknown, ...known]);
+      expect(committedOffsetsOf(green)).not.toContain(BLUE.length);
+      expect(offsetsIn(green.cluster)).toEqual(['13']);
+    },
+  );
+
+  it.concurrent.each([
+    { brokers: 'have stopped', isRunning: false },
+    { brokers: 'still run', isRunning: true },
+  ])('is noticed by its id in ZooKeeper, if the old brokers $brokers', async ({ isRunning }) => {
+    await using green = await startGreen();
+    await using blue = await startScene({ properties: { 'zookeeper.session.timeout.ms': 2_000 } });
+    await using toZookeeper = await FaultProxy.to(zookeeperOf(blue));
+    blue.cluster.produce('t', BLUE);
+    const members = await joinEach(blue.group, IN_ZOOKEEPER, 'g', { zookeeperConnect: toZookeeper.address });
+    await untilValue(members, 'blue9');
+    const replaced = [{ from: clusterIdOf(blue), to: clusterIdOf(green) }];
+    if (!isRunning) await blue.cluster.stopBroker(1);
+    redirect(toZookeeper, zookeeperOf(green));
+    expect(await outcomesOf(members, 'green12')).toEqual(
+      alike(members, { values: [...BLUE, ...GREEN], replaced }),
+    );
+    await stopEach(members);
+    expect(committedOffsetsOf(green)).not.toContain(BLUE.length);
+    expect(offsetsIn(green.cluster)).toEqual(['13']);
+  });
+
+  it.concurrent('gets no commit of a message from the old one that was still being processed', async () => {
+    await using green = await startGreen();
+    // The commits wait for the join, which gives the message this long.
+    await using blue = await startScene({ properties: { 'rebalance.drain.timeout.ms': 200 } });
+    blue.cluster.produce('t', BLUE);
+    const members = await joinEach(blue.group, ['coordinator'], 'g', { consume: false });
+    for (const member of members) {
+      for await (const { value } of member.stream()) {
+        if (String(value) !== 'blue9') continue;
+        redirect(blue.taps.of(1).proxy, green.taps.of(1).proxy);
+        await untilEach(members, 'the event', () => member.eventsOf('cluster:replaced').length > 0);
+        await Promise.allSettled([member.stream().commitOffsets(), member.connector.commitOffsets()]);
+        break;
+      }
+    }
+    await stopEach(members);
+    expect(committedOffsetsOf(green)).not.toContain(BLUE.length);
+  });
+
+  it.concurrent('is not suspected when its brokers come back at other addresses', async () => {
+    await using blue = await startScene({ brokers: 2, topics: { t: { assignment: [[2]] } } });
+    blue.cluster.produce('t', BLUE);
+    const members = await joinEach(blue.group, BOTH_MEMBERSHIPS, 'g');
+    await untilValue(members, 'blue9');
+    await blue.cluster.stopBroker(2);
+    await blue.cluster.startBroker(2, { properties: {} });
+    blue.cluster.produce('t', LATER);
+    expect(await outcomesOf(members, 'later3')).toEqual(alike(members, { values: [...BLUE, ...LATER] }));
+  });
+});
+
+/** Every offset that was ever sent to the cluster's brokers or its ZooKeeper. */
+function committedOffsetsOf({ cluster, taps }: Scene): number[] {
+  const commits = taps.all.flatMap((tap) => tap.requests('OffsetCommit'));
+  const writes = cluster.operations.filter(({ path }) => path.includes('/offsets/t/'));
+  return [
+    ...commits.flatMap(({ topics }) =>
+      topics.flatMap(({ partitions }) => partitions.map(({ committedOffset }) => committedOffset)),
+    ),
+    ...writes.map(({ data }) => Number(data)),
+  ];
+}

@@ -1,0 +1,205 @@
+import { NO_UUID } from '../../../lib/kafka/protocol/encoding/types';
+import { ZookeeperAdmin } from '../../support/cluster/ZookeeperAdmin';
+import { numbered } from '../../support/group/embeddedGroup';
+import {
+  alike,
+  BOTH_MEMBERSHIPS,
+  EVERY_KIND,
+  joinAs,
+  joinEach,
+  outcomesOf,
+  stopEach,
+  untilValue,
+} from '../../support/group/everyKind';
+import { withKeywords } from '../../support/keywords';
+import { committedTo, startScene, type Scene } from '../support/scene';
+
+const [OLD, NEW] = [numbered(10, 'old'), numbered(20, 'new')];
+const T0 = { topic: 't', partition: 0 };
+const OFTEN = { 'metadata.max.age.ms': 1_000 };
+
+/** Faster than any client can look. */
+function recreate({ cluster }: Scene, partitions = 1): void {
+  cluster.deleteTopic('t');
+  cluster.createTopic('t', { partitions });
+  cluster.produce(
+    't',
+    NEW.map((value) => ({ value, partition: 0 })),
+  );
+}
+
+describe('a topic that is replaced between two requests', () => {
+  it.concurrent.each([
+    { kafka: '0.8', kinds: ['zookeeper'] },
+    { kafka: '1.1', kinds: ['zookeeper', 'dual', 'kafka'] },
+    { kafka: '3.9', kinds: EVERY_KIND },
+    { kafka: '4', kinds: EVERY_KIND },
+  ] as const)('is read from its first message on Kafka $kafka', async ({ kafka, kinds }) => {
+    await using scene = await startScene({ kafka, properties: { 'auto.offset.reset': 'largest' } });
+    const members = await joinEach(scene.group, kinds, 'g');
+    scene.cluster.produce('t', OLD);
+    await untilValue(members, 'old9');
+    recreate(scene);
+    await scene.group.until('its first message', () =>
+      members.every(({ messages }) => messages.some(({ value }) => value === 'new0')),
+    );
+    scene.cluster.produce('t', ['last']);
+    const outcomes = await outcomesOf(members, 'last');
+    // Without topic ids, a fetch at the old offset may be served before ZooKeeper's notification arrives.
+    const hasIds = kafka === '3.9' || kafka === '4';
+    for (const outcome of Object.values(outcomes)) {
+      expect(outcome).toMatchObject({ errors: [], recreated: ['t'] });
+      expect(outcome.values.slice(hasIds ? OLD.length : -NEW.length - 1)).toEqual([...NEW, 'last']);
+    }
+  });
+
+  it.concurrent('is read although its leader epochs are lower than those of the old one', async () => {
+    await using scene = await startScene({ brokers: 2, topics: { t: { assignment: [[1, 2]] } } });
+    for (const leader of [2, 1, 2]) scene.cluster.moveLeader('t', 0, leader);
+    scene.cluster.produce('t', OLD);
+    const members = await joinEach(scene.group, EVERY_KIND, 'g');
+    await untilValue(members, 'old9');
+    recreate(scene);
+    expect(await outcomesOf(members, 'new19')).toEqual(
+      alike(members, { values: [...OLD, ...NEW], recreated: ['t'] }),
+    );
+    await stopEach(members);
+    expect(committedTo(scene.cluster, 'g-coordinator')).toMatchObject({ offset: NEW.length, leaderEpoch: 0 });
+  });
+
+  it.concurrent.each([1, 3])(
+    'is read completely if it has %d partitions instead of 2',
+    async (partitions) => {
+      await using scene = await startScene({
+        topics: { t: 2 },
+        properties: { ...OFTEN, 'auto.offset.reset': 'largest' },
+      });
+      const members = await joinEach(scene.group, BOTH_MEMBERSHIPS, 'g');
+      scene.cluster.produce(
+        't',
+        OLD.map((value) => ({ value, partition: 0 })),
+      );
+      await untilValue(members, 'old9');
+      recreate(scene, partitions);
+      scene.cluster.produce('t', [{ value: 'last', partition: partitions - 1 }]);
+      await untilValue(members, 'new19');
+      for (const { values, errors } of Object.values(await outcomesOf(members, 'last')))
+        expect({ values: values.toSorted(), errors }).toEqual({
+          values: [...OLD, ...NEW, 'last'].sort(),
+          errors: [],
+        });
+    },
+  );
+
+  it.concurrent.each(['3.9', '4'] as const)(
+    'gets no commit of an old message that is still being processed (%s)',
+    async (kafka) => {
+      await using scene = await startScene({ kafka });
+      scene.cluster.produce('t', OLD);
+      const member = await joinAs(scene.group, 'coordinator', 'g', { consume: false });
+      for await (const { value } of member.stream()) {
+        if (String(value) !== 'old9') continue;
+        member.connector.pause([T0]);
+        recreate(scene);
+        await Promise.allSettled([member.stream().commitOffsets()]);
+        break;
+      }
+      await member.stop();
+      const next = [await joinAs(scene.group, 'coordinator', 'g')];
+      expect(await outcomesOf(next, 'new19')).toEqual(alike(next, { values: NEW }));
+    },
+  );
+
+  it.concurrent('ends no loop of a coordinator group on brokers without topic ids', async () => {
+    await using scene = await startScene({ kafka: '1.1' });
+    scene.cluster.produce('t', [...OLD, ...NEW, 'end']);
+    const members = await joinEach(scene.group, ['coordinator'], 'g');
+    await untilValue(members, 'end');
+    scene.cluster.deleteTopic('t');
+    scene.cluster.createTopic('t');
+    scene.cluster.produce('t', ['again']);
+    expect(await outcomesOf(members, 'again')).toEqual(
+      alike(members, { values: [...OLD, ...NEW, 'end', 'again'], outOfRange: [{ from: 31, to: 0 }] }),
+    );
+  });
+});
+
+describe('a topic does not count as recreated', () => {
+  it.concurrent.each(['0.8', '3.9'] as const)('after a reassignment (%s)', async (kafka) => {
+    await using scene = await startScene({
+      kafka,
+      brokers: 2,
+      topics: { t: { assignment: [[1, 2]] }, other: 1 },
+    });
+    const { cluster, group } = scene;
+    cluster.produce('t', OLD);
+    const running = await joinEach(group, ['zookeeper'], 'running');
+    const stopped = await joinEach(group, ['zookeeper'], 'restarted');
+    await untilValue([...running, ...stopped], 'old9');
+    await stopEach(stopped);
+    cluster.deleteTopic('other');
+    await using zookeeper = await ZookeeperAdmin.connect(cluster.zookeeperConnect);
+    const node = JSON.parse(String((await zookeeper.get('/brokers/topics/t'))?.data)) as object;
+    await zookeeper.set('/brokers/topics/t', JSON.stringify({ ...node, partitions: { 0: [2, 1] } }));
+    cluster.moveLeader('t', 0, 2);
+    cluster.produce('t', ['later']);
+    const restarted = await joinEach(group, ['zookeeper'], 'restarted');
+    expect(await outcomesOf(running, 'later')).toEqual(alike(running, { values: [...OLD, 'later'] }));
+    expect(await outcomesOf(restarted, 'later')).toEqual(alike(restarted, { values: ['later'] }));
+    expect(restarted[0]?.logged.warnings).toEqual([]);
+  });
+
+  it.concurrent('when it gets its first id in an upgrade', async () => {
+    await using scene = await startScene({ properties: OFTEN });
+    const { cluster, group } = scene;
+    const tap = scene.taps.of(1);
+    const withoutIds = tap.rewrite('Metadata', (response) => ({
+      ...response,
+      topics: response.topics.map((topic) => ({ ...topic, topicId: NO_UUID })),
+    }));
+    cluster.produce('t', OLD);
+    const members = await joinEach(group, EVERY_KIND, 'g');
+    await untilValue(members, 'old9');
+    expect(withoutIds.count).toBeGreaterThanOrEqual(members.length);
+    withoutIds.stop();
+    tap.proxy.cut();
+    const asked = tap.metadataRequests.length;
+    await group.until(
+      'metadata with ids',
+      () =>
+        new Set(tap.metadataRequests.slice(asked).map(({ clientId }) => clientId)).size === members.length,
+    );
+    cluster.produce('t', ['later']);
+    expect(await outcomesOf(members, 'later')).toEqual(alike(members, { values: [...OLD, 'later'] }));
+    await stopEach(members);
+    expect(committedTo(cluster, 'g-coordinator')?.offset).toBe(OLD.length + 1);
+  });
+
+  it.concurrent.each([
+    { copied: 'the topic', isParentNewer: false },
+    { copied: '/brokers/topics', isParentNewer: true },
+  ])(
+    'in a copy of the data of ZooKeeper that wrote the offsets before $copied',
+    async ({ isParentNewer }) => {
+      await using scene = await startScene({ topics: {} });
+      const { cluster, group } = scene;
+      await using zookeeper = await ZookeeperAdmin.connect(cluster.zookeeperConnect);
+      await zookeeper.mkdirp('/consumers/g-zookeeper/offsets/t');
+      await zookeeper.create('/consumers/g-zookeeper/offsets/t/0', '7');
+      if (isParentNewer) {
+        await cluster.stopBroker(1);
+        const nodes = await zookeeper.tree('/brokers/topics');
+        await zookeeper.removeRecursive('/brokers/topics');
+        for (const [path, data] of nodes) await zookeeper.create(path, data);
+        await cluster.startBroker(1);
+        cluster.createTopic('other');
+        cluster.deleteTopic('other');
+      }
+      await group.createTopics({ t: 1 });
+      cluster.produce('t', OLD);
+      const members = await joinEach(group, ['zookeeper'], 'g');
+      expect(await outcomesOf(members, 'old9')).toEqual(alike(members, { values: OLD.slice(7) }));
+      expect(members[0]?.logged.warnings).toEqual([withKeywords('"t" … offset')]);
+    },
+  );
+});

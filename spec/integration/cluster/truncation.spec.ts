@@ -1,0 +1,209 @@
+import type { EmbeddedCluster } from '../../../lib/testing';
+import { numbered } from '../../support/group/embeddedGroup';
+import {
+  alike,
+  BOTH_MEMBERSHIPS,
+  EVERY_KIND,
+  joinAs,
+  joinEach,
+  outcomesOf,
+  stopEach,
+  untilEach,
+  untilValue,
+  WITH_OFFSETS_IN_KAFKA,
+} from '../../support/group/everyKind';
+import { withKeywords } from '../../support/keywords';
+import type { LocalMember } from '../../support/members/LocalMember';
+import { committedTo, startScene, storedIn } from '../support/scene';
+
+const T0 = { topic: 't', partition: 0 };
+const REPLICATED = { brokers: 2, topics: { t: { assignment: [[1, 2]] } } };
+const [KEPT, GONE] = [numbered(10, 'kept'), numbered(5, 'gone')];
+const TRUNCATED = [{ ...T0, from: 15, to: 10 }];
+
+function produceOld(cluster: EmbeddedCluster): void {
+  cluster.produce('t', KEPT);
+  cluster.produce('t', GONE);
+}
+
+/** Processes the messages before `next`, and leaves the loop at that one. */
+async function readUpTo(member: LocalMember, next: string): Promise<void> {
+  for await (const { value } of member.stream()) if (String(value) === next) break;
+}
+
+describe.each([
+  { kafka: '3.9', length: 'shorter', count: 2, reset: 'smallest' },
+  { kafka: '3.9', length: 'longer', count: 8, reset: 'largest' },
+  { kafka: '4', length: 'shorter', count: 2, reset: 'largest' },
+  { kafka: '4', length: 'longer', count: 8, reset: 'smallest' },
+] as const)(
+  'after an unclean election on Kafka $kafka, with a $length log and $reset',
+  ({ kafka, count, reset }) => {
+    it.concurrent('running, paused and restarted members continue where the logs diverge', async () => {
+      const fresh = [...numbered(count, 'new'), 'last'];
+      await using scene = await startScene({
+        kafka,
+        ...REPLICATED,
+        properties: { 'auto.offset.reset': reset },
+      });
+      const { cluster, group } = scene;
+      const running = await joinEach(group, EVERY_KIND, 'running');
+      const paused = await joinEach(group, BOTH_MEMBERSHIPS, 'paused');
+      const stopped = await joinEach(group, WITH_OFFSETS_IN_KAFKA, 'restarted');
+      produceOld(cluster);
+      await untilValue([...running, ...paused, ...stopped], 'gone4');
+      await stopEach(stopped);
+      for (const member of paused) member.connector.pause([T0]);
+
+      cluster.electUncleanLeader('t', 0, 2, KEPT.length);
+      cluster.produce('t', fresh);
+      const restarted = await joinEach(group, WITH_OFFSETS_IN_KAFKA, 'restarted');
+      for (const member of paused) member.connector.resume([T0]);
+
+      const stayed = [...running, ...paused];
+      expect(await outcomesOf(stayed, 'last')).toEqual(
+        alike(stayed, { values: [...KEPT, ...GONE, ...fresh], truncated: TRUNCATED }),
+      );
+      expect(await outcomesOf(restarted, 'last')).toEqual(
+        alike(restarted, { values: fresh, truncated: TRUNCATED }),
+      );
+      for (const { logged } of [...stayed, ...restarted])
+        expect(logged.warnings).toContainEqual(withKeywords('t/0 … truncated … 10'));
+    });
+  },
+);
+
+describe('a truncated log', () => {
+  it.concurrent('is noticed if the same broker leads again', async () => {
+    await using scene = await startScene();
+    const members = await joinEach(scene.group, BOTH_MEMBERSHIPS, 'g');
+    produceOld(scene.cluster);
+    await untilValue(members, 'gone4');
+    scene.cluster.electUncleanLeader('t', 0, 1, KEPT.length);
+    scene.cluster.produce('t', numbered(8, 'new'));
+    expect(await outcomesOf(members, 'new7')).toEqual(
+      alike(members, { values: [...KEPT, ...GONE, ...numbered(8, 'new')], truncated: TRUNCATED }),
+    );
+  });
+
+  it.concurrent('is noticed several elections later', async () => {
+    await using scene = await startScene(REPLICATED);
+    const { cluster, group } = scene;
+    produceOld(cluster);
+    const stopped = await joinEach(group, WITH_OFFSETS_IN_KAFKA, 'g');
+    await untilValue(stopped, 'gone4');
+    await stopEach(stopped);
+    cluster.electUncleanLeader('t', 0, 2, KEPT.length);
+    cluster.produce('t', numbered(3, 'second'));
+    cluster.moveLeader('t', 0, 1);
+    cluster.produce('t', numbered(9, 'third'));
+    const members = await joinEach(group, WITH_OFFSETS_IN_KAFKA, 'g');
+    const values = [...numbered(3, 'second'), ...numbered(9, 'third')];
+    expect(await outcomesOf(members, 'third8')).toEqual(alike(members, { values, truncated: TRUNCATED }));
+  });
+
+  it.concurrent('does not concern a member that has not read the lost messages', async () => {
+    await using scene = await startScene(REPLICATED);
+    const { cluster, group } = scene;
+    produceOld(cluster);
+    const stopped = await joinEach(group, WITH_OFFSETS_IN_KAFKA, 'g', { consume: false });
+    await Promise.all(stopped.map((member) => readUpTo(member, 'gone0')));
+    await stopEach(stopped);
+    cluster.electUncleanLeader('t', 0, 2, KEPT.length);
+    cluster.produce('t', ['new']);
+    const members = await joinEach(group, WITH_OFFSETS_IN_KAFKA, 'g');
+    expect(await outcomesOf(members, 'new')).toEqual(alike(members, { values: ['new'] }));
+  });
+
+  it.concurrent.each(WITH_OFFSETS_IN_KAFKA)(
+    'is noticed by the next owner if only the fetcher had passed it (%s)',
+    async (kind) => {
+      await using scene = await startScene(REPLICATED);
+      const { cluster, group } = scene;
+      produceOld(cluster);
+      const slow = await joinAs(group, kind, 'g', { consume: false });
+      await readUpTo(slow, 'gone3');
+      cluster.electUncleanLeader('t', 0, 2, KEPT.length);
+      cluster.produce('t', numbered(8, 'new'));
+      await untilEach(
+        [slow],
+        'the new log',
+        ({ connector }) => connector.ownedPartitions()[0]?.highWatermark === 18,
+      );
+      await slow.stop();
+      const next = [await joinAs(group, kind, 'g')];
+      expect(await outcomesOf(next, 'new7')).toMatchObject(
+        alike(next, { values: numbered(8, 'new'), truncated: [{ ...T0, from: 13, to: 10 }] }),
+      );
+    },
+  );
+
+  it.concurrent('lowers the stored offset, also in ZooKeeper', async () => {
+    await using scene = await startScene(REPLICATED);
+    const { cluster, group } = scene;
+    produceOld(cluster);
+    const members = await joinEach(group, EVERY_KIND, 'g');
+    await untilValue(members, 'gone4');
+    await Promise.all(members.map(({ connector }) => connector.commitOffsets()));
+    cluster.electUncleanLeader('t', 0, 2, KEPT.length);
+    await untilEach(
+      members,
+      'the position 10',
+      ({ connector }) => connector.ownedPartitions()[0]?.nextOffset === 10,
+    );
+    await stopEach(members);
+    expect(['g-zookeeper', 'g-dual'].map((name) => storedIn(cluster, name))).toEqual(['10', '10']);
+    expect(WITH_OFFSETS_IN_KAFKA.map((kind) => committedTo(cluster, `g-${kind}`)?.offset)).toEqual([
+      10, 10, 10,
+    ]);
+  });
+
+  it.concurrent('is left to auto.offset.reset by brokers that do not tell their epochs', async () => {
+    await using scene = await startScene({ kafka: '1.1', ...REPLICATED });
+    produceOld(scene.cluster);
+    const members = await joinEach(scene.group, BOTH_MEMBERSHIPS, 'g');
+    await untilValue(members, 'gone4');
+    scene.cluster.electUncleanLeader('t', 0, 2, KEPT.length);
+    scene.cluster.produce('t', ['new']);
+    expect(await outcomesOf(members, 'new')).toEqual(
+      alike(members, { values: [...KEPT, ...GONE, ...KEPT, 'new'], outOfRange: [{ from: 15, to: 0 }] }),
+    );
+  });
+});
+
+describe('a commit to Kafka', () => {
+  it.concurrent.each(WITH_OFFSETS_IN_KAFKA)(
+    'has the epoch of the last processed message (%s)',
+    async (kind) => {
+      await using scene = await startScene(REPLICATED);
+      const { cluster, group } = scene;
+      cluster.produce('t', ['a', 'b']);
+      cluster.moveLeader('t', 0, 2);
+      cluster.produce('t', ['c']);
+      cluster.moveLeader('t', 0, 1);
+      const member = await joinAs(group, kind, 'g', { consume: false });
+      const epochs = [];
+      for await (const { value } of member.stream()) {
+        await member.stream().commitOffsets();
+        epochs.push(committedTo(cluster, `g-${kind}`)?.leaderEpoch);
+        if (String(value) === 'c') break;
+      }
+      expect(epochs).toEqual([0, 0, 1]);
+    },
+  );
+
+  it.concurrent('keeps the stored epoch if a restarted member has read nothing', async () => {
+    await using scene = await startScene(REPLICATED);
+    const { cluster, group } = scene;
+    produceOld(cluster);
+    const first = await joinEach(group, WITH_OFFSETS_IN_KAFKA, 'g');
+    await untilValue(first, 'gone4');
+    await stopEach(first);
+    cluster.moveLeader('t', 0, 2);
+    const idle = await joinEach(group, WITH_OFFSETS_IN_KAFKA, 'g');
+    await Promise.all(idle.map(({ connector }) => connector.commitOffsets([{ ...T0, nextOffset: 15 }])));
+    await stopEach(idle);
+    for (const kind of WITH_OFFSETS_IN_KAFKA)
+      expect(committedTo(cluster, `g-${kind}`)).toMatchObject({ offset: 15, leaderEpoch: 0 });
+  });
+});
