@@ -54,7 +54,7 @@ export const RELEASES: readonly Release[] = [
   },
   {
     kafka: '3.9.1',
-    minResponses: 4000,
+    minResponses: 6000,
     generation: '3.9',
     format: 2,
     versions: {
@@ -79,7 +79,7 @@ export const RELEASES: readonly Release[] = [
   },
   {
     kafka: '4.0.0',
-    minResponses: 3900,
+    minResponses: 4400,
     generation: '4',
     format: 2,
     versions: {

@@ -28,13 +28,13 @@ export const DEFECTS: readonly Defect[] = [
   },
   {
     name: 'offsets read before the claim',
-    searchFrom: 9,
+    searchFrom: 11,
     rule: 'nothing is repeated',
     edits: editsOf('a rebalance reads the offsets before it claims'),
   },
   {
     name: 'delivery after a lost session',
-    searchFrom: 17,
+    searchFrom: 41,
     rule: 'one reader at a time',
     edits: [
       {
@@ -69,7 +69,6 @@ export const DEFECTS: readonly Defect[] = [
   },
   {
     name: 'lost trigger',
-    searchFrom: 5,
     rule: 'settles',
     edits: [
       {
@@ -92,7 +91,6 @@ export const DEFECTS: readonly Defect[] = [
   },
   {
     name: 'unchecked generation',
-    searchFrom: 14,
     rule: 'one reader at a time',
     edits: ['Heartbeat', 'OffsetCommit'].map((request) => ({
       file: 'lib/group/coordinator/reactions.ts',
@@ -104,5 +102,23 @@ export const DEFECTS: readonly Defect[] = [
     name: 'commit past an unfinished message',
     rule: 'only processed messages are committed',
     edits: editsOf('forEach commits past unfinished messages'),
+  },
+  {
+    name: 'position not validated',
+    searchFrom: 24,
+    rule: 'nothing is lost',
+    edits: [
+      {
+        file: 'lib/fetch/FetchPositions.ts',
+        find: 'if (info.fetchHistory.validatedEpoch === leader.epoch) return false;',
+        replace: 'return false;',
+      },
+    ],
+  },
+  {
+    name: 'recreated topic not noticed',
+    searchFrom: 28,
+    rule: 'no old offset is written back',
+    edits: [{ file: 'lib/cluster/KnownTopic.ts', find: 'this.identity.isGone = true;', replace: '' }],
   },
 ];
