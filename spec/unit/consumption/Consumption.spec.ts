@@ -1,5 +1,6 @@
 import { ConnectorError } from '../../../lib/common/errors';
 import { waitFor } from '../../support/waitFor';
+import { viewOf } from '../cluster/support/parts';
 import { brokerWith, gate, range, until } from '../fetch/support/consumption';
 import { MemberUnderTest, Reader } from '../fetch/support/MemberUnderTest';
 import { clusterOf, values } from '../fetch/support/parts';
@@ -89,15 +90,17 @@ describe('Consumption, between two claims', () => {
   it('continues from memory after a restart of the broker', async () => {
     const first = await brokerWith(5);
     await using second = await brokerWith(9);
-    const cluster = [first];
-    await using member = new MemberUnderTest(clusterOf(cluster), {
+    let running = first;
+    const { pool } = clusterOf([first, second]);
+    const { cluster } = viewOf({ connect: (_, signal) => pool.take(running.endpoint, signal) });
+    await using member = new MemberUnderTest(cluster, {
       settings: { 'auto.commit.enable': 'false' },
     });
     const reader = new Reader(member.stream);
     await member.claim([0]);
     await reader.until(5);
     await first.stop();
-    cluster[0] = second;
+    running = second;
     await reader.until(9);
     expect(reader.seen).toEqual(range(0, 0, 8));
   });

@@ -1,8 +1,12 @@
 import type { ConnectorConfig, Logger } from '../../../lib';
+import { TopicIdentity } from '../../../lib/cluster/TopicIdentity';
 import { silentLogger } from '../../../lib/common/logger';
+import { FirstPositions } from '../../../lib/consumption/FirstPositions';
+import { BlockingQueue } from '../../../lib/stream/BlockingQueue';
 import { EmbeddedCluster } from '../../../lib/testing';
 import { LocalMember } from '../../support/members/LocalMember';
 import { waitFor } from '../../support/waitFor';
+import { infoOf } from '../stream/support/parts';
 
 const LIMIT_MS = 20_000;
 
@@ -66,4 +70,22 @@ it('a partition without a leader delays the start by only a few seconds, is logg
   });
   cluster.produce('t', [{ value: 'b', partition: 1 }]);
   await waitFor(() => member.messages.length === 2, { timeoutMs: LIMIT_MS, description: 'both messages' });
+});
+
+it('a first position that a commit drops, because its topic was created again, is not committed over and over', async () => {
+  const info = infoOf(new BlockingQueue(2), { stored: null });
+  const topic = new TopicIdentity();
+  info.bind(topic);
+  info.jump(5);
+  const ending = new AbortController();
+  let commits = 0;
+  const commit = (): Promise<void> => {
+    topic.isGone = true;
+    // A loop that never yields would keep the timers from ending this test.
+    if (++commits > 1) ending.abort();
+    return Promise.resolve();
+  };
+  setImmediate(() => ending.abort());
+  await new FirstPositions({ claimed: () => [info], commit, logger: silentLogger }).store(ending.signal);
+  expect(commits).toBe(1);
 });

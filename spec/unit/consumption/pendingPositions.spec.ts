@@ -1,9 +1,14 @@
 import { ConnectorError } from '../../../lib/common/errors';
+import { silentLogger } from '../../../lib/common/logger';
+import { readPendingPositions } from '../../../lib/consumption/pendingPositions';
+import { BlockingQueue } from '../../../lib/stream/BlockingQueue';
 import { waitFor } from '../../support/waitFor';
+import { pass, withFakeTimers } from '../cluster/support/parts';
 import { MemberUnderTest } from '../fetch/support/MemberUnderTest';
-import { clusterOf } from '../fetch/support/parts';
+import { clusterOf, takeAll } from '../fetch/support/parts';
 import { ScriptedBroker } from '../fetch/support/ScriptedBroker';
 import { MemoryOffsetStore } from '../offsets/support/MemoryOffsetStore';
+import { infoOf } from '../stream/support/parts';
 
 const noRight = new ConnectorError('BROKER_ERROR', 'the client needs Read permission', { brokerCode: 29 });
 
@@ -28,4 +33,60 @@ it('if the client may not read the stored position of a partition, its stream ge
   expect(got).toEqual(['1@0', '0@1', '0@2']);
   member.stream.close();
   await going;
+});
+
+describe.each([
+  ['its topic is unknown', 3],
+  ['a transaction is open', 88],
+])('a position that cannot be read because %s', (_, brokerCode) => {
+  withFakeTimers();
+
+  function waiting() {
+    const info = infoOf(new BlockingQueue(2), { stored: null });
+    const store = new MemoryOffsetStore();
+    info.failure = new ConnectorError('BROKER_UNREACHABLE', 'not yet', { brokerCode });
+    store.stored.set('orders/0', info.failure);
+    const [warn, onPosition, stopping] = [jest.fn(), jest.fn(), new AbortController()];
+    const logger = { ...silentLogger, warn };
+    const done = readPendingPositions({ infos: [info], store, logger, signal: stopping.signal, onPosition });
+    return { info, store, warn, onPosition, stopping, done };
+  }
+
+  it('is logged once, is no error of the stream, and is read when it is known', async () => {
+    const { info, store, warn, onPosition, done } = waiting();
+    await pass(30_000);
+    store.rejection = new Error('unavailable');
+    await pass(5_000);
+    expect(warn.mock.calls).toMatchObject([[expect.stringMatching(/^orders\/0 .*not yet/), {}]]);
+    store.rejection = null;
+    store.stored.set('orders/0', 7);
+    await pass(1_000);
+    await done;
+    expect([info.fetchOffset, info.failure, takeAll(info.queue)]).toEqual([7, null, []]);
+    expect(onPosition).toHaveBeenCalledTimes(1);
+  });
+
+  it('stops the partition if it turns out to be invalid', async () => {
+    const { info, store, done } = waiting();
+    store.stored.set('orders/0', new ConnectorError('OFFSET_INVALID', 'too large'));
+    await pass(1_000);
+    await done;
+    expect(takeAll(info.queue)).toEqual(['0!OFFSET_INVALID']);
+  });
+
+  it('does not undo a seek', async () => {
+    const { info, store, done } = waiting();
+    store.stored.set('orders/0', 7);
+    info.jump(2);
+    await pass(1_000);
+    await done;
+    expect(info.fetchOffset).toBe(2);
+  });
+
+  it('is given up when the fetchers stop', async () => {
+    const { stopping, done } = waiting();
+    stopping.abort();
+    await done;
+    expect(jest.getTimerCount()).toBe(0);
+  });
 });

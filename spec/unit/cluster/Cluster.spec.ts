@@ -1,0 +1,132 @@
+import { FakeNetwork, FakeNode, NEVER } from './support/FakeNetwork';
+import { pass, settled, signal, T0, topicOf, viewOf, withFakeTimers } from './support/parts';
+
+withFakeTimers();
+
+/** A client that has found the leader of "t". Its bootstrap server is another name for the first broker. */
+async function reading(brokers = 1) {
+  const network = new FakeNetwork(brokers, [topicOf('A', [5])]);
+  network.hosts.set('bootstrap', network.node(1));
+  const onReplaced = jest.fn();
+  const view = viewOf(network, { 'bootstrap.servers': 'bootstrap:1' }, { onReplaced });
+  const leader = async (knownEpoch = -1) => {
+    const at = { ...T0, knownEpoch };
+    return (await settled(view.cluster.findLeaders([at], { signal }))).get(at);
+  };
+  await leader();
+  const { identity } = view.cluster.metadata.topic('t');
+  const confirm = (): Promise<void> => settled(view.cluster.confirmTopics(new Map([['t', identity]])));
+  return { ...view, network, onReplaced, leader, identity, confirm };
+}
+
+describe('another cluster', () => {
+  it('is never connected to, and not followed while one of our brokers responds', async () => {
+    const { network, cluster, events, leader } = await reading(2);
+    Object.assign(network.node(1), { clusterId: 'other', topics: [topicOf('B', [9])] });
+    await expect(cluster.pool.take(network.node(1).endpoint, signal)).rejects.toThrow(/belongs to cluster other/);
+    for (let time = 0; time < 5; time += 1) {
+      expect(await leader()).toMatchObject({ epoch: 5 });
+      await pass(10_000);
+    }
+    expect(events).toEqual([]);
+  });
+
+  it('replaces ours if it has all its addresses: connections are closed, and topics are gone', async () => {
+    const { network, cluster, events, onReplaced, leader, identity } = await reading(2);
+    await cluster.pool.take(network.node(1).endpoint, signal);
+    network.setAll({ clusterId: 'other', topics: [topicOf('A', [0])] });
+    await expect(leader()).rejects.toMatchObject({ retriable: true });
+    expect([events, network.open, identity.isGone]).toEqual([['cluster:replaced ours other'], [], true]);
+    expect(onReplaced).toHaveBeenCalledTimes(1);
+    expect(await leader()).toMatchObject({ epoch: 0, topic: { isGone: false, isRecreated: false } });
+  });
+
+  it('behind the bootstrap server replaces ours only after that has been away for 10 s', async () => {
+    const { network, events, leader } = await reading();
+    network.setAll({ isDown: true });
+    network.hosts.set('bootstrap', Object.assign(new FakeNode(1, [1]), { clusterId: 'other' }));
+    await expect(leader()).rejects.toThrow(/belongs to cluster other/);
+    expect(events).toEqual([]);
+    await pass(10_000);
+    await expect(leader()).rejects.toThrow();
+    expect(events).toEqual(['cluster:replaced ours other']);
+  });
+});
+
+describe('the leader of a partition', () => {
+  it('is found without the bootstrap server, and without new connections', async () => {
+    const { network, leader } = await reading(2);
+    network.hosts.delete('bootstrap');
+    const connections = network.connections.length;
+    for (let time = 0; time < 5; time += 1) expect(await leader()).toMatchObject({ broker: { host: 'b1' } });
+    expect([network.connections.length, network.open.sort()]).toEqual([connections, ['b1', 'b2']]);
+  });
+
+  it('does not count if it is older than the position, until the brokers have insisted for 10 s', async () => {
+    const { leader } = await reading();
+    expect(await leader(6)).toMatchObject({ retriable: true, message: expect.stringContaining('a former leader') as string });
+    await pass(10_000);
+    expect(await leader(6)).toMatchObject({ epoch: 5 });
+  });
+
+  it('counts at once in a topic that was created again, whatever the epoch of the position', async () => {
+    const { network, leader } = await reading();
+    network.setAll({ topics: [topicOf('B', [0])] });
+    expect(await leader(5)).toMatchObject({ epoch: 0, topic: { isRecreated: true } });
+  });
+
+  it('is a retriable error if the brokers do not know the topic', async () => {
+    const { network, leader } = await reading();
+    network.setAll({ topics: [] });
+    expect(await leader()).toMatchObject({ retriable: true, context: { ...T0, brokerCode: 3 } });
+  });
+});
+
+describe('the partitions of topics', () => {
+  it.each([
+    [29, 'BROKER_ERROR', /TOPIC_AUTHORIZATION_FAILED .*"u": .*Describe and Read permission/],
+    [5, 'BROKER_UNREACHABLE', /LEADER_NOT_AVAILABLE .*"u"/],
+  ])('are an error only for a topic with error %d, while it lasts', async (errorCode, code, text) => {
+    const [t, u] = [topicOf('A', [0]), { ...topicOf('B', [0]), name: 'u' }];
+    const network = new FakeNetwork(1, [t, { ...u, errorCode, partitions: [] }]);
+    const { cluster } = viewOf(network);
+    const partitions = async () => Object.fromEntries(await cluster.partitionsOf(['t', 'u'], signal));
+    expect(await partitions()).toMatchObject({ t: [0], u: { code, message: expect.stringMatching(text) as string } });
+    network.setAll({ topics: [t, u] });
+    expect(await partitions()).toEqual({ t: [0], u: [0] });
+  });
+
+  it('cause an error if no broker responds', async () => {
+    const { cluster } = viewOf(new FakeNetwork(0));
+    await expect(cluster.partitionsOf(['t'], signal)).rejects.toMatchObject({ code: 'BROKER_UNREACHABLE' });
+  });
+});
+
+describe('the check of topics before a commit', () => {
+  it('finds one that was created again, but asks only if no broker has just confirmed it', async () => {
+    const { network, identity, confirm } = await reading();
+    network.setAll({ topics: [topicOf('B', [0])] });
+    await confirm();
+    expect(identity.isGone).toBe(false);
+    await pass(1_000);
+    await confirm();
+    expect(identity.isGone).toBe(true);
+  });
+
+  it('gives up after a second if the brokers are silent', async () => {
+    const { network, identity, confirm } = await reading();
+    network.setAll({ respondMs: NEVER });
+    identity.doubt();
+    const startedMs = performance.now();
+    await confirm();
+    expect(performance.now() - startedMs).toBeCloseTo(1_000, -1);
+  });
+});
+
+it.each([{ respondMs: NEVER }, { isDown: true }, { brokers: [] }])('closing the cluster ends a look-up and leaves nothing: %j', async (behaviour) => {
+  const { network, cluster, leader } = await reading(2);
+  network.setAll(behaviour);
+  setTimeout(() => cluster.close(), 0);
+  await expect(leader()).rejects.toMatchObject({ code: 'BROKER_UNREACHABLE' });
+  expect([network.open, jest.getTimerCount()]).toEqual([[], 0]);
+});

@@ -1,0 +1,82 @@
+import { SharedConnection } from '../../../lib/cluster/SharedConnection';
+import { metadataRequest } from '../../../lib/kafka/protocol/metadata';
+import { FakeNetwork, NEVER, type FakeNode } from './support/FakeNetwork';
+import { pass, settled, signal, withFakeTimers } from './support/parts';
+
+const GIVEN_UP = new Error('given up');
+
+withFakeTimers();
+
+function sharedWith(behaviour: Partial<FakeNode>) {
+  const network = new FakeNetwork();
+  network.setAll(behaviour);
+  const shared = new SharedConnection((ending) => network.connect(network.node(1).endpoint, ending));
+  const ask = (ending = signal) => shared.use((connection) => connection.request(metadataRequest('all')), ending);
+  const giveUpAfter = async (ms: number): Promise<void> => {
+    const ending = new AbortController();
+    setTimeout(() => ending.abort(GIVEN_UP), ms);
+    await expect(settled(ask(ending.signal))).rejects.toBe(GIVEN_UP);
+  };
+  return { network, shared, ask, giveUpAfter };
+}
+
+describe('a shared connection', () => {
+  it('serves the others when one caller gives up', async () => {
+    const { shared, ask, giveUpAfter } = sharedWith({ respondMs: 500 });
+    const other = ask();
+    await giveUpAfter(100);
+    await expect(settled(other)).resolves.toMatchObject({ clusterId: 'ours' });
+    expect([shared.isUsable, shared.isIdle]).toEqual([true, true]);
+  });
+
+  it('gets no new callers while a response that nobody waits for is overdue', async () => {
+    const { shared, giveUpAfter } = sharedWith({ respondMs: 2_000 });
+    await giveUpAfter(100);
+    expect([shared.isUsable, shared.isIdle]).toEqual([true, false]);
+    await pass(1_000);
+    expect(shared.isUsable).toBe(false);
+    await pass(1_000);
+    expect(shared.isUsable).toBe(true);
+  });
+
+  it('is kept if it opens soon after its caller has given up, whose request is not sent', async () => {
+    const { network, shared, giveUpAfter } = sharedWith({ connectMs: 1_200 });
+    await giveUpAfter(1_000);
+    await pass(60_000);
+    expect([shared.isUsable, network.open, network.asked]).toEqual([true, ['b1'], []]);
+  });
+
+  it('stops connecting only when it has had no callers for a while', async () => {
+    const { shared, giveUpAfter } = sharedWith({ connectMs: NEVER });
+    await giveUpAfter(100);
+    await giveUpAfter(10_000);
+    expect(shared.isClosed).toBe(false);
+    await pass(3_000);
+    expect([shared.isClosed, jest.getTimerCount()]).toEqual([true, 0]);
+  });
+
+  it('closes after its last caller once it is retired', async () => {
+    const { network, shared, ask } = sharedWith({ respondMs: 500 });
+    const asking = ask();
+    await pass(100);
+    shared.retire();
+    expect([shared.isUsable, network.open]).toEqual([false, ['b1']]);
+    await settled(asking);
+    expect(network.open).toEqual([]);
+  });
+
+  it.each([{ connectMs: NEVER }, { respondMs: NEVER }])('fails its callers and leaves nothing when it is closed: %j', async (behaviour) => {
+    const { network, shared, ask } = sharedWith(behaviour);
+    const asking = ask();
+    await pass(100);
+    shared.close();
+    await expect(asking).rejects.toMatchObject({ code: 'BROKER_UNREACHABLE' });
+    expect([network.open, jest.getTimerCount()]).toEqual([[], 0]);
+  });
+
+  it('is closed if it cannot be opened', async () => {
+    const { shared, ask } = sharedWith({ isDown: true });
+    await expect(ask()).rejects.toThrow('connection refused');
+    expect([shared.isUsable, shared.isClosed]).toEqual([false, true]);
+  });
+});

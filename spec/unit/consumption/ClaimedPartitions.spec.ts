@@ -1,0 +1,64 @@
+import { TopicIdentity } from '../../../lib/cluster/TopicIdentity';
+import type { Claim } from '../../../lib/consumption/Claim';
+import { ClaimedPartitions } from '../../../lib/consumption/ClaimedPartitions';
+import { BlockingQueue } from '../../../lib/stream/BlockingQueue';
+import type { PartitionTopicInfo } from '../../../lib/stream/PartitionTopicInfo';
+import { clusterOf } from '../fetch/support/parts';
+import { MemoryOffsetStore } from '../offsets/support/MemoryOffsetStore';
+import { VALID_LEASE } from '../stream/support/parts';
+
+const AT = { topic: 't', partition: 0, threadId: 'g_a-0' };
+const [UNBROKEN, BROKEN] = [Symbol('unbroken'), Symbol('broken')];
+
+/** A member that has found 5 stored, has processed up to 8, and has released the partition. */
+function released() {
+  const partitions = new ClaimedPartitions(1024);
+  const queue = new BlockingQueue(2);
+  const claim = (nextOffset: number | null, watched: symbol): PartitionTopicInfo => {
+    const claimed: Claim = {
+      partitions: [AT],
+      tenures: new Map([['t/0', { watched, othersInTopic: null }]]),
+      offsets: new Map([['t/0', nextOffset === null ? null : { nextOffset, leaderEpoch: 3 }]]),
+      added: new Set(),
+      store: new MemoryOffsetStore(),
+      cluster: clusterOf([]),
+      lease: VALID_LEASE,
+    };
+    partitions.add(claimed, () => queue);
+    return partitions.getOwned(AT);
+  };
+  const topic = new TopicIdentity();
+  const info = claim(5, UNBROKEN);
+  info.bind(topic);
+  info.fetchOffset = info.deliveredOffset = info.processedOffset = 8;
+  partitions.release([AT]);
+  return { partitions, topic, claim };
+}
+
+describe.each([UNBROKEN, BROKEN])('a partition that is claimed again (%s)', (tenure) => {
+  it.each([5, null])('keeps its position with its epoch if the store has %s', (stored) => {
+    const { claim, topic } = released();
+    const { fetchOffset, knownEpoch, history } = claim(stored, tenure);
+    expect([fetchOffset, knownEpoch]).toEqual([tenure === UNBROKEN ? 8 : 5, 3]);
+    expect(history.topic).toBe(topic);
+  });
+
+  it.each([5, null])('has no position in a topic that was created again if the store has %s', (stored) => {
+    const { claim, topic } = released();
+    topic.isGone = true;
+    expect(claim(stored, tenure)).toMatchObject({ fetchOffset: null, processedOffset: null });
+  });
+
+  it('starts in such a topic at the position that another member has stored', () => {
+    const { claim, topic } = released();
+    topic.isGone = true;
+    expect(claim(2, tenure).fetchOffset).toBe(2);
+  });
+
+  it.each([5, null])('knows only what the store has (%s) after the cluster was replaced', (stored) => {
+    const { partitions, claim, topic } = released();
+    topic.isGone = true;
+    partitions.forgetPositions();
+    expect(claim(stored, tenure).fetchOffset).toBe(stored);
+  });
+});
