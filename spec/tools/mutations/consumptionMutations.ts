@@ -77,7 +77,7 @@ export const CONSUMPTION_MUTATIONS: readonly Mutation[] = [
     edits: [
       {
         file: 'lib/consumption/ClaimedPartitions.ts',
-        find: 'before?.mayHaveStored(position) === true ? before : undefined;',
+        find: 'before?.mayHaveStored(offset) === true ? before : undefined;',
         replace: 'Date.now() < 0 ? before : undefined;',
       },
     ],
@@ -88,7 +88,7 @@ export const CONSUMPTION_MUTATIONS: readonly Mutation[] = [
     edits: [
       {
         file: 'lib/consumption/ClaimedPartitions.ts',
-        find: 'before?.mayHaveStored(position) === true ? before : undefined;',
+        find: 'before?.mayHaveStored(offset) === true ? before : undefined;',
         replace: 'before;',
       },
     ],

@@ -1,4 +1,5 @@
 import { ASSIGNMENT_MUTATIONS } from './assignmentMutations';
+import { CLUSTER_MUTATIONS } from './clusterMutations';
 import { CONSUMPTION_MUTATIONS } from './consumptionMutations';
 import { COORDINATOR_MUTATIONS } from './coordinatorMutations';
 import { FOR_EACH_MUTATIONS } from './forEachMutations';
@@ -7,7 +8,7 @@ import { OWNERSHIP_MUTATIONS } from './ownershipMutations';
 import { REBALANCE_MUTATIONS } from './rebalanceMutations';
 import { SESSION_MUTATIONS } from './sessionMutations';
 
-/** Faults in rebalances, partition ownership and sessions, each with the test that notices it. */
+/** Faults in rebalances, partition ownership, sessions and the view of the cluster, each with the test that notices it. */
 export const MUTATIONS: readonly Mutation[] = [
   ...REBALANCE_MUTATIONS,
   ...CONSUMPTION_MUTATIONS,
@@ -16,4 +17,5 @@ export const MUTATIONS: readonly Mutation[] = [
   ...SESSION_MUTATIONS,
   ...COORDINATOR_MUTATIONS,
   ...FOR_EACH_MUTATIONS,
+  ...CLUSTER_MUTATIONS,
 ];

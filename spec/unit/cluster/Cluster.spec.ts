@@ -34,6 +34,7 @@ describe('another cluster', () => {
   it('replaces ours if it has all its addresses: connections are closed, and topics are gone', async () => {
     const { network, cluster, events, onReplaced, leader, identity } = await reading(2);
     await cluster.pool.take(network.node(1).endpoint, signal);
+    await pass(1);
     network.setAll({ clusterId: 'other', topics: [topicOf('A', [0])] });
     await expect(leader()).rejects.toMatchObject({ retriable: true });
     expect([events, network.open, identity.isGone]).toEqual([['cluster:replaced ours other'], [], true]);

@@ -38,8 +38,8 @@ function released() {
 describe.each([UNBROKEN, BROKEN])('a partition that is claimed again (%s)', (tenure) => {
   it.each([5, null])('keeps its position with its epoch if the store has %s', (stored) => {
     const { claim, topic } = released();
-    const { fetchOffset, knownEpoch, history } = claim(stored, tenure);
-    expect([fetchOffset, knownEpoch]).toEqual([tenure === UNBROKEN ? 8 : 5, 3]);
+    const { fetchOffset, history } = claim(stored, tenure);
+    expect([fetchOffset, history.epochBefore(5)]).toEqual([tenure === UNBROKEN ? 8 : 5, 3]);
     expect(history.topic).toBe(topic);
   });
 
