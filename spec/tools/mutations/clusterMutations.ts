@@ -13,12 +13,24 @@ export const CLUSTER_MUTATIONS: readonly Mutation[] = [
   },
   {
     fault: 'metadata with an older leader epoch is believed',
-    edits: [{ file: TOPIC, find: 'if (this.isBehind(partition) && newest.has(partition.id)) continue;', replace: '' }],
+    edits: [
+      {
+        file: TOPIC,
+        find: 'if (this.isBehind(partition) && newest.has(partition.id)) continue;',
+        replace: '',
+      },
+    ],
     spec: SPECS.olderEpochs,
   },
   {
     fault: 'the empty metadata of a broker that has just started is believed',
-    edits: [{ file: 'lib/cluster/requestMetadata.ts', find: 'if (view.brokers.length > 0) return view;', replace: 'return view;' }],
+    edits: [
+      {
+        file: 'lib/cluster/requestMetadata.ts',
+        find: 'if (view.brokers.length > 0) return view;',
+        replace: 'return view;',
+      },
+    ],
     spec: SPECS.emptyMetadata,
   },
   {
@@ -28,12 +40,20 @@ export const CLUSTER_MUTATIONS: readonly Mutation[] = [
   },
   {
     fault: "a copy of ZooKeeper's data is taken for a topic that was created again",
-    edits: [{ file: 'lib/offsets/ZookeeperOffsetStore.ts', find: 'parent.childrenDeleted > 0 && ', replace: '' }],
+    edits: [
+      { file: 'lib/offsets/ZookeeperOffsetStore.ts', find: 'parent.childrenDeleted > 0 && ', replace: '' },
+    ],
     spec: SPECS.copiedOffsets,
   },
   {
     fault: 'offsets in an open transaction are ignored',
-    edits: [{ file: 'lib/offsets/KafkaOffsetStore.ts', find: 'requireStable: true', replace: 'requireStable: false' }],
+    edits: [
+      {
+        file: 'lib/offsets/KafkaOffsetStore.ts',
+        find: 'requireStable: true',
+        replace: 'requireStable: false',
+      },
+    ],
     spec: SPECS.stableOffsets,
   },
   {
@@ -54,7 +74,13 @@ export const CLUSTER_MUTATIONS: readonly Mutation[] = [
   },
   {
     fault: 'leaders are looked up only after an error',
-    edits: [{ file: 'lib/fetch/ConsumerFetcherManager.ts', find: 'this.#track(this.#leaderFinder.review());', replace: '' }],
+    edits: [
+      {
+        file: 'lib/fetch/ConsumerFetcherManager.ts',
+        find: 'this.#track(this.#leaderFinder.review());',
+        replace: '',
+      },
+    ],
     spec: SPECS.periodicReview,
   },
 ];

@@ -161,13 +161,40 @@ export const SPECS = {
     file: 'integration/zookeeperGroup/roundRobin.spec.ts',
     test: 'roundrobin also counts topics that only other members want: their new partitions change the assignment of all',
   },
-  foreignBroker: unit('cluster/Cluster.spec.ts', 'another cluster is never connected to, and not followed while one of our brokers responds'),
-  olderEpochs: unit('cluster/KnownTopic.spec.ts', 'the leaders of a topic ignore older epochs, partition by partition'),
-  emptyMetadata: unit('cluster/requestMetadata.spec.ts', 'metadata comes from the next broker if one has just started'),
-  goneTopic: unit('consumption/OffsetCommits.spec.ts', 'OffsetCommits for a topic that was created again checks before it writes, drops the position, and stores the others'),
-  copiedOffsets: unit('offsets/ZookeeperOffsetStore.spec.ts', 'an offset of a topic that may have been copied counts with a warning, if no topic was ever deleted'),
-  stableOffsets: unit('offsets/KafkaOffsetStore.errors.spec.ts', 'reading offsets from Kafka returns an error at once for an offset in an open transaction, and reads the others'),
-  validation: unit('fetch/FetchPositions.spec.ts', 'the validation of a position comes before the first fetch from each leader epoch, which the fetches then name'),
-  epochInCommit: unit('consumption/OffsetCommits.spec.ts', 'OffsetCommits stores a position with the epoch of the message before it'),
-  periodicReview: unit('fetch/ConsumerFetcherManager.spec.ts', 'ConsumerFetcherManager leaves a deposed leader at the next review, even during a fetch, and ignores its response'),
+  foreignBroker: unit(
+    'cluster/Cluster.spec.ts',
+    'another cluster is never connected to, and not followed while one of our brokers responds',
+  ),
+  olderEpochs: unit(
+    'cluster/KnownTopic.spec.ts',
+    'the leaders of a topic ignore older epochs, partition by partition',
+  ),
+  emptyMetadata: unit(
+    'cluster/requestMetadata.spec.ts',
+    'metadata comes from the next broker if one has just started',
+  ),
+  goneTopic: unit(
+    'consumption/OffsetCommits.spec.ts',
+    'OffsetCommits for a topic that was created again checks before it writes, drops the position, and stores the others',
+  ),
+  copiedOffsets: unit(
+    'offsets/ZookeeperOffsetStore.spec.ts',
+    'an offset of a topic that may have been copied counts with a warning, if no topic was ever deleted',
+  ),
+  stableOffsets: unit(
+    'offsets/KafkaOffsetStore.errors.spec.ts',
+    'reading offsets from Kafka returns an error at once for an offset in an open transaction, and reads the others',
+  ),
+  validation: unit(
+    'fetch/FetchPositions.spec.ts',
+    'the validation of a position comes before the first fetch from each leader epoch, which the fetches then name',
+  ),
+  epochInCommit: unit(
+    'consumption/OffsetCommits.spec.ts',
+    'OffsetCommits stores a position with the epoch of the message before it',
+  ),
+  periodicReview: unit(
+    'fetch/ConsumerFetcherManager.spec.ts',
+    'ConsumerFetcherManager leaves a deposed leader at the next review, even during a fetch, and ignores its response',
+  ),
 } as const satisfies Readonly<Record<string, NamedSpec>>;

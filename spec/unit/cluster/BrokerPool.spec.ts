@@ -53,14 +53,17 @@ describe('look-ups', () => {
     expect(network.asked).toHaveLength(1);
   });
 
-  it.each([{ connectMs: NEVER }, { respondMs: NEVER }])('of a client that lives for one call wait for a broker only once: %j', async (behaviour) => {
-    const { network, ask } = poolOf(500);
-    Object.assign(network.node(1), behaviour);
-    const failure: unknown = await settled(ask()).catch((error: unknown) => error);
-    expect(failure).toMatchObject({ code: 'BROKER_UNREACHABLE' });
-    await expect(ask()).rejects.toBe(failure);
-    await expect(ask(2)).resolves.toMatchObject({ clusterId: 'ours' });
-  });
+  it.each([{ connectMs: NEVER }, { respondMs: NEVER }])(
+    'of a client that lives for one call wait for a broker only once: %j',
+    async (behaviour) => {
+      const { network, ask } = poolOf(500);
+      Object.assign(network.node(1), behaviour);
+      const failure: unknown = await settled(ask()).catch((error: unknown) => error);
+      expect(failure).toMatchObject({ code: 'BROKER_UNREACHABLE' });
+      await expect(ask()).rejects.toBe(failure);
+      await expect(ask(2)).resolves.toMatchObject({ clusterId: 'ours' });
+    },
+  );
 });
 
 describe('the pool', () => {

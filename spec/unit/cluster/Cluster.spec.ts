@@ -23,7 +23,9 @@ describe('another cluster', () => {
   it('is never connected to, and not followed while one of our brokers responds', async () => {
     const { network, cluster, events, leader } = await reading(2);
     Object.assign(network.node(1), { clusterId: 'other', topics: [topicOf('B', [9])] });
-    await expect(cluster.pool.take(network.node(1).endpoint, signal)).rejects.toThrow(/belongs to cluster other/);
+    await expect(cluster.pool.take(network.node(1).endpoint, signal)).rejects.toThrow(
+      /belongs to cluster other/,
+    );
     for (let time = 0; time < 5; time += 1) {
       expect(await leader()).toMatchObject({ epoch: 5 });
       await pass(10_000);
@@ -65,7 +67,10 @@ describe('the leader of a partition', () => {
 
   it('does not count if it is older than the position, until the brokers have insisted for 10 s', async () => {
     const { leader } = await reading();
-    expect(await leader(6)).toMatchObject({ retriable: true, message: expect.stringContaining('a former leader') as string });
+    expect(await leader(6)).toMatchObject({
+      retriable: true,
+      message: expect.stringContaining('a former leader') as string,
+    });
     await pass(10_000);
     expect(await leader(6)).toMatchObject({ epoch: 5 });
   });
@@ -92,7 +97,10 @@ describe('the partitions of topics', () => {
     const network = new FakeNetwork(1, [t, { ...u, errorCode, partitions: [] }]);
     const { cluster } = viewOf(network);
     const partitions = async () => Object.fromEntries(await cluster.partitionsOf(['t', 'u'], signal));
-    expect(await partitions()).toMatchObject({ t: [0], u: { code, message: expect.stringMatching(text) as string } });
+    expect(await partitions()).toMatchObject({
+      t: [0],
+      u: { code, message: expect.stringMatching(text) as string },
+    });
     network.setAll({ topics: [t, u] });
     expect(await partitions()).toEqual({ t: [0], u: [0] });
   });
@@ -124,10 +132,13 @@ describe('the check of topics before a commit', () => {
   });
 });
 
-it.each([{ respondMs: NEVER }, { isDown: true }, { brokers: [] }])('closing the cluster ends a look-up and leaves nothing: %j', async (behaviour) => {
-  const { network, cluster, leader } = await reading(2);
-  network.setAll(behaviour);
-  setTimeout(() => cluster.close(), 0);
-  await expect(leader()).rejects.toMatchObject({ code: 'BROKER_UNREACHABLE' });
-  expect([network.open, jest.getTimerCount()]).toEqual([[], 0]);
-});
+it.each([{ respondMs: NEVER }, { isDown: true }, { brokers: [] }])(
+  'closing the cluster ends a look-up and leaves nothing: %j',
+  async (behaviour) => {
+    const { network, cluster, leader } = await reading(2);
+    network.setAll(behaviour);
+    setTimeout(() => cluster.close(), 0);
+    await expect(leader()).rejects.toMatchObject({ code: 'BROKER_UNREACHABLE' });
+    expect([network.open, jest.getTimerCount()]).toEqual([[], 0]);
+  },
+);

@@ -1,7 +1,19 @@
 import type { ConnectorConfig } from '../../../lib/config/ConnectorConfig';
 import type { FakeSession } from '../zookeeper/support/FakeSession';
 import { FakeNetwork, NEVER } from './support/FakeNetwork';
-import { idOf, pass, registration, settled, signal, T0, topicOf, viewOf, withFakeTimers, zookeeperOf, type ClusterParts } from './support/parts';
+import {
+  idOf,
+  pass,
+  registration,
+  settled,
+  signal,
+  T0,
+  topicOf,
+  viewOf,
+  withFakeTimers,
+  zookeeperOf,
+  type ClusterParts,
+} from './support/parts';
 
 const BROKER = { 1: registration('PLAINTEXT://b1:1') };
 const BOOTSTRAP = { 'bootstrap.servers': 'b1:1' };
@@ -26,7 +38,11 @@ function putTopic(zookeeper: FakeSession, id: string | null = null): void {
 
 describe('the brokers', () => {
   it('are those with a listener for the security protocol, and others are logged and left out', async () => {
-    const zookeeper = zookeeperOf({ 1: registration('SSL://a:1'), 2: registration('PLAINTEXT://b:2'), 3: 'no JSON' });
+    const zookeeper = zookeeperOf({
+      1: registration('SSL://a:1'),
+      2: registration('PLAINTEXT://b:2'),
+      3: 'no JSON',
+    });
     const { cluster, warnings } = await viewIn(zookeeper, undefined, { 'security.protocol': 'SSL' });
     for (let look = 0; look < 3; look += 1) {
       expect(await cluster.brokers.all()).toEqual([{ id: 1, host: 'a', port: 1, registrationVersion: 4 }]);
@@ -42,10 +58,15 @@ describe('the brokers', () => {
     const { cluster } = await viewIn(zookeeperOf({ 1: registration('SSL://a:1') }));
     await expect(cluster.brokers.all()).rejects.toMatchObject({
       code: 'BROKER_ERROR',
-      message: expect.stringMatching(/no PLAINTEXT listener, which security.protocol requires; it has SSL/) as string,
+      message: expect.stringMatching(
+        /no PLAINTEXT listener, which security.protocol requires; it has SSL/,
+      ) as string,
     });
     const none = (await viewIn(zookeeperOf())).cluster.brokers.all();
-    await expect(none).rejects.toMatchObject({ code: 'BROKER_UNREACHABLE', context: { path: '/brokers/ids' } });
+    await expect(none).rejects.toMatchObject({
+      code: 'BROKER_UNREACHABLE',
+      context: { path: '/brokers/ids' },
+    });
     await expect(none).rejects.toThrow(/chroot.*KRaft; then set bootstrap\.servers/);
   });
 
@@ -54,7 +75,10 @@ describe('the brokers', () => {
     const { cluster } = await viewIn(zookeeper, undefined, BOOTSTRAP);
     expect(await cluster.brokers.all()).toMatchObject([{ host: 'b1' }]);
     zookeeper.put('/brokers/ids/1', registration('PLAINTEXT://a:1'), '0x2');
-    expect(await cluster.brokers.all()).toMatchObject([{ host: 'b1', registrationVersion: 4 }, { host: 'a' }]);
+    expect(await cluster.brokers.all()).toMatchObject([
+      { host: 'b1', registrationVersion: 4 },
+      { host: 'a' },
+    ]);
   });
 });
 
@@ -101,7 +125,14 @@ describe('a topic in ZooKeeper', () => {
       zookeeper.delete(NODE);
       putTopic(zookeeper, next);
     };
-    return { ...view, network, zookeeper, leader, recreate, identity: view.cluster.metadata.topic('t').identity };
+    return {
+      ...view,
+      network,
+      zookeeper,
+      leader,
+      recreate,
+      identity: view.cluster.metadata.topic('t').identity,
+    };
   }
 
   it.each([
@@ -199,13 +230,16 @@ describe('the cluster id in ZooKeeper', () => {
   it.each([
     ['other', ['cluster:replaced ours other']],
     ['ours', []],
-  ])('replaces the cluster in a new session only with its brokers (theirs: %s)', async (clusterId, expected) => {
-    const network = new FakeNetwork();
-    const { cluster, events } = await viewIn(naming('ours'), network);
-    network.setAll({ clusterId });
-    await settled(cluster.useSession(naming('other').session, signal));
-    expect([events, network.open]).toEqual([expected, []]);
-  });
+  ])(
+    'replaces the cluster in a new session only with its brokers (theirs: %s)',
+    async (clusterId, expected) => {
+      const network = new FakeNetwork();
+      const { cluster, events } = await viewIn(naming('ours'), network);
+      network.setAll({ clusterId });
+      await settled(cluster.useSession(naming('other').session, signal));
+      expect([events, network.open]).toEqual([expected, []]);
+    },
+  );
 
   it('replaces nothing if the client stops while it asks the brokers', async () => {
     const network = new FakeNetwork();
@@ -213,7 +247,9 @@ describe('the cluster id in ZooKeeper', () => {
     network.setAll({ connectMs: NEVER });
     const stopping = new AbortController();
     setTimeout(() => stopping.abort(new Error('stopped')), 100);
-    await expect(settled(cluster.useSession(naming('other').session, stopping.signal))).rejects.toThrow('stopped');
+    await expect(settled(cluster.useSession(naming('other').session, stopping.signal))).rejects.toThrow(
+      'stopped',
+    );
     expect(events).toEqual([]);
   });
 });

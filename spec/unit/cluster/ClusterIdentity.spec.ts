@@ -1,7 +1,11 @@
 import { ClusterIdentity } from '../../../lib/cluster/ClusterIdentity';
 import { withFakeTimers } from './support/parts';
 
-const [A, B, BOOTSTRAP] = [{ host: 'a', port: 1 }, { host: 'b', port: 1 }, { host: 'bootstrap', port: 1 }] as const;
+const [A, B, BOOTSTRAP] = [
+  { host: 'a', port: 1 },
+  { host: 'b', port: 1 },
+  { host: 'bootstrap', port: 1 },
+] as const;
 
 withFakeTimers();
 
@@ -10,10 +14,14 @@ function identityOf() {
   const identity = new ClusterIdentity();
   identity.check(A, 'ours');
   /** The successor after a look-up, this much later, in which these addresses have shown another id. */
-  const successorAfter = (ms: number, ...foreign: (typeof A | typeof B | typeof BOOTSTRAP)[]): string | null => {
+  const successorAfter = (
+    ms: number,
+    ...foreign: (typeof A | typeof B | typeof BOOTSTRAP)[]
+  ): string | null => {
     jest.advanceTimersByTime(ms);
     const askedMs = performance.now();
-    for (const broker of foreign) expect(() => identity.check(broker, 'other')).toThrow(/cluster other, not to ours/);
+    for (const broker of foreign)
+      expect(() => identity.check(broker, 'other')).toThrow(/cluster other, not to ours/);
     return identity.hasOnlyForeign(askedMs) ? identity.successorAt([A, B], askedMs) : null;
   };
   return { identity, successorAfter };

@@ -1,14 +1,22 @@
 import fc from 'fast-check';
 
 import { KnownTopic, type TopicChange, type TopicReports } from '../../../lib/cluster/KnownTopic';
-import { NONE, TOPIC_AUTHORIZATION_FAILED, UNKNOWN_TOPIC_OR_PARTITION } from '../../../lib/kafka/protocol/errorCodes';
+import {
+  NONE,
+  TOPIC_AUTHORIZATION_FAILED,
+  UNKNOWN_TOPIC_OR_PARTITION,
+} from '../../../lib/kafka/protocol/errorCodes';
 import { NO_EPOCH } from '../../../lib/kafka/protocol/leaderEpoch';
 import type { TopicMetadata } from '../../../lib/kafka/protocol/metadata';
 import { idOf, topicOf, withFakeTimers } from './support/parts';
 
 withFakeTimers();
 
-function tell(topic: KnownTopic, reports: TopicReports['reports'], more: Partial<TopicReports> = {}): TopicChange {
+function tell(
+  topic: KnownTopic,
+  reports: TopicReports['reports'],
+  more: Partial<TopicReports> = {},
+): TopicChange {
   return topic.update({ reports, isComplete: true, hasSameNode: false, isKraft: false, ...more });
 }
 
@@ -73,16 +81,19 @@ describe('a topic that brokers do not describe', () => {
     expect([topic.errorCode, topic.identity.isConfirmed]).toEqual([NONE, false]);
   });
 
-  it.each([undefined, failing(UNKNOWN_TOPIC_OR_PARTITION)])('counts as deleted after 3 s, and may still come back', (report) => {
-    const topic = knownAs(topicOf('A', [5]));
-    expect(topic.identity.isConfirmed).toBe(true);
-    tell(topic, [report]);
-    expect([epochsOf(topic), topic.identity.isConfirmed]).toEqual([[5], false]);
-    jest.advanceTimersByTime(3_000);
-    tell(topic, [report]);
-    expect(epochsOf(topic)).toEqual([]);
-    expect([tell(topic, [topicOf('A', [5])]), topic.missingMs]).toEqual([null, 0]);
-  });
+  it.each([undefined, failing(UNKNOWN_TOPIC_OR_PARTITION)])(
+    'counts as deleted after 3 s, and may still come back',
+    (report) => {
+      const topic = knownAs(topicOf('A', [5]));
+      expect(topic.identity.isConfirmed).toBe(true);
+      tell(topic, [report]);
+      expect([epochsOf(topic), topic.identity.isConfirmed]).toEqual([[5], false]);
+      jest.advanceTimersByTime(3_000);
+      tell(topic, [report]);
+      expect(epochsOf(topic)).toEqual([]);
+      expect([tell(topic, [topicOf('A', [5])]), topic.missingMs]).toEqual([null, 0]);
+    },
+  );
 
   it('may come back with lower epochs if it has no id', () => {
     const topic = knownAs(topicOf(null, [5]), failing(UNKNOWN_TOPIC_OR_PARTITION), topicOf(null, [0]));
@@ -126,7 +137,11 @@ describe('the id of a topic', () => {
   it('changes on the word of one broker only if the others stay silent for 3 s', () => {
     const topic = knownAs(topicOf('A', [0]));
     const alone = (): TopicChange => tell(topic, [topicOf('B', [0])], { isComplete: false });
-    expect([alone(), topic.errorCode, topic.identity.isConfirmed]).toEqual([null, UNKNOWN_TOPIC_OR_PARTITION, false]);
+    expect([alone(), topic.errorCode, topic.identity.isConfirmed]).toEqual([
+      null,
+      UNKNOWN_TOPIC_OR_PARTITION,
+      false,
+    ]);
     jest.advanceTimersByTime(3_000);
     expect(alone()).toBe('recreated');
   });
@@ -143,7 +158,10 @@ describe('the id of a topic', () => {
     topic.recreate(null);
     tell(topic, [topicOf('A', [5])], { hasSameNode: true });
     expect([topic.identity.id, epochsOf(topic)]).toEqual([null, []]);
-    expect([tell(topic, [topicOf('B', [0])], { hasSameNode: true }), topic.identity.id]).toEqual([null, idOf('B')]);
+    expect([tell(topic, [topicOf('B', [0])], { hasSameNode: true }), topic.identity.id]).toEqual([
+      null,
+      idOf('B'),
+    ]);
   });
 });
 
@@ -151,7 +169,10 @@ it('a report is a surprise if it lacks the topic or a partition, or has another 
   const topic = knownAs(topicOf('A', [5, 5]));
   const surprises = [undefined, topicOf('A', [5]), topicOf('B', [5, 5]), topicOf('A', [6, 4])];
   expect(surprises.filter((report) => !topic.isSurprisedBy(report))).toEqual([]);
-  expect([topic.isSurprisedBy(topicOf('A', [5, 6, 0])), new KnownTopic().isSurprisedBy(undefined)]).toEqual([false, false]);
+  expect([topic.isSurprisedBy(topicOf('A', [5, 6, 0])), new KnownTopic().isSurprisedBy(undefined)]).toEqual([
+    false,
+    false,
+  ]);
 });
 
 it('whichever brokers lag, a topic is recreated only if it was, never goes back, and ends up as it is', () => {
@@ -169,7 +190,8 @@ it('whichever brokers lag, a topic is recreated only if it was, never goes back,
     const topic = knownAs(current());
     const seen = [topic.identity.id];
     for (const [index, { event, lags, freshAt }] of steps.entries()) {
-      if (event === 'election') epochs = epochs.map((epoch, at) => epoch + Number(at === index % epochs.length));
+      if (event === 'election')
+        epochs = epochs.map((epoch, at) => epoch + Number(at === index % epochs.length));
       if (event === 'more partitions') epochs = [...epochs, 0];
       if (event === 'recreation') [lives, epochs] = [lives + 1, [0]];
       states.unshift(current());
@@ -178,7 +200,9 @@ it('whichever brokers lag, a topic is recreated only if it was, never goes back,
       const before = new Map(topic.partitions);
       jest.advanceTimersByTime(100);
       if (tell(topic, reports, { isComplete: freshAt !== null, isKraft: true }) === null) {
-        const older = [...before].filter(([id, was]) => (topic.partitions.get(id)?.leaderEpoch ?? -1) < was.leaderEpoch);
+        const older = [...before].filter(
+          ([id, was]) => (topic.partitions.get(id)?.leaderEpoch ?? -1) < was.leaderEpoch,
+        );
         expect(older).toEqual([]);
       } else {
         expect(seen).not.toContain(topic.identity.id);

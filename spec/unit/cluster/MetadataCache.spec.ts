@@ -39,7 +39,11 @@ describe('the metadata cache', () => {
     const { identity } = metadata.topic('t');
     network.setAll({ topics: [] });
     await refresh();
-    expect([metadata.topics, metadata.partitionsOf('t').length, metadata.leaderOf(T0)]).toEqual([['t'], 2, null]);
+    expect([metadata.topics, metadata.partitionsOf('t').length, metadata.leaderOf(T0)]).toEqual([
+      ['t'],
+      2,
+      null,
+    ]);
     await pass(3_000);
     await refresh();
     expect([metadata.topics, metadata.hasTopic('t'), identity.isGone]).toEqual([[], false, false]);

@@ -11,7 +11,8 @@ function sharedWith(behaviour: Partial<FakeNode>) {
   const network = new FakeNetwork();
   network.setAll(behaviour);
   const shared = new SharedConnection((ending) => network.connect(network.node(1).endpoint, ending));
-  const ask = (ending = signal) => shared.use((connection) => connection.request(metadataRequest('all')), ending);
+  const ask = (ending = signal) =>
+    shared.use((connection) => connection.request(metadataRequest('all')), ending);
   const giveUpAfter = async (ms: number): Promise<void> => {
     const ending = new AbortController();
     setTimeout(() => ending.abort(GIVEN_UP), ms);
@@ -65,14 +66,17 @@ describe('a shared connection', () => {
     expect(network.open).toEqual([]);
   });
 
-  it.each([{ connectMs: NEVER }, { respondMs: NEVER }])('fails its callers and leaves nothing when it is closed: %j', async (behaviour) => {
-    const { network, shared, ask } = sharedWith(behaviour);
-    const asking = ask();
-    await pass(100);
-    shared.close();
-    await expect(asking).rejects.toMatchObject({ code: 'BROKER_UNREACHABLE' });
-    expect([network.open, jest.getTimerCount()]).toEqual([[], 0]);
-  });
+  it.each([{ connectMs: NEVER }, { respondMs: NEVER }])(
+    'fails its callers and leaves nothing when it is closed: %j',
+    async (behaviour) => {
+      const { network, shared, ask } = sharedWith(behaviour);
+      const asking = ask();
+      await pass(100);
+      shared.close();
+      await expect(asking).rejects.toMatchObject({ code: 'BROKER_UNREACHABLE' });
+      expect([network.open, jest.getTimerCount()]).toEqual([[], 0]);
+    },
+  );
 
   it('is closed if it cannot be opened', async () => {
     const { shared, ask } = sharedWith({ isDown: true });

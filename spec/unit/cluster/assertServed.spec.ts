@@ -25,7 +25,8 @@ async function check(
 
 /** The first broker refuses the client. */
 function refusing(network: FakeNetwork): Connect {
-  return (broker, ending) => (broker.host === 'b1' ? Promise.reject(refused) : network.connect(broker, ending));
+  return (broker, ending) =>
+    broker.host === 'b1' ? Promise.reject(refused) : network.connect(broker, ending);
 }
 
 describe('the check whether brokers accept this client', () => {
@@ -41,11 +42,14 @@ describe('the check whether brokers accept this client', () => {
     expect(network.open).toEqual([]);
   });
 
-  it.each([{ isDown: true }, { connectMs: NEVER }])('succeeds if brokers are unavailable: %j', async (state) => {
-    const network = new FakeNetwork(2);
-    network.setAll(state);
-    await expect(check(network.connect, SECURED, SSL)).resolves.toEqual([]);
-  });
+  it.each([{ isDown: true }, { connectMs: NEVER }])(
+    'succeeds if brokers are unavailable: %j',
+    async (state) => {
+      const network = new FakeNetwork(2);
+      network.setAll(state);
+      await expect(check(network.connect, SECURED, SSL)).resolves.toEqual([]);
+    },
+  );
 
   it('succeeds at once if it is aborted while they are silent', async () => {
     const network = new FakeNetwork(2);

@@ -16,7 +16,15 @@ async function clientOf() {
     network.asked.length = 0;
     const partitions = [0, 1].map((partition) => ({ topic: 't', partition, results: [] as unknown[] }));
     const record = (at: (typeof partitions)[number], result: unknown): void => void at.results.push(result);
-    await settled(cluster.lookUpOffsets(partitions, { time: 'largest', isolationLevel: 'read_uncommitted', signal, onOffset: record, onError: record }));
+    await settled(
+      cluster.lookUpOffsets(partitions, {
+        time: 'largest',
+        isolationLevel: 'read_uncommitted',
+        signal,
+        onOffset: record,
+        onError: record,
+      }),
+    );
     return partitions.map(({ results }) => results);
   };
   expect(await lookUp()).toEqual([[10], [10]]);
@@ -33,7 +41,8 @@ describe('offsets in logs', () => {
   it('are requested from the new leader if the known one refuses or is down', async () => {
     const { network, lookUp } = await clientOf();
     network.setAll({ topics: [topicOf('A', [6, 6], 2)] });
-    network.node(1).listed = (partition) => (partition === 0 ? { offset: 10 } : { errorCode: FENCED_LEADER_EPOCH });
+    network.node(1).listed = (partition) =>
+      partition === 0 ? { offset: 10 } : { errorCode: FENCED_LEADER_EPOCH };
     expect(await lookUp()).toEqual([[10], [20]]);
     expect(network.asked.at(-1)).toBe('b2 offsets 1@6');
     network.setAll({ topics: [topicOf('A', [7, 7], 1)] });

@@ -12,7 +12,11 @@ withFakeTimers();
 /** A client that asks these hosts in this order. */
 function clientOf(network: FakeNetwork, hosts = ['b1']) {
   const pool = new BrokerPool({ connect: network.connect, timeoutMs: 30_000 });
-  const brokers = new KnownBrokers(pool, hosts.map((host) => ({ host, port: 1 })), () => null);
+  const brokers = new KnownBrokers(
+    pool,
+    hosts.map((host) => ({ host, port: 1 })),
+    () => null,
+  );
   brokers.inOrderToTry = (all) => [...all];
   const sources = { pool, brokers, identity: new ClusterIdentity(), startingMs: 2_000 };
   return async (query: Partial<MetadataQuery> = {}) => {
@@ -65,11 +69,17 @@ describe('metadata', () => {
     expect(await ask({ wanted: () => 3 })).toMatchObject({ from: ['b1', 'b2', 'b3'], isComplete: true });
   });
 
-  it.each([{ isDown: true }, { respondMs: NEVER }, { brokers: [] }, { clusterId: 'other' }])('is incomplete if another broker has %j', async (behaviour) => {
-    const network = new FakeNetwork(3, TOPICS);
-    Object.assign(network.node(2), behaviour);
-    expect(await clientOf(network)({ wanted: () => 3 })).toMatchObject({ from: ['b1', 'b3'], isComplete: false });
-  });
+  it.each([{ isDown: true }, { respondMs: NEVER }, { brokers: [] }, { clusterId: 'other' }])(
+    'is incomplete if another broker has %j',
+    async (behaviour) => {
+      const network = new FakeNetwork(3, TOPICS);
+      Object.assign(network.node(2), behaviour);
+      expect(await clientOf(network)({ wanted: () => 3 })).toMatchObject({
+        from: ['b1', 'b3'],
+        isComplete: false,
+      });
+    },
+  );
 
   it('of a broker that the others no longer list is left out', async () => {
     const network = new FakeNetwork(2, TOPICS);

@@ -366,7 +366,14 @@ describe('reading offsets from Kafka', () => {
       NO_END,
     );
     const invalid = { code: 'OFFSET_INVALID' };
-    expect([...read.values()]).toMatchObject([null, withoutEpoch(0), withoutEpoch(2 ** 53 - 1), invalid, invalid, null]);
+    expect([...read.values()]).toMatchObject([
+      null,
+      withoutEpoch(0),
+      withoutEpoch(2 ** 53 - 1),
+      invalid,
+      invalid,
+      null,
+    ]);
     expect(read.get('t/3')).toMatchObject({
       message: expect.stringContaining('more than 2^53-1') as string,
       context: { topic: 't', partition: 3 },

@@ -43,7 +43,10 @@ export class FakeNode {
         return {
           topics: topics.map(({ name, partitions }) => ({
             name,
-            partitions: partitions.map(({ partitionIndex }) => ({ partitionIndex, ...this.listed(partitionIndex) })),
+            partitions: partitions.map(({ partitionIndex }) => ({
+              partitionIndex,
+              ...this.listed(partitionIndex),
+            })),
           })),
         };
       });
@@ -125,7 +128,9 @@ export class FakeNetwork {
       const { timeoutMs = NEVER, signal = closing.signal } = options;
       const { respondMs } = node;
       const version = versions.choose(message);
-      const bytes = encodeRequest(message, { version, correlationId: 0, clientId: '' }).subarray(HEADER_BYTES);
+      const bytes = encodeRequest(message, { version, correlationId: 0, clientId: '' }).subarray(
+        HEADER_BYTES,
+      );
       const body = node.respond(message.api.key, { bytes, version }, (what) => {
         this.asked.push(`${broker.host} ${what}`);
       });

@@ -110,7 +110,10 @@ describe("An application's mechanism", () => {
     const options = optionsWith(hanging(() => jest.advanceTimersToNextTimer()));
     const failures = await connectionErrors(
       [broker.endpoint],
-      { take: (endpoint, signal) => BrokerConnection.connect(endpoint, { ...options, signal }), giveBack: (connection) => connection.close() },
+      {
+        take: (endpoint, signal) => BrokerConnection.connect(endpoint, { ...options, signal }),
+        giveBack: (connection) => connection.close(),
+      },
       new AbortController().signal,
     );
     jest.useRealTimers();

@@ -117,7 +117,8 @@ export class ScriptedCoordinator implements AsyncDisposable {
     const exchange = { bytes, version: apiVersion };
     if (apiKey === FIND_COORDINATOR.key) {
       const errorCode = this.findErrorCode;
-      const { id, host, port } = errorCode === 0 ? this.coordinator().endpoint : { id: -1, host: '', port: -1 };
+      const { id, host, port } =
+        errorCode === 0 ? this.coordinator().endpoint : { id: -1, host: '', port: -1 };
       return { text, body: serve(FIND_COORDINATOR, exchange, () => ({ errorCode, nodeId: id, host, port })) };
     }
     if (apiKey === OFFSET_FETCH.key) {
@@ -128,7 +129,8 @@ export class ScriptedCoordinator implements AsyncDisposable {
         text = asked.map((at) => ` ${keyOf(at)}`).join('');
         const stored = this.#topicsFor(asked, (at) => {
           const { offset, errorCode, isInTransaction = false } = this.stored(at, nth);
-          if (isInTransaction && requireStable) return { committedOffset: -1, errorCode: UNSTABLE_OFFSET_COMMIT };
+          if (isInTransaction && requireStable)
+            return { committedOffset: -1, errorCode: UNSTABLE_OFFSET_COMMIT };
           return { committedOffset: offset, errorCode };
         });
         return { topics: stored, errorCode: this.groupErrorCode };
@@ -137,7 +139,11 @@ export class ScriptedCoordinator implements AsyncDisposable {
     }
     const body = serve(OFFSET_COMMIT, exchange, ({ topics }) => {
       const asked = topics.flatMap(({ name, partitions }) =>
-        partitions.map((one) => ({ topic: name, partition: one.partitionIndex, offset: one.committedOffset })),
+        partitions.map((one) => ({
+          topic: name,
+          partition: one.partitionIndex,
+          offset: one.committedOffset,
+        })),
       );
       text = asked.map((at) => ` ${keyOf(at)}=${at.offset}`).join('');
       return { topics: this.#topicsFor(asked, (at) => ({ errorCode: this.commitErrorCode(at, nth) })) };
