@@ -50,7 +50,7 @@ export const CONSUMPTION_MUTATIONS: readonly Mutation[] = [
     edits: [
       {
         file: FILE,
-        find: 'for (const info of stopping) info.discardFetched();',
+        find: 'info.discardFetched();',
         replace: '',
       },
     ],

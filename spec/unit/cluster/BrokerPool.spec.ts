@@ -7,7 +7,12 @@ withFakeTimers();
 
 function poolOf(serverTimeoutMs?: number) {
   const network = new FakeNetwork(2);
-  const pool = new BrokerPool({ connect: network.connect, timeoutMs: 30_000, serverTimeoutMs });
+  const pool = new BrokerPool({
+    connect: network.connect,
+    timeoutMs: 30_000,
+    spareMs: 10_000,
+    serverTimeoutMs,
+  });
   const ask = (id = 1) => pool.request(network.node(id).endpoint, metadataRequest('all'));
   const take = (id = 1) => pool.take(network.node(id).endpoint, signal);
   return { network, pool, ask, take };

@@ -175,7 +175,7 @@ it('a report is a surprise if it lacks the topic or a partition, or has another 
   ]);
 });
 
-it('whichever brokers lag, a topic is recreated only if it was, never goes back, and ends up as it is', () => {
+it('whichever brokers lag, each id of a topic counts once, its epochs never go back, and it ends up as it is', () => {
   /** Something happens, and then brokers respond: each with the state of some steps ago, or with nothing. */
   const step = fc.record({
     event: fc.constantFrom('none', 'election', 'election', 'more partitions', 'recreation'),
@@ -199,15 +199,15 @@ it('whichever brokers lag, a topic is recreated only if it was, never goes back,
       if (freshAt !== null) reports.splice(freshAt, 0, current());
       const before = new Map(topic.partitions);
       jest.advanceTimersByTime(100);
-      if (tell(topic, reports, { isComplete: freshAt !== null, isKraft: true }) === null) {
-        const older = [...before].filter(
-          ([id, was]) => (topic.partitions.get(id)?.leaderEpoch ?? -1) < was.leaderEpoch,
-        );
-        expect(older).toEqual([]);
-      } else {
-        expect(seen).not.toContain(topic.identity.id);
+      const change = tell(topic, reports, { isComplete: freshAt !== null, isKraft: true });
+      if (change !== null) {
+        before.clear();
         seen.push(topic.identity.id);
       }
+      const older = [...before].filter(
+        ([id, was]) => (topic.partitions.get(id)?.leaderEpoch ?? -1) < was.leaderEpoch,
+      );
+      expect([older, seen]).toEqual([[], [...new Set(seen)]]);
     }
     for (const ms of [0, 10_000]) {
       jest.advanceTimersByTime(ms);

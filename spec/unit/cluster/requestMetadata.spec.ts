@@ -11,7 +11,7 @@ withFakeTimers();
 
 /** A client that asks these hosts in this order. */
 function clientOf(network: FakeNetwork, hosts = ['b1']) {
-  const pool = new BrokerPool({ connect: network.connect, timeoutMs: 30_000 });
+  const pool = new BrokerPool({ connect: network.connect, timeoutMs: 30_000, spareMs: 10_000 });
   const brokers = new KnownBrokers(
     pool,
     hosts.map((host) => ({ host, port: 1 })),

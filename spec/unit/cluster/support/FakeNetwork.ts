@@ -5,6 +5,7 @@ import { untilAnyAborted } from '../../../../lib/common/withinTime';
 import type { BrokerConnection } from '../../../../lib/kafka/connection/BrokerConnection';
 import type { RequestOptions } from '../../../../lib/kafka/connection/BrokerRequests';
 import { BrokerVersions, type BrokerEndpoint } from '../../../../lib/kafka/connection/brokerVersions';
+import type { ApiVersionsResponse } from '../../../../lib/kafka/protocol/apiVersions';
 import { NO_UUID } from '../../../../lib/kafka/protocol/encoding/types';
 import { NONE, UNKNOWN_TOPIC_OR_PARTITION } from '../../../../lib/kafka/protocol/errorCodes';
 import { FETCH } from '../../../../lib/kafka/protocol/fetch';
@@ -121,8 +122,8 @@ export class FakeNetwork {
       const maxVersion = api === METADATA ? node.metadataVersion : api.clientVersions.max;
       return { apiKey: api.key, minVersion: 0, maxVersion };
     });
-    const reported = { errorCode: NONE, apiKeys } as Parameters<typeof BrokerVersions.reported>[1];
-    const versions = BrokerVersions.reported(broker, reported);
+    const response: Pick<ApiVersionsResponse, 'errorCode' | 'apiKeys'> = { errorCode: NONE, apiKeys };
+    const versions = BrokerVersions.reported(broker, response as ApiVersionsResponse);
     const closing = new AbortController();
     const request = async <T>(message: KafkaRequest<T>, options: RequestOptions = {}): Promise<T> => {
       const { timeoutMs = NEVER, signal = closing.signal } = options;

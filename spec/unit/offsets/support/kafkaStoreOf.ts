@@ -36,13 +36,11 @@ export function kafkaStoreOf(
   const memory = new BrokerVersionsMemory();
   // With 0.9 each first connection would have to wait.
   for (const broker of brokers) if (broker.registrationVersion === 2) memory.markNoApiVersions(broker);
-  const {
-    connect = (broker, signal) => BrokerConnection.connect(broker, { ...CONNECTING, memory, signal }),
-    existingTopics = lasting,
-    confirmTopics = () => Promise.resolve(),
-    isValid = () => true,
-  } = given;
-  const pool = new BrokerPool({ connect, timeoutMs: CONNECTING.timeoutMs });
+  const connect: Connect =
+    given.connect ??
+    ((broker, signal) => BrokerConnection.connect(broker, { ...CONNECTING, memory, signal }));
+  const { existingTopics = lasting, confirmTopics = () => Promise.resolve(), isValid = () => true } = given;
+  const pool = new BrokerPool({ connect, timeoutMs: CONNECTING.timeoutMs, spareMs: 10_000 });
   const known = new KnownBrokers(pool, brokers, () => null);
   if (given.clusterBrokers !== undefined) known.all = given.clusterBrokers;
   const store = new KafkaOffsetStore(contextOf({ config: configOf({ ...SETTINGS, ...settings }) }), {
