@@ -1,4 +1,5 @@
 import { encodeBatch } from '../../support/records/encodeBatch';
+import { viewOf } from '../cluster/support/parts';
 import { gate, until } from '../fetch/support/consumption';
 import { MemberUnderTest } from '../fetch/support/MemberUnderTest';
 import { clusterOf } from '../fetch/support/parts';
@@ -12,7 +13,10 @@ const PARTITIONS = [0, 1, 2, 3];
 const VALUES = Array.from({ length: 200 }, (_, n) => String(n).padEnd(500));
 
 function memberOf(broker: ScriptedBroker, limitBytes = LIMIT_BYTES, settings = {}): MemberUnderTest {
-  return new MemberUnderTest(clusterOf([broker]), {
+  // A bootstrap server is taken for a recent broker, but this one may run 0.8.
+  const { pool } = clusterOf([broker]);
+  const { cluster } = viewOf({ connect: (_, signal) => pool.take(broker.endpoint, signal) });
+  return new MemberUnderTest(cluster, {
     threads: 4,
     settings: { 'queued.max.bytes': limitBytes, 'queued.max.message.chunks': 1000, ...settings },
   });

@@ -187,6 +187,15 @@ describe('OffsetCommits', () => {
     expect(write.mock.calls[0]?.[0]).toMatchObject([{ nextOffset: 10, leaderEpoch: 3 }]);
   });
 
+  it('sends nothing if the claim is lost while the topics are confirmed', async () => {
+    const { commits, store, infos } = parts();
+    const losing = to(store, () => Promise.resolve(commits.abandon()));
+    await expect(commits.commit(losing, wanted(infos, 11), ONCE)).rejects.toMatchObject({
+      cause: { code: 'NOT_OWNED' },
+    });
+    expect(store.writes).toEqual([]);
+  });
+
   describe('for a topic that was created again', () => {
     function withTopic(): Parts & { readonly topic: TopicIdentity } {
       const all = parts();
