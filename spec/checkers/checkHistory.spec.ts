@@ -297,6 +297,10 @@ const ALLOWED: Cases = {
   'a skip after a commit that has raced with the recreation of its topic': [
     { ...rewritten('recreation', 0, 915), anew: [] },
   ],
+  'a fetch from a recreated topic at the old position, with brokers that have no topic ids': [
+    { ...rewritten('recreation', 0, 300), early: read(400, 'A', 2), lastCommit: [] },
+    { kafka: '1.1' },
+  ],
   'a smaller offset that the server refused': [{ back: commit(1200, 'B', 1, { outcome: 'refused' }) }],
   'swapped messages with different keys, if the loop orders by key': [
     { ...SWAPPED, started: { atMs: 0, member: 'A', type: 'started', order: 'key' } },

@@ -59,7 +59,9 @@ export class RewrittenLog {
   get isDetectable(): boolean {
     const { kafka, membership } = this.#history.rules;
     const { cause, atMs } = this.#rewrite;
-    const isSeenByOwner = isSince(kafka, '3.9') || (cause === 'recreation' && membership === 'zookeeper');
+    // Without topic ids, a fetch at the old position can be faster than the news from ZooKeeper.
+    const isAnnounced = cause === 'recreation' && membership === 'zookeeper' && !this.#wasFetchedEarly;
+    const isSeenByOwner = isSince(kafka, '3.9') || isAnnounced;
     if (!isSeenByOwner || this.#writtenBack.some((commit) => this.#hasRaced(commit))) return false;
     return (
       this.#isSeenByNextOwner ||
@@ -93,6 +95,12 @@ export class RewrittenLog {
       const text = `${member} committed offset ${offset} of the deleted ${partition} to ${store}`;
       yield { rule: 'no old offset is written back', atMs, text };
     }
+  }
+
+  /** Whether an owner from before the rewrite has begun to read the new log in its middle. */
+  get #wasFetchedEarly(): boolean {
+    const [first] = this.#deliveries;
+    return first?.tenure !== undefined && first.tenure.fromMs < this.#rewrite.atMs && first.offset > 0;
   }
 
   /** Whether the stored offset cannot mislead a member that has never read the old log. */
