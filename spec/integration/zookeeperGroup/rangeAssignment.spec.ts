@@ -10,6 +10,8 @@ import { BrokerTaps } from '../../support/proxy/BrokerTaps';
 import { waitFor } from '../../support/waitFor';
 
 const LIMIT_MS = 90_000;
+/** To each broker, for look-ups. */
+const SHARED_CONNECTIONS = 1;
 const CHROOT = '/kafka01';
 const TOPIC = 'test-string-topic';
 const PARTITIONS = Array.from({ length: 12 }, (_, partition) => partition);
@@ -180,21 +182,34 @@ describe.each([
       ]),
     );
     const count = (): number => connectors.reduce((sum, { messages }) => sum + messages.length, 0);
+    const clientIds = connectors.map(({ consumerId }) => `member-${consumerId.replace('_', '-')}`);
+    const earlier = new Map(
+      taps.all.map((tap) => [tap, clientIds.map((id) => tap.requests('Fetch', id).length)]),
+    );
     await produce(TOPIC, group);
     await waitFor(() => count() >= 36, { timeoutMs: LIMIT_MS, description: '36 messages' });
 
     // One fetcher per broker and member, however many threads: it reads the member's partitions on that broker.
-    for (const { consumerId, connector } of connectors) {
+    for (const [n, { connector }] of connectors.entries()) {
       const own = connector.ownedPartitions().map(({ partition }) => partition);
       for (const [broker, led] of FETCHED) {
         const texts = led.filter((partition) => own.includes(partition)).map((p) => `${TOPIC}/${p}`);
-        const clientId = `member-${consumerId.replace('_', '-')}`;
+        const clientId = clientIds[n] ?? '';
         const tap = taps.of(broker);
-        await waitFor(() => tap.openOf(clientId) === (texts.length > 0 ? 1 : 0), {
+        // A connection outlasts rebalances, so only its latest fetches count.
+        const fetched = (): Set<string> => {
+          const latest = tap.requests('Fetch', clientId).slice(earlier.get(tap)?.[n]);
+          const topics = latest.flatMap((fetch) => fetch.topics);
+          return new Set(
+            topics.flatMap(({ topic, partitions }) => partitions.map((one) => `${topic}/${one.partition}`)),
+          );
+        };
+        await waitFor(() => fetched().size >= texts.length && tap.fetchersOf(clientId).length <= 1, {
           timeoutMs: LIMIT_MS,
-          description: `a single connection of ${clientId} to broker ${broker}`,
+          description: `a single fetcher of ${clientId} on broker ${broker}`,
         });
-        expect(tap.fetchersOf(clientId)).toEqual(texts.length > 0 ? [texts.join(' ')] : []);
+        expect(fetched()).toEqual(new Set(texts));
+        expect(tap.openOf(clientId)).toBeLessThanOrEqual(1 + SHARED_CONNECTIONS);
       }
     }
 
@@ -310,12 +325,9 @@ describe.each([
           const clientId = `member-${group}-f`;
           const tap = taps.of(broker);
           expect(tap.fetchersOf(clientId)).toEqual(wanted.sort());
-          // No fetcher was ever replaced, and the leader finder leaves no connection open.
+          // No fetcher was ever replaced.
           expect(tap.fetchersOf(clientId, 'all')).toEqual(wanted);
-          await waitFor(() => tap.openOf(clientId) === wanted.length, {
-            timeoutMs: LIMIT_MS,
-            description: `${wanted.length} connections to broker ${broker}`,
-          });
+          expect(tap.openOf(clientId)).toBeLessThanOrEqual(wanted.length + SHARED_CONNECTIONS);
         }
         await member.stop();
         expect(member.messages).toHaveLength(72);

@@ -199,7 +199,7 @@ describe.each(['0.8.2.2', '3.9.1'])('topics on Kafka %s', (kafka) => {
         .filter(({ clientId, atMs }) => clientId.startsWith(`member-${group}`) && atMs >= sinceMs)
         .map(({ topics }) => [...topics]);
 
-    it('stay deleted while members keep looking for leaders; when created again, they are read from the start, and stored positions beyond the new logs are reset', async () => {
+    it('stay deleted while members keep looking for leaders; when created again, they are read from the start, and the stored positions no longer count', async () => {
       const group = 'bereft';
       await cluster.createTopic('doomed', { partitions: 4 });
       await cluster.createTopic('control', { partitions: 4 });
@@ -285,16 +285,18 @@ describe.each(['0.8.2.2', '3.9.1'])('topics on Kafka %s', (kafka) => {
       });
       await owned(group, 'doomed', 6, members);
       const newResets = members.flatMap((member, n) => member.eventsOf('offset:reset').slice(resets[n]));
-      expect(newResets.sort((one, other) => one.partition - other.partition)).toEqual([
-        ...[0, 1, 2, 3].map((partition) => ({
+      expect(newResets.sort((one, other) => one.partition - other.partition)).toEqual(
+        [0, 1, 2, 3, 4, 5].map((partition) => ({
           topic: 'doomed',
           partition,
-          from: 30,
+          from: null,
           to: 0,
-          why: 'out-of-range',
+          why: 'none',
         })),
-        ...[4, 5].map((partition) => ({ topic: 'doomed', partition, from: null, to: 0, why: 'none' })),
-      ]);
+      );
+      expect(members.map((member) => member.eventsOf('topic:recreated'))).toEqual(
+        members.map(() => [{ topic: 'doomed' }]),
+      );
       // The positions in the new logs replace the old ones, which were higher.
       await Promise.all(members.map(({ connector }) => connector.commitOffsets()));
       const after = Object.fromEntries([0, 1, 2, 3, 4, 5].map((partition) => [String(partition), '10']));
@@ -308,30 +310,6 @@ describe.each(['0.8.2.2', '3.9.1'])('topics on Kafka %s', (kafka) => {
       expect(ofNew.reduce((sum, { messages }) => sum + messages.length, 0)).toBe(60);
       expect(members.flatMap(({ errors }) => errors)).toEqual([]);
       expect(members.flatMap((member) => member.eventsOf('partition:failed'))).toEqual([]);
-    });
-
-    it('continue at the stored position if the new log reaches that far, and are read completely only without a stored position', async () => {
-      const [group, topic] = ['trapped', 'reused'];
-      await cluster.createTopic(topic, { partitions: 2 });
-      const old = await produceTo(topic, [0, 1], 3, 'old');
-      await using first = await start(group, 'a', { [topic]: 1 });
-      await complete(old, [first]);
-      await first.stop();
-      await cluster.deleteTopic(topic);
-      await cluster.createTopic(topic, { partitions: 2 });
-      const fresh = await produceTo(topic, [0, 1], 5, 'new');
-      await expect(storedOf(group, topic)).resolves.toEqual({ '0': '3', '1': '3' });
-      await zookeeper.remove(`/consumers/${group}/offsets/${topic}/1`);
-
-      await using second = await start(group, 'b', { [topic]: 1 });
-      const wanted = fresh.filter(({ partition, offset }) => partition === 1 || offset >= 3);
-      await complete(wanted, [second]);
-      await second.stop();
-      expect(second.messages).toHaveLength(wanted.length);
-      expect(compareDeliveries(wanted, [second])).toMatchObject({ missing: [], repeated: [] });
-      expect(second.eventsOf('offset:reset')).toEqual([
-        { topic, partition: 1, from: null, to: 0, why: 'none' },
-      ]);
     });
   });
 });

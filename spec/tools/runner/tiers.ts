@@ -32,6 +32,7 @@ export const TIERS = {
     'integration/fetch/memory.spec.ts',
     'integration/lifecycle/processExit.spec.ts',
     'integration/cluster/longFaults.spec.ts',
+    'integration/cluster/connections.spec.ts',
     'integration/cluster/recreatedTopic.spec.ts',
     'integration/admin/faults.spec.ts',
     'integration/coordinatorGroup/stoppedMember.spec.ts',
