@@ -189,7 +189,7 @@ describe('OffsetCommits', () => {
 
   it('sends nothing if the claim is lost while the topics are confirmed', async () => {
     const { commits, store, infos } = parts();
-    const losing = to(store, () => Promise.resolve(commits.abandon()));
+    const losing = to(store, () => Promise.resolve().then(() => commits.abandon()));
     await expect(commits.commit(losing, wanted(infos, 11), ONCE)).rejects.toMatchObject({
       cause: { code: 'NOT_OWNED' },
     });
