@@ -31,6 +31,7 @@ import type { ConnectorMetrics } from './monitoring/metricTable';
 import { Monitor } from './monitoring/Monitor';
 import type { Health } from './monitoring/problems';
 import { setUpClient, type ClientSetup } from './setUpClient';
+import { withPromiseGuards } from './stream/decoders';
 import { EventLoopTurn } from './stream/EventLoopTurn';
 import { MessageStream } from './stream/MessageStream';
 import { assertStreamOptions } from './stream/streamOptions';
@@ -112,6 +113,7 @@ export class ZookeeperConsumerConnector implements AsyncDisposable {
       consumption: this.#consumption,
       membership: () => this.#membership,
       state: () => this.state,
+      listenerSinceMs: () => this.#callbacks.startingSinceMs,
     });
     setMaxListeners(Infinity, this.#closing.signal); // one per periodic task and request, which is not a leak
 
@@ -155,8 +157,9 @@ export class ZookeeperConsumerConnector implements AsyncDisposable {
     this.#assertNoStreams();
     const subscription = subscriptionOf(topicCountMap);
     assertStreamOptions(options);
+    const guarded = withPromiseGuards(options, this.#context.logger);
     const byTopic = Array.from(subscription.subscription, ([topic, count]) => {
-      return [topic, this.#makeStreams(topic, count, options)] as const;
+      return [topic, this.#makeStreams(topic, count, guarded)] as const;
     });
     await this.#join(
       subscription,
@@ -180,7 +183,7 @@ export class ZookeeperConsumerConnector implements AsyncDisposable {
     this.#assertNoStreams();
     const subscription = filterSubscriptionOf(filter, numStreams);
     assertStreamOptions(options);
-    const streams = this.#makeStreams(null, numStreams, options);
+    const streams = this.#makeStreams(null, numStreams, withPromiseGuards(options, this.#context.logger));
     await this.#join(subscription, streams);
     return streams;
   }
@@ -220,8 +223,8 @@ export class ZookeeperConsumerConnector implements AsyncDisposable {
    * also commits the messages that they are still working on, and a crash loses those. Use `stream.commitOffsets()`.
    * Unfinished work of `forEach` is never included.
    *
-   * Positions before the last one stored by this member are ignored, except after a seek. During a rebalance the call
-   * waits for its end.
+   * Positions before the last stored one are ignored with a warning, except after a seek, or if `auto.offset.reset` has
+   * only looked that one up. During a rebalance the call waits for its end.
    *
    * @throws ConnectorError COMMIT_FAILED, NOT_OWNED, OFFSET_INVALID, CONNECTOR_CLOSED, CONFIG_INVALID (wrong arguments)
    */
@@ -239,9 +242,10 @@ export class ZookeeperConsumerConnector implements AsyncDisposable {
   }
 
   /**
-   * Ends the pause of these partitions, including partitions that another member owns in the meantime.
+   * Ends the pause of these partitions, including partitions that another member owns in the meantime. Does nothing
+   * for a partition that is not paused.
    *
-   * @throws ConnectorError NOT_OWNED for a partition that is neither owned nor paused, CONFIG_INVALID (wrong arguments)
+   * @throws ConnectorError CONFIG_INVALID (wrong arguments)
    */
   resume(partitions: Iterable<TopicPartition>): void {
     this.#consumption.resume(partitionsGiven(partitions, 'resume takes a list of { topic, partition }'));

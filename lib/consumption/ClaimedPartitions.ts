@@ -91,7 +91,7 @@ export class ClaimedPartitions {
 
   resume(partitions: Iterable<TopicPartition>): void {
     // A paused partition may belong to another member now. Otherwise it would still be paused when it comes back.
-    const resumed = Array.from(partitions, (at) => (this.#paused.has(keyOf(at)) ? at : this.getOwned(at)));
+    const resumed = [...partitions];
     for (const at of resumed) this.#paused.delete(keyOf(at));
     for (const info of this.among(resumed)) info.paused = false;
   }

@@ -15,7 +15,7 @@ import { ALL, type PartitionTopicInfo, type Selection } from '../stream/Partitio
 import type { Claim } from './Claim';
 import { ClaimedPartitions } from './ClaimedPartitions';
 import { FirstPositions } from './FirstPositions';
-import { OffsetCommits, wantedCommit } from './OffsetCommits';
+import { OffsetCommits, wantedCommit, type WantedCommit } from './OffsetCommits';
 import { readPendingPositions } from './pendingPositions';
 
 /** Key for a stream that is not limited to one topic. No topic has this name. */
@@ -48,6 +48,8 @@ export class Consumption {
   readonly #firstPositions: FirstPositions;
   /** Aborted when the claim ends. */
   #claimEnds = new AbortController();
+  /** The partitions for which an ignored commit has been logged. */
+  readonly #ignored = new WeakSet<PartitionTopicInfo>();
   /** When the shutdown began, by performance.now(). */
   #shutdownMs: number | null = null;
 
@@ -110,7 +112,10 @@ export class Consumption {
   /** Whether exactly these partitions are claimed and being consumed. */
   isConsuming(partitions: Claim['partitions']): boolean {
     if (!this.isRunning || partitions.length !== this.#running?.size) return false;
-    return partitions.every((at) => this.#partitions.among([at])[0]?.threadId === at.threadId);
+    return partitions.every((at) => {
+      const [info] = this.#partitions.among([at]);
+      return info?.threadId === at.threadId && info.listenerHold?.hasFailed !== true;
+    });
   }
 
   /**
@@ -149,24 +154,37 @@ export class Consumption {
   commitProcessed(partitions: Iterable<TopicPartition>, options: WriteOptions): Promise<void> {
     const infos = this.#partitions.among(partitions).filter(this.#partitions.isOwned);
     return this.#commit(
-      infos.map((info) => [info, info.processedOffset]),
+      wantedOf(infos, ({ processedOffset }) => processedOffset),
       options,
     );
   }
 
   /** Stores the positions after the last delivered messages. */
   async commitDelivered(): Promise<void> {
-    await this.#commit(
-      this.#partitions.owned.map((info) => [info, info.deliveredOffset]),
-      { retryOnFailure: true },
-    );
+    const wanted = wantedOf(this.#partitions.owned, ({ deliveredOffset }) => deliveredOffset);
+    await this.#commit(wanted, { retryOnFailure: true });
   }
 
-  /** Stores exactly these positions. If a partition is listed several times, the last one counts. */
+  /** Stores these positions. If a partition is listed several times, the last one counts. */
   async commitExactly(offsets: readonly NextOffset[]): Promise<void> {
     for (const at of offsets) assertOffset('commitOffsets', at, at.nextOffset);
     const positions = new Map(offsets.map((at) => [this.#partitions.getOwned(at), at.nextOffset]));
-    await this.#commit(positions, { retryOnFailure: true });
+    const wanted = Array.from(positions, ([info, nextOffset]) => {
+      if (info.yieldsTo(nextOffset)) this.#jump(info, nextOffset);
+      const onIgnored = (why: string): void => this.#warnOfIgnored(info, nextOffset, why);
+      return { ...wantedCommit(info, nextOffset), onIgnored };
+    });
+    await this.#commit(wanted, { retryOnFailure: true });
+  }
+
+  /** Moves the application's own commits past the offsets without messages that have turned up behind them. */
+  async commitPastGaps(partitions: Iterable<TopicPartition>): Promise<void> {
+    const infos = this.#partitions.among(partitions).filter(this.#partitions.isOwned);
+    const wanted = wantedOf(infos, (info) => {
+      const { storedOffset: stored, hasManualCommit } = info;
+      return hasManualCommit && stored !== null && info.pastGap(stored) > stored ? stored : null;
+    });
+    if (wanted.length > 0) await this.#commit(wanted, { retryOnFailure: false });
   }
 
   /**
@@ -228,9 +246,21 @@ export class Consumption {
     this.#firstPositions.changed();
   }
 
-  /** Starts to fetch the claimed partitions, and to deliver their messages to the streams of their threads. */
-  start(): void {
-    this.#run(this.#partitions.owned.filter((info) => this.#running?.has(info) !== true));
+  /**
+   * Starts to fetch the claimed partitions, and to deliver their messages to the streams of their threads.
+   *
+   * @param listener - a rebalance listener that is still running. The partitions wait until it has succeeded.
+   */
+  start(listener?: Promise<boolean>): void {
+    const infos = this.#partitions.owned.filter((info) => this.#running?.has(info) !== true);
+    const hold = { hasFailed: false };
+    for (const info of infos) info.listenerHold = listener === undefined ? null : hold;
+    void listener?.then((hasSucceeded) => {
+      hold.hasFailed = !hasSucceeded;
+      if (hasSucceeded) for (const info of infos) if (info.listenerHold === hold) info.listenerHold = null;
+      this.#wake();
+    });
+    this.#run(infos);
   }
 
   /**
@@ -298,8 +328,7 @@ export class Consumption {
     if (!isNamed) assertOffset('seek', at, to);
     const nextOffset = isNamed ? await this.#lookUp(info, to) : to;
     if (nextOffset === null) return false;
-    info.jump(nextOffset);
-    this.#wake();
+    this.#jump(info, nextOffset);
     return true;
   }
 
@@ -392,20 +421,37 @@ export class Consumption {
     }
   }
 
-  #commit(
-    positions: Iterable<readonly [PartitionTopicInfo, number | null]>,
-    options: WriteOptions,
-  ): Promise<void> {
-    const claim = this.#claim;
-    if (claim === null) return Promise.resolve();
-    const wanted = [...positions].flatMap(([info, nextOffset]) =>
-      nextOffset === null ? [] : [wantedCommit(info, nextOffset)],
-    );
-    return this.#commits.commit(claim, wanted, options);
+  #commit(wanted: readonly WantedCommit[], options: WriteOptions): Promise<void> {
+    if (this.#claim === null) return Promise.resolve();
+    if (!this.#context.config['auto.commit.enable'])
+      for (const { info } of wanted) info.hasManualCommit = true;
+    return this.#commits.commit(this.#claim, wanted, options);
+  }
+
+  #jump(info: PartitionTopicInfo, nextOffset: number): void {
+    info.jump(nextOffset);
+    this.#wake();
+  }
+
+  /** Workers that commit out of order would fill the log, so each partition gets one warning. */
+  #warnOfIgnored(info: PartitionTopicInfo, nextOffset: number, why: string): void {
+    const level = this.#ignored.has(info) ? 'debug' : 'warn';
+    this.#ignored.add(info);
+    this.#context.logger[level](`commitOffsets has ignored offset ${nextOffset} of ${keyOf(info)}: ${why}`);
   }
 
   #wake(): void {
     for (const stream of this.#streams.values()) stream.wake();
     this.#fetchers?.wake();
   }
+}
+
+function wantedOf(
+  infos: readonly PartitionTopicInfo[],
+  positionOf: (info: PartitionTopicInfo) => number | null,
+): WantedCommit[] {
+  return infos.flatMap((info) => {
+    const position = positionOf(info);
+    return position === null ? [] : wantedCommit(info, position);
+  });
 }

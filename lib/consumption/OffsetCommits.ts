@@ -14,9 +14,12 @@ export interface WantedCommit extends NewPosition {
   readonly info: PartitionTopicInfo;
   /** `info.jumps` at the time of the request. A position from before a seek does not limit the positions after it. */
   readonly jumps: number;
+  /** For a position that the application has named: called if it is not stored, although nothing has failed. */
+  readonly onIgnored?: (why: string) => void;
 }
 
-export function wantedCommit(info: PartitionTopicInfo, nextOffset: number): WantedCommit {
+export function wantedCommit(info: PartitionTopicInfo, position: number): WantedCommit {
+  const nextOffset = info.pastGap(position);
   const { topic, partition, jumps, history } = info;
   const leaderEpoch = history.epochBefore(nextOffset);
   return { topic, partition, nextOffset, leaderEpoch, identity: history.topic, info, jumps };
@@ -75,6 +78,7 @@ export class OffsetCommits {
     for (const one of wanted) {
       const other = batch.wanted.get(one.info);
       if (other?.jumps !== one.jumps || other.nextOffset < one.nextOffset) batch.wanted.set(one.info, one);
+      else if (other.nextOffset > one.nextOffset) one.onIgnored?.(behind(other.nextOffset));
     }
     const outcomes = await (batch.outcomes ??= this.#queue.add(() => this.#write(batch)));
 
@@ -117,6 +121,12 @@ export class OffsetCommits {
     const losses = this.#losses;
     await cluster.confirmTopics(identitiesOf(owned));
     if (losses !== this.#losses) return new Map(needed.map(({ info }) => [info, noLongerOwned(info)]));
+    for (const one of wanted.values()) {
+      const { info, nextOffset, onIgnored } = one;
+      if (!isCurrent(one)) onIgnored?.('its topic was deleted and created again');
+      else if (nextOffset !== info.storedOffset && !info.needsCommit(nextOffset))
+        onIgnored?.(behind(info.storedOffset));
+    }
     const due = owned.filter(isCurrent);
     const startedMs = performance.now();
     const errors = await errorsOf(store, due, { retryOnFailure });
@@ -157,6 +167,10 @@ async function errorsOf(
   } catch (error) {
     return new Map(due.map((at) => [keyOf(at), error]));
   }
+}
+
+function behind(offset: number | null): string {
+  return `${offset} was committed before it, and commits never go back. To go back, call seek first`;
 }
 
 function isCurrent({ identity }: WantedCommit): boolean {

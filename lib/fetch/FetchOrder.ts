@@ -85,7 +85,7 @@ export class FetchOrder {
       const { info, requested: last } = assigned;
       const { fetchOffset: offset, revision } = info;
       assigned.requested = null;
-      if (info.paused || info.failure !== null || offset === null || info.endsInDamage) continue;
+      if (info.isResting || info.failure !== null || offset === null || info.endsInDamage) continue;
       const unmoved = last?.offset === offset && last.revision === revision ? last : null;
       const isBehind = info.readableEnd > offset;
       const allowance = info.queue.accepts(info)

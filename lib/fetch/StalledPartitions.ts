@@ -81,7 +81,7 @@ export class StalledPartitions {
     const due = new Map<string, { infos: PartitionTopicInfo[]; error: ConnectorError }>();
     for (const [info, stall] of this.#partitions) {
       // It would not be fetched now anyway, so nobody is waiting for it.
-      if (info.paused || info.memory.isFull || !info.queue.accepts(info)) {
+      if (info.isResting || info.memory.isFull || !info.queue.accepts(info)) {
         stall.wantedSinceMs = nowMs;
         // No fetch will show that it has recovered.
         if (this.#isServed(info)) this.remove(info);

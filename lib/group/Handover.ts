@@ -67,12 +67,14 @@ export class Handover {
 
     await step('stop-fetchers', () => this.#consumption.stop(partitions));
     if (this.#context.config['auto.commit.enable']) await step('commit', () => this.#commit(partitions));
+    else await this.#runs.try('commit', () => this.#consumption.commitPastGaps(partitions));
     if (reason === 'rebalance') await this.#listener().beforeReleasingPartitions(this.#owned(partitions));
     await step('release', () => this.#release(partitions, release));
   }
 
   /**
    * Reads the offsets, calls the application's listener, and starts the partitions. If a step fails, they are released.
+   * If the listener takes too long, the rebalance ends, and the partitions wait for it.
    *
    * @returns false if the claim has ended before the offsets were known. Nothing has changed then.
    */
@@ -87,8 +89,11 @@ export class Handover {
       if (signal.aborted) return false;
       this.#consumption.claim({ ...claim, offsets, added });
       isClaimed = true;
-      await this.#listener().beforeStartingFetchers(this.#consumerId, owners);
-      await this.#runs.step('start-fetchers', () => this.#consumption.start());
+      const signals = [this.#context.signal, signal];
+      const unfinished = await this.#listener().beforeStartingFetchers(this.#consumerId, owners, signals);
+      await this.#runs.step('start-fetchers', () => this.#consumption.start(unfinished?.succeeds));
+      // The positions may be wrong, so the listener gets another chance, as after an error in time.
+      void unfinished?.succeeds.then((hasSucceeded) => hasSucceeded || this.#runs.trigger('interval'));
       return true;
     } catch (error) {
       if (signal.aborted && !isClaimed) return false;

@@ -5,8 +5,18 @@ import { delay } from '../common/delay';
 import { ConnectorError } from '../common/errors';
 import type { Logger } from '../common/logger';
 import type { TopicPartition } from '../common/types';
+import { untilAnyAborted } from '../common/withinTime';
 import type { Assignment } from './Assignor';
 import { consumerOfThread } from './consumerId';
+
+/** If `beforeStartingFetchers` takes longer, the log says why no messages arrive. */
+const WARN_AFTER_MS = 5_000;
+
+/** A call that the rebalance no longer waits for. */
+export interface UnfinishedCall {
+  /** Resolves with false if it throws, which is logged. Never rejects. */
+  readonly succeeds: Promise<boolean>;
+}
 
 /**
  * Calls the application's rebalance listener and waits for it. The time is limited, because all members of the group
@@ -22,6 +32,8 @@ export class RebalanceCallbacks {
    * promise.
    */
   readonly #caller = new AsyncLocalStorage<true>();
+  /** The running calls of `beforeStartingFetchers`, with their starts by performance.now(). Oldest first. */
+  readonly #starting = new Map<Promise<void>, number>();
 
   constructor(listener: ConsumerRebalanceListener, limitMs: number, logger: Logger) {
     this.#listener = listener;
@@ -37,19 +49,40 @@ export class RebalanceCallbacks {
     return this.#caller.getStore() === true;
   }
 
+  /** Since when `beforeStartingFetchers` has been running, by performance.now(); null if it is not. */
+  get startingSinceMs(): number | null {
+    return this.#starting.values().next().value ?? null;
+  }
+
   /** @throws ConnectorError REBALANCE_FAILED if the listener throws */
-  beforeReleasingPartitions(owned: readonly TopicPartition[]): Promise<void> {
+  async beforeReleasingPartitions(owned: readonly TopicPartition[]): Promise<void> {
+    const name = 'beforeReleasingPartitions';
+    if (this.#listener[name] === undefined) return;
     const partitions = new Map<string, Set<number>>();
     for (const { topic, partition } of owned) {
       partitions.set(topic, (partitions.get(topic) ?? new Set()).add(partition));
     }
-    return this.#call('beforeReleasingPartitions', () =>
-      this.#listener.beforeReleasingPartitions?.(partitions),
+    const call = this.#call(() => this.#listener[name]?.(partitions));
+    if ((await this.#waitFor(name, call, [])) === null) return;
+    this.#logger.warn(
+      `${name} of the rebalance listener has not finished within rebalance.drain.timeout.ms (${this.#limitMs}), ` +
+        'so the rebalance continues without it',
     );
   }
 
-  /** @throws ConnectorError REBALANCE_FAILED if the listener throws */
-  beforeStartingFetchers(consumerId: string, assignment: Assignment): Promise<void> {
+  /**
+   * Waits until the time is over or one of the signals is aborted. Returns null if no call is running by then, not even
+   * one of an earlier rebalance, which could still seek.
+   *
+   * @throws ConnectorError REBALANCE_FAILED if the listener throws in time
+   */
+  async beforeStartingFetchers(
+    consumerId: string,
+    assignment: Assignment,
+    signals: readonly AbortSignal[],
+  ): Promise<UnfinishedCall | null> {
+    const name = 'beforeStartingFetchers';
+    if (this.#listener[name] === undefined) return null;
     const all = new Map<string, Map<number, PartitionOwner>>();
     for (const [topic, threads] of assignment) {
       const owners = Array.from(threads, ([partition, threadId]) => {
@@ -57,31 +90,37 @@ export class RebalanceCallbacks {
       });
       all.set(topic, new Map(owners));
     }
-    return this.#call('beforeStartingFetchers', () =>
-      this.#listener.beforeStartingFetchers?.(consumerId, all),
-    );
+    const call = this.#call(() => this.#listener[name]?.(consumerId, all));
+    const warnAfterMs = Math.min(WARN_AFTER_MS, this.#limitMs);
+    const text = `${name} of the rebalance listener has not finished after ${warnAfterMs} ms. No message is delivered until it has`;
+    const warning = setTimeout(() => this.#logger.warn(text), warnAfterMs).unref();
+    const ended = (): void => {
+      clearTimeout(warning);
+      this.#starting.delete(call);
+    };
+    this.#starting.set(call, performance.now());
+    call.then(ended, ended);
+
+    const unfinished = await this.#waitFor(name, call, signals);
+    if (unfinished === null && this.#starting.size === 0) return null;
+    return { succeeds: Promise.allSettled(this.#starting.keys()).then(() => unfinished?.succeeds ?? true) };
   }
 
-  async #call(name: keyof ConsumerRebalanceListener, call: () => unknown): Promise<void> {
-    // An AsyncLocalStorage installs hooks for all promises of the process.
-    if (this.#listener[name] === undefined) return;
+  /** An AsyncLocalStorage installs hooks for all promises of the process, so this is only for methods that exist. */
+  async #call(method: () => unknown): Promise<void> {
+    await this.#caller.run(true, method);
+  }
+
+  /** Null if the call has finished in time. */
+  async #waitFor(
+    name: keyof ConsumerRebalanceListener,
+    call: Promise<void>,
+    signals: readonly AbortSignal[],
+  ): Promise<UnfinishedCall | null> {
     const finished = new AbortController();
-    const work = (async (): Promise<void> => {
-      await this.#caller.run(true, call);
-    })();
     try {
-      const inTime = await Promise.race([
-        work.then(() => true),
-        delay(this.#limitMs, finished.signal).then(() => false),
-      ]);
-      if (inTime) return;
-      const limit = `rebalance.drain.timeout.ms (${this.#limitMs})`;
-      this.#logger.warn(
-        `${name} of the rebalance listener has not finished within ${limit}, so the rebalance continues without it`,
-      );
-      work.catch((error: unknown) => {
-        this.#logger.error(`${name} of the rebalance listener threw an error after ${limit}`, { error });
-      });
+      const over = untilAnyAborted([finished.signal, ...signals], (signal) => delay(this.#limitMs, signal));
+      if (await Promise.race([call.then(() => true), over.then(() => false)])) return null;
     } catch (cause) {
       const why = cause instanceof Error ? cause.message : String(cause);
       const text = `${name} of the rebalance listener threw an error: ${why}`;
@@ -90,5 +129,13 @@ export class RebalanceCallbacks {
       this.#caller.disable();
       finished.abort();
     }
+    const failed = (error: unknown): false => {
+      this.#logger.error(
+        `${name} of the rebalance listener threw an error after the rebalance had stopped waiting`,
+        { error },
+      );
+      return false;
+    };
+    return { succeeds: call.then(() => true, failed) };
   }
 }

@@ -98,6 +98,16 @@ export class HealthCheck {
     const { config } = this.#context;
     const { consumption } = this.#source;
     const state = this.#source.state();
+    const sinceMs = this.#source.listenerSinceMs();
+    if (sinceMs !== null && state !== 'closed') {
+      yield {
+        code: 'LISTENER_STALLED',
+        sinceMs,
+        partitions: consumption.view.owned,
+        message:
+          'beforeStartingFetchers of the rebalance listener has not finished, so no message is delivered',
+      };
+    }
     switch (state) {
       case 'idle':
       case 'connecting':

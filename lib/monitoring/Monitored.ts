@@ -7,4 +7,6 @@ export interface Monitored {
   readonly consumption: Pick<Consumption, 'view' | 'streams' | 'budget'>;
   readonly membership: () => Pick<GroupMembership, 'lastHeartbeatMs' | 'absentTopics' | 'findUnowned'> | null;
   readonly state: () => ConnectorState;
+  /** Since when `beforeStartingFetchers` has been running, by performance.now(); null if it is not. */
+  readonly listenerSinceMs: () => number | null;
 }

@@ -5,6 +5,7 @@ export type HealthProblemCode =
   | 'NOT_RUNNING'
   | 'NO_SESSION'
   | 'REBALANCE_FAILED'
+  | 'LISTENER_STALLED'
   | 'NO_TOPIC'
   | 'NO_OWNER'
   | 'NO_LEADER'
@@ -61,6 +62,10 @@ export const PROBLEMS: Readonly<
     thresholdMs: 5_000,
     advice:
       'Check the cause in the message. If the servers are up, "zkconsumer verify" finds the member or node that blocks it. The connector keeps trying.',
+  },
+  LISTENER_STALLED: {
+    thresholdMs: 2_000,
+    advice: 'Check what the rebalance listener is waiting for, and give that a time limit.',
   },
   NO_TOPIC: { thresholdMs: 5_000, advice: 'Check its name, or create it.' },
   NO_OWNER: {

@@ -38,6 +38,8 @@ export class Delivery<K, V> {
   #stopped = true;
   /** Whether the application has paused the stream. */
   paused = false;
+  /** Whether calls of an earlier `forEach` are still running. */
+  isBlocked = false;
   /** Called when the lease is valid again after it had expired. */
   onValid: () => void = () => undefined;
 
@@ -127,6 +129,7 @@ export class Delivery<K, V> {
     const { info, cursor } = chunk;
     const messages: Message<K, V>[] = [];
     let nextOffset = cursor.offset;
+    let step: ReturnType<typeof advanceBeforeEnd> = 'message';
     try {
       do {
         messages.push(this.#decoder.decode(info, cursor));
@@ -136,8 +139,9 @@ export class Delivery<K, V> {
         messages.length < maxMessages &&
         queue.bytesRead < fullAtBytes &&
         chunk.revision === info.revision &&
-        advanceBeforeEnd(chunk) === 'message'
+        (step = advanceBeforeEnd(chunk)) === 'message'
       );
+      if (step === 'end of chunk') info.foundGap(nextOffset, chunk.nextOffset);
     } catch (error) {
       if (messages.length === 0) throw this.#failPartition(info, error as ConnectorError);
       chunk.failure = error as ConnectorError; // thrown when the next batch of this partition is requested
@@ -152,7 +156,7 @@ export class Delivery<K, V> {
    * stopped.
    */
   #current(nowMs: number): MessageChunk | undefined {
-    if (this.#stopped || this.paused) return undefined;
+    if (this.#stopped || this.paused || this.isBlocked) return undefined;
     // Check the clock at each delivery: when a stopped process resumes, no timer may have fired yet.
     if (nowMs >= this.#lease.endsAtMs) {
       this.#lease.whenValid(this.onValid);
@@ -177,6 +181,7 @@ export class Delivery<K, V> {
           // After the last message there may be offsets without a message (compaction).
           const { info, revision } = chunk;
           const position = step === 'end of chunk' ? chunk.nextOffset : info.endOffset;
+          info.foundGap(info.deliveredOffset, position);
           info.deliveredOffset = Math.max(position, info.deliveredOffset ?? 0);
           info.processed(position, revision);
           if (step === 'end of loop') this.putBack();

@@ -21,6 +21,7 @@ import { Delivery } from './Delivery';
 import { EndOffsets, type Share } from './EndOffsets';
 import type { EventLoopTurn } from './EventLoopTurn';
 import { ForEachLoop, type RunningForEach } from './forEach/ForEachLoop';
+import { InterruptedWork } from './forEach/InterruptedWork';
 import { batchPlan, messagePlan, type Plan } from './forEach/plans';
 import { MessageReadable } from './MessageReadable';
 import { ALL, type PartitionTopicInfo, type Selection } from './PartitionTopicInfo';
@@ -74,6 +75,10 @@ export class MessageStream<K, V> implements KafkaStream<K, V>, LoopSource {
   #loop: { readonly owner: object; readonly signals: readonly AbortSignal[] } | null = null;
   /** The running loop, if it is one of `forEach`. */
   #forEach: RunningForEach | null = null;
+  readonly #interrupted: InterruptedWork = new InterruptedWork(() => {
+    this.#delivery.isBlocked = this.#interrupted.count > 0;
+    this.wake();
+  });
   readonly #ends = new EndOffsets();
   /** When the last loop ended, or the stream was created, by performance.now(). */
   #leftMs = performance.now();
@@ -157,6 +162,7 @@ export class MessageStream<K, V> implements KafkaStream<K, V>, LoopSource {
       ...this.#settings,
       queue: this.queue,
       delivery: this.#delivery,
+      interrupted: this.#interrupted,
       timeoutError: () => this.#timeoutError(),
       isAtEnd: () => this.#isAtEnd(),
       onPoll: () => (this.pollCount += 1),
@@ -171,6 +177,7 @@ export class MessageStream<K, V> implements KafkaStream<K, V>, LoopSource {
       await loop.run();
     } finally {
       this.#forEach = null;
+      this.#delivery.isBlocked = this.#interrupted.count > 0;
       this.leave(loop);
     }
   }
@@ -307,7 +314,7 @@ export class MessageStream<K, V> implements KafkaStream<K, V>, LoopSource {
       hasMessage: this.inProgress(ALL) !== null,
       isPaused: this.#delivery.paused,
       isLeftOut: this.#ends.isLeftOut,
-      oldestTasks: this.#forEach?.oldestTasks ?? [],
+      oldestTasks: [...this.#interrupted.oldestTasks, ...(this.#forEach?.oldestTasks ?? [])],
     };
   }
 

@@ -62,6 +62,8 @@ export class PartitionTopicInfo implements TopicPartition {
   revision = 0;
   /** Whether the application has paused the partition. Survives rebalances. */
   paused = false;
+  /** Set while the rebalance listener may still seek, or after it has failed late. Nothing is read then. */
+  listenerHold: { hasFailed: boolean } | null = null;
   /** The partition was created while the group was running, so it is read from its first message. */
   isAdded = false;
   /** Why the partition has stopped; null while it is read. Cleared by `seek` or the next claim. */
@@ -81,6 +83,12 @@ export class PartitionTopicInfo implements TopicPartition {
   resetsInARow = 0;
   /** Where the current loop stops (`until: 'end'`). */
   endOffset = NO_END;
+  /** The position that `auto.offset.reset` has set, because none was stored. Null after any other jump. */
+  #lookedUpOffset: number | null = null;
+  /** The last offsets without messages that the stream has passed: transaction markers, aborted or compacted messages. */
+  #gap: { readonly from: number; readonly to: number } | null = null;
+  /** Whether the application has committed a position since this member got the partition. */
+  hasManualCommit = false;
   /** The revision that `fail` has started. */
   #stoppedRevision = -1;
 
@@ -112,15 +120,21 @@ export class PartitionTopicInfo implements TopicPartition {
   /** Whether the current loop has read all that it wants. */
   get isAtEnd(): boolean {
     const { deliveredOffset: position, endOffset } = this;
+    if (this.listenerHold !== null) return false;
     if (position === null || position < endOffset || endOffset === END_UNKNOWN || this.isRewinding)
       return false;
     // A position beyond the end may be out of range, and about to be reset. Only a fetch can tell.
     return position === endOffset || position <= this.highWatermark || position < (this.fetchOffset ?? 0);
   }
 
+  /** Whether it is not fetched, at the application's wish. */
+  get isResting(): boolean {
+    return this.paused || this.listenerHold !== null;
+  }
+
   /** Whether its messages must stay in the queue for now. */
   get isHeld(): boolean {
-    return this.paused || (this.endOffset !== NO_END && (this.endOffset === END_UNKNOWN || this.isAtEnd));
+    return this.isResting || (this.endOffset !== NO_END && (this.endOffset === END_UNKNOWN || this.isAtEnd));
   }
 
   /** Whether a loop has received its `failure`. */
@@ -155,7 +169,7 @@ export class PartitionTopicInfo implements TopicPartition {
     // If a rebalance still finds it in the store, nobody else has written it.
     if (this.storedOffset !== null) this.#unconfirmed.add(this.storedOffset);
     this.failure = this.storedOffset = this.#committedOffset = null;
-    this.deliveredOffset = this.processedOffset = null;
+    this.deliveredOffset = this.processedOffset = this.#gap = null;
     this.highWatermark = this.readableEnd = -1;
     this.history = new LogHistory(topic);
     this.discardFetched();
@@ -201,8 +215,10 @@ export class PartitionTopicInfo implements TopicPartition {
     this.outOfRangeOffset = this.doubtedOffset = null;
     this.endsInDamage = false;
     // If no message is left to process, set the position at once, so that a rebalance before the next one keeps it.
-    if (isCaughtUp) this.#restartAt(to, history);
-    else {
+    if (isCaughtUp) {
+      this.#restartAt(to, history);
+      if (from === null) this.#lookedUpOffset = to;
+    } else {
       this.isRewinding ||= to < (from ?? 0);
       this.queue.put({ kind: 'reset', info: this, revision: this.revision, nextOffset: to, history });
     }
@@ -219,7 +235,7 @@ export class PartitionTopicInfo implements TopicPartition {
   moveTo(nextOffset: number, history: LogHistory): void {
     this.history = history;
     if (history === this.fetchHistory) this.isRewinding = false;
-    this.#committedOffset = null;
+    this.#committedOffset = this.#lookedUpOffset = this.#gap = null;
     this.jumps += 1;
     this.deliveredOffset = this.processedOffset = nextOffset;
   }
@@ -230,6 +246,8 @@ export class PartitionTopicInfo implements TopicPartition {
    */
   continueFrom(before: PartitionTopicInfo): void {
     this.#committedOffset = before.#committedOffset;
+    this.#lookedUpOffset = before.#lookedUpOffset;
+    this.hasManualCommit = before.hasManualCommit;
     this.history = this.fetchHistory = before.history;
     const next = before.processedOffset;
     this.fetchOffset = next === null ? null : Math.max(next, before.#committedOffset ?? next);
@@ -240,6 +258,26 @@ export class PartitionTopicInfo implements TopicPartition {
   processed(nextOffset: number, revision: number): void {
     if (revision !== this.revision) return;
     if (this.processedOffset === null || nextOffset > this.processedOffset) this.processedOffset = nextOffset;
+  }
+
+  /** There is no message from one of these offsets up to the other. */
+  foundGap(from: number | null, to: number): void {
+    if (from === null || to <= from) return;
+    this.#gap = { from: from === this.#gap?.to ? this.#gap.from : from, to };
+  }
+
+  /** The furthest known position with the same next message. Committed, it leaves no lag after the last one (KIP-1094). */
+  pastGap(nextOffset: number): number {
+    const gap = this.#gap;
+    return gap !== null && nextOffset >= gap.from ? Math.max(nextOffset, gap.to) : nextOffset;
+  }
+
+  /** Whether this position must replace one that was only looked up, or is still to be, before any delivery. */
+  yieldsTo(nextOffset: number): boolean {
+    const position = this.deliveredOffset;
+    // After a topic was created again, the position may be one of the old topic.
+    if (position === null) return this.failure === null && this.history.topic?.isRecreated !== true;
+    return position === this.#lookedUpOffset && nextOffset < position;
   }
 
   /** Whether this position must be stored. */

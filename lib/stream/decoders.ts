@@ -1,4 +1,7 @@
+import { isPromise } from 'node:util/types';
+
 import { ConnectorError } from '../common/errors';
+import type { Logger } from '../common/logger';
 import type { DecodedField, Decoder, Message, StreamOptions } from '../common/types';
 import { wrongArguments } from '../common/wrongArguments';
 import type { MessageFields } from '../kafka/records/MessageFields';
@@ -43,6 +46,7 @@ function json(given?: Buffer | string | ((value: unknown) => unknown)): unknown 
     const value = json(bytes);
     const verdict = given(value);
     if (verdict === true) return value;
+    catchIfPromise(verdict);
     if (verdict === undefined || Boolean(verdict)) throw new WrongCheck(CHECK_ADVICE);
     throw new TypeError('the value does not pass the check of decoders.json');
   };
@@ -51,6 +55,39 @@ function json(given?: Buffer | string | ((value: unknown) => unknown)): unknown 
 /** Whether a decoder has failed in a way that would send every valid message to `onFailure`. */
 export function isWrongDecoder(error: unknown): boolean {
   return ConnectorError.is(error) && error.code === 'CONFIG_INVALID';
+}
+
+/** Decoders are not awaited. If the application's own return promises, a rejection must not end the process. */
+export function withPromiseGuards<K, V>(options: StreamOptions<K, V>, logger: Logger): StreamOptions<K, V> {
+  let hasWarned = false;
+  const guarded = <T>(decoder: Decoder<T>): Decoder<T> => {
+    if ((Object.values(decoders) as unknown[]).includes(decoder)) return decoder;
+    return (bytes, at) => {
+      const result = decoder(bytes, at);
+      if (catchIfPromise(result) && !hasWarned) {
+        hasWarned = true;
+        logger.warn(
+          `the ${at.field} decoder returns a promise, and decoders are not awaited: message.${at.field} is that promise. ` +
+            'Await it in your work, which then sees its errors, or use a synchronous decoder',
+        );
+      }
+      return result;
+    };
+  };
+  const { keyDecoder, valueDecoder } = options;
+  return {
+    ...options,
+    ...(keyDecoder && { keyDecoder: guarded(keyDecoder) }),
+    ...(valueDecoder && { valueDecoder: guarded(valueDecoder) }),
+  };
+}
+
+/** Runs for each message, so the cheap check comes first. */
+function catchIfPromise(result: unknown): boolean {
+  if (typeof result !== 'object' || result === null || !('then' in result) || !isPromise(result))
+    return false;
+  result.catch(() => undefined);
+  return true;
 }
 
 /** Applies the decoders of a stream. */

@@ -91,6 +91,7 @@ export class ChunkReader {
         if (step !== 'message') {
           // After the last message there may be offsets without a message (compaction, transaction markers).
           const position = step === 'end of chunk' ? chunk.nextOffset : this.info.endOffset;
+          this.info.foundGap(this.nextOffset ?? this.info.deliveredOffset, position);
           this.nextOffset = Math.max(position, this.nextOffset ?? 0);
           if (step === 'end of chunk') this.#shift();
           return messages;

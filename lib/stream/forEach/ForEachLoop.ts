@@ -2,14 +2,14 @@ import { ConnectorError } from '../../common/errors';
 import type { Lease } from '../../common/lease';
 import type { Logger } from '../../common/logger';
 import { keyOf, shortList } from '../../common/partitionNames';
-import type { Message } from '../../common/types';
 import type { BlockingQueue } from '../BlockingQueue';
 import type { EventLoopTurn } from '../EventLoopTurn';
 import { ALL, type PartitionTopicInfo, type Selection } from '../PartitionTopicInfo';
+import type { InterruptedWork } from './InterruptedWork';
 import { PartitionWork } from './PartitionWork';
 import type { Plan } from './plans';
 import { runTask, type Outcome, type TaskOwner } from './runTask';
-import { SLOW_CHECK_MS, slowestOf, SlowTasks } from './SlowTasks';
+import { oldestTasksOf, SLOW_CHECK_MS, SlowTasks, type TaskPlace } from './SlowTasks';
 import type { Task } from './Task';
 
 const STATE_AFTER = {
@@ -24,6 +24,7 @@ export interface ForEachSource {
   readonly queue: BlockingQueue;
   readonly turn: EventLoopTurn;
   readonly logger: Logger;
+  readonly interrupted: InterruptedWork;
   readonly delivery: {
     readonly lease: Lease;
     readonly isStopped: boolean;
@@ -93,6 +94,7 @@ export class ForEachLoop<Item, Raw> implements TaskOwner {
   /** Runs while no task does, with `consumer.timeout.ms`. */
   #idleTimer: NodeJS.Timeout | undefined;
   #hasTimedOut = false;
+  #hasEnded = false;
 
   constructor(plan: Plan<Item, Raw>, source: ForEachSource) {
     this.#plan = plan;
@@ -101,22 +103,22 @@ export class ForEachLoop<Item, Raw> implements TaskOwner {
 
   /** Whether it waits for a message or a retry, and not only for the application. */
   get isWaiting(): boolean {
-    if (this.#state === 'running' && this.#runningCount < this.#plan.concurrency) return true;
+    if (this.#state === 'running' && this.#freeCount > 0) return true;
     return this.#select(ALL).some(({ running }) => running.some((task) => task.waitsForRetry));
   }
 
-  /** The oldest running task of each partition. */
-  get oldestTasks(): Pick<Message, 'topic' | 'partition' | 'offset'>[] {
-    return this.#select(ALL).flatMap((work) => {
-      const { topic, partition } = work.info;
-      const task = slowestOf(work);
-      return task === undefined ? [] : { topic, partition, offset: task.offset };
-    });
+  get oldestTasks(): TaskPlace[] {
+    return oldestTasksOf(this.#select(ALL));
   }
 
   get isValid(): boolean {
     const { lease } = this.#source.delivery;
     return lease.isValid && Date.now() < lease.endsAtMs;
+  }
+
+  /** How many more calls may run. */
+  get #freeCount(): number {
+    return this.#plan.concurrency - this.#runningCount - this.#source.interrupted.count;
   }
 
   /** Tasks start only here, never inside a call from the application, a fetcher or a rebalance. */
@@ -143,6 +145,8 @@ export class ForEachLoop<Item, Raw> implements TaskOwner {
       clearTimeout(this.#idleTimer);
       this.#putBack();
       queue.limitBy(null);
+      this.#hasEnded = true;
+      this.#source.interrupted.add(this.#partitions.values());
       this.#drain?.resolve();
     }
     if (this.#failure !== null) throw this.#failure.error;
@@ -218,6 +222,7 @@ export class ForEachLoop<Item, Raw> implements TaskOwner {
       this.#fail({ error, partition, index });
     }
     this.#source.onPoll();
+    if (this.#hasEnded) this.#source.interrupted.callEnded();
     this.#enqueue(partition);
     this.#continue();
   }
@@ -244,7 +249,7 @@ export class ForEachLoop<Item, Raw> implements TaskOwner {
   #startTasks(): void {
     const { concurrency } = this.#plan;
     const ready = this.#ready;
-    while (this.#runningCount < concurrency && ready.length > 0 && this.#mayStart()) {
+    while (this.#freeCount > 0 && ready.length > 0 && this.#mayStart()) {
       const partition = ready.shift() as PartitionWork;
       // Slow tasks would take over all calls in the end. So a partition gets only its share while others are waiting.
       if (partition.running.length * (ready.length + 1) >= concurrency) {
@@ -252,6 +257,7 @@ export class ForEachLoop<Item, Raw> implements TaskOwner {
         continue;
       }
       partition.isQueued = false;
+      if (this.#plan.order !== 'none' && this.#source.interrupted.has(partition.info)) continue;
       const task = this.#nextOf(partition);
       if (task === undefined) continue;
       if (this.#plan.order !== 'partition') this.#enqueue(partition);
@@ -302,7 +308,7 @@ export class ForEachLoop<Item, Raw> implements TaskOwner {
 
   #isDrained(which: Selection): boolean {
     // A task that has to run before the release may be waiting for its turn, or for interrupted work with its key.
-    const mayStart = this.#waitsForTurn || this.#runningCount === this.#plan.concurrency;
+    const mayStart = this.#waitsForTurn || this.#freeCount <= 0;
     return this.#select(which).every(
       ({ running, hasOvertaken }) =>
         running.every((task) => task.isAborted) && !(hasOvertaken && (mayStart || running.length > 0)),
@@ -314,6 +320,8 @@ export class ForEachLoop<Item, Raw> implements TaskOwner {
     if (this.#runningCount > this.#abortedCount || this.#waitsForTurn) return false;
     const { isAtEnd, timeoutMs, timeoutError } = this.#source;
     if (this.#state !== 'running' || isAtEnd()) return true;
+    // Messages may be waiting for interrupted work.
+    if (this.#runningCount > 0 || this.#source.interrupted.count > 0) return false;
     if (this.#hasTimedOut) throw timeoutError();
     if (timeoutMs >= 0) this.#idleTimer ??= setTimeout(this.#timeOut, timeoutMs);
     return false;

@@ -1,5 +1,6 @@
 import type { Logger } from '../../common/logger';
 import { keyOf } from '../../common/partitionNames';
+import type { Message } from '../../common/types';
 import type { PartitionWork } from './PartitionWork';
 import type { Task } from './Task';
 
@@ -51,8 +52,19 @@ export class SlowTasks {
   }
 }
 
+export type TaskPlace = Pick<Message, 'topic' | 'partition' | 'offset'>;
+
+/** The oldest running task of each partition. */
+export function oldestTasksOf(partitions: readonly PartitionWork[]): TaskPlace[] {
+  return partitions.flatMap((work) => {
+    const { topic, partition } = work.info;
+    const task = slowestOf(work);
+    return task === undefined ? [] : { topic, partition, offset: task.offset };
+  });
+}
+
 /** The running task that holds up the partition. */
-export function slowestOf({ oldest, running }: PartitionWork): Task | undefined {
+function slowestOf({ oldest, running }: PartitionWork): Task | undefined {
   return oldest?.state === 'running' ? oldest : running[0];
 }
 

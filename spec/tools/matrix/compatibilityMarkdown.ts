@@ -93,6 +93,7 @@ ${table([
     '[topic ids](delivery.md#recreated-topic), in fetches from 3.1, and in commits where the broker has OffsetCommit v10',
   ],
   ['KIP-405', '3.6', "`until: 'end'` waits for messages in tiered storage"],
+  ['KIP-1094', '0.11', '[commits](commits.md#commit-offsets-manually) move past transaction markers'],
   ['KIP-896', '4.0', 'works without the old request versions'],
 ])}
 Cooperative rebalancing (KIP-429) and the group protocol of KIP-848 are

@@ -252,7 +252,6 @@ describe('Consumption, pause and seek', () => {
     }
     await expect(member.consumption.seek(member.at(1), 0)).rejects.toMatchObject({ code: 'NOT_OWNED' });
     expect(() => member.consumption.pause([member.at(0), member.at(1)])).toThrow(ConnectorError);
-    expect(() => member.consumption.resume([member.at(1)])).toThrow(ConnectorError);
     expect(member.consumption.ownedPartitions()).toMatchObject([{ paused: false }]);
   });
 

@@ -25,7 +25,7 @@ describe('the calls of a rebalance listener', () => {
       beforeStartingFetchers: (consumerId, all) => void calls.push(consumerId, all),
     });
     await callbacks.beforeReleasingPartitions(PARTITIONS);
-    await callbacks.beforeStartingFetchers('g_me', new Map([['a', new Map([[0, 'g_me-0']])]]));
+    await callbacks.beforeStartingFetchers('g_me', new Map([['a', new Map([[0, 'g_me-0']])]]), []);
     expect(calls).toEqual([
       new Map([
         ['a', new Set([0, 1])],
@@ -49,7 +49,7 @@ describe('the calls of a rebalance listener', () => {
     const { callbacks } = callbacksTo(listener);
     await callbacks.beforeReleasingPartitions([]);
     expect(listener.told).toBe(1);
-    await callbacks.beforeStartingFetchers('g_me', new Map());
+    await expect(callbacks.beforeStartingFetchers('g_me', new Map(), [])).resolves.toBeNull();
   });
 
   it.each([
@@ -66,10 +66,10 @@ describe('the calls of a rebalance listener', () => {
 
   it('continue with a warning if it takes too long', async () => {
     const never = new Promise<void>(() => undefined);
-    const { callbacks, warnings } = callbacksTo({ beforeStartingFetchers: () => never }, 20);
-    await callbacks.beforeStartingFetchers('g_me', new Map());
+    const { callbacks, warnings } = callbacksTo({ beforeReleasingPartitions: () => never }, 20);
+    await callbacks.beforeReleasingPartitions([]);
     expect(warnings).toHaveLength(1);
-    expect(warnings[0]).toMatch(/^beforeStartingFetchers .* rebalance\.drain\.timeout\.ms \(20\)/);
+    expect(warnings[0]).toMatch(/^beforeReleasingPartitions .* rebalance\.drain\.timeout\.ms \(20\)/);
   });
 });
 

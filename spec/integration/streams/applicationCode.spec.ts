@@ -1,0 +1,218 @@
+import { setTimeout as delay } from 'node:timers/promises';
+
+import { decoders, type ConnectorConfig, type ConsumerRebalanceListener } from '../../../lib';
+
+import { silentLogger } from '../../../lib/common/logger';
+import { EmbeddedCluster } from '../../../lib/testing';
+import { TestGroup, type JoinOptions } from '../../support/group/TestGroup';
+import type { LocalMember } from '../../support/members/LocalMember';
+import { range } from '../../support/members/readOn';
+
+/** A group whose topic has one partition with 100 messages. */
+class Scene implements AsyncDisposable {
+  readonly warnings: string[] = [];
+  readonly at = { topic: 't', partition: 0 };
+
+  private constructor(
+    readonly cluster: EmbeddedCluster,
+    readonly group: TestGroup,
+  ) {}
+
+  static async of(membership: 'zookeeper' | 'coordinator'): Promise<Scene> {
+    const cluster = await EmbeddedCluster.start();
+    const properties = { 'rebalance.drain.timeout.ms': 50, 'metadata.max.age.ms': 1000 };
+    const group = await TestGroup.on(cluster, { membership, topics: { t: 1 }, properties });
+    cluster.produce('t', range(0, 100).map(String));
+    return new Scene(cluster, group);
+  }
+
+  prepare(properties: Partial<ConnectorConfig> = {}, options: JoinOptions = {}): LocalMember {
+    const note = (text: string): number => this.warnings.push(text);
+    return this.group.prepare({
+      properties,
+      logger: { ...silentLogger, warn: note, error: note },
+      ...options,
+    });
+  }
+
+  start(listener: (member: LocalMember) => ConsumerRebalanceListener): Promise<LocalMember> {
+    const member = this.prepare({ 'auto.commit.enable': false });
+    member.connector.setConsumerRebalanceListener(listener(member));
+    return member.start();
+  }
+
+  logged(words: string): string[] {
+    return this.warnings.filter((text) => text.includes(words));
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.group[Symbol.asyncDispose]();
+    await this.cluster.stop();
+  }
+}
+
+function latch(): { readonly opened: Promise<void>; readonly open: () => void } {
+  let open = (): void => undefined;
+  return { opened: new Promise((resolve) => (open = resolve)), open: () => open() };
+}
+
+const offsetsOf = ({ messages }: LocalMember): number[] => messages.map(({ offset }) => offset);
+const codesOf = ({ connector }: LocalMember): string[] => connector.health().problems.map(({ code }) => code);
+
+describe.each(['zookeeper', 'coordinator'] as const)('in a %s group', (membership) => {
+  describe('a slow beforeStartingFetchers', () => {
+    it.concurrent('holds back delivery, also through the next rebalance, and is reported', async () => {
+      await using scene = await Scene.of(membership);
+      const database = latch();
+      let calls = 0;
+      const member = await scene.start(({ connector }) => ({
+        async beforeStartingFetchers() {
+          if (++calls > 1) return;
+          await database.opened;
+          await connector.seek({ ...scene.at, nextOffset: 90 });
+        },
+      }));
+      scene.cluster.addPartitions('t', 2);
+      await scene.group.until(
+        'the problem',
+        () => member.owned.length === 2 && codesOf(member).includes('LISTENER_STALLED'),
+      );
+      expect(offsetsOf(member)).toEqual([]);
+      expect(scene.logged('No message is delivered')).toHaveLength(1);
+      database.open();
+      await member.untilReceived(10);
+      expect(offsetsOf(member)).toEqual(range(90, 100));
+      expect(codesOf(member)).toEqual([]);
+    });
+
+    it.concurrent('that fails late is called again before anything is delivered', async () => {
+      await using scene = await Scene.of(membership);
+      const timeout = latch();
+      let calls = 0;
+      const member = await scene.start(({ connector }) => ({
+        async beforeStartingFetchers() {
+          if (++calls > 1) return connector.seek({ ...scene.at, nextOffset: 90 });
+          await timeout.opened;
+          throw new Error('the database is down');
+        },
+      }));
+      timeout.open();
+      await member.untilReceived(10);
+      expect(offsetsOf(member)).toEqual(range(90, 100));
+      expect(scene.logged('threw an error')).toHaveLength(1);
+    });
+
+    it.concurrent('does not hold up a shutdown', async () => {
+      await using scene = await Scene.of(membership);
+      const member = scene.prepare({ 'rebalance.drain.timeout.ms': 250_000 });
+      const called = latch();
+      member.connector.setConsumerRebalanceListener({
+        beforeStartingFetchers: () => new Promise(() => called.open()),
+      });
+      const starting = member.start();
+      await called.opened;
+      await member.connector.shutdown();
+      expect(offsetsOf(await starting)).toEqual([]);
+    });
+  });
+
+  describe('an explicit commit', () => {
+    it.concurrent.each([true, false])('seeds a new group (auto.commit.enable=%s)', async (isAutomatic) => {
+      await using scene = await Scene.of(membership);
+      const settings = { 'auto.offset.reset': 'largest', 'auto.commit.enable': isAutomatic } as const;
+      const seeder = await scene.prepare(settings, { consume: false }).start();
+      await seeder.connector.commitOffsets([{ ...scene.at, nextOffset: 95 }]);
+      await scene.group.leave(seeder);
+      const reader = await scene.prepare(settings).start();
+      await reader.untilReceived(5);
+      expect(offsetsOf(reader)).toEqual(range(95, 100));
+      expect(scene.warnings).toEqual([]);
+    });
+
+    it.concurrent('that would go back is ignored with one warning', async () => {
+      await using scene = await Scene.of(membership);
+      const member = await scene.prepare().start();
+      await member.untilReceived(100);
+      for (const nextOffset of [100, 100, 50, 40])
+        await member.connector.commitOffsets([{ ...scene.at, nextOffset }]);
+      expect(member.eventsOf('offsets:committed').at(-1)?.offsets).toEqual([
+        { ...scene.at, nextOffset: 100 },
+      ]);
+      expect(scene.warnings).toEqual([expect.stringMatching(/ignored offset 50 of t\/0: 100 .*seek/)]);
+    });
+  });
+
+  it.concurrent('resume does nothing for a partition that is not paused', async () => {
+    await using scene = await Scene.of(membership);
+    const member = await scene.prepare().start();
+    const { connector } = member;
+    expect(() => connector.resume([scene.at, { topic: 't', partition: 7 }])).not.toThrow();
+    await scene.group.leave(member);
+    expect(() => connector.resume([scene.at])).not.toThrow();
+  });
+
+  it.concurrent.each(['forEach', 'for await'])(
+    '%s waits for the interrupted work of the last loop',
+    async (loop) => {
+      await using scene = await Scene.of(membership);
+      const member = await scene
+        .prepare({ 'consumer.timeout.ms': loop === 'forEach' ? 100 : -1 }, { consume: false })
+        .start();
+      const [slow, first] = [latch(), new AbortController()];
+      const log: string[] = [];
+      await member.stream().forEach(
+        async () => {
+          scene.cluster.addPartitions('t', 2);
+          first.abort();
+          await slow.opened;
+          log.push('returned');
+        },
+        { signal: first.signal },
+      );
+      const options = { until: 'end' } as const;
+      const work = ({ offset }: { offset: number }): number => log.push(String(offset));
+      const iterate = async (): Promise<void> => {
+        for await (const message of member.stream().messages(options)) work(message);
+      };
+      const second =
+        loop === 'forEach' ? member.stream().forEach(work, { ...options, concurrency: 5 }) : iterate();
+      await scene.group.until(
+        'the rebalance',
+        () => member.connector.state === 'running' && member.owned.length === 2,
+      );
+      await delay(300); // time to overtake, and to time out
+      slow.open();
+      await second;
+      expect(log).toEqual(['returned', ...range(0, 100).map(String)]);
+    },
+  );
+});
+
+it('a decoder that returns a promise gets one warning, and its rejection is handled', async () => {
+  await using scene = await Scene.of('coordinator');
+  const promises: jest.SpyInstance[] = [];
+  const valueDecoder = (): Buffer => {
+    const rejected = Promise.reject(new Error('broken'));
+    promises.push(jest.spyOn(rejected, 'catch'));
+    return rejected as unknown as Buffer;
+  };
+  const member = await scene.prepare({}, { consume: false, streams: { valueDecoder } }).start();
+  const failed: number[] = [];
+  await member.stream().forEach(({ offset, value }) => (offset === 7 ? value : undefined), {
+    until: 'end',
+    onFailure: ({ offset }) => failed.push(offset),
+  });
+  expect(promises.map(({ mock }) => mock.calls.length)).toEqual(range(0, 100).map(() => 1));
+  expect(failed).toEqual([7]);
+  expect(scene.warnings).toEqual([expect.stringContaining('value decoder returns a promise')]);
+});
+
+it('the rejection of an asynchronous check of decoders.json is handled', () => {
+  const rejected = Promise.reject(new Error('broken'));
+  const caught = jest.spyOn(rejected, 'catch');
+  const decode = decoders.json(() => rejected as unknown as boolean);
+  expect(() => decode(Buffer.from('1'), { topic: 't', partition: 0, offset: 0, field: 'value' })).toThrow(
+    'true or false',
+  );
+  expect(caught).toHaveBeenCalledTimes(1);
+});
