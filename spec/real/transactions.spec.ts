@@ -75,6 +75,21 @@ describe.each(['0.11.0.3', '2.8.2', '3.9.1'])('transactions of Kafka %s', (kafka
     await next.untilAtEnd(12);
   });
 
+  it('leave no lag behind manual commits, also if a marker is written after the commit', async () => {
+    const topic = await scene.newTopic();
+    await first.begin();
+    await first.send(topic, 0, values('open', 2));
+    await using reader = await scene.reader(topic, { properties: { 'auto.commit.enable': false } });
+    await reader.untilRead(2);
+    await reader.member.connector.commitOffsets([{ topic, partition: 0, nextOffset: 2 }]);
+    expect(await scene.stored(topic)).toBe(2);
+    await first.commit();
+    await waitFor(async () => (await scene.stored(topic)) === 3, {
+      timeoutMs: LIMIT_MS,
+      description: 'the offset after the marker',
+    });
+  });
+
   it('keep read_committed from reading them and all later messages until they end', async () => {
     const topic = await scene.newTopic();
     await outside.send(topic, 0, values('before', 1));

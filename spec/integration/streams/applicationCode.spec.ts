@@ -12,11 +12,13 @@ import { range } from '../../support/members/readOn';
 class Scene implements AsyncDisposable {
   readonly warnings: string[] = [];
   readonly at = { topic: 't', partition: 0 };
+  readonly cluster: EmbeddedCluster;
+  readonly group: TestGroup;
 
-  private constructor(
-    readonly cluster: EmbeddedCluster,
-    readonly group: TestGroup,
-  ) {}
+  private constructor(cluster: EmbeddedCluster, group: TestGroup) {
+    this.cluster = cluster;
+    this.group = group;
+  }
 
   static async of(membership: 'zookeeper' | 'coordinator'): Promise<Scene> {
     const cluster = await EmbeddedCluster.start();
