@@ -37,6 +37,8 @@ export interface ClusterOptions {
   readonly connect: Connect;
   /** Called when another cluster has replaced ours. All connections are closed by then, and all topics are gone. */
   readonly onReplaced?: () => void;
+  /** Called when a topic has another id, or another node in ZooKeeper. */
+  readonly onRecreated?: (topic: string) => void;
   /** For a client that lives for one call; see {@link BrokerPool}. */
   readonly serverTimeoutMs?: number;
 }
@@ -74,6 +76,8 @@ export class Cluster {
       pool: this.pool,
       brokers: this.brokers,
       identity: this.#identity,
+      onRecreated: options.onRecreated,
+      hasOffsetsTopic: config['group.membership'] === 'coordinator',
       startingMs: serverTimeoutMs ?? STARTING_MS,
       headStartMs: serverTimeoutMs === undefined ? HEAD_START_MS : SHORT_HEAD_START_MS,
     });

@@ -21,6 +21,8 @@ export interface TopicReports {
   readonly hasSameNode: boolean;
   /** In KRaft mode, a topic never changes its id. */
   readonly isKraft: boolean;
+  /** Whether the brokers know no topic at all, which says nothing about this one. */
+  readonly isStarting?: boolean;
 }
 
 /** What the user should know of an update. */
@@ -71,7 +73,7 @@ export class KnownTopic {
     return this.#hasOtherId(report) || this.#isOlder(report);
   }
 
-  update({ reports, isComplete, hasSameNode, isKraft }: TopicReports): TopicChange {
+  update({ reports, isComplete, hasSameNode, isKraft, isStarting = false }: TopicReports): TopicChange {
     const present = reports.filter(isListed);
     const described = present.filter(({ partitions }) => partitions.length > 0);
     const [first] = described;
@@ -79,7 +81,8 @@ export class KnownTopic {
     // 1. No broker describes it.
     if (first === undefined) {
       this.errorCode = present[0]?.errorCode ?? UNKNOWN_TOPIC_OR_PARTITION;
-      if (present.length === 0) this.markMissing();
+      if (isStarting) this.identity.doubt();
+      else if (present.length === 0) this.markMissing();
       return null;
     }
     this.#missingSinceMs = null;
@@ -137,7 +140,10 @@ export class KnownTopic {
     this.#missingSinceMs ??= performance.now();
     // Without an id we cannot tell whether it comes back as a new topic, whose epochs start at 0.
     if (this.identity.id === null) this.#epochs.clear();
-    if (this.missingMs >= DELETED_AFTER_MS) this.#forgetPartitions();
+    if (this.missingMs < DELETED_AFTER_MS || this.partitions.size === 0) return;
+    this.#forgetPartitions();
+    // If it returns, its positions still count, but a partition without one is new.
+    if (this.identity.id === null) this.identity.isRecreated = true;
   }
 
   #stillListed(reports: readonly TopicMetadata[]): [number, PartitionMetadata][] {

@@ -30,10 +30,16 @@ export interface RefreshOptions {
   readonly thorough?: boolean;
 }
 
+export interface MetadataCacheOptions extends MetadataSources {
+  readonly onRecreated?: ((topic: string) => void) | undefined;
+  /** Whether the cluster must have a topic. Brokers that list none at all have then only just started. */
+  readonly hasOffsetsTopic?: boolean;
+}
+
 /** The topics, partitions and leaders of the cluster, as of the last refresh of each topic. */
 export class MetadataCache {
   readonly #context: Pick<Context, 'events' | 'logger'>;
-  readonly #sources: MetadataSources;
+  readonly #sources: MetadataCacheOptions;
   /** By name. */
   readonly #topics = new Map<string, KnownTopic>();
   /** Of the broker that has sent the last metadata; null before the first. */
@@ -41,7 +47,7 @@ export class MetadataCache {
   /** Increased by `clear`, so that responses of the former cluster are dropped. */
   #clearings = 0;
 
-  constructor(context: Pick<Context, 'events' | 'logger'>, sources: MetadataSources) {
+  constructor(context: Pick<Context, 'events' | 'logger'>, sources: MetadataCacheOptions) {
     this.#context = context;
     this.#sources = sources;
   }
@@ -144,6 +150,12 @@ export class MetadataCache {
 
     this.#versions = views[0].versions;
     this.#sources.brokers.advertise(views.flatMap(({ brokers }) => brokers));
+    const isBlank = views.every(({ topics }) => topics.every(({ partitions }) => partitions.length === 0));
+    const isStarting = isBlank && this.#sources.hasOffsetsTopic === true;
+    // Only the list of all topics tells a starting broker from one whose topics were deleted.
+    if (isStarting && named?.some((name) => this.topic(name).isSurprisedBy(byName(views[0]).get(name)))) {
+      return this.refresh('all', { signal, thorough });
+    }
     const { isKraft } = views[0].versions;
     const reported = views.map(byName);
     const names = named ?? new Set([this.#topics, ...reported].flatMap((topics) => [...topics.keys()]));
@@ -151,7 +163,7 @@ export class MetadataCache {
       const topic = this.topic(name);
       const reports = reported.map((ofBroker) => ofBroker.get(name));
       const hasSameNode = lasting.has(name);
-      this.report(name, topic.update({ reports, isComplete, hasSameNode, isKraft }));
+      this.report(name, topic.update({ reports, isComplete, hasSameNode, isKraft, isStarting }));
     }
     if (named === null) this.#forgetDeleted();
   }
@@ -159,6 +171,7 @@ export class MetadataCache {
   /** Tells the user of a change of a topic that this client reads. */
   report(name: string, change: TopicChange): void {
     const { events, logger } = this.#context;
+    if (change === 'recreated') this.#sources.onRecreated?.(name);
     if (change === null || !this.topic(name).isRead) return;
     if (change === 'recreated') events.emit('topic:recreated', { topic: name });
     else {

@@ -138,6 +138,7 @@ export class Consumption {
     }
     await this.#drain(isStopped);
     for (const info of stopping) {
+      info.rewindNow();
       info.discardFetched();
       info.history.topic?.doubt(); // nobody would correct a last commit to a topic that was just created again
     }
@@ -169,21 +170,34 @@ export class Consumption {
   async commitExactly(offsets: readonly NextOffset[]): Promise<void> {
     for (const at of offsets) assertOffset('commitOffsets', at, at.nextOffset);
     const positions = new Map(offsets.map((at) => [this.#partitions.getOwned(at), at.nextOffset]));
-    const wanted = Array.from(positions, ([info, nextOffset]) => {
-      if (info.yieldsTo(nextOffset)) this.#jump(info, nextOffset);
+    const wanted = [...positions].flatMap(([info, nextOffset]) => {
       const onIgnored = (why: string): void => this.#warnOfIgnored(info, nextOffset, why);
+      if (info.isLost(nextOffset)) {
+        onIgnored(
+          'the log has lost the message before it, and the one that is there now has not been delivered',
+        );
+        return [];
+      }
+      if (info.yieldsTo(nextOffset)) this.#jump(info, nextOffset);
       return { ...wantedCommit(info, nextOffset), onIgnored };
     });
     await this.#commit(wanted, { retryOnFailure: true });
   }
 
-  /** Moves the application's own commits past the offsets without messages that have turned up behind them. */
-  async commitPastGaps(partitions: Iterable<TopicPartition>): Promise<void> {
-    const infos = this.#partitions.among(partitions).filter(this.#partitions.isOwned);
-    const wanted = wantedOf(infos, (info) => {
-      const { storedOffset: stored, hasManualCommit } = info;
-      return hasManualCommit && stored !== null && info.pastGap(stored) > stored ? stored : null;
-    });
+  /**
+   * Corrects stored positions that the log has lost, or that have only offsets without messages before them. This never
+   * passes a message. An application that commits nothing gets no commits.
+   */
+  async correctCommits(partitions: Iterable<TopicPartition>): Promise<void> {
+    const isAutomatic = this.#context.config['auto.commit.enable'];
+    const infos = this.#partitions
+      .among(partitions)
+      .filter((info) => this.#partitions.isOwned(info) && (isAutomatic || info.hasManualCommit));
+    for (const info of infos) info.forgetIfGone();
+    // The start of a new topic is a valid position, although its leader may not be known yet.
+    const wanted = wantedOf(infos, ({ correctedOffset }) => correctedOffset).map((one) =>
+      one.identity?.isGone === true ? { ...one, identity: null } : one,
+    );
     if (wanted.length > 0) await this.#commit(wanted, { retryOnFailure: false });
   }
 

@@ -8,8 +8,8 @@ import type { Consumption } from './Consumption';
 const UNREAD_LIMIT_MS = 30_000;
 /** How often streams are checked for this. */
 const UNREAD_INTERVAL_MS = 5_000;
-/** How often manual commits are moved past transaction markers that were read after them. */
-const GAP_INTERVAL_MS = 1_000;
+/** How often manual commits are corrected, for example past a transaction marker that was read after them. */
+const CORRECT_INTERVAL_MS = 1_000;
 
 /**
  * Starts the periodic tasks of a member, from its first rebalance to its shutdown.
@@ -44,7 +44,7 @@ export function startPeriodicTasks(
     void every(config['auto.commit.interval.ms'], () =>
       consumption.commitProcessed(consumption.partitions, { retryOnFailure: false }),
     );
-  } else void every(GAP_INTERVAL_MS, () => consumption.commitPastGaps(consumption.partitions));
+  } else void every(CORRECT_INTERVAL_MS, () => consumption.correctCommits(consumption.partitions));
 }
 
 /** No other member can own these partitions, so without a loop nobody receives their messages. */

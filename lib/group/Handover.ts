@@ -67,7 +67,10 @@ export class Handover {
 
     await step('stop-fetchers', () => this.#consumption.stop(partitions));
     if (this.#context.config['auto.commit.enable']) await step('commit', () => this.#commit(partitions));
-    else await this.#runs.try('commit', () => this.#consumption.commitPastGaps(partitions));
+    // It fails for a partition that the new topic does not have.
+    await this.#consumption.correctCommits(partitions).catch((error: unknown) => {
+      this.#context.logger.info('stored offsets could not be corrected', { error });
+    });
     if (reason === 'rebalance') await this.#listener().beforeReleasingPartitions(this.#owned(partitions));
     await step('release', () => this.#release(partitions, release));
   }

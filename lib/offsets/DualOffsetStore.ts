@@ -10,6 +10,9 @@ import {
   type WriteOptions,
 } from './OffsetStore';
 
+/** Knows which offsets belong to earlier topics. */
+type ZookeeperSide = OffsetStore & { readonly ignored?: ReadonlyMap<string, number> };
+
 /**
  * Stores offsets both in Kafka and in ZooKeeper (`dual.commit.enabled`), for a group that migrates from one to the
  * other.
@@ -17,13 +20,13 @@ import {
 export class DualOffsetStore implements OffsetStore {
   readonly forgets: boolean;
   readonly #kafka: OffsetStore;
-  readonly #zookeeper: OffsetStore;
+  readonly #zookeeper: ZookeeperSide;
   /**
    * The positions in ZooKeeper, as far as we last read or wrote them. Unchanged positions are not written there again.
    */
   readonly #inZookeeper = new Map<string, number>();
 
-  constructor(kafka: OffsetStore, zookeeper: OffsetStore) {
+  constructor(kafka: OffsetStore, zookeeper: ZookeeperSide) {
     this.#kafka = kafka;
     this.#zookeeper = zookeeper;
     this.forgets = kafka.forgets;
@@ -43,7 +46,10 @@ export class DualOffsetStore implements OffsetStore {
       const there = inZookeeper.get(key) ?? null;
       if (isPosition(there)) this.#inZookeeper.set(key, there.nextOffset);
       else this.#inZookeeper.delete(key);
-      positions.set(key, largerOf(inKafka.get(key) ?? null, there));
+      const here = inKafka.get(key) ?? null;
+      // Brokers before 0.10.2 keep the offsets of a deleted topic, too.
+      const isOutdated = isPosition(here) && here.nextOffset === this.#zookeeper.ignored?.get(key);
+      positions.set(key, isOutdated ? null : largerOf(here, there));
     }
     return positions;
   }

@@ -10,6 +10,11 @@ import { BROKER_TOPICS_PATH, topicPath, type GroupPaths } from '../zookeeper/pat
 import type { ZookeeperSession } from '../zookeeper/ZookeeperSession';
 import type { OffsetStore, StoredPositions } from './OffsetStore';
 
+interface OffsetNode extends NextOffset {
+  /** The transaction that last wrote it. */
+  readonly updatedBy: bigint;
+}
+
 /** Told of topics that are newer than their offsets. */
 export interface OutdatedOffsets {
   /** The offsets are those of an earlier topic with this name, so they count as none. */
@@ -28,6 +33,10 @@ export class ZookeeperOffsetStore implements OffsetStore {
   readonly #session: ZookeeperSession;
   readonly #paths: GroupPaths;
   readonly #outdated: OutdatedOffsets | undefined;
+  /** By topic: the last transaction that wrote one of its offsets before `topicRecreated`. */
+  readonly #outdatedUpTo = new Map<string, Promise<bigint>>();
+  /** The offsets of earlier topics that the last read of each partition has found, by {@link keyOf}. */
+  readonly ignored = new Map<string, number>();
 
   constructor(session: ZookeeperSession, paths: GroupPaths, outdated?: OutdatedOffsets) {
     this.#session = session;
@@ -37,9 +46,10 @@ export class ZookeeperOffsetStore implements OffsetStore {
 
   async read(partitions: readonly TopicPartition[]): Promise<StoredPositions> {
     const positions = new Map<string, StoredPosition | null | ConnectorError>();
-    const stored: (TopicPartition & { readonly updatedBy: bigint })[] = [];
+    const stored: OffsetNode[] = [];
     await inParallel(partitions, async ({ topic, partition }) => {
       const path = this.#paths.offset(topic, partition);
+      this.ignored.delete(keyOf({ topic, partition }));
       const node = await this.#session.read(path);
       const offset = node === null ? null : positionIn(node.data, path);
       const isOffset = typeof offset === 'number';
@@ -47,9 +57,13 @@ export class ZookeeperOffsetStore implements OffsetStore {
         keyOf({ topic, partition }),
         isOffset ? { nextOffset: offset, leaderEpoch: NO_EPOCH } : offset,
       );
-      if (node !== null && isOffset) stored.push({ topic, partition, updatedBy: node.updatedBy });
+      if (node !== null && isOffset)
+        stored.push({ topic, partition, nextOffset: offset, updatedBy: node.updatedBy });
     });
-    for (const at of await this.#ofEarlierTopics(stored)) positions.set(keyOf(at), null);
+    for (const at of await this.#ofEarlierTopics(stored)) {
+      positions.set(keyOf(at), null);
+      this.ignored.set(keyOf(at), at.nextOffset);
+    }
     return positions;
   }
 
@@ -67,6 +81,24 @@ export class ZookeeperOffsetStore implements OffsetStore {
     return errors;
   }
 
+  /** For brokers in KRaft mode, which have no topic nodes: the offsets that are stored now no longer count. */
+  topicRecreated(topic: string): void {
+    const lastUpdate = async (): Promise<bigint> => {
+      const parent = this.#paths.offsetsOf(topic);
+      const names = (await this.#session.children(parent)) ?? [];
+      const nodes = await inParallel(names, (name) => this.#session.exists(`${parent}/${name}`));
+      return nodes.reduce(
+        (last, node) => (node !== null && node.updatedBy > last ? node.updatedBy : last),
+        0n,
+      );
+    };
+    // This fails only with the session, and then so does the next read.
+    this.#outdatedUpTo.set(
+      topic,
+      lastUpdate().catch(() => 0n),
+    );
+  }
+
   close(): void {
     // The session does not belong to this store.
   }
@@ -76,14 +108,14 @@ export class ZookeeperOffsetStore implements OffsetStore {
    * created is of an earlier topic, unless both are copies. So a topic must also have been deleted in this ensemble,
    * below a parent that is older than the offset.
    */
-  async #ofEarlierTopics<P extends TopicPartition & { readonly updatedBy: bigint }>(
-    stored: readonly P[],
-  ): Promise<P[]> {
+  async #ofEarlierTopics(stored: readonly OffsetNode[]): Promise<OffsetNode[]> {
     const outdated = this.#outdated;
     if (outdated === undefined) return [];
     const found = await inParallel(
       groupBy(stored, ({ topic }) => topic),
       async ([topic, offsets]) => {
+        const upTo = await this.#outdatedUpTo.get(topic);
+        if (upTo !== undefined) return offsets.filter(({ updatedBy }) => updatedBy <= upTo);
         const node = await this.#session.exists(topicPath(topic));
         const older = offsets.filter(({ updatedBy }) => node !== null && updatedBy < node.createdBy);
         const parent = older.length === 0 ? null : await this.#session.exists(BROKER_TOPICS_PATH);

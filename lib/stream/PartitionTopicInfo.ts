@@ -32,8 +32,10 @@ export class PartitionTopicInfo implements TopicPartition {
   fetchHistory: LogHistory;
   /** The log that the application's positions belong to. Commits take their epoch and topic from it. */
   history: LogHistory;
-  /** Whether a reset to an earlier offset is in the queue. `endOffset` applies only to the messages after it. */
-  isRewinding = false;
+  /** The target of a reset to an earlier offset that is in the queue; null if there is none. */
+  #rewindTo: number | null = null;
+  /** Delivered offsets that the log has lost in its last truncation, or with its topic. New messages now have them. */
+  #lost: { readonly from: number; readonly to: number; isStored: boolean } | null = null;
   /**
    * The position after the last delivered message; null as long as `fetchOffset` has never been known. `forEach` keeps
    * it at `processedOffset`, so that no kind of commit includes unfinished work.
@@ -117,6 +119,11 @@ export class PartitionTopicInfo implements TopicPartition {
     return fetchHistory.epochBefore(fetchOffset);
   }
 
+  /** Whether a reset to an earlier offset is in the queue. `endOffset` applies only to the messages after it. */
+  get isRewinding(): boolean {
+    return this.#rewindTo !== null;
+  }
+
   /** Whether the current loop has read all that it wants. */
   get isAtEnd(): boolean {
     const { deliveredOffset: position, endOffset } = this;
@@ -164,6 +171,7 @@ export class PartitionTopicInfo implements TopicPartition {
   forgetIfGone(): void {
     const { topic } = this.history;
     if (topic?.isGone !== true) return;
+    if (this.deliveredOffset !== null) this.#lose(0);
     this.revision += 1;
     this.jumps += 1;
     // If a rebalance still finds it in the store, nobody else has written it.
@@ -203,6 +211,7 @@ export class PartitionTopicInfo implements TopicPartition {
   /** Moves the position (seek). Earlier fetches and deliveries no longer count. */
   jump(nextOffset: number): void {
     this.failure = null;
+    this.#rewindTo = this.#lost = null;
     this.#restartAt(nextOffset, new LogHistory(this.history.topic));
     this.discardFetched();
   }
@@ -214,14 +223,21 @@ export class PartitionTopicInfo implements TopicPartition {
     this.fetchHistory = history;
     this.outOfRangeOffset = this.doubtedOffset = null;
     this.endsInDamage = false;
+    if (to < (from ?? 0)) this.#rewindTo = Math.min(to, this.#rewindTo ?? to);
     // If no message is left to process, set the position at once, so that a rebalance before the next one keeps it.
     if (isCaughtUp) {
       this.#restartAt(to, history);
       if (from === null) this.#lookedUpOffset = to;
     } else {
-      this.isRewinding ||= to < (from ?? 0);
       this.queue.put({ kind: 'reset', info: this, revision: this.revision, nextOffset: to, history });
     }
+  }
+
+  /** Applies a queued reset to an earlier offset, before the queue is discarded. The next owner may not find it again. */
+  rewindNow(): void {
+    const to = this.#rewindTo;
+    if (to === null || (this.deliveredOffset ?? 0) <= to) return;
+    this.#restartAt(Math.min(to, this.processedOffset ?? to), this.fetchHistory);
   }
 
   /** Like `moveTo`, from outside the stream: the end of a chunk that it still holds must not move the position back. */
@@ -234,7 +250,8 @@ export class PartitionTopicInfo implements TopicPartition {
   /** Sets the application's position to `nextOffset`, whatever it was before. */
   moveTo(nextOffset: number, history: LogHistory): void {
     this.history = history;
-    if (history === this.fetchHistory) this.isRewinding = false;
+    if (this.isRewinding) this.#lose(nextOffset);
+    if (history === this.fetchHistory) this.#rewindTo = null;
     this.#committedOffset = this.#lookedUpOffset = this.#gap = null;
     this.jumps += 1;
     this.deliveredOffset = this.processedOffset = nextOffset;
@@ -248,6 +265,7 @@ export class PartitionTopicInfo implements TopicPartition {
     this.#committedOffset = before.#committedOffset;
     this.#lookedUpOffset = before.#lookedUpOffset;
     this.hasManualCommit = before.hasManualCommit;
+    this.#lost = before.#lost;
     this.history = this.fetchHistory = before.history;
     const next = before.processedOffset;
     this.fetchOffset = next === null ? null : Math.max(next, before.#committedOffset ?? next);
@@ -275,9 +293,25 @@ export class PartitionTopicInfo implements TopicPartition {
   /** Whether this position must replace one that was only looked up, or is still to be, before any delivery. */
   yieldsTo(nextOffset: number): boolean {
     const position = this.deliveredOffset;
-    // After a topic was created again, the position may be one of the old topic.
-    if (position === null) return this.failure === null && this.history.topic?.isRecreated !== true;
+    if (position === null) return this.failure === null;
     return position === this.#lookedUpOffset && nextOffset < position;
+  }
+
+  /** Whether this position can only be that after a message which the log has lost. */
+  isLost(nextOffset: number): boolean {
+    return nextOffset > (this.deliveredOffset ?? 0) && nextOffset <= (this.#lost?.to ?? -1);
+  }
+
+  /** What must replace the stored position, because the log has lost it or has no message there; null if nothing. */
+  get correctedOffset(): number | null {
+    if (this.#lost?.isStored === true) return this.#lost.from;
+    const { storedOffset: stored } = this;
+    return stored !== null && this.pastGap(stored) > stored ? this.pastGap(stored) : null;
+  }
+
+  #lose(from: number): void {
+    const isStored = this.#lost?.isStored === true || (this.storedOffset ?? 0) > from;
+    this.#lost = { from, to: this.deliveredOffset ?? from, isStored };
   }
 
   /** Whether this position must be stored. */
@@ -298,7 +332,9 @@ export class PartitionTopicInfo implements TopicPartition {
   /** The position has been stored. `jumps` is the value from before the request. */
   stored(nextOffset: number, jumps: number): void {
     this.foundStored(nextOffset);
-    if (jumps === this.jumps) this.#committedOffset = nextOffset;
+    if (jumps !== this.jumps) return;
+    this.#committedOffset = nextOffset;
+    if (this.#lost !== null) this.#lost.isStored = false;
   }
 
   /** The commit of this position has failed, though the position may have been stored. */
@@ -328,7 +364,8 @@ export class PartitionTopicInfo implements TopicPartition {
     this.memory.releaseAll();
     this.fetchOffset = this.deliveredOffset;
     this.fetchHistory = this.history;
-    this.endsInDamage = this.isRewinding = false;
+    this.endsInDamage = false;
+    this.#rewindTo = null;
     this.outOfRangeOffset = this.doubtedOffset = null;
     this.resetsInARow = 0;
   }

@@ -10,7 +10,7 @@ import type { Context } from '../../config/Context';
 import { DualOffsetStore } from '../../offsets/DualOffsetStore';
 import { KafkaOffsetStore } from '../../offsets/KafkaOffsetStore';
 import type { OffsetStore } from '../../offsets/OffsetStore';
-import { ZookeeperOffsetStore } from '../../offsets/ZookeeperOffsetStore';
+import { ZookeeperOffsetStore, type OutdatedOffsets } from '../../offsets/ZookeeperOffsetStore';
 import { BROKER_TOPICS_PATH, GroupPaths } from '../../zookeeper/paths';
 import type { ZookeeperSession } from '../../zookeeper/ZookeeperSession';
 import { byTopic, oncePerList, type Assignment, type TopicToAssign } from '../Assignor';
@@ -76,6 +76,7 @@ export class GroupMember {
   readonly #context: Context;
   readonly #options: GroupMemberOptions;
   readonly #paths: GroupPaths;
+  readonly #inZookeeper: ZookeeperOffsetStore;
   readonly #registry: ConsumerRegistry;
   /** Topics that no filter selects. */
   readonly #excluded: readonly string[];
@@ -91,7 +92,8 @@ export class GroupMember {
     this.session = session;
     this.cluster = options.cluster;
     this.ownership = new PartitionOwnership(session, paths, options.ownerNodesCreated);
-    this.offsets = offsetStoreOf(context, session, paths, this.cluster);
+    this.#inZookeeper = new ZookeeperOffsetStore(session, paths, outdatedOffsetsOf(context, this.cluster));
+    this.offsets = offsetStoreOf(context, session, this.#inZookeeper, this.cluster);
     this.#context = context;
     this.#options = options;
     this.#excluded = excludedTopics(config);
@@ -164,6 +166,11 @@ export class GroupMember {
       }
     }
     return { mine, assignment, topics, members, inputs: comparable(own), wasMissing };
+  }
+
+  /** In ZooKeeper, nothing shows that brokers in KRaft mode have created a topic again. */
+  topicRecreated(topic: string): void {
+    if (!this.cluster.brokers.areRegistered) this.#inZookeeper.topicRecreated(topic);
   }
 
   /** Whether each partition of this member's topics has an owner node, whoever it names. */
@@ -266,18 +273,10 @@ function comparable(topics: readonly TopicToAssign[]): string {
 function offsetStoreOf(
   context: Context,
   session: ZookeeperSession,
-  paths: GroupPaths,
+  inZookeeper: ZookeeperOffsetStore,
   cluster: Cluster,
 ): OffsetStore {
-  const { config, logger } = context;
-  const inZookeeper = new ZookeeperOffsetStore(session, paths, {
-    onRecreated: (topic) => cluster.foundRecreated(topic),
-    onDoubt: (topic) =>
-      logger.warn(
-        `topic "${topic}" is newer in ZooKeeper than the group's offsets for it. Reading continues at these offsets, which is ` +
-          "right if ZooKeeper's data was copied. If the topic was created again, reset them",
-      ),
-  });
+  const { config } = context;
   if (config['offsets.storage'] === 'zookeeper') return inZookeeper;
   const inKafka = new KafkaOffsetStore(context, {
     group: config['group.id'],
@@ -285,4 +284,15 @@ function offsetStoreOf(
     isValid: () => session.isValid,
   });
   return config['dual.commit.enabled'] ? new DualOffsetStore(inKafka, inZookeeper) : inKafka;
+}
+
+function outdatedOffsetsOf({ logger }: Context, cluster: Cluster): OutdatedOffsets {
+  return {
+    onRecreated: (topic) => cluster.foundRecreated(topic),
+    onDoubt: (topic) =>
+      logger.warn(
+        `topic "${topic}" is newer in ZooKeeper than the group's offsets for it. Reading continues at these offsets, which is ` +
+          "right if ZooKeeper's data was copied. If the topic was created again, reset them",
+      ),
+  };
 }

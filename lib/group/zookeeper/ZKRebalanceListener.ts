@@ -54,6 +54,7 @@ export class ZKRebalanceListener implements GroupMembership {
     this.#handover = new Handover(this.#runs, options);
     this.#cluster = new Cluster(context, {
       connect,
+      onRecreated: (topic) => this.#sessions.current?.topicRecreated(topic),
       onReplaced: () => {
         this.#consumption.forget();
         this.#sessionLost();

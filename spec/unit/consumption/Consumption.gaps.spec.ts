@@ -70,7 +70,7 @@ describe('manual commits before offsets without messages', () => {
     }
     end(broker, 'commit');
     await until('the marker to be passed', () => consumption.ownedPartitions()[0]?.nextOffset === 3);
-    await consumption.commitPastGaps(consumption.partitions);
+    await consumption.correctCommits(consumption.partitions);
     expect(store.writes.at(-1)).toBe(expected === 0 ? undefined : `orders/0=${expected}`);
   });
 });
