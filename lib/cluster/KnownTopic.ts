@@ -39,6 +39,8 @@ export class KnownTopic {
   createdBy: bigint | null = null;
   /** Whether it has taken a new id since that node was last seen. */
   hasNewId = false;
+  /** Whether a broker has marked it as one of Kafka's own topics. */
+  isInternal = false;
   /** Whether this client has read it, so that its changes matter to the user. */
   isRead = false;
   /** The newest leader epoch that we know of, by partition. Older metadata is ignored (KIP-320). */
@@ -77,6 +79,7 @@ export class KnownTopic {
     const present = reports.filter(isListed);
     const described = present.filter(({ partitions }) => partitions.length > 0);
     const [first] = described;
+    this.isInternal ||= present.some(({ isInternal }) => isInternal);
 
     // 1. No broker describes it.
     if (first === undefined) {

@@ -1,3 +1,4 @@
+import type { MetadataCache } from '../cluster/MetadataCache';
 import { WorkSlice } from '../common/WorkSlice';
 import type { ResolvedConfig } from '../config/configTable';
 import { internalTopics, topicPattern } from '../topicFilter/topicPattern';
@@ -53,6 +54,11 @@ export class GroupSubscriptions {
     await this.#evaluate(existing);
     const wanted = existing.filter((topic) => this.#subscribersOf.get(topic) !== '');
     return new Set([...this.#named, ...wanted]);
+  }
+
+  /** Whether a member subscribes to the topic by name. */
+  isNamed(topic: string): boolean {
+    return this.#named.has(topic);
   }
 
   /** The input for an assignor. Topics with the same subscribers share the same list of threads. */
@@ -112,11 +118,18 @@ function streamsByTopic(
     matcher.test(topic) === (pattern === 'white_list') && !excluded.includes(topic) ? streams : 0;
 }
 
-/** The internal topics that members up to Kafka 0.10 know; members from 0.11 on know all of them. */
+/** Brokers before 0.10 mark no topics, and ZooKeeper has no such mark, so the known names count, too. */
+export function isInternalTopic(topic: string, metadata: MetadataCache): boolean {
+  return internalTopics.includes(topic) || metadata.topic(topic).isInternal;
+}
+
+/** The internal topics that members up to Kafka 0.10 know. */
 const KNOWN_TO_OLD_MEMBERS: readonly string[] = ['__consumer_offsets'];
+/** Those that members from 0.11 on know. This list must never grow, or members of different releases would disagree. */
+const KNOWN_TO_MEMBERS: readonly string[] = [...KNOWN_TO_OLD_MEMBERS, '__transaction_state'];
 
 /**
- * The topics that no member's filter matches (`exclude.internal.topics`).
+ * The topics that no member's filter matches in a ZooKeeper group (`exclude.internal.topics`).
  *
  * With `roundrobin`, members that exclude different topics never agree on an assignment, since each topic shifts the
  * turn of all partitions after it. There `roundrobin.text.order` tells the age of the JVM members, and so which topics
@@ -125,5 +138,5 @@ const KNOWN_TO_OLD_MEMBERS: readonly string[] = ['__consumer_offsets'];
 export function excludedTopics(config: ResolvedConfig): readonly string[] {
   if (!config['exclude.internal.topics']) return [];
   const isShared = config['partition.assignment.strategy'].includes('roundrobin');
-  return isShared && config['roundrobin.text.order'] === '0.8' ? KNOWN_TO_OLD_MEMBERS : internalTopics;
+  return isShared && config['roundrobin.text.order'] === '0.8' ? KNOWN_TO_OLD_MEMBERS : KNOWN_TO_MEMBERS;
 }

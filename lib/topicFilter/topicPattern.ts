@@ -4,8 +4,12 @@ import { javaTrim } from '../common/javaString';
 import { JavaPattern } from './javaRegex/JavaPattern';
 import { UnsupportedRegex } from './javaRegex/RegexReader';
 
-/** The topics that Kafka uses internally. */
-export const internalTopics: readonly string[] = ['__consumer_offsets', '__transaction_state'];
+/** The topics that Kafka is known to use internally. Brokers may mark others, too. */
+export const internalTopics: readonly string[] = [
+  '__consumer_offsets',
+  '__transaction_state',
+  '__share_group_state',
+];
 
 /** Decides which topics the regex of a filter matches. */
 export interface TopicPattern {

@@ -2,7 +2,7 @@ import type { Cluster } from '../../cluster/Cluster';
 import { ConnectorError } from '../../common/errors';
 import type { Context } from '../../config/Context';
 import { threadId } from '../consumerId';
-import { excludedTopics, GroupSubscriptions } from '../GroupSubscriptions';
+import { GroupSubscriptions, isInternalTopic } from '../GroupSubscriptions';
 import { type Subscription, warnOfAbsentTopics, warnOfEmptyFilter } from '../subscription';
 import type { ActiveStreams } from './ActiveStreams';
 
@@ -41,13 +41,11 @@ export class MemberSubscription {
     const { config, logger, signal } = this.#context;
     const { cluster, consumerId, streams, subscription } = this.#options;
     const registration = { ...subscription, path: `the subscription of ${consumerId}` };
-    this.#evaluated ??= new GroupSubscriptions(
-      new Map([[consumerId, registration]]),
-      excludedTopics(config),
-      signal,
-    );
+    this.#evaluated ??= new GroupSubscriptions(new Map([[consumerId, registration]]), [], signal);
     const existing = this.#evaluated.hasFilters ? await cluster.topics(signal) : [];
-    const selected = await this.#evaluated.topics(existing);
+    const isExcluded = (topic: string): boolean =>
+      config['exclude.internal.topics'] && isInternalTopic(topic, cluster.metadata);
+    const selected = await this.#evaluated.topics(existing.filter((topic) => !isExcluded(topic)));
     const [first = 0] = subscription.subscription.values();
     const countOf = (topic: string): number =>
       subscription.pattern === 'static' ? (subscription.subscription.get(topic) ?? 0) : first;

@@ -15,7 +15,7 @@ import { BROKER_TOPICS_PATH, GroupPaths } from '../../zookeeper/paths';
 import type { ZookeeperSession } from '../../zookeeper/ZookeeperSession';
 import { byTopic, oncePerList, type Assignment, type TopicToAssign } from '../Assignor';
 import { consumerOfThread } from '../consumerId';
-import { excludedTopics, GroupSubscriptions } from '../GroupSubscriptions';
+import { excludedTopics, GroupSubscriptions, isInternalTopic } from '../GroupSubscriptions';
 import { type Subscription, warnOfAbsentTopics, warnOfEmptyFilter } from '../subscription';
 import { assignorOf, refusedByOldMembers, THREAD_ROUND_ROBIN } from './assignors';
 import { ConsumerRegistry, type RegisteredMember } from './ConsumerRegistry';
@@ -45,7 +45,9 @@ export interface GroupMemberOptions {
 export interface Plan {
   /** The partitions of this member, ordered by topic and partition. */
   readonly mine: readonly AssignedPartition[];
-  /** The whole assignment, for the topics that were read. */
+  /** Partitions of internal topics that this member claims, because the others expect that, but does not consume. */
+  readonly unread: readonly AssignedPartition[];
+  /** The whole assignment, for the topics that were read, without those internal ones. */
   readonly assignment: Assignment;
   /** The input of the assignment. */
   readonly topics: readonly TopicToAssign[];
@@ -160,12 +162,15 @@ export class GroupMember {
     const assignment = this.#assign(topics);
     this.#lastPlan = { assignment, members };
     const mine: AssignedPartition[] = [];
+    const unread: AssignedPartition[] = [];
+    const consumed: Assignment = new Map([...assignment].filter(([topic]) => !this.#isUnread(topic, group)));
     for (const [topic, owners] of assignment) {
+      const list = consumed.has(topic) ? mine : unread;
       for (const [partition, thread] of owners) {
-        if (consumerOfThread(thread) === consumerId) mine.push({ topic, partition, threadId: thread });
+        if (consumerOfThread(thread) === consumerId) list.push({ topic, partition, threadId: thread });
       }
     }
-    return { mine, assignment, topics, members, inputs: comparable(own), wasMissing };
+    return { mine, unread, assignment: consumed, topics, members, inputs: comparable(own), wasMissing };
   }
 
   /** In ZooKeeper, nothing shows that brokers in KRaft mode have created a topic again. */
@@ -229,6 +234,15 @@ export class GroupMember {
         ? new GroupSubscriptions(new Map([[consumerId, own]]), this.#excluded, signal)
         : group;
     return subscriptions.topics(subscriptions.hasFilters ? await this.cluster.topics(signal) : []);
+  }
+
+  /**
+   * Older members do not know all internal topics, so the assignment has to include the others. If a member subscribes to
+   * one by name, it gets only a share of it, and the rest must be read, too.
+   */
+  #isUnread(topic: string, group: GroupSubscriptions): boolean {
+    const isExcluding = this.#context.config['exclude.internal.topics'];
+    return isExcluding && isInternalTopic(topic, this.cluster.metadata) && !group.isNamed(topic);
   }
 
   /** A topic that the brokers refuse to describe is left out, so that it does not block the others. */

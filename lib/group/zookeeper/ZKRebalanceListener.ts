@@ -146,7 +146,8 @@ export class ZKRebalanceListener implements GroupMembership {
     const plan = await this.#runs.step('assign', () => member.plan());
 
     // 4. Create our owner nodes: all, or none.
-    const tenures = await this.#runs.step('claim', () => member.ownership.claim(plan.mine));
+    const assigned = [...plan.mine, ...plan.unread];
+    const tenures = await this.#runs.step('claim', () => member.ownership.claim(assigned));
 
     // 5. Read the offsets, which nobody else can change now, and start the fetchers.
     const hasStarted = await this.#handover.assign({
@@ -173,7 +174,7 @@ export class ZKRebalanceListener implements GroupMembership {
       plan.inputs === this.#inputs &&
       this.#consumption.isConsuming(held) &&
       (await this.#mayKeep(member, plan)) &&
-      (await member.ownership.isIntact(held))
+      (await member.ownership.isIntact([...held, ...plan.unread]))
     );
   }
 

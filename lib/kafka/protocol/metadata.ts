@@ -98,6 +98,8 @@ export interface TopicMetadata {
   readonly name: string;
   /** Null before version 10, and for a topic without an id. */
   readonly id: string | null;
+  /** False before version 1. */
+  readonly isInternal: boolean;
   readonly errorCode: number;
   readonly partitions: readonly PartitionMetadata[];
 }
@@ -128,9 +130,10 @@ export function metadataRequest(topics: readonly string[] | 'all'): KafkaRequest
     ...declaredRequest(METADATA, fields, (response, version) => ({
       clusterId: response.clusterId,
       brokers: response.brokers.map(({ nodeId, host, port }) => ({ id: nodeId, host, port })),
-      topics: response.topics.map(({ name, topicId, errorCode, partitions }) => ({
+      topics: response.topics.map(({ name, topicId, isInternal, errorCode, partitions }) => ({
         name: name ?? '',
         id: topicId === NO_UUID ? null : topicId,
+        isInternal,
         errorCode,
         partitions: partitions.map((partition) => ({
           id: partition.partitionIndex,

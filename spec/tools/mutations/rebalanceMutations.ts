@@ -9,7 +9,7 @@ const RELEASE = "await step('release', () => this.#release(partitions, release))
 const BEFORE_START = 'await this.#listener().beforeStartingFetchers(this.#consumerId, owners);';
 const START = "await this.#runs.step('start-fetchers', () => this.#consumption.start());";
 const ASSIGN = "const plan = await this.#runs.step('assign', () => member.plan());";
-const CLAIM = "const tenures = await this.#runs.step('claim', () => member.ownership.claim(plan.mine));";
+const CLAIM = "const tenures = await this.#runs.step('claim', () => member.ownership.claim(assigned));";
 const LEAVE = "await this.#handover.revoke(this.#consumption.partitions, { reason: 'shutdown', release });";
 
 const editIn =
@@ -142,7 +142,7 @@ export const REBALANCE_MUTATIONS: readonly Mutation[] = [
   },
   {
     fault: 'a rebalance that finds no change does not check the owner nodes',
-    edits: [inListener('(await member.ownership.isIntact(held))', 'Date.now() > 0')],
+    edits: [inListener('(await member.ownership.isIntact([...held, ...plan.unread]))', 'Date.now() > 0')],
     spec: SPECS.ownerNodeMissing,
   },
   {

@@ -10,12 +10,15 @@ describe('a topic filter', () => {
     expect(new Blacklist('web').isTopicAllowed('web.1')).toBe(true);
   });
 
-  it.each(['__consumer_offsets', '__transaction_state'])('excludes %s by default', (topic) => {
-    for (const filter of [new Whitelist('.*'), new Blacklist('x')]) {
-      expect([filter.isTopicAllowed(topic), filter.isTopicAllowed(topic, true)]).toEqual([false, false]);
-      expect(filter.isTopicAllowed(topic, false)).toBe(true);
-    }
-  });
+  it.each(['__consumer_offsets', '__transaction_state', '__share_group_state'])(
+    'excludes %s by default',
+    (topic) => {
+      for (const filter of [new Whitelist('.*'), new Blacklist('x')]) {
+        expect([filter.isTopicAllowed(topic), filter.isTopicAllowed(topic, true)]).toEqual([false, false]);
+        expect(filter.isTopicAllowed(topic, false)).toBe(true);
+      }
+    },
+  );
 
   it('cleans up the regex as the JVM does: commas are alternatives, spaces and quotes are removed', () => {
     expect(new Whitelist(` 'a, b ,c\\.d' `).regex).toBe('a|b|c\\.d');

@@ -23,7 +23,7 @@ export function topicOf(id: string | null, epochs: readonly number[], leader = 1
   const partitions = epochs.map((leaderEpoch, partition) => {
     return { id: partition, errorCode: NONE, leader, leaderEpoch, replicas: [1, 2] };
   });
-  return { name: 't', id: id === null ? null : idOf(id), errorCode: NONE, partitions };
+  return { name: 't', id: id === null ? null : idOf(id), isInternal: false, errorCode: NONE, partitions };
 }
 
 /** Uses fake timers in all tests of this file. */

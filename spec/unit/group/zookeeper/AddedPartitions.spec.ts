@@ -12,6 +12,7 @@ function planOf(partitions: readonly number[], members: Readonly<Record<string, 
   const subscribers = Object.keys(members).map((id) => `${id}-0`);
   return {
     mine: partitions.map((partition) => ({ topic: 't', partition, threadId: 'g_a-0' })),
+    unread: [],
     assignment: new Map(),
     topics: [{ topic: 't', partitions, subscribers }],
     members: new Map(

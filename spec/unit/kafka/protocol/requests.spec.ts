@@ -61,7 +61,7 @@ describe('Metadata', () => {
         controllerId: 99,
         brokers: [{ nodeId: 1, host: 'one', port: 9092 }],
         topics: [
-          { name: 't', topicId: ID, partitions },
+          { name: 't', topicId: ID, isInternal: true, partitions },
           { name: 'u', errorCode: 3 },
         ],
       });
@@ -73,10 +73,11 @@ describe('Metadata', () => {
           {
             name: 't',
             id,
+            isInternal: version > 0,
             errorCode: 0,
             partitions: [{ id: 3, errorCode: 9, leader: 1, leaderEpoch, replicas: [1, 2] }],
           },
-          { name: 'u', id: null, errorCode: 3, partitions: [] },
+          { name: 'u', id: null, isInternal: false, errorCode: 3, partitions: [] },
         ],
       });
     },
