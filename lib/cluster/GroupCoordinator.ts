@@ -32,7 +32,7 @@ export interface CoordinatorResponse<T> {
 const MIN_MS = 10;
 /** One silent broker may use at most this fraction of the time of a look-up, so that others can still be asked. */
 const SHARES = 3;
-/** For the check whether a silent broker is still the coordinator. */
+/** For each check of a coordinator that holds back a request. */
 const CHECK_LIMIT_MS = 5_000;
 /** With the whole `socket.timeout.ms`, connections to silent brokers would pile up. */
 const ABANDONED_MS = 3_000;
@@ -78,6 +78,15 @@ export class GroupCoordinator {
       }
     }
     return this.#send(await this.#open(limits), request, limits);
+  }
+
+  /** While the coordinator holds back a request: sends it another one, on the shared connection. Null without a response. */
+  async requestMeanwhile<T>(request: KafkaRequest<T>, signal: AbortSignal): Promise<T | null> {
+    const broker = this.#connection?.broker;
+    if (broker === undefined) return null;
+    return within('no response', { signal, untilMs: performance.now() + CHECK_LIMIT_MS }, (ending) =>
+      this.#cluster.pool.request(broker, request, { signal: ending }),
+    ).catch(() => null);
   }
 
   /** Opens the connection before a request needs it. Rejects like `request`. */

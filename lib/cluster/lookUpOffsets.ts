@@ -15,7 +15,7 @@ export interface OffsetLookUp<P> {
   readonly isolationLevel: IsolationLevel;
   readonly signal: AbortSignal;
   /** Each partition is passed to one of these two, as soon as its leader has responded. */
-  readonly onOffset: (at: P, offset: number) => void;
+  readonly onOffset: (at: P, offset: number, timestampMs: number) => void;
   /** If no message is as new as the requested time, the error has the `brokerCode` NONE. */
   readonly onError: (at: P, error: unknown) => void;
 }
@@ -103,7 +103,8 @@ async function requestFrom<P extends TopicPartition>(
   const byKey = new Map(response.map((listed) => [keyOf(listed), listed]));
   for (const [at] of led) {
     const listed = byKey.get(keyOf(at));
-    if (listed?.offset != null && Number.isFinite(listed.offset)) onOffset(at, listed.offset);
+    if (listed?.offset != null && Number.isFinite(listed.offset))
+      onOffset(at, listed.offset, listed.timestampMs);
     else onError(at, noOffset(at, listed, broker));
   }
 }

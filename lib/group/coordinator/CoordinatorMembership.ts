@@ -3,7 +3,7 @@ import { Cluster } from '../../cluster/Cluster';
 import type { ConnectorError } from '../../common/errors';
 import type { RebalanceTrigger } from '../../common/events';
 import type { SessionState } from '../../common/lease';
-import { keyOf } from '../../common/partitionNames';
+import { keyOf, namesOf } from '../../common/partitionNames';
 import type { TopicPartition } from '../../common/types';
 import type { Context } from '../../config/Context';
 import type { Claim, Tenure } from '../../consumption/Claim';
@@ -18,9 +18,11 @@ import { ActiveStreams } from './ActiveStreams';
 import { assignToStreams } from './assignors';
 import { GroupLeader } from './GroupLeader';
 import { GroupSession } from './GroupSession';
+import { InheritedAssignment } from './InheritedAssignment';
 import { joinGroup, type JoinedGeneration } from './joinGroup';
 import { MemberSubscription, type WantedTopics } from './MemberSubscription';
 import { NewPartitions } from './NewPartitions';
+import { rebalanceTimeoutOf } from './rebalanceTimeout';
 
 export interface CoordinatorMembershipOptions extends GroupMembershipOptions {
   /** Another process has taken the place of this static member, which must stop. */
@@ -49,6 +51,7 @@ export class CoordinatorMembership implements GroupMembership {
   readonly #subscription: MemberSubscription;
   readonly #leader: GroupLeader;
   readonly #newPartitions: NewPartitions;
+  readonly #inherited: InheritedAssignment;
   /** The topics that this member has joined with. */
   #topics: readonly string[] = [];
   /** Null if this member has to join the next generation. */
@@ -100,6 +103,7 @@ export class CoordinatorMembership implements GroupMembership {
     });
     this.#newPartitions = new NewPartitions({ ...this.#context, logger }, this.#cluster, this.#store);
     this.#leader = new GroupLeader(this.#context, this.#cluster, this.#newPartitions);
+    this.#inherited = new InheritedAssignment(this.#context, this.#session, this.#cluster.metadata);
   }
 
   get sessionState(): SessionState | null {
@@ -214,21 +218,38 @@ export class CoordinatorMembership implements GroupMembership {
 
   /** The coordinator waits until all members have joined. */
   async #join(topics: readonly string[]): Promise<Assigned> {
-    const { config } = this.#context;
+    const { config, logger } = this.#context;
+    await this.#inherited.compareWithPredecessor(topics);
     this.#leader.resign();
     this.#generationEnds = new AbortController();
     this.#topics = topics;
     const { generationId, memberId, assignment } = await joinGroup(this.#session, {
-      subscription: encodeSubscription({ topics, userData: this.#newPartitions.report(topics) }),
+      subscription: encodeSubscription(
+        { topics, userData: this.#newPartitions.report(topics) },
+        this.#inherited.subscriptionVersion,
+      ),
       assignors: config['partition.assignment.strategy'],
       sessionTimeoutMs: config['session.timeout.ms'],
-      rebalanceTimeoutMs: config['max.poll.interval.ms'],
+      rebalanceTimeoutMs: rebalanceTimeoutOf(config),
       assign: (group) => this.#leader.assign(group),
       signal: this.#context.signal,
     });
     const { partitions, userData } = decodeAssignment(assignment);
+    const subscribed = new Set(topics);
+    if (this.#inherited.refuse({ memberId, partitions }, subscribed)) return this.#join(topics);
+    const foreign = partitions.filter(({ topic }) => !subscribed.has(topic));
+    if (foreign.length > 0) {
+      logger.warn(
+        `the leader of the group has assigned ${namesOf(foreign)} to this member, which does not subscribe to them, so ` +
+          'nobody reads them. In a group with kafkajs, all members must subscribe to the same topics',
+      );
+    }
     this.#newPartitions.adopt(userData);
-    const joined = { generationId, memberId, partitions };
+    const joined = {
+      generationId,
+      memberId,
+      partitions: partitions.filter(({ topic }) => subscribed.has(topic)),
+    };
     return (this.#lastAssigned = { ...joined, tenures: tenuresOf(joined, this.#lastAssigned) });
   }
 
@@ -261,15 +282,16 @@ function ownersOf(partitions: Claim['partitions']): Assignment {
 }
 
 /**
- * Nobody else has owned a partition that this member had in the generation before, too. A group that was deleted starts counting again,
+ * Nobody else has owned a partition that this member had in the generation before, too, or has had in this one. A group that was deleted starts counting again,
  * but no longer knows this member's id.
  */
 function tenuresOf(joined: Omit<Assigned, 'tenures'>, last: Assigned | null): ReadonlyMap<string, Tenure> {
-  const isNext = joined.memberId === last?.memberId && joined.generationId === last.generationId + 1;
+  const isUnbroken =
+    joined.memberId === last?.memberId && [0, 1].includes(joined.generationId - last.generationId);
   return new Map(
     joined.partitions.map((at) => {
       const key = keyOf(at);
-      const kept = isNext ? last.tenures.get(key) : undefined;
+      const kept = isUnbroken ? last.tenures.get(key) : undefined;
       return [key, kept ?? { watched: Symbol(key), othersInTopic: null }];
     }),
   );

@@ -14,11 +14,14 @@ import type { KafkaRequest } from '../../kafka/protocol/wire';
 import type { CommittingMember } from '../../offsets/KafkaOffsetStore';
 import { MemberRequests, type MemberResponse } from './MemberRequests';
 import { reactionTo, type MemberRequest, type Reaction } from './reactions';
+import { rebalanceTimeoutOf } from './rebalanceTimeout';
 
 /** How long `leave` may take in total. */
 const LEAVE_LIMIT_MS = 3_000;
 /** The pause after a heartbeat that got no response. */
 const HEARTBEAT_RETRY_MS = 500;
+/** With fewer heartbeats per rebalance timeout, a whole rebalance could pass between two of them, so the lease would end. */
+const MIN_HEARTBEATS = 3;
 
 export interface GroupSessionOptions {
   readonly cluster: Cluster;
@@ -75,7 +78,7 @@ export class GroupSession implements CommittingMember {
     this.#options = options;
     this.#requests = new MemberRequests(context, {
       cluster: options.cluster,
-      hasMemberId: () => this.#memberId !== '',
+      memberId: () => this.#memberId,
       onFenced: (error) => {
         this.#end();
         options.onFenced(error);
@@ -201,7 +204,8 @@ export class GroupSession implements CommittingMember {
 
   /** The next heartbeat follows whatever became of the last one. */
   async #beat({ ending: { signal } }: Generation): Promise<void> {
-    const intervalMs = this.#context.config['heartbeat.interval.ms'];
+    const { config } = this.#context;
+    const intervalMs = Math.min(config['heartbeat.interval.ms'], rebalanceTimeoutOf(config) / MIN_HEARTBEATS);
     let pauseMs = intervalMs;
     for (;;) {
       await delay(pauseMs, signal);
@@ -245,7 +249,7 @@ export class GroupSession implements CommittingMember {
   #extendLease(sentAt: Moment, isSettled: boolean): void {
     const { config } = this.#context;
     const sessionMs = config['session.timeout.ms'];
-    const rebalanceMs = this.#requests.supportsRebalanceTimeout ? config['max.poll.interval.ms'] : sessionMs;
+    const rebalanceMs = this.#requests.supportsRebalanceTimeout ? rebalanceTimeoutOf(config) : sessionMs;
     if (isSettled) this.#settledAt = sentAt;
     const validMs = Math.min(sessionMs, this.#settledAt.ms + rebalanceMs - sentAt.ms);
     // A response that took longer cannot extend the lease, but does not end the session either.
@@ -271,12 +275,16 @@ export class GroupSession implements CommittingMember {
   #leaseIsOver(): void {
     const { config } = this.#context;
     const sessionMs = config['session.timeout.ms'];
+    const isSessionShorter =
+      !this.#requests.supportsRebalanceTimeout || sessionMs <= rebalanceTimeoutOf(config);
+    const setting = isSessionShorter ? 'session.timeout.ms' : 'max.poll.interval.ms';
+    const limit = `${setting} (${config[setting]})`;
     // While the event loop is blocked, no heartbeat can be sent.
-    const isBlocked = this.lease.blockedMs(sessionMs / 2) > 0;
+    const isBlocked = this.lease.blockedMs(config[setting] / 2) > 0;
     this.#lose(
       isBlocked
-        ? `the event loop of this process was blocked, so no heartbeat was sent within session.timeout.ms (${sessionMs}): divide long synchronous work, or increase that setting`
-        : `the coordinator has not confirmed this member within session.timeout.ms (${sessionMs}), or it did not join a rebalance within max.poll.interval.ms`,
+        ? `the event loop of this process was blocked, so no heartbeat was sent within ${limit}: divide long synchronous work, or increase that setting`
+        : `the coordinator has not confirmed this member within ${limit}, or it did not join a rebalance within max.poll.interval.ms`,
     );
   }
 

@@ -3,13 +3,14 @@ import PQueue from 'p-queue';
 import type { Cluster } from '../../cluster/Cluster';
 import { GroupCoordinator, type CoordinatorResponse } from '../../cluster/GroupCoordinator';
 import { backoff } from '../../common/backoff';
-import { delay } from '../../common/delay';
+import { MAX_INT, delay } from '../../common/delay';
 import { ConnectorError } from '../../common/errors';
 import { thisMoment, type Moment } from '../../common/lease';
 import { untilAnyAborted } from '../../common/withinTime';
 import type { ResolvedConfig } from '../../config/configTable';
 import type { Context } from '../../config/Context';
 import type { BrokerVersions } from '../../kafka/connection/brokerVersions';
+import { describeGroupRequest } from '../../kafka/protocol/describeGroups';
 import {
   FENCED_INSTANCE_ID,
   GROUP_AUTHORIZATION_FAILED,
@@ -28,8 +29,11 @@ const BACKOFF = { firstMs: 50, maxMs: 1_000 };
 /** Errors that should be temporary are reported after this time, and the caller starts over. */
 const RETRY_LIMIT_MS = 10_000;
 
-/** The coordinator responds to these when other members have sent theirs. */
-const HELD_BACK: ReadonlySet<MemberRequest> = new Set(['JoinGroup', 'SyncGroup']);
+/** The coordinator responds to these when other members have sent theirs. Until then the group is in one of these states. */
+const HELD_BACK_IN: Readonly<Partial<Record<MemberRequest, readonly string[]>>> = {
+  JoinGroup: ['PreparingRebalance'],
+  SyncGroup: ['CompletingRebalance', 'AwaitingSync'],
+};
 /** The longest session that Kafka 0.9 allows by default, and a margin for the network. */
 const MAX_SESSION_OF_09_MS = 30_000;
 const MARGIN_MS = 5_000;
@@ -43,13 +47,14 @@ export interface MemberResponse<R> {
 
 export interface MemberRequestsOptions {
   readonly cluster: Cluster;
-  readonly hasMemberId: () => boolean;
+  /** Empty if this member has none. */
+  readonly memberId: () => string;
   /** Another process has joined with the same `group.instance.id`. */
   readonly onFenced: (error: ConnectorError) => void;
 }
 
 interface Limits {
-  /** For the response to one request, with the search for the coordinator. */
+  /** For the response to one request, with the search for the coordinator. A rebalance that waits for others may take longer. */
   readonly limitMs: number;
   readonly signal: AbortSignal;
 }
@@ -107,8 +112,8 @@ export class MemberRequests {
     { limitMs, signal }: Limits,
   ): Promise<MemberResponse<R>> {
     const { config, logger } = this.#context;
-    const { hasMemberId, onFenced } = this.#options;
-    const isFirstJoin = name === 'JoinGroup' && !hasMemberId();
+    const { memberId, onFenced } = this.#options;
+    const isFirstJoin = name === 'JoinGroup' && memberId() === '';
     const retryUntilMs = performance.now() + Math.min(limitMs, RETRY_LIMIT_MS);
     for (let retries = 0; ; retries += 1) {
       let sentAt = thisMoment();
@@ -155,45 +160,80 @@ export class MemberRequests {
     { limitMs, signal }: Limits,
   ): Promise<CoordinatorResponse<R>> {
     const untilMs = performance.now() + limitMs;
-    if (!HELD_BACK.has(name)) return this.#coordinator.request(request, { signal, untilMs });
+    const states = HELD_BACK_IN[name];
+    if (states === undefined) return this.#coordinator.request(request, { signal, untilMs });
 
     const { config, logger } = this.#context;
+    const hasId = this.#options.memberId() !== '';
     for (;;) {
       const lost = new AbortController();
-      let timer: NodeJS.Timeout | undefined;
-      const timed = (versions: BrokerVersions): KafkaRequest<R> => {
-        clearTimeout(timer);
-        const waitMs = this.#repeatAfterMs(versions);
-        if (performance.now() + waitMs < untilMs) timer = setTimeout(() => lost.abort(), waitMs);
+      let watching = new AbortController();
+      const watched = (versions: BrokerVersions): KafkaRequest<R> => {
+        watching.abort();
+        watching = new AbortController();
+        const intervalMs = hasId
+          ? Math.min(config['session.timeout.ms'], limitMs)
+          : this.#firstJoinLostAfterMs(versions);
+        void this.#watch(states, { intervalMs, signal: watching.signal, onLost: () => lost.abort() });
         return request(versions);
       };
       try {
         return await untilAnyAborted([signal, lost.signal], (ending) =>
-          this.#coordinator.request(timed, {
+          this.#coordinator.request(watched, {
             signal: ending,
-            untilMs,
+            // The coordinator waits for the longest rebalance timeout in the group, which may not be ours.
+            untilMs: hasId ? performance.now() + MAX_INT - 1 : untilMs,
             checkAfterMs: config['socket.timeout.ms'],
           }),
         );
       } catch (error) {
         if (signal.aborted || !lost.signal.aborted) throw error;
-        logger.info(`the group coordinator has not responded to ${name} yet: the request is repeated`);
         this.#coordinator.drop();
+        const text = `the group coordinator has not responded to ${name}`;
+        if (performance.now() >= untilMs)
+          throw new ConnectorError('BROKER_UNREACHABLE', `${text} within ${limitMs} ms`);
+        logger.info(`${text} yet: the request is repeated`);
       } finally {
-        clearTimeout(timer);
+        watching.abort();
       }
     }
   }
 
   /**
-   * With a member id, a request replaces the earlier one. Without one, it would add a second member, so it is repeated
-   * only if it is certainly lost: 0.9 holds a response back only for the longest session in the group.
+   * A request is not lost while the group has this member and is in one of these states. Repeating it then would replace
+   * it: the broker would never respond to it, and so never close its connection. If it has not arrived, the coordinator
+   * removes this member after its session timeout.
    */
-  #repeatAfterMs(versions: BrokerVersions): number {
-    const sessionMs = this.#context.config['session.timeout.ms'];
-    if (this.#options.hasMemberId()) return sessionMs;
-    const isKafka09 = versions.legacy === '0.9';
-    return isKafka09 ? Math.max(sessionMs, MAX_SESSION_OF_09_MS) + MARGIN_MS : Infinity;
+  async #watch(
+    states: readonly string[],
+    {
+      intervalMs,
+      signal,
+      onLost,
+    }: { readonly intervalMs: number; readonly signal: AbortSignal; readonly onLost: () => void },
+  ): Promise<void> {
+    const id = this.#options.memberId();
+    const isHeldBack = async (): Promise<boolean> => {
+      const request = describeGroupRequest(this.#context.config['group.id']);
+      const group = await this.#coordinator.requestMeanwhile(request, signal);
+      return (
+        group !== null &&
+        states.includes(group.state) &&
+        group.members.some(({ memberId }) => memberId === id)
+      );
+    };
+    do await delay(intervalMs, signal);
+    while (!signal.aborted && id !== '' && (await isHeldBack()));
+    if (!signal.aborted) onLost();
+  }
+
+  /**
+   * Without a member id, a second request would add a second member, so it is sent only if the first is certainly lost:
+   * 0.9 holds a response back only for the longest session in the group.
+   */
+  #firstJoinLostAfterMs({ legacy }: BrokerVersions): number {
+    if (legacy !== '0.9') return MAX_INT;
+    return Math.max(this.#context.config['session.timeout.ms'], MAX_SESSION_OF_09_MS) + MARGIN_MS;
   }
 }
 

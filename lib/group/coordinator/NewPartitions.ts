@@ -1,7 +1,11 @@
+import { setMaxListeners } from 'node:events';
+
 import type { Cluster } from '../../cluster/Cluster';
 import { ConnectorError } from '../../common/errors';
+import { groupBy } from '../../common/groupBy';
 import { keyOf } from '../../common/partitionNames';
 import type { TopicPartition } from '../../common/types';
+import { untilAnyAborted } from '../../common/withinTime';
 import type { Context } from '../../config/Context';
 import { isPosition, type OffsetStore, type StoredPositions } from '../../offsets/OffsetStore';
 import {
@@ -11,9 +15,13 @@ import {
   type KnownPartitions,
   type PartitionReport,
 } from './knownPartitions';
+import { olderThanCommits } from './olderThanCommits';
+import { rebalanceTimeoutOf } from './rebalanceTimeout';
 
 const NONE: ReadonlySet<string> = new Set();
 const NO_REPORT = Buffer.alloc(0);
+/** The whole group waits while its leader looks up the age of partitions. */
+const MAX_LOOK_UP_MS = 5_000;
 
 /**
  * Finds the partitions that were created while the group was running. It notices them some time after their first messages, which
@@ -140,8 +148,8 @@ export class NewPartitions {
   }
 
   /**
-   * No member has been here before, but the group may have. It commits an offset for each partition as soon as it reads it, so partitions
-   * after the last one with an offset were created since.
+   * No member has been here before, but the group may have. Partitions after the last one with an offset were created since,
+   * unless they have older messages: kafkajs and librdkafka commit only partitions from which they have read a message.
    */
   async #knownBefore(known: KnownPartitions): Promise<KnownPartitions> {
     const isDescribed = (count: number): boolean => count > 0 && count < Number.MAX_SAFE_INTEGER;
@@ -150,13 +158,28 @@ export class NewPartitions {
     );
     if (partitions.length === 0) return known;
     const offsets = await this.#store.read(partitions, this.#context.signal);
+    const { config, signal } = this.#context;
+    const late = AbortSignal.timeout(Math.min(MAX_LOOK_UP_MS, Math.floor(rebalanceTimeoutOf(config) / 2)));
     const before = new Map(known);
-    for (const [topic, count] of known) {
-      if (!isDescribed(count)) continue;
-      const stored = partitions.filter((at) => at.topic === topic && isPosition(offsets.get(keyOf(at))));
-      const last = stored.at(-1);
-      if (last !== undefined) before.set(topic, last.partition + 1);
-    }
+    await untilAnyAborted([signal, late], (ending) => {
+      setMaxListeners(Infinity, ending); // some per topic, which is not a leak
+      const search = { cluster: this.#cluster, maxAgeMs: config['metadata.max.age.ms'], signal: ending };
+      return Promise.all(
+        Array.from(
+          groupBy(partitions, ({ topic }) => topic),
+          async ([topic, ofTopic]) => {
+            const committed = ofTopic.flatMap((at) => {
+              const stored = offsets.get(keyOf(at));
+              return isPosition(stored) ? [{ ...stored, ...at }] : [];
+            });
+            const last = committed.at(-1)?.partition;
+            if (last === undefined) return;
+            const older = await olderThanCommits(ofTopic.slice(last + 1), committed, search);
+            before.set(topic, older.reduce((max, { partition }) => Math.max(max, partition), last) + 1);
+          },
+        ),
+      );
+    });
     return before;
   }
 }

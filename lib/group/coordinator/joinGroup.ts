@@ -114,6 +114,11 @@ export async function joinGroup(session: GroupSession, options: JoinOptions): Pr
   throw new ConnectorError('REBALANCE_FAILED', `the group has not settled after ${MAX_JOINS} joins`);
 }
 
+/** Whether a member id looks like one that the coordinator gives to this static member. */
+export function isOfInstance(memberId: string, instanceId: string | null): boolean {
+  return memberId.replace(UUID_SUFFIX, '') === instanceId;
+}
+
 /**
  * Null if another member leads, or the brokers assign.
  *
@@ -129,7 +134,7 @@ async function groupToLead(
   const { group, instanceId } = session.identity;
   if (leaderId === memberId && !skipAssignment) return joined;
   // Brokers before Kafka 3.2 name the id that the leader had before its restart.
-  if (leaderId !== memberId && leaderId.replace(UUID_SUFFIX, '') !== instanceId) return null;
+  if (leaderId !== memberId && !isOfInstance(leaderId, instanceId)) return null;
 
   const { response } = await session.request('DescribeGroups', () => describeGroupRequest(group), limits);
   // The next rebalance has begun, which SyncGroup will report.

@@ -27,9 +27,11 @@ export interface MemberPartitions {
   readonly userData: Buffer;
 }
 
-/** The topics that a member subscribes to. */
-export function encodeSubscription({ topics, userData }: MemberTopics): Buffer {
-  return encode(subscribedTopics, topics, userData);
+/** The topics that a member subscribes to. Version 1 adds the partitions that it owns: none, while it joins. */
+export function encodeSubscription({ topics, userData }: MemberTopics, version: 0 | 1 = VERSION): Buffer {
+  const writer = write(subscribedTopics, topics, { userData, version });
+  if (version === 1) assignedTopics.write(writer, []);
+  return writer.toBuffer();
 }
 
 export function decodeSubscription(bytes: Buffer): MemberTopics {
@@ -37,11 +39,11 @@ export function decodeSubscription(bytes: Buffer): MemberTopics {
 }
 
 export function encodeAssignment({ partitions, userData }: MemberPartitions): Buffer {
-  return encode(
+  return write(
     assignedTopics,
     byTopic(partitions, ({ partition }) => partition),
-    userData,
-  );
+    { userData, version: VERSION },
+  ).toBuffer();
 }
 
 /** Zero bytes mean no partitions. */
@@ -56,12 +58,16 @@ export function decodeAssignment(bytes: Buffer): MemberPartitions {
   };
 }
 
-function encode<W>(type: Writable<W>, topics: W, userData: Buffer): Buffer {
+function write<W>(
+  type: Writable<W>,
+  topics: W,
+  { userData, version }: { readonly userData: Buffer; readonly version: number },
+): ByteWriter {
   const writer = new ByteWriter();
-  writer.int16(VERSION);
+  writer.int16(version);
   type.write(writer, topics);
   writer.bytes(userData.length === 0 ? null : userData);
-  return writer.toBuffer();
+  return writer;
 }
 
 /** Some clients omit fields that their version should have, and newer ones add some: only the topics must be there. */

@@ -58,6 +58,8 @@ export interface OffsetQuery extends TopicPartition {
 export interface ListedOffset extends PartitionResponse {
   /** Null if the broker returns none, as it always does with an error. Infinity above 2^53. */
   readonly offset: number | null;
+  /** Of the message that a query by timestamp has found; otherwise -1. */
+  readonly timestampMs: number;
   readonly leaderEpoch: number;
 }
 
@@ -92,13 +94,14 @@ export function listOffsetsRequest(
   return {
     ...declaredRequest(LIST_OFFSETS, fields, ({ topics }) =>
       topics.flatMap(({ name, partitions }) =>
-        partitions.map(({ partitionIndex, errorCode, oldStyleOffsets, offset, leaderEpoch }) => {
+        partitions.map(({ partitionIndex, errorCode, oldStyleOffsets, offset, timestamp, leaderEpoch }) => {
           const found = oldStyleOffsets[0] ?? offset;
           return {
             topic: name,
             partition: partitionIndex,
             errorCode,
             offset: errorCode !== NONE || found < 0 ? null : found,
+            timestampMs: timestamp,
             leaderEpoch,
           };
         }),

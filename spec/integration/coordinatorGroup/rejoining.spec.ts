@@ -1,0 +1,130 @@
+import { silentLogger } from '../../../lib/common/logger';
+import { encodeAssignment } from '../../../lib/kafka/protocol/consumerProtocol';
+import {
+  embeddedGroup,
+  generationOf,
+  memberIdsOf,
+  numbered,
+  tappedGroup,
+  untilReceived,
+  valuesOf,
+} from '../../support/group/embeddedGroup';
+import { withKeywords } from '../../support/keywords';
+import { waitFor } from '../../support/waitFor';
+
+const ILLEGAL_GENERATION = 22;
+
+describe('a static member that restarts', () => {
+  /** Neither the end of a session nor the leader's regular check starts a rebalance. */
+  const asStatic = (id: string) => ({
+    'group.instance.id': id,
+    'session.timeout.ms': 300_000,
+    'metadata.max.age.ms': 300_000,
+  });
+
+  it.concurrent.each([
+    ['another topic', { topics: { b: 1 } }, ['b/0', 'b/1']],
+    ['another filter', { filter: { whitelist: 'b' } }, ['b/0', 'b/1']],
+    ['one more topic', { topics: { a: 1, b: 1 } }, ['a/1', 'b/0', 'b/1']],
+    ['one more topic that another member reads', { topics: { a: 1, c: 1 } }, ['a/1', 'c/1']],
+  ])('with %s gets its share of that', async (_, reading, owned) => {
+    await using group = await embeddedGroup({ kafka: '3.9', topics: { a: 2, b: 2, c: 2 } });
+    await group.join({ properties: asStatic('one'), topics: { a: 1, c: 1 } });
+    await group.leave(await group.join({ properties: asStatic('two') }));
+    const restarted = await group.join({ properties: asStatic('two'), ...reading });
+    expect(restarted.owned).toEqual(owned);
+  });
+
+  it.concurrent('with another topic gets it at once if it leads', async () => {
+    await using group = await embeddedGroup({ kafka: '3.9', topics: { a: 1, b: 1 } });
+    await group.leave(await group.join({ properties: asStatic('one') }));
+    const restarted = await group.join({ properties: asStatic('one'), topics: { b: 1 } });
+    expect(restarted.owned).toEqual(['b/0']);
+  });
+
+  it.concurrent('with the same topics starts no rebalance, even if one does not exist', async () => {
+    await using group = await embeddedGroup({ kafka: '3.9', topics: { a: 2 } });
+    const two = { properties: asStatic('two'), topics: { absent: 1, a: 1 } };
+    await group.join({ properties: asStatic('one') });
+    await group.leave(await group.join(two));
+    const generation = generationOf(group);
+    expect((await group.join(two)).owned).toEqual(['a/1']);
+    expect(generationOf(group)).toBe(generation);
+  });
+});
+
+describe('a member whose leader keeps assigning a topic that its filter does not select', () => {
+  it.concurrent.each([
+    ['dynamic', {}, 1],
+    ['static', { 'group.instance.id': 'one' }, 2],
+  ])('warns, and reads only its own topics (%s)', async (_, properties, generation) => {
+    await using group = await tappedGroup({ kafka: '3.9', topics: { a: 1, b: 1 } });
+    const partitions = ['a', 'b'].map((topic) => ({ topic, partition: 0 }));
+    const assignment = encodeAssignment({ partitions, userData: Buffer.alloc(0) });
+    group.tap.rewrite('SyncGroup', (response) => ({ ...response, assignment }));
+    const warnings: string[] = [];
+    const logger = { ...silentLogger, warn: (message: string) => void warnings.push(message) };
+    const member = await group.join({ properties, logger, filter: { whitelist: 'a' } });
+    expect(member.owned).toEqual(['a/0']);
+    expect(warnings).toEqual([withKeywords('assigned b/0 … does not subscribe')]);
+    expect(generationOf(group)).toBe(generation);
+  });
+});
+
+describe('a member', () => {
+  it.concurrent('that loses its session and rejoins the same generation repeats nothing', async () => {
+    await using group = await tappedGroup({ kafka: '3.9', topics: { t: 2 } });
+    const leader = await group.join();
+    const other = await group.join({ name: 'other' });
+    await group.settle(leader, other);
+    const generation = generationOf(group);
+    const { partition = 0 } = other.connector.ownedPartitions()[0] ?? {};
+    const values = numbered(4);
+    const produce = (some: string[]): unknown =>
+      group.cluster.produce(
+        't',
+        some.map((value) => ({ value, partition })),
+      );
+    produce(values.slice(0, 3));
+    await other.untilReceived(3);
+    group.tap.hold('Heartbeat', 'other').release(ILLEGAL_GENERATION);
+    await waitFor(() => other.eventsOf('partitions:lost').length > 0, { description: 'the loss' });
+    produce(values.slice(3));
+    await untilReceived([other], values);
+    expect(generationOf(group)).toBe(generation);
+    expect(valuesOf([other])).toEqual(values);
+  });
+
+  it.concurrent('keeps its session if max.poll.interval.ms is below heartbeat.interval.ms', async () => {
+    await using group = await tappedGroup({ kafka: '3.9', topics: { t: 1 } });
+    const member = await group.join({
+      properties: { 'max.poll.interval.ms': 2_500, 'heartbeat.interval.ms': 3_000 },
+    });
+    await waitFor(
+      () => group.tap.requests('Heartbeat').length >= 2 || member.eventsOf('session:lost').length > 0,
+      { description: 'two heartbeats' },
+    );
+    expect(member.eventsOf('session:lost')).toEqual([]);
+  });
+
+  it.concurrent('does not repeat its join while the rebalance waits for another member', async () => {
+    const brokerProperties = { 'group.min.session.timeout.ms': '100' };
+    await using group = await tappedGroup({ kafka: '3.9', topics: { t: 2 }, brokerProperties });
+    const { cluster, tap } = group;
+    cluster.produce('t', ['slow']);
+    const slow = await group.join({ consume: false });
+    const loop = slow.stream('t').messages();
+    await loop.next();
+    const starting = group.join({ name: 'waiting', properties: { 'session.timeout.ms': 700 } });
+    await waitFor(() => memberIdsOf(group).length === 2, { description: 'the waiting member' });
+    const joins = tap.requests('JoinGroup', 'waiting').length;
+    const repeats = (): number => tap.requests('JoinGroup', 'waiting').length - joins;
+    await waitFor(() => tap.requests('DescribeGroups', 'waiting').length >= 2 || repeats() > 0, {
+      description: 'two session timeouts',
+    });
+    const repeated = repeats();
+    await loop.return?.();
+    await starting;
+    expect(repeated).toBe(0);
+  });
+});
