@@ -1,6 +1,7 @@
 import { ConnectorError } from './errors';
+import { logArguments } from './logArguments';
 
-/** Receives the connector's log. Any logger with these four methods fits, for example `console`. */
+/** Receives the connector's log. Any logger with these four methods fits, and so do pino, winston and bunyan. */
 export interface Logger {
   debug(message: string, fields?: object): void;
   info(message: string, fields?: object): void;
@@ -26,13 +27,14 @@ export function guarded(logger: Logger): Logger {
     const problem = `logger must have the methods ${LEVELS.join(', ')}; it lacks ${missing.join(', ')}`;
     throw new ConnectorError('CONFIG_INVALID', problem, { faults: [problem] });
   }
+  const argumentsOf = logArguments(logger);
   const guard =
     (level: keyof Logger) =>
     (message: string, fields?: object): void => {
       try {
         // Do not pass `undefined`: a console would print it.
         if (fields === undefined) logger[level](message);
-        else logger[level](message, fields);
+        else Reflect.apply(logger[level], logger, argumentsOf(message, fields));
       } catch {
         // There is nowhere left to report it.
       }

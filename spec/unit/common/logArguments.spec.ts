@@ -1,0 +1,64 @@
+import { format } from 'node:util';
+
+import { ConnectorError } from '../../../lib/common/errors';
+import { guarded, silentLogger } from '../../../lib/common/logger';
+
+const MESSAGE = 'group "a%db" fails';
+const cause = new AggregateError([new Error('refused')], 'no address');
+const error = new ConnectorError('BROKER_UNREACHABLE', 'no broker', { topic: 'orders', cause });
+const FIELDS = {
+  partition: 1,
+  error: {
+    name: 'ConnectorError',
+    message: 'no broker',
+    stack: error.stack,
+    code: 'BROKER_UNREACHABLE',
+    context: { topic: 'orders' },
+    cause: { message: 'no address', errors: [{ message: 'refused' }] },
+  },
+};
+
+/** The arguments that a logger with these members is called with. */
+function argumentsFor(members: readonly PropertyKey[], fields: object = { partition: 1, error }): unknown[] {
+  const logger = {
+    ...silentLogger,
+    ...Object.fromEntries(members.map((name) => [name, () => undefined])),
+    args: [] as unknown[],
+    warn(...args: unknown[]) {
+      this.args = args;
+    },
+  };
+  guarded(logger).warn(MESSAGE, fields);
+  return logger.args;
+}
+
+const asJson = (value: unknown): unknown => JSON.parse(JSON.stringify(value));
+
+it.each([
+  ['pino', [Symbol.for('pino.serializers')], [FIELDS, MESSAGE]],
+  ['bunyan', ['addSerializers', 'reopenFileStreams'], [FIELDS, MESSAGE]],
+  ['winston', ['configure', 'query', 'startTimer'], [{ ...FIELDS, message: MESSAGE }]],
+])('gives %s the fields where it expects them, and an error that JSON shows', (_, members, expected) => {
+  const args = argumentsFor(members);
+  expect(asJson(args)).toMatchObject(expected);
+  expect(args[0]).toHaveProperty('error', expect.any(ConnectorError));
+});
+
+it('keeps a console from taking the message for a format', () => {
+  expect(format(...argumentsFor(['dirxml', 'groupCollapsed'], { a: 1 }))).toBe(`${MESSAGE} { a: 1 }`);
+});
+
+it('gives any other logger the message and the error itself', () => {
+  const [message, fields] = argumentsFor([]);
+  expect(message).toBe(MESSAGE);
+  expect((fields as { error: unknown }).error).toBe(error);
+});
+
+it('logs an error that is its own cause', () => {
+  const circular = new Error('again');
+  circular.cause = circular;
+  expect(asJson(argumentsFor([Symbol.for('pino.serializers')], { error: circular }))).toMatchObject([
+    { error: { cause: { message: 'again' } } },
+    MESSAGE,
+  ]);
+});
