@@ -69,14 +69,14 @@ export class GroupAdmin {
     );
   }
 
-  /** The same for `describeGroup`. It also marks the partitions that stand still. */
+  /** The same for `describeGroup`. It also marks the partitions that have missed two commits. */
   async *watchGroup(
     group: string,
     options: { readonly intervalMs?: number | undefined } = {},
   ): AsyncIterableIterator<GroupDescription> {
     assertGroup(group);
     assertOptions('watchGroup', options, ['intervalMs']);
-    const history = new LagHistory();
+    const history = new LagHistory(this.#setup.commitIntervalMs);
     yield* this.#watch(
       async (access) => history.ofGroup(await describeGroup(access, group), performance.now()),
       options.intervalMs,

@@ -3,12 +3,18 @@ import type { GroupDescription, GroupList, GroupSummary, PartitionDescription } 
 
 /** Two automatic commits of a ZooKeeper group, between which its lag always grows. */
 const WINDOW_MS = 120_000;
+/** The longest of the usual defaults: of ZooKeeper groups and Kafka Connect. ZooKeeper and brokers do not know it. */
+const DEFAULT_COMMIT_INTERVAL_MS = 60_000;
+/** A rebalance or a large batch delays a commit, however short the interval is. */
+const MIN_STILL_MS = 30_000;
 
 interface Series {
   /** The lag within the window, oldest first. */
   readonly samples: { readonly atMs: number; readonly lag: number }[];
   /** The offset at which messages were first seen waiting. */
   waiting: { readonly sinceMs: number; readonly offset: number | null } | null;
+  /** How long they had waited for the last commit. */
+  lastWaitMs: number;
 }
 
 /** Adds to each round of a watch what the earlier rounds show. */
@@ -16,6 +22,11 @@ export class LagHistory {
   /** Those of the last round and of this one. What a round does not have is forgotten. */
   #before = new Map<string, Series>();
   #series = new Map<string, Series>();
+  readonly #commitIntervalMs: number;
+
+  constructor(commitIntervalMs = DEFAULT_COMMIT_INTERVAL_MS) {
+    this.#commitIntervalMs = commitIntervalMs;
+  }
 
   ofList(list: GroupList, nowMs: number): GroupList {
     this.#nextRound();
@@ -26,7 +37,12 @@ export class LagHistory {
     this.#nextRound();
     return {
       ...this.#ofSummary(group, nowMs),
-      partitions: group.partitions.map((row) => this.#ofPartition(row, nowMs)),
+      partitions: group.partitions.map((row, n, rows) => {
+        // Members do not commit to the store of a second row, nor to that of a stale offset.
+        const before = rows[n - 1];
+        const isSecond = before !== undefined && keyOf(before) === keyOf(row);
+        return this.#ofPartition(row, !isSecond && !row.marks.includes('stale-offset'), nowMs);
+      }),
     };
   }
 
@@ -44,24 +60,27 @@ export class LagHistory {
     };
   }
 
-  #ofPartition(row: PartitionDescription, nowMs: number): PartitionDescription {
+  #ofPartition(row: PartitionDescription, isInUse: boolean, nowMs: number): PartitionDescription {
     const { lag, currentOffset: offset, store, marks } = row;
     if (lag === null) return row;
     const series = this.#add(`partition ${keyOf(row)} ${store}`, lag, nowMs);
-    // The marker at the end of a transaction counts as lag, but is not a message.
-    if (lag === 0 || (lag === 1 && row.lagSeconds === 0)) series.waiting = null;
-    else if (series.waiting?.offset !== offset) series.waiting = { sinceMs: nowMs, offset };
+    const { waiting } = series;
+    if (waiting !== null && waiting.offset !== offset) series.lastWaitMs = nowMs - waiting.sinceMs;
+    // The markers at the ends of transactions count as lag, but are not messages, and have no age.
+    if (lag === 0 || row.lagSeconds === 0) series.waiting = null;
+    else if (waiting?.offset !== offset) series.waiting = { sinceMs: nowMs, offset };
     const stillMs = nowMs - (series.waiting?.sinceMs ?? nowMs);
+    const thresholdMs = Math.max(MIN_STILL_MS, 2 * this.#commitIntervalMs, 2 * series.lastWaitMs);
     return {
       ...row,
       trend: trendOf(series),
       stillSeconds: Math.round(stillMs / 1000),
-      marks: stillMs > 0 ? [...marks, 'standing-still'] : marks,
+      marks: isInUse && stillMs > thresholdMs ? [...marks, 'standing-still'] : marks,
     };
   }
 
   #add(key: string, lag: number, atMs: number): Series {
-    const series = this.#before.get(key) ?? { samples: [], waiting: null };
+    const series = this.#before.get(key) ?? { samples: [], waiting: null, lastWaitMs: 0 };
     this.#series.set(key, series);
     const { samples } = series;
     samples.push({ atMs, lag });

@@ -1,26 +1,25 @@
 import { createReadStream } from 'node:fs';
 
+import { consoleLogger } from '../common/consoleLogger';
 import { MAX_INT } from '../common/delay';
 import { errorText } from '../common/errorText';
 import { excerpt } from '../common/excerpt';
-import { keyOf, shortList } from '../common/partitionNames';
+import { guarded, silentLogger, type Logger } from '../common/logger';
+import { keyOf } from '../common/partitionNames';
 import type { NextOffset } from '../common/types';
 import { wrongArguments } from '../common/wrongArguments';
 import { readProblem } from '../config/readProblem';
 import { isLegalTopicName } from '../zookeeper/paths';
+import { mayBeOffset, rowsIn, type Row } from './offsetRows';
+import type { AdminOptions } from './types';
 
 /** More than half a million partitions. */
 const MAX_FILE_BYTES = 64 << 20;
-/** A line of Kafka's ExportZkOffsets. */
-const NODE_LINE = /^\/consumers\/([^/]+)\/offsets\/([^/]+)\/([^/:]+):(.*)$/;
-/** Blank lines, comments, empty rows of spreadsheets, and Excel's line about its separator. */
-const NOTHING = /^([\s,;"]*|#.*|"?sep=.?"?)$/;
-
-interface Row {
-  readonly where: string;
-  /** `[group,] topic, partition, offset` */
-  readonly fields: readonly string[];
-}
+/** Short lines would otherwise need more than a gigabyte. */
+const MAX_OFFSETS = 1_000_000;
+const MAX_NAMED_GROUPS = 10;
+/** How spreadsheets label a row of sums. */
+const TOTAL = /^(.* )?((sub)?totals?|sum):?$/i;
 
 /** Offsets as lines of `topic,partition,offset`, which `kafka-consumer-groups.sh --from-file` reads, too. */
 export function formatOffsets(offsets: Iterable<NextOffset>): string {
@@ -34,118 +33,144 @@ export function formatOffsets(offsets: Iterable<NextOffset>): string {
  * Reads a file of `zkconsumer export-offsets` (also with `--json`), `kafka-consumer-groups.sh --export` or ExportZkOffsets.
  *
  * @param group - whose offsets to take, if the file has those of several groups
+ * @param options - `logger` is warned if the file names only another group. Default: the console.
  * @throws ConnectorError CONFIG_INVALID with the file and the line
  */
-export async function loadOffsets(file: string, group?: string): Promise<NextOffset[]> {
+export async function loadOffsets(
+  file: string,
+  group?: string,
+  options: Pick<AdminOptions, 'logger'> = {},
+): Promise<NextOffset[]> {
+  const { logger = consoleLogger(group ?? '') } = options;
+  const open = (): AsyncIterable<Buffer> => createReadStream(file);
+  return readOffsets({ name: `Offsets file ${excerpt(file)}`, open }, group, guarded(logger ?? silentLogger));
+}
+
+/** The same from any source, such as standard input. */
+export async function readOffsets(
+  { name, open }: { readonly name: string; readonly open: () => AsyncIterable<Buffer> },
+  group: string | undefined,
+  logger: Logger,
+): Promise<NextOffset[]> {
   try {
-    const text = await textOf(file);
-    return offsetsIn(rowsOfGroup(/^\s*[[{]/.test(text) ? jsonRows(text) : byHeader(textRows(text)), group));
+    const text = await textOf(open);
+    const chosen = groupToTake(checkedRows(text), group);
+    const offsets = offsetsIn(checkedRows(text), chosen);
+    if (chosen !== null && group !== undefined && chosen !== group)
+      logger.warn(`${name} has the offsets of group ${excerpt(chosen)}; they are used for ${excerpt(group)}`);
+    return offsets;
   } catch (error) {
-    throw wrongArguments([`Offsets file ${excerpt(file)}: ${errorText(error)}`]);
+    throw wrongArguments([`${name}: ${errorText(error)}`]);
   }
 }
 
-async function textOf(file: string): Promise<string> {
+async function textOf(open: () => AsyncIterable<Buffer>): Promise<string> {
   const chunks: Buffer[] = [];
+  let size = 0;
   try {
-    for await (const chunk of createReadStream(file, { end: MAX_FILE_BYTES })) chunks.push(chunk as Buffer);
+    for await (const chunk of open()) {
+      chunks.push(chunk);
+      if ((size += chunk.length) > MAX_FILE_BYTES) break;
+    }
   } catch (cause) {
     throw new Error(`cannot read it: ${readProblem(cause)}`, { cause });
   }
+  if (size > MAX_FILE_BYTES) throw new Error(`it is larger than the limit of ${MAX_FILE_BYTES} bytes`);
   const bytes = Buffer.concat(chunks);
-  if (bytes.length > MAX_FILE_BYTES)
-    throw new Error(`it is larger than the limit of ${MAX_FILE_BYTES} bytes`);
   // PowerShell redirects output as UTF-16.
   const encoding = { fffe: 'utf-16le', feff: 'utf-16be' }[bytes.toString('hex', 0, 2)] ?? 'utf-8';
   return new TextDecoder(encoding).decode(bytes);
 }
 
-function textRows(text: string): Row[] {
-  return text.split(/\r\n?|\n/).flatMap((raw, index) => {
-    const line = raw.trim();
-    if (NOTHING.test(line)) return [];
-    // Only one separator counts, so that `orders;0;1,200` is refused and not misread.
-    const parts = NODE_LINE.exec(line)?.slice(1) ?? line.split(/[,;\t]/.exec(line)?.[0] ?? /\s+/);
-    const fields = parts.map((field) => field.trim().replace(/^"(.*)"$/, '$1'));
-    while (fields.at(-1) === '') fields.pop();
-    return { where: `line ${index + 1}`, fields };
-  });
-}
-
-/** A header decides which columns count, and their order. */
-function byHeader(rows: readonly Row[]): readonly Row[] {
-  const [header, ...body] = rows;
-  const titles = header?.fields.map((title) => title.toLowerCase()) ?? [];
-  if (header === undefined || !titles.includes('topic') || !titles.includes('partition')) return rows;
-  const offsets = titles.filter((title) => title.endsWith('offset'));
-  if (offsets.length !== 1)
-    throw new Error(`${header.where} names ${offsets.length} columns of offsets; expected one`);
-  const columns = ['group', 'topic', 'partition', ...offsets]
-    .map((title) => titles.indexOf(title))
-    .filter((n) => n >= 0);
-  return body.map(({ where, fields }) => {
-    if (fields.length > titles.length)
-      throw new Error(`${where} has ${fields.length} fields; expected ${titles.length}, as in the header`);
-    return { where, fields: columns.map((n) => fields[n] ?? '') };
-  });
-}
-
-function jsonRows(text: string): Row[] {
-  const entries: unknown = JSON.parse(text);
-  if (!Array.isArray(entries))
-    throw new Error('it contains a JSON object; expected a list of { topic, partition, nextOffset }');
-  return entries.map((entry: Readonly<Record<string, unknown>> | null, index) => {
-    const where = `entry ${index + 1}`;
-    const { topic, partition, nextOffset } = entry ?? {};
-    if (typeof topic !== 'string' || nextOffset === undefined)
-      throw new Error(`${where}: expected { topic, partition, nextOffset }`);
-    return { where, fields: [topic, partition, nextOffset].map(String) };
-  });
-}
-
-/** The rows of the group, without its name. The file of one group can be loaded for any other. */
-function rowsOfGroup(rows: readonly Row[], group: string | undefined): readonly Row[] {
-  if (rows.length === 0) throw new Error('it contains no offsets; expected lines of topic,partition,offset');
-  const hasGroups = rows[0]?.fields.length === 4;
-  const odd = rows.find(({ fields }) => fields.length !== (hasGroups ? 4 : 3));
-  if (odd !== undefined) {
-    throw new Error(
-      `${odd.where} has ${odd.fields.length} fields; expected ${hasGroups ? 'group,' : ''}topic,partition,offset`,
-    );
-  }
-  if (!hasGroups) return rows;
-  const groups = [...new Set(rows.map(({ fields: [name = ''] }) => name))];
-  const own = rows.filter(({ fields: [name] }) => groups.length === 1 || name === group);
-  if (own.length === 0)
-    throw new Error(
-      `it contains several groups; choose one of ${shortList(groups.map((name) => excerpt(name)))}`,
-    );
-  return own.map(({ where, fields }) => ({ where, fields: fields.slice(1) }));
-}
-
-function offsetsIn(rows: readonly Row[]): NextOffset[] {
-  const offsets = new Map<string, NextOffset>();
-  for (const { where, fields } of rows) {
-    const [topic = '', partition = '', offset = ''] = fields;
-    const numberIn = (name: string, text: string, max: number): number => {
-      if (/^\d+$/.test(text) && Number(text) <= max) return Number(text);
+/** The rows with offsets: at least one, and all with a group or all without. */
+function* checkedRows(text: string): Generator<Row> {
+  let length: number | undefined;
+  for (const row of rowsIn(text)) {
+    const { where, fields } = row;
+    if (length !== undefined && isTotal(row)) continue;
+    const expected = `expected ${length === 4 ? 'group,' : ''}topic,partition,offset`;
+    if (fields.length === 1 || (length === undefined && !mayBeOffset(row) && fields.length !== 3)) {
       throw new Error(
-        `${where}: the ${name} is ${excerpt(text)}; expected a whole number from 0 to ${max}, in plain digits`,
+        `${where} is ${excerpt(row.text)}; ${expected}. If it is a title or a note, start it with #`,
       );
-    };
-    if (!isLegalTopicName(topic))
-      throw new Error(`${where}: the topic is ${excerpt(topic)}; expected the characters a-z A-Z 0-9 . _ -`);
-    const at = {
-      topic,
-      partition: numberIn('partition', partition, MAX_INT),
-      nextOffset: numberIn('offset', offset, Number.MAX_SAFE_INTEGER),
-    };
-    const earlier = offsets.get(keyOf(at))?.nextOffset ?? at.nextOffset;
+    }
+    length ??= fields.length === 4 ? 4 : 3;
+    if (fields.length !== length) {
+      if (TOTAL.test(fields[0] ?? '') && fields.length < length)
+        throw new Error(
+          `${where} looks like a total; remove it, or else give it the fields of the other rows`,
+        );
+      const isGrouped = fields.length > length && /^\d{3}$/.test(fields.at(-1) ?? '');
+      throw new Error(
+        `${where} has ${fields.length} fields; ${expected}${isGrouped ? ', with the offset in plain digits' : ''}`,
+      );
+    }
+    yield row;
+  }
+  if (length === undefined)
+    throw new Error('it contains no offsets; expected lines of topic,partition,offset');
+}
+
+/** A row of sums that leaves the partition empty, so it is not meant as an offset. */
+function isTotal({ fields }: Row): boolean {
+  return fields.at(-2) === '' && fields.some((field) => TOTAL.test(field));
+}
+
+/** Null if the file names no groups. The file of one group can be loaded for any other. */
+function groupToTake(rows: Iterable<Row>, wanted: string | undefined): string | null {
+  const groups = new Set<string>();
+  for (const { fields } of rows) {
+    const [group = ''] = fields;
+    if (fields.length === 3) return null;
+    if (group === wanted) return group;
+    if (groups.size <= MAX_NAMED_GROUPS) groups.add(group);
+  }
+  const [only = '', second] = groups;
+  if (second === undefined) return only;
+  const names = Array.from(groups, (group, n) => (n < MAX_NAMED_GROUPS ? excerpt(group) : '...'));
+  throw new Error(`it contains several groups; choose one of ${names.join(', ')}`);
+}
+
+function offsetsIn(rows: Iterable<Row>, group: string | null): NextOffset[] {
+  const offsets = new Map<string, NextOffset>();
+  let sum = 0;
+  for (const row of rows) {
+    const { where, fields } = row;
+    if (group !== null && fields[0] !== group) continue;
+    const at = offsetOf(row);
+    const key = keyOf(at);
+    // A topic may have this name, too. Its rows would start with partition 0.
+    const isSum = sum > 0 && at.nextOffset === sum && TOTAL.test(at.topic);
+    if (isSum && at.partition > 0 && !offsets.has(keyOf({ ...at, partition: 0 })))
+      throw new Error(`${where} is the total of the rows above it, not a topic; remove it`);
+    const earlier = offsets.get(key)?.nextOffset ?? at.nextOffset;
     if (earlier !== at.nextOffset)
       throw new Error(
-        `${where}: ${keyOf(at)} already has the offset ${earlier}; expected one offset per partition`,
+        `${where}: ${key} already has the offset ${earlier}; expected one offset per partition`,
       );
-    offsets.set(keyOf(at), at);
+    offsets.set(key, at);
+    if (offsets.size > MAX_OFFSETS) throw new Error(`it has more than the limit of ${MAX_OFFSETS} offsets`);
+    sum += at.nextOffset;
   }
   return [...offsets.values()];
+}
+
+function offsetOf(row: Row): NextOffset {
+  const { where, fields } = row;
+  const [topic = '', partition = '', offset = ''] = fields.slice(-3);
+  const wrong = (name: string, text: string, expected: string): Error => {
+    const hint =
+      /^\d+$/.test(offset) || mayBeOffset(row) ? '' : '. If it is a title or a note, start it with #';
+    return new Error(`${where}: the ${name} is ${excerpt(text)}; expected ${expected}${hint}`);
+  };
+  const numberIn = (name: string, text: string, max: number): number => {
+    if (/^\d+$/.test(text) && Number(text) <= max) return Number(text);
+    throw wrong(name, text, `a whole number from 0 to ${max}, in plain digits`);
+  };
+  if (!isLegalTopicName(topic)) throw wrong('topic', topic, 'the characters a-z A-Z 0-9 . _ -');
+  return {
+    topic,
+    partition: numberIn('partition', partition, MAX_INT),
+    nextOffset: numberIn('offset', offset, Number.MAX_SAFE_INTEGER),
+  };
 }

@@ -50,12 +50,19 @@ export function setUpAdmin(settings: AdminSettings, options: AdminOptions): Admi
     ...client,
     usesZookeeper,
     storage: storageIn(new Map(Object.entries(given)), usesZookeeper),
+    commitIntervalMs: commitIntervalIn(given['auto.commit.interval.ms']),
     codecs: codecsWith(options.codecs ?? {}),
     signal: options.signal ?? new AbortController().signal,
     timeoutMs,
     serverTimeoutMs,
     onProgress,
   };
+}
+
+/** A wrong value is ignored, as are all settings that only members need. */
+function commitIntervalIn(value: unknown): number | undefined {
+  const ms = Number(value);
+  return ms > 0 ? ms : undefined;
 }
 
 function storageIn(given: ReadonlyMap<string, unknown>, usesZookeeper: boolean): OffsetsStorage | null {

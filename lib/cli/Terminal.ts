@@ -1,13 +1,15 @@
-import type { Writable } from 'node:stream';
+import { addAbortSignal, type Readable, type Writable } from 'node:stream';
 
 import type { Progress } from '../admin/types';
 import { messageLine } from '../common/consoleLogger';
 import { silentLogger, type Logger } from '../common/logger';
 import { printable } from '../common/printable';
+import { wrapped } from './textWidth';
 
 type Output = Writable & { readonly isTTY?: boolean; readonly columns?: number };
 
-export interface Outputs {
+export interface Streams {
+  readonly stdin: Readable & { readonly isTTY?: boolean };
   readonly stdout: Output;
   readonly stderr: Output;
 }
@@ -25,6 +27,8 @@ export class Terminal {
     warn: (message, fields) => this.note(`Warning: ${messageLine(message, fields)}`),
     error: (message, fields) => this.note(`Error: ${messageLine(message, fields)}`),
   };
+  /** Node opens standard input when it is first used. */
+  readonly #streams: Pick<Streams, 'stdin'>;
   readonly #stdout: Output;
   readonly #stderr: Output;
   #progress = '';
@@ -32,7 +36,9 @@ export class Terminal {
   /** Whether the cursor is at the end of the progress line. */
   #isDrawn = false;
 
-  constructor({ stdout, stderr }: Outputs) {
+  constructor(streams: Streams) {
+    const { stdout, stderr } = streams;
+    this.#streams = streams;
     this.#stdout = stdout;
     this.#stderr = stderr;
     // `write` rejects with the same error.
@@ -41,6 +47,17 @@ export class Terminal {
 
   get isInteractive(): boolean {
     return this.#stdout.isTTY === true;
+  }
+
+  /** Of standard output, as of now. */
+  get width(): number {
+    return widthOf(this.#stdout);
+  }
+
+  input(signal: AbortSignal): Readable {
+    const { stdin } = this.#streams;
+    if (stdin.isTTY === true) this.note('Reading standard input until Ctrl-D.');
+    return addAbortSignal(signal, stdin);
   }
 
   /** Writes data as it is. Resolves when it has been flushed. */
@@ -67,7 +84,7 @@ export class Terminal {
 
   note(line: string): void {
     this.#clearLine();
-    this.#stderr.write(`${printable(line)}\n`);
+    this.#stderr.write(`${wrapped(printable(line), widthOf(this.#stderr)).join('\n')}\n`);
   }
 
   noteErrors(errors: readonly string[]): void {
@@ -99,4 +116,9 @@ export class Terminal {
     if (this.#isDrawn) this.#stderr.write(CLEAR_LINE);
     this.#isDrawn = false;
   }
+}
+
+/** Pipes and files have no limit. Some terminals report 0 columns. */
+function widthOf({ isTTY = false, columns = 0 }: Output): number {
+  return isTTY && columns > 0 ? columns : Infinity;
 }

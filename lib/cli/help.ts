@@ -1,5 +1,6 @@
 import type { Command } from './Command';
 import { COMMON_OPTIONS, OPTIONS, type Option, type OptionName } from './options';
+import { wrapped } from './textWidth';
 
 const EXIT_CODES = [
   'Exit codes:',
@@ -9,17 +10,17 @@ const EXIT_CODES = [
   '  3  the output is incomplete; standard error says why',
 ];
 
-export function generalHelp(commands: ReadonlyMap<string, Command>): string[] {
+export function generalHelp(commands: ReadonlyMap<string, Command>, width: number): string[] {
   return [
     'Inspects and repairs Kafka consumer groups, in ZooKeeper or at the brokers.',
     '',
     'Usage: zkconsumer COMMAND [option]...',
     '',
     'Commands (zkconsumer COMMAND --help explains each):',
-    ...Array.from(commands, ([name, { summary }]) => `  ${name.padEnd(16)}${summary}`),
+    ...[...commands].flatMap(([name, { summary }]) => entryLines(`  ${name.padEnd(16)}`, summary, width)),
     '',
     'Options:',
-    ...[...COMMON_OPTIONS, 'group' as const, 'watch' as const].map(optionLine),
+    ...optionLines([...COMMON_OPTIONS, 'version', 'group', 'watch'], width),
     '',
     'Examples:',
     ...Array.from(commands, ([name, { examples }]) => `  zkconsumer ${name} ${examples[0]}`),
@@ -28,12 +29,12 @@ export function generalHelp(commands: ReadonlyMap<string, Command>): string[] {
   ];
 }
 
-export function commandHelp(name: string, { summary, options, examples }: Command): string[] {
+export function commandHelp(name: string, { summary, options, examples }: Command, width: number): string[] {
   return [
-    `zkconsumer ${name}: ${summary}`,
+    ...wrapped(`zkconsumer ${name}: ${summary}`, width),
     '',
     'Options:',
-    ...[...options, ...COMMON_OPTIONS].map(optionLine),
+    ...optionLines([...options, ...COMMON_OPTIONS], width),
     '',
     'Examples:',
     ...examples.map((example) => `  zkconsumer ${name} ${example}`),
@@ -42,7 +43,19 @@ export function commandHelp(name: string, { summary, options, examples }: Comman
   ];
 }
 
-function optionLine(name: OptionName): string {
-  const { short, value = '', help }: Option = OPTIONS[name];
-  return `  ${short === undefined ? '   ' : `-${short},`} ${`--${name} ${value}`.padEnd(28)}${help}`;
+function optionLines(names: readonly OptionName[], width: number): string[] {
+  return names.flatMap((name) => {
+    const { short, value = '', help }: Option = OPTIONS[name];
+    return entryLines(
+      `  ${short === undefined ? '   ' : `-${short},`} ${`--${name} ${value}`.padEnd(28)}`,
+      help,
+      width,
+    );
+  });
+}
+
+function entryLines(head: string, text: string, width: number): string[] {
+  return wrapped(text, width - head.length).map(
+    (line, n) => (n === 0 ? head : ' '.repeat(head.length)) + line,
+  );
 }

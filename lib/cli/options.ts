@@ -25,6 +25,7 @@ export const OPTIONS = {
   'command-config': { value: 'FILE', help: "a consumer's properties file, for TLS, SASL and other settings" },
   json: { short: 'J', help: 'print JSON' },
   help: { short: 'h', help: 'print this text' },
+  version: { short: 'V', help: 'print the version' },
   group: { value: 'GROUP', short: 'G', help: 'the consumer group' },
   topic: { value: 'TOPIC', short: 't', multiple: true, help: 'the topic' },
   'offsets-storage': { value: 'STORE', help: 'where the members commit: zookeeper or kafka' },
@@ -41,7 +42,10 @@ export const OPTIONS = {
     help: 'to the first message from this time, such as 2026-03-01T08:00; UTC unless it has a zone',
   },
   'by-duration': { value: 'DURATION', help: 'to the first message of the last PT1H30M, or 1h30m' },
-  'from-file': { value: 'FILE', help: 'take the offsets from lines of topic,partition,offset' },
+  'from-file': {
+    value: 'FILE',
+    help: 'take the offsets from lines of topic,partition,offset; - is standard input',
+  },
   execute: { help: 'write the offsets' },
   'dry-run': { help: 'only print the plan' },
   'from-beginning': { help: 'start at the oldest message where the group has no offset' },
@@ -55,7 +59,7 @@ export const OPTIONS = {
   'print-offset': { short: 'O', help: 'print the offset, followed by the key delimiter' },
   'print-null': { short: 'Z', help: 'print a missing key or value as NULL' },
   'max-messages': { value: 'N', short: 'c', help: 'exit after N messages' },
-  'exit-at-end': { short: 'e', help: 'exit at the end of the partitions' },
+  'exit-at-end': { short: 'e', help: 'exit at the end of the partitions; fails if a topic does not exist' },
 } as const satisfies Record<string, Option>;
 
 export type OptionName = keyof typeof OPTIONS;

@@ -1,3 +1,6 @@
+import { readFile } from 'node:fs/promises';
+import path from 'node:path';
+
 import { GroupAdmin } from '../admin/GroupAdmin';
 import { ConnectorError } from '../common/errors';
 import { errorCode, errorText } from '../common/errorText';
@@ -12,7 +15,7 @@ import { verify } from './commands/verify';
 import { commandHelp, generalHelp } from './help';
 import { COMMON_OPTIONS, parseCommandLine, usageError, type Values } from './options';
 import { wholeNumber } from './optionValues';
-import { Terminal, type Outputs } from './Terminal';
+import { Terminal, type Streams } from './Terminal';
 
 const COMMANDS: ReadonlyMap<string, Command> = new Map([
   ['groups', groups],
@@ -43,10 +46,10 @@ const SETTINGS = [
 /** Runs `zkconsumer`, and resolves with its exit code. */
 export async function runCommandLine(
   args: readonly string[],
-  outputs: Outputs,
+  streams: Streams,
   signal: AbortSignal,
 ): Promise<number> {
-  const terminal = new Terminal(outputs);
+  const terminal = new Terminal(streams);
   try {
     return await run(args, terminal, signal);
   } catch (error) {
@@ -74,17 +77,21 @@ async function run(args: readonly string[], terminal: Terminal, signal: AbortSig
     words: [name, extra],
     values,
   } = parseCommandLine(args);
+  if (values.version) {
+    await terminal.print([await version()]);
+    return EXIT.ok;
+  }
   if (name === undefined || name === 'help') {
     if (name === undefined && args.length > 0 && !values.help)
       throw usageError(`The command is missing${rightNames('', [...COMMANDS.keys()])}`);
-    await terminal.print(generalHelp(COMMANDS));
+    await terminal.print(generalHelp(COMMANDS, terminal.width));
     return args.length === 0 ? EXIT.usage : EXIT.ok;
   }
   const command = COMMANDS.get(name);
   if (command === undefined)
     throw usageError(`Unknown command ${excerpt(name)}${rightNames(name, [...COMMANDS.keys()])}`);
   if (values.help) {
-    await terminal.print(commandHelp(name, command));
+    await terminal.print(commandHelp(name, command, terminal.width));
     return EXIT.ok;
   }
   if (extra !== undefined)
@@ -100,6 +107,11 @@ async function run(args: readonly string[], terminal: Terminal, signal: AbortSig
   const admin = (): GroupAdmin =>
     new GroupAdmin(settings, { logger: terminal.logger, onProgress: terminal.progress, signal, ...limit });
   return command.run({ values, settings, admin, terminal, signal });
+}
+
+async function version(): Promise<string> {
+  const manifest = await readFile(path.join(__dirname, '../../package.json'), 'utf8');
+  return (JSON.parse(manifest) as { readonly version: string }).version;
 }
 
 async function settingsOf(values: Values): Promise<Invocation['settings']> {

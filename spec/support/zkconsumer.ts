@@ -1,7 +1,7 @@
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
-import { PassThrough, type Writable } from 'node:stream';
+import { PassThrough, Readable, type Writable } from 'node:stream';
 
 import { runCommandLine } from '../../lib/cli/runCommandLine';
 
@@ -22,20 +22,24 @@ export interface RunningCommand extends Printed {
 /** Starts `zkconsumer` in this process. A string is split at its spaces. */
 export function startZkconsumer(
   line: string | readonly string[],
-  options: { isTTY?: boolean; stdout?: Writable } = {},
+  options: { isTTY?: boolean; columns?: number; stdin?: Readable; stdout?: Writable } = {},
 ): RunningCommand {
   const args = typeof line === 'string' ? line.split(' ') : line;
   const limit =
     args[0] === 'consume' || args.includes('--timeout') ? [] : ['--timeout', String(LONG_TIMEOUT.timeoutMs)];
   const printed = { stdout: '', stderr: '' };
   const output = (name: keyof Printed): Writable =>
-    Object.assign(new PassThrough({ encoding: 'utf8' }), { isTTY: options.isTTY }).on(
-      'data',
-      (text: string) => (printed[name] += text),
-    );
+    Object.assign(new PassThrough({ encoding: 'utf8' }), {
+      isTTY: options.isTTY,
+      columns: options.columns ?? 0,
+    }).on('data', (text: string) => (printed[name] += text));
   const stopping = new AbortController();
-  const outputs = { stdout: options.stdout ?? output('stdout'), stderr: output('stderr') };
-  const exited = runCommandLine([...args, ...limit], outputs, stopping.signal).finally(
+  const streams = {
+    stdin: options.stdin ?? Readable.from([]),
+    stdout: options.stdout ?? output('stdout'),
+    stderr: output('stderr'),
+  };
+  const exited = runCommandLine([...args, ...limit], streams, stopping.signal).finally(
     () => new Promise(setImmediate),
   );
   const stop = (): Promise<number> => {

@@ -15,6 +15,8 @@ export interface AdminSetup extends ClientSetup {
   readonly usesZookeeper: boolean;
   /** `offsets.storage`, if it was given. */
   readonly storage: OffsetsStorage | null;
+  /** `auto.commit.interval.ms`, if it was given. */
+  readonly commitIntervalMs: number | undefined;
   readonly codecs: Codecs;
   readonly signal: AbortSignal;
   readonly timeoutMs: number;

@@ -1,12 +1,18 @@
 import type { MetadataCache } from '../../cluster/MetadataCache';
+import { backoff } from '../../common/backoff';
+import { delay } from '../../common/delay';
 import { ConnectorError } from '../../common/errors';
 import { excerpt } from '../../common/excerpt';
 import { keyOf } from '../../common/partitionNames';
 import type { TopicPartition } from '../../common/types';
 import type { BrokerEndpoint } from '../../kafka/connection/brokerVersions';
-import { NONE } from '../../kafka/protocol/errorCodes';
+import { NONE, TOPIC_AUTHORIZATION_FAILED } from '../../kafka/protocol/errorCodes';
 import { LIST_OFFSETS, type OffsetQuery } from '../../kafka/protocol/listOffsets';
 import type { ClusterAccess } from './ClusterAccess';
+
+/** How long to ask again. A new leader needs a moment to be known, and to catch up with its replicas. */
+const ELECTION_MS = 2_500;
+const BACKOFF = { firstMs: 100, maxMs: 500 };
 
 /** By {@link keyOf}. Null if no message is as new as the requested time. */
 type LogOffsets = ReadonlyMap<string, number | null | ConnectorError>;
@@ -29,7 +35,7 @@ export async function logBounds(
 
 /** A partition may be listed several times. */
 export async function logOffsets(
-  { cluster, metadata, signal }: ClusterAccess,
+  { cluster, metadata, signal, serverTimeoutMs }: ClusterAccess,
   partitions: readonly TopicPartition[],
   time: OffsetQuery['time'],
 ): Promise<LogOffsets> {
@@ -41,23 +47,38 @@ export async function logOffsets(
     );
   }
   const offsets = new Map<string, number | null | ConnectorError>();
-  const led = new Map<string, TopicPartition>();
-  for (const at of partitions) {
+  const distinct = [...new Map(partitions.map((at) => [keyOf(at), at])).values()];
+  for (const at of distinct) {
     const leader = leaderOf(metadata, at);
-    if (ConnectorError.is(leader)) offsets.set(keyOf(at), leader);
-    else led.set(keyOf(at), at);
+    if (ConnectorError.is(leader) && !leader.retriable) offsets.set(keyOf(at), leader);
   }
-  await cluster.lookUpOffsets([...led.values()], {
-    time,
-    isolationLevel: 'read_uncommitted',
-    signal,
-    onOffset: (at, offset) => offsets.set(keyOf(at), offset),
-    onError: (at, error) => {
-      if (!ConnectorError.is(error)) throw error;
-      offsets.set(keyOf(at), error.context.brokerCode === NONE ? null : error);
-    },
-  });
-  return offsets;
+  const untilMs = performance.now() + Math.min(ELECTION_MS, serverTimeoutMs / 2);
+  let pending = distinct.filter((at) => !offsets.has(keyOf(at)));
+  for (let retries = 0; ; retries += 1) {
+    await cluster.lookUpOffsets(pending, {
+      time,
+      isolationLevel: 'read_uncommitted',
+      signal,
+      onOffset: (at, offset) => offsets.set(keyOf(at), offset),
+      onError: (at, error) => {
+        if (!ConnectorError.is(error)) throw error;
+        // Metadata may also have no error code for a partition whose leader is gone.
+        const isFromLeader = error.context.broker !== undefined;
+        offsets.set(keyOf(at), isFromLeader && error.context.brokerCode === NONE ? null : error);
+      },
+    });
+    pending = pending.filter((at) => mayBeElection(offsets.get(keyOf(at))));
+    const pauseMs = backoff(retries, BACKOFF);
+    if (pending.length === 0 || performance.now() + pauseMs > untilMs) return offsets;
+    await delay(pauseMs, signal);
+    if (signal.aborted) return offsets;
+  }
+}
+
+function mayBeElection(result: unknown): boolean {
+  return (
+    ConnectorError.is(result) && result.retriable && result.context.brokerCode !== TOPIC_AUTHORIZATION_FAILED
+  );
 }
 
 /** For partitions that the user names, which need not exist. */

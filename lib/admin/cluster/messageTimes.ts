@@ -44,19 +44,24 @@ export async function messageTimes(
     positions.map((at) => [placeOf(at), { at, offset: at.nextOffset }]),
   );
   const report = progressOf(access, 'reading timestamps', searches.size);
-  const byLeader = groupBy(searches.values(), ({ at }) => orThrow(leaderOf(orThrow(access.metadata), at)));
+  const byLeader = groupBy(searches.values(), ({ at }) => leaderOf(orThrow(access.metadata), at));
   await Promise.all(Array.from(byLeader, ([leader, led]) => searchAt(access, leader, led, report)));
   return (at) => searches.get(placeOf(at))?.time ?? null;
 }
 
 async function searchAt(
   access: ClusterAccess,
-  leader: BrokerEndpoint,
+  leader: BrokerEndpoint | ConnectorError,
   searches: readonly Search[],
   report: (finished: number) => void,
 ): Promise<void> {
+  // The leader may have changed since the ends of the logs were read.
+  const fail = (error: ConnectorError): void => searches.forEach((search) => (search.time = error));
+  if (ConnectorError.is(leader)) return fail(leader);
+  const versions = await orError(access.cluster.pool.versionsOf(leader));
+  if (ConnectorError.is(versions)) return fail(versions);
   // Timestamps came with version 2.
-  if (((await access.cluster.pool.versionsOf(leader)).of(FETCH) ?? 0) < 2) return;
+  if ((versions.of(FETCH) ?? 0) < 2) return;
   const queue = new PQueue({ concurrency: REQUESTS_PER_BROKER });
   for (const maxBytes of FETCH_SIZES) {
     const requests = withDistinctPartitions(searches.filter(({ time }) => time === undefined)).flatMap(

@@ -3,6 +3,7 @@ import { findCoordinator } from '../../cluster/findCoordinator';
 import { ConnectorError } from '../../common/errors';
 import { excerpt } from '../../common/excerpt';
 import { brokerAddress, type BrokerEndpoint } from '../../kafka/connection/brokerVersions';
+import { describeGroupRequest } from '../../kafka/protocol/describeGroups';
 import {
   CLUSTER_AUTHORIZATION_FAILED,
   GROUP_AUTHORIZATION_FAILED,
@@ -57,6 +58,24 @@ export class Coordinators {
     if (listed !== undefined) return listed.broker;
     const listsAll = !this.#hasOffsetsTopic || !this.#listsOnlyActive;
     return listsAll && errors.length === 0 ? null : this.find(group);
+  }
+
+  /**
+   * Why a group that is not listed may exist nevertheless: brokers leave out those that the client may not describe. Any
+   * broker tells that, because it checks the permission before it checks whether it is the coordinator.
+   */
+  async refusalOf(group: string): Promise<ConnectorError | null> {
+    if (this.#hasOffsetsTopic || !this.#canList) return null;
+    const { brokers, pool } = this.#cluster;
+    return brokers.askAny(
+      async (broker, signal) => {
+        const { errorCode } = await pool.request(broker, describeGroupRequest(group), { signal });
+        return errorCode === GROUP_AUTHORIZATION_FAILED
+          ? groupError(errorCode, 'DescribeGroups', broker, group)
+          : null;
+      },
+      { signal: this.#signal, among: brokers.inOrderToTry(brokers.advertised) },
+    );
   }
 
   async find(group: string): Promise<BrokerEndpoint> {

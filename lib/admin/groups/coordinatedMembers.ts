@@ -14,7 +14,14 @@ import {
   type DescribedGroup,
 } from '../../kafka/protocol/describeGroups';
 import { GROUP_ID_NOT_FOUND, NONE, UNSUPPORTED_VERSION } from '../../kafka/protocol/errorCodes';
+import { listGroupsRequest } from '../../kafka/protocol/listGroups';
 import { groupError } from './Coordinators';
+
+/** Kafka's tools for the types of groups that neither request for consumer groups describes, by protocol type. */
+const OTHER_TOOLS = new Map([
+  ['share', 'kafka-share-groups.sh'],
+  ['streams', 'kafka-streams-groups.sh'],
+]);
 
 /** The members of a group at its coordinator, whichever protocol they use. */
 export type CoordinatedMembers = Pick<DescribedConsumerGroup, 'state' | 'assignor' | 'members'> & {
@@ -22,7 +29,7 @@ export type CoordinatedMembers = Pick<DescribedConsumerGroup, 'state' | 'assigno
   readonly isManaged: boolean;
 };
 
-/** Kafka Connect, Schema Registry and share groups have other types. */
+/** Kafka Connect, Schema Registry, share groups and streams groups have other types. */
 export function isConsumerProtocol(protocolType: string): boolean {
   return protocolType === 'consumer' || protocolType === '';
 }
@@ -57,7 +64,27 @@ export async function coordinatedMembers(
         : groupError(errorCode, 'ConsumerGroupDescribe', broker, group),
     );
   }
+  // Share groups and streams groups are unknown to both requests, even while they have members.
+  const unknown = new Set(dead.filter((group) => !results.has(group)));
+  if (unknown.size === 0) return results;
+  const listed = await pool.request(broker, listGroupsRequest());
+  if (listed.errorCode !== NONE) {
+    for (const group of unknown) results.set(group, groupError(listed.errorCode, 'ListGroups', broker));
+  }
+  for (const { group, protocolType } of listed.groups) {
+    if (unknown.has(group) && !isConsumerProtocol(protocolType))
+      results.set(group, otherType(group, protocolType));
+  }
   return results;
+}
+
+function otherType(group: string, protocolType: string): ConnectorError {
+  const tool = OTHER_TOOLS.get(protocolType);
+  const what =
+    tool === undefined
+      ? `its protocol is ${excerpt(protocolType)}`
+      : `it is a ${protocolType} group; use Kafka's ${tool}`;
+  return new ConnectorError('BROKER_ERROR', `${excerpt(group)} is not a consumer group: ${what}`);
 }
 
 function classicMembers({
@@ -67,12 +94,7 @@ function classicMembers({
   protocolType,
   members,
 }: DescribedGroup): CoordinatedMembers | ConnectorError {
-  if (!isConsumerProtocol(protocolType)) {
-    return new ConnectorError(
-      'BROKER_ERROR',
-      `${excerpt(group)} is not a consumer group: its protocol is ${excerpt(protocolType)}`,
-    );
-  }
+  if (!isConsumerProtocol(protocolType)) return otherType(group, protocolType);
   try {
     const decoded = members.map(({ metadata, assignment, ...member }) => ({
       ...member,

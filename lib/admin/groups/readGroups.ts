@@ -56,9 +56,15 @@ export async function readAllGroups(
 
 /** One group, which need not exist. */
 export async function readGroup(access: ClusterAccess, group: string): Promise<GroupRecord> {
-  return (
-    await read(access, coordinatorsOf(access), { groups: [group], withNodes: [group] }, { isOverview: false })
-  )(group);
+  const coordinators = coordinatorsOf(access);
+  const names = { groups: [group], withNodes: [group] };
+  const record = (await read(access, coordinators, names, { isOverview: false }))(group);
+  // A ZooKeeper group needs no permission at the brokers, unless it commits there.
+  const needsBrokers = (access.storage ?? (record.hasNodes ? 'zookeeper' : 'kafka')) === 'kafka';
+  if (coordinators === null || record.kafka !== null || record.errors.length > 0 || !needsBrokers)
+    return record;
+  const refusal = await orError(coordinators.refusalOf(group));
+  return refusal === null ? record : { ...record, errors: [refusal] };
 }
 
 /** @throws ConnectorError GROUP_NOT_FOUND, or why nothing of the group could be read */

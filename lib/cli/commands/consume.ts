@@ -1,3 +1,4 @@
+import { assertTopicsExist } from '../../admin/assertTopicsExist';
 import type { KafkaStream } from '../../common/types';
 import type { ConnectorSettings } from '../../config/ConnectorConfig';
 import { ZookeeperConsumerConnector } from '../../ZookeeperConsumerConnector';
@@ -29,7 +30,8 @@ export const consume: Command = {
     const { values, terminal, signal } = invocation;
     const topics = required('topic', values.topic).flatMap(topicNames);
     const print = printer(invocation);
-    const connector = new ZookeeperConsumerConnector(settingsOf(invocation), {
+    const settings = settingsOf(invocation);
+    const connector = new ZookeeperConsumerConnector(settings, {
       logger: terminal.logger,
       signal,
     });
@@ -39,6 +41,8 @@ export const consume: Command = {
     });
     try {
       terminal.progress({ step: 'joining the group', done: 0, total: 0 });
+      // A missing topic would look like an empty one.
+      if (values['exit-at-end']) await assertTopicsExist(settings, topics, signal);
       const streams = await connector.createMessageStreams(new Map(topics.map((topic) => [topic, 1])));
       terminal.endProgress();
       await Promise.all([...streams.values()].flat().map(print));

@@ -39,7 +39,7 @@ export const describe: Command = {
     const group = required('group', values.group);
     const watch = watchOf(values);
     const rounds = watch ? admin().watchGroup(group, watch) : [await admin().describeGroup(group)];
-    return show(rounds, invocation, (description) => groupPage(description, values));
+    return show(rounds, invocation, (description) => groupPage(description, invocation));
   },
 };
 
@@ -65,16 +65,17 @@ async function show<Round extends { readonly errors: readonly string[] }>(
   return EXIT.ok;
 }
 
-function listPage({ groups: summaries }: GroupList, { values, settings }: Invocation): Page {
+function listPage({ groups: summaries }: GroupList, { values, settings, terminal }: Invocation): Page {
   const columns: Column<GroupSummary>[] = [
-    { title: 'GROUP', cell: ({ group }) => group },
-    { title: 'KIND', cell: ({ kind }) => kind },
+    { title: 'GROUP', overflow: 'above', cell: ({ group }) => group },
+    { title: 'KIND', dropped: 'last', cell: ({ kind }) => kind },
     { title: 'STATE', cell: ({ state }) => state },
     { title: 'MEMBERS', isNumber: true, cell: ({ members }) => members },
     { title: 'LAG', isNumber: true, cell: ({ lag }) => lag },
     ...timeColumns(values),
     {
       title: 'MARKS',
+      overflow: 'below',
       cell: (one) =>
         [
           ...(one.isLagComplete ? [] : ['lag-incomplete']),
@@ -85,33 +86,40 @@ function listPage({ groups: summaries }: GroupList, { values, settings }: Invoca
   const notes: string[] = [];
   if (summaries.length === 0) {
     notes.push(
-      `No groups were found.${settings['zookeeper.connect'] === undefined ? ' Groups in ZooKeeper need --zookeeper.' : ''}`,
+      `No groups were found. Brokers list only those that the client may describe.${settings['zookeeper.connect'] === undefined ? ' Groups in ZooKeeper need --zookeeper.' : ''}`,
     );
   }
   if (summaries.some(({ storesDiffer }) => storesDiffer))
     notes.push(`ZooKeeper and Kafka hold different offsets for some groups. ${CHOOSE_STORE}`);
-  return { lines: tableLines(columns, summaries), notes };
+  return { lines: tableLines(columns, summaries, terminal.width), notes };
 }
 
-function groupPage(description: GroupDescription, values: Values): Page {
+function groupPage(description: GroupDescription, { values, terminal }: Invocation): Page {
   const columns: Column<PartitionDescription>[] = [
     ...OFFSET_COLUMNS,
-    { title: 'LOG-END-OFFSET', isNumber: true, cell: ({ logEndOffset }) => logEndOffset },
+    {
+      title: 'LOG-END-OFFSET',
+      shortTitle: 'END',
+      dropped: 'last',
+      isNumber: true,
+      cell: ({ logEndOffset }) => logEndOffset,
+    },
     { title: 'LAG', isNumber: true, cell: ({ lag }) => lag },
-    { title: 'OWNER', cell: ({ owner }) => owner },
-    { title: 'STORE', cell: ({ store }) => store },
+    { title: 'OWNER', overflow: 'shortened', dropped: 'last', cell: ({ owner }) => owner },
+    { title: 'STORE', dropped: 'first', cell: ({ store }) => store },
     ...timeColumns(values),
-    { title: 'MARKS', cell: marksOf },
+    { title: 'MARKS', overflow: 'below', cell: marksOf },
   ];
   const notes = values.json ? [] : ['', totalOf(description)];
   if (description.storesDiffer)
     notes.push(`ZooKeeper and Kafka hold different offsets, so both are shown. ${CHOOSE_STORE}`);
-  return { lines: tableLines(columns, description.partitions), notes };
+  return { lines: tableLines(columns, description.partitions, terminal.width), notes };
 }
 
 function timeColumns({ watch }: Values): Column<Pick<GroupSummary, 'lagSeconds' | 'trend'>>[] {
   const age = {
     title: 'LAG-SECONDS',
+    shortTitle: 'LAG-S',
     isNumber: true,
     cell: ({ lagSeconds }: Pick<GroupSummary, 'lagSeconds'>) => lagSeconds,
   } as const;

@@ -1,4 +1,4 @@
-import { formatOffsets, loadOffsets } from '../../admin/offsetsFile';
+import { formatOffsets, loadOffsets, readOffsets } from '../../admin/offsetsFile';
 import type { OffsetChange, OffsetReset, OffsetsStorage, ResetOptions, ResetTarget } from '../../admin/types';
 import type { NextOffset } from '../../common/types';
 import { EXIT, type Command, type Invocation } from '../Command';
@@ -40,7 +40,7 @@ export const resetOffsets: Command = {
     const topics = topicsOf(values);
     const file = values['from-file'];
     if (file !== undefined) {
-      const offsets = selectOffsets(await loadOffsets(file, group), topics ?? 'all');
+      const offsets = selectOffsets(await offsetsFrom(file, group, invocation), topics ?? 'all');
       return printPlan(await admin().importOffsets(group, offsets, { execute }), invocation);
     }
     if (topics === undefined) throw usageError('Give --topic or --all-topics');
@@ -74,7 +74,7 @@ export const importOffsets: Command = {
   async run(invocation) {
     const { values, admin } = invocation;
     const group = required('group', values.group);
-    const offsets = await loadOffsets(required('from-file', values['from-file']), group);
+    const offsets = await offsetsFrom(required('from-file', values['from-file']), group, invocation);
     return printPlan(
       await admin().importOffsets(group, offsets, { execute: executeOf(values) ?? true }),
       invocation,
@@ -96,6 +96,17 @@ export const deleteGroup: Command = {
     return EXIT.ok;
   },
 };
+
+async function offsetsFrom(
+  file: string,
+  group: string,
+  { terminal, signal }: Invocation,
+): Promise<NextOffset[]> {
+  const { logger } = terminal;
+  if (file !== '-') return loadOffsets(file, group, { logger });
+  const source = { name: 'Standard input', open: () => terminal.input(signal) };
+  return readOffsets(source, group, logger).finally(() => signal.throwIfAborted());
+}
 
 function executeOf({ execute, 'dry-run': dryRun }: Values): boolean | undefined {
   if (execute && dryRun) throw usageError('Give --execute or --dry-run, not both');
@@ -134,7 +145,9 @@ function selectOffsets(
 
 async function printPlan(reset: OffsetReset, { values, terminal }: Invocation): Promise<number> {
   const { executed, stores, partitions } = reset;
-  await (values.json ? terminal.printJson(reset) : terminal.print(tableLines(PLAN, partitions)));
+  await (values.json
+    ? terminal.printJson(reset)
+    : terminal.print(tableLines(PLAN, partitions, terminal.width)));
   const outside = partitions.filter(({ newOffset, requestedOffset }) => newOffset !== requestedOffset).length;
   if (outside > 0)
     terminal.note(

@@ -92,7 +92,7 @@ describe.each(['zookeeper', 'coordinator'] as const)('a %s group', (kind) => {
     });
   });
 
-  it('shows the trend and the partitions that stand still with --watch', async () => {
+  it('shows the trend with --watch', async () => {
     const scene = await AdminScene.create(kind);
     await scene.commit([10, 5, 5]);
     const watch = startZkconsumer(`describe ${scene.address} --group ${scene.group} --watch --interval 0.1`);
@@ -100,8 +100,7 @@ describe.each(['zookeeper', 'coordinator'] as const)('a %s group', (kind) => {
       await waitFor(() => watch.stdout.includes('TREND'), { description: 'the first round' });
       await producer.send(scene.topic, 1, [{ value: 'more' }]);
       await scene.commit([10, 5, 10]);
-      const round =
-        / 0\/s +unowned\n.* \+[\d.]+\/s +unowned,standing-still\(\d+s\)\n.* -[\d.]+\/s +unowned\n/;
+      const round = / 0\/s +unowned\n.* \+[\d.]+\/s +unowned\n.* -[\d.]+\/s +unowned\n/;
       await waitFor(() => round.test(watch.stdout), {
         description: 'the trends',
         details: () => watch.stdout,

@@ -46,13 +46,55 @@ it('does not take a total with missing partitions for a falling lag', () => {
 it('counts a standstill from when messages wait, until the next commit', () => {
   const history = new LagHistory();
   const rounds = [round(5, 5), round(5, 5), round(5, 9), round(5, 9), round(5, 12), round(6, 12)];
-  const rows = rounds.flatMap((one, n) => history.ofGroup(one, n * 2000).partitions);
+  const rows = rounds.flatMap((one, n) => history.ofGroup(one, n * 100_000).partitions);
   expect(rows.map(({ stillSeconds, marks }) => [stillSeconds, ...marks])).toEqual([
     [0],
     [0],
     [0],
-    [2, 'standing-still'],
-    [4, 'standing-still'],
+    [100],
+    [200, 'standing-still'],
     [0],
   ]);
+});
+
+/** The seconds of half an hour in which a busy group is marked. */
+function markedSeconds(commitSeconds: number, givenMs?: number): number[] {
+  const history = new LagHistory(givenMs);
+  return Array.from({ length: 1800 }, (_, second) => second).filter((second) => {
+    const { partitions } = history.ofGroup(
+      round(second - (second % commitSeconds), second + 1),
+      second * 1000,
+    );
+    return partitions[0]?.marks.includes('standing-still');
+  });
+}
+
+it.each([5, 30, 60])('never marks a group that commits every %d s', (seconds) => {
+  expect(markedSeconds(seconds)).toEqual([]);
+});
+
+it('learns a longer interval from the first commit, unless it is given', () => {
+  expect(markedSeconds(300).at(-1)).toBe(299);
+  expect(markedSeconds(300, 300_000)).toEqual([]);
+});
+
+it.each([
+  [undefined, 121],
+  [20_000, 41],
+  [100, 31],
+])('marks a group that never commits, with the interval %p, after %d s', (givenMs, second) => {
+  expect(markedSeconds(Infinity, givenMs)[0]).toBe(second);
+});
+
+it('marks neither transaction markers nor offsets that the members do not use', () => {
+  const group = round(5, 7);
+  const partitions = group.partitions.flatMap((row): PartitionDescription[] => [
+    { ...row, lagSeconds: 0 },
+    { ...row, store: 'zookeeper' },
+    { ...row, partition: 1, marks: ['stale-offset'] },
+  ]);
+  const history = new LagHistory();
+  history.ofGroup({ ...group, partitions }, 0);
+  const later = history.ofGroup({ ...group, partitions }, 600_000);
+  expect(later.partitions.map(({ marks }) => marks)).toEqual([[], [], ['stale-offset']]);
 });

@@ -3,6 +3,7 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 
 import { formatOffsets, loadOffsets } from '../../../lib/admin';
+import { silentLogger } from '../../../lib/common/logger';
 
 const OFFSETS = [
   { topic: 'orders', partition: 0, nextOffset: 12 },
@@ -12,10 +13,10 @@ const CLEAN = formatOffsets(OFFSETS);
 const folder = mkdtempSync(path.join(tmpdir(), 'offsets-'));
 afterAll(() => rmSync(folder, { recursive: true }));
 
-function load(content: string | Buffer): Promise<unknown> {
+function load(content: string | Buffer, warn: (message: string) => void = () => undefined): Promise<unknown> {
   const file = path.join(folder, 'offsets.csv');
   writeFileSync(file, content);
-  return loadOffsets(file, 'billing');
+  return loadOffsets(file, 'billing', { logger: { ...silentLogger, warn } });
 }
 
 it.each<[string, string | Buffer]>([
@@ -26,6 +27,11 @@ it.each<[string, string | Buffer]>([
   ['a spreadsheet', 'sep=;\nTopic;Partition;Offset;\n"orders";"0";"12";\n;;;\n"orders";"1";"0";'],
   ['tabs, spaces and comments', '# before the release\n\norders\t0\t12\n  orders , 1 , 0  \norders 1 0'],
   ['columns in another order', 'Offset,Topic,Partition,Note\n12,orders,0,checked\n0,orders,1,'],
+  ['titles above a header', `Offsets of billing,,\nas of 1 March 2026\nTopic,Partition,Offset\n${CLEAN}`],
+  ['a row of sums', `${CLEAN}Total,,12`],
+  ['a row of sums below a group', 'old,orders,0,12\nold,orders,1,0\nGrand Total,,,"1,200"'],
+  ['separators within quotes', 'Note;Topic;Partition;Offset\n"a, b; c";orders;0;12\n;orders;1;0'],
+  ['JSON with other fields', JSON.stringify(OFFSETS.map((at) => ({ ...at, more: [{ text: '"],\\' }, 1] })))],
   ['several groups', 'other,orders,0,99\nbilling,orders,0,12\nbilling,orders,1,0\n'],
   [
     'ExportZkOffsets of another group',
@@ -47,7 +53,45 @@ it.each([
   ['a,orders,0,1\nb,orders,0,2', 'several groups; choose one of "a", "b"'],
   ['topic,partition,offset\norders,0,1,200', 'line 2 has 4 fields; expected 3'],
   ['TOPIC PARTITION CURRENT-OFFSET NEW-OFFSET', 'names 2 columns of offsets'],
+  ['orders,0,"1,156"', 'line 1: the offset is "1,156"'],
+  [
+    'orders,0,5\norders,1,1,156',
+    'line 2 has 4 fields; expected topic,partition,offset, with the offset in plain',
+  ],
+  ['Offsets,,\norders,0,1', 'line 1 is "Offsets,,"; expected topic,partition,offset. If it is a title'],
+  ['Offsets of billing\norders,0,1', 'If it is a title'],
+  ['orders,0,1\norders,1,2\nTotal,1,3', 'line 3 is the total of the rows above it'],
+  ['orders,0,1\nTotal,1', 'line 2 looks like a total'],
+  ['[{"topic":"t","partition":0,"nextOffset":1}', 'the JSON is malformed after entry 1'],
+  ['[{"topic":"t","partition":0,"nextOffset":1}][]', 'the JSON is malformed after entry 1'],
+  ['[]', 'it contains no offsets'],
   ['[null]', 'entry 1: expected { topic, partition, nextOffset }'],
 ])('refuses %j', async (content, reason) => {
   await expect(load(content)).rejects.toThrow(reason);
+});
+
+it('reads a topic that is called total', async () => {
+  expect(await load('orders,0,5\ntotal,0,5\ntotal,1,10')).toHaveLength(3);
+});
+
+it.each([
+  ['old,orders,0,1', [expect.stringContaining('of group "old"; they are used for "billing"')]],
+  ['old,orders,0,1\nbilling,orders,0,1', []],
+  [CLEAN, []],
+])('warns only if it takes the offsets of another group: %j', async (content, expected) => {
+  const warnings: string[] = [];
+  await load(content, (message) => warnings.push(message));
+  expect(warnings).toEqual(expected);
+});
+
+// The long line at the end would be another error.
+it.each([
+  ['2026-01-01 12:00:00 INFO some line of a log\n', 'line 1 is "2026-01-01'],
+  ['a,b,c\n', 'line 1: the partition is "b"'],
+  ['[{},', 'entry 1: expected'],
+  ['[', 'entry 1: expected'],
+  ['{"level":30}\n', 'it contains a JSON object'],
+  ['a,', 'line 1 is too long'],
+])('refuses a large file of %j at its start', async (piece, reason) => {
+  await expect(load(piece.repeat(1000) + 'x'.repeat(100_000))).rejects.toThrow(reason);
 });

@@ -1,0 +1,28 @@
+import { ConnectorError } from '../common/errors';
+import { isLegalTopicName } from '../zookeeper/paths';
+import { withCluster } from './cluster/ClusterAccess';
+import { unknownTopic } from './cluster/logOffsets';
+import { orError, orNull } from './cluster/orError';
+import { setUpAdmin } from './setUpAdmin';
+import type { AdminSettings } from './types';
+
+/**
+ * Rejects if a topic is known to be missing or forbidden. It joins no group and creates nothing. Illegal names and
+ * outages are left to the connector, which reports them better, or waits.
+ */
+export async function assertTopicsExist(
+  settings: AdminSettings,
+  topics: readonly string[],
+  signal: AbortSignal,
+): Promise<void> {
+  const found = await orError(
+    withCluster(setUpAdmin(settings, { logger: null, signal }), (access) =>
+      access.cluster.partitionsOf(topics.filter(isLegalTopicName), access.signal),
+    ),
+  );
+  for (const [topic, partitions] of orNull(found) ?? []) {
+    if (!ConnectorError.is(partitions)) {
+      if (partitions.length === 0) throw unknownTopic(topic);
+    } else if (!partitions.retriable) throw partitions;
+  }
+}
