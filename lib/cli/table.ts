@@ -11,7 +11,7 @@ export interface Column<Row> {
    * the last column go `below`. Without it, the column keeps its width.
    */
   readonly overflow?: 'above' | 'shortened' | 'below';
-  /** When the column is left out: `first` if all its cells are the same, or `last`, if nothing else helps. */
+  /** When the column is left out: `first` if all its values are the same, or `last`, if nothing else helps. */
   readonly dropped?: 'first' | 'last';
   readonly isNumber?: true;
   /** Null and empty cells become `-`, so that each row has all its fields. */
@@ -27,6 +27,7 @@ interface Filled extends Omit<Column<never>, 'cell'> {
 /** A longer name shifts only its own row. */
 const MAX_WIDTH = 100;
 const MIN_WIDTHS = { above: 10, shortened: 13, below: 0 };
+const EMPTY = '-';
 const GAP = '  ';
 
 /** @param width - of the terminal; Infinity for all columns in full, and one line per row */
@@ -38,7 +39,7 @@ export function tableLines<Row>(
   const shown = columnsWithin(
     width,
     columns.map(({ cell, ...column }) => {
-      const texts = rows.map((row) => printable(String(cell(row) ?? '')) || '-');
+      const texts = rows.map((row) => printable(String(cell(row) ?? '')) || EMPTY);
       const widths = texts.map(textWidth).filter((one) => one <= MAX_WIDTH || width < Infinity);
       return { ...column, texts, cellWidth: widths.reduce((max, one) => Math.max(max, one), 0) };
     }),
@@ -65,7 +66,7 @@ export function tableLines<Row>(
 /** Gives up as little as possible: first what is the same in each row, then long titles, and at last figures. */
 function columnsWithin(width: number, all: readonly Filled[]): readonly Filled[] {
   if (totalOf(all.map(fullWidth)) <= width) return all;
-  let columns = all.filter(({ dropped, texts }) => dropped !== 'first' || new Set(texts).size > 1);
+  let columns = all.filter(({ dropped, texts }) => dropped !== 'first' || new Set(texts).add(EMPTY).size > 2);
   if (totalOf(columns.map(fullWidth)) <= width) return columns;
   columns = columns.map((column) => ({ ...column, title: column.shortTitle ?? column.title }));
   for (const spare of columns.filter(({ dropped }) => dropped === 'last')) {

@@ -34,7 +34,7 @@ export function guarded(logger: Logger): Logger {
       try {
         // Do not pass `undefined`: a console would print it.
         if (fields === undefined) logger[level](message);
-        else Reflect.apply(logger[level], logger, argumentsOf(message, fields));
+        else logger[level](...(argumentsOf(message, fields) as Parameters<Logger[typeof level]>));
       } catch {
         // There is nowhere left to report it.
       }

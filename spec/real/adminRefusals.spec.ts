@@ -128,4 +128,5 @@ it('names the permission if the client may describe neither the group nor the of
     },
   );
   await expectRefusals(servers, 'g', 'needs Describe permission for the group');
+  await expect(admin.describeGroup('g')).rejects.toMatchObject({ code: 'BROKER_ERROR' });
 });

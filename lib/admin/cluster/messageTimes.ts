@@ -56,10 +56,11 @@ async function searchAt(
   report: (finished: number) => void,
 ): Promise<void> {
   // The leader may have changed since the ends of the logs were read.
-  const fail = (error: ConnectorError): void => searches.forEach((search) => (search.time = error));
-  if (ConnectorError.is(leader)) return fail(leader);
-  const versions = await orError(access.cluster.pool.versionsOf(leader));
-  if (ConnectorError.is(versions)) return fail(versions);
+  const versions = ConnectorError.is(leader) ? leader : await orError(access.cluster.pool.versionsOf(leader));
+  if (ConnectorError.is(versions)) {
+    for (const search of searches) search.time = versions;
+    return;
+  }
   // Timestamps came with version 2.
   if ((versions.of(FETCH) ?? 0) < 2) return;
   const queue = new PQueue({ concurrency: REQUESTS_PER_BROKER });
@@ -71,7 +72,7 @@ async function searchAt(
     await queue.addAll(
       requests.map((some) => async () => {
         if (isTooSmall) return;
-        await fetchFor(access, leader, some, maxBytes);
+        await fetchFor(access, orThrow(leader), some, maxBytes);
         const found = some.filter(({ time }) => time !== undefined).length;
         // The smallest size saves little, so it is not worth a round in which most partitions bring nothing.
         isTooSmall = maxBytes === FETCH_SIZES[0] && found < some.length / 2;

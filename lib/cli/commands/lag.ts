@@ -70,7 +70,7 @@ function listPage({ groups: summaries }: GroupList, { values, settings, terminal
     { title: 'GROUP', overflow: 'above', cell: ({ group }) => group },
     { title: 'KIND', dropped: 'last', cell: ({ kind }) => kind },
     { title: 'STATE', cell: ({ state }) => state },
-    { title: 'MEMBERS', isNumber: true, cell: ({ members }) => members },
+    { title: 'MEMBERS', dropped: 'last', isNumber: true, cell: ({ members }) => members },
     { title: 'LAG', isNumber: true, cell: ({ lag }) => lag },
     ...timeColumns(values),
     {
