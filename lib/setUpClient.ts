@@ -4,6 +4,7 @@ import { consoleLogger } from './common/consoleLogger';
 import { guarded, silentLogger, type Logger } from './common/logger';
 import { resolveConfig, type ResolvedConfig } from './config/resolveConfig';
 import { assertConnectorOptions, type ConnectorOptions } from './ConnectorOptions';
+import type { TlsSettings } from './security/connectionSecurity';
 
 /** What a client needs to talk to a cluster. */
 export interface ClientSetup {
@@ -16,10 +17,22 @@ export interface ClientSetup {
 /** Checks settings and options, and logs their warnings. Does not connect. */
 export function setUpClient(settings: unknown, options: ConnectorOptions): ClientSetup {
   assertConnectorOptions(options);
-  const resolved = resolveConfig(settings, options);
-  const { config, security, warnings } = resolved;
+  const resolved = resolveConfig(settings, options, (warning) => logger.warn(warning));
+  const { config, security, zookeeper, warnings } = resolved;
   const { logger: given = consoleLogger(config['group.id']) } = options;
-  const logger = guarded(given ?? silentLogger);
+  const logger: Logger = guarded(given ?? silentLogger);
   for (const warning of warnings) logger.warn(warning);
-  return { config, logger, connect: connectWith(config, security), openSession: openSessionWith(resolved) };
+  return {
+    config,
+    logger,
+    connect: withEachKey(security.tls, connectWith(config, security)),
+    openSession: withEachKey(zookeeper.tls, openSessionWith(resolved)),
+  };
+}
+
+function withEachKey<A extends unknown[], T>(
+  tls: TlsSettings | undefined,
+  open: (...args: A) => Promise<T>,
+): (...args: A) => Promise<T> {
+  return tls ? (...args) => tls.contexts.withEachKey(() => open(...args)) : open;
 }

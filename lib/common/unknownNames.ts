@@ -12,19 +12,32 @@ export function didYouMean(name: string, known: readonly string[]): string | und
  * errors.
  */
 export function nearestName<N extends string>(name: string, known: readonly N[]): N | undefined {
-  if (name.length > MAX_NAME) return undefined;
-  const sameWords = known.find(
-    (other) => wordsOf(other) === wordsOf(name) || lettersOf(other) === lettersOf(name),
-  );
-  if (sameWords !== undefined) return sameWords;
-  let nearest: N | undefined;
-  let nearestDistance = Math.min(3, Math.floor(name.length / 4)) + 1;
-  for (const other of known) {
-    if (Math.abs(other.length - name.length) >= nearestDistance) continue;
-    const distance = typingErrors(name.toLowerCase(), other.toLowerCase());
-    if (distance < nearestDistance) [nearest, nearestDistance] = [other, distance];
-  }
-  return nearest;
+  return nameMatcher(known)(name);
+}
+
+/** {@link nearestName} for many names: the known ones are prepared only once. */
+export function nameMatcher<N extends string>(known: readonly N[]): (name: string) => N | undefined {
+  const prepared = known.map((name) => ({
+    name,
+    words: wordsOf(name),
+    letters: lettersOf(name),
+    lower: name.toLowerCase(),
+  }));
+  return (name) => {
+    if (name.length > MAX_NAME) return undefined;
+    const [words, letters, lower] = [wordsOf(name), lettersOf(name), name.toLowerCase()];
+    const sameWords = prepared.find((other) => other.words === words || other.letters === letters);
+    if (sameWords !== undefined) return sameWords.name;
+    let nearest: N | undefined;
+    let nearestDistance = Math.min(3, Math.floor(name.length / 4)) + 1;
+    for (const other of prepared) {
+      while (nearestDistance > 0 && isWithin(nearestDistance - 1, lower, other.lower)) {
+        nearest = other.name;
+        nearestDistance--;
+      }
+    }
+    return nearest;
+  };
 }
 
 function wordsOf(name: string): string {
@@ -40,19 +53,19 @@ function lettersOf(name: string): string {
   return name.toLowerCase().replace(/[^a-z0-9]/g, '');
 }
 
-/** The number of insertions, deletions, replacements and swapped neighbours (optimal string alignment). */
-function typingErrors(a: string, b: string): number {
-  let before: readonly number[] = [];
-  let row: readonly number[] = Array.from({ length: b.length + 1 }, (_, column) => column);
-  for (let i = 1; i <= a.length; i++) {
-    const next = [i];
-    for (let j = 1; j <= b.length; j++) {
-      const replaced = (row[j - 1] ?? 0) + (a[i - 1] === b[j - 1] ? 0 : 1);
-      const swapped =
-        a[i - 1] === b[j - 2] && a[i - 2] === b[j - 1] ? (before[j - 2] ?? Infinity) + 1 : Infinity;
-      next.push(Math.min(replaced, swapped, (row[j] ?? 0) + 1, (next[j - 1] ?? 0) + 1));
-    }
-    [before, row] = [row, next];
+/** Whether this many insertions, deletions, replacements and swapped neighbours turn `a` from `i` on into `b` from `j` on. */
+function isWithin(errors: number, a: string, b: string, i = 0, j = 0): boolean {
+  if (Math.abs(a.length - i - (b.length - j)) > errors) return false;
+  while (i < a.length && a[i] === b[j]) {
+    i++;
+    j++;
   }
-  return row[b.length] ?? 0;
+  if (i === a.length || j === b.length) return true;
+  if (errors === 0) return false;
+  return (
+    isWithin(errors - 1, a, b, i + 1, j + 1) ||
+    isWithin(errors - 1, a, b, i + 1, j) ||
+    isWithin(errors - 1, a, b, i, j + 1) ||
+    (a[i] === b[j + 1] && a[i + 1] === b[j] && isWithin(errors - 1, a, b, i + 2, j + 2))
+  );
 }

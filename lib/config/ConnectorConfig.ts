@@ -585,10 +585,10 @@ export interface ConnectorConfig {
   readonly 'ssl.truststore.type'?: 'JKS' | 'PKCS12' | 'PEM';
 
   /**
-   * File with the trusted certificates. It is read once, when the connector is created. As in Java, the
-   * certificate of an intermediate issuer is enough, except with Node before 20.18 or 22.9, which needs the
-   * root certificate. Without this file and without `ssl.truststore.certificates`, the certificates that come
-   * with Node are trusted.
+   * File with the trusted certificates. It is read when the connector is created, and again for a new
+   * connection if it has changed. As in Java, the certificate of an intermediate issuer is enough, except
+   * with Node before 20.18 or 22.9, which needs the root certificate. Without this file and without
+   * `ssl.truststore.certificates`, the certificates that come with Node are trusted.
    * - Allowed: the path of a JKS, PKCS12 or PEM file
    * - Default: none
    */
@@ -619,8 +619,8 @@ export interface ConnectorConfig {
 
   /**
    * File with this client's private key and certificate, for brokers that require client certificates. In a
-   * PEM file, the certificates of its issuers follow the client's own. The file is read once, when the
-   * connector is created.
+   * PEM file, the certificates of its issuers follow the client's own. The file is read when the connector is
+   * created, and again for a new connection if it has changed.
    * - Allowed: the path of a JKS, PKCS12 or PEM file
    * - Default: none
    */
@@ -658,16 +658,16 @@ export interface ConnectorConfig {
   readonly 'ssl.key.password'?: string;
 
   /**
-   * TLS versions that may be used. They must include TLSv1.2 or TLSv1.3, and must not skip a version in
-   * between.
+   * TLS versions that may be used. They must include TLSv1.2 or TLSv1.3. Versions of SSL are left out, and so
+   * are those below a version that the list skips.
    * - Allowed: TLS versions separated by commas, such as "TLSv1.2,TLSv1.3"
    * - Default: TLSv1.2,TLSv1.3
    */
   readonly 'ssl.enabled.protocols'?: string;
 
   /**
-   * Cipher suites that may be used, in order of preference. The default is Node's own list. A TLS version
-   * without a suite in this list is not used.
+   * Cipher suites that may be used, in order of preference. The default is Node's own list. Suites that Node
+   * lacks are left out, with a warning. A TLS version without a suite in this list is not used.
    * - Allowed: names of cipher suites, from Java or OpenSSL, separated by commas
    * - Default: none
    */
@@ -684,7 +684,8 @@ export interface ConnectorConfig {
   /**
    * How to log in if `security.protocol` is `SASL_PLAINTEXT` or `SASL_SSL`. Without it, the mechanism is that
    * of the constructor option `sasl`, or else GSSAPI (Kerberos), as in Java. GSSAPI needs the npm package
-   * `kerberos`, and OAUTHBEARER needs the option `sasl`. Omit it for a custom mechanism.
+   * `kerberos`, and OAUTHBEARER needs `sasl.oauthbearer.token.endpoint.url` or the option `sasl`. Omit it for
+   * a custom mechanism.
    * - Allowed: "PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512", "GSSAPI" or "OAUTHBEARER"
    * - Default: none
    */
@@ -692,7 +693,7 @@ export interface ConnectorConfig {
 
   /**
    * The login to brokers, in the syntax of the JVM. Use PlainLoginModule for PLAIN, ScramLoginModule for the
-   * SCRAM mechanisms, and Krb5LoginModule for GSSAPI.
+   * SCRAM mechanisms, Krb5LoginModule for GSSAPI, and OAuthBearerLoginModule for OAUTHBEARER.
    * - Allowed: a login module with its options, such as
    *   org.apache.kafka.common.security.plain.PlainLoginModule required username="…" password="…";
    * - Default: none
@@ -715,6 +716,43 @@ export interface ConnectorConfig {
    * - Default: none
    */
   readonly 'sasl.kerberos.service.name'?: string;
+
+  /**
+   * Where OAUTHBEARER gets its tokens: an OAuth server that issues them for client credentials, or a file
+   * that contains one. The credentials are the options `clientId` and `clientSecret` in `sasl.jaas.config`.
+   * - Allowed: a URL that starts with https:, http: or file:
+   * - Default: none
+   */
+  readonly 'sasl.oauthbearer.token.endpoint.url'?: string;
+
+  /**
+   * The client id for the token endpoint. It replaces the option `clientId` in `sasl.jaas.config`.
+   * - Allowed: any text
+   * - Default: none
+   */
+  readonly 'sasl.oauthbearer.client.credentials.client.id'?: string;
+
+  /**
+   * The client secret for the token endpoint. It replaces the option `clientSecret` in `sasl.jaas.config`.
+   * - Allowed: any text
+   * - Default: none
+   */
+  readonly 'sasl.oauthbearer.client.credentials.client.secret'?: string;
+
+  /**
+   * The scope to request from the token endpoint. It replaces the option `scope` in `sasl.jaas.config`.
+   * - Allowed: any text
+   * - Default: none
+   */
+  readonly 'sasl.oauthbearer.scope'?: string;
+
+  /**
+   * Whether to URL-encode the client id and secret for the token endpoint. Some servers need this for secrets
+   * with characters such as `+` and `%`.
+   * - Allowed: true or false
+   * - Default: false
+   */
+  readonly 'sasl.oauthbearer.header.urlencode'?: boolean | 'true' | 'false';
 }
 
 /**

@@ -31,7 +31,7 @@ export function namesEncryption(text: string): boolean {
   return text.split(',').some((server) => /SSL$/i.test(PROTOCOL.exec(server.trim())?.[1] ?? ''));
 }
 
-const PROTOCOL = /^([\w.%-]*):\/\//;
+const PROTOCOL = /^([\w.%+-]*):\/\//;
 
 function parseServer(server: string): BootstrapServer {
   const shown = excerpt(server);

@@ -6,15 +6,16 @@ import { inspect } from 'node:util';
 import { ConnectorError } from '../common/errors';
 import { excerpt } from '../common/excerpt';
 import { shownValue } from '../common/shownValue';
-import { CONFIG_TABLE, type ConfigKey } from './configTable';
 import type { ConnectorConfig } from './ConnectorConfig';
 import { isSecretProperty } from './misplacedSecrets';
 import { decodePropertiesFile, parsePropertiesText, PropertiesSyntaxError } from './propertiesText';
+import { isSecretSetting } from './propertyNames';
 import { readProblem } from './readProblem';
 
 const MAX_FILE_BYTES = 1 << 20;
 const WARNING_PREFIX = 'while reading: ';
 const STRAY_PREFIX = 'stray line: ';
+const UNESCAPED_PREFIX = 'lost a backslash: ';
 
 /**
  * Reads the settings of a connector from a properties file of a JVM consumer, as java.util.Properties does. The file is
@@ -38,10 +39,11 @@ export async function loadConsumerProperties(file: string): Promise<ConnectorCon
   }
   const content = await contentOf(file);
   try {
-    const { properties, strays, warnings } = parsePropertiesText(content);
+    const { properties, strays, unescaped, warnings } = parsePropertiesText(content);
     const settings = Object.fromEntries(properties);
     for (const warning of warnings) addNote(settings, WARNING_PREFIX, `${subjectOf(file)}: ${warning}.`);
     for (const name of strays) addNote(settings, STRAY_PREFIX, name);
+    for (const name of unescaped) addNote(settings, UNESCAPED_PREFIX, name);
     Object.defineProperty(settings, inspect.custom, { value: () => withoutSecrets(settings, strays) });
     return settings as unknown as ConnectorConfig;
   } catch (error) {
@@ -54,8 +56,7 @@ function withoutSecrets(settings: object, strays: ReadonlySet<string>): object {
   return Object.fromEntries(
     Object.entries(settings).map(([name, value]: [string, unknown], index) => {
       if (strays.has(name)) return [`(hidden name ${index + 1})`, '(hidden)'];
-      const isSecret = Object.hasOwn(CONFIG_TABLE, name) && 'secret' in CONFIG_TABLE[name as ConfigKey];
-      return [name, isSecret || isSecretProperty(name, value) ? '(hidden)' : value];
+      return [name, isSecretSetting(name) || isSecretProperty(name, value) ? '(hidden)' : value];
     }),
   );
 }
@@ -76,6 +77,11 @@ export function readingWarnings(settings: object): string[] {
 /** The names that may be secrets, judging by the file that the settings were read from. */
 export function strayNames(settings: object): ReadonlySet<string> {
   return new Set(notesOf(settings, STRAY_PREFIX));
+}
+
+/** The names whose values have lost a backslash in the file that the settings were read from. */
+export function unescapedNames(settings: object): ReadonlySet<string> {
+  return new Set(notesOf(settings, UNESCAPED_PREFIX));
 }
 
 function notesOf(settings: object, prefix: string): string[] {

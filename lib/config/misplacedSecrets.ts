@@ -8,10 +8,11 @@ import type { Setting } from './settingTypes';
 
 // A password can end up in any setting, or on a line of its own. These rules decide what a message may quote.
 
-/** Parts of a login, of `zookeeper.auth`, of a private key and of a JSON Web Token. */
+/** Parts of a login, of `zookeeper.auth`, of a private key, of a JSON Web Token and of a connection string. */
 const SECRET_SYNTAX =
-  /(password|passphrase|secret|token)\W{0,3}=|(password|passphrase|secret|token)":|LoginModule\s|digest:[^:,]*:|PRIVATE KEY|\beyJ[\w-]{10}/i;
-const SECRET_NAME = /passw|passphrase|secret|token|credential|jaas|user\.info|\.auth$|\.key(\.pem)?$/i;
+  /(password|passphrase|secret|token|passwd|pwd|signature|(access|account|api|secret)[_-]?key)\W{0,3}=|[?&;]\s?(sig|key|pass|auth)=|(password|passphrase|secret|token)":|LoginModule\s|digest:[^:,]*:|PRIVATE KEY|\beyJ[\w-]{10}/i;
+const SECRET_NAME =
+  /passw|passphrase|pwd|secret|token|credential|jaas|(api|access)_?key|connection[._]?string|user\.info|\.auth$|\.key(\.pem)?$/i;
 const SECURITY_NAME = /(^|\.)(security|ssl|sasl)\./;
 
 /** What the values of security settings are made of, including common wrong ones. */
@@ -26,14 +27,20 @@ const MIN_PASSWORD_LENGTH = 6;
 
 /** Whether a property is secret, judging by its name or by the syntax of its value. It need not be a setting. */
 export function isSecretProperty(name: string, value: unknown): boolean {
-  return SECRET_NAME.test(name) || SECRET_SYNTAX.test(wholeText(value));
+  const text = wholeText(value);
+  return SECRET_NAME.test(name) || SECRET_SYNTAX.test(text) || hasLogin(text);
+}
+
+/** `user:password@host` or `https://token@host`. A password may contain any character, so this is generous. */
+function hasLogin(text: string): boolean {
+  return /[:/]/.test(text.slice(0, text.lastIndexOf('@') + 1));
 }
 
 /** Whether the value of a setting must be hidden if it is refused. */
 export function mayBeSecret(name: string, setting: Setting, given: ReadonlyMap<string, unknown>): boolean {
   const value = given.get(name);
   const text = wholeText(value).trim();
-  if (SECRET_SYNTAX.test(text) || isPasswordIn(given, text)) return true;
+  if (SECRET_SYNTAX.test(text) || hasLogin(text) || isPasswordIn(given, text)) return true;
   // These stand next to the passwords, so they are the most likely to get one.
   if (SECURITY_NAME.test(name)) return typeof value !== 'string' || !text.split(',').every(isSecurityTerm);
   // Names and addresses are free text, which cannot be told from a password.
@@ -69,7 +76,7 @@ function resemblesValue(word: string, setting: Setting): boolean {
 
 /** Whether the location of a file that cannot be read may be shown. Base64 contains slashes, too. */
 export function looksLikePath(text: string): boolean {
-  if (SECRET_SYNTAX.test(text)) return false;
+  if (SECRET_SYNTAX.test(text) || (text.includes('://') && hasLogin(text))) return false;
   if (/\.(jks|p12|pfx|pkcs12|pem|crt|cer|key|keystore|truststore|keytab|conf)["']?$/i.test(text)) return true;
   const folder = dirname(text);
   return /^(\.{0,2}|~)\/[a-z\d._/-]+$/.test(text) || (/\w/.test(folder) && existsSync(folder));

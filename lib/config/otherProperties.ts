@@ -36,11 +36,14 @@ export const NOT_NEEDED: ReadonlyMap<string, string> = new Map([
   ['sasl.kerberos.kinit.cmd', 'This client does not run kinit; with a keytab, it needs none.'],
   ['sasl.kerberos.min.time.before.relogin', 'With a keytab, a login gets a new ticket if it needs one.'],
   ['sasl.kerberos.ticket.renew.*', 'With a keytab, a login gets a new ticket if it needs one.'],
-  ['sasl.login.connect.timeout.ms', 'Tokens come from the function that you pass to `oauthBearer`.'],
-  ['sasl.login.read.timeout.ms', 'Tokens come from the function that you pass to `oauthBearer`.'],
-  ['sasl.login.refresh.*', 'Tokens come from the function that you pass to `oauthBearer`.'],
-  ['sasl.login.retry.*', 'Tokens come from the function that you pass to `oauthBearer`.'],
-  ['sasl.oauthbearer.*', 'Tokens come from the function that you pass to `oauthBearer`.'],
+  ['sasl.login.connect.timeout.ms', 'Getting a token from the endpoint may take 9 s in all.'],
+  ['sasl.login.read.timeout.ms', 'Getting a token from the endpoint may take 9 s in all.'],
+  ['sasl.login.refresh.*', 'A login gets a new token after 80% of the lifetime of the last one.'],
+  ['sasl.login.retry.*', 'A request for a token is repeated up to five times, with a fixed backoff.'],
+  [
+    'sasl.oauthbearer.*',
+    'Except those above, they are for checking tokens, or for assertions, which need `oauthBearer`.',
+  ],
 ]);
 
 /**
@@ -48,10 +51,6 @@ export const NOT_NEEDED: ReadonlyMap<string, string> = new Map([
  * is obvious.
  */
 export const NOT_SUPPORTED: ReadonlyMap<string, string> = new Map([
-  [
-    'config.providers',
-    'placeholders such as ${file:...} in other values are not replaced; read the values in your program',
-  ],
   ['interceptor.classes', 'messages are delivered as they are stored'],
   [
     'internal.leave.group.on.close',

@@ -3,8 +3,8 @@ import { isUtf8 } from 'node:buffer';
 import { Properties } from 'properties-file/parser';
 
 import { isSecretProperty, looksStray, shownName } from './misplacedSecrets';
-import { isKnownName } from './propertyNames';
-import { syntaxAdvice } from './settingText';
+import { isKnownName, MAX_WARNINGS } from './propertyNames';
+import { BACKSLASH_ADVICE, syntaxAdvice } from './settingText';
 
 const UTF8_MARK = Buffer.from([0xef, 0xbb, 0xbf]);
 const UTF16_MARKS = [Buffer.from([0xff, 0xfe]), Buffer.from([0xfe, 0xff])];
@@ -22,6 +22,8 @@ export interface PropertiesText {
   readonly properties: ReadonlyMap<string, string>;
   /** Names that may be secrets, or parts of them. */
   readonly strays: ReadonlySet<string>;
+  /** Names whose values have lost a backslash that was probably meant to stay. */
+  readonly unescaped: ReadonlySet<string>;
   /** About probable mistakes; without values, which may be passwords. */
   readonly warnings: readonly string[];
 }
@@ -50,6 +52,7 @@ export function parsePropertiesText(text: string): PropertiesText {
   const lineNumbers = new Map<string, number>();
   const warnings: string[] = [];
   const strays = new Set<string>();
+  const unescaped = new Set<string>();
   let expectsSecret = false;
   for (const { key, value, rawLines, startingLineNumber } of parseOrThrow(text)) {
     // The parser differs from Java here: in Java, a "#" at the start of the next line begins a comment.
@@ -65,12 +68,21 @@ export function parsePropertiesText(text: string): PropertiesText {
         `${shown} is in line ${before} and again in line ${startingLineNumber}; the last value is used`,
       );
     }
-    const advice = syntaxAdvice(value) ?? encodingAdvice(value);
+    if (losesBackslash(key, rawLines.join('\n'))) unescaped.add(key);
+    else unescaped.delete(key);
+    const advice = unescaped.has(key) ? BACKSLASH_ADVICE : (syntaxAdvice(value) ?? encodingAdvice(value));
     if (advice !== undefined) warnings.push(`${shown} in line ${startingLineNumber}: ${advice}`);
     properties.set(key, value);
     lineNumbers.set(key, startingLineNumber);
   }
-  return { properties, strays, warnings };
+  return { properties, strays, unescaped, warnings: warnings.slice(0, MAX_WARNINGS) };
+}
+
+/** Nobody escapes an ordinary letter on purpose, or means a tab or a line break in a path. */
+function losesBackslash(name: string, rawText: string): boolean {
+  const single = rawText.replaceAll('\\\\', '/');
+  const isPath = /\.(location|login\.config)$/.test(name) || /\b[a-z]\\?:\\/i.test(single);
+  return (isPath ? /\\[^u\W]/ : /\\[^utnrf\W]/).test(single);
 }
 
 /** Java reads the UTF-8 bytes of "é" as "Ã©" without any warning. */

@@ -1,4 +1,4 @@
-import { nearestName } from '../common/unknownNames';
+import { nameMatcher } from '../common/unknownNames';
 import { CONFIG_TABLE, type ConfigKey } from './configTable';
 import { looksStray, shownName } from './misplacedSecrets';
 import { NOT_NEEDED, NOT_SUPPORTED } from './otherProperties';
@@ -12,6 +12,16 @@ const SETTINGS_BY_NAME: ReadonlyMap<string, ConfigKey> = new Map(
     [javaName, name as ConfigKey],
   ]),
 );
+
+const nearestSetting = nameMatcher([...SETTINGS_BY_NAME.keys()]);
+
+const NOT_NEEDED_PREFIXES = [...NOT_NEEDED.keys()].flatMap((key) =>
+  key.endsWith('*') ? key.slice(0, -1) : [],
+);
+
+/** What these classes do in Java is built in. */
+const BUILT_IN_HANDLER =
+  /^org\.apache\.kafka\.common\.security\.oauthbearer\.(secured\.)?OAuthBearerLoginCallbackHandler$/;
 
 /** Options of kafka-node's consumers, and the settings that replace them. */
 const KAFKA_NODE_PROPERTIES: ReadonlyMap<string, ConfigKey> = new Map([
@@ -53,13 +63,33 @@ export function isExternalName(name: string): boolean {
   return name.startsWith('external');
 }
 
+/** Whether it is either name of a setting. */
+export function isSettingName(name: string): boolean {
+  return SETTINGS_BY_NAME.has(name);
+}
+
+export function isSecretSetting(name: string): boolean {
+  const key = SETTINGS_BY_NAME.get(name);
+  return key !== undefined && 'secret' in CONFIG_TABLE[key];
+}
+
+function isProviderName(name: string): boolean {
+  return /^config\.providers($|\..+\.(class$|param\.))/.test(name);
+}
+
 /** Whether a name is that of a setting, or of a property of the Java clients or of the application. */
 export function isKnownName(name: string): boolean {
-  return SETTINGS_BY_NAME.has(name) || NOT_SUPPORTED.has(name) || isNotNeeded(name) || isExternalName(name);
+  return (
+    isSettingName(name) ||
+    NOT_SUPPORTED.has(name) ||
+    isNotNeeded(name) ||
+    isProviderName(name) ||
+    isExternalName(name)
+  );
 }
 
 /** More warnings about names would only hide the other warnings. */
-const MAX_WARNINGS = 100;
+export const MAX_WARNINGS = 100;
 
 /** Warnings about properties that have no effect. */
 export function unknownNameWarnings(
@@ -67,12 +97,22 @@ export function unknownNameWarnings(
   given: ReadonlyMap<string, unknown>,
   strays: ReadonlySet<string>,
 ): string[] {
-  const reportable = names.filter((name) => !isNotNeeded(name));
+  const reportable = names.filter(
+    (name) => !isNotNeeded(name) && !isProviderName(name) && !isBuiltIn(name, given.get(name)),
+  );
   const warnings = reportable
     .slice(0, MAX_WARNINGS)
     .map((name) => unknownNameWarning(name, strays.has(name) || looksStray(name, given.get(name))));
   const more = reportable.length - warnings.length;
   return more === 0 ? warnings : [...warnings, `${more} more unknown properties have no effect.`];
+}
+
+function isBuiltIn(name: string, value: unknown): boolean {
+  return (
+    name === 'sasl.login.callback.handler.class' &&
+    typeof value === 'string' &&
+    BUILT_IN_HANDLER.test(value.trim())
+  );
 }
 
 /** The setting that an unknown name probably means. */
@@ -81,12 +121,11 @@ export function similarName(name: string): ConfigKey | undefined {
 }
 
 function suggestedName(name: string): string | undefined {
-  return KAFKA_NODE_PROPERTIES.get(name) ?? nearestName(name, [...SETTINGS_BY_NAME.keys()]);
+  return KAFKA_NODE_PROPERTIES.get(name) ?? nearestSetting(name);
 }
 
 function isNotNeeded(name: string): boolean {
-  if (NOT_NEEDED.has(name)) return true;
-  return [...NOT_NEEDED.keys()].some((key) => key.endsWith('*') && name.startsWith(key.slice(0, -1)));
+  return NOT_NEEDED.has(name) || NOT_NEEDED_PREFIXES.some((prefix) => name.startsWith(prefix));
 }
 
 /** Not an error, because properties files are shared with other clients. The JVM connector only warns, too. */

@@ -8,15 +8,16 @@ import type { BrokerSecurity } from '../security/connectionSecurity';
 import { namesEncryption } from './bootstrapServers';
 import { CONFIG_TABLE, settingIn, type ConfigKey, type ResolvedConfig } from './configTable';
 import { givenSettings, membershipIn, type GivenSettings } from './givenSettings';
-import { readingWarnings, strayNames } from './loadConsumerProperties';
+import { readingWarnings, strayNames, unescapedNames } from './loadConsumerProperties';
 import { mayBeSecret } from './misplacedSecrets';
+import { PLACEHOLDER_ADVICE, replacePlaceholders, type PlaceholderOutcome } from './placeholders';
 import { isExternalName, similarName, unknownNameWarnings } from './propertyNames';
-import { brokerSecurity } from './security/brokerSecurity';
+import { brokerSecurity, unusedSettings } from './security/brokerSecurity';
 import { insecureIgnoredSettings } from './security/insecureIgnoredSettings';
 import type { LoginOptions } from './security/loginOptions';
 import type { SecurityInput } from './security/securityInput';
 import { zookeeperSecurity, type ZookeeperSecurity } from './security/zookeeperSecurity';
-import { expectedText, noEffectText } from './settingText';
+import { BACKSLASH_ADVICE, expectedText, noEffectText } from './settingText';
 import type { Setting, IntSetting } from './settingTypes';
 import { readSettingValue, type ConfigValue } from './settingValue';
 
@@ -41,9 +42,16 @@ type Values = Map<string, ConfigValue | undefined>;
 /**
  * Checks the settings of a connector, adds the defaults and reads the files of certificates and keys. If anything is wrong,
  * it throws CONFIG_INVALID with all problems.
+ *
+ * @param warnLater - gets the warnings that arise after this call, about files that have changed
  */
-export function resolveConfig(input: unknown, logins: LoginOptions = {}): ConfigResult {
-  const properties = givenProperties(input);
+export function resolveConfig(
+  input: unknown,
+  logins: LoginOptions = {},
+  warnLater: (warning: string) => void = () => undefined,
+): ConfigResult {
+  const original = givenProperties(input);
+  const { properties, outcomes } = replacePlaceholders(original);
   const membership = membershipIn(properties);
   const settings: SettingsByName = new Map(
     Object.entries<Setting>(CONFIG_TABLE).map(([name, setting]) => [name, settingIn(membership, setting)]),
@@ -51,6 +59,7 @@ export function resolveConfig(input: unknown, logins: LoginOptions = {}): Config
   const givenParts = givenSettings(properties, membership);
   const { given } = givenParts;
   const unknown = [...given.keys()].filter((name) => !settings.has(name) && !isExternalName(name));
+  const hintFor = misspellingHints(unknown);
 
   const problems: string[] = [];
   const warnings = [
@@ -58,47 +67,100 @@ export function resolveConfig(input: unknown, logins: LoginOptions = {}): Config
     ...unknownNameWarnings(unknown, given, strayNames(input as object)),
     ...givenParts.warnings,
   ];
-  const values: Values = new Map();
-  for (const [name, setting] of settings) {
-    if (given.has(name)) {
-      const read = readSettingValue(setting, given.get(name), () => mayBeSecret(name, setting, given));
-      if ('problem' in read) problems.push(`${givenParts.nameOf(name)}: ${read.problem}`);
-      else values.set(name, read.value);
-      if ('dropped' in read) warnings.push(droppedWarning(name, read.dropped));
-    } else if (setting.default === 'required' && (setting.only ?? membership) === membership) {
-      problems.push(missingProblem(name, setting, givenParts, unknown));
-    }
-  }
+  const values = readValues({ settings, givenParts, outcomes, problems, warnings }, (name, setting) => {
+    if (setting.default !== 'required' || (setting.only ?? membership) !== membership) return;
+    problems.push(missingProblem(name, setting, givenParts, hintFor));
+  });
   fillDefaults(settings, given, values);
   lowerOthers(settings, values);
   problems.push(...combinationProblems(settings, givenParts, values));
-  const checked = securityInput({ given, unknown, values, problems, warnings });
+  const checked = securityInput({ original, given, values, hintFor, warnLater, problems, warnings });
   const security = brokerSecurity(checked, logins);
   const zookeeper = zookeeperSecurity(checked);
   const unknownValues = new Map(unknown.map((name) => [name, given.get(name)]));
   problems.push(...insecureIgnoredSettings(checked, unknownValues, security, zookeeper));
-  if (problems.length > 0) throw configError(problems);
+  if (problems.length > 0) throw configError(withBackslashAdvice(problems, unescapedNames(input as object)));
   // The loops have set a checked value for each name in the table.
   const config = Object.freeze(Object.fromEntries(values)) as unknown as ResolvedConfig;
   return { config, security, zookeeper, warnings: [...warnings, ...combinationWarnings(givenParts, config)] };
 }
 
-function securityInput(parts: {
-  readonly given: ReadonlyMap<string, unknown>;
-  readonly unknown: readonly string[];
-  readonly values: Values;
-  readonly problems: string[];
-  readonly warnings: string[];
-}): SecurityInput {
-  const { given, unknown, values, problems, warnings } = parts;
+/** Checks the given settings, and reports the others to `onMissing`. */
+function readValues(
+  parts: {
+    readonly settings: SettingsByName;
+    readonly givenParts: GivenSettings;
+    readonly outcomes: ReadonlyMap<string, PlaceholderOutcome>;
+    readonly problems: string[];
+    readonly warnings: string[];
+  },
+  onMissing: (name: string, setting: Setting) => void,
+): Values {
+  const { settings, givenParts, outcomes, problems, warnings } = parts;
+  const { given, nameOf } = givenParts;
+  const values: Values = new Map();
+  const unused = unusedSettings(given.get('security.protocol'));
+  for (const [name, setting] of settings) {
+    if (!given.has(name)) {
+      onMissing(name, setting);
+      continue;
+    }
+    const { isReplaced = false, problem, warning } = outcomes.get(nameOf(name)) ?? {};
+    const raw = given.get(name);
+    // A template has these lines also where they are not needed, and nothing fills them in there.
+    const isUnfilled = problem !== undefined || (typeof raw === 'string' && raw.trim() === '');
+    if (isUnfilled && unused.includes(name)) continue;
+    if (warning !== undefined) warnings.push(warning);
+    if (problem !== undefined) {
+      problems.push(problem);
+      continue;
+    }
+    const read = readSettingValue(setting, raw, () => isReplaced || mayBeSecret(name, setting, given));
+    if ('problem' in read)
+      problems.push(
+        `${nameOf(name)}: ${read.problem}${warning !== undefined ? `; ${PLACEHOLDER_ADVICE}` : ''}`,
+      );
+    else values.set(name, read.value);
+    if ('dropped' in read) warnings.push(droppedWarning(name, read.dropped));
+  }
+  return values;
+}
+
+function securityInput(
+  parts: Pick<SecurityInput, 'warnLater' | 'problems' | 'warnings'> & {
+    readonly original: ReadonlyMap<string, unknown>;
+    readonly given: ReadonlyMap<string, unknown>;
+    readonly values: Values;
+    readonly hintFor: (name: string) => string;
+  },
+): SecurityInput {
+  const { original, given, values, ...shared } = parts;
   return {
-    isGiven: (name) => given.has(name) && !unknown.includes(name),
+    ...shared,
+    isGiven: (name) => given.has(name) && Object.hasOwn(CONFIG_TABLE, name),
     valueOf: <K extends ConfigKey>(name: K) => values.get(name) as ResolvedConfig[K] | undefined,
     nameOf: (name) => name,
-    hintFor: (name) => misspellingHint(name, unknown),
-    problems,
-    warnings,
+    mayOpenPipes: true,
+    again: () =>
+      securityInput({ ...parts, values: withCurrentPasswords(values, original), problems: [], warnings: [] }),
   };
+}
+
+/** A renewed store may come with a new password, in a file that a provider reads. */
+function withCurrentPasswords(values: Values, original: ReadonlyMap<string, unknown>): Values {
+  const { properties, outcomes } = replacePlaceholders(original);
+  const current = new Map(values);
+  for (const [name, { isReplaced }] of outcomes) {
+    if (isReplaced && name.endsWith('.password')) current.set(name, String(properties.get(name)));
+  }
+  return current;
+}
+
+/** The warnings of a file are not logged if its settings are refused, so the problem itself must explain. */
+function withBackslashAdvice(problems: readonly string[], names: ReadonlySet<string>): string[] {
+  return problems.map((problem) =>
+    names.has(problem.slice(0, problem.indexOf(':'))) ? `${problem}; ${BACKSLASH_ADVICE}` : problem,
+  );
 }
 
 function configError(problems: readonly string[]): ConnectorError {
@@ -132,11 +194,11 @@ function missingProblem(
   name: string,
   setting: Setting,
   { given }: GivenSettings,
-  unknown: readonly string[],
+  hintFor: (name: string) => string,
 ): string {
   const isForBrokers = name === 'zookeeper.connect' && given.has('bootstrap.servers');
   const alternative = isForBrokers ? '; or group.membership=coordinator, for a group without ZooKeeper' : '';
-  return `${name}: is missing${misspellingHint(name, unknown)}; expected ${expectedText(setting)}${alternative}`;
+  return `${name}: is missing${hintFor(name)}; expected ${expectedText(setting)}${alternative}`;
 }
 
 function droppedWarning(name: string, dropped: readonly string[] = []): string {
@@ -180,10 +242,15 @@ function lowerOthers(settings: SettingsByName, values: Values): void {
   }
 }
 
-/** Points to an unknown property that is probably the missing setting. */
-function misspellingHint(name: string, unknown: readonly string[]): string {
-  const suggested = unknown.find((other) => similarName(other) === name);
-  return suggested === undefined ? '' : ` (found ${excerpt(suggested)} instead)`;
+/** The function points to an unknown property that is probably the missing setting. */
+function misspellingHints(unknown: readonly string[]): (name: string) => string {
+  const found = new Map<string | undefined, string>(
+    unknown.toReversed().map((other) => [similarName(other), other]),
+  );
+  return (name) => {
+    const other = found.get(name);
+    return other === undefined ? '' : ` (found ${excerpt(other)} instead)`;
+  };
 }
 
 /** Problems with values that are valid by themselves, but not together. */

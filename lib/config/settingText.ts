@@ -64,12 +64,15 @@ function alternatives(words: readonly string[]): string {
  * not a comment: a password in `sasl.jaas.config` may contain it.
  */
 export function syntaxAdvice(value: string): string | undefined {
-  if (/\s#[^"]*$/.test(value)) {
+  if (/\s#/.test(value.slice(value.lastIndexOf('"') + 1))) {
     return 'put the comment on a separate line, because after a value it is part of the value';
   }
   if (/^(["'])[^]*\1$/.test(value.trim())) return 'remove the quotes, because they are part of the value';
   return undefined;
 }
+
+/** For a value from a properties file that contained a single backslash. */
+export const BACKSLASH_ADVICE = String.raw`as in Java, a backslash in a properties file starts an escape and is removed ("\k" is "k", and "\t" is a tab); write "\\" for each, or "/" in a path`;
 
 /** The warning about settings that have no effect. */
 export function noEffectText(names: readonly string[], why: string): string {

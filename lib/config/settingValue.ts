@@ -85,9 +85,8 @@ function checkList(setting: ListSetting, given: unknown): Checked {
     return { why: unsupported.map((word) => hintAbout(setting, word)).find((hint) => hint !== undefined) };
   }
   // Known alternatives that are less preferred need no warning.
-  const dropped = unsupported.filter(
-    (word) => words.indexOf(word) < first || hintAbout(setting, word) === undefined,
-  );
+  const preferred = new Set(words.slice(0, first));
+  const dropped = unsupported.filter((word) => preferred.has(word) || hintAbout(setting, word) === undefined);
   const value = [...new Set(choices)].filter((choice) => choice !== undefined);
   return { value, ...(dropped.length > 0 && { dropped }) };
 }

@@ -1,7 +1,8 @@
-import { isIP } from 'node:net';
-import type { ConnectionOptions, SecureContext } from 'node:tls';
+import { checkServerIdentity, type ConnectionOptions } from 'node:tls';
 
 import type { SaslLogin } from './sasl/SaslExchange';
+import { matchesPrivateWildcard, serverName } from './serverNames';
+import type { TlsContexts } from './TlsContexts';
 
 /** The security protocol of a listener, as in the Java clients' `security.protocol`. */
 export type SecurityProtocol = 'PLAINTEXT' | 'SSL' | 'SASL_PLAINTEXT' | 'SASL_SSL';
@@ -19,10 +20,11 @@ export interface BrokerSecurity {
 }
 
 export interface TlsSettings {
-  /** Trusted certificates, client certificate, TLS versions and ciphers; created once for all connections. */
-  readonly context: SecureContext;
+  readonly contexts: TlsContexts;
   /** Whether the certificate must match the host name (`ssl.endpoint.identification.algorithm`). */
   readonly checkHostName: boolean;
+  /** False if the public authorities that come with Node are trusted. */
+  readonly hasTrustStore: boolean;
 }
 
 export type SaslSettings = PasswordSettings | DescribedLogin;
@@ -45,14 +47,20 @@ export interface PasswordSettings {
 
 export const PLAINTEXT: BrokerSecurity = { protocol: 'PLAINTEXT' };
 
-/** The options of `tls.connect` for a server. */
-export function tlsOptions(host: string, { context, checkHostName }: TlsSettings): ConnectionOptions {
+/** The options of `tls.connect` for a server. Pass the socket to `contexts.watch`. */
+export function tlsOptions(
+  host: string,
+  { contexts, checkHostName, hasTrustStore }: TlsSettings,
+): ConnectionOptions {
   return {
-    secureContext: context,
+    secureContext: contexts.current(),
     rejectUnauthorized: true,
-    // The certificate is checked against `host`. SNI does not allow addresses.
     host,
-    ...(isIP(host) === 0 && { servername: host }),
-    ...(!checkHostName && { checkServerIdentity: () => undefined }),
+    servername: serverName(host),
+    // Without a server name, Node would check the address that the socket connects to.
+    checkServerIdentity: (_name, certificate) =>
+      !checkHostName || (hasTrustStore && matchesPrivateWildcard(host, certificate))
+        ? undefined
+        : checkServerIdentity(host, certificate),
   };
 }

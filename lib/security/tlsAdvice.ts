@@ -16,6 +16,9 @@ const NOT_TLS = new Set([
   ...['ERR_SSL_RECORD_LAYER_FAILURE', 'ERR_SSL_UNKNOWN_PROTOCOL', 'ERR_SSL_BAD_RECORD_TYPE'],
 ]);
 
+/** Without a client certificate, Kafka 0.9 and 0.10 repeat their last handshake message instead of sending an alert. */
+const KEY_REJECTED = /ALERT_.*(CERTIFICATE|UNKNOWN_CA|ACCESS_DENIED)|^ERR_SSL_UNEXPECTED_MESSAGE$/;
+
 /** What a kind of server and its settings are called. */
 const WORDS = {
   broker: {
@@ -39,6 +42,15 @@ export function tlsAdvice(error: unknown, peer: keyof typeof WORDS = 'broker'): 
   const { server, ssl, trust, hosts, tlsSwitch } = WORDS[peer];
   const code = opensslCode(error);
   if (UNTRUSTED.has(code)) return `${server}'s certificate is not trusted; check ${trust}`;
+  // Node has no code for the newer results of OpenSSL's verification.
+  if (code === 'UNSPECIFIED') {
+    return /too weak/.test(errorText(error))
+      ? `a certificate in ${server}'s chain is signed with SHA-1 or MD5, or has a short key; Java may accept that, but it can be forged, so issue it again with SHA-256 and at least 2048 bits`
+      : `${server}'s certificate is not trusted; check it and ${trust}`;
+  }
+  if (/DH_KEY_TOO_SMALL|WRONG_SIGNATURE_TYPE|UNSAFE_LEGACY_RENEGOTIATION/.test(code)) {
+    return `${server} uses a handshake that Node considers insecure, although Java may accept it; update its Java, or choose ECDHE suites in ${ssl}.cipher.suites`;
+  }
   if (OUTSIDE_VALIDITY.has(code)) {
     return `a certificate in ${server}'s chain has expired, or this machine's clock is wrong; renew it on ${server}, or in ${trust}`;
   }
@@ -53,10 +65,15 @@ export function tlsAdvice(error: unknown, peer: keyof typeof WORDS = 'broker'): 
   if (/ALERT_HANDSHAKE_FAILURE/.test(code)) {
     return `${server} aborted the handshake: it requires a client certificate (${ssl}.keystore.location) or another cipher suite (${ssl}.cipher.suites)`;
   }
-  // Without a client certificate, Kafka 0.9 and 0.10 repeat their last handshake message instead of sending an alert.
-  if (/ALERT_.*(CERTIFICATE|UNKNOWN_CA|ACCESS_DENIED)/.test(code) || code === 'ERR_SSL_UNEXPECTED_MESSAGE')
+  if (KEY_REJECTED.test(code))
     return `${server} rejects this client's certificate or requires one; check ${ssl}.keystore.location`;
   return undefined;
+}
+
+/** Whether the server has aborted the handshake in a way that another client certificate might avoid. */
+export function mayRejectKey(error: unknown): boolean {
+  const code = opensslCode(error);
+  return KEY_REJECTED.test(code) || code.includes('ALERT_HANDSHAKE_FAILURE');
 }
 
 /** `ERR_SSL_` and OpenSSL's reason. If an alert arrives during a write, Node's error only has the code `EPROTO`. */

@@ -23,6 +23,7 @@ export function openServerSocket(
   const target = { host: address, port, ...shares };
   // The certificate must match the host name, even if its address is already known.
   const socket = tls ? connectWithTls({ ...tlsOptions(host, tls), ...target }) : net.connect(target);
+  tls?.contexts.watch(socket);
   return socket.setNoDelay().once(tls ? 'secureConnect' : 'connect', () => {
     if (!socket.destroyed) onReady();
   });

@@ -13,7 +13,7 @@ export interface Handshake {
 /** Connects with the TLS settings of a connector to a server for localhost that requests a client certificate. */
 export async function handshakeWith(options: TlsOptions, settings: object): Promise<Handshake> {
   const required = { 'group.id': 'g', 'zookeeper.connect': 'localhost', 'security.protocol': 'SSL' };
-  const secureContext = resolveConfig({ ...required, ...settings }).security.tls?.context;
+  const secureContext = resolveConfig({ ...required, ...settings }).security.tls?.contexts.current();
   if (!secureContext) throw new Error('The settings have no TLS');
   const server = createServer({ ...options, requestCert: true, rejectUnauthorized: false }, (socket) => {
     const name = socket.authorized ? String(socket.getPeerCertificate().subject.CN) : 'nobody';

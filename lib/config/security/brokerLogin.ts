@@ -4,6 +4,7 @@ import type { SaslLogin } from '../../security/sasl/SaslExchange';
 import { brokerEntry, passwordSettings, type BrokerEntry } from './jaasConfig';
 import { JAAS_FILE } from './jaasFile';
 import { kerberosCredentials, warnNoRenewal } from './kerberosCredentials';
+import { oauthLogin } from './oauthLogin';
 import { addProblem, isRefused, warnNoEffect, type SecurityInput } from './securityInput';
 
 const SERVICE_NAME = 'sasl.kerberos.service.name';
@@ -13,15 +14,7 @@ export function brokerLogin(input: SecurityInput, custom: SaslLogin | undefined)
   if (custom !== undefined) return customLogin(input, custom);
   if (isRefused(input, 'sasl.mechanism')) return undefined;
   const mechanism = input.valueOf('sasl.mechanism') ?? 'GSSAPI';
-  if (mechanism === 'OAUTHBEARER') {
-    addProblem(
-      input,
-      'sasl.mechanism',
-      'is OAUTHBEARER, but there is no source of tokens',
-      'the option { sasl: oauthBearer(getToken) } in the second argument of the constructor',
-    );
-    return undefined;
-  }
+  if (mechanism === 'OAUTHBEARER') return oauthLogin(input);
   if (mechanism === 'GSSAPI' && !input.isGiven('sasl.jaas.config') && !input.isGiven(JAAS_FILE)) {
     warnNoRenewal(input);
     return withKerberos(input);
@@ -42,8 +35,9 @@ function customLogin(input: SecurityInput, custom: SaslLogin): DescribedLogin {
       'no value',
     );
   }
-  if (input.isGiven('sasl.jaas.config'))
-    warnNoEffect(input, ['sasl.jaas.config'], 'the option sasl replaces it');
+  for (const name of ['sasl.jaas.config', 'sasl.oauthbearer.token.endpoint.url'] as const) {
+    if (input.isGiven(name)) warnNoEffect(input, [name], 'the option sasl replaces it');
+  }
   return {
     mechanism,
     exchange: (context) => custom.exchange(context),

@@ -2,6 +2,7 @@ import { PLAINTEXT, type BrokerSecurity } from '../../security/connectionSecurit
 import type { ConfigKey } from '../configTable';
 import { SASL_SETTINGS } from '../settings/saslSettings';
 import { TLS_SETTINGS } from '../settings/tlsSettings';
+import { readSettingValue } from '../settingValue';
 import { brokerLogin } from './brokerLogin';
 import { JAAS_FILE } from './jaasFile';
 import type { LoginOptions } from './loginOptions';
@@ -11,6 +12,15 @@ import { tlsSettings } from './tlsContext';
 const TLS_KEYS = keysOf(TLS_SETTINGS).filter((name) => name !== 'security.protocol');
 /** The JAAS file may be meant for ZooKeeper. */
 const SASL_KEYS = keysOf(SASL_SETTINGS).filter((name) => name !== JAAS_FILE);
+
+/** The settings that have no effect with this value of `security.protocol`. */
+export function unusedSettings(given: unknown): readonly string[] {
+  const setting = TLS_SETTINGS['security.protocol'];
+  const read = readSettingValue(setting, given ?? setting.default);
+  if (!('value' in read)) return [];
+  const protocol = String(read.value);
+  return [...(protocol.endsWith('SSL') ? [] : TLS_KEYS), ...(protocol.startsWith('SASL') ? [] : SASL_KEYS)];
+}
 
 /** How to connect to brokers. Reads the store files. If it reports problems, its result must not be used. */
 export function brokerSecurity(input: SecurityInput, logins: LoginOptions): BrokerSecurity {

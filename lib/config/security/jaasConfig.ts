@@ -10,6 +10,7 @@ const SCRAM_LOGIN_MODULE = 'org.apache.kafka.common.security.scram.ScramLoginMod
 /** The login modules that this package replaces, by mechanism. */
 const MODULES = {
   GSSAPI: KERBEROS_LOGIN_MODULE,
+  OAUTHBEARER: 'org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginModule',
   PLAIN: 'org.apache.kafka.common.security.plain.PlainLoginModule',
   'SCRAM-SHA-256': SCRAM_LOGIN_MODULE,
   'SCRAM-SHA-512': SCRAM_LOGIN_MODULE,
@@ -35,7 +36,10 @@ export function brokerEntry(input: SecurityInput, mechanism: keyof typeof MODULE
   }
   const entries = entriesIn(input, setting);
   if (entries === undefined) return undefined;
-  const entry = entries.find(({ module }) => module === expectedModule);
+  const entry =
+    entries.find(({ module }) => module === expectedModule) ??
+    // Java's PLAIN takes the name and the password from this module, too.
+    entries.find(({ module }) => mechanism === 'PLAIN' && module === SCRAM_LOGIN_MODULE);
   if (entry !== undefined) return { ...entry, setting };
   const [other] = entries;
   const wrong = other ? wrongModule(input, other.module) : 'the file has no login in a section KafkaClient';

@@ -1,31 +1,35 @@
 import { type X509Certificate, createPrivateKey, type KeyObject } from 'node:crypto';
 
-import { excerpt } from '../../common/excerpt';
+import { javaTrim } from '../../common/javaString';
 import { hiddenValue } from '../../common/shownValue';
 import type { Identity, JavaStore, StoredKey } from '../../security/stores/javaStore';
 import type { ConfigKey } from '../configTable';
 import { openStore, passwordVariants, tryPasswords } from './openStore';
-import { certificatesOf, opensslReason, pemParts, whyMissing } from './pem';
+import { certificatesOf, opensslReason, pemParts, shownSubject, whyMissing, type PemBlock } from './pem';
 import { addProblem, isForBrokers, isRefused, warnNoEffect, type SecurityInput } from './securityInput';
 import { readStoreFile, type KeyPair, addFileProblem, type StoreFile, STORE_ROLES } from './storeFile';
 
-/** The client's key and certificate; undefined if there are none, or if a problem was reported. */
-export function keyPair(input: SecurityInput): KeyPair | undefined {
+/** Each key that is rejected costs a connection. */
+const MAX_KEYS = 8;
+
+/** The client's keys with their certificates, in the order in which to try them; none if a problem was reported. */
+export function keyPairs(input: SecurityInput): readonly KeyPair[] {
   // The store has another type, so it is already known to be unusable.
-  if (isRefused(input, 'ssl.keystore.type')) return undefined;
+  if (isRefused(input, 'ssl.keystore.type')) return [];
   const type = input.valueOf('ssl.keystore.type');
   const before = input.problems.length;
   checkCombination(input, type);
-  if (input.problems.length > before) return undefined;
+  if (input.problems.length > before) return [];
   const file = readStoreFile(input, 'keystore');
-  if (!file && input.isGiven('ssl.keystore.location')) return undefined;
-  if (file && file.kind !== 'PEM') return javaKeyPair(input, file);
+  if (!file && input.isGiven('ssl.keystore.location')) return [];
+  if (file && file.kind !== 'PEM') return javaKeyPairs(input, file);
   if (input.isGiven('ssl.keystore.password') && isForBrokers(input)) {
     const wrong = 'is given for a PEM key store, which has no password';
     addProblem(input, 'ssl.keystore.password', wrong, 'the password of the key in ssl.key.password');
-    return undefined;
+    return [];
   }
-  return pemKeyPair(input, file);
+  const pair = pemKeyPair(input, file);
+  return pair ? [pair] : [];
 }
 
 /** Refuses the same combinations as the Kafka clients. */
@@ -62,32 +66,33 @@ function checkCombination(input: SecurityInput, type = 'PEM'): void {
 
 const CLIENT_AUTHENTICATION = '1.3.6.1.5.5.7.3.2';
 
-/** Key and certificate from a JKS or PKCS12 file; undefined if a problem was reported. */
-function javaKeyPair(input: SecurityInput, file: StoreFile): KeyPair | undefined {
+/** Keys and certificates from a JKS or PKCS12 file; none if a problem was reported. */
+function javaKeyPairs(input: SecurityInput, file: StoreFile): KeyPair[] {
   const store = openStore(input, file);
-  if (!store || isRefused(input, 'ssl.key.password')) return undefined;
-  // Java chooses during the handshake, by the issuers that the server accepts. Node needs the key before.
-  const stored =
-    store.keys.find(({ certificate }) => !certificate || isForClientAuth(certificate)) ?? store.keys[0];
+  if (!store || isRefused(input, 'ssl.key.password')) return [];
+  const suitable = store.keys.filter(({ certificate }) => !certificate || isForClientAuth(certificate));
+  const [stored = store.keys[0], ...spare] = suitable.slice(0, MAX_KEYS);
   if (!stored) {
     addFileProblem(input, file, 'it contains no private key');
-    return undefined;
+    return [];
   }
-  const identity = openKey(input, file, store, stored);
-  if (!identity) return undefined;
-  const { key, chain } = identity;
+  const first = openKey(input, file, store, stored);
+  if (!first) return [];
+  // Another key may have another password, and is then not meant for this client.
+  const more = spare.flatMap(
+    (key) => openKey({ ...input, problems: [], warnings: [] }, file, store, key) ?? [],
+  );
   if (store.keys.length > 1) {
-    // A certificate that has only alternative names has no subject.
-    const subject = (chain[0].subject as string | undefined) ?? '';
+    const rest = more.length > 0 ? ', and the next one if a server rejects it' : '';
     input.warnings.push(
-      `${input.nameOf('ssl.keystore.location')} contains ${store.keys.length} private keys; the one for ${excerpt(subject.replaceAll('\n', ', '))} is used.`,
+      `${input.nameOf('ssl.keystore.location')} contains ${store.keys.length} private keys; the one for ${shownSubject(first.chain[0])} is used${rest}.`,
     );
   }
-  return {
+  return [first, ...more].map(({ key, chain }) => ({
     key: key.export({ type: 'pkcs8', format: 'pem' }),
     cert: chain.map(String).join(''),
     others: store.certificates.filter((certificate) => certificate !== chain[0]).map(String),
-  };
+  }));
 }
 
 function isForClientAuth(certificate: X509Certificate): boolean {
@@ -226,16 +231,30 @@ function privateKey(input: SecurityInput, source: Source): KeyObject | undefined
     warnNoEffect(input, ['ssl.key.password'], `the key in ${place} is not encrypted`);
   }
   try {
-    return createPrivateKey({ key: block.text, passphrase: password ?? '' });
+    return decryptedKey(block, password ?? '');
   } catch (error) {
     const reason = opensslReason(error);
     if (block.isEncrypted && /decrypt/.test(reason)) {
       const wrong = `does not open the key in ${place} (${reason})`;
       addProblem(input, 'ssl.key.password', wrong, 'the password of that key');
     } else {
-      addSourceProblem(input, source, `the private key cannot be read (${reason})`);
+      const advice = block.isEncrypted ? OUTDATED_CIPHER : '';
+      addSourceProblem(input, source, `the private key cannot be read (${reason})${advice}`);
     }
     return undefined;
+  }
+}
+
+const OUTDATED_CIPHER =
+  '; if it is encrypted with DES, RC2 or RC4, which Node no longer has, convert it with ' +
+  '"openssl pkcs8 -topk8 -v2 aes256 -provider legacy -provider default -in old.pem -out new.pem"';
+
+/** Tries the password as it is, and then as Java reads it. */
+function decryptedKey({ text: key }: PemBlock, password: string): KeyObject {
+  try {
+    return createPrivateKey({ key, passphrase: password });
+  } catch {
+    return createPrivateKey({ key, passphrase: javaTrim(password) });
   }
 }
 

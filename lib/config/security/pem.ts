@@ -1,6 +1,8 @@
 import { X509Certificate } from 'node:crypto';
 
 import { errorText } from '../../common/errorText';
+import { excerpt } from '../../common/excerpt';
+import { MAX_ENTRIES } from '../../security/stores/javaStore';
 
 /** One block of a PEM text. */
 export interface PemBlock {
@@ -24,10 +26,10 @@ export interface PemFragment {
 
 export type PemPart = PemBlock | PemFragment;
 
-/** The certificates of a PEM text, or what is wrong with it. */
-export type Certificates =
-  | { readonly certificates: readonly X509Certificate[]; readonly texts: readonly string[] }
-  | { readonly wrong: string };
+export interface Certificates {
+  readonly certificates: readonly X509Certificate[];
+  readonly texts: readonly string[];
+}
 
 /** A block, or a BEGIN or END line that belongs to none. */
 const PART =
@@ -39,9 +41,10 @@ const LINE_LENGTH = /.{1,64}/g;
  * breaks, because in a properties file a block is a single line.
  */
 export function pemParts(text: string): PemPart[] {
+  const hasEscapes = text.includes('\\n');
   return Array.from(text.matchAll(PART), ([whole, label, body = '', marker, fragmentLabel = '']) =>
     label === undefined
-      ? { isComplete: false, label: fragmentLabel, wrong: whatIsMissing(text, marker === 'BEGIN') }
+      ? { isComplete: false, label: fragmentLabel, wrong: whatIsMissing(hasEscapes, marker === 'BEGIN') }
       : {
           isComplete: true,
           label,
@@ -56,10 +59,13 @@ export function isPem(text: string): boolean {
   return text.includes('-----BEGIN ');
 }
 
-export function certificatesOf(text: string): Certificates {
+/** The certificates of a PEM text, or what is wrong with it. */
+export function certificatesOf(text: string): Certificates | { readonly wrong: string } {
   const parts = pemParts(text);
   const found = parts.filter(isCertificate);
   if (found.length === 0) return { wrong: whyMissing(parts.length, 'certificate') };
+  // The time that OpenSSL takes to add a certificate grows with the number of those before it.
+  if (found.length > MAX_ENTRIES) return { wrong: `it exceeds the limit of ${MAX_ENTRIES} certificates` };
   const certificates: X509Certificate[] = [];
   const texts: string[] = [];
   for (const part of found) {
@@ -73,6 +79,11 @@ export function certificatesOf(text: string): Certificates {
     }
   }
   return { certificates, texts };
+}
+
+export function shownSubject(certificate: X509Certificate): string {
+  // A certificate that has only alternative names has no subject.
+  return excerpt(((certificate.subject as string | undefined) ?? '').replaceAll('\n', ', '));
 }
 
 /** Why a PEM text does not contain what is needed, without showing the text. */
@@ -92,8 +103,8 @@ function isCertificate({ isComplete, label }: PemPart): boolean {
   return label.endsWith('CERTIFICATE') || (!isComplete && 'CERTIFICATE'.startsWith(label));
 }
 
-function whatIsMissing(text: string, hasBegin: boolean): string {
-  if (text.includes('\\n')) {
+function whatIsMissing(hasEscapes: boolean, hasBegin: boolean): string {
+  if (hasEscapes) {
     return String.raw`is incomplete: it contains the characters \n instead of line breaks`;
   }
   return `is incomplete: its ${hasBegin ? 'END' : 'BEGIN'} line is missing`;

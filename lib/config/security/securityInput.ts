@@ -11,6 +11,12 @@ export interface SecurityInput {
   hintFor(name: ConfigKey): string;
   /** The name for messages. */
   nameOf(name: ConfigKey): string;
+  /** The same settings with no problems and warnings yet, for reading their files again. */
+  again(): SecurityInput;
+  /** False when files are read again: a pipe has delivered its content, and would block the process. */
+  readonly mayOpenPipes: boolean;
+  /** Logs a warning after the settings have been accepted. */
+  readonly warnLater: (warning: string) => void;
   readonly problems: string[];
   readonly warnings: string[];
 }
@@ -46,6 +52,7 @@ export function zookeeperTlsInput(input: SecurityInput): SecurityInput {
     valueOf: (name) => input.valueOf(actual(name)),
     hintFor: (name) => input.hintFor(actual(name)),
     nameOf: actual,
+    again: () => zookeeperTlsInput(input.again()),
   };
 }
 

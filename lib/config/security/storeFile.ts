@@ -1,4 +1,4 @@
-import { closeSync, openSync, readSync } from 'node:fs';
+import { closeSync, openSync, readSync, statSync } from 'node:fs';
 import { resolve } from 'node:path';
 
 import { hiddenValue } from '../../common/shownValue';
@@ -55,6 +55,7 @@ export function readStoreFile(input: SecurityInput, role: StoreFile['role']): St
   }
   const path = JSON.stringify(resolve(location));
   try {
+    if (!input.mayOpenPipes && !statSync(location).isFile()) throw new Error('it is not a regular file');
     const content = firstBytes(location, MAX_FILE_BYTES + 1);
     const kind = kindOf(content);
     if (typeof kind === 'string') return { role, path, content, kind };

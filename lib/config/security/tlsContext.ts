@@ -1,32 +1,59 @@
-import { createSecureContext, type SecureContextOptions, type SecureVersion } from 'node:tls';
+import {
+  createSecureContext,
+  type SecureContext,
+  type SecureContextOptions,
+  type SecureVersion,
+} from 'node:tls';
 
+import { excerpt } from '../../common/excerpt';
 import type { TlsSettings } from '../../security/connectionSecurity';
+import { TlsContexts } from '../../security/TlsContexts';
 import { TLS_SETTINGS } from '../settings/tlsSettings';
 import { expectedText } from '../settingText';
-import { keyPair } from './keyStore';
+import { keyPairs } from './keyStore';
 import { opensslReason } from './pem';
 import { addProblem, isForBrokers, type SecurityInput } from './securityInput';
 import type { KeyPair } from './storeFile';
+import { StoreRenewal, type LoadedStores } from './storeRenewal';
 import { isTls13Suite, parseCipherSuites, parseTlsVersions } from './tlsProtocol';
 import { trustedCertificates } from './trustStore';
 
 /** The TLS settings for a protocol that uses TLS; undefined if a problem was reported, here or before. */
 export function tlsSettings(input: SecurityInput): TlsSettings | undefined {
+  const stores = new StoreRenewal(input, loadStores);
+  const contexts = stores.first();
+  const identification = input.valueOf('ssl.endpoint.identification.algorithm');
+  if (!contexts || identification === undefined) return undefined;
+  return {
+    contexts: new TlsContexts(contexts, () => stores.renewed()),
+    checkHostName: identification === 'https',
+    hasTrustStore: input.isGiven('ssl.truststore.location') || input.isGiven('ssl.truststore.certificates'),
+  };
+}
+
+function loadStores(input: SecurityInput): LoadedStores | undefined {
   const before = input.problems.length;
   const trusted = trustedCertificates(input);
-  const { others = [], ...own }: Partial<KeyPair> = keyPair(input) ?? {};
+  const [first = {}, ...spare] = keyPairs(input);
   const protocol = versionsAndCiphers(input);
-  const identification = input.valueOf('ssl.endpoint.identification.algorithm');
-  if (input.problems.length > before || !protocol || identification === undefined) return undefined;
-  const context = secureContext(input, own, { ...protocol, ...(trusted && trustOnly(trusted)) });
+  if (input.problems.length > before || !protocol) return undefined;
+  const contextWith = (
+    reportTo: SecurityInput,
+    { others = [], ...own }: Partial<KeyPair>,
+  ): SecureContext | undefined => {
+    const context = secureContext(reportTo, own, { ...protocol, ...(trusted && trustOnly(trusted.texts)) });
+    if (context && !trusted && isForBrokers(input) && input.valueOf('ssl.keystore.type') === 'PKCS12')
+      alsoTrust(context, others);
+    return context;
+  };
+  const context = contextWith(input, first);
   if (!context) return undefined;
-  if (!trusted && isForBrokers(input) && input.valueOf('ssl.keystore.type') === 'PKCS12')
-    alsoTrust(context, others);
-  return { context, checkHostName: identification === 'https' };
+  const more = spare.flatMap((pair) => contextWith({ ...input, problems: [] }, pair) ?? []);
+  return { contexts: [context, ...more], validUntil: trusted?.validUntil ?? Infinity };
 }
 
 /** What Node does with the issuers in a PKCS12 file. The option `ca` would replace its own certificates instead. */
-function alsoTrust(context: TlsSettings['context'], certificates: readonly string[]): void {
+function alsoTrust(context: SecureContext, certificates: readonly string[]): void {
   const native = context.context as { addCACert(pem: string): void };
   for (const certificate of certificates) native.addCACert(certificate);
 }
@@ -42,7 +69,7 @@ function secureContext(
   input: SecurityInput,
   own: SecureContextOptions,
   options: SecureContextOptions,
-): TlsSettings['context'] | undefined {
+): SecureContext | undefined {
   let isKeyAccepted = false;
   try {
     createSecureContext({ ...own, ca: [] });
@@ -70,7 +97,12 @@ function versionsAndCiphers(input: SecurityInput): SecureContextOptions | undefi
   if (versionsText === undefined || (suitesText === undefined && input.isGiven('ssl.cipher.suites')))
     return undefined;
   const enabled = parseTlsVersions(versionsText);
-  const suites = suitesText === undefined ? undefined : parseCipherSuites(suitesText);
+  const { suites, unsupported = [] } = suitesText === undefined ? {} : parseCipherSuites(suitesText);
+  if (unsupported.length > 0) {
+    input.warnings.push(
+      `${input.nameOf('ssl.cipher.suites')}: Node does not support ${excerpt(unsupported.join(', '))} on this machine, so only the other suites are used.`,
+    );
+  }
   const versions = enabled.filter((version) => !suites || suites.some((suite) => fits(suite, version)));
   const [minVersion, maxVersion] = [versions[0], versions.at(-1)];
   if (minVersion === undefined || maxVersion === undefined) {

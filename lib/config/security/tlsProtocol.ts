@@ -4,6 +4,11 @@ import { excerpt } from '../../common/excerpt';
 import { refuseText } from '../../common/parseProblem';
 
 const VERSIONS: readonly SecureVersion[] = ['TLSv1', 'TLSv1.1', 'TLSv1.2', 'TLSv1.3'];
+/** Java knows these names, but no longer uses them either. */
+const SSL_VERSIONS = ['SSLv2Hello', 'SSLv3'];
+/** Not a cipher, but a signal that OpenSSL sends by itself. */
+const RENEGOTIATION_SIGNAL = 'TLS_EMPTY_RENEGOTIATION_INFO_SCSV';
+const SUITE_NAME = /^(TLS|SSL|ECDHE?|DHE|AES\d+|DES|RC4)[_-][\w-]+$/;
 const EMPTY_NAME = 'a name is missing; check the commas';
 
 /** Reads `ssl.enabled.protocols`, such as `TLSv1.2,TLSv1.3`, in any order; the result is in ascending order. */
@@ -12,40 +17,44 @@ export function parseTlsVersions(text: string): readonly SecureVersion[] {
   const names = text.split(',').map((name) => name.trim());
   for (const name of names) {
     if (name === '') refuse(EMPTY_NAME);
-    if (!VERSIONS.some((version) => version === name)) {
+    if (!VERSIONS.some((version) => version === name) && !SSL_VERSIONS.includes(name)) {
       refuse(`unknown TLS version ${excerpt(name)}; valid versions: ${VERSIONS.join(', ')}`);
     }
   }
-  const versions = VERSIONS.filter((version) => names.includes(version));
-  // Unlike Java, Node takes only a lowest and a highest version.
-  const first = VERSIONS.findIndex((version) => version === versions[0]);
-  const missing = VERSIONS.slice(first).find((version, index) => version !== versions[index]);
-  if (missing !== undefined && versions.length > VERSIONS.indexOf(missing) - first) {
-    refuse(`${missing} is missing between the others, but Node cannot skip a version`);
+  const last = VERSIONS.findLastIndex((version) => names.includes(version));
+  if (last < VERSIONS.indexOf('TLSv1.2')) {
+    refuse(`Node no longer connects with ${[...new Set(names)].join(' or ')}; add TLSv1.2 or TLSv1.3`);
   }
-  if (!versions.some((version) => version === 'TLSv1.2' || version === 'TLSv1.3')) {
-    refuse(`Node no longer connects with ${versions.join(' or ')}; add TLSv1.2 or TLSv1.3`);
-  }
-  return versions;
+  // Unlike Java, Node takes only a lowest and a highest version, so those below a gap are left out.
+  const gap = VERSIONS.findLastIndex((version, index) => index < last && !names.includes(version));
+  return VERSIONS.slice(gap + 1, last + 1);
 }
 
-/** Reads `ssl.cipher.suites`, with names from Java or OpenSSL; the result has the names from OpenSSL. */
-export function parseCipherSuites(text: string): readonly string[] {
+export interface CipherSuites {
+  /** With their names from OpenSSL. */
+  readonly suites: readonly string[];
+  /** Those that Node lacks, as they were given. */
+  readonly unsupported: readonly string[];
+}
+
+/** Reads `ssl.cipher.suites`, with names from Java or OpenSSL. */
+export function parseCipherSuites(text: string): CipherSuites {
   const refuse = (reason: string): never => refuseText('ssl.cipher.suites', reason);
+  const names = [...new Set(text.split(',').map((name) => name.trim()))];
+  if (names.includes('')) refuse(EMPTY_NAME);
   // OpenSSL silently ignores unknown names if it knows at least one.
   const known = new Set(getCiphers());
-  return text.split(',').map((part) => {
-    const name = part.trim();
-    if (name === '') refuse(EMPTY_NAME);
-    const suite = opensslName(name);
-    if (!known.has(suite.toLowerCase())) {
-      refuse(
-        `Node does not support the cipher suite ${excerpt(name)} on this machine; check its name, and whether the system's ` +
-          'crypto policy turns it off',
-      );
-    }
-    return suite;
-  });
+  const isKnown = (name: string): boolean => known.has(opensslName(name).toLowerCase());
+  const suites = names.filter(isKnown).map(opensslName);
+  const unknown = names.filter((name) => !isKnown(name));
+  const wrong = unknown.find((name) => suites.length === 0 || !SUITE_NAME.test(name));
+  if (wrong !== undefined) {
+    refuse(
+      `Node does not support the cipher suite ${excerpt(wrong)} on this machine; check its name, and whether the system's ` +
+        'crypto policy turns it off',
+    );
+  }
+  return { suites, unsupported: unknown.filter((name) => name !== RENEGOTIATION_SIGNAL) };
 }
 
 /** TLS 1.3 has its own suites, which no other version uses. */

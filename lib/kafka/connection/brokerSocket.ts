@@ -200,6 +200,7 @@ function createSocket(
   socket.closing = true;
   socket.removeAllListeners('data');
   socket.on('error', noop);
+  tls?.contexts.watch(socket);
   socket.pause();
   return socket;
 }

@@ -29,7 +29,7 @@ export function checkedToken(given: unknown): OAuthToken {
   return { token, expiresAt, extensions };
 }
 
-function areExtensions(given: unknown): given is Record<string, string> {
+export function areExtensions(given: unknown): given is Record<string, string> {
   if (typeof given !== 'object' || given === null) return false;
   return Object.entries(given).every(
     ([name, value]) =>

@@ -1,6 +1,6 @@
 import { createPrivateKey, X509Certificate, type KeyObject } from 'node:crypto';
 
-const MAX_ENTRIES = 2000;
+export const MAX_ENTRIES = 2000;
 
 /** The content of a JKS or PKCS12 file. */
 export interface JavaStore {

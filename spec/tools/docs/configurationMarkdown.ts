@@ -57,6 +57,38 @@ ${CONFIG_SUBJECTS.map(({ title, settings }) => `- ${title}: ${links(settings)}`)
 - Settings of the other kind of group have no effect, and their values are not checked.
 - Settings that have no effect are logged as warnings. A coordinator group does not warn about settings for ZooKeeper.
 
+In a properties file, a backslash starts an escape, as in Java: \`C:\\kafka\\trust.jks\` loses both of its backslashes, and
+gains a tab. Write \`C:/kafka/trust.jks\`, or double each backslash. The connector points this out in a warning or in its
+error.
+
+## Placeholders
+
+As in Java, values can come from environment variables and files, through the providers in \`config.providers\`:
+
+\`\`\`properties
+config.providers=env,dir
+config.providers.env.class=org.apache.kafka.common.config.provider.EnvVarConfigProvider
+config.providers.dir.class=org.apache.kafka.common.config.provider.DirectoryConfigProvider
+group.id=\${env:GROUP}
+ssl.keystore.password=\${dir:/run/secrets/kafka:user.password}
+\`\`\`
+
+${table(
+  ['Class', 'Placeholder', 'Value', 'Limited by `config.providers.NAME.param.`'],
+  [
+    ['`EnvVarConfigProvider`', '`${NAME:variable}`', 'an environment variable', '`allowlist.pattern`'],
+    ['`FileConfigProvider`', '`${NAME:file:key}`', 'a property of a file in UTF-8', '`allowed.paths`'],
+    ['`DirectoryConfigProvider`', '`${NAME:directory:file}`', 'the content of a file', '`allowed.paths`'],
+  ],
+)}
+
+- The constructor replaces the placeholders. A file may have up to 1 MiB. Passwords of stores are looked up again when a
+  [store is renewed](security.md#renewed-certificates).
+- In a setting that has an effect, it is an error if a placeholder has no value, or if its provider is of another class
+  or missing from \`config.providers\`. Java would use the placeholder itself, for example as the name of the group.
+- These are used as they are, with a warning: \`\${NAME}\`, all placeholders if there is no \`config.providers\`, and those
+  in secrets that name no listed provider.
+
 ## Names in the Java consumer
 
 ${javaNames()}
@@ -89,7 +121,7 @@ These are logged as warnings, because a setting has no effect:
 - Settings for coordinator groups are given, but \`group.membership\` is \`zookeeper\`.
 - \`offsets.storage=zookeeper\` or \`dual.commit.enabled=true\` is given, but \`group.membership\` is \`coordinator\`.
 - \`ssl.*\` settings are given, but \`security.protocol\` does not include SSL, or \`sasl.*\` settings, but it does not include
-  SASL. Their files are not read.
+  SASL. Their files are not read. Their values may be empty, but others must be valid.
 - \`ssl.key.password\` is given, but the key is not encrypted or has the password of its PKCS12 store.
 
 ## Other properties

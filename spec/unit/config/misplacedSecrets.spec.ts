@@ -66,7 +66,7 @@ describe('A secret in the wrong setting', () => {
 
   it.each([
     ['security.protocol', 'SASL-TLS'],
-    ['ssl.enabled.protocols', 'TLSv1.2, SSLv3'],
+    ['ssl.enabled.protocols', 'TLSv1.2, SSLv2'],
     ['auto.offset.reset', 'earlyest'],
     ['socket.timeout.ms', '30000 ms'],
   ])('is not suspected in an ordinary mistake: %s=%s', (name, value) => {

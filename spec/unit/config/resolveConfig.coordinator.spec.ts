@@ -150,12 +150,7 @@ describe("The properties of Java's consumer", () => {
     const alarming = JAVA_CONSUMER_PROPERTIES.filter((name) => !(name in CONFIG_TABLE) && !isJavaName(name))
       .filter((name) => warnings({ [name]: 'x' }).length > 0)
       .sort();
-    expect(alarming).toEqual([
-      'config.providers',
-      'interceptor.classes',
-      'internal.leave.group.on.close',
-      'security.providers',
-    ]);
+    expect(alarming).toEqual(['interceptor.classes', 'internal.leave.group.on.close', 'security.providers']);
     expect(alarming.filter((name) => !NOT_SUPPORTED.has(name))).toEqual([]);
   });
 

@@ -69,6 +69,7 @@ describe('resolveConfig', () => {
         'roundrobin.text.order': '0.8',
         'rebalance.drain.timeout.ms': 2000,
         'security.protocol': 'PLAINTEXT',
+        'sasl.oauthbearer.header.urlencode': false,
         'ssl.truststore.type': undefined,
         'ssl.truststore.location': undefined,
         'ssl.truststore.certificates': undefined,

@@ -18,10 +18,12 @@ function requiredFor(name: string): object {
     : REQUIRED;
 }
 
-function onlyProblemOf(name: string, value: unknown): string {
-  const error = connectorErrorOf(() => resolveConfig({ ...requiredFor(name), [name]: value }));
-  // A password without its store is a second problem, which is not about the value.
-  const problems = error.context.faults?.filter((problem) => !problem.includes('is given without'));
+function onlyProblemOf(name: string, value: unknown, others: object = {}): string {
+  const error = connectorErrorOf(() => resolveConfig({ ...requiredFor(name), ...others, [name]: value }));
+  // A password without its store, or a key without its certificate, is a second problem, which is not about the value.
+  const problems = error.context.faults?.filter(
+    (problem) => !/is given without|is missing, but ssl/.test(problem),
+  );
   expect(problems).toHaveLength(1);
   return problems?.[0] ?? '';
 }
@@ -79,7 +81,11 @@ describe('A value of the wrong type', () => {
 
 describe('null', () => {
   const names = TABLE.map(([name]) => name);
-  const optional = names.filter((name) => /^(zookeeper\.(ssl|sasl|client)|java\.|sasl\.kerberos)/.test(name));
+  const optional = names.filter((name) =>
+    /^(zookeeper\.(ssl|sasl|client)|java\.|sasl\.(kerberos|oauth)|ssl\.(\w+\.type|enabled|cipher))/.test(
+      name,
+    ),
+  );
 
   it.each(optional)('counts as not given for %s', (name) => {
     const configWith = (value: unknown): object =>
@@ -284,13 +290,14 @@ describe('A name', () => {
     ['ssl.keystore.location', '', 'it is empty'],
     ['ssl.keystore.key', '', 'it is empty'],
     ['ssl.keystore.certificate.chain', '', 'it is empty'],
-    ['ssl.enabled.protocols', '', 'a name is missing'],
+    ['ssl.enabled.protocols', ',', 'a name is missing'],
     ['ssl.cipher.suites', 'TLS_X', 'does not support the cipher suite "TLS_X"'],
     ['bootstrap.servers', 'h', 'has no port'],
     ['zookeeper.auth', 'x', '"digest:"'],
     ['sasl.jaas.config', '', 'it is empty'],
   ])('of %s cannot be %j', (name, value, why) => {
-    expect(onlyProblemOf(name, value)).toContain(why);
+    const protocol = name.startsWith('ssl.') ? 'SSL' : name.startsWith('sasl.') ? 'SASL_SSL' : 'PLAINTEXT';
+    expect(onlyProblemOf(name, value, { 'security.protocol': protocol })).toContain(why);
   });
 
   it.each([

@@ -75,11 +75,6 @@ describe('A login', () => {
   });
 
   it.each([
-    [
-      'PLAIN',
-      SCRAM_LOGIN,
-      /the login module is \S+ScramLoginModule, but sasl\.mechanism is PLAIN; .*PlainLogin/,
-    ],
     ['SCRAM-SHA-256', PLAIN_LOGIN, /PlainLoginModule, but sasl\.mechanism is SCRAM-SHA-256; .*ScramLogin/],
   ])('with %s requires the login module for it', (mechanism, login, why) => {
     const settings = { 'sasl.mechanism': mechanism, 'sasl.jaas.config': login };
@@ -118,7 +113,7 @@ describe('All problems', () => {
       'security.protocol': 'SASL_SSL',
       'ssl.truststore.location': '/nonexistent/ca.pem',
       'ssl.keystore.key': fixture('client.key'),
-      'ssl.enabled.protocols': 'TLSv1,TLSv1.2',
+      'ssl.enabled.protocols': 'TLSv1',
       'sasl.mechanism': 'NTLM',
       'sasl.jaas.config': 'x',
       'rebalance.backoff.ms': 'y',

@@ -13,6 +13,8 @@ describe('ssl.enabled.protocols', () => {
     ['TLSv1.3', ['TLSv1.3']],
     ['TLSv1.3, TLSv1.2,TLSv1.2', ['TLSv1.2', 'TLSv1.3']],
     ['TLSv1.2,TLSv1.1,TLSv1', ['TLSv1', 'TLSv1.1', 'TLSv1.2']],
+    ['SSLv3,TLSv1,TLSv1.2', ['TLSv1.2']],
+    ['TLSv1.3,TLSv1.1', ['TLSv1.3']],
   ])('accepts %j', (text, versions) => {
     expect(parseTlsVersions(text)).toEqual(versions);
   });
@@ -20,10 +22,9 @@ describe('ssl.enabled.protocols', () => {
   it.each([
     ['', 'a name is missing'],
     ['TLSv1.2,', 'a name is missing'],
-    ['SSLv3', 'unknown TLS version "SSLv3"; valid versions: TLSv1, TLSv1.1, TLSv1.2, TLSv1.3'],
+    ['SSLv3', 'Node no longer connects with SSLv3;'],
+    ['SSLv2', 'unknown TLS version "SSLv2"; valid versions: TLSv1, TLSv1.1, TLSv1.2, TLSv1.3'],
     ['tlsv1.2', 'unknown TLS version "tlsv1.2"'],
-    ['TLSv1,TLSv1.2', 'TLSv1.1 is missing between the others'],
-    ['TLSv1.3,TLSv1.1', 'TLSv1.2 is missing between the others'],
     ['TLSv1.1', 'Node no longer connects with TLSv1.1;'],
     ['TLSv1,TLSv1.1', 'Node no longer connects with TLSv1 or TLSv1.1;'],
   ])('refuses %j', (text, why) => {
@@ -52,8 +53,8 @@ describe('ssl.cipher.suites', () => {
 
   it('accepts all suites that this machine supports', () => {
     const suites = getCiphers().map((name) => name.toUpperCase());
-    expect(parseCipherSuites(suites.join(' , '))).toEqual(suites);
-    expect(parseCipherSuites(OFFERED.toLowerCase())).toEqual([OFFERED]);
+    expect(parseCipherSuites(suites.join(' , ')).suites).toEqual(suites);
+    expect(parseCipherSuites(OFFERED.toLowerCase()).suites).toEqual([OFFERED]);
   });
 
   it.each([
@@ -61,7 +62,7 @@ describe('ssl.cipher.suites', () => {
     [`${OFFERED},,${OFFERED}`, 'a name is missing'],
     ['NOPE', 'Node does not support the cipher suite "NOPE" on this machine'],
     ['NOPE', "whether the system's crypto policy turns it off"],
-    [`${OFFERED},TLS_RSA_WITH_RC4_128_MD5`, 'does not support the cipher suite "TLS_RSA_WITH_RC4_128_MD5"'],
+    ['TLS_RSA_WITH_RC4_128_MD5', 'does not support the cipher suite "TLS_RSA_WITH_RC4_128_MD5"'],
     ['DEFAULT@SECLEVEL=0', 'does not support the cipher suite'],
     [`${OFFERED}:${OFFERED}`, 'does not support the cipher suite'],
   ])('refuses %j', (text, why) => {

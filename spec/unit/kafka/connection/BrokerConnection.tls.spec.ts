@@ -1,6 +1,6 @@
 import { getEventListeners } from 'node:events';
 import type { Socket } from 'node:net';
-import { createSecureContext, type SecureVersion, type TLSSocket, type TlsOptions } from 'node:tls';
+import type { SecureVersion, TLSSocket, TlsOptions } from 'node:tls';
 
 import type { ConnectorError } from '../../../../lib/common/errors';
 import {
@@ -191,7 +191,7 @@ describe('A TLS connection', () => {
     [
       'signed by an authority unknown to Node',
       SERVER,
-      { protocol: 'SSL', tls: { context: createSecureContext(), checkHostName: true } },
+      tlsSecurity({ ca: undefined }),
       /not trusted; check ssl\.truststore\.location/,
     ],
     ['that has expired', EXPIRED_SERVER, tlsSecurity(), /has expired.*machine's clock/],

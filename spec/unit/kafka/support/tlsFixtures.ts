@@ -3,6 +3,7 @@ import path from 'node:path';
 import { createSecureContext, type SecureContextOptions, type TlsOptions } from 'node:tls';
 
 import type { BrokerSecurity, TlsSettings } from '../../../../lib/security/connectionSecurity';
+import { TlsContexts } from '../../../../lib/security/TlsContexts';
 
 const FIXTURES = path.join(__dirname, '../../../fixtures');
 
@@ -39,7 +40,8 @@ export function tlsSettings(
   context: SecureContextOptions = {},
   { checkHostName = true }: { readonly checkHostName?: boolean } = {},
 ): TlsSettings {
-  return { context: createSecureContext({ ca: CA, ...context }), checkHostName };
+  const contexts = new TlsContexts([createSecureContext({ ca: CA, ...context })]);
+  return { contexts, checkHostName, hasTrustStore: true };
 }
 
 export function tlsSecurity(...settings: Parameters<typeof tlsSettings>): BrokerSecurity {

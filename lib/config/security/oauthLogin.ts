@@ -1,0 +1,149 @@
+import { readFile, stat } from 'node:fs/promises';
+import { fileURLToPath } from 'node:url';
+
+import type { DescribedLogin, TlsSettings } from '../../security/connectionSecurity';
+import { oauthBearer } from '../../security/sasl/oauthBearer';
+import { areExtensions } from '../../security/sasl/OAuthToken';
+import type { SaslLogin } from '../../security/sasl/SaslExchange';
+import { tokenEndpointLogin } from '../../security/sasl/tokenEndpoint';
+import type { ConfigKey, ResolvedConfig } from '../configTable';
+import { TLS_SETTINGS } from '../settings/tlsSettings';
+import type { Setting } from '../settingTypes';
+import { readSettingValue, type ConfigValue } from '../settingValue';
+import { brokerEntry, type BrokerEntry } from './jaasConfig';
+import { JAAS_FILE } from './jaasFile';
+import { addProblem, isRefused, type SecurityInput } from './securityInput';
+import { tlsSettings } from './tlsContext';
+
+const ENDPOINT = 'sasl.oauthbearer.token.endpoint.url';
+const EXTENSION = 'extension_';
+const MAX_TOKEN_BYTES = 1 << 20;
+
+/** Options of the login module, and the settings of newer Java clients that take precedence. */
+const CREDENTIALS = {
+  clientId: 'sasl.oauthbearer.client.credentials.client.id',
+  clientSecret: 'sasl.oauthbearer.client.credentials.client.secret',
+  scope: 'sasl.oauthbearer.scope',
+} as const;
+
+type Entry = Pick<BrokerEntry, 'setting' | 'options'>;
+
+/** OAUTHBEARER as the settings describe it (KIP-768). If it reports problems, its result must not be used. */
+export function oauthLogin(input: SecurityInput): DescribedLogin | undefined {
+  const url = endpointUrl(input);
+  if (url === undefined) return undefined;
+  const hasEntry = input.isGiven('sasl.jaas.config') || input.isGiven(JAAS_FILE);
+  const entry: Entry | undefined = hasEntry
+    ? brokerEntry(input, 'OAUTHBEARER')
+    : { setting: 'sasl.jaas.config', options: new Map() };
+  if (entry === undefined) return undefined;
+  const extensions = extensionsOf(input, entry);
+  const login =
+    url.protocol === 'file:'
+      ? oauthBearer(async () => ({ token: await tokenIn(url), extensions }))
+      : clientLogin(input, entry, url, extensions);
+  return login && { ...login, who: 'the token', source: `${ENDPOINT} and ${entry.setting}` };
+}
+
+/** No message shows the value, which may contain a password. */
+function endpointUrl(input: SecurityInput): URL | undefined {
+  if (isRefused(input, ENDPOINT)) return undefined;
+  const text = input.valueOf(ENDPOINT);
+  if (text === undefined) {
+    addProblem(
+      input,
+      'sasl.mechanism',
+      `is OAUTHBEARER, but there is no source of tokens${input.hintFor(ENDPOINT)}`,
+      `${ENDPOINT}, or the option { sasl: oauthBearer(getToken) } in the second argument of the constructor`,
+    );
+    return undefined;
+  }
+  const url = URL.canParse(text) ? new URL(text) : undefined;
+  if (url === undefined || !/^(https?|file):$/.test(url.protocol)) {
+    addProblem(input, ENDPOINT, 'is not a supported URL', 'one that starts with https:, http: or file:');
+    return undefined;
+  }
+  if (url.username !== '' || url.password !== '') {
+    addProblem(input, ENDPOINT, 'contains a login', 'clientId and clientSecret in sasl.jaas.config');
+  }
+  return url;
+}
+
+async function tokenIn(url: URL): Promise<string> {
+  const path = fileURLToPath(url);
+  const stats = await stat(path);
+  if (!stats.isFile() || stats.size > MAX_TOKEN_BYTES)
+    throw new Error(`${path} is not a file of at most 1 MiB`);
+  return readFile(path, 'utf8');
+}
+
+function extensionsOf(input: SecurityInput, { setting, options }: Entry): Record<string, string> {
+  const extensions = Object.fromEntries(
+    [...options]
+      .filter(([name]) => name.startsWith(EXTENSION))
+      .map(([name, value]) => [name.slice(EXTENSION.length), value]),
+  );
+  if (!areExtensions(extensions)) {
+    const expected = 'a name of letters, other than "auth", and a value of printable ASCII';
+    addProblem(input, setting, `an option ${EXTENSION}… is invalid`, expected);
+  }
+  return extensions;
+}
+
+function clientLogin(
+  input: SecurityInput,
+  entry: Entry,
+  url: URL,
+  extensions: Record<string, string>,
+): SaslLogin | undefined {
+  const credential = (option: keyof typeof CREDENTIALS): string | undefined => {
+    const name = CREDENTIALS[option];
+    const value = (input.valueOf(name) ?? entry.options.get(option))?.trim();
+    if (value) return value;
+    if (option !== 'scope' && !isRefused(input, name)) {
+      const wrong = `the option ${option} is missing, but ${ENDPOINT} requires it`;
+      addProblem(input, entry.setting, wrong, `OAuthBearerLoginModule with ${option}="…", or ${name}`);
+    }
+    return undefined;
+  };
+  const [clientId, clientSecret] = [credential('clientId'), credential('clientSecret')];
+  const tls = url.protocol === 'https:' ? endpointTls(input, entry) : undefined;
+  if (url.protocol === 'http:' && !/^(localhost|127(\.\d+){3}|\[::1\])$/.test(url.hostname)) {
+    input.warnings.push(`${ENDPOINT} does not use https, so the client secret is sent unencrypted.`);
+  }
+  if (clientId === undefined || clientSecret === undefined) return undefined;
+  const encodesCredentials = input.valueOf('sasl.oauthbearer.header.urlencode') === true;
+  const scope = credential('scope');
+  return tokenEndpointLogin({ url, tls, clientId, clientSecret, scope, encodesCredentials, extensions });
+}
+
+/** As in Java, TLS to the endpoint takes its `ssl.*` from the options of the login module, not from the settings. */
+function endpointTls(input: SecurityInput, { setting, options }: Entry): TlsSettings | undefined {
+  const values = new Map<string, ConfigValue>([
+    ['ssl.enabled.protocols', TLS_SETTINGS['ssl.enabled.protocols'].default.text],
+    ['ssl.endpoint.identification.algorithm', TLS_SETTINGS['ssl.endpoint.identification.algorithm'].default],
+  ]);
+  const given = new Set<string>();
+  const fresh = (): SecurityInput => ({
+    ...input,
+    isGiven: (name) => given.has(name),
+    valueOf: <K extends ConfigKey>(name: K) => values.get(name) as ResolvedConfig[K] | undefined,
+    hintFor: () => '',
+    again: fresh,
+    problems: [],
+    warnings: [],
+  });
+  const own = fresh();
+  for (const [name, rules] of Object.entries<Setting>(TLS_SETTINGS)) {
+    const text = options.get(name);
+    if (text === undefined || (rules.emptyIsUnset && text.trim() === '')) continue;
+    given.add(name);
+    const read = readSettingValue(rules, text, () => true);
+    if ('value' in read) values.set(name, read.value);
+    else own.problems.push(`${name}: ${read.problem}`);
+  }
+  const tls = own.problems.length === 0 ? tlsSettings(own) : undefined;
+  input.problems.push(...own.problems.map((problem) => `${setting}: its option ${problem}`));
+  input.warnings.push(...own.warnings.map((warning) => `In ${setting}, ${warning}`));
+  return tls;
+}

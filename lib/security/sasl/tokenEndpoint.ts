@@ -1,0 +1,161 @@
+import { request as httpRequest, type IncomingMessage } from 'node:http';
+import { request as httpsRequest } from 'node:https';
+
+import { backoff } from '../../common/backoff';
+import { delay } from '../../common/delay';
+import { errorText } from '../../common/errorText';
+import { withinTime } from '../../common/withinTime';
+import { tlsOptions, type TlsSettings } from '../connectionSecurity';
+import { tlsAdvice } from '../tlsAdvice';
+import { oauthBearer } from './oauthBearer';
+import type { OAuthToken } from './OAuthToken';
+import type { SaslLogin } from './SaslExchange';
+
+/** Less than any login waits for its mechanism, so that its error can say what went wrong. */
+const TIMEOUT_MS = 9000;
+/** About 3 s of pauses, which is less than the admin waits for a broker. */
+const MAX_RETRIES = 5;
+const BACKOFF = { firstMs: 100, maxMs: 2000 };
+const MAX_RESPONSE_BYTES = 1 << 20;
+
+/** An OAuth server, and this client's account there. */
+export interface TokenEndpoint {
+  readonly url: URL;
+  /** Set for https. */
+  readonly tls: TlsSettings | undefined;
+  readonly clientId: string;
+  readonly clientSecret: string;
+  readonly scope: string | undefined;
+  /** RFC 6749 requires the id and the secret to be URL-encoded, but not all servers decode them. */
+  readonly encodesCredentials: boolean;
+  readonly extensions: Readonly<Record<string, string>>;
+}
+
+/** OAUTHBEARER with tokens for client credentials (KIP-768). */
+export function tokenEndpointLogin(endpoint: TokenEndpoint): SaslLogin {
+  // Connections share a request for a token, so it is needed until the last of them has closed.
+  const connections = new Set<AbortSignal>();
+  let needed = new AbortController();
+  const login = oauthBearer(() => fetchToken(endpoint, needed.signal));
+  const remove = (connection: AbortSignal): void => {
+    connections.delete(connection);
+    if (connections.size > 0) return;
+    needed.abort();
+    needed = new AbortController();
+  };
+  return {
+    mechanism: login.mechanism,
+    exchange(context) {
+      const { signal } = context;
+      if (!signal.aborted && !connections.has(signal)) {
+        connections.add(signal);
+        signal.addEventListener('abort', () => remove(signal), { once: true });
+      }
+      return login.exchange(context);
+    },
+  };
+}
+
+interface Failure {
+  readonly problem: string;
+  readonly isRetriable: boolean;
+}
+
+function fetchToken(endpoint: TokenEndpoint, needed: AbortSignal): Promise<OAuthToken> {
+  // The query may contain a secret.
+  const failed = (problem: string): Error =>
+    new Error(`no token from ${endpoint.url.origin}${endpoint.url.pathname}: ${problem}`);
+  const late = (): Error => failed(`no response within ${TIMEOUT_MS} ms`);
+  return withinTime({ limitMs: TIMEOUT_MS, late, signal: needed }, async (signal) => {
+    for (let retries = 0; ; retries++) {
+      const result = await requestToken(endpoint, signal);
+      if ('token' in result) return result;
+      if (!result.isRetriable || retries === MAX_RETRIES) throw failed(result.problem);
+      await delay(backoff(retries, BACKOFF), signal);
+      signal.throwIfAborted();
+    }
+  });
+}
+
+async function requestToken(endpoint: TokenEndpoint, signal: AbortSignal): Promise<OAuthToken | Failure> {
+  const sentAt = Date.now();
+  try {
+    const send = (): Promise<IncomingMessage> => post(endpoint, signal);
+    const response = await (endpoint.tls?.contexts.withEachKey(send) ?? send());
+    const fields = await fieldsOf(response);
+    const { statusCode: status = 0 } = response;
+    if (status !== 200 && status !== 201) {
+      return {
+        problem: `HTTP status ${status}${reasonIn(fields, endpoint)}`,
+        isRetriable: status >= 500 || status === 408 || status === 429,
+      };
+    }
+    const token = fields['access_token'];
+    if (typeof token !== 'string') {
+      return {
+        problem: 'the response is not JSON of at most 1 MiB with an access_token',
+        isRetriable: false,
+      };
+    }
+    const seconds = Number(fields['expires_in']);
+    const expiresAt = seconds > 0 ? sentAt + seconds * 1000 : undefined;
+    return { token, expiresAt, extensions: endpoint.extensions };
+  } catch (error) {
+    const isTls = tlsAdvice(error) !== undefined;
+    const advice = isTls ? ' (TLS to this server uses the ssl.* options of the login module)' : '';
+    return { problem: errorText(error) + advice, isRetriable: !isTls };
+  }
+}
+
+/** Follows no redirect, which would take the secret to another server. */
+function post(endpoint: TokenEndpoint, signal: AbortSignal): Promise<IncomingMessage> {
+  const { url, tls, clientId, clientSecret, scope, encodesCredentials } = endpoint;
+  const credentials = [clientId, clientSecret].map((text) => (encodesCredentials ? formEncoded(text) : text));
+  const options = {
+    method: 'POST',
+    agent: false,
+    signal,
+    headers: {
+      Accept: 'application/json',
+      Authorization: `Basic ${Buffer.from(credentials.join(':')).toString('base64')}`,
+      'Content-Type': 'application/x-www-form-urlencoded',
+    },
+  };
+  return new Promise((resolve, reject) => {
+    const request = tls
+      ? httpsRequest(url, { ...options, ...tlsOptions(url.hostname.replace(/^\[|\]$/g, ''), tls) }, resolve)
+      : httpRequest(url, options, resolve);
+    request.on('error', reject).once('socket', (socket) => tls?.contexts.watch(socket));
+    request.end(`grant_type=client_credentials${scope === undefined ? '' : `&scope=${formEncoded(scope)}`}`);
+  });
+}
+
+function formEncoded(text: string): string {
+  return new URLSearchParams({ '': text }).toString().slice(1);
+}
+
+/** Empty if the response is too long or not JSON. */
+async function fieldsOf(response: AsyncIterable<Buffer>): Promise<Readonly<Record<string, unknown>>> {
+  const chunks: Buffer[] = [];
+  let length = 0;
+  for await (const chunk of response) {
+    length += chunk.length;
+    if (length > MAX_RESPONSE_BYTES) return {};
+    chunks.push(chunk);
+  }
+  try {
+    return (JSON.parse(Buffer.concat(chunks).toString()) ?? {}) as Record<string, unknown>;
+  } catch {
+    return {};
+  }
+}
+
+/** The fields for errors in RFC 6749, unless the server repeats the secret in them. */
+function reasonIn(fields: Readonly<Record<string, unknown>>, { clientSecret }: TokenEndpoint): string {
+  const secrets = [clientSecret, formEncoded(clientSecret), 'Basic '];
+  return [fields['error'], fields['error_description']]
+    .filter((text) => typeof text === 'string')
+    .filter((text) => !secrets.some((secret) => text.includes(secret)))
+    .map((text) => `, ${text}`)
+    .join('');
+}
