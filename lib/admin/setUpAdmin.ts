@@ -1,5 +1,6 @@
 import { wrongArguments } from '../common/wrongArguments';
 import { mayBeSecret } from '../config/misplacedSecrets';
+import { replacePlaceholders } from '../config/placeholders';
 import { GROUP_SETTINGS } from '../config/settings/groupSettings';
 import { OFFSET_SETTINGS } from '../config/settings/offsetSettings';
 import { REBALANCE_SETTINGS } from '../config/settings/rebalanceSettings';
@@ -46,11 +47,12 @@ export function setUpAdmin(settings: AdminSettings, options: AdminOptions): Admi
     },
     clientOptions,
   );
+  const { properties } = replacePlaceholders(new Map(Object.entries(given)));
   return {
     ...client,
     usesZookeeper,
-    storage: storageIn(new Map(Object.entries(given)), usesZookeeper),
-    commitIntervalMs: commitIntervalIn(given['auto.commit.interval.ms']),
+    storage: storageIn(properties, usesZookeeper),
+    commitIntervalMs: commitIntervalIn(properties.get('auto.commit.interval.ms')),
     codecs: codecsWith(options.codecs ?? {}),
     signal: options.signal ?? new AbortController().signal,
     timeoutMs,

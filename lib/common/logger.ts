@@ -34,7 +34,7 @@ export function guarded(logger: Logger): Logger {
       try {
         // Do not pass `undefined`: a console would print it.
         if (fields === undefined) logger[level](message);
-        else logger[level](...(argumentsOf(message, fields) as Parameters<Logger[typeof level]>));
+        else (logger[level] as (...args: unknown[]) => void)(...argumentsOf(message, fields));
       } catch {
         // There is nowhere left to report it.
       }

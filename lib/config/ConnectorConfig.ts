@@ -81,9 +81,9 @@ export interface ConnectorConfig {
   readonly 'client.id'?: string;
 
   /**
-   * Whether topic filters ignore Kafka's internal topics, `__consumer_offsets` and `__transaction_state`.
-   * With `partition.assignment.strategy=roundrobin` and `roundrobin.text.order=0.8` they ignore only the
-   * first one, as JVM members of those releases do. All members of a group must use the same value.
+   * Whether topic filters ignore Kafka's internal topics: `__consumer_offsets`, `__transaction_state`,
+   * `__share_group_state`, and any other that the brokers mark as internal. All members of a group must use
+   * the same value.
    * - Allowed: true or false
    * - Default: true
    */

@@ -111,6 +111,7 @@ export class ClaimedPartitions {
       before: isUnbroken(last?.tenure, tenure) ? last?.info : undefined,
       fetchSizeBytes: this.#fetchSizeBytes,
     });
+    if (entry?.isForgotten) info.replaces(entry.info);
     info.forgetIfGone();
     info.paused = this.#paused.has(key);
     info.isAdded = added.has(key);

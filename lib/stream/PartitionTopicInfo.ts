@@ -297,6 +297,11 @@ export class PartitionTopicInfo implements TopicPartition {
     return position === this.#lookedUpOffset && nextOffset < position;
   }
 
+  /** The messages that `before` has delivered were in a cluster that this one has replaced. */
+  replaces(before: PartitionTopicInfo): void {
+    this.#lost = { from: 0, to: before.deliveredOffset ?? 0, isStored: false };
+  }
+
   /** Whether this position can only be that after a message which the log has lost. */
   isLost(nextOffset: number): boolean {
     return nextOffset > (this.deliveredOffset ?? 0) && nextOffset <= (this.#lost?.to ?? -1);

@@ -80,7 +80,7 @@ export const GROUP_SETTINGS = {
   'exclude.internal.topics': {
     type: 'boolean',
     default: true,
-    doc: "Whether topic filters ignore Kafka's internal topics, `__consumer_offsets` and `__transaction_state`. With `partition.assignment.strategy=roundrobin` and `roundrobin.text.order=0.8` they ignore only the first one, as JVM members of those releases do. All members of a group must use the same value.",
+    doc: "Whether topic filters ignore Kafka's internal topics: `__consumer_offsets`, `__transaction_state`, `__share_group_state`, and any other that the brokers mark as internal. All members of a group must use the same value.",
     source: 'kafka.consumer.ConsumerConfig',
   },
 } as const satisfies Settings;

@@ -1,3 +1,4 @@
+import { describeGroupRequest } from '../../kafka/protocol/describeGroups';
 import { assertServed } from '../../cluster/assertServed';
 import { Cluster } from '../../cluster/Cluster';
 import type { ConnectorError } from '../../common/errors';
@@ -162,7 +163,7 @@ export class CoordinatorMembership implements GroupMembership {
   /** One attempt: all steps in this order. The coordinator accepts commits only until this member joins again. */
   async #rebalance(trigger: RebalanceTrigger): Promise<void> {
     const startedMs = performance.now();
-    const wanted = await this.#subscription.wanted();
+    const wanted = await this.#wanted();
     if (await this.#isUpToDate(wanted)) {
       this.#runs.finished({ trigger, startedMs, mine: this.#assigned?.partitions ?? [], changed: false });
       return;
@@ -204,6 +205,21 @@ export class CoordinatorMembership implements GroupMembership {
       this.#runs.finished({ trigger, startedMs, mine: partitions, changed: true });
       return;
     }
+  }
+
+  /**
+   * A broker that has just started lists no topics, so old ones would later count as new. It knows them by the time it
+   * finds the group's coordinator.
+   */
+  async #wanted(): Promise<WantedTopics> {
+    const { config, signal } = this.#context;
+    const wanted = await this.#subscription.wanted();
+    if (this.#lastAssigned !== null || this.#cluster.metadata.topics.length > 0) return wanted;
+    await this.#session.request('DescribeGroups', () => describeGroupRequest(config['group.id']), {
+      limitMs: rebalanceTimeoutOf(config),
+      signal,
+    });
+    return this.#subscription.wanted();
   }
 
   /** Whether there is nothing to do. If this member has to join again, nothing is assigned to it afterwards. */

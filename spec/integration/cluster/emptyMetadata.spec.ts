@@ -42,6 +42,21 @@ describe.each(EMPTY_METADATA)('a broker that knows $knows', ({ keepBrokers }) =>
       },
     );
 
+    it.concurrent('do not do that either if it lasts until the group looks for its coordinator', async () => {
+      await using scene = await startScene({ properties: { 'auto.offset.reset': 'largest' } });
+      const { cluster, group, taps } = scene;
+      cluster.produce('t', OLD);
+      cluster.clearMetadata(1, { keepBrokers });
+      const joining = joinAs(group, 'coordinator', 'g', reading);
+      await group.until('the search', () =>
+        keepBrokers ? taps.of(1).requests('FindCoordinator').length > 0 : taps.metadataRequests.length > 3,
+      );
+      cluster.restoreBroker(1);
+      const members = [await joining];
+      cluster.produce('t', ['later']);
+      expect(await outcomesOf(members, 'later')).toEqual(alike(members, { values: ['later'] }));
+    });
+
     it.concurrent.each([
       ['3.9', 'coordinator'],
       ['4', 'zookeeper'],

@@ -56,11 +56,11 @@ describe('a lasting fault:', () => {
       await using scene = await startScene({ properties: { 'session.timeout.ms': 45_000 } });
       const { cluster, group } = scene;
       cluster.produce('t', OLD);
+      // Without commits, a member that gave up its partition would read it again.
       const members = await joinEach(group, BOTH_MEMBERSHIPS, 'g', {
-        properties: { 'metadata.max.age.ms': 2_000 },
+        properties: { 'metadata.max.age.ms': 2_000, 'auto.commit.enable': false },
       });
       await untilValue(members, 'old9');
-      await Promise.all(members.map(({ connector }) => connector.commitOffsets()));
       cluster.clearMetadata(1, { keepBrokers });
       await untilEach(members, 'a lasting problem', hasLongProblem);
       for (const { logged } of members) expect(logged.warnings).not.toEqual([]);

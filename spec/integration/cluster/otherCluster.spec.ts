@@ -157,6 +157,8 @@ describe('a cluster that is replaced', () => {
         redirect(blue.taps.of(1).proxy, green.taps.of(1).proxy);
         await untilEach(members, 'the event', () => member.eventsOf('cluster:replaced').length > 0);
         await Promise.allSettled([member.stream().commitOffsets(), member.connector.commitOffsets()]);
+        await untilEach(members, 'the new claim', ({ owned }) => owned.length > 0);
+        await member.connector.commitOffsets([{ topic: 't', partition: 0, nextOffset: BLUE.length }]);
         break;
       }
     }

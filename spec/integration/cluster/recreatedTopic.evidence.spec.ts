@@ -9,6 +9,7 @@ import {
   joinEach,
   outcomesOf,
   stopEach,
+  untilEach,
   untilValue,
 } from '../../support/group/everyKind';
 import { withKeywords } from '../../support/keywords';
@@ -37,6 +38,11 @@ describe('a topic that is replaced between two requests', () => {
   ] as const)('is read from its first message on Kafka $kafka', async ({ kafka, kinds }) => {
     await using scene = await startScene({ kafka, properties: { 'auto.offset.reset': 'largest' } });
     const members = await joinEach(scene.group, kinds, 'g');
+    await untilEach(
+      members,
+      'a position',
+      ({ connector }) => connector.ownedPartitions()[0]?.nextOffset === 0,
+    );
     scene.cluster.produce('t', OLD);
     await untilValue(members, 'old9');
     recreate(scene);
@@ -51,6 +57,34 @@ describe('a topic that is replaced between two requests', () => {
       expect(outcome).toMatchObject({ errors: [], recreated: ['t'] });
       expect(outcome.values.slice(hasIds ? OLD.length : -NEW.length - 1)).toEqual([...NEW, 'last']);
     }
+  });
+
+  it.concurrent.each(EVERY_KIND)(
+    'keeps no old offset in KRaft mode if its paused member stops (%s)',
+    async (kind) => {
+      await using scene = await startScene({ kafka: '4', properties: OFTEN });
+      scene.cluster.produce('t', OLD);
+      const member = await joinAs(scene.group, kind, 'g');
+      await untilValue([member], 'old9');
+      member.connector.pause([T0]);
+      await member.connector.commitOffsets();
+      recreate(scene);
+      await scene.group.until('the event', () => member.eventsOf('topic:recreated').length > 0);
+      await member.stop();
+      const next = [await joinAs(scene.group, kind, 'g')];
+      expect(await outcomesOf(next, 'new19')).toEqual(alike(next, { values: NEW }));
+    },
+  );
+
+  it.concurrent('is read completely after a stop if Kafka 0.9 has kept the old offsets, too', async () => {
+    await using scene = await startScene({ kafka: '0.9' });
+    scene.cluster.produce('t', OLD);
+    const stopped = await joinEach(scene.group, ['dual'], 'g');
+    await untilValue(stopped, 'old9');
+    await stopEach(stopped);
+    recreate(scene);
+    const next = await joinEach(scene.group, ['dual'], 'g');
+    expect(await outcomesOf(next, 'new19')).toEqual(alike(next, { values: NEW, recreated: ['t'] }));
   });
 
   it.concurrent('is read although its leader epochs are lower than those of the old one', async () => {

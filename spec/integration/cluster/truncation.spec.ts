@@ -115,8 +115,8 @@ describe('a truncated log', () => {
     expect(await outcomesOf(members, 'new')).toEqual(alike(members, { values: ['new'] }));
   });
 
-  it.concurrent.each(WITH_OFFSETS_IN_KAFKA)(
-    'is noticed by the next owner if only the fetcher had passed it (%s)',
+  it.concurrent.each(EVERY_KIND)(
+    'is read again by the next owner if only the fetcher had noticed it (%s)',
     async (kind) => {
       await using scene = await startScene(REPLICATED);
       const { cluster, group } = scene;
@@ -132,11 +132,26 @@ describe('a truncated log', () => {
       );
       await slow.stop();
       const next = [await joinAs(group, kind, 'g')];
-      expect(await outcomesOf(next, 'new7')).toMatchObject(
-        alike(next, { values: numbered(8, 'new'), truncated: [{ ...T0, from: 13, to: 10 }] }),
-      );
+      expect(await outcomesOf(next, 'new7')).toEqual(alike(next, { values: numbered(8, 'new') }));
     },
   );
+
+  it.concurrent.each(EVERY_KIND)('keeps no manual commit of a lost message (%s)', async (kind) => {
+    await using scene = await startScene({ ...REPLICATED, properties: { 'auto.commit.enable': false } });
+    const { cluster, group } = scene;
+    produceOld(cluster);
+    const member = await joinAs(group, kind, 'g');
+    await untilValue([member], 'gone4');
+    await member.connector.commitOffsets([{ ...T0, nextOffset: 13 }]);
+    cluster.electUncleanLeader('t', 0, 2, KEPT.length);
+    await group.until('the position 10', () => member.connector.ownedPartitions()[0]?.nextOffset === 10);
+    await member.connector.commitOffsets([{ ...T0, nextOffset: 15 }]);
+    expect(member.logged.warnings).toContainEqual(withKeywords('ignored offset 15 … lost'));
+    await member.stop();
+    cluster.produce('t', numbered(8, 'new'));
+    const next = [await joinAs(group, kind, 'g')];
+    expect(await outcomesOf(next, 'new7')).toEqual(alike(next, { values: numbered(8, 'new') }));
+  });
 
   it.concurrent('lowers the stored offset, also in ZooKeeper', async () => {
     await using scene = await startScene(REPLICATED);

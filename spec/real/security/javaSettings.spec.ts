@@ -40,18 +40,19 @@ beforeAll(async () => {
   cluster = await RealCluster.start({
     kafka: '3.9.1',
     brokers: 1,
-    brokerProperties: ({ host, port }) => Promise.resolve({
-      listeners: `PLAINTEXT://${host}:${port},SSL://${host}:${tls},SASL_PLAINTEXT://${host}:${sasl}`,
-      'ssl.keystore.type': 'PKCS12',
-      'ssl.keystore.location': server,
-      'ssl.keystore.password': STORE_PASSWORD,
-      'ssl.truststore.type': 'PEM',
-      'ssl.truststore.location': files.text(fixture('ca.pem')),
-      'ssl.client.auth': 'required',
-      'sasl.enabled.mechanisms': 'OAUTHBEARER',
-      'listener.name.sasl_plaintext.oauthbearer.sasl.jaas.config':
-        'org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginModule required unsecuredLoginStringClaim_sub="broker";',
-    }),
+    brokerProperties: ({ host, port }) =>
+      Promise.resolve({
+        listeners: `PLAINTEXT://${host}:${port},SSL://${host}:${tls},SASL_PLAINTEXT://${host}:${sasl}`,
+        'ssl.keystore.type': 'PKCS12',
+        'ssl.keystore.location': server,
+        'ssl.keystore.password': STORE_PASSWORD,
+        'ssl.truststore.type': 'PEM',
+        'ssl.truststore.location': files.text(fixture('ca.pem')),
+        'ssl.client.auth': 'required',
+        'sasl.enabled.mechanisms': 'OAUTHBEARER',
+        'listener.name.sasl_plaintext.oauthbearer.sasl.jaas.config':
+          'org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginModule required unsecuredLoginStringClaim_sub="broker";',
+      }),
   });
   await cluster.createTopic('orders', { partitions: PARTITIONS });
   produced = await produce(cluster, 'first');
