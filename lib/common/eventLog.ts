@@ -30,7 +30,7 @@ export function logEvents(events: Events, logger: Logger, membership: 'zookeeper
   events.on('partitions:lost', (fields) => logger.info('partitions lost without a commit', fields));
   events.on('partition:failed', (fields) => logger.error('a partition has stopped', fields));
   events.on('offset:reset', (fields) => {
-    if (fields.why === 'none') logger.info('no offset was stored: using auto.offset.reset', fields);
+    if (fields.why === 'none') logger.info('no offset was stored: the position has been looked up', fields);
     else logger.warn('the stored offset is no longer in the log: using auto.offset.reset', fields);
   });
   events.on('partition:truncated', (fields) => {

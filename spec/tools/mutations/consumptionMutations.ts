@@ -110,8 +110,8 @@ export const CONSUMPTION_MUTATIONS: readonly Mutation[] = [
     edits: [
       {
         file: 'lib/stream/PartitionTopicInfo.ts',
-        find: 'if (isCaughtUp) this.#restartAt(to, history);',
-        replace: 'if (isCaughtUp) return;',
+        find: 'this.#restartAt(to, history);',
+        replace: '',
       },
     ],
     spec: SPECS.firstPosition,

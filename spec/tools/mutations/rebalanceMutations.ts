@@ -6,8 +6,8 @@ const COMMIT = "await step('commit', () => this.#commit(partitions));";
 const BEFORE_RELEASE =
   "if (reason === 'rebalance') await this.#listener().beforeReleasingPartitions(this.#owned(partitions));";
 const RELEASE = "await step('release', () => this.#release(partitions, release));";
-const BEFORE_START = 'await this.#listener().beforeStartingFetchers(this.#consumerId, owners);';
-const START = "await this.#runs.step('start-fetchers', () => this.#consumption.start());";
+const BEFORE_START = 'const unfinished = await this.#listener().beforeStartingFetchers(';
+const START = "await this.#runs.step('start-fetchers', () => this.#consumption.start(unfinished?.succeeds));";
 const ASSIGN = "const plan = await this.#runs.step('assign', () => member.plan());";
 const CLAIM = "const tenures = await this.#runs.step('claim', () => member.ownership.claim(assigned));";
 const LEAVE = "await this.#handover.revoke(this.#consumption.partitions, { reason: 'shutdown', release });";
@@ -96,7 +96,10 @@ export const REBALANCE_MUTATIONS: readonly Mutation[] = [
   },
   {
     fault: 'the rebalance listener is called after the start of the fetchers instead of before',
-    edits: [inHandover(BEFORE_START, ''), inHandover(START, `${START}\n    ${BEFORE_START}`)],
+    edits: [
+      inHandover(START, ''),
+      inHandover(BEFORE_START, `${START.replace('unfinished?.succeeds', '')}\n${BEFORE_START}`),
+    ],
     spec: SPECS.listenerOrder,
   },
   {
