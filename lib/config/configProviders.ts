@@ -39,7 +39,7 @@ export function configProviders(properties: ReadonlyMap<string, unknown>): Map<s
         create?.((parameter) => textOf(`${PROVIDERS}.${name}.param.${parameter}`)) ??
         (() =>
           fail(
-            `the class in ${excerpt(`${PROVIDERS}.${name}.class`)} ${wrong}; expected EnvVarConfigProvider, FileConfigProvider or DirectoryConfigProvider from ${KAFKA_PACKAGE}`,
+            `the class in ${excerpt(`${PROVIDERS}.${name}.class`)} ${wrong}; expected ${[...CLASSES.keys()].join(' or ')}`,
           ));
       return [name, provider];
     }),
