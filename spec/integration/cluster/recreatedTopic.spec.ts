@@ -27,7 +27,7 @@ describe.each([
 
   beforeAll(async () => {
     cluster = await startCluster({ kafka, brokerProperties: { 'group.initial.rebalance.delay.ms': '0' } });
-    await cluster.createTopic('__consumer_offsets');
+    await cluster.createTopic('__consumer_offsets', { partitions: 3 });
   });
 
   afterAll(() => cluster.stop());
