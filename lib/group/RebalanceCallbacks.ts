@@ -34,6 +34,9 @@ export class RebalanceCallbacks {
   readonly #caller = new AsyncLocalStorage<true>();
   /** The running calls of `beforeStartingFetchers`, with their starts by performance.now(). Oldest first. */
   readonly #starting = new Map<Promise<void>, number>();
+  #lastCall: Promise<void> | null = null;
+  /** The start of the first one of the last calls that have all failed; null if the last one has succeeded. */
+  #failingSinceMs: number | null = null;
 
   constructor(listener: ConsumerRebalanceListener, limitMs: number, logger: Logger) {
     this.#listener = listener;
@@ -49,9 +52,9 @@ export class RebalanceCallbacks {
     return this.#caller.getStore() === true;
   }
 
-  /** Since when `beforeStartingFetchers` has been running, by performance.now(); null if it is not. */
+  /** Since when `beforeStartingFetchers` has been running or failing, by performance.now(); null if it is not. */
   get startingSinceMs(): number | null {
-    return this.#starting.values().next().value ?? null;
+    return this.#failingSinceMs ?? this.#starting.values().next().value ?? null;
   }
 
   /** @throws ConnectorError REBALANCE_FAILED if the listener throws */
@@ -94,12 +97,16 @@ export class RebalanceCallbacks {
     const warnAfterMs = Math.min(WARN_AFTER_MS, this.#limitMs);
     const text = `${name} of the rebalance listener has not finished after ${warnAfterMs} ms. No message is delivered until it has`;
     const warning = setTimeout(() => this.#logger.warn(text), warnAfterMs).unref();
-    const ended = (): void => {
+    const startedMs = performance.now();
+    const ended = (hasFailed: boolean) => (): void => {
       clearTimeout(warning);
       this.#starting.delete(call);
+      if (call === this.#lastCall)
+        this.#failingSinceMs = hasFailed ? (this.#failingSinceMs ?? startedMs) : null;
     };
-    this.#starting.set(call, performance.now());
-    call.then(ended, ended);
+    this.#starting.set(call, startedMs);
+    this.#lastCall = call;
+    call.then(ended(false), ended(true));
 
     const unfinished = await this.#waitFor(name, call, signals);
     if (unfinished === null && this.#starting.size === 0) return null;

@@ -105,7 +105,7 @@ export class HealthCheck {
         sinceMs,
         partitions: consumption.view.owned,
         message:
-          'beforeStartingFetchers of the rebalance listener has not finished, so no message is delivered',
+          'beforeStartingFetchers of the rebalance listener has not succeeded yet, so no message is delivered',
       };
     }
     switch (state) {

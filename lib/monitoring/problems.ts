@@ -65,7 +65,8 @@ export const PROBLEMS: Readonly<
   },
   LISTENER_STALLED: {
     thresholdMs: 2_000,
-    advice: 'Check what the rebalance listener is waiting for, and give that a time limit.',
+    advice:
+      'Check the log for errors of the rebalance listener. If it is waiting, give its requests a time limit.',
   },
   NO_TOPIC: { thresholdMs: 5_000, advice: 'Check its name, or create it.' },
   NO_OWNER: {

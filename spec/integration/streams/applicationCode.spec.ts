@@ -104,6 +104,22 @@ describe.each(['zookeeper', 'coordinator'] as const)('in a %s group', (membershi
       expect(scene.logged('threw an error')).toHaveLength(1);
     });
 
+    it.concurrent('that keeps failing late is a problem until it succeeds', async () => {
+      await using scene = await Scene.of(membership);
+      let isDown = true;
+      const member = await scene.start(({ connector }) => ({
+        async beforeStartingFetchers() {
+          if (!isDown) return connector.seek({ ...scene.at, nextOffset: 90 });
+          await new Promise((resolve) => connector.once('rebalance:finished', resolve));
+          throw new Error('the database is down');
+        },
+      }));
+      await scene.group.until('the problem', () => codesOf(member).includes('LISTENER_STALLED'));
+      isDown = false;
+      await member.untilReceived(10);
+      expect(codesOf(member)).toEqual([]);
+    });
+
     it.concurrent('does not hold up a shutdown', async () => {
       await using scene = await Scene.of(membership);
       const member = scene.prepare({ 'rebalance.drain.timeout.ms': 250_000 });

@@ -32,9 +32,7 @@ describe('the group coordinator', () => {
     await using two = await ScriptedCoordinator.start({ id: 2 });
     one.coordinator = () => two;
     for (let run = 0; run < 40; run += 1) {
-      using store = kafkaStoreOf([one.endpoint, two.endpoint], {
-        'offsets.channel.socket.timeout.ms': 20_000,
-      });
+      using store = kafkaStoreOf([one.endpoint, two.endpoint]);
       await expect(store.write(AT, ONCE)).resolves.toEqual(new Map());
     }
     expect(one.asked.filter((asked) => asked !== 'FindCoordinator')).toEqual([]);
@@ -109,7 +107,7 @@ describe('the group coordinator', () => {
     await using one = await ScriptedCoordinator.start({ id: 1 });
     await using two = await ScriptedCoordinator.start({ id: 2 });
     one.findErrorCode = two.findErrorCode = code;
-    using store = kafkaStoreOf([one.endpoint, two.endpoint], { 'offsets.channel.socket.timeout.ms': 20_000 });
+    using store = kafkaStoreOf([one.endpoint, two.endpoint]);
     const errors = await store.write(AT, AGAIN);
     expect(errors.get('t/0')).toMatchObject({
       code: 'BROKER_ERROR',

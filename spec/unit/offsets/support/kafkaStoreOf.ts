@@ -6,10 +6,14 @@ import type { ExistingTopic } from '../../../../lib/cluster/ZookeeperRegistry';
 import type { NextOffset } from '../../../../lib/common/types';
 import type { ConnectorConfig } from '../../../../lib/config/ConnectorConfig';
 import { BrokerConnection } from '../../../../lib/kafka/connection/BrokerConnection';
+import { loadSocketSource } from '../../../../lib/kafka/connection/brokerSocket';
 import type { BrokerEndpoint } from '../../../../lib/kafka/connection/brokerVersions';
 import { BrokerVersionsMemory } from '../../../../lib/kafka/connection/BrokerVersionsMemory';
 import { KafkaOffsetStore } from '../../../../lib/offsets/KafkaOffsetStore';
 import { configOf, contextOf } from '../../fetch/support/parts';
+
+// As a connector does, before any time limit starts.
+loadSocketSource();
 
 const SETTINGS = { 'offsets.channel.backoff.ms': 10, 'offsets.channel.socket.timeout.ms': 2000 } as const;
 
