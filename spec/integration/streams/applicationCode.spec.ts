@@ -107,10 +107,12 @@ describe.each(['zookeeper', 'coordinator'] as const)('in a %s group', (membershi
     it.concurrent('that keeps failing late is a problem until it succeeds', async () => {
       await using scene = await Scene.of(membership);
       let isDown = true;
-      const member = await scene.start(({ connector }) => ({
+      const member = await scene.start((own) => ({
         async beforeStartingFetchers() {
-          if (!isDown) return connector.seek({ ...scene.at, nextOffset: 90 });
-          await new Promise((resolve) => connector.once('rebalance:finished', resolve));
+          if (!isDown) return own.connector.seek({ ...scene.at, nextOffset: 90 });
+          const finished = (): number => own.eventsOf('rebalance:finished').length;
+          const before = finished();
+          await scene.group.until('the end of the rebalance', () => finished() > before);
           throw new Error('the database is down');
         },
       }));

@@ -16,7 +16,6 @@ export const TIERS = {
     'package/',
     'real/coordinatorGroup/releases.spec.ts',
     'real/cluster/elections.spec.ts',
-    'real/cluster/oneBroker.spec.ts',
     'real/security/brokers.spec.ts',
     'real/security/zookeeper.spec.ts',
     'interop/scala/twoMembers.spec.ts',

@@ -117,8 +117,8 @@ export const DEFECTS: readonly Defect[] = [
   },
   {
     name: 'recreated topic not noticed',
-    searchFrom: 28,
-    rule: 'no old offset is written back',
+    searchFrom: 8,
+    rule: 'nothing is lost',
     edits: [{ file: 'lib/cluster/KnownTopic.ts', find: 'this.identity.isGone = true;', replace: '' }],
   },
 ];
