@@ -24,7 +24,8 @@ export interface BrokerSubjectOptions {
   readonly slots: number;
 }
 
-const TIMEOUT_MS = 250;
+/** With less, a busy machine abandons most connections before their first response. */
+const TIMEOUT_MS = 600;
 const WAIT_MS = 30;
 const MAX_BYTES = 100_000;
 const ROUNDS = 5;

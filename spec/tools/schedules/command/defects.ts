@@ -80,6 +80,7 @@ export const DEFECTS: readonly Defect[] = [
   },
   {
     name: 'stale chunk',
+    searchFrom: 2,
     rule: 'one reader at a time',
     edits: [
       {
@@ -91,6 +92,7 @@ export const DEFECTS: readonly Defect[] = [
   },
   {
     name: 'unchecked generation',
+    searchFrom: 2,
     rule: 'one reader at a time',
     edits: ['Heartbeat', 'OffsetCommit'].map((request) => ({
       file: 'lib/group/coordinator/reactions.ts',
@@ -100,6 +102,7 @@ export const DEFECTS: readonly Defect[] = [
   },
   {
     name: 'commit past an unfinished message',
+    searchFrom: 3,
     rule: 'only processed messages are committed',
     edits: editsOf('forEach commits past unfinished messages'),
   },
