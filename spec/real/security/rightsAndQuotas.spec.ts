@@ -12,12 +12,13 @@ const LIMIT_MS = 90_000;
 const IDLE_MS = 3_000;
 
 /**
- * 0.10.2.2 reports a topic without Describe permission as unknown. With offsets in Kafka, the coordinator refuses it, too.
+ * 0.10.2.2 reports a topic without Describe permission as unknown, which may pass, so that is only a warning. With
+ * offsets in Kafka, the coordinator does not know it either.
  */
 describe.each([
-  ['0.10.2.2', 'kafka', /secret.*Describe permission/],
-  ['1.1.1', 'zookeeper', /secret.*Describe and Read permission/],
-] as const)('brokers of Kafka %s', (kafka, storage, refusal) => {
+  ['0.10.2.2', 'kafka', /secret.*Describe permission/, 0],
+  ['1.1.1', 'zookeeper', /secret.*Describe and Read permission/, 1],
+] as const)('brokers of Kafka %s', (kafka, storage, refusal, errorCount) => {
   let scene: OneBroker;
   /** Sequence number for the nodes that notify brokers of changes. */
   let changes = 1000;
@@ -50,7 +51,7 @@ describe.each([
     await scene.zookeeper.create(`/config/changes/config_change_000000${(changes += 1)}`, change);
   }
 
-  it('refuse access to a topic: its stream reports the missing right, other streams continue, and the topic is read once access is granted', async () => {
+  it('refuse access to a topic: the missing right is reported, other streams continue, and the topic is read once access is granted', async () => {
     for (const topic of ['good', 'secret']) {
       await scene.cluster.createTopic(topic);
       await scene.asking.send(topic, 0, [{ value: topic }]);
@@ -69,14 +70,19 @@ describe.each([
       timeoutMs: LIMIT_MS,
       description: 'the message of the open topic',
     });
-    await waitFor(() => secret.errors.length > 0, { timeoutMs: LIMIT_MS, description: 'the refusal' });
-    expect(secret.errors.map(({ message }) => message)).toEqual([expect.stringMatching(refusal)]);
+    const reports = (): readonly { message: string }[] =>
+      errorCount === 0 ? member.connector.health().problems : secret.errors;
+    await waitFor(() => reports().some(({ message }) => refusal.test(message)), {
+      timeoutMs: LIMIT_MS,
+      description: 'the refusal',
+      details: () => JSON.stringify(reports()),
+    });
     await allow('ANONYMOUS', 'secret');
     await waitFor(() => secret.messages.length === 1, {
       timeoutMs: LIMIT_MS,
       description: 'the message of the secret topic',
     });
-    expect([good.errors, secret.errors.length, good.messages.length]).toEqual([[], 1, 1]);
+    expect([good.errors, secret.errors.length, good.messages.length]).toEqual([[], errorCount, 1]);
   });
 
   it('throttle a member over its quota, even for longer than socket.timeout.ms: every message arrives once, and the log gives the reason', async () => {
