@@ -166,10 +166,13 @@ describe('a fetch session', () => {
     await using s = await Sessions.start({
       brokerProperties: { 'max.incremental.fetch.session.cache.slots': '1' },
     });
-    for (let claim = 0; claim < 3; claim += 1) {
-      await using t = s.manager();
+    await using first = s.manager();
+    await using second = s.manager();
+    await using third = s.manager();
+    for (const t of [first, second, third]) {
       t.start(2);
       expect(changes(await s.next(t, 3))).toEqual(['0,1']);
+      await t.manager.stop();
     }
   });
 });

@@ -52,8 +52,9 @@ export const offsetCommitHandler = requestHandler(offsetCommit, {
   },
 
   fail: ({ topics }, errorCode) => ({
-    topics: topics.map(({ name, partitions }) => ({
+    topics: topics.map(({ name, topicId, partitions }) => ({
       name,
+      topicId,
       partitions: partitions.map(({ partitionIndex }) => ({ partitionIndex, errorCode })),
     })),
   }),

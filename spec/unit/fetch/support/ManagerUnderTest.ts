@@ -50,6 +50,6 @@ export class ManagerUnderTest implements AsyncDisposable {
 
   async [Symbol.asyncDispose](): Promise<void> {
     await this.manager.stop();
-    this.#cluster.pool.closeAll();
+    this.#cluster.close();
   }
 }

@@ -132,7 +132,7 @@ export class MemberUnderTest implements AsyncDisposable {
     }
     await this.consumption.stop(this.consumption.partitions);
     this.consumption.close();
-    this.#cluster.pool.closeAll();
+    this.#cluster.close();
   }
 }
 

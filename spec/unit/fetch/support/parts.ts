@@ -49,7 +49,7 @@ export function recordedEvents(): { events: Events; recorded: RecordedEvent[] } 
   return { events, recorded };
 }
 
-/** A cluster that knows these brokers from `bootstrap.servers`. Its connections stay open until `pool.closeAll()`. */
+/** A cluster that knows these brokers from `bootstrap.servers`. Its connections stay open until `close()`. */
 export function clusterOf(
   brokers: readonly { readonly endpoint: BrokerEndpoint }[],
   timeoutMs = 5000,
