@@ -22,6 +22,7 @@ export default tseslint.config(
   {
     // The types are those of the newest Node 20; package.json promises the oldest. What is ignored has a fallback.
     files: ['lib/**/*.ts'],
+    ignores: ['lib/cli/monitor/page/**'],
     plugins: { n: node },
     rules: {
       'n/no-unsupported-features/node-builtins': [

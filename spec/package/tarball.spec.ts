@@ -8,6 +8,8 @@ import { packedFiles, unpackInto } from './support/tarball';
 
 /** For those who work on the package: only in the repository. */
 const FOR_CONTRIBUTORS = ['architecture.md', 'contributing.md', 'decisions.md', 'schedules.md'];
+/** What runs in the browser comes as a bundle. */
+const PAGE = 'cli/monitor/page/';
 /** Those that can be copied. */
 const EXAMPLES = [
   'ConsumerGroupExample',
@@ -36,13 +38,16 @@ describe('the tarball', () => {
 
   it('contains the build of lib, the pages for users, the examples and nothing else', async () => {
     const sources = await readdir(path.join(ROOT, 'lib'), { recursive: true });
-    const modules = sources.filter((name) => name.endsWith('.ts')).map((name) => name.slice(0, -3));
+    const modules = sources
+      .filter((name) => name.endsWith('.ts') && !name.startsWith(PAGE))
+      .map((name) => name.slice(0, -3));
+    const page = ['icon.svg', 'index.html', 'page.css', 'page.js'].map((name) => `dist/${PAGE}${name}`);
     const built = modules.flatMap((name) => [`dist/${name}.d.ts`, `dist/${name}.js`]);
     const top = ['CHANGELOG.md', 'LICENSE', 'README.md', 'package.json'];
     const pages = (await readdir(path.join(ROOT, 'docs'))).filter((name) => !FOR_CONTRIBUTORS.includes(name));
     const docs = pages.map((name) => `docs/${name}`);
     expect(contents).toEqual(
-      [...top, ...docs, ...EXAMPLES, 'examples/grafana-dashboard.json', ...built].sort(),
+      [...top, ...docs, ...EXAMPLES, 'examples/grafana-dashboard.json', ...built, ...page].sort(),
     );
   });
 
