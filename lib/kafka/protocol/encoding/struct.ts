@@ -89,6 +89,26 @@ export function struct<F extends Fields>(fields: F): Struct<F> {
   };
 }
 
+/** The type of a struct that may be missing. */
+export interface NullableStruct<F> extends Type<Read<F> | null, Write<F> | null> {
+  readonly present: Struct<F>;
+}
+
+/** A byte before the fields is negative for null. */
+export function nullableStruct<F extends Fields>(fields: F): NullableStruct<F> {
+  const present = struct(fields);
+  return {
+    present,
+    fallback: null,
+    minBytes: () => 1,
+    read: (reader) => (reader.int8() < 0 ? null : present.read(reader)),
+    write(writer, value) {
+      writer.int8(value === null ? -1 : 1);
+      if (value !== null) present.write(writer, value);
+    },
+  };
+}
+
 function select(entries: readonly [string, Field<unknown>][], encoding: Encoding): VersionFields {
   const { version } = encoding;
   const present = entries
