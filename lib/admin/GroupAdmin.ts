@@ -14,6 +14,7 @@ import { migrationStatus } from './migration/status';
 import { switchTo } from './migration/switchTo';
 import { exportOffsets, importOffsets, resetOffsets } from './offsets';
 import { setUpAdmin } from './setUpAdmin';
+import { surveyGroups, type Survey } from './survey';
 import type {
   AdminOptions,
   AdminSettings,
@@ -85,6 +86,21 @@ export class GroupAdmin {
     yield* this.#watch(
       async (access) => history.ofGroup(await describeGroup(access, group), performance.now()),
       options.intervalMs,
+    );
+  }
+
+  /**
+   * Describes and verifies all groups in each round, for `zkconsumer monitor`. A round that fails, even the first one,
+   * yields its error.
+   *
+   * @internal
+   */
+  watchCluster(intervalMs: number): AsyncIterableIterator<Survey | ConnectorError> {
+    const history = new LagHistory(this.#setup.commitIntervalMs);
+    return this.#watch<Survey | ConnectorError>(
+      async (access) => history.ofSurvey(await surveyGroups(access), performance.now()),
+      intervalMs,
+      (error) => error,
     );
   }
 
@@ -191,9 +207,11 @@ export class GroupAdmin {
     return withCluster(this.#setup, (access) => work(access, group));
   }
 
+  /** @param roundOf - what a failed round yields; without it, the first one throws and the others yield nothing */
   async *#watch<T>(
     work: (access: ClusterAccess) => Promise<T>,
     intervalMs = DEFAULT_INTERVAL_MS,
+    roundOf?: (error: ConnectorError) => T,
   ): AsyncGenerator<T> {
     const { signal } = this.#setup;
     const repeated = new LogDeduplicator(this.#setup.logger);
@@ -205,8 +223,9 @@ export class GroupAdmin {
         repeated.endRound();
       } catch (error) {
         if (signal.aborted) return;
-        if (isFirst || !ConnectorError.is(error)) throw error;
+        if (!ConnectorError.is(error) || (isFirst && roundOf === undefined)) throw error;
         logger.warn('the figures cannot be updated; trying again', { error });
+        if (roundOf !== undefined) yield roundOf(error);
       }
       await delay(intervalMs, signal);
     }

@@ -1,4 +1,5 @@
 import { keyOf } from '../common/partitionNames';
+import type { Survey } from './survey';
 import type { GroupDescription, GroupList, GroupSummary, PartitionDescription } from './types';
 
 /** Two automatic commits of a ZooKeeper group, between which its lag always grows. */
@@ -35,6 +36,21 @@ export class LagHistory {
 
   ofGroup(group: GroupDescription, nowMs: number): GroupDescription {
     this.#nextRound();
+    return this.#ofDescription(group, nowMs);
+  }
+
+  ofSurvey(survey: Survey, nowMs: number): Survey {
+    this.#nextRound();
+    return {
+      ...survey,
+      reports: survey.reports.map((one) => ({
+        ...one,
+        description: this.#ofDescription(one.description, nowMs),
+      })),
+    };
+  }
+
+  #ofDescription(group: GroupDescription, nowMs: number): GroupDescription {
     return {
       ...this.#ofSummary(group, nowMs),
       partitions: group.partitions.map((row, n, rows) => {
@@ -63,7 +79,7 @@ export class LagHistory {
   #ofPartition(row: PartitionDescription, isInUse: boolean, nowMs: number): PartitionDescription {
     const { lag, currentOffset: offset, store, marks } = row;
     if (lag === null) return row;
-    const series = this.#add(`partition ${keyOf(row)} ${store}`, lag, nowMs);
+    const series = this.#add(`partition ${keyOf(row)} ${store} ${row.group}`, lag, nowMs);
     const { waiting } = series;
     if (waiting !== null && waiting.offset !== offset) series.lastWaitMs = nowMs - waiting.sinceMs;
     // The markers at the ends of transactions count as lag, but are not messages, and have no age.

@@ -44,7 +44,7 @@ type Lag = Pick<PartitionDescription, 'currentOffset' | 'logEndOffset' | 'lag' |
 
 /** @param topic - only the groups that read this topic, with their lag in it */
 export async function listGroups(access: ClusterAccess, topic: string | undefined): Promise<GroupList> {
-  const { records, errors } = await readAllGroups(access, topic);
+  const { records, errors } = await readAllGroups(access, { topic, readsOwners: false });
   const all = records.map((record) => ({
     record,
     entries: entriesOf(access, record).filter((at) => (topic ?? at.topic) === at.topic),
@@ -69,7 +69,20 @@ export async function describeGroup(access: ClusterAccess, group: string): Promi
   warnOfIgnoredStorage(access, record);
   if (entries.length === 0 && access.storage !== null)
     access.logger.warn(`the group has no offsets in ${access.storage}, the only store that is shown`);
-  const logs = await readLogs(access, entries);
+  return descriptionOf(record, entries, await readLogs(access, entries));
+}
+
+/** Reads the logs of all these groups at once. Returns the function that describes one of them. */
+export async function describeAll(
+  access: ClusterAccess,
+  records: readonly GroupRecord[],
+): Promise<(record: GroupRecord) => GroupDescription> {
+  const entries = new Map(records.map((record) => [record, entriesOf(access, record).sort(byPartition)]));
+  const logs = await readLogs(access, [...entries.values()].flat());
+  return (record) => descriptionOf(record, entries.get(record) ?? [], logs);
+}
+
+function descriptionOf(record: GroupRecord, entries: readonly Entry[], logs: Logs): GroupDescription {
   return {
     ...summaryOf(record, entries, logs),
     consumers: membersOf(record),
@@ -159,6 +172,7 @@ function summaryOf(record: GroupRecord, entries: readonly Entry[], logs: Logs): 
   return {
     group: record.group,
     kind: kindOf(record),
+    protocol: protocolOf(record),
     migrationPhase: phaseOf(record),
     state: stateOf(record, entries),
     members: membersOf(record).length,
@@ -169,6 +183,11 @@ function summaryOf(record: GroupRecord, entries: readonly Entry[], logs: Logs): 
     isLagComplete: known.length === entries.length && record.errors.length === 0,
     storesDiffer: entries.some(({ positions }) => positions.length > 1),
   };
+}
+
+function protocolOf(record: GroupRecord): GroupSummary['protocol'] {
+  if (kindOf(record) === 'zookeeper' || record.kafka?.isManaged !== true) return null;
+  return record.kafka.isConverted ? 'consumer' : 'classic';
 }
 
 function stateOf(record: GroupRecord, entries: readonly Entry[]): GroupSummary['state'] {
@@ -243,7 +262,7 @@ function errorsOf(
 }
 
 /** By the lag in messages, which all groups have. One that could not be read may be the worst of all. */
-function worstFirst(a: GroupSummary, b: GroupSummary): number {
+export function worstFirst(a: GroupSummary, b: GroupSummary): number {
   const rankOf = ({ lag, state }: GroupSummary): number =>
     lag ?? (state === 'Unknown' ? Number.MAX_VALUE : -1);
   return rankOf(b) - rankOf(a) || (b.lagSeconds ?? 0) - (a.lagSeconds ?? 0) || (a.group < b.group ? -1 : 1);

@@ -28,6 +28,8 @@ export interface GroupSummary {
   readonly group: string;
   /** `both`: it has members in ZooKeeper and at the coordinator, which read the same messages. */
   readonly kind: 'zookeeper' | 'coordinator' | 'both';
+  /** The `group.protocol` of the group at the coordinator; null for a ZooKeeper group, and if it has never had members. */
+  readonly protocol: 'classic' | 'consumer' | null;
   /** Null unless it has had members with `group.membership=migrating`. */
   readonly migrationPhase: MigrationPhase | null;
   readonly state: 'Stable' | 'Rebalancing' | 'Empty' | 'Unknown';

@@ -27,7 +27,12 @@ const ASSIGNORS = [THREAD_RANGE, ...Object.values(THREAD_ROUND_ROBIN)];
 export async function verifyGroup(access: ClusterAccess, group: string): Promise<Verification> {
   const record = await readGroup(access, group);
   assertExists(access, record);
-  const { zookeeper } = record;
+  return verificationOf(access, record);
+}
+
+/** Sends no requests. */
+export async function verificationOf(access: ClusterAccess, record: GroupRecord): Promise<Verification> {
+  const { group, zookeeper } = record;
   const owners = await checkOwners(record, orNull(access.metadata));
   const findings = [
     ...(zookeeper === null ? [] : staleNodes(zookeeper, access.config['zookeeper.connect'])),

@@ -1,4 +1,5 @@
 import type { GroupAdmin } from '../admin/GroupAdmin';
+import type { AdminOptions } from '../admin/types';
 import type { OptionName, Values } from './options';
 import type { Terminal } from './Terminal';
 
@@ -16,7 +17,7 @@ export interface Invocation {
   readonly values: Values;
   /** From `--command-config` and from options. Not validated yet. */
   readonly settings: Readonly<Record<string, unknown>>;
-  readonly admin: () => GroupAdmin;
+  readonly admin: (options?: AdminOptions) => GroupAdmin;
   readonly terminal: Terminal;
   /** Aborted by Ctrl-C. */
   readonly signal: AbortSignal;

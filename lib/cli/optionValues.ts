@@ -1,5 +1,8 @@
+import { isIP } from 'node:net';
+
 import { MAX_INT } from '../common/delay';
 import { excerpt } from '../common/excerpt';
+import { hostProblem } from '../common/hosts';
 import type { TopicPartition } from '../common/types';
 import { isoDurationMs } from '../config/isoDuration';
 import { usageError, type OptionName } from './options';
@@ -31,6 +34,21 @@ export function intervalMs(text: string): number {
   const seconds = Number(text.replace(/s$/, ''));
   if (seconds >= 0.1 && seconds <= 86_400) return seconds * 1000;
   throw invalidValue('interval', text, 'seconds from 0.1 to 86400');
+}
+
+export function portNumber(text: string): number {
+  if (/^\d{1,5}$/.test(text.trim()) && Number(text) <= 65_535) return Number(text);
+  throw invalidValue('port', text, 'a port from 1 to 65535, or 0 for a free one');
+}
+
+/** In lower case, and without the brackets of an IPv6 address. */
+export function hostName(name: OptionName, text: string): string {
+  const host = text
+    .trim()
+    .replace(/^\[(.*)]$/, '$1')
+    .toLowerCase();
+  if (isIP(host) !== 0 || hostProblem(host) === undefined) return host;
+  throw invalidValue(name, text, 'one host name or IP address, without http:// and port');
 }
 
 export function dateTime(text: string): Date {

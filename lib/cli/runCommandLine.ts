@@ -11,6 +11,7 @@ import { EXIT, type Command, type Invocation } from './Command';
 import { consume } from './commands/consume';
 import { describe, groups } from './commands/lag';
 import { migrateBack, migrateFinish, migrateStatus, migrateSwitch } from './commands/migrate';
+import { monitor } from './commands/monitor';
 import { deleteGroup, exportOffsets, importOffsets, resetOffsets } from './commands/offsets';
 import { verify } from './commands/verify';
 import { commandHelp, generalHelp } from './help';
@@ -22,6 +23,7 @@ const COMMANDS: ReadonlyMap<string, Command> = new Map([
   ['groups', groups],
   ['describe', describe],
   ['verify', verify],
+  ['monitor', monitor],
   ['reset-offsets', resetOffsets],
   ['export-offsets', exportOffsets],
   ['import-offsets', importOffsets],
@@ -110,8 +112,14 @@ async function run(args: readonly string[], terminal: Terminal, signal: AbortSig
 
   const settings = await settingsOf(values);
   const limit = values.timeout !== undefined && { timeoutMs: wholeNumber('timeout', values.timeout, 100) };
-  const admin = (): GroupAdmin =>
-    new GroupAdmin(settings, { logger: terminal.logger, onProgress: terminal.progress, signal, ...limit });
+  const admin: Invocation['admin'] = (options) =>
+    new GroupAdmin(settings, {
+      logger: terminal.logger,
+      onProgress: terminal.progress,
+      signal,
+      ...limit,
+      ...options,
+    });
   return command.run({ values, settings, admin, terminal, signal });
 }
 

@@ -6,7 +6,7 @@ import { shortList } from '../../common/partitionNames';
 import { CONSUMERS_PATH } from '../../zookeeper/paths';
 import { progressOf, type ClusterAccess } from '../cluster/ClusterAccess';
 import { orError, orNull } from '../cluster/orError';
-import type { MemberDescription } from '../types';
+import type { MemberDescription, OffsetsStorage } from '../types';
 import { isConsumerProtocol, topicsOfMembers } from './coordinatedMembers';
 import { Coordinators } from './Coordinators';
 import { readKafkaGroups, type KafkaGroup } from './kafkaGroups';
@@ -26,11 +26,17 @@ export interface GroupRecord {
   readonly errors: readonly ConnectorError[];
 }
 
-/** All groups, and why some may be missing. */
+interface AllGroups {
+  readonly records: readonly GroupRecord[];
+  /** The sides whose groups may be missing, and why. */
+  readonly unlisted: readonly OffsetsStorage[];
+  readonly errors: readonly ConnectorError[];
+}
+
 export async function readAllGroups(
   access: ClusterAccess,
-  topic: string | undefined,
-): Promise<{ readonly records: readonly GroupRecord[]; readonly errors: readonly ConnectorError[] }> {
+  scope: Omit<Scope, 'isOverview'>,
+): Promise<AllGroups> {
   const zookeeper = orNull(access.zookeeper);
   const coordinators = coordinatorsOf(access);
   const [inZookeeper, listing] = await Promise.all([
@@ -47,11 +53,15 @@ export async function readAllGroups(
   }
   const withNodes = orNull(inZookeeper) ?? [];
   const groups = [...new Set([...withNodes, ...atBrokers.map(([group]) => group)])];
-  const recordOf = await read(access, coordinators, { groups, withNodes }, { isOverview: true, topic });
-  const failures = [access.zookeeper, access.metadata, inZookeeper].filter((one) => ConnectorError.is(one));
+  const recordOf = await read(access, coordinators, { groups, withNodes }, { ...scope, isOverview: true });
+  const failures = {
+    zookeeper: [access.zookeeper, inZookeeper].filter((one) => ConnectorError.is(one)),
+    kafka: [access.metadata, ...(listing?.errors ?? [])].filter((one) => ConnectorError.is(one)),
+  };
   return {
     records: groups.map(recordOf).filter((record) => exists(record) || record.errors.length > 0),
-    errors: [...failures, ...(listing?.errors ?? [])],
+    unlisted: (['zookeeper', 'kafka'] as const).filter((side) => failures[side].length > 0),
+    errors: [...failures.zookeeper, ...failures.kafka],
   };
 }
 
@@ -59,7 +69,7 @@ export async function readAllGroups(
 export async function readGroup(access: ClusterAccess, group: string): Promise<GroupRecord> {
   const coordinators = coordinatorsOf(access);
   const names = { groups: [group], withNodes: [group] };
-  const record = (await read(access, coordinators, names, { isOverview: false }))(group);
+  const record = (await read(access, coordinators, names, { isOverview: false, readsOwners: true }))(group);
   // A ZooKeeper group needs no permission at the brokers, unless it commits there.
   const needsBrokers = (access.storage ?? (record.hasNodes === true ? 'zookeeper' : 'kafka')) === 'kafka';
   if (coordinators === null || record.kafka !== null || record.errors.length > 0 || !needsBrokers)

@@ -48,7 +48,7 @@ export interface ZookeeperGroup {
   readonly topicsWithNodes: readonly string[];
   /** The partitions that have owner nodes. */
   readonly owned: readonly TopicPartition[];
-  /** The content of these nodes; empty in an overview, where it would double the requests. */
+  /** The content of these nodes; empty unless the scope has `readsOwners`. */
   readonly owners: readonly OwnerNode[];
   readonly offsets: readonly StoredOffset[];
   /** Null before the first migrating member has started. */
@@ -67,7 +67,10 @@ interface Subscribed {
 
 /** How much of a group is needed. */
 export interface Scope {
+  /** Whether all groups are read. */
   readonly isOverview: boolean;
+  /** It doubles the requests to ZooKeeper. */
+  readonly readsOwners: boolean;
   /** Only this topic. */
   readonly topic?: string | undefined;
 }
@@ -82,7 +85,7 @@ export async function readZookeeperGroup(
   access: ClusterAccess,
   zookeeper: ZookeeperReader,
   group: string,
-  { isOverview, topic }: Scope,
+  { readsOwners, topic }: Scope,
 ): Promise<ZookeeperGroup | null> {
   const paths = new GroupPaths(group);
   const folders = isNodeName(group) ? await zookeeper.children(paths.root) : null;
@@ -109,7 +112,7 @@ export async function readZookeeperGroup(
     migration !== null && (migration.state.phase !== 'zookeeper' || migration.state.goal !== 'zookeeper');
   const [subscribed, owners, offsets] = await Promise.all([
     orError(subscribedBy(access, registrations, owned)),
-    existing(isOverview ? [] : owned.map((at) => readOwner(zookeeper, paths, at, { live, needsLocks }))),
+    existing(readsOwners ? owned.map((at) => readOwner(zookeeper, paths, at, { live, needsLocks })) : []),
     existing(committed.map((at) => readOffset(zookeeper, paths, at))),
   ]);
   return {

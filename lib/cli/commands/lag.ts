@@ -13,6 +13,12 @@ const PHASE: Column<GroupSummary> = {
   cell: ({ migrationPhase }) => migrationPhase,
 };
 
+const PROTOCOL: Column<GroupSummary> = {
+  title: 'PROTOCOL',
+  dropped: 'last',
+  cell: ({ protocol }) => protocol,
+};
+
 /** What one round prints without `--json`, and what it notes in any case. */
 interface Page {
   readonly lines: readonly string[];
@@ -75,6 +81,7 @@ function listPage({ groups: summaries }: GroupList, { values, settings, terminal
   const columns: Column<GroupSummary>[] = [
     { title: 'GROUP', overflow: 'above', cell: ({ group }) => group },
     { title: 'KIND', dropped: 'last', cell: ({ kind }) => kind },
+    ...(summaries.some(({ protocol }) => protocol === 'consumer') ? [PROTOCOL] : []),
     { title: 'STATE', cell: ({ state }) => state },
     { title: 'MEMBERS', dropped: 'last', isNumber: true, cell: ({ members }) => members },
     { title: 'LAG', isNumber: true, cell: ({ lag }) => lag },
@@ -148,7 +155,8 @@ function marksOf({ marks, stillSeconds, error }: PartitionDescription): string {
 }
 
 function totalOf(description: GroupDescription): string {
-  const { kind, migrationPhase, state, members, lag, lagSeconds, trend, isLagComplete } = description;
+  const { kind, protocol, migrationPhase, state, members, lag, lagSeconds, trend, isLagComplete } =
+    description;
   const name = {
     zookeeper: 'ZooKeeper group',
     coordinator: 'Coordinator group',
@@ -162,5 +170,6 @@ function totalOf(description: GroupDescription): string {
       ? ''
       : ' The total is incomplete: it leaves out partitions whose lag is unknown.';
   const phase = migrationPhase === null ? '' : ` Migration: phase ${migrationPhase}.`;
-  return `${name}, ${state}, ${counted(members, 'member')}.${phase} Lag: ${figures.join(', ')}.${gap}`;
+  const setting = protocol === 'consumer' ? ' (group.protocol=consumer)' : '';
+  return `${name}${setting}, ${state}, ${counted(members, 'member')}.${phase} Lag: ${figures.join(', ')}.${gap}`;
 }

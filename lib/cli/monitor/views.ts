@@ -46,8 +46,6 @@ export interface TimeAxis {
 export type Sparkline = readonly [max: number, levels: string];
 
 export interface GroupRow extends GroupSummary {
-  /** The protocol of its members at the coordinator; `consumer` is that of Kafka 4. */
-  readonly protocol: 'classic' | 'consumer' | null;
   readonly topics: readonly string[];
   /** When the lag will be 0 at the present trend. 0 without lag; null if it is not shrinking, or that is unknown. */
   readonly catchUpSeconds: number | null;

@@ -18,6 +18,7 @@ function round(currentOffset: number, logEndOffset: number, errors: string[] = [
   return {
     ...lag,
     kind: 'coordinator',
+    protocol: 'classic',
     migrationPhase: null,
     state: 'Stable',
     members: 1,

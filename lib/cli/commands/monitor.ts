@@ -1,0 +1,125 @@
+import { lookup } from 'node:dns/promises';
+import { isIPv6 } from 'node:net';
+import { hostname } from 'node:os';
+
+import { ConnectorError } from '../../common/errors';
+import { errorCode, errorText } from '../../common/errorText';
+import { excerpt } from '../../common/excerpt';
+import { EXIT, type Command, type Invocation } from '../Command';
+import { loadAssets } from '../monitor/assets';
+import { Board } from '../monitor/Board';
+import { Gate, isLoopback } from '../monitor/Gate';
+import { MonitorServer } from '../monitor/MonitorServer';
+import { loadPassword, PASSWORD_VARIABLE } from '../monitor/password';
+import { usageError } from '../options';
+import { hostName, intervalMs, portNumber } from '../optionValues';
+
+const DEFAULT_HOST = '127.0.0.1';
+/** That of kafka_exporter. */
+const DEFAULT_PORT = '9308';
+const DEFAULT_INTERVAL = '5';
+
+/** The addresses that stand for all of this machine, and one that a browser can open instead. */
+const WILDCARDS = new Map([
+  ['0.0.0.0', '127.0.0.1'],
+  ['::', '::1'],
+]);
+
+const LISTEN_PROBLEMS = new Map<unknown, string>([
+  ['EADDRINUSE', 'another program uses that port; choose one with --port, or a free one with --port 0'],
+  ['EACCES', 'permission denied; ports below 1024 need privileges, so choose another one with --port'],
+  ['EADDRNOTAVAIL', '--host must be an address of this machine, or 0.0.0.0 for all of them'],
+]);
+
+export const monitor: Command = {
+  summary: 'serve a live page of all groups, their JSON, and metrics for Prometheus',
+  options: ['port', 'host', 'password-file', 'allow-host', 'interval', 'offsets-storage', 'timeout'],
+  examples: [
+    '--zookeeper zk1:2181/kafka',
+    '--bootstrap-server kafka1:9092 --host 0.0.0.0 --password-file password.txt --allow-host lag.example.com',
+  ],
+  async run(invocation) {
+    const { values, settings, admin, terminal } = invocation;
+    const port = portNumber(values.port ?? DEFAULT_PORT);
+    const pauseMs = intervalMs(values.interval ?? DEFAULT_INTERVAL);
+    const host = hostName('host', values.host ?? DEFAULT_HOST);
+    const address = await addressOf(host);
+    const gate = await gateOf(host, address, invocation);
+    const rounds = admin({ onProgress: () => undefined }).watchCluster(pauseMs);
+    const board = new Board({ cluster: clusterOf(settings), intervalMs: pauseMs });
+    const server = new MonitorServer({ board, gate, assets: await loadAssets(), logger: terminal.logger });
+    try {
+      const url = `http://${withPort(WILDCARDS.get(address) ?? host, await listen(server, address, port))}`;
+      await (values.json ? terminal.printJson({ url }) : terminal.print([url]));
+      let noted: readonly string[] = [];
+      for await (const result of rounds) {
+        server.publish(result);
+        // The watch logs a failed round itself.
+        const errors = ConnectorError.is(result) ? [result.message] : result.errors;
+        if (!ConnectorError.is(result)) noteChanges(noted, errors, invocation);
+        noted = errors;
+      }
+      return EXIT.ok;
+    } finally {
+      await server.close();
+    }
+  },
+};
+
+async function addressOf(host: string): Promise<string> {
+  try {
+    return (await lookup(host)).address;
+  } catch (error) {
+    throw usageError(`--host: ${excerpt(host)} cannot be resolved: ${errorText(error)}`);
+  }
+}
+
+async function gateOf(
+  host: string,
+  address: string,
+  { values, terminal, signal }: Invocation,
+): Promise<Gate> {
+  const names = [
+    host,
+    ...(values['allow-host'] ?? [])
+      .flatMap((list) => list.split(','))
+      .map((name) => hostName('allow-host', name)),
+  ];
+  const password = await loadPassword(values['password-file'], signal);
+  if (isLoopback(address)) return new Gate(address, names, password);
+  if (password === null) {
+    throw usageError(
+      `--host ${host} lets other machines in, so it needs a password: give --password-file FILE, or set ${PASSWORD_VARIABLE}`,
+    );
+  }
+  terminal.logger.warn(
+    'the password and the figures are not encrypted; outside a trusted network, use a proxy with TLS',
+  );
+  return new Gate(address, [...names, hostname().toLowerCase()], password);
+}
+
+function clusterOf(settings: Invocation['settings']): string {
+  return [settings['zookeeper.connect'], settings['bootstrap.servers']]
+    .filter((one) => typeof one === 'string')
+    .join(' and ');
+}
+
+async function listen(server: MonitorServer, address: string, port: number): Promise<number> {
+  try {
+    return await server.listen(address, port);
+  } catch (cause) {
+    const problem = LISTEN_PROBLEMS.get(errorCode(cause)) ?? errorText(cause);
+    throw new Error(`cannot listen on ${withPort(address, port)}: ${problem}`, { cause });
+  }
+}
+
+function withPort(host: string, port: number): string {
+  return `${isIPv6(host) ? `[${host}]` : host}:${port}`;
+}
+
+/** An error that lasts is noted once. */
+function noteChanges(before: readonly string[], errors: readonly string[], { terminal }: Invocation): void {
+  const known = new Set(before);
+  terminal.noteErrors(errors.filter((error) => !known.has(error)));
+  if (errors.length === 0 && before.length > 0) terminal.note('All figures are up to date again.');
+}

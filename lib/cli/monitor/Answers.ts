@@ -1,0 +1,74 @@
+import type { Survey } from '../../admin/survey';
+import type { GroupList } from '../../admin/types';
+import { ConnectorError } from '../../common/errors';
+import { excerpt } from '../../common/excerpt';
+import { METRICS_TYPE, metricsOf } from './metrics';
+import { summaryOf } from './TrackedGroup';
+
+export interface Answer {
+  readonly status: number;
+  readonly type: string;
+  readonly body: Buffer | string;
+  readonly headers?: Readonly<Record<string, string>>;
+}
+
+/** What the API and the metrics say after one round. Unlike the page, they never show the figures of an earlier one. */
+export class Answers {
+  readonly #result: Survey | ConnectorError;
+  /** The large answers are encoded once, and shared by all responses. */
+  readonly #encoded = new Map<string, Buffer>();
+
+  constructor(result: Survey | ConnectorError) {
+    this.#result = result;
+  }
+
+  groups(): Answer {
+    const survey = this.#result;
+    if (ConnectorError.is(survey)) return refusal(503, [survey.message]);
+    return this.#json('groups', survey, (): GroupList => ({
+      groups: survey.reports.map(({ description }) => summaryOf(description)),
+      errors: survey.errors,
+    }));
+  }
+
+  group(name: string): Answer {
+    const survey = this.#result;
+    if (ConnectorError.is(survey)) return refusal(503, [survey.message]);
+    const report = survey.reports.find(({ description }) => description.group === name);
+    if (report !== undefined) return this.#json(`group ${name}`, survey, () => report.description);
+    return survey.unlisted.length > 0
+      ? refusal(503, [
+          `group ${excerpt(name)} was not found, but some groups cannot be listed`,
+          ...survey.errors,
+        ])
+      : refusal(404, [`group ${excerpt(name)} was not found`]);
+  }
+
+  metrics(): Answer {
+    const body = this.#once('metrics', () =>
+      metricsOf(ConnectorError.is(this.#result) ? null : this.#result),
+    );
+    return { status: 200, type: METRICS_TYPE, body };
+  }
+
+  #json(key: string, { atMs }: Survey, value: () => object): Answer {
+    return {
+      status: 200,
+      type: JSON_TYPE,
+      body: this.#once(key, () => `${JSON.stringify(value())}\n`),
+      headers: { Age: String(Math.max(0, Math.floor((Date.now() - atMs) / 1000))) },
+    };
+  }
+
+  #once(key: string, text: () => string): Buffer {
+    const body = this.#encoded.get(key) ?? Buffer.from(text());
+    this.#encoded.set(key, body);
+    return body;
+  }
+}
+
+const JSON_TYPE = 'application/json; charset=utf-8';
+
+function refusal(status: number, errors: readonly string[]): Answer {
+  return { status, type: JSON_TYPE, body: `${JSON.stringify({ errors })}\n` };
+}

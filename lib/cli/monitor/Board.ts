@@ -1,0 +1,69 @@
+import { worstFirst } from '../../admin/describe';
+import type { Survey } from '../../admin/survey';
+import { ConnectorError } from '../../common/errors';
+import { spanAt } from './Curve';
+import { axisOf, MAX_ERRORS, TrackedGroup, type Round } from './TrackedGroup';
+import type { Events, GroupsView, Status } from './views';
+
+const CHART_POINTS = 360;
+const SPARKLINE_POINTS = 60;
+
+/** What the page shows: the groups of the latest rounds, with their history. */
+export class Board {
+  readonly #setup: Pick<Status, 'cluster' | 'intervalMs'>;
+  readonly #groups = new Map<string, TrackedGroup>();
+  /** By performance.now(), so that a change of the clock does not disorder the curves. */
+  #firstRoundMs: number | undefined;
+  /** The last one that has brought figures. */
+  #round: Round | null = null;
+  #failure: string | null = null;
+
+  constructor(setup: Pick<Status, 'cluster' | 'intervalMs'>) {
+    this.#setup = setup;
+  }
+
+  update(result: Survey | ConnectorError): void {
+    if (ConnectorError.is(result)) {
+      this.#failure = result.message;
+      for (const group of this.#groups.values()) group.interrupt();
+      return;
+    }
+    const nowMs = performance.now();
+    const ageMs = nowMs - (this.#firstRoundMs ??= nowMs);
+    const round: Round = {
+      survey: result,
+      fine: spanAt(result.atMs, ageMs, CHART_POINTS, this.#setup.intervalMs),
+      coarse: spanAt(result.atMs, ageMs, SPARKLINE_POINTS, this.#setup.intervalMs),
+    };
+    const reports = new Map(result.reports.map((report) => [report.description.group, report]));
+    for (const [name, group] of this.#groups)
+      if (!group.update(reports.get(name), round)) this.#groups.delete(name);
+    for (const [name, report] of reports)
+      if (!this.#groups.has(name)) this.#groups.set(name, new TrackedGroup(report, round));
+    this.#round = round;
+    this.#failure = null;
+  }
+
+  status(): Status {
+    const survey = this.#round?.survey;
+    return {
+      ...this.#setup,
+      nowMs: Date.now(),
+      readAtMs: survey?.atMs ?? null,
+      failure: this.#failure,
+      errors: survey?.errors.slice(0, MAX_ERRORS) ?? [],
+    };
+  }
+
+  /** Null until the cluster has been read. So is the next one. */
+  groupsView(): GroupsView | null {
+    if (this.#round === null) return null;
+    const groups = Array.from(this.#groups.values(), (group) => group.row());
+    return { groups: groups.sort(worstFirst), axis: axisOf(this.#round.coarse) };
+  }
+
+  groupView(name: string): Events['group'] | null {
+    if (this.#round === null) return null;
+    return this.#groups.get(name)?.view(this.#round) ?? { exists: false };
+  }
+}

@@ -1,0 +1,67 @@
+import type { IncomingMessage } from 'node:http';
+import { BlockList, isIP } from 'node:net';
+
+import { excerpt } from '../../common/excerpt';
+import type { Answer } from './Answers';
+import type { Password } from './password';
+
+const LOOPBACK = new BlockList();
+LOOPBACK.addSubnet('127.0.0.0', 8);
+LOOPBACK.addAddress('::1', 'ipv6');
+
+export function isLoopback(address: string): boolean {
+  const family = isIP(address);
+  return family !== 0 && LOOPBACK.check(address, family === 6 ? 'ipv6' : 'ipv4');
+}
+
+export function plainAnswer(status: number, text: string, headers: Answer['headers'] = {}): Answer {
+  return { status, type: 'text/plain; charset=utf-8', body: `${text}\n`, headers };
+}
+
+/** Decides which requests get an answer. */
+export class Gate {
+  readonly #isLocal: boolean;
+  readonly #names: ReadonlySet<string>;
+  readonly #password: Password | null;
+
+  /**
+   * @param address - where the server listens
+   * @param names - its host names besides `localhost`, in lower case
+   */
+  constructor(address: string, names: readonly string[], password: Password | null) {
+    this.#isLocal = isLoopback(address);
+    this.#names = new Set(['localhost', ...names].map(withoutRoot));
+    this.#password = password;
+  }
+
+  /** Null if the request may pass. */
+  refusalOf({ method, headers }: Pick<IncomingMessage, 'method' | 'headers'>): Answer | null {
+    const { host = '', authorization } = headers;
+    if (!this.#isOwn(host))
+      return plainAnswer(
+        403,
+        `The host ${excerpt(host)} is not allowed. If it is right, give its name with --allow-host.`,
+      );
+    if (this.#password?.isIn(authorization) === false) {
+      return plainAnswer(401, 'This needs the password, with any user name.', {
+        'WWW-Authenticate': 'Basic realm="zkconsumer", charset="UTF-8"',
+      });
+    }
+    if (method === 'GET' || method === 'HEAD') return null;
+    return plainAnswer(405, 'The monitor is read-only: it takes only GET and HEAD.', { Allow: 'GET, HEAD' });
+  }
+
+  /**
+   * Any web site can point a name of its own at this server, and then read its answers in a visitor's browser. It cannot
+   * do that with an IP address. The port is not checked, because tunnels and containers change it.
+   */
+  #isOwn(header: string): boolean {
+    const [, inBrackets, plain = ''] = /^(?:\[([^\]]+)]|([^:]+))(?::\d*)?$/.exec(header.toLowerCase()) ?? [];
+    const host = inBrackets ?? withoutRoot(plain);
+    return this.#names.has(host) || (this.#isLocal ? isLoopback(host) : isIP(host) !== 0);
+  }
+}
+
+function withoutRoot(name: string): string {
+  return name.replace(/\.$/, '');
+}

@@ -1,0 +1,156 @@
+import { once } from 'node:events';
+import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
+import type { AddressInfo } from 'node:net';
+
+import type { Survey } from '../../admin/survey';
+import { ConnectorError } from '../../common/errors';
+import { errorText } from '../../common/errorText';
+import type { Logger } from '../../common/logger';
+import { Answers, type Answer } from './Answers';
+import type { Board } from './Board';
+import { EventStreams } from './EventStreams';
+import { plainAnswer, type Gate } from './Gate';
+import { EVENTS_PATH, GROUP_PARAMETER } from './views';
+
+const API_PATH = '/api/groups';
+const MAX_CONNECTIONS = 500;
+/** How long a client may take to send a request, and to read an answer. */
+const REQUEST_MS = 10_000;
+const ANSWER_MS = 60_000;
+
+const POLICY = [
+  "default-src 'none'",
+  "script-src 'self'",
+  "style-src 'self'",
+  "img-src 'self'",
+  "connect-src 'self'",
+  "base-uri 'none'",
+  "form-action 'none'",
+  "frame-ancestors 'none'",
+  "require-trusted-types-for 'script'",
+];
+
+const HEADERS = {
+  'Content-Security-Policy': POLICY.join('; '),
+  'X-Content-Type-Options': 'nosniff',
+  'Cross-Origin-Resource-Policy': 'same-origin',
+  'Referrer-Policy': 'no-referrer',
+  'Cache-Control': 'no-store',
+};
+
+interface Parts {
+  readonly board: Board;
+  readonly gate: Gate;
+  /** The files of the page, by their paths. */
+  readonly assets: ReadonlyMap<string, Pick<Answer, 'type' | 'body'>>;
+  readonly logger: Logger;
+}
+
+/** Serves the results of the rounds over HTTP. A request never causes one to the cluster. */
+export class MonitorServer {
+  readonly #parts: Parts;
+  readonly #server: Server;
+  readonly #streams: EventStreams;
+  /** Null until the first round has ended. */
+  #answers: Answers | null = null;
+  /** The requests that wait for it. */
+  readonly #waiting = new Set<(answers: Answers) => void>();
+
+  constructor(parts: Parts) {
+    this.#parts = parts;
+    this.#streams = new EventStreams(parts.board);
+    this.#server = createServer(
+      { requestTimeout: REQUEST_MS, headersTimeout: REQUEST_MS },
+      (request, response) => {
+        try {
+          this.#handle(request, response);
+        } catch (error) {
+          parts.logger.error(`a request has failed: ${errorText(error)}`);
+          response.destroy();
+        }
+      },
+    );
+    this.#server.maxConnections = MAX_CONNECTIONS;
+  }
+
+  /** Resolves with the port. */
+  async listen(address: string, port: number): Promise<number> {
+    await once(this.#server.listen(port, address), 'listening');
+    this.#server.on('error', (error) => this.#parts.logger.warn('a connection was not accepted', { error }));
+    return (this.#server.address() as AddressInfo).port;
+  }
+
+  publish(result: Survey | ConnectorError): void {
+    this.#parts.board.update(result);
+    this.#streams.publish(!ConnectorError.is(result));
+    this.#answers = new Answers(result);
+    for (const respond of this.#waiting) respond(this.#answers);
+    this.#waiting.clear();
+  }
+
+  async close(): Promise<void> {
+    this.#streams.close();
+    const closed = new Promise((resolve) => this.#server.close(resolve));
+    this.#server.closeAllConnections();
+    await closed;
+  }
+
+  #handle(request: IncomingMessage, response: ServerResponse): void {
+    const refusal = this.#parts.gate.refusalOf(request);
+    // Not with `URL`, which would drop the names `.` and `..` from the path.
+    const [, path = '', query] = /^([^?]*)(.*)$/s.exec(request.url ?? '') ?? [];
+    const asset = this.#parts.assets.get(path);
+    if (refusal !== null) send(response, refusal);
+    else if (asset !== undefined) send(response, { ...asset, status: 200 });
+    else if (path === EVENTS_PATH) this.#stream(response, new URLSearchParams(query).get(GROUP_PARAMETER));
+    else if (path === '/metrics') this.#answer(response, (answers) => answers.metrics());
+    else if (path === API_PATH) this.#answer(response, (answers) => answers.groups());
+    else if (path.startsWith(`${API_PATH}/`)) this.#answerGroup(response, path.slice(API_PATH.length + 1));
+    else
+      send(response, plainAnswer(404, `Nothing is here. Try /, ${API_PATH}, ${API_PATH}/NAME or /metrics.`));
+  }
+
+  #answerGroup(response: ServerResponse, encoded: string): void {
+    let name: string;
+    try {
+      name = decodeURIComponent(encoded);
+    } catch {
+      send(response, plainAnswer(400, 'The name of the group is not percent-encoded UTF-8; write % as %25.'));
+      return;
+    }
+    this.#answer(response, (answers) => answers.group(name));
+  }
+
+  #answer(response: ServerResponse, answerOf: (answers: Answers) => Answer): void {
+    const respond = (answers: Answers): void => send(response, answerOf(answers));
+    if (this.#answers !== null) {
+      respond(this.#answers);
+      return;
+    }
+    this.#waiting.add(respond);
+    response.once('close', () => this.#waiting.delete(respond));
+  }
+
+  #stream(response: ServerResponse, group: string | null): void {
+    if (this.#streams.isFull) {
+      send(response, plainAnswer(503, 'Too many pages are open.', { 'Retry-After': '10' }));
+      return;
+    }
+    // The last header keeps nginx from holding events back.
+    response.writeHead(200, { ...HEADERS, 'Content-Type': 'text/event-stream', 'X-Accel-Buffering': 'no' });
+    if (response.req.method === 'HEAD') response.end();
+    else response.req.socket.once('close', this.#streams.open(response, group));
+  }
+}
+
+function send(response: ServerResponse, { status, type, body, headers }: Answer): void {
+  response.writeHead(status, {
+    ...HEADERS,
+    ...headers,
+    'Content-Type': type,
+    'Content-Length': Buffer.byteLength(body),
+  });
+  // An answer that nobody reads would stay in memory.
+  const deadline = setTimeout(() => response.destroy(), ANSWER_MS).unref();
+  response.once('close', () => clearTimeout(deadline)).end(body);
+}

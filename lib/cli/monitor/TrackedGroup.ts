@@ -1,0 +1,202 @@
+import type { GroupReport, Source, Survey } from '../../admin/survey';
+import type { GroupDescription, GroupSummary, PartitionDescription, PartitionMark } from '../../admin/types';
+import { groupBy } from '../../common/groupBy';
+import { keyOf } from '../../common/partitionNames';
+import { consumerOfThread } from '../../group/consumerId';
+import { Curve, HISTORY_MS, type Span } from './Curve';
+import { OwnerLog } from './OwnerLog';
+import { sparklineOf, type GroupRow, type GroupView, type PartitionRow, type TimeAxis } from './views';
+
+export const MAX_ERRORS = 20;
+const MAX_FINDINGS = 100;
+
+/** A round that has brought figures. */
+export interface Round {
+  readonly survey: Survey;
+  /** The spans of the chart of a group, and of sparklines. */
+  readonly fine: Span;
+  readonly coarse: Span;
+}
+
+/** A group with its history. While a source of its figures is silent, it keeps the last ones, for up to an hour. */
+export class TrackedGroup {
+  #report: GroupReport;
+  #readAtMs: number;
+  /** Why the figures are old; null if they are those of the last round. */
+  #staleness: readonly string[] | null = null;
+  readonly #chart: Curve;
+  readonly #sparkline: Curve;
+  #partitions = new Map<string, Curve>();
+  readonly #owners = new OwnerLog();
+
+  constructor(report: GroupReport, round: Round) {
+    this.#report = report;
+    this.#readAtMs = round.survey.atMs;
+    this.#chart = new Curve(round.fine);
+    this.#sparkline = new Curve(round.coarse);
+    this.#record(round);
+  }
+
+  get summary(): GroupSummary {
+    return summaryOf(this.#report.description);
+  }
+
+  /**
+   * @param report - undefined if the round has not found the group
+   * @returns false if the group is gone
+   */
+  update(report: GroupReport | undefined, round: Round): boolean {
+    const { atMs, unlisted, errors } = round.survey;
+    if (this.#dependsOn(report?.silent ?? unlisted) && atMs - this.#readAtMs < HISTORY_MS) {
+      const own = report?.description.errors ?? [];
+      this.#staleness = (own.length > 0 ? own : errors).slice(0, MAX_ERRORS);
+    } else if (report === undefined) {
+      return false;
+    } else {
+      // Members that were only out of sight have not joined.
+      const wasHidden = report.sources.some((one) => one !== 'logs' && this.#report.silent.includes(one));
+      this.#owners.compare(
+        wasHidden ? report.description : this.#report.description,
+        report.description,
+        atMs,
+      );
+      this.#report = report;
+      this.#readAtMs = atMs;
+      this.#staleness = null;
+    }
+    this.#record(round);
+    return true;
+  }
+
+  /** Notes that a round has brought nothing. */
+  interrupt(): void {
+    for (const curve of [this.#chart, this.#sparkline, ...this.#partitions.values()]) curve.interrupt();
+  }
+
+  row(): GroupRow {
+    const { description, verification, topics } = this.#report;
+    const marked = (mark: PartitionMark): number =>
+      new Set(description.partitions.filter(({ marks }) => marks.includes(mark)).map(keyOf)).size;
+    return {
+      ...this.summary,
+      topics,
+      catchUpSeconds: catchUpSeconds(description),
+      unowned: marked('unowned'),
+      stalled: marked('standing-still'),
+      findings: verification.findings.length,
+      staleSinceMs: this.#staleness === null ? null : this.#readAtMs,
+      curve: sparklineOf(this.#sparkline.lags),
+    };
+  }
+
+  view({ fine, coarse }: Round): GroupView {
+    const { description, verification } = this.#report;
+    const { consumers, partitions, errors } = description;
+    const members = new Map(consumers.map(({ consumerId }, n) => [consumerId, n]));
+    const names = [...new Set(partitions.flatMap(({ owner }) => owner ?? []))].sort();
+    const owners = new Map<string | null, number>(names.map((name, n) => [name, n]));
+    return {
+      exists: true,
+      summary: this.row(),
+      history: { ...axisOf(fine), lags: this.#chart.lags.map((lag) => (Number.isNaN(lag) ? null : lag)) },
+      members: consumers,
+      owners: names.map((name) => ({
+        name,
+        member: members.get(name) ?? members.get(consumerOfThread(name)) ?? null,
+      })),
+      partitions: [...groupBy(partitions, keyOf)]
+        .sort(([, [a]], [, [b]]) => urgencyOf(b) - urgencyOf(a) || (b.lag ?? -1) - (a.lag ?? -1))
+        .flatMap(([key, rows]) =>
+          // The curve is that of the offset that counts.
+          rows.map((row, n) =>
+            partitionRow(row, owners.get(row.owner), n === 0 ? this.#partitions.get(key) : undefined),
+          ),
+        ),
+      axis: axisOf(coarse),
+      changes: this.#owners.changes,
+      assignor: verification.assignor,
+      findings: verification.findings.slice(0, MAX_FINDINGS),
+      store: storeOf(description),
+      errors: this.#staleness ?? errors.slice(0, MAX_ERRORS),
+    };
+  }
+
+  #dependsOn(sources: readonly Source[]): boolean {
+    return sources.some((source) => this.#report.sources.includes(source));
+  }
+
+  #record({ fine, coarse }: Round): void {
+    const { description } = this.#report;
+    const lagOf = ({ lag }: Pick<GroupSummary, 'lag'>): number | null =>
+      this.#staleness === null ? lag : null;
+    this.#chart.record(fine, lagOf(description));
+    this.#sparkline.record(coarse, lagOf(description));
+    const before = this.#partitions;
+    this.#partitions = new Map();
+    for (const [key, [row]] of groupBy(description.partitions, keyOf)) {
+      const curve = before.get(key) ?? new Curve(coarse);
+      curve.record(coarse, lagOf(row));
+      this.#partitions.set(key, curve);
+    }
+  }
+}
+
+export function axisOf({ endMs, stepMs }: Span): TimeAxis {
+  return { endMs, stepMs };
+}
+
+export function summaryOf(description: GroupDescription): GroupSummary {
+  const { group, kind, protocol, migrationPhase, state, members, lag, lagSeconds, trend } = description;
+  const { countedPartitions, isLagComplete, storesDiffer } = description;
+  return {
+    group,
+    kind,
+    protocol,
+    migrationPhase,
+    state,
+    members,
+    lag,
+    lagSeconds,
+    trend,
+    countedPartitions,
+    isLagComplete,
+    storesDiffer,
+  };
+}
+
+function catchUpSeconds({ lag, trend }: GroupSummary): number | null {
+  if (lag === 0) return 0;
+  return lag !== null && trend !== null && trend < 0 ? Math.ceil(lag / -trend) : null;
+}
+
+function urgencyOf({ marks }: PartitionDescription): number {
+  return Number(
+    marks.some((mark) => mark === 'unowned' || mark === 'stale-owner' || mark === 'standing-still'),
+  );
+}
+
+function partitionRow(
+  row: PartitionDescription,
+  owner: number | undefined,
+  curve: Curve | undefined,
+): PartitionRow {
+  return [
+    row.topic,
+    row.partition,
+    owner ?? null,
+    row.currentOffset,
+    row.logEndOffset,
+    row.lag,
+    row.lagSeconds,
+    row.stillSeconds,
+    row.store,
+    row.marks,
+    row.error,
+    sparklineOf(curve?.lags ?? []),
+  ];
+}
+
+function storeOf({ partitions }: GroupDescription): GroupView['store'] {
+  const [store = null, other] = new Set(partitions.flatMap((row) => row.store ?? []));
+  return other === undefined ? store : 'both';
+}

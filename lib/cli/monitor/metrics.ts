@@ -1,0 +1,91 @@
+import type { Survey } from '../../admin/survey';
+import type { GroupDescription } from '../../admin/types';
+import { groupBy } from '../../common/groupBy';
+import { keyOf } from '../../common/partitionNames';
+
+/** Those that start with `kafka_` have the names and labels of kafka_exporter. All are gauges. */
+const HELP = {
+  zkconsumer_up: 'Whether the last round has reached ZooKeeper or the brokers.',
+  zkconsumer_errors: 'The number of reasons why figures of the last round are missing.',
+  zkconsumer_read_timestamp_seconds: 'When the figures were read.',
+  zkconsumer_group_lag_seconds: 'The age of the oldest message that a group has not committed.',
+  kafka_brokers: 'The number of live brokers.',
+  kafka_topic_partitions: 'The number of partitions of a topic.',
+  kafka_topic_partition_current_offset: 'The end of the log of a partition that a group reads.',
+  kafka_consumergroup_members: 'The number of live members of a group.',
+  kafka_consumergroup_current_offset: 'The offset that a group has committed in a partition.',
+  kafka_consumergroup_current_offset_sum: 'The sum of the offsets that a group has committed in a topic.',
+  kafka_consumergroup_lag: 'The end of the log of a partition, minus the offset of a group.',
+  kafka_consumergroup_lag_sum: 'The sum of the known lags of a group in a topic.',
+  kafka_consumergroupzookeeper_lag_zookeeper: 'The lag in a partition, by the offset in ZooKeeper.',
+} as const;
+
+type Name = keyof typeof HELP;
+
+/** Leaves out a value that is unknown. */
+type Add = (name: Name, labels: string, value: number | null) => void;
+
+/** The text format of Prometheus. */
+export const METRICS_TYPE = 'text/plain; version=0.0.4; charset=utf-8';
+
+/** @param survey - null after a failed round, since old figures would hide a growing lag from alerts */
+export function metricsOf(survey: Survey | null): string {
+  const lines = new Map<string, string[]>(Object.keys(HELP).map((name) => [name, []]));
+  const add: Add = (name, labels, value) => {
+    if (value !== null) lines.get(name)?.push(`${name}${labels && `{${labels}}`} ${value}\n`);
+  };
+  add('zkconsumer_up', '', Number(survey !== null));
+  if (survey !== null) {
+    addCluster(add, survey);
+    for (const { description } of survey.reports) addGroup(add, description);
+  }
+  return Object.entries(HELP)
+    .map(([name, help]) => `# HELP ${name} ${help}\n# TYPE ${name} gauge\n${lines.get(name)?.join('') ?? ''}`)
+    .join('');
+}
+
+function addCluster(add: Add, { atMs, errors, brokers, partitionCounts, reports }: Survey): void {
+  add('zkconsumer_errors', '', errors.length);
+  add('zkconsumer_read_timestamp_seconds', '', atMs / 1000);
+  add('kafka_brokers', '', brokers);
+  for (const [topic, count] of partitionCounts) add('kafka_topic_partitions', labelsOf({ topic }), count);
+  const rows = reports.flatMap(({ description }) => description.partitions);
+  for (const [{ topic, partition, logEndOffset }] of groupBy(rows, keyOf).values())
+    add('kafka_topic_partition_current_offset', labelsOf({ partition, topic }), logEndOffset);
+}
+
+function addGroup(
+  add: Add,
+  { group: consumergroup, state, members, lagSeconds, partitions }: GroupDescription,
+): void {
+  add('kafka_consumergroup_members', labelsOf({ consumergroup }), state === 'Unknown' ? null : members);
+  add('zkconsumer_group_lag_seconds', labelsOf({ consumergroup }), lagSeconds);
+  const current = partitions.filter(({ marks }) => !marks.includes('stale-offset'));
+  for (const [topic, ofTopic] of groupBy(current, (row) => row.topic)) {
+    // If the stores differ, a partition has two rows, and the first one counts.
+    const counted = Array.from(groupBy(ofTopic, keyOf).values(), ([row, second]) => {
+      const labels = labelsOf({ consumergroup, partition: row.partition, topic });
+      add('kafka_consumergroup_current_offset', labels, row.currentOffset);
+      add('kafka_consumergroup_lag', labels, row.lag);
+      add(
+        'kafka_consumergroupzookeeper_lag_zookeeper',
+        labels,
+        (row.store === 'kafka' ? second : row)?.lag ?? null,
+      );
+      return row;
+    });
+    const labels = labelsOf({ consumergroup, topic });
+    add('kafka_consumergroup_current_offset_sum', labels, sumOf(counted.map((row) => row.currentOffset)));
+    add('kafka_consumergroup_lag_sum', labels, sumOf(counted.map((row) => row.lag)));
+  }
+}
+
+function sumOf(values: readonly (number | null)[]): number | null {
+  return values.reduce((sum, value) => (value === null ? sum : (sum ?? 0) + value), null);
+}
+
+function labelsOf(labels: Readonly<Record<string, string | number>>): string {
+  return Object.entries(labels)
+    .map(([name, value]) => `${name}="${String(value).replace(/[\\"]/g, '\\$&').replaceAll('\n', '\\n')}"`)
+    .join();
+}
