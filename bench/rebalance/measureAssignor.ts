@@ -1,8 +1,8 @@
 import { setImmediate as nextTurn } from 'node:timers/promises';
 
-import type { ClaimingMember } from '../../lib/group/coordinator/sticky/claims';
-import { stickyAssignment } from '../../lib/group/coordinator/sticky/stickyAssignment';
-import { withhold } from '../../lib/group/coordinator/sticky/withhold';
+import type { ClaimingMember } from '../../lib/group/coordinator/classic/sticky/claims';
+import { stickyAssignment } from '../../lib/group/coordinator/classic/sticky/stickyAssignment';
+import { withhold } from '../../lib/group/coordinator/classic/sticky/withhold';
 import { Draw } from '../../spec/support/Draw';
 import type { Partitions } from '../../spec/support/stickyRounds';
 

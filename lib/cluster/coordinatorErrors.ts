@@ -11,6 +11,7 @@ import {
   NOT_COORDINATOR,
   OFFSET_METADATA_TOO_LARGE,
   REBALANCE_IN_PROGRESS,
+  STALE_MEMBER_EPOCH,
   TOPIC_AUTHORIZATION_FAILED,
   UNKNOWN_MEMBER_ID,
   UNKNOWN_TOPIC_OR_PARTITION,
@@ -20,7 +21,12 @@ import { errorName } from '../kafka/protocol/errorNames';
 
 /** Requests to the coordinator of a group, or to find it. */
 export type GroupRequest =
-  'FindCoordinator' | 'OffsetCommit' | 'OffsetFetch' | 'DescribeGroups' | 'Heartbeat';
+  | 'FindCoordinator'
+  | 'OffsetCommit'
+  | 'OffsetFetch'
+  | 'DescribeGroups'
+  | 'ConsumerGroupDescribe'
+  | 'Heartbeat';
 
 const HAS_MEMBERS =
   'a group with this name has members that are coordinated by the brokers (clients since 0.9): stop them, or choose another group.id';
@@ -48,6 +54,7 @@ const OF_MEMBER: ReadonlyMap<number | undefined, string> = new Map([
   [ILLEGAL_GENERATION, `the group has rebalanced without this member: ${NEXT_OWNER}`],
   [UNKNOWN_MEMBER_ID, `the coordinator has removed this member from the group: ${NEXT_OWNER}`],
   [REBALANCE_IN_PROGRESS, `the group is rebalancing: ${NEXT_OWNER}`],
+  [STALE_MEMBER_EPOCH, `the coordinator has not told this member its new epoch in time: ${NEXT_OWNER}`],
   [FENCED_INSTANCE_ID, `another process uses the same group.instance.id: ${NEXT_OWNER}`],
 ]);
 
@@ -72,6 +79,7 @@ const OF_GROUP: ReadonlySet<number> = new Set([
   INVALID_GROUP_ID,
   UNKNOWN_MEMBER_ID,
   REBALANCE_IN_PROGRESS,
+  STALE_MEMBER_EPOCH,
   GROUP_AUTHORIZATION_FAILED,
 ]);
 

@@ -27,6 +27,27 @@ export interface ConnectorConfig {
   readonly 'group.membership'?: 'zookeeper' | 'coordinator' | 'migrating' | 'none';
 
   /**
+   * How the member talks to its coordinator. With `consumer` (KIP-848, Kafka 4.0 and later), the coordinator
+   * assigns the partitions, members do not wait for each other, and only partitions that move are stopped.
+   * Members with both values can share a group. If the brokers do not offer `consumer`, the member uses
+   * `classic` and logs a warning. So does a member with a rebalance listener, unless it sets
+   * `rebalance.protocol=cooperative`. See docs/consumer-protocol.md.
+   * - Allowed: "classic" or "consumer"
+   * - Default: classic
+   * - Only for coordinator groups
+   */
+  readonly 'group.protocol'?: 'classic' | 'consumer';
+
+  /**
+   * With `group.protocol=consumer`, the assignor that this member asks the coordinator to use. The group gets
+   * the one that most members ask for. If none does, it gets the first of the brokers, usually `uniform`.
+   * - Allowed: the name of one of the brokers' group.consumer.assignors, such as uniform or range
+   * - Default: none
+   * - Only for coordinator groups
+   */
+  readonly 'group.remote.assignor'?: string;
+
+  /**
    * Makes this a static member with this name, which must be unique in the group (Kafka 2.3 and later). If it
    * restarts within `session.timeout.ms`, it gets the same partitions again without a rebalance.
    * - Allowed: one or more of the characters a-z A-Z 0-9 . _ -, but not "." or ".."
@@ -39,7 +60,8 @@ export interface ConnectorConfig {
    * How long the coordinator waits for a heartbeat before it gives the partitions of this member to others.
    * Brokers limit the value with `group.min.session.timeout.ms` (6 s) and `group.max.session.timeout.ms`. The
    * default is less than that of the Java consumer (45 s), because brokers before 0.10.1 refuse more than 30
-   * s.
+   * s. With `group.protocol=consumer`, the brokers decide instead. A value that you set then counts only if
+   * they do not tell theirs, and if it is less than 45 s.
    * - Allowed: a whole number from 3 to 2147483647 (ms)
    * - Default: 10000
    * - Only for coordinator groups
@@ -48,7 +70,8 @@ export interface ConnectorConfig {
 
   /**
    * How often to send heartbeats to the coordinator. Their responses announce rebalances. Use at most a third
-   * of `session.timeout.ms`, so that a lost heartbeat does not cost this member its partitions.
+   * of `session.timeout.ms`, so that a lost heartbeat does not cost this member its partitions. With
+   * `group.protocol=consumer`, the brokers decide instead.
    * - Allowed: a whole number from 1 to 2147483647 (ms), less than the value of `session.timeout.ms`
    * - Default: 1/3 of the value of `session.timeout.ms`, but at most 3000
    * - Only for coordinator groups
@@ -546,7 +569,8 @@ export interface ConnectorConfig {
    * and with `cooperative-sticky` alone, a member goes on reading those that stay while the group rebalances.
    * The value can be a list there, in order of preference, with names or Java classes
    * (`org.apache.kafka.clients.consumer.RangeAssignor`). The group uses a strategy that all members have in
-   * their lists. Strategies that this client does not support are left out if others remain.
+   * their lists. Strategies that this client does not support are left out if others remain. With
+   * `group.protocol=consumer`, `group.remote.assignor` applies instead.
    * - Allowed: "range" or "roundrobin"
    * - Allowed in coordinator groups: "range", "roundrobin", "sticky" or "cooperative-sticky", or a list of
    *   them, separated by commas
@@ -558,7 +582,8 @@ export interface ConnectorConfig {
    * What a member of a ZooKeeper group does in a rebalance. `eager` stops and releases all its partitions, as
    * the Scala connector does. `cooperative` releases only those that move, and goes on reading the others.
    * Members of both kinds can share a group. The rebalance listener of a cooperative member gets only the
-   * partitions that go or come. In a coordinator group, `partition.assignment.strategy` decides instead.
+   * partitions that go or come. In a coordinator group, `partition.assignment.strategy` decides instead. With
+   * `group.protocol=consumer`, `cooperative` says that the listener expects this.
    * - Allowed: "eager" or "cooperative"
    * - Default: eager
    */

@@ -51,7 +51,7 @@ export function usesZookeeper(config: ResolvedConfig): boolean {
   return config['zookeeper.connect'] !== '';
 }
 
-/** Whether a member goes on reading the partitions that stay with it while its group rebalances. */
+/** Whether a member goes on reading the partitions that stay with it while its group rebalances, unless it uses KIP-848. */
 export function isCooperative(config: ResolvedConfig): boolean {
   if (['zookeeper', 'migrating'].includes(config['group.membership']))
     return config['rebalance.protocol'] === 'cooperative';

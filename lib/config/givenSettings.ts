@@ -4,6 +4,9 @@ import type { GroupKind, Setting } from './settingTypes';
 import { readSettingValue } from './settingValue';
 import { ONLY_FOR_MEMBERS } from './withoutGroup';
 
+/** A static member would stay in the coordinator's group when it goes back to ZooKeeper. The steps rely on `classic`. */
+const NOT_FOR_MIGRATING = ['group.instance.id', 'group.protocol', 'group.remote.assignor'];
+
 /** The application's settings, sorted for one kind of group. */
 export interface GivenSettings {
   /** Settings under their names in the table, whichever of their names was used, and all properties that are not settings. */
@@ -58,10 +61,9 @@ export function givenSettings(properties: ReadonlyMap<string, unknown>): GivenSe
     }
     if (setting.needs !== undefined && given.get(name) === null) given.delete(name);
     if (setting.emptyIsUnset && isBlank(given.get(name))) given.delete(name);
-    // A static member would stay in the coordinator's group when it goes back to ZooKeeper.
     const applies =
       membership === 'migrating'
-        ? name !== 'group.instance.id'
+        ? !NOT_FOR_MIGRATING.includes(name)
         : (only ?? kind) === kind && (membership !== 'none' || !ONLY_FOR_MEMBERS.includes(name));
     if (!applies && given.has(name)) {
       ignored.set(name, given.get(name));

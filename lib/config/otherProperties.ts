@@ -5,8 +5,6 @@
 export const NOT_NEEDED: ReadonlyMap<string, string> = new Map([
   ['key.deserializer', 'Pass a `keyDecoder` to `createMessageStreams`.'],
   ['value.deserializer', 'Pass a `valueDecoder` to `createMessageStreams`.'],
-  ['group.protocol', 'Members with `classic` and `consumer` can share a group. This client uses `classic`.'],
-  ['group.remote.assignor', 'Brokers use it only if all members have `group.protocol=consumer`.'],
   ['max.poll.records', 'Messages are delivered one by one, and `max.poll.interval.ms` applies to each.'],
   ['allow.auto.create.topics', 'This client never creates topics.'],
   ['check.crcs', 'Checksums are always checked.'],

@@ -362,6 +362,7 @@ function combinationWarnings({ given, ignored }: GivenSettings, config: Resolved
   const protocol = isCooperative(config) ? 'cooperative' : 'eager';
   if (
     membership === 'coordinator' &&
+    config['group.protocol'] === 'classic' &&
     given.has('rebalance.protocol') &&
     config['rebalance.protocol'] !== protocol
   ) {

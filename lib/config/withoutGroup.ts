@@ -3,6 +3,8 @@ import type { Setting } from './settingTypes';
 
 /** Settings that have no effect with `group.membership=none`. */
 export const ONLY_FOR_MEMBERS: readonly string[] = [
+  'group.protocol',
+  'group.remote.assignor',
   'group.instance.id',
   'session.timeout.ms',
   'heartbeat.interval.ms',

@@ -43,6 +43,8 @@ interface Loss {
 export class Consumption {
   readonly budget: MemoryBudget;
   readonly streams: Streams;
+  /** Whether partitions that stay go on during a rebalance. In a coordinator group, that also depends on the brokers. */
+  isCooperative: boolean;
   readonly #context: Context;
   /** Decompresses messages. */
   readonly #codecs: Codecs;
@@ -62,7 +64,6 @@ export class Consumption {
   readonly #lastSeeks = new WeakMap<PartitionTopicInfo, number>();
   /** False if only the application may choose positions (`auto.offset.reset=none`). */
   readonly #mayChoose: boolean;
-  readonly #isCooperative: boolean;
   /** Stopped partitions whose messages a rebalance has already waited for. */
   readonly #drained = new WeakSet<PartitionTopicInfo>();
   /** Aborted when the claim ends. */
@@ -81,7 +82,7 @@ export class Consumption {
     this.#partitions = new ClaimedPartitions(config['fetch.message.max.bytes']);
     this.#commits = new OffsetCommits(context, this.#partitions.isOwned);
     this.#partialBatches = new PartialBatches(logger);
-    this.#isCooperative = isCooperative(config);
+    this.isCooperative = isCooperative(config);
     this.#mayChoose = config['auto.offset.reset'] !== 'none';
     this.#firstPositions = new FirstPositions({
       waitsForSeek: !this.#mayChoose,
@@ -263,9 +264,9 @@ export class Consumption {
   async release(partitions: Iterable<TopicPartition>): Promise<void> {
     if (this.#claim === null) return;
     const released = this.#disown(partitions);
-    if (released.length === 0 && this.#isCooperative) return;
+    if (released.length === 0 && this.isCooperative) return;
     // No drain has waited for the commits of work on partitions that stay, and they may include these.
-    await this.#commits.finished(this.#isCooperative ? this.#partitions.among(released) : []);
+    await this.#commits.finished(this.isCooperative ? this.#partitions.among(released) : []);
     this.#context.events.emit('partitions:released', { partitions: released });
   }
 

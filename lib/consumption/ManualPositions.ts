@@ -4,7 +4,6 @@ import { partitionGiven, partitionsGiven, pauseTargetsGiven } from '../common/pa
 import { keyOf } from '../common/partitionNames';
 import type { PauseTarget, SeekTarget } from '../common/positionTypes';
 import type { NextOffset, TopicPartition } from '../common/types';
-import { isCooperative } from '../config/configTable';
 import type { Context } from '../config/Context';
 import type { BlockingQueue } from '../stream/BlockingQueue';
 import type { Consumption } from './Consumption';
@@ -57,13 +56,13 @@ export class ManualPositions {
 
   async seek(to: SeekTarget): Promise<void> {
     const { consumption, untilClaimed, isListener } = this.#options;
-    const { config, signal, logger } = this.#context;
+    const { signal, logger } = this.#context;
     partitionGiven(to, 'seek takes { topic, partition, nextOffset }');
     if (typeof to.nextOffset === 'number' && Math.abs(to.nextOffset - Date.now()) < YEAR_MS)
       logger.warn(
         `seek takes ${to.nextOffset} as an offset, but it looks like a time. To start at a time, pass a Date`,
       );
-    if (isListener() && isCooperative(config) && consumption.isDelivering(to))
+    if (isListener() && consumption.isCooperative && consumption.isDelivering(to))
       logger.warn(
         `the rebalance listener seeks ${keyOf(to)}, which has stayed with this member and is still being read, so messages may be ` +
           'repeated or skipped. In a cooperative member, seek only the partitions that the listener is called with',

@@ -1,3 +1,4 @@
+import type { TopicPartition } from '../common/types';
 import type { Claim } from '../consumption/Claim';
 
 export type AssignorName = 'range' | 'roundrobin';
@@ -32,6 +33,12 @@ export function ownersOf(partitions: Claim['partitions']): Assignment {
     owners.set(at.topic, ofTopic.set(at.partition, at.threadId));
   }
   return owners;
+}
+
+export function entriesOf(assignment: Assignment): (TopicPartition & { readonly owner: string })[] {
+  return [...assignment].flatMap(([topic, owners]) =>
+    Array.from(owners, ([partition, owner]) => ({ topic, partition, owner })),
+  );
 }
 
 export function byTopic(a: TopicToAssign, b: TopicToAssign): number {

@@ -3,7 +3,6 @@ import type { RebalanceStep, RebalanceTrigger } from '../common/events';
 import { keyOf, without } from '../common/partitionNames';
 import type { OwnedPartition, TopicPartition } from '../common/types';
 import { untilAnyAborted, withinTime } from '../common/withinTime';
-import { isCooperative } from '../config/configTable';
 import type { Context } from '../config/Context';
 import type { Claim } from '../consumption/Claim';
 import type { Consumption } from '../consumption/Consumption';
@@ -54,8 +53,6 @@ export class Handover {
   readonly #consumption: Consumption;
   readonly #callbacks: RebalanceCallbacks;
   readonly #consumerId: string;
-  /** Then nobody is told about an empty set of partitions. */
-  readonly #isCooperative: boolean;
   readonly #turn: Turn;
 
   constructor(
@@ -72,7 +69,6 @@ export class Handover {
     this.#consumption = consumption;
     this.#callbacks = callbacks;
     this.#consumerId = consumerId;
-    this.#isCooperative = isCooperative(runs.context.config);
     this.#turn = turn;
   }
 
@@ -186,6 +182,11 @@ export class Handover {
   /** Null while the partitions, if any, are those of another membership. */
   get #own(): Consumption | null {
     return this.#turn.state === 'waiting' ? null : this.#consumption;
+  }
+
+  /** Then nobody is told about an empty set of partitions. */
+  get #isCooperative(): boolean {
+    return this.#consumption.isCooperative;
   }
 
   async #beforeReleasing(owned: readonly TopicPartition[]): Promise<void> {

@@ -52,6 +52,11 @@ export class RebalanceCallbacks {
     return this.#caller.getStore() === true;
   }
 
+  get hasListener(): boolean {
+    const listener = this.#listener;
+    return listener.beforeReleasingPartitions !== undefined || listener.beforeStartingFetchers !== undefined;
+  }
+
   /** Since when `beforeStartingFetchers` has been running or failing, by performance.now(); null if it is not. */
   get startingSinceMs(): number | null {
     return this.#failingSinceMs ?? this.#starting.values().next().value ?? null;

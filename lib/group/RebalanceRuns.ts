@@ -51,6 +51,8 @@ export class RebalanceRuns {
   #joining: { resolve: () => void; reject: (error: ConnectorError) => void } | null = null;
   /** The calls of `request` that still wait. */
   readonly #requests = new Set<Request>();
+  /** Those that were made before the current attempt. */
+  #served: readonly Request[] = [];
 
   constructor(context: Context, options: RebalanceRunsOptions) {
     this.#options = options;
@@ -107,6 +109,12 @@ export class RebalanceRuns {
       this.#requests.add(request);
       this.trigger(trigger);
     });
+  }
+
+  /** Resolves `join` and the requests that the current attempt serves. An attempt that goes on may do so before its end. */
+  releaseCallers(): void {
+    this.#joined();
+    for (const request of this.#served) request.resolve(null);
   }
 
   /** Ends the pause between two attempts. */
@@ -180,7 +188,7 @@ export class RebalanceRuns {
     let failingSinceMs: number | null = null;
     for (let attempt = 1; !this.#isClosing(); attempt += 1) {
       this.#retryNow = new Wakeup(); // earlier events, above all the trigger of this run, must not shorten the pause
-      const requests = [...this.#requests];
+      this.#served = [...this.#requests];
       events.emit('rebalance:started', { attempt, trigger });
       this.#warnings.beginRound();
       const running = tracers.rebalance.isActive
@@ -190,8 +198,7 @@ export class RebalanceRuns {
       try {
         await running;
         this.#warnings.endRound();
-        this.#joined();
-        for (const request of requests) request.resolve(null);
+        this.releaseCallers();
         return;
       } catch (cause) {
         if (this.#isClosing()) return;
@@ -206,7 +213,7 @@ export class RebalanceRuns {
         failingSinceMs ??= performance.now();
         logFailure(this.context.logger, error, performance.now() - failingSinceMs);
         if (attempt >= config['rebalance.max.retries']) this.#joined();
-        for (const request of requests) {
+        for (const request of this.#served) {
           if (++request.failures >= config['rebalance.max.retries'] || request.isEnough())
             request.resolve(error);
         }

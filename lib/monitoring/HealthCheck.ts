@@ -1,7 +1,6 @@
 import type { ConnectorError } from '../common/errors';
 import { namesOf } from '../common/partitionNames';
 import type { TopicPartition } from '../common/types';
-import { isCooperative } from '../config/configTable';
 import type { Context } from '../config/Context';
 import { currentKind } from '../group/GroupMembership';
 import type { Monitored } from './Monitored';
@@ -167,7 +166,7 @@ export class HealthCheck {
         };
         break;
       case 'running':
-        if (this.#isRebalancing && isCooperative(config)) {
+        if (this.#isRebalancing && consumption.isCooperative) {
           yield {
             code: 'NO_OWNER',
             subject: `own ${this.#rebalances}`,

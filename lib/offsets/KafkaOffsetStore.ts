@@ -15,6 +15,7 @@ import {
   NONE,
   COORDINATOR_NOT_AVAILABLE,
   NOT_COORDINATOR,
+  STALE_MEMBER_EPOCH,
   UNKNOWN_TOPIC_ID,
   UNKNOWN_TOPIC_OR_PARTITION,
   UNSTABLE_OFFSET_COMMIT,
@@ -40,7 +41,7 @@ export const OFFSETS_PER_COMMIT = 1_000;
 export const FINISHED_MARK = 'migration:finished';
 /** Requests wait for `prepare`, so it gives up early. */
 const PREPARE_LIMIT_MS = 1_000;
-/** While the group waits for the assignment of its leader. */
+/** Until the member has its next generation. */
 const JOIN_BACKOFF = { firstMs: 10, maxMs: 250 };
 
 /** The coordinator accepts commits of a managed group only from members of the current generation. */
@@ -48,8 +49,8 @@ export interface CommittingMember {
   readonly generation: GenerationIdentity | null;
   /** Whether this member has had its partitions without a break since that generation. */
   hasOwnedSince(generation: GenerationIdentity): boolean;
-  /** Whether a commit was refused only because this member was joining the next generation, with its partitions. */
-  overlapsJoin(errorCode: number, generation: GenerationIdentity): boolean;
+  /** Whether a commit was refused only because this member was moving on to its next generation, with its partitions. */
+  mayRepeat(errorCode: number, generation: GenerationIdentity): boolean;
   commitRefused(errorCode: number, generation: GenerationIdentity): void;
 }
 
@@ -123,7 +124,7 @@ export class KafkaOffsetStore implements OffsetStore {
     );
   }
 
-  /** The coordinator refuses commits between a member's JoinGroup and SyncGroup. Those of a cooperative one are repeated. */
+  /** The coordinator refuses commits while a member changes its generation or epoch. Those of a cooperative one are repeated. */
   async write(
     positions: readonly NewPosition[],
     { retryOnFailure }: WriteOptions,
@@ -137,14 +138,14 @@ export class KafkaOffsetStore implements OffsetStore {
       if (retries > 0) await delay(backoff(retries - 1, JOIN_BACKOFF), this.#closing.signal);
       // One turn at a time: the leader may have to read offsets before it can end the join.
       const { results, generation } = await this.#queue.add(() => this.#commit(pending, { first, maxTries }));
-      const mayRepeat = performance.now() < untilMs;
+      const hasTime = performance.now() < untilMs;
       const refusals = new Set<number>();
       pending = pending.filter((at) => {
         const result = results.get(keyOf(at));
         if (!ConnectorError.is(result)) return false;
         const code = result.context.brokerCode;
         if (code !== undefined && generation !== null) {
-          if (mayRepeat && member?.overlapsJoin(code, generation) === true)
+          if (hasTime && at.isLost?.() !== true && member?.mayRepeat(code, generation) === true)
             return at.identity?.isGone !== true;
           refusals.add(code);
         }
@@ -243,7 +244,7 @@ export class KafkaOffsetStore implements OffsetStore {
     for (let tries = 1; pending.length > 0; tries += 1) {
       for (const [key, result] of await this.#try(pending, { ...exchange, untilMs }))
         results.set(key, result);
-      const unsettled = pending.filter((at) => isRetriable(results.get(keyOf(at))));
+      const unsettled = pending.filter((at) => isRetriable(results.get(keyOf(at)), exchange.name));
       pending = unsettled.length === 0 ? [] : await this.#toRetry(unsettled, results, exchange.deleted);
       const [next] = pending;
       const isOver = tries === maxTries || performance.now() + backoffMs > untilMs;
@@ -387,13 +388,12 @@ function rebalanced(): ConnectorError {
 /** The result or error of each partition, by {@link keyOf}. */
 type PartitionResults<A> = ReadonlyMap<string, A | ConnectorError>;
 
-/** Whether another try may succeed soon. A transaction can stay open for minutes, and must not hold up the other partitions. */
-function isRetriable(result: unknown): boolean {
-  return (
-    ConnectorError.is(result) &&
-    result.code === 'BROKER_UNREACHABLE' &&
-    result.context.brokerCode !== UNSTABLE_OFFSET_COMMIT
-  );
+/** Whether another try may succeed soon. */
+function isRetriable(result: unknown, request: GroupRequest): boolean {
+  if (!ConnectorError.is(result) || result.code !== 'BROKER_UNREACHABLE') return false;
+  const { brokerCode } = result.context;
+  // A transaction can stay open for minutes, and must not hold up the other partitions. `write` waits for a new epoch.
+  return brokerCode !== (request === 'OffsetCommit' ? STALE_MEMBER_EPOCH : UNSTABLE_OFFSET_COMMIT);
 }
 
 /** Whether the coordinator does not know the topic or partition. */

@@ -13,6 +13,8 @@ const LAYERS: readonly (readonly string[])[] = [
   ['monitoring'],
   ['group/migration'],
   ['group/zookeeper', 'group/coordinator', 'group/standalone'],
+  ['group/coordinator/classic', 'group/coordinator/consumer'],
+  ['group/coordinator/shared'],
   ['group'],
   ['consumption'],
   ['fetch'],
@@ -30,8 +32,8 @@ const FILES = readdirSync(LIB, { recursive: true, encoding: 'utf8' })
 
 /** Subfolders that are not listed belong to their parent. */
 function folderOf(file: string): string {
-  const listed = LAYERS.flat().find((folder) => file.startsWith(`${folder}/`) || file === folder);
-  return listed ?? path.posix.dirname(file);
+  const listed = LAYERS.flat().filter((folder) => file.startsWith(`${folder}/`) || file === folder);
+  return listed.sort((a, b) => b.length - a.length)[0] ?? path.posix.dirname(file);
 }
 
 function layerOf(file: string): number {

@@ -1,7 +1,7 @@
 import { keyOf } from '../../lib/common/partitionNames';
-import type { ClaimingMember, Plan } from '../../lib/group/coordinator/sticky/claims';
-import { stickyAssignment } from '../../lib/group/coordinator/sticky/stickyAssignment';
-import { withhold } from '../../lib/group/coordinator/sticky/withhold';
+import type { ClaimingMember, Plan } from '../../lib/group/coordinator/classic/sticky/claims';
+import { stickyAssignment } from '../../lib/group/coordinator/classic/sticky/stickyAssignment';
+import { withhold } from '../../lib/group/coordinator/classic/sticky/withhold';
 
 export type Partitions = ReadonlyMap<string, readonly number[]>;
 

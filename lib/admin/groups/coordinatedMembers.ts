@@ -27,7 +27,8 @@ const OTHER_TOOLS = new Map([
 
 /** The members of a group at its coordinator, whichever protocol they use. */
 export type CoordinatedMembers = Pick<DescribedConsumerGroup, 'state' | 'assignor'> & {
-  readonly members: readonly (DescribedConsumerGroup['members'][number] & CoordinatedMember)[];
+  readonly members: readonly (Omit<DescribedConsumerGroup['members'][number], 'target'> &
+    CoordinatedMember)[];
   /** Whether it has, or once had, members that the coordinator manages. */
   readonly isManaged: boolean;
   /** Whether it uses the protocol of KIP-848. */

@@ -23,6 +23,26 @@ export const GROUP_SETTINGS = {
     doc: 'Who manages the group: its members, in ZooKeeper, or one of the brokers, the group coordinator (Kafka 0.9 and later). All members of a group must use the same value: members in ZooKeeper and members at the coordinator do not see each other. The exception is `migrating`, which needs both `zookeeper.connect` and `bootstrap.servers`. Such a member works in ZooKeeper until `zkconsumer migrate switch` moves the running group to the coordinator: see docs/migrating.md. With `none`, the connector joins no group, and reads all partitions of its topics or those that you select.',
     source: 'this package',
   },
+  'group.protocol': {
+    type: 'choice',
+    choices: ['classic', 'consumer'],
+    default: 'classic',
+    ignoreCase: true,
+    emptyIsUnset: true,
+    only: 'coordinator',
+    doc: 'How the member talks to its coordinator. With `consumer` (KIP-848, Kafka 4.0 and later), the coordinator assigns the partitions, members do not wait for each other, and only partitions that move are stopped. Members with both values can share a group. If the brokers do not offer `consumer`, the member uses `classic` and logs a warning. So does a member with a rebalance listener, unless it sets `rebalance.protocol=cooperative`. See docs/consumer-protocol.md.',
+    source: 'org.apache.kafka.clients.consumer.ConsumerConfig',
+  },
+  'group.remote.assignor': {
+    type: 'string',
+    default: 'none',
+    expected: "the name of one of the brokers' group.consumer.assignors, such as uniform or range",
+    problem: textProblem,
+    emptyIsUnset: true,
+    only: 'coordinator',
+    doc: 'With `group.protocol=consumer`, the assignor that this member asks the coordinator to use. The group gets the one that most members ask for. If none does, it gets the first of the brokers, usually `uniform`.',
+    source: 'org.apache.kafka.clients.consumer.ConsumerConfig',
+  },
   'group.instance.id': {
     type: 'string',
     default: 'none',
@@ -39,7 +59,7 @@ export const GROUP_SETTINGS = {
     // A third of it is the default interval of heartbeats.
     min: 3,
     only: 'coordinator',
-    doc: 'How long the coordinator waits for a heartbeat before it gives the partitions of this member to others. Brokers limit the value with `group.min.session.timeout.ms` (6 s) and `group.max.session.timeout.ms`. The default is less than that of the Java consumer (45 s), because brokers before 0.10.1 refuse more than 30 s.',
+    doc: 'How long the coordinator waits for a heartbeat before it gives the partitions of this member to others. Brokers limit the value with `group.min.session.timeout.ms` (6 s) and `group.max.session.timeout.ms`. The default is less than that of the Java consumer (45 s), because brokers before 0.10.1 refuse more than 30 s. With `group.protocol=consumer`, the brokers decide instead. A value that you set then counts only if they do not tell theirs, and if it is less than 45 s.',
     source: 'org.apache.kafka.clients.consumer.ConsumerConfig',
   },
   'heartbeat.interval.ms': {
@@ -49,7 +69,7 @@ export const GROUP_SETTINGS = {
     min: 1,
     below: 'session.timeout.ms',
     only: 'coordinator',
-    doc: 'How often to send heartbeats to the coordinator. Their responses announce rebalances. Use at most a third of `session.timeout.ms`, so that a lost heartbeat does not cost this member its partitions.',
+    doc: 'How often to send heartbeats to the coordinator. Their responses announce rebalances. Use at most a third of `session.timeout.ms`, so that a lost heartbeat does not cost this member its partitions. With `group.protocol=consumer`, the brokers decide instead.',
     source: 'org.apache.kafka.clients.consumer.ConsumerConfig',
   },
   'max.poll.interval.ms': {

@@ -60,7 +60,7 @@ export const REBALANCE_SETTINGS = {
       sticky: STICKY,
       'org.apache.kafka.clients.consumer.StickyAssignor': STICKY,
     },
-    doc: 'How to assign partitions. `range` assigns consecutive partitions, topic by topic; `roundrobin` assigns the partitions of all topics in turn. In a ZooKeeper group, they are assigned to consumer threads, and all members must use the same value. In a coordinator group, they are assigned to members, and each member divides its partitions among its streams. There `sticky` also moves as few partitions as it can, and with `cooperative-sticky` alone, a member goes on reading those that stay while the group rebalances. The value can be a list there, in order of preference, with names or Java classes (`org.apache.kafka.clients.consumer.RangeAssignor`). The group uses a strategy that all members have in their lists. Strategies that this client does not support are left out if others remain.',
+    doc: 'How to assign partitions. `range` assigns consecutive partitions, topic by topic; `roundrobin` assigns the partitions of all topics in turn. In a ZooKeeper group, they are assigned to consumer threads, and all members must use the same value. In a coordinator group, they are assigned to members, and each member divides its partitions among its streams. There `sticky` also moves as few partitions as it can, and with `cooperative-sticky` alone, a member goes on reading those that stay while the group rebalances. The value can be a list there, in order of preference, with names or Java classes (`org.apache.kafka.clients.consumer.RangeAssignor`). The group uses a strategy that all members have in their lists. Strategies that this client does not support are left out if others remain. With `group.protocol=consumer`, `group.remote.assignor` applies instead.',
     source: 'kafka.consumer.ConsumerConfig',
   },
   'rebalance.protocol': {
@@ -69,7 +69,7 @@ export const REBALANCE_SETTINGS = {
     default: 'eager',
     ignoreCase: true,
     hints: { 'cooperative-sticky': 'that is a value of partition.assignment.strategy' },
-    doc: 'What a member of a ZooKeeper group does in a rebalance. `eager` stops and releases all its partitions, as the Scala connector does. `cooperative` releases only those that move, and goes on reading the others. Members of both kinds can share a group. The rebalance listener of a cooperative member gets only the partitions that go or come. In a coordinator group, `partition.assignment.strategy` decides instead.',
+    doc: 'What a member of a ZooKeeper group does in a rebalance. `eager` stops and releases all its partitions, as the Scala connector does. `cooperative` releases only those that move, and goes on reading the others. Members of both kinds can share a group. The rebalance listener of a cooperative member gets only the partitions that go or come. In a coordinator group, `partition.assignment.strategy` decides instead. With `group.protocol=consumer`, `cooperative` says that the listener expects this.',
     source: 'this package',
   },
   'roundrobin.text.order': {

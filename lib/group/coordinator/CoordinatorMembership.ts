@@ -1,52 +1,23 @@
-import { describeGroupRequest } from '../../kafka/protocol/describeGroups';
 import { assertServed } from '../../cluster/assertServed';
 import { Cluster } from '../../cluster/Cluster';
-import { delay } from '../../common/delay';
 import type { ConnectorError } from '../../common/errors';
 import type { RebalanceTrigger } from '../../common/events';
 import type { SessionState } from '../../common/lease';
-import { keyOf, namesOf, without } from '../../common/partitionNames';
-import type { TopicPartition } from '../../common/types';
-import { untilAborted, untilAnyAborted } from '../../common/withinTime';
-import { isCooperative } from '../../config/configTable';
 import type { Context } from '../../config/Context';
-import type { Tenure } from '../../consumption/Claim';
-import type { Consumption } from '../../consumption/Consumption';
-import { decodeAssignment, NO_CLAIMS } from '../../kafka/protocol/consumerProtocol';
 import type { GenerationIdentity } from '../../kafka/protocol/groupRequests';
-import { KafkaOffsetStore } from '../../offsets/KafkaOffsetStore';
-import type { OffsetStore } from '../../offsets/OffsetStore';
 import type { GroupMembership, GroupMembershipOptions } from '../GroupMembership';
 import { Handover } from '../Handover';
 import { RebalanceRuns } from '../RebalanceRuns';
-import { ActiveStreams } from './ActiveStreams';
-import { GroupLeader } from './GroupLeader';
-import { GroupSession } from './GroupSession';
-import { InheritedAssignment } from './InheritedAssignment';
-import { joinGroup, type JoinedGeneration } from './joinGroup';
-import { MemberSubscription, type WantedTopics } from './MemberSubscription';
-import { NewPartitions } from './NewPartitions';
-import { protocolsOf } from './protocols';
-import { rebalanceTimeoutOf } from './rebalanceTimeout';
-import { seemsToWithhold } from './seemsToWithhold';
-import { StreamAssignor } from './StreamAssignor';
+import { ClassicDriver, type CoordinatorMigration } from './classic/ClassicDriver';
+import { ConsumerDriver } from './consumer/ConsumerDriver';
+import { ProtocolRefusal } from './consumer/CoordinatorChannel';
+import { ActiveStreams } from './shared/ActiveStreams';
+import type { Driver, MemberParts } from './shared/Driver';
+import { MemberSubscription } from './shared/MemberSubscription';
 
-/** A group that keeps changing needs more. They follow in the next run, so that nobody waits for this one forever. */
-const MAX_ROUNDS = 5;
-
-/** What a migration adds to the steps of a member. */
-export interface CoordinatorMigration {
-  /** Adds to what the member tells the leader. */
-  report(bytes: Buffer): Buffer;
-  /** Rejects if the group has gone back. While a member is at the coordinator, brokers refuse the commits of the others. */
-  beforeJoining(): Promise<void>;
-  /** Called before an assignment is followed. Rejects unless the group has really moved to the coordinator. */
-  assertMoved(memberId: string): Promise<void>;
-  /** Stored with each offset. */
-  readonly metadata: () => string;
-  /** The store for the member's own partitions. */
-  ownStore(store: OffsetStore, cluster: Cluster): OffsetStore;
-}
+const HAS_EAGER_LISTENER =
+  'it has a rebalance listener, which would get only the partitions that go or come. Make sure that the listener seeks ' +
+  'only those, then set rebalance.protocol=cooperative';
 
 export interface CoordinatorMembershipOptions extends GroupMembershipOptions {
   readonly migration?: CoordinatorMigration;
@@ -54,369 +25,125 @@ export interface CoordinatorMembershipOptions extends GroupMembershipOptions {
   readonly onFenced: (error: ConnectorError) => void;
 }
 
-/** This member's part of a generation. */
-interface Assigned extends Pick<JoinedGeneration, 'generationId' | 'memberId' | 'mayBePartial'> {
-  /** The topics that it has joined with. */
-  readonly topics: readonly string[];
-  readonly partitions: readonly TopicPartition[];
-  readonly tenures: ReadonlyMap<string, Tenure>;
-  /** Whether it has claimed partitions that it must give up. */
-  readonly mustRelease: boolean;
-}
-
-/**
- * Keeps the partitions of this member up to date with a group that the brokers coordinate (JoinGroup, SyncGroup). The
- * coordinator collects all members, and one of them, the leader, assigns the partitions.
- */
+/** A member of a group that the brokers coordinate. A driver for its `group.protocol` decides which partitions it owns. */
 export class CoordinatorMembership implements GroupMembership {
   readonly #context: Context;
-  readonly #consumption: Consumption;
-  readonly #runs: RebalanceRuns;
-  readonly #handover: Handover;
-  readonly #cluster: Cluster;
-  readonly #session: GroupSession;
-  readonly #store: KafkaOffsetStore;
-  readonly #ownStore: OffsetStore;
   readonly #migration: CoordinatorMigration | undefined;
-  readonly #streams: ActiveStreams;
-  readonly #subscription: MemberSubscription;
-  readonly #leader: GroupLeader;
-  readonly #newPartitions: NewPartitions;
-  readonly #inherited: InheritedAssignment;
-  readonly #isCooperative: boolean;
-  readonly #streamAssignor: StreamAssignor;
-  /** Null if this member has to join the next generation. */
-  #assigned: Assigned | null = null;
-  /** The last one, to find out which partitions have stayed with this member. */
-  #lastAssigned: Assigned | null = null;
-  /** Ends what belongs to the current generation when the next one begins. */
-  #generationEnds = new AbortController();
-  /** Aborted when the assignment may no longer be started. That of a cooperative member outlasts its generation. */
-  #assignmentEnds = new AbortController();
-  /** Aborted after the last commit. */
-  readonly #leaving = new AbortController();
-  /** Resolves when the last join has ended, which may be after its attempt. */
-  #joinEnded: Promise<unknown> = Promise.resolve();
+  readonly #parts: MemberParts;
+  #driver: Driver;
 
   constructor(context: Context, options: CoordinatorMembershipOptions) {
-    const { config, logger } = context;
-    const { callbacks, consumption, migration } = options;
-    this.#migration = migration;
-    this.#consumption = consumption;
-    this.#isCooperative = isCooperative(config);
-    this.#streamAssignor = new StreamAssignor(this.#isCooperative);
-    this.#runs = new RebalanceRuns(context, {
+    const { config } = context;
+    const { callbacks, consumption } = options;
+    this.#context = context;
+    this.#migration = options.migration;
+    const runs = new RebalanceRuns(context, {
       callbacks,
-      rebalance: (trigger) => this.#streams.include(() => this.#rebalance(trigger)),
+      rebalance: (trigger) => this.#parts.streams.include(() => this.#rebalance(trigger)),
       pauseFor: (ms) => Promise.resolve(ms),
     });
-    this.#context = this.#runs.context;
-    this.#handover = new Handover(this.#runs, options);
-    this.#cluster = new Cluster(context, { connect: options.connect, onReplaced: () => this.#startOver() });
-    this.#session = new GroupSession(this.#context, {
-      cluster: this.#cluster,
-      onRebalance: () => this.#rejoin('members-changed'),
-      onLost: () => {
-        this.#handover.abandon();
-        this.#rejoin('session-lost');
-      },
-      onFenced: (error) => {
-        this.#handover.abandon();
-        options.onFenced(error);
+    const handover = new Handover(runs, options);
+    const cluster = new Cluster(context, {
+      connect: options.connect,
+      onRecreated: (topic) => this.#driver.topicRecreated?.(topic),
+      onReplaced: () => {
+        handover.forget();
+        this.#driver.startOver();
       },
     });
-    this.#store = new KafkaOffsetStore(context, {
-      group: config['group.id'],
-      cluster: this.#cluster,
-      isValid: () => this.#session.lease.isValid,
-      member: this.#session,
-      metadata: migration?.metadata,
-    });
-    this.#ownStore = migration?.ownStore(this.#store, this.#cluster) ?? this.#store;
-    this.#streams = new ActiveStreams({
+    const streams = new ActiveStreams({
       streams: () => consumption.streams,
       limitMs: config['max.poll.interval.ms'],
-      onChange: () => this.#runs.trigger('streams-changed'),
+      onChange: () => this.trigger('streams-changed'),
     });
-    this.#subscription = new MemberSubscription(this.#context, {
-      ...options,
-      cluster: this.#cluster,
-      streams: this.#streams,
-    });
-    this.#newPartitions = new NewPartitions({ ...this.#context, logger }, this.#cluster, this.#store);
-    this.#leader = new GroupLeader(this.#context, this.#cluster, this.#newPartitions);
-    this.#inherited = new InheritedAssignment(this.#context, this.#session, this.#cluster.metadata);
+    const subscription = new MemberSubscription(runs.context, { ...options, cluster, streams });
+    const onFenced = (error: ConnectorError): void => {
+      handover.abandon();
+      options.onFenced(error);
+    };
+    this.#parts = { runs, handover, consumption, cluster, streams, subscription, onFenced };
+
+    if (config['group.protocol'] === 'classic') this.#driver = this.#classic();
+    else if (callbacks.hasListener && config['rebalance.protocol'] !== 'cooperative')
+      this.#driver = this.#classicBecause(HAS_EAGER_LISTENER);
+    else this.#driver = this.#use(new ConsumerDriver(context, this.#parts));
   }
 
   get sessionState(): SessionState | null {
-    return this.#session.state;
+    return this.#driver.session.state;
   }
 
   get lastHeartbeatMs(): number | null {
-    return this.#session.lease.renewedAtMs;
+    return this.#driver.session.lease.renewedAtMs;
   }
 
   get absentTopics(): readonly string[] {
-    return this.#subscription.absentTopics;
+    return this.#parts.subscription.absentTopics;
   }
 
   get generation(): GenerationIdentity | null {
-    return this.#session.generation;
+    return this.#driver.session.generation;
   }
 
   get attempt(): Promise<void> {
-    return this.#runs.attempt;
+    return this.#parts.runs.attempt;
   }
 
   async join(): Promise<void> {
-    await this.#runs.join(
-      () => assertServed(this.#cluster, this.#context),
-      this.#context.config['socket.timeout.ms'],
-    );
-    void this.#streams.watch(this.#context.signal);
+    const { runs, cluster, streams } = this.#parts;
+    await runs.join(() => assertServed(cluster, runs.context), this.#context.config['socket.timeout.ms']);
+    void streams.watch(runs.context.signal);
   }
 
   trigger(trigger: RebalanceTrigger): void {
-    this.#runs.trigger(trigger);
+    this.#driver.triggered?.();
+    this.#parts.runs.trigger(trigger);
   }
 
   request(trigger: RebalanceTrigger, isEnough?: () => boolean): Promise<ConnectorError | null> {
-    return this.#runs.request(trigger, isEnough);
+    this.#driver.triggered?.();
+    return this.#parts.runs.request(trigger, isEnough);
   }
 
   close(): Promise<void> {
     const { config } = this.#context;
-    this.#handover.beginShutdown();
-    return this.#runs.close(() => this.#leave(), {
+    this.#parts.handover.beginShutdown();
+    return this.#parts.runs.close(() => this.#leave(), {
       limitMs: config['rebalance.drain.timeout.ms'] + config['offsets.channel.socket.timeout.ms'],
-      giveUp: () => this.#store.close(),
+      giveUp: () => this.#driver.store.close(),
     });
   }
 
-  #rejoin(trigger: RebalanceTrigger): void {
-    this.#assigned = null;
-    this.#generationEnds.abort();
-    if (!this.#isCooperative || trigger === 'session-lost') this.#assignmentEnds.abort();
-    this.#runs.trigger(trigger);
-  }
-
-  /** The cluster was replaced. Nothing that this member knew holds in the new one. */
-  #startOver(): void {
-    this.#handover.forget();
-    this.#session.forget();
-    this.#newPartitions.forget();
-    this.#leader.resign();
-    this.#lastAssigned = null;
-    this.#rejoin('session-lost');
-  }
-
-  /** One attempt: all steps in this order. With `cooperative-sticky`, partitions that change their owner take two rounds. */
+  /** The brokers may refuse the newer protocol at any join. A member that joins has no partitions. */
   async #rebalance(trigger: RebalanceTrigger): Promise<void> {
-    const handover = this.#handover;
-    const startedMs = performance.now();
-    await handover.endTurn();
-    if (handover.mayClaim && this.#session.generation === null) await this.#migration?.beforeJoining();
-    const wanted = await this.#wanted(trigger);
-    if (await this.#isUpToDate(wanted)) {
-      handover.finished({ trigger, startedMs, changed: false });
-      return;
+    try {
+      await this.#driver.rebalance(trigger);
+    } catch (error) {
+      if (!(error instanceof ProtocolRefusal)) throw error;
+      await this.#driver.leave();
+      this.#driver = this.#classicBecause(error.message);
+      await this.#driver.rebalance(trigger);
     }
-
-    const topics = new Set(this.#isCooperative && !this.#streams.areAllSilent ? wanted.topics : []);
-    const known = new Set(this.#lastAssigned?.topics);
-    let awaited = wanted.topics.filter((topic) => !known.has(topic));
-    for (let round = 1; ; round += 1) {
-      // 1. Stop, drain, commit and release: all partitions, or in a cooperative member those of other topics.
-      const staying = handover.owned.filter(({ topic }) => topics.has(topic));
-      await handover.revoke(handover.allBut(staying), { reason: 'rebalance' });
-      if (this.#streams.areAllSilent && handover.owned.length === 0) {
-        // Other members get the partitions until the application reads a stream again.
-        await this.#session.leave();
-        this.#assigned = null;
-        break;
-      }
-
-      this.#store.prepare(); // after the join, nobody reads our new partitions until the offsets are known
-      await this.#newPartitions.recordExisting(wanted);
-      let assigned: Assigned;
-      // If the assignment ends before the offsets are read, others may still change them. Then join again.
-      do {
-        // 2. Join the next generation.
-        assigned = this.#assigned ?? (await this.#runs.step('assign', () => this.#join(wanted.topics)));
-        if (!this.#generationEnds.signal.aborted) this.#assigned = assigned;
-        // 3. Give up what is no longer assigned, and start what is new.
-      } while (!(await this.#follow(assigned, wanted)));
-
-      // 4. The next round assigns what was given up.
-      if (!(await this.#needsNextRound(assigned, awaited))) break;
-      const received = new Set(assigned.partitions.map(({ topic }) => topic));
-      awaited = awaited.filter((topic) => !received.has(topic));
-      this.#assigned = null;
-      if (round < MAX_ROUNDS) continue;
-      this.#runs.trigger('members-changed');
-      break;
-    }
-    handover.finished({ trigger, startedMs, changed: true });
   }
 
-  /** Returns false if the assignment has ended before its partitions could start. */
-  async #follow(assigned: Assigned, wanted: WantedTopics): Promise<boolean> {
-    const { signal } = this.#assignmentEnds;
-    if (signal.aborted) return false;
-    if (!this.#handover.mayClaim) return true;
-    await this.#migration?.assertMoved(assigned.memberId);
-    const mine = this.#streamAssignor.assign(assigned.partitions, wanted);
-    if (this.#isCooperative)
-      await this.#handover.revoke(this.#handover.allBut(mine), { reason: 'rebalance' });
-    // What is new follows from what is being read, not from the last assignment.
-    const partitions = without(mine, this.#handover.owned);
-    return this.#handover.assign({
-      partitions,
-      tenures: assigned.tenures,
-      store: this.#ownStore,
-      cluster: this.#cluster,
-      lease: this.#session.lease,
-      signal,
-      findAdded: (offsets) => this.#newPartitions.among(partitions, offsets),
-    });
+  #classic(): Driver {
+    return this.#use(new ClassicDriver(this.#context, this.#parts, this.#migration));
   }
 
-  /**
-   * A member that has given up partitions starts the next round at once. But it may have died, so the leader starts it, too,
-   * and so does a member that waits for its first partitions. These two give the others time to receive their assignments.
-   *
-   * @param awaited - the topics that are new to this member
-   */
-  async #needsNextRound(
-    { mustRelease, mayBePartial }: Assigned,
-    awaited: readonly string[],
-  ): Promise<boolean> {
-    if (mustRelease) return true;
-    const { config, signal } = this.#context;
-    const access = { session: this.#session, cluster: this.#cluster };
-    const isWithheld = mayBePartial
-      ? await seemsToWithhold(this.#context, access, awaited)
-      : this.#leader.hasWithheld;
-    if (!isWithheld) return false;
-    await untilAnyAborted([signal, this.#generationEnds.signal], (ended) =>
-      delay(config['heartbeat.interval.ms'], ended),
-    );
-    return true;
+  #classicBecause(why: string): Driver {
+    this.#context.logger.warn(`group.protocol is consumer, but this member uses classic: ${why}`);
+    return this.#classic();
   }
 
-  /**
-   * A broker that has just started lists no topics, so old ones would later count as new. It knows them by the time it
-   * finds the group's coordinator.
-   */
-  async #wanted(trigger: RebalanceTrigger): Promise<WantedTopics> {
-    const { config, signal } = this.#context;
-    const wanted = await this.#subscription.wanted(trigger === 'members-changed');
-    if (this.#lastAssigned !== null || this.#cluster.metadata.topics.length > 0) return wanted;
-    await this.#session.request('DescribeGroups', () => describeGroupRequest(config['group.id']), {
-      limitMs: rebalanceTimeoutOf(config),
-      signal,
-    });
-    return this.#subscription.wanted();
-  }
-
-  /** Whether there is nothing to do. If this member has to join again, nothing is assigned to it afterwards. */
-  async #isUpToDate(wanted: WantedTopics): Promise<boolean> {
-    if (this.#assigned === null) return this.#streams.areAllSilent && this.#session.generation === null;
-    const { topics, mustRelease, partitions } = this.#assigned;
-    const isOutdated = wanted.topics.join() !== topics.join() || (await this.#leader.mustAssignAgain());
-    if (isOutdated) this.#assigned = null;
-    if (this.#assigned === null || mustRelease || this.#leader.hasWithheld) return false;
-    return this.#consumption.isConsuming(this.#streamAssignor.assign(partitions, wanted));
-  }
-
-  /** The coordinator waits until all members have joined. */
-  async #join(topics: readonly string[]): Promise<Assigned> {
-    const { config, logger, signal } = this.#context;
-    await this.#inherited.compareWithPredecessor(topics);
-    this.#leader.resign();
-    this.#generationEnds = new AbortController();
-    this.#assignmentEnds = new AbortController();
-    const last = this.#lastAssigned;
-    let owned: readonly TopicPartition[] = [];
-    const hasPartitions = (): boolean => this.#handover.owned.length > 0;
-    // The last commit needs a generation, so during a shutdown, a join with partitions goes on in the background.
-    const goesOn = hasPartitions();
-    const joining = joinGroup(this.#session, {
-      protocols: () => {
-        owned = this.#handover.owned;
-        const report = this.#newPartitions.report(topics);
-        return protocolsOf(config, {
-          topics,
-          report: this.#migration?.report(report) ?? report,
-          owned,
-          generation: this.#session.lastGenerationId,
-          last: last === null ? NO_CLAIMS : { owned: last.partitions, generation: last.generationId },
-          version: this.#inherited.subscriptionVersion,
-        });
-      },
-      hasPartitions,
-      sessionTimeoutMs: config['session.timeout.ms'],
-      rebalanceTimeoutMs: rebalanceTimeoutOf(config),
-      assign: (group) => this.#leader.assign(group),
-      signal: goesOn ? this.#leaving.signal : signal,
-    });
-    this.#joinEnded = joining.catch(() => undefined);
-    const { generationId, memberId, assignment, mayBePartial } = await (goesOn
-      ? untilAborted(joining, signal)
-      : joining);
-    const { partitions, userData } = decodeAssignment(assignment);
-    const subscribed = new Set(topics);
-    if (this.#inherited.refuse({ memberId, partitions }, subscribed)) return this.#join(topics);
-    const foreign = partitions.filter(({ topic }) => !subscribed.has(topic));
-    if (foreign.length > 0) {
-      logger.warn(
-        `the leader of the group has assigned ${namesOf(foreign)} to this member, which does not subscribe to them, so ` +
-          'nobody reads them. In a group with kafkajs, all members must subscribe to the same topics',
-      );
-    }
-    this.#newPartitions.adopt(userData);
-    const joined = {
-      generationId,
-      memberId,
-      partitions: partitions.filter(({ topic }) => subscribed.has(topic)),
-    };
-    return (this.#lastAssigned = {
-      ...joined,
-      topics,
-      tenures: tenuresOf(joined, this.#lastAssigned, this.#handover.owned),
-      mustRelease: without(owned, joined.partitions).length > 0,
-      mayBePartial,
-    });
+  #use(driver: Driver): Driver {
+    this.#parts.consumption.isCooperative = driver.isCooperative;
+    return driver;
   }
 
   async #leave(): Promise<void> {
-    await this.#handover.revoke(this.#consumption.partitions, { reason: 'shutdown' });
-    this.#leaving.abort();
-    await this.#joinEnded; // it may still learn the id to leave with
-    await this.#session.leave();
-    this.#session.close();
-    this.#store.close();
-    this.#cluster.close();
+    const { handover, consumption, cluster } = this.#parts;
+    await handover.revoke(consumption.partitions, { reason: 'shutdown' });
+    await this.#driver.leave();
+    cluster.close();
   }
-}
-
-/**
- * Nobody else has owned a partition that this member still reads, had in the generation before, too, or has had in this one.
- * A group that was deleted starts counting again, but no longer knows this member's id.
- */
-function tenuresOf(
-  joined: Pick<Assigned, 'generationId' | 'memberId' | 'partitions'>,
-  last: Assigned | null,
-  owned: readonly TopicPartition[],
-): ReadonlyMap<string, Tenure> {
-  const stillRead = new Set(owned.map(keyOf));
-  const isUnbroken =
-    joined.memberId === last?.memberId && [0, 1].includes(joined.generationId - last.generationId);
-  return new Map(
-    joined.partitions.map((at) => {
-      const key = keyOf(at);
-      const kept = isUnbroken || stillRead.has(key) ? last?.tenures.get(key) : undefined;
-      return [key, kept ?? { watched: Symbol(key), othersInTopic: null }];
-    }),
-  );
 }

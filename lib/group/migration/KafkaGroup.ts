@@ -23,7 +23,7 @@ import { offsetCommitRequest, type CommittedPosition } from '../../kafka/protoco
 import { allOffsetsRequest, OFFSET_FETCH, type StoredPartition } from '../../kafka/protocol/offsetFetch';
 import type { KafkaRequest } from '../../kafka/protocol/wire';
 import { OFFSETS_PER_COMMIT } from '../../offsets/KafkaOffsetStore';
-import { isRemoval, reactionTo } from '../coordinator/reactions';
+import { isRemoval, reactionTo } from '../coordinator/classic/reactions';
 import { consumerIdIn } from './marks';
 import { blocked } from './phases';
 

@@ -11,10 +11,10 @@ import { untilAnyAborted, withinTime } from '../../common/withinTime';
 import type { Context } from '../../config/Context';
 import { configAtCoordinator } from '../../config/resolveConfig';
 import { kindOfFailure } from '../attemptFailures';
+import type { CoordinatorMigration } from '../coordinator/classic/ClassicDriver';
 import {
   CoordinatorMembership,
   type CoordinatorMembershipOptions,
-  type CoordinatorMigration,
 } from '../coordinator/CoordinatorMembership';
 import type { GroupMembership, MigrationProgress } from '../GroupMembership';
 import { ZKRebalanceListener, type ZookeeperMigration } from '../zookeeper/ZKRebalanceListener';

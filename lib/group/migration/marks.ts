@@ -1,6 +1,6 @@
 import type { MigrationPhase } from '../../common/events';
 import { FINISHED_MARK } from '../../offsets/KafkaOffsetStore';
-import { readOffer } from '../coordinator/protocols';
+import { readOffer } from '../coordinator/classic/protocols';
 import { isJsonObject, type JsonObject } from '../../zookeeper/znodeText';
 
 /* How migrating members can be recognised at the brokers. */

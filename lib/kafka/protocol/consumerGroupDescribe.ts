@@ -51,6 +51,10 @@ export const CONSUMER_GROUP_DESCRIBE = {
   }),
 } satisfies Api;
 
+export interface PlannedPartition extends TopicPartition {
+  readonly topicId: string;
+}
+
 interface ConsumerGroupMember {
   readonly memberId: string;
   readonly clientId: string;
@@ -58,6 +62,8 @@ interface ConsumerGroupMember {
   /** Those that it subscribes to by name. */
   readonly topics: readonly string[];
   readonly partitions: readonly TopicPartition[];
+  /** What it will have when their owners have released them. */
+  readonly target: readonly PlannedPartition[];
 }
 
 export interface DescribedConsumerGroup {
@@ -66,6 +72,10 @@ export interface DescribedConsumerGroup {
   /** `Stable` only when each member has the partitions that the broker's assignor chose. */
   readonly state: string;
   readonly assignor: string;
+  /** Grows with each change of the members or their topics. */
+  readonly groupEpoch: number;
+  /** The epoch of the group for which the targets were computed. */
+  readonly assignmentEpoch: number;
   readonly members: readonly ConsumerGroupMember[];
 }
 
@@ -74,20 +84,40 @@ export function consumerGroupDescribeRequest(
   groups: readonly string[],
 ): KafkaRequest<readonly DescribedConsumerGroup[]> {
   return declaredRequest(CONSUMER_GROUP_DESCRIBE, { groupIds: groups }, (response) =>
-    response.groups.map(({ errorCode, groupId, groupState, assignorName, members }) => ({
-      errorCode,
-      group: groupId,
-      state: groupState,
-      assignor: assignorName,
-      members: members.map((member) => ({
-        memberId: member.memberId,
-        clientId: member.clientId,
-        host: member.clientHost,
-        topics: member.subscribedTopicNames,
-        partitions: member.assignment.topicPartitions.flatMap(({ topicName, partitions }) =>
-          partitions.map((partition) => ({ topic: topicName, partition })),
-        ),
-      })),
-    })),
+    response.groups.map(
+      ({ errorCode, groupId, groupState, assignorName, groupEpoch, assignmentEpoch, members }) => ({
+        errorCode,
+        group: groupId,
+        state: groupState,
+        assignor: assignorName,
+        groupEpoch,
+        assignmentEpoch,
+        members: members.map((member) => ({
+          memberId: member.memberId,
+          clientId: member.clientId,
+          host: member.clientHost,
+          topics: member.subscribedTopicNames,
+          partitions: member.assignment.topicPartitions.flatMap(({ topicName, partitions }) =>
+            partitions.map((partition) => ({ topic: topicName, partition })),
+          ),
+          target: member.targetAssignment.topicPartitions.flatMap(({ topicId, topicName, partitions }) =>
+            partitions.map((partition) => ({ topicId, topic: topicName, partition })),
+          ),
+        })),
+      }),
+    ),
   );
+}
+
+/** The same for one group. */
+export function describeConsumerGroupRequest(group: string): KafkaRequest<DescribedConsumerGroup> {
+  const request = consumerGroupDescribeRequest([group]);
+  return {
+    ...request,
+    read(reader) {
+      const [described] = request.read(reader);
+      if (described === undefined) throw reader.malformed('no group');
+      return described;
+    },
+  };
 }

@@ -16,7 +16,7 @@ const inZookeeper = spec('integration/zookeeperGroup/cooperativeFaults');
 export const COOPERATIVE_MUTATIONS: readonly Mutation[] = [
   {
     fault: "a cooperative member offers kafkajs's eager strategy",
-    edits: [edit('group/coordinator/protocols', 'isCooperative(config) ? names : ', '')],
+    edits: [edit('group/coordinator/classic/protocols', 'isCooperative(config) ? names : ', '')],
     spec: cooperative(
       'a group with several strategies refuses kafkajs while its members are cooperative, and they read on',
     ),
@@ -31,7 +31,11 @@ export const COOPERATIVE_MUTATIONS: readonly Mutation[] = [
   {
     fault: 'a new cooperative member does not wait for the second round',
     edits: [
-      edit('group/coordinator/seemsToWithhold', 'if (topics.length === 0) return false;', 'return false;'),
+      edit(
+        'group/coordinator/classic/seemsToWithhold',
+        'if (topics.length === 0) return false;',
+        'return false;',
+      ),
     ],
     spec: cooperative(
       'a cooperative member that is new reads to the end of the partitions that it gets in the second round',
@@ -39,14 +43,18 @@ export const COOPERATIVE_MUTATIONS: readonly Mutation[] = [
   },
   {
     fault: 'heartbeats wait behind the join of a cooperative member',
-    edits: [edit('group/coordinator/MemberRequests', 'isCooperative(context.config) ? channel() : ', '')],
+    edits: [
+      edit('group/coordinator/classic/MemberRequests', 'isCooperative(context.config) ? channel() : ', ''),
+    ],
     spec: faults(
       'on Kafka 3.9.1, a cooperative member keeps its lease while its join waits for longer than the session timeout',
     ),
   },
   {
     fault: 'every REBALANCE_IN_PROGRESS of an old coordinator extends the lease',
-    edits: [edit('group/coordinator/MemberRequests', '(this.#versions?.of(JOIN_GROUP) ?? 0) >= 8', 'true')],
+    edits: [
+      edit('group/coordinator/classic/MemberRequests', '(this.#versions?.of(JOIN_GROUP) ?? 0) >= 8', 'true'),
+    ],
     spec: faults(
       'on Kafka 1.1.1, a cooperative member that gets no response to its join stops before another member takes over',
     ),
@@ -80,8 +88,8 @@ export const COOPERATIVE_MUTATIONS: readonly Mutation[] = [
   },
   {
     fault: 'a partition that two members claim in one generation stays with one of them',
-    edits: [edit('group/coordinator/sticky/claims', 'owners.set(key, null);', '')],
-    spec: spec('unit/group/coordinator/sticky/withhold')(
+    edits: [edit('group/coordinator/classic/sticky/claims', 'owners.set(key, null);', '')],
+    spec: spec('unit/group/coordinator/classic/sticky/withhold')(
       'withhold holds back a partition that another member claims in the same generation',
     ),
   },

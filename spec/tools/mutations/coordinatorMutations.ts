@@ -6,8 +6,13 @@ const inMembership = (find: string, replace: string): Edit => ({
   find,
   replace,
 });
+const inDriver = (find: string, replace: string): Edit => ({
+  file: 'lib/group/coordinator/classic/ClassicDriver.ts',
+  find,
+  replace,
+});
 const inSession = (find: string, replace: string): Edit => ({
-  file: 'lib/group/coordinator/GroupSession.ts',
+  file: 'lib/group/coordinator/classic/GroupSession.ts',
   find,
   replace,
 });
@@ -46,14 +51,14 @@ export const COORDINATOR_MUTATIONS: readonly Mutation[] = [
   },
   {
     fault: 'the leader of a coordinated group does not watch its topics',
-    edits: [inMembership('(await this.#leader.mustAssignAgain())', 'false')],
+    edits: [inDriver('(await this.#leader.mustAssignAgain())', 'false')],
     spec: topics(
       'a coordinated group reads partitions that are added to a topic which its leader does not read',
     ),
   },
   {
     fault: 'new members of a coordinated group do not learn which partitions are new',
-    edits: [inMembership('this.#newPartitions.adopt(userData);', '')],
+    edits: [inDriver('this.#newPartitions.adopt(userData);', '')],
     spec: topics(
       'a coordinated group with auto.offset.reset=largest, also reads them so if a member gets them that has just joined',
     ),
@@ -82,9 +87,7 @@ export const COORDINATOR_MUTATIONS: readonly Mutation[] = [
   },
   {
     fault: 'a member of a coordinated group keeps partitions that nobody reads',
-    edits: [
-      inMembership("onChange: () => this.#runs.trigger('streams-changed')", 'onChange: () => undefined'),
-    ],
+    edits: [inMembership("onChange: () => this.trigger('streams-changed')", 'onChange: () => undefined')],
     spec: members(
       'a stream that asks for no message within max.poll.interval.ms makes the member leave the group until it asks again, if no stream is read',
     ),

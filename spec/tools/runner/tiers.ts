@@ -64,7 +64,7 @@ export const TIERS = {
     'unit/kafka/records/MessageCursor.damaged.spec.ts',
     'unit/stream/forEach/schedules.property.spec.ts',
     'unit/stream/batches.property.spec.ts',
-    'unit/group/coordinator/sticky/stickyAssignment.property.spec.ts',
+    'unit/group/coordinator/classic/sticky/stickyAssignment.property.spec.ts',
     'integration/offsets/startPositions',
     'integration/withoutGroup/faults.spec.ts',
     'integration/withoutGroup/wrongMetadata.spec.ts',

@@ -15,8 +15,8 @@ export interface Defect {
 const LISTENER = 'lib/group/zookeeper/ZKRebalanceListener.ts';
 const CONSUMPTION = 'lib/consumption/Consumption.ts';
 const OWNERSHIP = 'lib/group/zookeeper/PartitionOwnership.ts';
-const MEMBERSHIP = 'lib/group/coordinator/CoordinatorMembership.ts';
-const SESSION = 'lib/group/coordinator/GroupSession.ts';
+const MEMBERSHIP = 'lib/group/coordinator/classic/ClassicDriver.ts';
+const SESSION = 'lib/group/coordinator/classic/GroupSession.ts';
 const MIGRATING = 'lib/group/migration/MigratingMembership.ts';
 const COPIES = 'lib/group/migration/OffsetCopies.ts';
 
@@ -109,7 +109,7 @@ export const DEFECTS: readonly Defect[] = [
     searchFrom: 38,
     rule: 'one reader at a time',
     edits: ['Heartbeat', 'OffsetCommit'].map((request) => ({
-      file: 'lib/group/coordinator/reactions.ts',
+      file: 'lib/group/coordinator/classic/reactions.ts',
       find: `${request}: ALWAYS,`,
       replace: `${request}: { ...ALWAYS, [ILLEGAL_GENERATION]: 'accept', [UNKNOWN_MEMBER_ID]: 'accept' },`,
     })),
@@ -143,7 +143,11 @@ export const DEFECTS: readonly Defect[] = [
     searchFrom: 46,
     rule: 'one reader at a time',
     edits: [
-      { file: 'lib/group/coordinator/GroupLeader.ts', find: 'withhold(plan, subscribed)', replace: 'plan' },
+      {
+        file: 'lib/group/coordinator/classic/GroupLeader.ts',
+        find: 'withhold(plan, subscribed)',
+        replace: 'plan',
+      },
     ],
   },
   {
@@ -161,7 +165,7 @@ export const DEFECTS: readonly Defect[] = [
         file: MEMBERSHIP,
         find: 'owned = this.#handover.owned;',
         replace:
-          'owned = this.#isCooperative && this.#session.generation === null ? (last?.partitions ?? []) : this.#handover.owned;',
+          'owned = this.isCooperative && this.session.generation === null ? (last?.partitions ?? []) : this.#handover.owned;',
       },
     ],
   },

@@ -254,8 +254,15 @@ describe('the requests about groups', () => {
       resultOf(consumerGroupDescribeRequest(['g']), 0, responseBytes(CONSUMER_GROUP_DESCRIBE, 0, { groups })),
     ).toEqual([
       {
-        ...{ errorCode: 0, group: 'g', state: 'Reconciling', assignor: 'uniform' },
-        members: [{ memberId: 'm', clientId: 'c', host: '/h', topics: ['t'], partitions: [AT] }],
+        ...{
+          errorCode: 0,
+          group: 'g',
+          state: 'Reconciling',
+          assignor: 'uniform',
+          groupEpoch: 0,
+          assignmentEpoch: 0,
+        },
+        members: [{ memberId: 'm', clientId: 'c', host: '/h', topics: ['t'], partitions: [AT], target: [] }],
       },
     ]);
   });

@@ -1,0 +1,346 @@
+import type { Cluster } from '../../../cluster/Cluster';
+import { delay } from '../../../common/delay';
+import type { RebalanceTrigger } from '../../../common/events';
+import { keyOf, namesOf, without } from '../../../common/partitionNames';
+import type { TopicPartition } from '../../../common/types';
+import { untilAborted, untilAnyAborted } from '../../../common/withinTime';
+import { isCooperative } from '../../../config/configTable';
+import type { Context } from '../../../config/Context';
+import type { Tenure } from '../../../consumption/Claim';
+import type { Consumption } from '../../../consumption/Consumption';
+import { decodeAssignment, NO_CLAIMS } from '../../../kafka/protocol/consumerProtocol';
+import { describeGroupRequest } from '../../../kafka/protocol/describeGroups';
+import { KafkaOffsetStore } from '../../../offsets/KafkaOffsetStore';
+import type { OffsetStore } from '../../../offsets/OffsetStore';
+import type { Handover } from '../../Handover';
+import type { RebalanceRuns } from '../../RebalanceRuns';
+import type { ActiveStreams } from '../shared/ActiveStreams';
+import type { Driver, MemberParts } from '../shared/Driver';
+import type { MemberSubscription, WantedTopics } from '../shared/MemberSubscription';
+import { NewPartitions } from '../shared/NewPartitions';
+import { rebalanceTimeoutOf } from '../shared/rebalanceTimeout';
+import { StreamAssignor } from '../shared/StreamAssignor';
+import { GroupLeader } from './GroupLeader';
+import { GroupSession } from './GroupSession';
+import { InheritedAssignment } from './InheritedAssignment';
+import { joinGroup, type JoinedGeneration } from './joinGroup';
+import { protocolsOf } from './protocols';
+import { seemsToWithhold } from './seemsToWithhold';
+
+/** A group that keeps changing needs more. They follow in the next run, so that nobody waits for this one forever. */
+const MAX_ROUNDS = 5;
+
+/** What a migration adds to the steps of a member. */
+export interface CoordinatorMigration {
+  /** Adds to what the member tells the leader. */
+  report(bytes: Buffer): Buffer;
+  /** Rejects if the group has gone back. While a member is at the coordinator, brokers refuse the commits of the others. */
+  beforeJoining(): Promise<void>;
+  /** Called before an assignment is followed. Rejects unless the group has really moved to the coordinator. */
+  assertMoved(memberId: string): Promise<void>;
+  /** Stored with each offset. */
+  readonly metadata: () => string;
+  /** The store for the member's own partitions. */
+  ownStore(store: OffsetStore, cluster: Cluster): OffsetStore;
+}
+
+/** This member's part of a generation. */
+interface Assigned extends Pick<JoinedGeneration, 'generationId' | 'memberId' | 'mayBePartial'> {
+  /** The topics that it has joined with. */
+  readonly topics: readonly string[];
+  readonly partitions: readonly TopicPartition[];
+  readonly tenures: ReadonlyMap<string, Tenure>;
+  /** Whether it has claimed partitions that it must give up. */
+  readonly mustRelease: boolean;
+}
+
+/**
+ * The driver for `group.protocol=classic` (JoinGroup, SyncGroup). The coordinator collects all members, and one of them,
+ * the leader, assigns the partitions.
+ */
+export class ClassicDriver implements Driver {
+  readonly isCooperative: boolean;
+  readonly session: GroupSession;
+  readonly store: KafkaOffsetStore;
+  readonly #context: Context;
+  readonly #consumption: Consumption;
+  readonly #runs: RebalanceRuns;
+  readonly #handover: Handover;
+  readonly #cluster: Cluster;
+  readonly #ownStore: OffsetStore;
+  readonly #migration: CoordinatorMigration | undefined;
+  readonly #streams: ActiveStreams;
+  readonly #subscription: MemberSubscription;
+  readonly #leader: GroupLeader;
+  readonly #newPartitions: NewPartitions;
+  readonly #inherited: InheritedAssignment;
+  readonly #streamAssignor: StreamAssignor;
+  /** Null if this member has to join the next generation. */
+  #assigned: Assigned | null = null;
+  /** The last one, to find out which partitions have stayed with this member. */
+  #lastAssigned: Assigned | null = null;
+  /** Ends what belongs to the current generation when the next one begins. */
+  #generationEnds = new AbortController();
+  /** Aborted when the assignment may no longer be started. That of a cooperative member outlasts its generation. */
+  #assignmentEnds = new AbortController();
+  /** Aborted after the last commit. */
+  readonly #leaving = new AbortController();
+  /** Resolves when the last join has ended, which may be after its attempt. */
+  #joinEnded: Promise<unknown> = Promise.resolve();
+
+  constructor(context: Context, parts: MemberParts, migration: CoordinatorMigration | undefined) {
+    const { config, logger } = context;
+    this.#context = parts.runs.context;
+    this.#consumption = parts.consumption;
+    this.#runs = parts.runs;
+    this.#handover = parts.handover;
+    this.#cluster = parts.cluster;
+    this.#streams = parts.streams;
+    this.#subscription = parts.subscription;
+    this.#migration = migration;
+    this.isCooperative = isCooperative(config);
+    this.#streamAssignor = new StreamAssignor(this.isCooperative);
+    this.session = new GroupSession(this.#context, {
+      cluster: this.#cluster,
+      onRebalance: () => this.#rejoin('members-changed'),
+      onLost: () => {
+        this.#handover.abandon();
+        this.#rejoin('session-lost');
+      },
+      onFenced: parts.onFenced,
+    });
+    this.store = new KafkaOffsetStore(context, {
+      group: config['group.id'],
+      cluster: this.#cluster,
+      isValid: () => this.session.lease.isValid,
+      member: this.session,
+      metadata: migration?.metadata,
+    });
+    this.#ownStore = migration?.ownStore(this.store, this.#cluster) ?? this.store;
+    this.#newPartitions = new NewPartitions({ ...this.#context, logger }, this.#cluster, this.store);
+    this.#leader = new GroupLeader(this.#context, this.#cluster, this.#newPartitions);
+    this.#inherited = new InheritedAssignment(this.#context, this.session, this.#cluster.metadata);
+  }
+
+  startOver(): void {
+    this.session.forget();
+    this.#newPartitions.forget();
+    this.#leader.resign();
+    this.#lastAssigned = null;
+    this.#rejoin('session-lost');
+  }
+
+  /** One attempt: all steps in this order. With `cooperative-sticky`, partitions that change their owner take two rounds. */
+  async rebalance(trigger: RebalanceTrigger): Promise<void> {
+    const handover = this.#handover;
+    const startedMs = performance.now();
+    await handover.endTurn();
+    if (handover.mayClaim && this.session.generation === null) await this.#migration?.beforeJoining();
+    const wanted = await this.#wanted(trigger);
+    if (await this.#isUpToDate(wanted)) {
+      handover.finished({ trigger, startedMs, changed: false });
+      return;
+    }
+
+    const topics = new Set(this.isCooperative && !this.#streams.areAllSilent ? wanted.topics : []);
+    const known = new Set(this.#lastAssigned?.topics);
+    let awaited = wanted.topics.filter((topic) => !known.has(topic));
+    for (let round = 1; ; round += 1) {
+      // 1. Stop, drain, commit and release: all partitions, or in a cooperative member those of other topics.
+      const staying = handover.owned.filter(({ topic }) => topics.has(topic));
+      await handover.revoke(handover.allBut(staying), { reason: 'rebalance' });
+      if (this.#streams.areAllSilent && handover.owned.length === 0) {
+        // Other members get the partitions until the application reads a stream again.
+        await this.session.leave();
+        this.#assigned = null;
+        break;
+      }
+
+      this.store.prepare(); // after the join, nobody reads our new partitions until the offsets are known
+      await this.#newPartitions.recordExisting(wanted);
+      let assigned: Assigned;
+      // If the assignment ends before the offsets are read, others may still change them. Then join again.
+      do {
+        // 2. Join the next generation.
+        assigned = this.#assigned ?? (await this.#runs.step('assign', () => this.#join(wanted.topics)));
+        if (!this.#generationEnds.signal.aborted) this.#assigned = assigned;
+        // 3. Give up what is no longer assigned, and start what is new.
+      } while (!(await this.#follow(assigned, wanted)));
+
+      // 4. The next round assigns what was given up.
+      if (!(await this.#needsNextRound(assigned, awaited))) break;
+      const received = new Set(assigned.partitions.map(({ topic }) => topic));
+      awaited = awaited.filter((topic) => !received.has(topic));
+      this.#assigned = null;
+      if (round < MAX_ROUNDS) continue;
+      this.#runs.trigger('members-changed');
+      break;
+    }
+    handover.finished({ trigger, startedMs, changed: true });
+  }
+
+  async leave(): Promise<void> {
+    this.#leaving.abort();
+    await this.#joinEnded; // it may still learn the id to leave with
+    await this.session.leave();
+    this.session.close();
+    this.store.close();
+  }
+
+  #rejoin(trigger: RebalanceTrigger): void {
+    this.#assigned = null;
+    this.#generationEnds.abort();
+    if (!this.isCooperative || trigger === 'session-lost') this.#assignmentEnds.abort();
+    this.#runs.trigger(trigger);
+  }
+
+  /** Returns false if the assignment has ended before its partitions could start. */
+  async #follow(assigned: Assigned, wanted: WantedTopics): Promise<boolean> {
+    const { signal } = this.#assignmentEnds;
+    if (signal.aborted) return false;
+    if (!this.#handover.mayClaim) return true;
+    await this.#migration?.assertMoved(assigned.memberId);
+    const mine = this.#streamAssignor.assign(assigned.partitions, wanted);
+    if (this.isCooperative) await this.#handover.revoke(this.#handover.allBut(mine), { reason: 'rebalance' });
+    // What is new follows from what is being read, not from the last assignment.
+    const partitions = without(mine, this.#handover.owned);
+    return this.#handover.assign({
+      partitions,
+      tenures: assigned.tenures,
+      store: this.#ownStore,
+      cluster: this.#cluster,
+      lease: this.session.lease,
+      signal,
+      findAdded: (offsets) => this.#newPartitions.among(partitions, offsets),
+    });
+  }
+
+  /**
+   * A member that has given up partitions starts the next round at once. But it may have died, so the leader starts it, too,
+   * and so does a member that waits for its first partitions. These two give the others time to receive their assignments.
+   *
+   * @param awaited - the topics that are new to this member
+   */
+  async #needsNextRound(
+    { mustRelease, mayBePartial }: Assigned,
+    awaited: readonly string[],
+  ): Promise<boolean> {
+    if (mustRelease) return true;
+    const { config, signal } = this.#context;
+    const access = { session: this.session, cluster: this.#cluster };
+    const isWithheld = mayBePartial
+      ? await seemsToWithhold(this.#context, access, awaited)
+      : this.#leader.hasWithheld;
+    if (!isWithheld) return false;
+    await untilAnyAborted([signal, this.#generationEnds.signal], (ended) =>
+      delay(config['heartbeat.interval.ms'], ended),
+    );
+    return true;
+  }
+
+  /**
+   * A broker that has just started lists no topics, so old ones would later count as new. It knows them by the time it
+   * finds the group's coordinator.
+   */
+  async #wanted(trigger: RebalanceTrigger): Promise<WantedTopics> {
+    const { config, signal } = this.#context;
+    const wanted = await this.#subscription.wanted(trigger === 'members-changed');
+    if (this.#lastAssigned !== null || this.#cluster.metadata.topics.length > 0) return wanted;
+    await this.session.request('DescribeGroups', () => describeGroupRequest(config['group.id']), {
+      limitMs: rebalanceTimeoutOf(config),
+      signal,
+    });
+    return this.#subscription.wanted();
+  }
+
+  /** Whether there is nothing to do. If this member has to join again, nothing is assigned to it afterwards. */
+  async #isUpToDate(wanted: WantedTopics): Promise<boolean> {
+    if (this.#assigned === null) return this.#streams.areAllSilent && this.session.generation === null;
+    const { topics, mustRelease, partitions } = this.#assigned;
+    const isOutdated = wanted.topics.join() !== topics.join() || (await this.#leader.mustAssignAgain());
+    if (isOutdated) this.#assigned = null;
+    if (this.#assigned === null || mustRelease || this.#leader.hasWithheld) return false;
+    return this.#consumption.isConsuming(this.#streamAssignor.assign(partitions, wanted));
+  }
+
+  /** The coordinator waits until all members have joined. */
+  async #join(topics: readonly string[]): Promise<Assigned> {
+    const { config, logger, signal } = this.#context;
+    await this.#inherited.compareWithPredecessor(topics);
+    this.#leader.resign();
+    this.#generationEnds = new AbortController();
+    this.#assignmentEnds = new AbortController();
+    const last = this.#lastAssigned;
+    let owned: readonly TopicPartition[] = [];
+    const hasPartitions = (): boolean => this.#handover.owned.length > 0;
+    // The last commit needs a generation, so during a shutdown, a join with partitions goes on in the background.
+    const goesOn = hasPartitions();
+    const joining = joinGroup(this.session, {
+      protocols: () => {
+        owned = this.#handover.owned;
+        const report = this.#newPartitions.report(topics);
+        return protocolsOf(config, {
+          topics,
+          report: this.#migration?.report(report) ?? report,
+          owned,
+          generation: this.session.lastGenerationId,
+          last: last === null ? NO_CLAIMS : { owned: last.partitions, generation: last.generationId },
+          version: this.#inherited.subscriptionVersion,
+        });
+      },
+      hasPartitions,
+      sessionTimeoutMs: config['session.timeout.ms'],
+      rebalanceTimeoutMs: rebalanceTimeoutOf(config),
+      assign: (group) => this.#leader.assign(group),
+      signal: goesOn ? this.#leaving.signal : signal,
+    });
+    this.#joinEnded = joining.catch(() => undefined);
+    const { generationId, memberId, assignment, mayBePartial } = await (goesOn
+      ? untilAborted(joining, signal)
+      : joining);
+    const { partitions, userData } = decodeAssignment(assignment);
+    const subscribed = new Set(topics);
+    if (this.#inherited.refuse({ memberId, partitions }, subscribed)) return this.#join(topics);
+    const foreign = partitions.filter(({ topic }) => !subscribed.has(topic));
+    if (foreign.length > 0) {
+      logger.warn(
+        `the leader of the group has assigned ${namesOf(foreign)} to this member, which does not subscribe to them, so ` +
+          'nobody reads them. In a group with kafkajs, all members must subscribe to the same topics',
+      );
+    }
+    this.#newPartitions.adopt(userData);
+    const joined = {
+      generationId,
+      memberId,
+      partitions: partitions.filter(({ topic }) => subscribed.has(topic)),
+    };
+    return (this.#lastAssigned = {
+      ...joined,
+      topics,
+      tenures: tenuresOf(joined, this.#lastAssigned, this.#handover.owned),
+      mustRelease: without(owned, joined.partitions).length > 0,
+      mayBePartial,
+    });
+  }
+}
+
+/**
+ * Nobody else has owned a partition that this member still reads, had in the generation before, too, or has had in this one.
+ * A group that was deleted starts counting again, but no longer knows this member's id.
+ */
+function tenuresOf(
+  joined: Pick<Assigned, 'generationId' | 'memberId' | 'partitions'>,
+  last: Assigned | null,
+  owned: readonly TopicPartition[],
+): ReadonlyMap<string, Tenure> {
+  const stillRead = new Set(owned.map(keyOf));
+  const isUnbroken =
+    joined.memberId === last?.memberId && [0, 1].includes(joined.generationId - last.generationId);
+  return new Map(
+    joined.partitions.map((at) => {
+      const key = keyOf(at);
+      const kept = isUnbroken || stillRead.has(key) ? last?.tenures.get(key) : undefined;
+      return [key, kept ?? { watched: Symbol(key), othersInTopic: null }];
+    }),
+  );
+}

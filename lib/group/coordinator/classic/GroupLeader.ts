@@ -1,0 +1,117 @@
+import type { Cluster } from '../../../cluster/Cluster';
+import { ConnectorError } from '../../../common/errors';
+import type { Context } from '../../../config/Context';
+import { decodeAssignment, encodeAssignment, NO_CLAIMS } from '../../../kafka/protocol/consumerProtocol';
+import type { JoinedMember } from '../../../kafka/protocol/groupRequests';
+import { assignToMembers, COOPERATIVE_STICKY, type Partitions, type SubscribedMember } from './assignors';
+import type { LedGroup } from './joinGroup';
+import type { NewPartitions } from '../shared/NewPartitions';
+import { readOffer } from './protocols';
+import { withhold } from './sticky/withhold';
+
+interface ReportingMember extends SubscribedMember {
+  readonly report: Buffer;
+}
+
+/**
+ * The work of the member that leads its group. It assigns the partitions, and watches the topics of all members: if they change, only
+ * the leader can start a rebalance.
+ */
+export class GroupLeader {
+  /** Whether this member leads, and has given partitions to nobody because their owners must release them first. */
+  hasWithheld = false;
+  readonly #context: Pick<Context, 'logger' | 'signal'>;
+  readonly #cluster: Pick<Cluster, 'partitionsOf'>;
+  readonly #newPartitions: NewPartitions;
+  /** What this member has assigned to the group; null while it does not lead. */
+  #assigned: Partitions | null = null;
+
+  constructor(
+    context: Pick<Context, 'logger' | 'signal'>,
+    cluster: Pick<Cluster, 'partitionsOf'>,
+    newPartitions: NewPartitions,
+  ) {
+    this.#context = context;
+    this.#cluster = cluster;
+    this.#newPartitions = newPartitions;
+  }
+
+  /** A new generation begins, and may have another leader. */
+  resign(): void {
+    this.#assigned = null;
+    this.hasWithheld = false;
+  }
+
+  /** Divides the partitions among all members, from fresh metadata. */
+  async assign({ members, protocolName, inherited, signal }: LedGroup): Promise<ReadonlyMap<string, Buffer>> {
+    const subscribed = members.map((member) => this.#subscriptionOf(member, protocolName));
+    const topics = new Set(subscribed.flatMap((member) => [...member.topics]));
+    if (inherited !== undefined) {
+      this.#assigned = partitionsIn(inherited, topics);
+      this.#newPartitions.inherit(this.#assigned);
+      return new Map();
+    }
+    const partitions = await this.#partitionsOf(topics, signal);
+    this.#assigned = partitions;
+    const reports = new Map(subscribed.map(({ memberId, report }) => [memberId, report]));
+    const corrections = await this.#newPartitions.corrections(reports, partitions);
+    const plan = await assignToMembers(protocolName, subscribed, partitions);
+    const assignments = protocolName === COOPERATIVE_STICKY ? withhold(plan, subscribed) : plan;
+    this.hasWithheld = [...plan].some(([id, planned]) => assignments.get(id)?.length !== planned.length);
+    return new Map(
+      Array.from(assignments, ([memberId, mine]) => [
+        memberId,
+        encodeAssignment({ partitions: mine, userData: corrections.get(memberId) ?? Buffer.alloc(0) }),
+      ]),
+    );
+  }
+
+  /** Whether this member leads the group, and the partitions have changed since it assigned them. */
+  async mustAssignAgain(): Promise<boolean> {
+    const assigned = this.#assigned;
+    if (assigned === null) return false;
+    const partitions = await this.#partitionsOf(assigned.keys(), this.#context.signal);
+    return [...assigned].some(([topic, ids]) => ids.join() !== partitions.get(topic)?.join());
+  }
+
+  /** A subscription that cannot be read must not keep the others from their partitions. */
+  #subscriptionOf({ memberId, instanceId, metadata }: JoinedMember, protocolName: string): ReportingMember {
+    try {
+      const offer = readOffer(protocolName, metadata);
+      return { ...offer, memberId, instanceId, topics: new Set(offer.topics) };
+    } catch (error) {
+      this.#context.logger.warn(
+        `the subscription of member ${memberId} cannot be read: it gets no partitions`,
+        {
+          error,
+        },
+      );
+      return { memberId, instanceId, topics: new Set(), report: Buffer.alloc(0), ...NO_CLAIMS };
+    }
+  }
+
+  /** Of all these topics. A topic that cannot be described keeps the partitions that it had. */
+  async #partitionsOf(topics: Iterable<string>, signal: AbortSignal): Promise<Partitions> {
+    const partitions = new Map<string, readonly number[]>();
+    for (const [topic, found] of await this.#cluster.partitionsOf(topics, signal)) {
+      if (!ConnectorError.is(found)) partitions.set(topic, found);
+      else {
+        this.#context.logger.warn(
+          `${found.message}. Its partitions are not reassigned until that is corrected`,
+        );
+        partitions.set(topic, this.#assigned?.get(topic) ?? []);
+      }
+    }
+    return partitions;
+  }
+}
+
+/** The partitions of these topics that are assigned to any member. */
+function partitionsIn(assignments: readonly Buffer[], topics: Iterable<string>): Partitions {
+  const partitions = new Map(Array.from(topics, (topic): [string, number[]] => [topic, []]));
+  for (const { topic, partition } of assignments.flatMap((bytes) => decodeAssignment(bytes).partitions)) {
+    partitions.get(topic)?.push(partition);
+  }
+  for (const ids of partitions.values()) ids.sort((a, b) => a - b);
+  return partitions;
+}

@@ -1,0 +1,75 @@
+import type { MetadataCache } from '../../../cluster/MetadataCache';
+import type { TopicPartition } from '../../../common/types';
+import type { Context } from '../../../config/Context';
+import { decodeAssignment, decodeSubscription } from '../../../kafka/protocol/consumerProtocol';
+import { describeGroupRequest, type DescribedGroup } from '../../../kafka/protocol/describeGroups';
+import type { GroupSession } from './GroupSession';
+import { isOfInstance } from './joinGroup';
+
+/**
+ * A static member that joins without a member id inherits the assignment of its predecessor, even if it subscribes to other
+ * topics. This finds out when that assignment is outdated, and makes the next join start a rebalance.
+ */
+export class InheritedAssignment {
+  /** A follower starts a rebalance only if the bytes of its subscription have changed. The version changes nothing else. */
+  subscriptionVersion: 0 | 1 = 0;
+  readonly #context: Context;
+  readonly #session: GroupSession;
+  readonly #metadata: MetadataCache;
+  /** Kept across failed joins, after which the coordinator may already show the new subscription. */
+  #hasOtherTopics = false;
+  /** The member id of the last assignment. */
+  #memberId = '';
+
+  constructor(context: Context, session: GroupSession, metadata: MetadataCache) {
+    this.#context = context;
+    this.#session = session;
+    this.#metadata = metadata;
+  }
+
+  /** Must precede a join, which replaces the predecessor's subscription. An assignment does not show that a topic is missing. */
+  async compareWithPredecessor(topics: readonly string[]): Promise<void> {
+    const { config, signal } = this.#context;
+    const { group, instanceId, memberId } = this.#session.identity;
+    if (instanceId === null || memberId !== '' || this.#hasOtherTopics) return;
+    const { response } = await this.#session.request('DescribeGroups', () => describeGroupRequest(group), {
+      limitMs: config['socket.timeout.ms'],
+      signal,
+    });
+    const predecessor = response.members.find((member) => isOfInstance(member.memberId, instanceId));
+    if (response.state !== 'Stable' || predecessor === undefined) return;
+    try {
+      const before = decodeSubscription(predecessor.metadata).topics;
+      this.#hasOtherTopics = before.toSorted().join() !== topics.join() || !this.#areRead(topics, response);
+    } catch {
+      this.#hasOtherTopics = true; // a rebalance replaces what cannot be decoded
+    }
+  }
+
+  /**
+   * Whether this member must join again instead of using the assignment. That happens once per member id: kafkajs assigns
+   * all topics to all members, so more joins would never end.
+   */
+  refuse(
+    assigned: { readonly memberId: string; readonly partitions: readonly TopicPartition[] },
+    topics: ReadonlySet<string>,
+  ): boolean {
+    const mayBeInherited = this.#session.identity.instanceId !== null && assigned.memberId !== this.#memberId;
+    const isOutdated = this.#hasOtherTopics || assigned.partitions.some(({ topic }) => !topics.has(topic));
+    this.#memberId = assigned.memberId;
+    this.#hasOtherTopics = false;
+    if (!mayBeInherited || !isOutdated) return false;
+    this.#context.logger.info(
+      'the assignment of this static member was made for other topics: it starts a rebalance',
+    );
+    this.subscriptionVersion = this.subscriptionVersion === 0 ? 1 : 0;
+    return true;
+  }
+
+  /** The predecessor may have subscribed to them without starting a rebalance. */
+  #areRead(topics: readonly string[], { members }: DescribedGroup): boolean {
+    const assigned = members.flatMap(({ assignment }) => decodeAssignment(assignment).partitions);
+    const read = new Set(assigned.map(({ topic }) => topic));
+    return topics.every((topic) => read.has(topic) || !this.#metadata.hasTopic(topic));
+  }
+}

@@ -1,0 +1,35 @@
+import { keyOf } from '../../../../common/partitionNames';
+import type { TopicPartition } from '../../../../common/types';
+
+/** A member of the group, with the partitions that it says it owns. */
+export interface ClaimingMember {
+  readonly memberId: string;
+  readonly topics: ReadonlySet<string>;
+  readonly owned: readonly TopicPartition[];
+  /** The generation in which it got them. -1: unknown. */
+  readonly generation: number;
+}
+
+/** The partitions of each member, by member id. */
+export type Plan = ReadonlyMap<string, readonly TopicPartition[]>;
+
+/**
+ * For each claimed partition, by its key: the id of the claimant with the highest generation, or null if several have
+ * that generation. A sole claim counts however old it is, because its member may only have missed a SyncGroup.
+ */
+export function rightfulOwners(members: readonly ClaimingMember[]): ReadonlyMap<string, string | null> {
+  const owners = new Map<string, string | null>();
+  const generations = new Map<string, number>();
+  for (const { memberId, owned, generation } of members) {
+    for (const key of owned.map(keyOf)) {
+      const highest = generations.get(key) ?? -Infinity;
+      if (generation > highest) {
+        owners.set(key, memberId);
+        generations.set(key, generation);
+      } else if (generation === highest && owners.get(key) !== memberId) {
+        owners.set(key, null);
+      }
+    }
+  }
+  return owners;
+}

@@ -1,0 +1,294 @@
+import { backoff } from '../../../common/backoff';
+import type { RebalanceTrigger } from '../../../common/events';
+import { keyOf, namesOf, without } from '../../../common/partitionNames';
+import type { TopicPartition } from '../../../common/types';
+import { Wakeup } from '../../../common/Wakeup';
+import type { Context } from '../../../config/Context';
+import { TOPIC_AUTHORIZATION_FAILED } from '../../../kafka/protocol/errorCodes';
+import { KafkaOffsetStore } from '../../../offsets/KafkaOffsetStore';
+import type { Driver, MemberParts } from '../shared/Driver';
+import type { WantedTopics } from '../shared/MemberSubscription';
+import { NewPartitions } from '../shared/NewPartitions';
+import { StreamAssignor } from '../shared/StreamAssignor';
+import { AwaitedShare, describeGroup } from './AwaitedShare';
+import { ConsumerSession, type SessionAssignment } from './ConsumerSession';
+import { CoordinatorChannel } from './CoordinatorChannel';
+import type { Grant } from './Grants';
+import { TopicNames } from './TopicNames';
+
+/** Between look-ups of topics that the coordinator knows already, and the other brokers do not yet. */
+const NAME_BACKOFF = { firstMs: 100, maxMs: 1_000 };
+
+/**
+ * The driver for `group.protocol=consumer` (KIP-848). The coordinator assigns the partitions, and tells each member in the
+ * responses to its heartbeats. Members do not wait for each other, and only partitions that move are stopped.
+ */
+export class ConsumerDriver implements Driver {
+  readonly isCooperative = true;
+  readonly session: ConsumerSession;
+  readonly store: KafkaOffsetStore;
+  readonly #context: Context;
+  readonly #parts: MemberParts;
+  readonly #channel: CoordinatorChannel;
+  readonly #names: TopicNames;
+  readonly #newPartitions: NewPartitions;
+  readonly #streamAssignor = new StreamAssignor(true);
+  /** Null if it has to be evaluated again. A release must not depend on a look-up of topics. */
+  #wanted: Promise<WantedTopics> | null = null;
+  /** The topics that the coordinator has been told. */
+  #topics: readonly string[] = [];
+  /** The grants under which partitions were claimed, by {@link keyOf}. */
+  #claimed: ReadonlyMap<string, Grant> = new Map();
+  #share: AwaitedShare | null = null;
+  /** Wakes the current attempt; null between attempts. */
+  #news: Wakeup | null = null;
+  #isRunWaiting = false;
+
+  constructor(context: Context, parts: MemberParts) {
+    const { config, logger } = context;
+    const { cluster, handover } = parts;
+    this.#context = parts.runs.context;
+    this.#parts = parts;
+    this.#channel = new CoordinatorChannel(cluster, config['group.id']);
+    this.#names = new TopicNames(this.#context, cluster);
+    this.session = new ConsumerSession(
+      { ...this.#context, logger },
+      {
+        channel: this.#channel,
+        onAssignment: () => this.#notify('members-changed'),
+        onTopicRefused: () => {
+          this.#wanted = null;
+          this.#notify('topic-changed');
+        },
+        onLost: () => {
+          handover.abandon();
+          this.#notify('session-lost');
+        },
+        onFenced: parts.onFenced,
+      },
+    );
+    this.store = new KafkaOffsetStore(context, {
+      group: config['group.id'],
+      cluster,
+      isValid: () => this.session.lease.isValid,
+      member: this.session,
+    });
+    this.#newPartitions = new NewPartitions({ ...this.#context, logger }, cluster, this.store);
+  }
+
+  /** One attempt. It lasts until the member reads what it is assigned, and expects nothing more. */
+  async rebalance(trigger: RebalanceTrigger): Promise<void> {
+    const { handover, runs, streams } = this.#parts;
+    const startedMs = performance.now();
+    const news = (this.#news = new Wakeup());
+    this.#isRunWaiting = false;
+    let changed = false;
+    try {
+      for (let looks = 0; ;) {
+        runs.throwIfClosing();
+        // 1. Without a session, or without a stream that is read, nothing stays.
+        const isSilent = streams.areAllSilent;
+        if (isSilent || this.session.assignment === null)
+          await handover.revoke(handover.allBut([]), { reason: 'rebalance' });
+        let wanted = await (this.#wanted ??= this.#evaluate());
+        if (isSilent) {
+          // Other members get the partitions until the application reads a stream again.
+          await this.session.leave({ forGood: true });
+          break;
+        }
+
+        // 2. Join, or change the topics. A session that was lost since step 1 may still have messages in progress.
+        if (this.session.assignment === null) {
+          await handover.revoke(handover.allBut([]), { reason: 'rebalance' });
+          wanted = await runs.step('assign', () => this.#join(wanted));
+          changed = true;
+        } else await this.#subscribe(wanted);
+        const { assignment } = this.session;
+        if (assignment === null) continue;
+
+        // 3. Give up what is no longer assigned, and start what is new.
+        const unnamed = await this.#follow(assignment, wanted);
+
+        // 4. Wait for what is still to come.
+        const share = await this.#missingShare();
+        if (this.session.assignment?.grants !== assignment.grants || this.#wanted === null) continue;
+        if (share === null && unnamed.length === 0) break;
+        const mayProceed = this.#mayProceed(unnamed, performance.now() - startedMs);
+        if (mayProceed && this.#isRunWaiting) break;
+        if (mayProceed) runs.releaseCallers();
+        const pauseMs = Math.min(
+          (share?.dueMs ?? Infinity) - performance.now(),
+          unnamed.length === 0 ? Infinity : backoff(looks++, NAME_BACKOFF),
+        );
+        await news.wait(this.#context.signal, Math.max(0, pauseMs));
+      }
+    } catch (error) {
+      this.#wanted = null;
+      throw error;
+    } finally {
+      this.#news = null;
+    }
+    handover.finished({ trigger, startedMs, changed });
+  }
+
+  triggered(): void {
+    this.#wanted = null;
+    this.#isRunWaiting = true;
+    this.#news?.wake();
+  }
+
+  /** The coordinator goes by topic ids, so it may have given the partitions of the new topic to others already. */
+  topicRecreated(topic: string): void {
+    const { handover, consumption, cluster } = this.#parts;
+    const { id } = cluster.metadata.topic(topic).identity;
+    const partitions = handover.owned.filter(
+      (at) => at.topic === topic && this.#claimed.get(keyOf(at))?.topicId !== id,
+    );
+    if (partitions.length === 0) return;
+    consumption.abandon({ partitions, why: 'its topic was created again' });
+    this.#await([topic]);
+    this.#notify('topic-changed');
+  }
+
+  startOver(): void {
+    this.#wanted = null;
+    this.#newPartitions.forget();
+    this.session.forget();
+  }
+
+  async leave(): Promise<void> {
+    await this.session.leave({ forGood: false });
+    this.#channel.close();
+    this.store.close();
+  }
+
+  #notify(trigger: RebalanceTrigger): void {
+    if (this.#news === null) this.#parts.runs.trigger(trigger);
+    else this.#news.wake();
+  }
+
+  /** Without the topics that the client may not describe: one of them would fail all heartbeats. */
+  async #evaluate(): Promise<WantedTopics> {
+    const { cluster, subscription } = this.#parts;
+    const wanted = await subscription.wanted();
+    const topics = wanted.topics.filter((topic) => {
+      const error = cluster.metadata.errorOf(topic);
+      if (error?.context.brokerCode !== TOPIC_AUTHORIZATION_FAILED) return true;
+      this.#context.logger.warn(`${error.message}. This member does not read it until that is corrected`);
+      return false;
+    });
+    return { ...wanted, topics };
+  }
+
+  /** Returns what it has joined with. */
+  async #join(wanted: WantedTopics): Promise<WantedTopics> {
+    this.store.prepare(); // after the join, nobody reads our new partitions until the offsets are known
+    if (this.#newPartitions.isUnrecorded) {
+      const { members } = await describeGroup(this.#context, this.#channel, this.session.limitMs);
+      // A broker that has just started lists no topics, so old ones would count as new. It knows them once it coordinates.
+      if (this.#parts.cluster.metadata.topics.length === 0) wanted = await (this.#wanted = this.#evaluate());
+      await this.#newPartitions.recordExisting(wanted);
+      if (members.length === 0) await this.#newPartitions.recallAdded();
+    } else await this.#newPartitions.recordExisting(wanted);
+    await this.session.join(wanted.topics);
+    this.#topics = wanted.topics;
+    this.#share = null;
+    this.#await(wanted.topics);
+    return wanted;
+  }
+
+  async #subscribe(wanted: WantedTopics): Promise<void> {
+    const before = new Set(this.#topics);
+    if (wanted.topics.join() === this.#topics.join()) return;
+    await this.#newPartitions.recordExisting(wanted);
+    this.#topics = wanted.topics;
+    this.session.subscribe(wanted.topics);
+    this.#await(wanted.topics.filter((topic) => !before.has(topic)));
+  }
+
+  /** Adds to the topics of which this member expects partitions. */
+  #await(added: readonly string[]): void {
+    const subscribed = new Set(this.#topics);
+    const topics = [...(this.#share?.topics ?? []), ...added].filter((topic) => subscribed.has(topic));
+    this.#share = topics.length === 0 ? null : new AwaitedShare(topics);
+    this.session.hurry(this.#share !== null);
+  }
+
+  /** Returns the ids of the assigned topics that cannot start, because their names are unknown. */
+  async #follow({ grants, signal }: SessionAssignment, wanted: WantedTopics): Promise<string[]> {
+    const { handover, consumption, cluster } = this.#parts;
+    const { named, unnamed } = this.#names.of(grants, wanted.topics);
+    const granted = new Map(named.map(({ grant, ...at }) => [keyOf(at), grant]));
+    const mine = this.#streamAssignor.assign(named, wanted);
+    const staying = mine.filter((at) => this.#claimed.get(keyOf(at)) === granted.get(keyOf(at)));
+    const isUpToDate = staying.length === mine.length && consumption.isConsuming(mine);
+    if (!isUpToDate) await handover.revoke(handover.allBut(staying), { reason: 'rebalance' });
+    // Only now may others have the revoked ones.
+    if (!signal.aborted) this.session.keepOnly(grants);
+    if (!isUpToDate) {
+      this.#claimed = granted;
+      const partitions = without(mine, handover.owned);
+      await handover.assign({
+        partitions,
+        tenures: new Map(Array.from(granted, ([key, { tenure }]) => [key, tenure])),
+        store: this.store,
+        cluster,
+        lease: this.session.lease,
+        signal,
+        findAdded: (offsets) => this.#newPartitions.among(partitions, offsets),
+      });
+      // A topic may have been replaced while the offsets were read.
+      for (const topic of new Set(partitions.map((at) => at.topic))) this.topicRecreated(topic);
+    }
+    if (unnamed.length > 0 && (await this.#names.lookUp(unnamed, wanted.topics))) {
+      this.#wanted = null; // it is no longer absent
+      this.#news?.wake();
+    }
+    return unnamed;
+  }
+
+  /** Null if this member has all that the coordinator has planned for it. */
+  async #missingShare(): Promise<AwaitedShare | null> {
+    const share = this.#share;
+    const memberId = this.session.generation?.memberId;
+    if (share === null || memberId === undefined) return null;
+    if (this.#missing(share)?.length !== 0 && performance.now() >= share.dueMs)
+      share.update(await describeGroup(this.#context, this.#channel, this.session.limitMs), memberId);
+    if (this.#share !== share || this.#missing(share)?.length !== 0) return this.#share;
+    this.session.hurry(false);
+    return (this.#share = null);
+  }
+
+  /** Null while the share is unknown. */
+  #missing({ target }: AwaitedShare): TopicPartition[] | null {
+    const grants = this.session.assignment?.grants ?? [];
+    const granted = new Set(grants.map(({ topicId, partition }) => `${topicId}/${partition}`));
+    return target && target.filter(({ topicId, partition }) => !granted.has(`${topicId}/${partition}`));
+  }
+
+  /**
+   * Whether the application should get its streams now. Its first partitions must not lie unread while it waits for the others,
+   * which their owners still read. Explains a long wait.
+   */
+  #mayProceed(unnamed: readonly string[], waitedMs: number): boolean {
+    const { logger } = this.#context;
+    const share = this.#share;
+    const missing = share === null ? [] : this.#missing(share);
+    if (waitedMs < this.session.noticeMs) {
+      const hasFirst = this.#parts.handover.owned.some(({ topic }) => share?.topics.has(topic) ?? true);
+      return missing !== null && unnamed.length === 0 && hasFirst;
+    }
+    if (unnamed.length > 0) {
+      logger.warn(
+        `the coordinator has assigned partitions of the topics with the ids ${unnamed.join(', ')}, which the brokers do not list yet. They start as soon as one does`,
+      );
+    }
+    if (missing === null) logger.warn('the coordinator has not computed the assignment of this member yet');
+    else if (missing.length > 0) {
+      logger.warn(
+        `this member waits for ${namesOf(missing)}. Their last owners are still finishing their messages, or have crashed, and keep them until their sessions end`,
+      );
+    }
+    return true;
+  }
+}

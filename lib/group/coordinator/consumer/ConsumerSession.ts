@@ -1,0 +1,504 @@
+import { randomUUID } from 'node:crypto';
+
+import { backoff } from '../../../common/backoff';
+import { delay } from '../../../common/delay';
+import { ConnectorError } from '../../../common/errors';
+import type { Moment, SessionState } from '../../../common/lease';
+import { SessionLease } from '../../../common/SessionLease';
+import { Wakeup } from '../../../common/Wakeup';
+import { untilAborted, withinTime } from '../../../common/withinTime';
+import type { Context } from '../../../config/Context';
+import {
+  consumerGroupHeartbeatRequest,
+  JOIN_EPOCH,
+  LEAVE_EPOCH,
+  STATIC_LEAVE_EPOCH,
+  type ConsumerGroupHeartbeat,
+  type ConsumerGroupHeartbeatResult,
+} from '../../../kafka/protocol/consumerGroupHeartbeat';
+import * as codes from '../../../kafka/protocol/errorCodes';
+import { errorName } from '../../../kafka/protocol/errorNames';
+import type { GenerationIdentity } from '../../../kafka/protocol/groupRequests';
+import type { KafkaRequest } from '../../../kafka/protocol/wire';
+import type { CommittingMember } from '../../../offsets/KafkaOffsetStore';
+import { rebalanceTimeoutOf } from '../shared/rebalanceTimeout';
+import { REMOVED, SessionReport, whyExpired } from '../shared/SessionReport';
+import { ProtocolRefusal, type CoordinatorChannel, type TimedResponse } from './CoordinatorChannel';
+import { Grants, type Grant } from './Grants';
+import { SessionTimeout } from './SessionTimeout';
+
+/**
+ * What a member does with the response to a heartbeat.
+ *
+ * - `retry`: send the next one after a pause.
+ * - `check topics`: leave out the topics that it may not read, because one of them fails the whole heartbeat.
+ * - `lose`: its partitions are lost. Join again.
+ * - `leave first`: the coordinator may still know it from before. Leave, then join again.
+ * - `use classic`: join with the other protocol.
+ * - `stop`: another process has taken its `group.instance.id`.
+ * - `fail`: a person must change something. A member goes on until its lease expires.
+ */
+type Reaction =
+  'accept' | 'retry' | 'check topics' | 'lose' | 'leave first' | 'use classic' | 'stop' | 'fail';
+
+interface Rule {
+  readonly joining: Reaction;
+  readonly member: Reaction;
+  readonly advice?: string;
+}
+
+const always = (reaction: Reaction, advice?: string): Rule => ({
+  joining: reaction,
+  member: reaction,
+  ...(advice !== undefined && { advice }),
+});
+
+const UNIQUE = 'another process uses the same group.instance.id, which must be unique in the group';
+
+/** All other errors, such as those of a coordinator that is loading or has moved, may be temporary. */
+const RULES: Readonly<Record<number, Rule>> = {
+  [codes.NONE]: always('accept'),
+  [codes.UNKNOWN_MEMBER_ID]: { joining: 'retry', member: 'lose' },
+  // Before Kafka 4.2, a member that the coordinator knows cannot join again.
+  [codes.FENCED_MEMBER_EPOCH]: { joining: 'leave first', member: 'lose' },
+  // The other process may be this one, or a predecessor whose session has not ended yet.
+  [codes.UNRELEASED_INSTANCE_ID]: { joining: 'leave first', member: 'lose', advice: UNIQUE },
+  [codes.FENCED_INSTANCE_ID]: always('stop', UNIQUE),
+  // When joining: a classic group that cannot be converted.
+  [codes.GROUP_ID_NOT_FOUND]: { joining: 'use classic', member: 'lose' },
+  [codes.UNSUPPORTED_VERSION]: { joining: 'use classic', member: 'lose' },
+  [codes.TOPIC_AUTHORIZATION_FAILED]: always(
+    'check topics',
+    'the client needs Describe permission for its topics',
+  ),
+  [codes.GROUP_AUTHORIZATION_FAILED]: always('fail', 'the client needs Read permission for the group'),
+  [codes.GROUP_MAX_SIZE_REACHED]: always(
+    'fail',
+    "the group is full: see the brokers' group.consumer.max.size",
+  ),
+  [codes.UNSUPPORTED_ASSIGNOR]: always('fail', 'change or remove group.remote.assignor'),
+  [codes.INVALID_GROUP_ID]: always('fail', 'choose another group.id'),
+  [codes.INVALID_REQUEST]: always('fail'),
+};
+const TEMPORARY = always('retry');
+
+const RETRY_BACKOFF = { firstMs: 50, maxMs: 1_000 };
+/** A lost response costs this much. Each failure in a row adds as much, so that a slow coordinator gets its time. */
+const RESPONSE_LIMIT_MS = 5_000;
+/** How long `leave` may take in total. */
+const LEAVE_LIMIT_MS = 3_000;
+/** With fewer heartbeats per timeout, one that is lost could cost the lease. */
+const MIN_HEARTBEATS = 3;
+/** A released partition is unread until the next heartbeat of its new owner. */
+const HURRIED_PAUSE_MS = 100;
+/** Beyond a timeout or an interval of the coordinator, which needs a moment to act. */
+const MARGIN_MS = 2_000;
+
+/** This member from an accepted join until it leaves or is lost. */
+interface Member {
+  readonly name: 'member';
+  /** With the member epoch as its generation. A new object for each epoch. */
+  identity: GenerationIdentity;
+  readonly identities: WeakSet<GenerationIdentity>;
+  readonly grants: Grants;
+  readonly ending: AbortController;
+  /** Sends the next heartbeat at once. */
+  readonly wakeup: Wakeup;
+  /** As the coordinator demands. */
+  intervalMs: number;
+  /** The coordinator cannot have started to wait for a release before this, by performance.now(). */
+  settledMs: number;
+}
+
+/**
+ * - `outside`: the coordinator does not know the member id. `join` leads to `unknown`.
+ * - `unknown`: it may. An accepted join leads to `member`.
+ * - `member`: heartbeats renew the lease. The member is reconciling while it has revoked partitions to release, and
+ *   otherwise stable. A loss leads to `unknown`.
+ * - `leaving`: follows any of the last two. A response to the leave leads to `outside`, with a new member id: an earlier
+ *   leave that got no response may still arrive, and must not remove a member that reads.
+ */
+type State =
+  { readonly name: 'outside' | 'unknown' } | Member | { readonly name: 'leaving'; readonly epoch: number };
+
+/** What a member may read. */
+export interface SessionAssignment {
+  /** A new array after each change. */
+  readonly grants: readonly Grant[];
+  /** Aborted when all of them are lost. */
+  readonly signal: AbortSignal;
+}
+
+type Response = TimedResponse<ConsumerGroupHeartbeatResult>;
+
+export interface ConsumerSessionOptions {
+  readonly channel: CoordinatorChannel;
+  readonly onAssignment: () => void;
+  /** The client may not describe one of the topics. */
+  readonly onTopicRefused: () => void;
+  /** Other members may own the partitions by now. */
+  readonly onLost: () => void;
+  /** Another process has taken the place of this static member. */
+  readonly onFenced: (error: ConnectorError) => void;
+}
+
+/**
+ * This member as the coordinator knows it in the protocol of KIP-848: its id, its epoch, its partitions, and the lease on
+ * them. One request does everything, ConsumerGroupHeartbeat. It always has all fields, so a lost response does no harm.
+ */
+export class ConsumerSession implements CommittingMember {
+  readonly lease = new SessionLease({ over: () => this.#leaseIsOver(), clockJumped: () => this.#beatNow() });
+  readonly #context: Context;
+  readonly #options: ConsumerSessionOptions;
+  readonly #timeout: SessionTimeout;
+  readonly #report: SessionReport;
+  #state: State = { name: 'outside' };
+  #memberId = randomUUID();
+  #topics: readonly string[] = [];
+  /** Since when this member has been waiting for partitions, by performance.now(); null if it is not. */
+  #hurriesSinceMs: number | null = null;
+  /** Requests in a row without a response. */
+  #failures = 0;
+
+  constructor(context: Context, options: ConsumerSessionOptions) {
+    this.#context = context;
+    this.#options = options;
+    this.#timeout = new SessionTimeout(context, options.channel);
+    this.#report = new SessionReport(context.events);
+  }
+
+  get state(): SessionState | null {
+    return this.#report.state;
+  }
+
+  get generation(): GenerationIdentity | null {
+    return this.#member?.identity ?? null;
+  }
+
+  /** Null if this member has to join. */
+  get assignment(): SessionAssignment | null {
+    const member = this.#member;
+    return member && { grants: member.grants.assigned, signal: member.ending.signal };
+  }
+
+  /** Within this time, all members have heard of a change of the group. */
+  get noticeMs(): number {
+    return (this.#member?.intervalMs ?? 0) + MARGIN_MS;
+  }
+
+  /** For the response to a request. */
+  get limitMs(): number {
+    const maxMs =
+      this.#member === null ? this.#context.config['socket.timeout.ms'] : this.#leaseMs / MIN_HEARTBEATS;
+    return Math.min(maxMs, RESPONSE_LIMIT_MS * (1 + this.#failures));
+  }
+
+  /**
+   * Joins without partitions, so the last ones must have stopped. Rejects with a `ProtocolRefusal`, with BROKER_ERROR if a
+   * person must change something, and with BROKER_UNREACHABLE if another try may succeed.
+   */
+  async join(topics: readonly string[]): Promise<void> {
+    const { logger, signal } = this.#context;
+    const startedMs = performance.now();
+    this.#topics = topics;
+    for (let retries = 0; ; retries += 1) {
+      if (this.#state.name === 'leaving') await untilAborted(this.#sendLeave(this.#state.epoch), signal);
+      // A shutdown lets the request finish, so that its leave comes after it.
+      const result = await untilAborted(this.#heartbeat(null), signal);
+      const reaction = ruleFor(result).joining;
+      if (reaction === 'accept') return this.#enter(result);
+      const isTemporary = reaction === 'retry' || reaction === 'check topics';
+      const error = this.#failure(result, isTemporary ? 'BROKER_UNREACHABLE' : 'BROKER_ERROR');
+      if (reaction === 'use classic') throw new ProtocolRefusal(error.message);
+      if (reaction === 'stop') this.#options.onFenced(error);
+      if (reaction !== 'leave first' || performance.now() - startedMs > this.#timeout.ms + MARGIN_MS)
+        throw error;
+
+      if (retries === 1) {
+        const text = `this member cannot join yet. After a crash, it must wait for up to ${this.#timeout.ms} ms, until the session of its predecessor has ended`;
+        logger.warn(text, { error });
+      }
+      this.#beginToLeave({ forGood: false });
+      await delay(backoff(retries, RETRY_BACKOFF), signal);
+      signal.throwIfAborted();
+    }
+  }
+
+  /** Changes the topics with the next heartbeat. */
+  subscribe(topics: readonly string[]): void {
+    this.#topics = topics;
+    this.#beatNow();
+  }
+
+  /** Sends heartbeats more often while this member waits for partitions. */
+  hurry(isWaiting: boolean): void {
+    this.#hurriesSinceMs = isWaiting ? performance.now() : null;
+    if (isWaiting) this.#beatNow();
+  }
+
+  /** Releases the revoked partitions other than these. They must be stopped and committed. */
+  keepOnly(inUse: Iterable<Grant>): void {
+    if (this.#member?.grants.keepOnly(inUse) === true) this.#beatNow();
+  }
+
+  /**
+   * Gives up all partitions, which must be stopped and committed. Never rejects.
+   *
+   * @param forGood - false lets the partitions of a static member wait for its successor
+   */
+  async leave(options: { readonly forGood: boolean }): Promise<void> {
+    this.#end();
+    this.#report.left();
+    if (this.#state.name === 'outside') return;
+    const late = (): Error => new Error(`no response within ${LEAVE_LIMIT_MS} ms`);
+    const epoch = this.#beginToLeave(options);
+    await withinTime({ limitMs: LEAVE_LIMIT_MS, late }, async (signal) => {
+      for (let retries = 0; !signal.aborted; retries += 1) {
+        try {
+          return await this.#sendLeave(epoch);
+        } catch (error) {
+          if (!ConnectorError.is(error) || error.context.brokerCode === undefined) throw error;
+          await delay(backoff(retries, RETRY_BACKOFF), signal);
+        }
+      }
+    }).catch((error: unknown) => {
+      this.#context.logger.info('the coordinator could not be told that this member leaves the group', {
+        error,
+      });
+    });
+  }
+
+  /** The coordinator belonged to a cluster that was replaced. */
+  forget(): void {
+    this.#lose('the cluster was replaced');
+  }
+
+  /** A release waits for the commits before it, so a commit that is repeated has only partitions that are still held. */
+  hasOwnedSince(identity: GenerationIdentity): boolean {
+    return this.#member?.identities.has(identity) === true;
+  }
+
+  mayRepeat(errorCode: number, identity: GenerationIdentity): boolean {
+    if (errorCode !== codes.STALE_MEMBER_EPOCH || !this.hasOwnedSince(identity)) return false;
+    // The response with the new epoch may have been lost.
+    if (identity === this.generation) this.#beatNow();
+    return true;
+  }
+
+  /** A heartbeat tells what that means for this member. */
+  commitRefused(): void {
+    this.#beatNow();
+  }
+
+  get #member(): Member | null {
+    return this.#state.name === 'member' ? this.#state : null;
+  }
+
+  get #leaseMs(): number {
+    return Math.min(this.#timeout.ms, rebalanceTimeoutOf(this.#context.config));
+  }
+
+  #enter(result: Response): void {
+    const member: Member = {
+      name: 'member',
+      identity: this.#identityWith(result.response.memberEpoch),
+      identities: new WeakSet(),
+      grants: new Grants(),
+      ending: new AbortController(),
+      wakeup: new Wakeup(),
+      intervalMs: result.response.heartbeatIntervalMs,
+      settledMs: result.sentAt.ms,
+    };
+    this.#state = member;
+    this.#accept(member, result, null);
+    void this.#beat(member);
+  }
+
+  /** The heartbeats of a member. The next one follows whatever became of the last. */
+  async #beat(member: Member): Promise<void> {
+    const { logger } = this.#context;
+    const { signal } = member.ending;
+    /** The first heartbeat since the last accepted one that was sent with nothing left to release. */
+    let releasedMs: number | null = null;
+    for (let retries = 0; ;) {
+      if (retries === 0) await member.wakeup.wait(signal, this.#pauseMs(member));
+      else await delay(Math.min(backoff(retries - 1, RETRY_BACKOFF), this.#pauseMs(member)), signal);
+      if (this.#state !== member) return;
+      if (!member.grants.mustRelease) releasedMs ??= performance.now();
+      const result = await this.#heartbeat(member).catch((error: unknown) => ({ error }));
+      if (this.#state !== member) return;
+      retries += 1;
+      if ('error' in result) {
+        if (result.error instanceof ProtocolRefusal) return this.#lose(result.error.message);
+        logger.debug('a heartbeat has failed', result);
+        this.#report.suspended(this.#memberId);
+        continue;
+      }
+      const reaction = ruleFor(result).member;
+      if (reaction === 'accept') {
+        this.#accept(member, result, releasedMs);
+        [retries, releasedMs] = [0, null];
+        continue;
+      }
+      const error = this.#failure(result, 'BROKER_ERROR');
+      if (reaction === 'lose') return this.#lose(`${REMOVED}: ${error.message}`);
+      if (reaction === 'stop') {
+        this.#end();
+        return this.#options.onFenced(error);
+      }
+      if (reaction === 'check topics') this.#options.onTopicRefused();
+      const isNews = reaction === 'fail' && this.state === 'connected';
+      logger[isNews ? 'warn' : 'debug']('the coordinator has refused a heartbeat', { error });
+      this.#report.suspended(this.#memberId);
+    }
+  }
+
+  #accept(member: Member, { response, broker, sentAt }: Response, releasedMs: number | null): void {
+    const { memberEpoch, heartbeatIntervalMs, assignment } = response;
+    if (memberEpoch !== member.identity.generationId) member.identity = this.#identityWith(memberEpoch);
+    member.identities.add(member.identity);
+    member.intervalMs = heartbeatIntervalMs;
+    const hasChanged = assignment !== null && member.grants.accept(assignment);
+    member.settledMs = member.grants.mustRelease ? (releasedMs ?? member.settledMs) : sentAt.ms;
+    this.#extendLease(member, sentAt);
+    this.#timeout.confirmedBy(broker, heartbeatIntervalMs);
+    if (this.#timeout.isDue) this.#beatNow();
+    this.#report.connected(this.#memberId, this.#timeout.ms);
+    if (hasChanged) this.#options.onAssignment();
+  }
+
+  /**
+   * The coordinator removes a member that it has not heard from for the session timeout, and one that has not released a
+   * revoked partition within the rebalance timeout, whatever its heartbeats.
+   */
+  #extendLease({ settledMs }: Member, sentAt: Moment): void {
+    const releaseByMs = settledMs + rebalanceTimeoutOf(this.#context.config);
+    this.lease.extend(sentAt, Math.min(this.#timeout.ms, releaseByMs - sentAt.ms));
+  }
+
+  /** The owners of the awaited partitions hear of this member within one interval. After that, the pauses grow. */
+  #pauseMs({ intervalMs }: Member): number {
+    const waitedMs = performance.now() - (this.#hurriesSinceMs ?? -Infinity);
+    const hurriedMs = Math.max(HURRIED_PAUSE_MS, (waitedMs - this.noticeMs) / 4);
+    return Math.min(intervalMs, this.#leaseMs / MIN_HEARTBEATS, hurriedMs);
+  }
+
+  #beatNow(): void {
+    this.#member?.wakeup.wake();
+  }
+
+  /** @param member - null to join */
+  async #heartbeat(member: Member | null): Promise<Response> {
+    try {
+      if (this.#timeout.isDue) await this.#timeout.update(this.limitMs);
+      const result = await this.#options.channel.send(() => {
+        if (member === null) {
+          this.#context.signal.throwIfAborted();
+          this.#state = { name: 'unknown' };
+          return this.#request({ memberEpoch: JOIN_EPOCH, owned: [] });
+        }
+        member.ending.signal.throwIfAborted();
+        return this.#request({ memberEpoch: member.identity.generationId, owned: member.grants.owned });
+      }, this.limitMs);
+      this.#failures = 0;
+      return result;
+    } catch (error) {
+      this.#failures += 1;
+      throw error;
+    }
+  }
+
+  /** Returns the epoch to leave with. */
+  #beginToLeave({ forGood }: { readonly forGood: boolean }): number {
+    const isStatic = this.#context.config['group.instance.id'] !== undefined;
+    const epoch = isStatic && !forGood ? STATIC_LEAVE_EPOCH : LEAVE_EPOCH;
+    this.#state = { name: 'leaving', epoch };
+    return epoch;
+  }
+
+  /** Rejects unless the coordinator has taken note, or has said that it does not know this member. */
+  async #sendLeave(memberEpoch: number): Promise<void> {
+    const memberId = this.#memberId;
+    // A topic or an assignor that the coordinator refuses would fail the leave, too.
+    const request = this.#request({ memberEpoch, topics: [], assignor: null });
+    const result = await this.#options.channel.send(() => request, this.limitMs);
+    if (ruleFor(result).member === 'retry') throw this.#failure(result, 'BROKER_UNREACHABLE');
+    if (this.#memberId !== memberId) return;
+    this.#memberId = randomUUID();
+    this.#state = { name: 'outside' };
+  }
+
+  #request(fields: Partial<ConsumerGroupHeartbeat>): KafkaRequest<ConsumerGroupHeartbeatResult> {
+    const { config } = this.#context;
+    const { group, memberId, instanceId } = this.#identityWith(JOIN_EPOCH);
+    return consumerGroupHeartbeatRequest({
+      group,
+      memberId,
+      memberEpoch: JOIN_EPOCH,
+      instanceId,
+      rackId: config['client.rack'] || null,
+      rebalanceTimeoutMs: rebalanceTimeoutOf(config),
+      topics: this.#topics,
+      assignor: config['group.remote.assignor'] ?? null,
+      owned: [],
+      ...fields,
+    });
+  }
+
+  #identityWith(memberEpoch: number): GenerationIdentity {
+    const { config } = this.#context;
+    return {
+      group: config['group.id'],
+      memberId: this.#memberId,
+      instanceId: config['group.instance.id'] ?? null,
+      generationId: memberEpoch,
+    };
+  }
+
+  #leaseIsOver(): void {
+    const member = this.#member;
+    if (member === null) return;
+    const { setting, ms } = this.#timeout;
+    const rebalanceMs = rebalanceTimeoutOf(this.#context.config);
+    if (member.grants.mustRelease && performance.now() >= member.settledMs + rebalanceMs)
+      this.#lose(
+        `this member has not released its revoked partitions within max.poll.interval.ms (${rebalanceMs})`,
+      );
+    else
+      this.#lose(whyExpired(this.lease, ms <= rebalanceMs ? setting : 'max.poll.interval.ms', this.#leaseMs));
+  }
+
+  #lose(why: string): void {
+    if (this.#member === null) return;
+    this.#end();
+    this.#report.lost(this.#memberId, why);
+    this.#options.onLost();
+  }
+
+  #end(): void {
+    const member = this.#member;
+    if (member === null) return;
+    this.#state = { name: 'unknown' };
+    this.#hurriesSinceMs = null;
+    this.lease.end();
+    member.ending.abort();
+  }
+
+  #failure(result: Response, code: 'BROKER_ERROR' | 'BROKER_UNREACHABLE'): ConnectorError {
+    const { broker, response } = result;
+    const { errorCode, errorMessage } = response;
+    const { advice } = ruleFor(result);
+    return new ConnectorError(
+      code,
+      `broker ${broker} responded to ConsumerGroupHeartbeat for group "${this.#context.config['group.id']}" with ` +
+        errorName(errorCode) +
+        (errorMessage ? ` (${errorMessage})` : '') +
+        (advice === undefined ? '' : `: ${advice}`),
+      { broker, brokerCode: errorCode },
+    );
+  }
+}
+
+function ruleFor({ response }: Response): Rule {
+  return RULES[response.errorCode] ?? TEMPORARY;
+}

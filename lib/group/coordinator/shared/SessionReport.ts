@@ -1,0 +1,51 @@
+import { ConnectorError } from '../../../common/errors';
+import type { Events } from '../../../common/events';
+import type { SessionState } from '../../../common/lease';
+import type { SessionLease } from '../../../common/SessionLease';
+
+export const REMOVED = 'the coordinator has removed this member from the group';
+
+/** What the application learns of the session with the coordinator: its state, and an event for each change. */
+export class SessionReport {
+  /** Null while this member is not in the group. */
+  state: Extract<SessionState, 'connected' | 'suspended'> | null = null;
+  readonly #events: Events;
+  /** Of the last `session:connected`. */
+  #memberId = '';
+
+  constructor(events: Events) {
+    this.#events = events;
+  }
+
+  connected(memberId: string, timeoutMs: number): void {
+    if (this.state === 'connected' && this.#memberId === memberId) return;
+    this.state = 'connected';
+    this.#memberId = memberId;
+    this.#events.emit('session:connected', { sessionId: memberId, timeoutMs });
+  }
+
+  suspended(memberId: string): void {
+    if (this.state !== 'connected') return;
+    this.state = 'suspended';
+    this.#events.emit('session:suspended', { sessionId: memberId });
+  }
+
+  lost(memberId: string, why: string): void {
+    this.state = null;
+    const error = new ConnectorError('SESSION_LOST', `${why}. Other members may own its partitions`);
+    this.#events.emit('session:lost', { sessionId: memberId, error });
+  }
+
+  left(): void {
+    this.state = null;
+  }
+}
+
+/** Why a lease has expired that lasts for the value of this setting. */
+export function whyExpired(lease: SessionLease, setting: string, ms: number): string {
+  const limit = `${setting} (${ms})`;
+  // While the event loop is blocked, no heartbeat can be sent.
+  return lease.blockedMs(ms / 2) > 0
+    ? `the event loop of this process was blocked, so no heartbeat was sent within ${limit}: divide long synchronous work, or increase that setting`
+    : `the coordinator has not confirmed this member within ${limit}, or it did not join a rebalance within max.poll.interval.ms`;
+}
