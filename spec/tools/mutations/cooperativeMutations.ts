@@ -64,8 +64,8 @@ export const COOPERATIVE_MUTATIONS: readonly Mutation[] = [
     edits: [
       edit(
         'offsets/KafkaOffsetStore',
-        'const mayRepeat = performance.now() < untilMs;',
-        'const mayRepeat = false;',
+        'const hasTime = performance.now() < untilMs;',
+        'const hasTime = false;',
       ),
     ],
     spec: faults('on Kafka 3.9.1, a cooperative member repeats a commit that its own join has overtaken'),

@@ -19,6 +19,8 @@ describe('resolveConfig', () => {
         given: new Set(Object.keys(REQUIRED)),
         'group.id': 'g',
         'group.membership': 'zookeeper',
+        'group.protocol': 'classic',
+        'group.remote.assignor': undefined,
         'group.instance.id': undefined,
         'session.timeout.ms': 10_000,
         'heartbeat.interval.ms': 3000,

@@ -82,7 +82,7 @@ describe('A value of the wrong type', () => {
 describe('null', () => {
   const names = TABLE.map(([name]) => name);
   const optional = names.filter((name) =>
-    /^(zookeeper\.(ssl|sasl|client)|java\.|sasl\.(kerberos|oauth|username|password)|ssl\.(\w+\.type|enabled|cipher))/.test(
+    /^(zookeeper\.(ssl|sasl|client)|java\.|sasl\.(kerberos|oauth|username|password)|ssl\.(\w+\.type|enabled|cipher)|group\.(protocol|remote))/.test(
       name,
     ),
   );

@@ -242,7 +242,7 @@ describe('the requests about groups', () => {
     );
   });
 
-  it('describe the current assignment of a member of KIP-848, not its target', () => {
+  it('describe the current assignment of a member of KIP-848 apart from its target', () => {
     const member = {
       ...{ memberId: 'm', clientId: 'c', clientHost: '/h', subscribedTopicNames: ['t'] },
       assignment: { topicPartitions: [{ topicName: 't', partitions: [3] }] },
@@ -262,7 +262,16 @@ describe('the requests about groups', () => {
           groupEpoch: 0,
           assignmentEpoch: 0,
         },
-        members: [{ memberId: 'm', clientId: 'c', host: '/h', topics: ['t'], partitions: [AT], target: [] }],
+        members: [
+          {
+            memberId: 'm',
+            clientId: 'c',
+            host: '/h',
+            topics: ['t'],
+            partitions: [AT],
+            target: [{ topicId: 'A'.repeat(22), topic: 't', partition: 4 }],
+          },
+        ],
       },
     ]);
   });
