@@ -297,7 +297,7 @@ export class EmbeddedCluster implements AsyncDisposable {
     return this.#servers.operations;
   }
 
-  // Groups that brokers coordinate (JoinGroup). Groups of the high-level consumer are in `znodes('/consumers')`.
+  // Groups that brokers coordinate. Groups of the high-level consumer are in `znodes('/consumers')`.
 
   /**
    * An unknown group has the state "Dead".

@@ -1,6 +1,16 @@
 import type { TopicPartition } from '../../common/types';
 import { field, struct } from './encoding/struct';
-import { array, bool, int16, int32, lenientString, nullableString, string, uuid } from './encoding/types';
+import {
+  array,
+  bool,
+  int16,
+  int32,
+  int8,
+  lenientString,
+  nullableString,
+  string,
+  uuid,
+} from './encoding/types';
 import { UNKNOWN_OPERATIONS } from './sharedLayouts';
 import { type Api, declaredRequest, type KafkaRequest } from './wire';
 
@@ -41,6 +51,7 @@ export const CONSUMER_GROUP_DESCRIBE = {
                 subscribedTopicRegex: field(nullableString),
                 assignment: field(assignment),
                 targetAssignment: field(assignment),
+                memberType: field(int8, { since: 1, fallback: -1 }),
               }),
             ),
           ),

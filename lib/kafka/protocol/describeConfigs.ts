@@ -6,7 +6,7 @@ import { type Api, declaredRequest, type KafkaRequest } from './wire';
 /** The type of resource that stands for a group. */
 export const GROUP_RESOURCE = 32;
 
-/** Null keys ask for all settings. */
+/** From version 1 on. Null keys ask for all settings. */
 export const DESCRIBE_CONFIGS = {
   key: 32,
   name: 'DescribeConfigs',
@@ -23,7 +23,7 @@ export const DESCRIBE_CONFIGS = {
         }),
       ),
     ),
-    includeSynonyms: field(bool, { since: 1 }),
+    includeSynonyms: field(bool),
     includeDocumentation: field(bool, { since: 3 }),
   }),
   response: struct({
@@ -41,12 +41,10 @@ export const DESCRIBE_CONFIGS = {
                 name: field(string),
                 value: field(nullableString),
                 readOnly: field(bool),
-                isDefault: field(bool, { until: 0 }),
-                configSource: field(int8, { since: 1, fallback: -1 }),
+                configSource: field(int8, { fallback: -1 }),
                 isSensitive: field(bool),
                 synonyms: field(
                   array(struct({ name: field(string), value: field(nullableString), source: field(int8) })),
-                  { since: 1 },
                 ),
                 configType: field(int8, { since: 3 }),
                 documentation: field(nullableString, { since: 3 }),

@@ -1,6 +1,8 @@
 import { API_VERSIONS } from '../../../lib/kafka/protocol/apiVersions';
 import { CONSUMER_GROUP_DESCRIBE } from '../../../lib/kafka/protocol/consumerGroupDescribe';
+import { CONSUMER_GROUP_HEARTBEAT } from '../../../lib/kafka/protocol/consumerGroupHeartbeat';
 import { DELETE_GROUPS } from '../../../lib/kafka/protocol/deleteGroups';
+import { DESCRIBE_CONFIGS } from '../../../lib/kafka/protocol/describeConfigs';
 import { DESCRIBE_GROUPS } from '../../../lib/kafka/protocol/describeGroups';
 import { FETCH } from '../../../lib/kafka/protocol/fetch';
 import { FIND_COORDINATOR } from '../../../lib/kafka/protocol/findCoordinator';
@@ -17,7 +19,9 @@ import { SASL_AUTHENTICATE, SASL_HANDSHAKE } from '../../../lib/kafka/protocol/s
 export const CLIENT_APIS = {
   ApiVersions: API_VERSIONS,
   ConsumerGroupDescribe: CONSUMER_GROUP_DESCRIBE,
+  ConsumerGroupHeartbeat: CONSUMER_GROUP_HEARTBEAT,
   DeleteGroups: DELETE_GROUPS,
+  DescribeConfigs: DESCRIBE_CONFIGS,
   DescribeGroups: DESCRIBE_GROUPS,
   Fetch: FETCH,
   FindCoordinator: FIND_COORDINATOR,

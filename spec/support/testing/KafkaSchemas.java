@@ -19,9 +19,11 @@ import org.apache.kafka.common.protocol.types.Type;
  *   JARS=$(dirname "$(find .cluster/jars -name kafka-clients-3.9.1.jar | head -1)")
  *   java -cp "$JARS/*" spec/support/testing/KafkaSchemas.java > spec/fixtures/testing/kafkaSchemas.json
  *
- * With arguments, it prints only these requests, from these versions on. For what 3.9.1 lacks, use the jars of 4.4.0:
+ * With arguments, it prints only these requests, from these versions on. For what 3.9.1 lacks, and for structs that
+ * may be null, use the jars of 4.4.0:
  *
- *   java -cp "$JARS/*" spec/support/testing/KafkaSchemas.java OFFSET_COMMIT=10 > spec/fixtures/testing/kafka4Schemas.json
+ *   java -cp "$JARS/*" spec/support/testing/KafkaSchemas.java OFFSET_COMMIT=10 DESCRIBE_CONFIGS=1 \
+ *     CONSUMER_GROUP_HEARTBEAT=0 CONSUMER_GROUP_DESCRIBE=1 > spec/fixtures/testing/kafka4Schemas.json
  */
 public class KafkaSchemas {
   private static final ApiMessageType[] APIS = {
@@ -90,7 +92,7 @@ public class KafkaSchemas {
   }
 
   private static String name(Type type) {
-    if (type instanceof Schema) return fields((Schema) type);
+    if (type instanceof Schema) return fields((Schema) type) + (type.isNullable() ? "?" : "");
     if (!type.isArray()) return type.toString();
     return "[" + name(type.arrayElementType().get()) + "]" + (type.isNullable() ? "?" : "");
   }

@@ -23,7 +23,7 @@ export interface TwoWayApi extends Api<unknown, never> {
   readonly response: Type<unknown, never>;
 }
 
-/** All requests that embedded brokers support. */
+/** The requests that embedded brokers of 3.9 support. */
 export const ALL_APIS: readonly TwoWayApi[] = [
   produce,
   fetch,

@@ -12,7 +12,15 @@ import {
   string,
   uuid,
 } from '../../../lib/kafka/protocol/encoding/types';
-import { type AnyField, type AnyType, isIn, isItems, isStruct, type AnyStruct } from './typeShapes';
+import {
+  type AnyField,
+  type AnyType,
+  isIn,
+  isItems,
+  isNullableStruct,
+  isStruct,
+  type AnyStruct,
+} from './typeShapes';
 
 const FIXED = new Map<AnyType, string>([
   [bool, 'BOOLEAN'],
@@ -34,6 +42,7 @@ const COMPACT_IF_FLEXIBLE = new Map<AnyType, string>([
 /** The layout of a version, in the notation of the fixture. */
 export function layoutOf(type: AnyType, version: number, isFlexible: boolean): string {
   if (isStruct(type)) return structLayout(type, version, isFlexible);
+  if (isNullableStruct(type)) return `${structLayout(type.present, version, isFlexible)}?`;
   if (isItems(type)) return `[${layoutOf(type.item, version, isFlexible)}]`;
   const fixed = FIXED.get(type);
   if (fixed !== undefined) return fixed;

@@ -1,4 +1,4 @@
-import type { Field, Struct } from '../../../lib/kafka/protocol/encoding/struct';
+import type { Field, NullableStruct, Struct } from '../../../lib/kafka/protocol/encoding/struct';
 import type { Items, Type } from '../../../lib/kafka/protocol/encoding/types';
 
 export type AnyType = Type<unknown, never>;
@@ -7,6 +7,10 @@ export type AnyStruct = Struct<Record<string, AnyField>>;
 
 export function isStruct(type: AnyType): type is AnyStruct {
   return 'fields' in type;
+}
+
+export function isNullableStruct(type: AnyType): type is NullableStruct<Record<string, AnyField>> {
+  return 'present' in type;
 }
 
 export function isItems(type: AnyType): type is Items<unknown, never, null> {

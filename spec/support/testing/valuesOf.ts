@@ -13,7 +13,7 @@ import {
   string,
   uuid,
 } from '../../../lib/kafka/protocol/encoding/types';
-import { type AnyField, type AnyType, isIn, isItems, isStruct } from './typeShapes';
+import { type AnyField, type AnyType, isIn, isItems, isNullableStruct, isStruct } from './typeShapes';
 
 const buffers = fc.uint8Array({ maxLength: 200 }).map((array) => Buffer.from(array));
 const VALUES = new Map<AnyType, fc.Arbitrary<unknown>>([
@@ -40,6 +40,7 @@ export function valuesOf(type: AnyType, version: number, isFlexible: boolean): f
       { noNullPrototype: true },
     );
   }
+  if (isNullableStruct(type)) return fc.option(valuesOf(type.present, version, isFlexible));
   if (isItems(type)) {
     const arrays = fc.array(valuesOf(type.item, version, isFlexible), { maxLength: 3 });
     return type.fallback === null ? fc.option(arrays) : arrays;

@@ -20,7 +20,7 @@ export function decoderOf(schema: string): (reader: SlowReader) => Fields {
   const isFlexible = schema.includes('<');
   let withoutTags = schema;
   while (withoutTags.includes('<')) withoutTags = withoutTags.replace(/<[^<>]*>/g, '');
-  const tokens = withoutTags.match(/\w+|\]\?|[[\]{}]/g) ?? [];
+  const tokens = withoutTags.match(/\w+|\]\?|[[\]{}?]/g) ?? [];
   const next = (): string => tokens.shift() ?? '}';
   const lengthIn = (reader: SlowReader, sizeBytes: 2 | 4): bigint =>
     isFlexible ? unsignedVarint(reader) - 1n : reader.int(sizeBytes);
@@ -53,8 +53,12 @@ export function decoderOf(schema: string): (reader: SlowReader) => Fields {
     const sizeBytes = SIZES[token];
     if (sizeBytes !== undefined) return (reader) => Number(reader.int(sizeBytes));
     switch (token) {
-      case '{':
-        return structure();
+      case '{': {
+        const decode = structure();
+        if (tokens[0] !== '?') return decode;
+        next();
+        return (reader) => (reader.int(1) < 0n ? null : decode(reader));
+      }
       case '[':
         return list(name);
       case 'INT64':

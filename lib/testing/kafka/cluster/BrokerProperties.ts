@@ -1,5 +1,6 @@
 import { rightNames } from '../../../common/wrongArguments';
 import type { Generation } from '../protocol/Generation';
+import { consumerSettings } from './consumerSettings';
 
 type Default = string | Readonly<Record<Generation, string>>;
 
@@ -23,6 +24,16 @@ const KNOWN: Readonly<Record<string, Default>> = {
     '4': 'true',
   },
   'fetch.max.bytes': '57671680',
+  'group.consumer.assignors': 'uniform,range',
+  'group.consumer.heartbeat.interval.ms': '5000',
+  'group.consumer.max.heartbeat.interval.ms': '15000',
+  'group.consumer.max.session.timeout.ms': '60000',
+  'group.consumer.max.size': '2147483647',
+  'group.consumer.migration.policy': 'bidirectional',
+  'group.consumer.min.heartbeat.interval.ms': '5000',
+  'group.consumer.min.session.timeout.ms': '45000',
+  'group.consumer.session.timeout.ms': '45000',
+  'group.coordinator.rebalance.protocols': 'classic,consumer',
   'group.initial.rebalance.delay.ms': '3000',
   'group.max.session.timeout.ms': {
     '0.8': '30000',
@@ -115,6 +126,7 @@ export class BrokerProperties {
       throw new RangeError(problems.join('\n'));
     }
     for (const name of names) if (Object.hasOwn(KNOWN, name)) this.#check(name);
+    consumerSettings({ property: (name) => this.get(name) });
   }
 
   /** The value that was set, or Kafka's default; '' for a property without a default. */

@@ -7,6 +7,11 @@ export class Deadline {
   /** Runs between the timer and the callback. */
   #check: NodeJS.Immediate | undefined;
 
+  /** True from `start` until `stop`. */
+  get isRunning(): boolean {
+    return this.#timer !== undefined;
+  }
+
   /** Calls `passed` after `ms` milliseconds, instead of any callback that is still pending. */
   start(ms: number, passed: () => void): void {
     this.stop();
@@ -19,6 +24,7 @@ export class Deadline {
   stop(): void {
     clearTimeout(this.#timer);
     clearImmediate(this.#check);
+    this.#timer = undefined;
   }
 }
 

@@ -5,7 +5,7 @@ import { GroupMember, NO_BYTES } from './GroupMember';
 import { store, type StoredGroup } from './groupSnapshots';
 import type { GroupTraits } from './GroupTraits';
 import { joined, refusedJoin, refusedSync, synced, type SyncResult } from './memberResults';
-import { Roster } from './Roster';
+import { electProtocol, Roster } from './Roster';
 
 export type GroupState = 'Empty' | 'PreparingRebalance' | 'CompletingRebalance' | 'Stable' | 'Dead';
 
@@ -32,8 +32,9 @@ export interface GroupOptions {
   readonly stored?: StoredGroup | undefined;
 }
 
-/** The state machine of one group. The rules of each request are in the file of that request, such as joinGroup.ts. */
+/** The state machine of one classic group. The rules of each request are in the file of that request, such as joinGroup.ts. */
 export class Group {
+  readonly type = 'classic';
   readonly id: string;
   readonly traits: GroupTraits;
   readonly leaderEpoch: number;
@@ -152,6 +153,15 @@ export class Group {
     this.#stored = store(this);
   }
 
+  /** Ends the requests that wait for other members: their senders have to join again. */
+  interrupt(): void {
+    for (const member of this.roster.all) {
+      if (member.isJoining && !member.isNew) this.keepAlive(member);
+      member.respondToJoin(refusedJoin(this.traits, member.id, REBALANCE_IN_PROGRESS));
+      this.#respondToSync(member, refusedSync(REBALANCE_IN_PROGRESS));
+    }
+  }
+
   /** The leader epoch has changed: members that wait for a response have to find the new coordinator. */
   unload(): void {
     for (const member of this.roster.all) {
@@ -196,7 +206,7 @@ export class Group {
   };
 
   #beginGeneration(): void {
-    this.#protocolName = this.roster.electProtocol();
+    this.#protocolName = electProtocol(this.roster.all);
     this.#transition('CompletingRebalance');
     for (const member of this.roster.all) {
       member.respondToJoin(joined(this, member.id));

@@ -9,6 +9,9 @@ import {
   NONE,
   NOT_COORDINATOR,
 } from '../protocol/errorCodes';
+import { ConsumerGroup } from './consumer/ConsumerGroup';
+import { downgraded, upgradedMembers } from './consumer/conversion';
+import { Refusal } from './consumer/Refusal';
 import { Group } from './Group';
 import { describe, type DescribedGroup, type StoredGroup, UNKNOWN_GROUP } from './groupSnapshots';
 import { GROUP_TRAITS, type GroupTraits } from './GroupTraits';
@@ -27,7 +30,7 @@ export class GroupCoordinator {
   readonly traits: GroupTraits;
   readonly #cluster: Pick<KafkaState, 'topics' | 'property'>;
   readonly #random: RandomNumbers;
-  readonly #groups = new Map<string, Group>();
+  readonly #groups = new Map<string, Group | ConsumerGroup>();
   /** Partitions of the offsets topic whose leaders are watched, with the function that ends the watch. */
   readonly #watched = new Map<PartitionState, () => void>();
 
@@ -50,10 +53,15 @@ export class GroupCoordinator {
   }
 
   /** After a change of the leader, the group is restored from what its previous coordinator stored. */
-  find(groupId: string): Group | undefined {
+  find(groupId: string): Group | ConsumerGroup | undefined {
     const group = this.#groups.get(groupId);
     if (group === undefined) return undefined;
-    if (group.state !== 'Dead' && group.leaderEpoch === this.#leaderEpochOf(groupId)) return group;
+    const leaderEpoch = this.#leaderEpochOf(groupId);
+    if (group.state !== 'Dead' && group.leaderEpoch === leaderEpoch) return group;
+    if (group.type === 'consumer') {
+      group.moveTo(leaderEpoch);
+      return group;
+    }
     this.#groups.delete(groupId);
     if (group.state === 'Dead') return undefined;
     group.unload();
@@ -61,6 +69,7 @@ export class GroupCoordinator {
     return isKnown ? this.create(groupId, group.stored) : undefined;
   }
 
+  /** Creates a classic group, in the place of any other. */
   create(groupId: string, stored?: StoredGroup): Group {
     const group = new Group(groupId, {
       traits: this.traits,
@@ -70,9 +79,49 @@ export class GroupCoordinator {
       isServed: ({ id, leaderEpoch }) => this.#isServed(id, leaderEpoch),
       stored,
     });
-    this.#groups.set(groupId, group);
-    this.#watch(coordinatorPartition(this.#cluster, groupId));
+    this.#add(group);
     return group;
+  }
+
+  findConsumerGroup(groupId: string): ConsumerGroup | Refusal {
+    const group = this.find(groupId);
+    if (group?.type === 'consumer') return group;
+    return new Refusal(
+      GROUP_ID_NOT_FOUND,
+      `Group ${groupId} ${group ? 'is a classic group' : 'does not exist'}.`,
+    );
+  }
+
+  /** The group for a member that joins with the protocol of KIP-848. A missing one is created, a classic one converted. */
+  groupToJoin(groupId: string, memberId: string): ConsumerGroup | Refusal {
+    const found = this.find(groupId);
+    if (found?.type === 'consumer') return found;
+    const running = found?.state === 'Empty' ? undefined : found;
+    const members = running === undefined ? [] : upgradedMembers(running, this.#cluster);
+    if (members instanceof Refusal) return members;
+    const group = new ConsumerGroup(groupId, {
+      cluster: this.#cluster,
+      leaderEpoch: this.#leaderEpochOf(groupId),
+      isServed: ({ id, leaderEpoch }) => this.#isServed(id, leaderEpoch),
+      downgrade: (mixed) => this.downgrade(mixed).rebalance(),
+      epoch: running?.generationId ?? 0,
+      members,
+    });
+    const refusal = group.refusalIfFull(memberId);
+    if (refusal !== null) return refusal;
+    this.#add(group);
+    for (const member of members) group.keepAlive(member);
+    return group;
+  }
+
+  /** Replaces a group that has only classic members with a stable classic group. */
+  downgrade(group: ConsumerGroup): Group {
+    return this.create(group.id, downgraded(group));
+  }
+
+  /** An id for a member of a group of KIP-848 that brings none. */
+  newConsumerId(): string {
+    return this.#random.id().toString('base64url');
   }
 
   /** Deletes a group without members, with its offsets. Returns the error code. */
@@ -98,7 +147,7 @@ export class GroupCoordinator {
   }
 
   /** The groups that this broker coordinates. */
-  groupsOf(brokerId: number): readonly Group[] {
+  groupsOf(brokerId: number): readonly (Group | ConsumerGroup)[] {
     const ids = [...this.#groups.keys()].filter((id) => this.refusal(id, brokerId) === null);
     return ids.flatMap((id) => this.find(id) ?? []);
   }
@@ -114,6 +163,12 @@ export class GroupCoordinator {
     this.#watched.clear();
     for (const group of this.#groups.values()) group.end();
     this.#groups.clear();
+  }
+
+  #add(group: Group | ConsumerGroup): void {
+    this.#groups.get(group.id)?.end();
+    this.#groups.set(group.id, group);
+    this.#watch(coordinatorPartition(this.#cluster, group.id));
   }
 
   /** Moves groups as soon as the leader changes, so that no request waits for the previous coordinator. */

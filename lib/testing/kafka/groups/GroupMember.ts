@@ -24,6 +24,15 @@ export interface MemberTraits {
   readonly protocols: readonly GroupProtocol[];
 }
 
+export interface JoinRequest extends MemberTraits {
+  /** "" for a member that has none yet. */
+  readonly memberId: string;
+  /** A new member is refused with its new id, and joins again with it. */
+  readonly mustKnowMemberId: boolean;
+  /** A static leader that restarts is told that it is the leader, and that there is nothing to assign. */
+  readonly canSkipAssignment: boolean;
+}
+
 /** One member of a group, with its JoinGroup and SyncGroup requests that are waiting for a response. */
 export class GroupMember {
   id: string;

@@ -1,6 +1,6 @@
 import { FENCED_INSTANCE_ID, UNKNOWN_MEMBER_ID } from '../protocol/errorCodes';
 import { Deadline } from './Deadline';
-import type { GroupMember, GroupProtocol } from './GroupMember';
+import type { GroupMember, GroupProtocol, MemberTraits } from './GroupMember';
 
 /** How a member identifies itself in its requests. */
 export interface MemberIdentity {
@@ -111,18 +111,7 @@ export class Roster {
 
   /** True if all members support at least one of the protocols. */
   supportsAny(protocols: readonly GroupProtocol[]): boolean {
-    return protocols.some(({ name }) => this.#isSupportedByAll(name));
-  }
-
-  /** Each member votes for its preferred protocol among those that all members support. */
-  electProtocol(): string {
-    const votes = new Map<string, number>();
-    for (const { protocols } of this.all) {
-      const favourite = protocols.find(({ name }) => this.#isSupportedByAll(name))?.name ?? '';
-      votes.set(favourite, (votes.get(favourite) ?? 0) + 1);
-    }
-    const maxVotes = Math.max(...votes.values());
-    return [...votes].find(([, count]) => count === maxVotes)?.[0] ?? '';
+    return protocols.some(({ name }) => isSupportedByAll(this.all, name));
   }
 
   end(): void {
@@ -130,8 +119,21 @@ export class Roster {
     for (const deadline of this.#pending.values()) deadline.stop();
     this.#pending.clear();
   }
+}
 
-  #isSupportedByAll(protocol: string): boolean {
-    return this.all.every((member) => member.supports(protocol));
+type Voters = readonly Pick<MemberTraits, 'protocols'>[];
+
+/** Each member votes for its preferred protocol among those that all members support. */
+export function electProtocol(members: Voters): string {
+  const votes = new Map<string, number>();
+  for (const { protocols } of members) {
+    const favourite = protocols.find(({ name }) => isSupportedByAll(members, name))?.name ?? '';
+    votes.set(favourite, (votes.get(favourite) ?? 0) + 1);
   }
+  const maxVotes = Math.max(...votes.values());
+  return [...votes].find(([, count]) => count === maxVotes)?.[0] ?? '';
+}
+
+function isSupportedByAll(members: Voters, protocol: string): boolean {
+  return members.every(({ protocols }) => protocols.some(({ name }) => name === protocol));
 }

@@ -1,9 +1,12 @@
+import { encodeSubscription } from '../../../kafka/protocol/consumerProtocol';
+import { assignmentBytes } from './consumer/classicBytes';
+import type { ConsumerGroup } from './consumer/ConsumerGroup';
 import type { Group } from './Group';
 import { type GroupMember, type MemberTraits, NO_BYTES } from './GroupMember';
 
 /** A member of a group that a broker coordinates. */
 export interface DescribedMember {
-  /** Assigned by the coordinator: the client.id and a unique suffix. */
+  /** In a classic group, the coordinator makes it of the client.id and a unique suffix. */
   readonly memberId: string;
   /** group.instance.id of a static member (KIP-345). */
   readonly groupInstanceId: string | null;
@@ -11,21 +14,26 @@ export interface DescribedMember {
   readonly clientId: string;
   /** Such as "/127.0.0.1". */
   readonly clientHost: string;
-  /** What the member sent for the group's protocol when it joined; empty while the group is not stable. */
+  /** The member's subscription, in the bytes of the classic protocol; empty while a classic group is not stable. */
   readonly metadata: Buffer;
-  /** What the leader has assigned to the member; empty while the group is not stable. */
+  /** What the member may read, in the bytes of the classic protocol; empty while a classic group is not stable. */
   readonly assignment: Buffer;
 }
 
-/** A group that a broker coordinates, as in the response to DescribeGroups. */
+/** A group that a broker coordinates. */
 export interface DescribedGroup {
-  /** "Empty", "PreparingRebalance", "CompletingRebalance" (up to 0.10.2 "AwaitingSync"), "Stable" or "Dead". */
+  /** "consumer" for the protocol of KIP-848. Such a group may also have classic members. */
+  readonly type: 'classic' | 'consumer';
+  /**
+   * "Empty", "Stable" or "Dead". During a rebalance, a classic group is "PreparingRebalance" or "CompletingRebalance" (up to
+   * 0.10.2 "AwaitingSync"), and one of the type "consumer" is "Assigning" or "Reconciling".
+   */
   readonly state: string;
   /** "" for a group that only stores offsets. */
   readonly protocolType: string;
-  /** The assignment strategy that the members have agreed on; "" while the group is not stable. */
+  /** The assignment strategy that the members have agreed on; "" while a classic group is not stable. */
   readonly protocol: string;
-  /** 0 before the first one. */
+  /** 0 before the first one. For the type "consumer", the epoch of the group. */
   readonly generation: number;
   /** Includes members that are still joining. */
   readonly members: readonly DescribedMember[];
@@ -47,6 +55,7 @@ export interface StoredGroup {
 }
 
 export const UNKNOWN_GROUP: DescribedGroup = {
+  type: 'classic',
   state: 'Dead',
   protocolType: '',
   protocol: '',
@@ -54,10 +63,12 @@ export const UNKNOWN_GROUP: DescribedGroup = {
   members: [],
 };
 
-export function describe(group: Group): DescribedGroup {
+export function describe(group: Group | ConsumerGroup): DescribedGroup {
+  if (group.type === 'consumer') return describeConsumerGroup(group);
   const isStable = group.state === 'Stable';
   const protocol = isStable ? (group.protocolName ?? '') : '';
   return {
+    type: group.type,
     state: group.state === 'CompletingRebalance' ? group.traits.nameOfCompleting : group.state,
     protocolType: group.protocolType ?? '',
     protocol,
@@ -69,6 +80,24 @@ export function describe(group: Group): DescribedGroup {
       clientHost: member.clientHost,
       metadata: isStable ? member.metadata(protocol) : NO_BYTES,
       assignment: isStable ? member.assignment : NO_BYTES,
+    })),
+  };
+}
+
+function describeConsumerGroup(group: ConsumerGroup): DescribedGroup {
+  return {
+    type: group.type,
+    state: group.state,
+    protocolType: group.protocolType,
+    protocol: group.assignor,
+    generation: group.epoch,
+    members: group.members.map((member) => ({
+      memberId: member.id,
+      groupInstanceId: member.instanceId,
+      clientId: member.clientId,
+      clientHost: member.clientHost,
+      metadata: encodeSubscription({ topics: [...member.topics], userData: NO_BYTES }),
+      assignment: assignmentBytes(group, member, member.assigned),
     })),
   };
 }

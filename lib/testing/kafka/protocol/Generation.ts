@@ -4,6 +4,9 @@ export type Generation = '0.8' | '0.9' | '0.10.2' | '1.1' | '3.9' | '4';
 /** The oldest comes first. */
 export const GENERATIONS: readonly Generation[] = ['0.8', '0.9', '0.10.2', '1.1', '3.9', '4'];
 
+/** For the newest versions of a request that the embedded brokers of older releases do not know. */
+export const ONLY_IN_4 = { '0.8': null, '0.9': null, '0.10.2': null, '1.1': null, '3.9': null };
+
 /** True for the release `since` and all later ones. */
 export function isSince(generation: Generation, since: Generation): boolean {
   return GENERATIONS.indexOf(generation) >= GENERATIONS.indexOf(since);

@@ -37,11 +37,17 @@ export const INVALID_FETCH_SESSION_EPOCH = 71;
 export const FENCED_LEADER_EPOCH = 74;
 export const UNKNOWN_LEADER_EPOCH = 75;
 export const MEMBER_ID_REQUIRED = 79;
+export const GROUP_MAX_SIZE_REACHED = 81;
 export const FENCED_INSTANCE_ID = 82;
 export const INVALID_RECORD = 87;
 export const UNKNOWN_TOPIC_ID = 100;
 export const INCONSISTENT_TOPIC_ID = 103;
 export const FETCH_SESSION_TOPIC_ID_ERROR = 106;
+export const FENCED_MEMBER_EPOCH = 110;
+export const UNRELEASED_INSTANCE_ID = 111;
+export const UNSUPPORTED_ASSIGNOR = 112;
+export const STALE_MEMBER_EPOCH = 113;
+export const INVALID_REGULAR_EXPRESSION = 128;
 
 /** @throws RangeError for an unknown name */
 export function errorCodeOf(name: KafkaErrorName): number {

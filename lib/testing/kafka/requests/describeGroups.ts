@@ -3,6 +3,7 @@
  * Leaves out: authorization (clients may do everything) and quotas.
  */
 import { DESCRIBE_GROUPS } from '../../../kafka/protocol/describeGroups';
+import { UNKNOWN_GROUP } from '../groups/groupSnapshots';
 import type { Api } from '../protocol/Api';
 import { GROUP_ID_NOT_FOUND, NONE } from '../protocol/errorCodes';
 import { requestHandler } from './RequestHandler';
@@ -15,7 +16,7 @@ export const describeGroups = {
 /** A bit for each operation; without an authorizer, a client may do all of them. */
 const GROUP_OPERATIONS = 0x0148;
 /** Groups of Kafka 4 also have a configuration that clients may describe and alter. */
-const GROUP_OPERATIONS_OF_4 = 0x0d48;
+export const GROUP_OPERATIONS_OF_4 = 0x0d48;
 const FIRST_WITH_UNKNOWN_GROUP = 6;
 
 export const describeGroupsHandler = requestHandler(describeGroups, {
@@ -23,9 +24,13 @@ export const describeGroupsHandler = requestHandler(describeGroups, {
     groups: groupIds.map((groupId) => {
       const errorCode = groups.refusal(groupId, brokerId);
       if (errorCode !== null) return { errorCode, groupId };
-      const { state, protocolType, protocol, members } = groups.describeGroup(groupId);
+      const described = groups.describeGroup(groupId);
+      const isClassic = described.type === 'classic';
+      const { state, protocolType, protocol, members } = isClassic ? described : UNKNOWN_GROUP;
       if (state === 'Dead' && header.version >= FIRST_WITH_UNKNOWN_GROUP) {
-        const errorMessage = `Group ${groupId} not found.`;
+        const errorMessage = isClassic
+          ? `Group ${groupId} not found.`
+          : `Group ${groupId} needs ConsumerGroupDescribe.`;
         return { errorCode: GROUP_ID_NOT_FOUND, errorMessage, groupId, groupState: state };
       }
       const authorizedOperations = generation === '4' ? GROUP_OPERATIONS_OF_4 : GROUP_OPERATIONS;

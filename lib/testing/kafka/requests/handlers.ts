@@ -1,5 +1,8 @@
 import { apiVersionsHandler } from './apiVersions';
+import { consumerGroupDescribeHandler } from './consumerGroupDescribe';
+import { consumerGroupHeartbeatHandler } from './consumerGroupHeartbeat';
 import { deleteGroupsHandler } from './deleteGroups';
+import { describeConfigsHandler } from './describeConfigs';
 import { describeGroupsHandler } from './describeGroups';
 import { fetchHandler } from './fetch';
 import { findCoordinatorHandler } from './findCoordinator';
@@ -35,7 +38,10 @@ export const HANDLERS = {
   ApiVersions: apiVersionsHandler,
   InitProducerId: initProducerIdHandler,
   OffsetForLeaderEpoch: offsetForLeaderEpochHandler,
+  DescribeConfigs: describeConfigsHandler,
   DeleteGroups: deleteGroupsHandler,
+  ConsumerGroupHeartbeat: consumerGroupHeartbeatHandler,
+  ConsumerGroupDescribe: consumerGroupDescribeHandler,
 };
 
 /** The same by API key. */

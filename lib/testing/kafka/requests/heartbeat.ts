@@ -3,6 +3,7 @@
  * Leaves out: quotas.
  */
 import { HEARTBEAT } from '../../../kafka/protocol/groupRequests';
+import { heartbeatAsClassic } from '../groups/consumer/classicMembers';
 import type { Group } from '../groups/Group';
 import type { Api, RequestOf } from '../protocol/Api';
 import { ILLEGAL_GENERATION, NONE, REBALANCE_IN_PROGRESS, UNKNOWN_MEMBER_ID } from '../protocol/errorCodes';
@@ -18,6 +19,7 @@ export const heartbeatHandler = requestHandler(heartbeat, {
     const refusal = groups.refusalOfMembers(body.groupId, brokerId);
     if (refusal !== null) return { errorCode: refusal };
     const group = groups.find(body.groupId);
+    if (group?.type === 'consumer') return { errorCode: heartbeatAsClassic(group, body) };
     return { errorCode: group === undefined ? UNKNOWN_MEMBER_ID : errorCodeOf(body, group) };
   },
 

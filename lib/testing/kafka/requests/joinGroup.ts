@@ -4,9 +4,11 @@
  */
 import { JOIN_GROUP } from '../../../kafka/protocol/groupRequests';
 import type { RandomNumbers } from '../../util/RandomNumbers';
+import { joinAsClassic } from '../groups/consumer/classicMembers';
 import type { Group } from '../groups/Group';
-import { GroupMember, type MemberTraits } from '../groups/GroupMember';
+import { GroupMember, type JoinRequest } from '../groups/GroupMember';
 import { joined, refusedJoin, refusedSync, type JoinResult } from '../groups/memberResults';
+import { electProtocol } from '../groups/Roster';
 import type { Api, RequestOf } from '../protocol/Api';
 import {
   FENCED_INSTANCE_ID,
@@ -27,15 +29,6 @@ export const joinGroup = {
 
 type Result = JoinResult | Promise<JoinResult | null>;
 
-interface JoinRequest extends MemberTraits {
-  /** "" for a member that has none yet. */
-  readonly memberId: string;
-  /** A new member is refused with its new id, and joins again with it. */
-  readonly mustKnowMemberId: boolean;
-  /** A static leader that restarts is told that it is the leader, and that there is nothing to assign. */
-  readonly canSkipAssignment: boolean;
-}
-
 const FIRST_WITH_REBALANCE_TIMEOUT = 1;
 const FIRST_WITH_REQUIRED_MEMBER_ID = 4;
 const FIRST_WITH_SKIPPED_ASSIGNMENT = 9;
@@ -50,7 +43,10 @@ export const joinGroupHandler = requestHandler(joinGroup, {
     const isTooShort = sessionTimeoutMs < Number(cluster.property('group.min.session.timeout.ms'));
     const isTooLong = sessionTimeoutMs > Number(cluster.property('group.max.session.timeout.ms'));
     if (isTooShort || isTooLong) return refusedJoin(groups.traits, memberId, INVALID_SESSION_TIMEOUT);
-    const group = groups.find(groupId) ?? (memberId === '' ? groups.create(groupId) : undefined);
+    const found = groups.find(groupId);
+    if (found?.type === 'consumer' && found.state !== 'Empty')
+      return joinAsClassic(found, joinRequestOf(body, context), groups);
+    const group = found?.type === 'classic' ? found : memberId === '' ? groups.create(groupId) : undefined;
     if (group === undefined) return refusedJoin(groups.traits, memberId, UNKNOWN_MEMBER_ID);
     const result = join(group, joinRequestOf(body, context));
     // This may be the member that the others have been waiting for.
@@ -152,7 +148,7 @@ function restart(group: Group, member: GroupMember, id: string, body: JoinReques
   roster.rename(member, id);
   group.keepAlive(member);
   member.update(body);
-  if (group.state === 'Stable' && roster.electProtocol() === group.protocolName) {
+  if (group.state === 'Stable' && electProtocol(roster.all) === group.protocolName) {
     group.store();
     const isLeader = id === roster.leader;
     if (body.canSkipAssignment) return { ...joined(group, id), skipAssignment: isLeader };

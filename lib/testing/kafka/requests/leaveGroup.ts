@@ -3,6 +3,7 @@
  * Leaves out: the reasons that a client gives, and quotas.
  */
 import { LEAVE_GROUP } from '../../../kafka/protocol/groupRequests';
+import { leaveAsClassic } from '../groups/consumer/classicMembers';
 import type { Group } from '../groups/Group';
 import type { MemberIdentity } from '../groups/Roster';
 import type { Api } from '../protocol/Api';
@@ -21,17 +22,21 @@ export const leaveGroupHandler = requestHandler(leaveGroup, {
     const refusal = groups.refusalOfMembers(groupId, brokerId);
     if (refusal !== null) return { errorCode: refusal };
     const group = groups.find(groupId);
-    const leave = (identity: MemberIdentity): number =>
-      group === undefined ? UNKNOWN_MEMBER_ID : remove(identity, group);
+    const leave = (identities: readonly MemberIdentity[]): number[] =>
+      group?.type === 'consumer'
+        ? leaveAsClassic(group, identities)
+        : identities.map((identity) => (group === undefined ? UNKNOWN_MEMBER_ID : remove(identity, group)));
     if (header.version < FIRST_WITH_SEVERAL_MEMBERS) {
-      return { errorCode: leave({ memberId, groupInstanceId: null }) };
+      const [errorCode = NONE] = leave([{ memberId, groupInstanceId: null }]);
+      return { errorCode };
     }
+    const errorCodes = leave(members);
     return {
       errorCode: NONE,
-      members: members.map((member) => ({
+      members: members.map((member, index) => ({
         memberId: member.memberId,
         groupInstanceId: member.groupInstanceId,
-        errorCode: leave(member),
+        errorCode: errorCodes[index] ?? NONE,
       })),
     };
   },

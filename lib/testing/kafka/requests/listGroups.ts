@@ -1,6 +1,6 @@
 /*
  * ListGroups: versions 0 to 5, in each Kafka release up to `listGroups.newest`; 0.8 does not know it.
- * Leaves out: groups of the types "consumer" (KIP-848) and "share", and quotas.
+ * Leaves out: share groups and quotas.
  */
 import { LIST_GROUPS } from '../../../kafka/protocol/listGroups';
 import type { Api } from '../protocol/Api';
@@ -12,23 +12,22 @@ export const listGroups = {
   newest: { '0.8': null, '0.9': 0, '0.10.2': 0, '1.1': 1, '3.9': 5, '4': 5 },
 } satisfies Api<unknown, never>;
 
-const GROUP_TYPE = 'classic';
-
 /** Lists the groups that the broker coordinates. */
 export const listGroupsHandler = requestHandler(listGroups, {
   respond({ statesFilter, typesFilter }, { brokerId, groups }) {
     const states = new Set(statesFilter.map((state) => state.toLowerCase()));
-    const isWantedType =
-      typesFilter.length === 0 || typesFilter.some((type) => type.toLowerCase() === GROUP_TYPE);
+    const types = new Set(typesFilter.map((type) => type.toLowerCase()));
     return {
       errorCode: NONE,
-      groups: (isWantedType ? groups.groupsOf(brokerId) : [])
+      groups: groups
+        .groupsOf(brokerId)
+        .filter(({ type }) => types.size === 0 || types.has(type))
         .filter(({ state }) => states.size === 0 || states.has(state.toLowerCase()))
-        .map(({ id, protocolType, state }) => ({
+        .map(({ id, protocolType, state, type }) => ({
           groupId: id,
           protocolType: protocolType ?? '',
           groupState: state,
-          groupType: GROUP_TYPE,
+          groupType: type,
         })),
     };
   },

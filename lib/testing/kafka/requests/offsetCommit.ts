@@ -1,9 +1,11 @@
 /*
  * OffsetCommit: versions 0 to 9, in each Kafka release from `oldest` to `newest`. Version 0 stores offsets in
  * ZooKeeper, later versions with the group's coordinator.
- * Leaves out: retention (offsets never expire), transactions, member epochs (KIP-848) and quotas.
+ * Leaves out: retention (offsets never expire), transactions and quotas.
  */
 import { OFFSET_COMMIT } from '../../../kafka/protocol/offsetCommit';
+import type { ConsumerGroup } from '../groups/consumer/ConsumerGroup';
+import { refusalOfEpoch } from '../groups/consumer/memberEpochs';
 import type { Group } from '../groups/Group';
 import { coordinatorPartition } from '../groups/GroupCoordinator';
 import { storeInZookeeper } from '../groups/OffsetStore';
@@ -18,6 +20,7 @@ import {
   REBALANCE_IN_PROGRESS,
   UNKNOWN_SERVER_ERROR,
   UNKNOWN_TOPIC_OR_PARTITION,
+  UNSUPPORTED_VERSION,
 } from '../protocol/errorCodes';
 import { isSince } from '../protocol/Generation';
 import { namesOf } from './partitions';
@@ -36,6 +39,7 @@ type Commit = (topic: string, partition: Committed) => number;
 
 /** First version with an error code for a group that does not exist. */
 const FIRST_WITH_UNKNOWN_GROUP = 9;
+const FIRST_WITH_MEMBER_EPOCH = 9;
 
 export const offsetCommitHandler = requestHandler(offsetCommit, {
   respond(body, context) {
@@ -124,6 +128,7 @@ function refusalInGroup(
   const refusal = groups.refusal(groupId, brokerId);
   if (refusal !== null) return refusal;
   const group = groups.find(groupId);
+  if (group?.type === 'consumer') return refusalOfConsumer(body, group, header.version);
   if (group !== undefined) return refusalOfMember(body, group);
   const namesGroup = generation === '4' && header.version >= FIRST_WITH_UNKNOWN_GROUP;
   if (generationId >= 0) return namesGroup ? GROUP_ID_NOT_FOUND : ILLEGAL_GENERATION;
@@ -142,6 +147,15 @@ function refusalOfMember(body: Request, group: Group): number | null {
   const member = roster.get(memberId);
   if (refusal === null && member !== undefined) group.keepAlive(member);
   return refusal;
+}
+
+/** Nobody checks that the partitions are the member's, and the commit does not renew its session. */
+function refusalOfConsumer(body: Request, group: ConsumerGroup, version: number): number | null {
+  const { memberId, generationIdOrMemberEpoch: epoch } = body;
+  if (epoch < 0 && group.state === 'Empty') return null;
+  const member = group.get(memberId);
+  if (member?.classic === null && version < FIRST_WITH_MEMBER_EPOCH) return UNSUPPORTED_VERSION;
+  return refusalOfEpoch(member, epoch);
 }
 
 /** From 3.9 on, brokers check the partition as well as the topic. */

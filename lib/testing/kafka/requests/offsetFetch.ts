@@ -1,10 +1,11 @@
 /*
  * OffsetFetch: versions 0 to 9, in each Kafka release from `oldest` to `newest`. Version 0 reads offsets from
  * ZooKeeper, later versions from the group's coordinator.
- * Leaves out: transactions (`requireStable` has no effect), member epochs (KIP-848) and quotas.
+ * Leaves out: transactions (`requireStable` has no effect) and quotas.
  */
 import { OFFSET_FETCH } from '../../../kafka/protocol/offsetFetch';
 import type { KafkaState } from '../cluster/KafkaState';
+import { refusalOfEpoch } from '../groups/consumer/memberEpochs';
 import { readFromZookeeper, type StoredOffset } from '../groups/OffsetStore';
 import type { Api, RequestOf } from '../protocol/Api';
 import { NONE, UNKNOWN_SERVER_ERROR, UNKNOWN_TOPIC_OR_PARTITION } from '../protocol/errorCodes';
@@ -18,6 +19,7 @@ export const offsetFetch = {
   newest: { '0.8': 1, '0.9': 1, '0.10.2': 2, '1.1': 3, '3.9': 9, '4': 9 },
 } satisfies Api<unknown, never>;
 
+type WantedGroup = RequestOf<typeof offsetFetch>['groups'][number];
 type WantedTopics = RequestOf<typeof offsetFetch>['topics'];
 
 interface FetchedPartition {
@@ -45,10 +47,7 @@ export const offsetFetchHandler = requestHandler(offsetFetch, {
       // Real brokers do not respond to a request without groups.
       if (groups.length === 0) return null;
       return {
-        groups: groups.map((group) => ({
-          groupId: group.groupId,
-          ...fetchGroup(group.groupId, group.topics, context),
-        })),
+        groups: groups.map((group) => ({ groupId: group.groupId, ...fetchAsMember(group, context) })),
       };
     }
     if (version === 0) return { topics: fetchFromZookeeper(groupId, topics ?? [], context) };
@@ -77,6 +76,19 @@ function failedTopics(wanted: WantedTopics, errorCode: number) {
       errorCode,
     })),
   }));
+}
+
+/** From version 9 on, a member of a group of KIP-848 may name itself, and is then checked. */
+function fetchAsMember(
+  { groupId, memberId, memberEpoch, topics }: WantedGroup,
+  context: RequestContext,
+): Fetched {
+  const result = fetchGroup(groupId, topics, context);
+  const group = context.groups.find(groupId);
+  const isAnonymous = memberId === null && memberEpoch < 0;
+  if (result.errorCode !== NONE || group?.type !== 'consumer' || isAnonymous) return result;
+  const errorCode = refusalOfEpoch(group.get(memberId ?? ''), memberEpoch);
+  return errorCode === null ? result : { errorCode, topics: [] };
 }
 
 function fetchGroup(groupId: string, wanted: WantedTopics, context: RequestContext): Fetched {

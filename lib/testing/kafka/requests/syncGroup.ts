@@ -3,6 +3,7 @@
  * Leaves out: quotas.
  */
 import { SYNC_GROUP } from '../../../kafka/protocol/groupRequests';
+import { syncAsClassic } from '../groups/consumer/classicMembers';
 import type { Group } from '../groups/Group';
 import { refusedSync, synced, type SyncResult } from '../groups/memberResults';
 import type { Api, RequestOf } from '../protocol/Api';
@@ -33,6 +34,7 @@ export const syncGroupHandler = requestHandler(syncGroup, {
     const refusal = groups.refusalOfMembers(body.groupId, brokerId);
     if (refusal !== null) return refusedSync(refusal);
     const group = groups.find(body.groupId);
+    if (group?.type === 'consumer') return syncAsClassic(group, body);
     return group === undefined ? refusedSync(UNKNOWN_MEMBER_ID) : sync(group, body);
   },
 

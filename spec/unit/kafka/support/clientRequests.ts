@@ -1,6 +1,8 @@
 import { apiVersionsRequest } from '../../../../lib/kafka/protocol/apiVersions';
 import { consumerGroupDescribeRequest } from '../../../../lib/kafka/protocol/consumerGroupDescribe';
+import { consumerGroupHeartbeatRequest } from '../../../../lib/kafka/protocol/consumerGroupHeartbeat';
 import { deleteGroupRequest } from '../../../../lib/kafka/protocol/deleteGroups';
+import { groupConfigsRequest } from '../../../../lib/kafka/protocol/describeConfigs';
 import { describeGroupsRequest } from '../../../../lib/kafka/protocol/describeGroups';
 import { fetchRequest, type FetchArguments } from '../../../../lib/kafka/protocol/fetch';
 import { findCoordinatorRequest } from '../../../../lib/kafka/protocol/findCoordinator';
@@ -35,7 +37,12 @@ export const FETCH_ARGUMENTS: FetchArguments = {
 export const CLIENT_REQUESTS: readonly KafkaRequest<unknown>[] = [
   apiVersionsRequest(),
   consumerGroupDescribeRequest(['g']),
+  consumerGroupHeartbeatRequest({
+    ...{ group: 'g', memberId: 'm', memberEpoch: 1, instanceId: 'i', rackId: 'r', rebalanceTimeoutMs: 2 },
+    ...{ topics: ['t'], assignor: 'range', owned: [] },
+  }),
   deleteGroupRequest('g'),
+  groupConfigsRequest('g', ['n']),
   describeGroupsRequest(['g']),
   fetchRequest(FETCH_ARGUMENTS),
   findCoordinatorRequest('g'),

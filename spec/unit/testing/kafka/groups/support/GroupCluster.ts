@@ -3,6 +3,7 @@ import { BrokerProperties } from '../../../../../../lib/testing/kafka/cluster/Br
 import type { KafkaState } from '../../../../../../lib/testing/kafka/cluster/KafkaState';
 import { logOptionsOf } from '../../../../../../lib/testing/kafka/cluster/Topic';
 import { Topic } from '../../../../../../lib/testing/kafka/cluster/Topic';
+import { uniqueId } from '../../../../../../lib/testing/kafka/cluster/uniqueId';
 import { GroupCoordinator } from '../../../../../../lib/testing/kafka/groups/GroupCoordinator';
 import { LEADER_NOT_AVAILABLE } from '../../../../../../lib/testing/kafka/protocol/errorCodes';
 import type { Generation } from '../../../../../../lib/testing/kafka/protocol/Generation';
@@ -69,7 +70,7 @@ export class GroupCluster implements KafkaState, Disposable {
 
   /** @param replicas - of all partitions; the first one leads */
   addTopic(name: string, partitions: number, replicas: readonly number[] = [1]): void {
-    const topic = new Topic(name, 'A'.repeat(22), new Map(), (config) =>
+    const topic = new Topic(name, uniqueId(), new Map(), (config) =>
       logOptionsOf(this.generation, config, (property) => this.property(property)),
     );
     topic.assign(Array.from({ length: partitions }, () => replicas));

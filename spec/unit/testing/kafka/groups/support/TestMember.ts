@@ -13,7 +13,7 @@ export interface MemberOptions extends Asked {
   readonly protocolType?: string;
   /** Default metadata of each protocol: its name. */
   readonly protocols?: readonly string[];
-  readonly metadata?: string;
+  readonly metadata?: string | Buffer;
 }
 
 /**
@@ -57,8 +57,8 @@ export class TestMember {
     return response;
   }
 
-  /** @param assignments - from the leader, as text by member id */
-  async sync(assignments: Readonly<Record<string, string>> = {}, changes: Partial<Identity> = {}) {
+  /** @param assignments - from the leader, by member id */
+  async sync(assignments: Readonly<Record<string, string | Buffer>> = {}, changes: Partial<Identity> = {}) {
     return await this.#cluster.request(
       syncGroupHandler,
       {

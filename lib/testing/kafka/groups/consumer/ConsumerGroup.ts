@@ -1,0 +1,217 @@
+import { JOIN_EPOCH } from '../../../../kafka/protocol/consumerGroupHeartbeat';
+import { type AssignorName, type ConsumerSettings, consumerSettings } from '../../cluster/consumerSettings';
+import type { KafkaState } from '../../cluster/KafkaState';
+import { FENCED_INSTANCE_ID, GROUP_MAX_SIZE_REACHED, UNKNOWN_MEMBER_ID } from '../../protocol/errorCodes';
+import type { MemberIdentity } from '../Roster';
+import { ASSIGNORS, type SubscribedTopic } from './assignors';
+import type { ConsumerMember } from './ConsumerMember';
+import { areSame, type Partitions } from './Partitions';
+import { Refusal } from './Refusal';
+
+export interface ConsumerGroupOptions {
+  readonly cluster: Pick<KafkaState, 'topics' | 'property'>;
+  /** Leader epoch of the group's partition of the offsets topic. */
+  readonly leaderEpoch: number;
+  /** False if that epoch is over, or while the partition has no leader: then no member is removed. */
+  readonly isServed: (group: ConsumerGroup) => boolean;
+  /** Replaces the group with a classic one, in which all members have to join again. */
+  readonly downgrade: (group: ConsumerGroup) => void;
+  /** The generation and the members of the classic group that it continues. */
+  readonly epoch: number;
+  readonly members: readonly ConsumerMember[];
+}
+
+/**
+ * A group of the protocol of KIP-848. Each change raises its epoch. The next request of any member then computes the
+ * targets of all, and each member moves towards its own with its own requests.
+ */
+export class ConsumerGroup {
+  readonly type = 'consumer';
+  readonly protocolType = 'consumer';
+  readonly id: string;
+  readonly #options: ConsumerGroupOptions;
+  readonly #members: Map<string, ConsumerMember>;
+  #leaderEpoch: number;
+  #epoch: number;
+  #targetEpoch: number;
+  /** The subscribed topics, as they were when the epoch began. */
+  #topics: readonly SubscribedTopic[] = [];
+
+  constructor(id: string, options: ConsumerGroupOptions) {
+    this.id = id;
+    this.#options = options;
+    this.#members = new Map(options.members.map((member) => [member.id, member]));
+    this.#leaderEpoch = options.leaderEpoch;
+    this.#epoch = options.epoch;
+    this.#targetEpoch = options.epoch;
+  }
+
+  get state(): 'Empty' | 'Assigning' | 'Reconciling' | 'Stable' {
+    if (this.#members.size === 0) return 'Empty';
+    if (this.#epoch > this.#targetEpoch) return 'Assigning';
+    return this.members.every((member) => member.hasReached(this.#targetEpoch)) ? 'Stable' : 'Reconciling';
+  }
+
+  get leaderEpoch(): number {
+    return this.#leaderEpoch;
+  }
+
+  get epoch(): number {
+    return this.#epoch;
+  }
+
+  /** The epoch for which the members' targets were computed. */
+  get targetEpoch(): number {
+    return this.#targetEpoch;
+  }
+
+  get members(): readonly ConsumerMember[] {
+    return [...this.#members.values()];
+  }
+
+  /** All topics of the cluster. */
+  get knownTopics(): KafkaState['topics'] {
+    return this.#options.cluster.topics;
+  }
+
+  get settings(): ConsumerSettings {
+    return consumerSettings(this.#options.cluster);
+  }
+
+  /** The one that most members ask for. */
+  get assignor(): AssignorName {
+    const votes = (name: AssignorName): number =>
+      this.members.filter(({ assignor }) => assignor === name).length;
+    return this.settings.assignors.reduce((best, name) => (votes(name) > votes(best) ? name : best));
+  }
+
+  /** The partitions that members have, or have yet to release. */
+  get held(): Partitions {
+    return new Set(this.members.flatMap(({ assigned, revoked }) => [...assigned, ...revoked]));
+  }
+
+  get shouldBeClassic(): boolean {
+    const { members, settings } = this;
+    return settings.canDowngrade && members.length > 0 && members.every(({ classic }) => classic !== null);
+  }
+
+  get(id: string): ConsumerMember | undefined {
+    return this.#members.get(id);
+  }
+
+  staticMember(instanceId: string | null): ConsumerMember | undefined {
+    return instanceId === null ? undefined : this.members.find((member) => member.instanceId === instanceId);
+  }
+
+  /** The member that a request comes from. */
+  identify({ memberId, groupInstanceId }: MemberIdentity): ConsumerMember | Refusal {
+    const member = groupInstanceId === null ? this.get(memberId) : this.staticMember(groupInstanceId);
+    if (member === undefined) {
+      return new Refusal(UNKNOWN_MEMBER_ID, `Group ${this.id} has no member ${groupInstanceId ?? memberId}.`);
+    }
+    if (member.id === memberId) return member;
+    return new Refusal(
+      FENCED_INSTANCE_ID,
+      `Member ${member.id} has taken over the instance id ${groupInstanceId}.`,
+    );
+  }
+
+  refusalIfFull(memberId: string): Refusal | null {
+    const { maxSize } = this.settings;
+    if (this.#members.size < maxSize || this.#members.has(memberId)) return null;
+    return new Refusal(
+      GROUP_MAX_SIZE_REACHED,
+      `Group ${this.id} is full: group.consumer.max.size is ${maxSize}.`,
+    );
+  }
+
+  /** The successor of a static member gets its partitions and its target. */
+  handOver(member: ConsumerMember, successorId: string): void {
+    member.stopDeadlines();
+    this.#members.delete(member.id);
+    member.id = successorId;
+    member.epoch = JOIN_EPOCH;
+    member.previousEpoch = JOIN_EPOCH;
+    this.#members.set(successorId, member);
+  }
+
+  /**
+   * Adds the member if it is new, and lets it take its next step.
+   *
+   * @param topics - its subscription from now on
+   * @param owned - what it says it has; null if it does not say
+   */
+  update(member: ConsumerMember, topics: ReadonlySet<string>, owned: Partitions | null): void {
+    const hasOtherTopics = !areSame(topics, member.topics);
+    member.topics = topics;
+    this.#members.set(member.id, member);
+    const haveTopicsChanged = JSON.stringify(this.#subscribedTopics()) !== JSON.stringify(this.#topics);
+    if (this.#epoch === 0 || hasOtherTopics || haveTopicsChanged) this.#beginEpoch();
+    if (this.#epoch > this.#targetEpoch) this.#assign();
+    if (member.advance(this.#targetEpoch, owned, () => this.held)) this.#awaitRelease(member);
+    this.keepAlive(member);
+  }
+
+  keepAlive(member: ConsumerMember): void {
+    this.removeAfter(member, 'session', (member.classic ?? this.settings).sessionTimeoutMs);
+  }
+
+  removeAfter(member: ConsumerMember, deadline: keyof ConsumerMember['deadlines'], timeoutMs: number): void {
+    member.deadlines[deadline].start(Math.max(timeoutMs, 0), () => {
+      if (this.#options.isServed(this)) this.remove([member]);
+    });
+  }
+
+  /** Their partitions are free at once. */
+  remove(members: readonly ConsumerMember[]): void {
+    if (members.length === 0) return;
+    for (const member of members) {
+      member.stopDeadlines();
+      this.#members.delete(member.id);
+    }
+    if (this.shouldBeClassic) this.#options.downgrade(this);
+    else this.#beginEpoch();
+  }
+
+  /** A new coordinator knows all that the previous one knew, except how much time the members have left. */
+  moveTo(leaderEpoch: number): void {
+    this.#leaderEpoch = leaderEpoch;
+    for (const member of this.members) {
+      member.stopDeadlines();
+      this.removeAfter(member, 'session', this.settings.sessionTimeoutMs);
+      this.#awaitRelease(member);
+    }
+  }
+
+  /** Stops all timers. */
+  end(): void {
+    for (const member of this.members) member.stopDeadlines();
+  }
+
+  #beginEpoch(): void {
+    this.#epoch += 1;
+    this.#topics = this.#subscribedTopics();
+  }
+
+  #subscribedTopics(): SubscribedTopic[] {
+    const names = new Set(this.members.flatMap(({ topics }) => [...topics]));
+    return [...names]
+      .sort()
+      .flatMap((name) => this.knownTopics.get(name) ?? [])
+      .map(({ name, topicId, partitions }) => ({ name, topicId, partitionCount: partitions.length }));
+  }
+
+  #assign(): void {
+    for (const { member, partitions } of ASSIGNORS[this.assignor](this.members, this.#topics)) {
+      member.target = new Set(partitions);
+    }
+    this.#targetEpoch = this.#epoch;
+  }
+
+  /** Classic members have the deadline for their next join instead. */
+  #awaitRelease(member: ConsumerMember): void {
+    if (member.revoked.size > 0 && member.classic === null) {
+      this.removeAfter(member, 'release', member.rebalanceTimeoutMs);
+    } else member.deadlines.release.stop();
+  }
+}

@@ -1,0 +1,124 @@
+import { HashOrder } from '../../../util/HashOrder';
+import type { AssignorName } from '../../cluster/consumerSettings';
+import { areSame, keyOf, type Partitions } from './Partitions';
+
+export interface Subscriber {
+  readonly id: string;
+  readonly instanceId: string | null;
+  readonly topics: ReadonlySet<string>;
+  /** What the last assignment gave it. */
+  readonly target: Partitions;
+}
+
+/** A topic that exists and has a subscriber. */
+export interface SubscribedTopic {
+  readonly name: string;
+  readonly topicId: string;
+  readonly partitionCount: number;
+}
+
+/** A member's part of an assignment. */
+interface Share<M> {
+  readonly member: M;
+  readonly partitions: string[];
+}
+
+type Assignor = <M extends Subscriber>(
+  members: readonly M[],
+  topics: readonly SubscribedTopic[],
+) => Share<M>[];
+
+const INITIAL_BUCKETS = 16;
+
+/** Divides each topic into consecutive ranges. Static members come first, so that a restart keeps their place. */
+const range: Assignor = (members, topics) => {
+  const placeOf = ({ id, instanceId }: Subscriber): string =>
+    instanceId === null ? `1${id}` : `0${instanceId}`;
+  const shares = emptyShares(members.toSorted((a, b) => (placeOf(a) < placeOf(b) ? -1 : 1)));
+  for (const topic of topics) {
+    const readers = readersOf(topic, shares);
+    const left = keysOf(topic);
+    for (const [index, { partitions }] of readers.entries()) {
+      partitions.push(...left.splice(0, quotaOf(index, readers.length, topic.partitionCount)));
+    }
+  }
+  return shares;
+};
+
+/** Gives all members about the same number of partitions, and moves few. */
+const uniform: Assignor = (members, topics) => {
+  const shares = emptyShares(inHashOrder(members));
+  const [first] = members;
+  if (members.every((member) => areSame(member.topics, first?.topics ?? member.topics))) {
+    fillQuotas(shares, topics.flatMap(keysOf));
+  } else balance(shares, topics);
+  return shares;
+};
+
+/** By the names that members ask for. */
+export const ASSIGNORS: Readonly<Record<AssignorName, Assignor>> = { uniform, range };
+
+/** For equal subscriptions. Each member keeps its lowest partitions, up to its quota. */
+function fillQuotas(shares: readonly Share<Subscriber>[], all: readonly string[]): void {
+  const taken = new Set(shares.flatMap(({ member }) => [...member.target]));
+  const free = all.filter((key) => !taken.has(key));
+  const quota = (index: number): number => quotaOf(index, shares.length, all.length);
+  for (const [index, { member, partitions }] of shares.entries()) {
+    partitions.push(...all.filter((key) => member.target.has(key)));
+    free.push(...partitions.splice(quota(index)));
+  }
+  for (const [index, { partitions }] of shares.entries()) {
+    partitions.push(...free.splice(0, quota(index) - partitions.length));
+  }
+}
+
+/** For unequal subscriptions. It ends, because each move brings two members closer together. */
+function balance(shares: readonly Share<Subscriber>[], topics: readonly SubscribedTopic[]): void {
+  const places = topics.flatMap((topic) => {
+    const readers = readersOf(topic, shares);
+    return keysOf(topic).map((key) => {
+      const owner = readers.find(({ member }) => member.target.has(key));
+      owner?.partitions.push(key);
+      return { key, readers, owner };
+    });
+  });
+  // Free partitions come first: they may make moves unnecessary.
+  places.sort((a, b) => Number(a.owner !== undefined) - Number(b.owner !== undefined));
+  for (let hasMoved = true; hasMoved;) {
+    hasMoved = false;
+    for (const place of places) {
+      const { key, readers, owner } = place;
+      const poorest = readers.reduce((a, b) => (b.partitions.length < a.partitions.length ? b : a));
+      if (owner !== undefined && owner.partitions.length <= poorest.partitions.length + 1) continue;
+      owner?.partitions.splice(owner.partitions.indexOf(key), 1);
+      poorest.partitions.push(key);
+      place.owner = poorest;
+      hasMoved = true;
+    }
+  }
+}
+
+/** Kafka's order, which decides who gets a partition more than the others. */
+function inHashOrder<M extends Subscriber>(members: readonly M[]): M[] {
+  const ids = new HashOrder(INITIAL_BUCKETS);
+  for (const { id } of members) ids.add(id);
+  const byId = new Map(members.map((member) => [member.id, member]));
+  return ids.values().flatMap((id) => byId.get(id) ?? []);
+}
+
+function emptyShares<M>(members: readonly M[]): Share<M>[] {
+  return members.map((member) => ({ member, partitions: [] }));
+}
+
+function readersOf<S extends Share<Subscriber>>({ name }: SubscribedTopic, shares: readonly S[]): S[] {
+  return shares.filter(({ member }) => member.topics.has(name));
+}
+
+function keysOf({ topicId, partitionCount }: SubscribedTopic): string[] {
+  return Array.from({ length: partitionCount }, (_, partition) => keyOf(topicId, partition));
+}
+
+/** The first members get the remainder. */
+function quotaOf(index: number, members: number, partitions: number): number {
+  return Math.floor(partitions / members) + Number(index < partitions % members);
+}

@@ -1,0 +1,139 @@
+/*
+ * How a group of the protocol of KIP-848 responds to classic members. There is no leader and nobody waits for the others:
+ * a member's generation is its own epoch, and each JoinGroup is one step towards its target.
+ */
+import { decodeSubscription } from '../../../../kafka/protocol/consumerProtocol';
+import {
+  ILLEGAL_GENERATION,
+  INCONSISTENT_GROUP_PROTOCOL,
+  MEMBER_ID_REQUIRED,
+  NONE,
+  REBALANCE_IN_PROGRESS,
+  UNKNOWN_MEMBER_ID,
+  UNKNOWN_SERVER_ERROR,
+} from '../../protocol/errorCodes';
+import type { GroupCoordinator } from '../GroupCoordinator';
+import type { JoinRequest } from '../GroupMember';
+import { type JoinResult, refusedJoin, refusedSync, type SyncResult } from '../memberResults';
+import type { MemberIdentity } from '../Roster';
+import { assignmentBytes, decodedOrNull } from './classicBytes';
+import type { ConsumerGroup } from './ConsumerGroup';
+import { ConsumerMember } from './ConsumerMember';
+import { partitionsNamed } from './Partitions';
+import { Refusal } from './Refusal';
+
+interface GenerationRequest extends MemberIdentity {
+  readonly generationId: number;
+}
+
+export function joinAsClassic(group: ConsumerGroup, body: JoinRequest, groups: GroupCoordinator): JoinResult {
+  const refused = (errorCode: number, memberId = ''): JoinResult =>
+    refusedJoin(groups.traits, memberId, errorCode);
+  const id = body.memberId === '' ? groups.newConsumerId() : body.memberId;
+  const ifFull = group.refusalIfFull(id);
+  if (ifFull !== null) return refused(ifFull.errorCode);
+  const [first, ...others] = body.protocols;
+  if (first === undefined || !isSupported(group, body)) return refused(INCONSISTENT_GROUP_PROTOCOL);
+  if (body.memberId === '' && body.mustKnowMemberId) return refused(MEMBER_ID_REQUIRED, id);
+  const member = joiningMember(group, id, body);
+  if (member instanceof Refusal) return refused(member.errorCode);
+  const subscription = decodedOrNull(decodeSubscription, first.metadata);
+  if (subscription === null) return refused(UNKNOWN_SERVER_ERROR);
+
+  const replacesNewProtocol =
+    body.groupInstanceId !== null && member.instanceId !== null && member.classic === null;
+  if (member.id !== id) group.handOver(member, id);
+  member.instanceId = body.groupInstanceId ?? member.instanceId;
+  member.clientId = body.clientId ?? '';
+  member.clientHost = body.clientHost;
+  member.rebalanceTimeoutMs = body.rebalanceTimeoutMs;
+  member.classic = { sessionTimeoutMs: body.sessionTimeoutMs, protocols: [first, ...others] };
+  group.update(member, new Set(subscription.topics), partitionsNamed(subscription.owned, group.knownTopics));
+  member.deadlines.join.stop();
+  group.removeAfter(member, 'sync', member.rebalanceTimeoutMs);
+  if (replacesNewProtocol && group.shouldBeClassic) groups.downgrade(group);
+  return {
+    errorCode: NONE,
+    generationId: member.epoch,
+    protocolType: group.protocolType,
+    protocolName: first.name,
+    leader: '',
+    skipAssignment: false,
+    memberId: id,
+    members: [],
+  };
+}
+
+/** The classic members need a protocol in common, for the day when the group becomes classic again. */
+function isSupported({ protocolType, members }: ConsumerGroup, body: JoinRequest): boolean {
+  const isCommon = (name: string): boolean =>
+    members.every(({ classic }) => classic?.protocols.some((protocol) => protocol.name === name) ?? true);
+  return body.protocolType === protocolType && body.protocols.some(({ name }) => isCommon(name));
+}
+
+/** A dynamic member may join with any id. A static one without an id takes the place of its predecessor. */
+function joiningMember(group: ConsumerGroup, id: string, body: JoinRequest): ConsumerMember | Refusal {
+  if (body.groupInstanceId !== null && body.memberId !== '') return group.identify(body);
+  return group.staticMember(body.groupInstanceId) ?? group.get(id) ?? new ConsumerMember(id);
+}
+
+export function syncAsClassic(
+  group: ConsumerGroup,
+  body: GenerationRequest & Pick<SyncResult, 'protocolType' | 'protocolName'>,
+): SyncResult {
+  const member = currentMember(group, body);
+  if (member instanceof Refusal) return refusedSync(member.errorCode);
+  const { protocolType, protocolName } = body;
+  const isOtherType = protocolType !== null && protocolType !== group.protocolType;
+  const isOtherName = protocolName !== null && protocolName !== member.classic?.protocols[0].name;
+  if (isOtherType || isOtherName) return refusedSync(INCONSISTENT_GROUP_PROTOCOL);
+  // A member that has to release partitions stays in its old epoch, and must learn which ones.
+  if (member.epoch < group.epoch && member.state !== 'revoking') return refusedSync(askToJoin(group, member));
+  member.deadlines.sync.stop();
+  group.keepAlive(member);
+  return {
+    errorCode: NONE,
+    protocolType,
+    protocolName,
+    assignment: assignmentBytes(group, member, member.assigned),
+  };
+}
+
+/** Returns the error code. */
+export function heartbeatAsClassic(group: ConsumerGroup, body: GenerationRequest): number {
+  const member = currentMember(group, body);
+  if (member instanceof Refusal) return member.errorCode;
+  group.keepAlive(member);
+  const hasNextStep =
+    member.epoch < group.epoch ||
+    member.state === 'revoking' ||
+    (member.state === 'waiting' && isTargetFree(group, member));
+  return hasNextStep ? askToJoin(group, member) : NONE;
+}
+
+/** Returns an error code for each of them. Members of both protocols can be removed like this, static ones without their id. */
+export function leaveAsClassic(group: ConsumerGroup, identities: readonly MemberIdentity[]): number[] {
+  const found = identities.map((identity) => {
+    const byInstanceId = identity.memberId === '' ? group.staticMember(identity.groupInstanceId) : undefined;
+    return byInstanceId ?? group.identify(identity);
+  });
+  group.remove(found.filter((one) => one instanceof ConsumerMember));
+  return found.map((one) => (one instanceof Refusal ? one.errorCode : NONE));
+}
+
+function currentMember(group: ConsumerGroup, body: GenerationRequest): ConsumerMember | Refusal {
+  const member = group.identify(body);
+  if (member instanceof Refusal) return member;
+  if (member.classic === null) return new Refusal(UNKNOWN_MEMBER_ID);
+  return body.generationId === member.epoch ? member : new Refusal(ILLEGAL_GENERATION);
+}
+
+function isTargetFree({ held }: ConsumerGroup, { target, assigned }: ConsumerMember): boolean {
+  return [...target].every((key) => assigned.has(key) || !held.has(key));
+}
+
+/** Returns the error code. The member's time runs from the first time that it is asked. */
+function askToJoin(group: ConsumerGroup, member: ConsumerMember): number {
+  if (!member.deadlines.join.isRunning) group.removeAfter(member, 'join', member.rebalanceTimeoutMs);
+  return REBALANCE_IN_PROGRESS;
+}

@@ -1,0 +1,45 @@
+/*
+ * DescribeConfigs: versions 1 to 4, only in Kafka 4 and only for groups. Each group has the brokers' settings.
+ * Leaves out: other resources, which are refused; the settings of share groups, documentation, authorization and quotas.
+ */
+import { DESCRIBE_CONFIGS, GROUP_RESOURCE } from '../../../kafka/protocol/describeConfigs';
+import type { Api } from '../protocol/Api';
+import { INVALID_REQUEST } from '../protocol/errorCodes';
+import { ONLY_IN_4 } from '../protocol/Generation';
+import { requestHandler } from './RequestHandler';
+
+export const describeConfigs = {
+  ...DESCRIBE_CONFIGS,
+  oldest: { '4': 1 },
+  newest: { ...ONLY_IN_4, '4': 4 },
+} satisfies Api<unknown, never>;
+
+/** The brokers' properties have the prefix "group.". */
+const GROUP_SETTINGS = ['consumer.session.timeout.ms', 'consumer.heartbeat.interval.ms'];
+const SOURCE_DEFAULT = 5;
+const TYPE_INT = 3;
+
+export const describeConfigsHandler = requestHandler(describeConfigs, {
+  respond: ({ resources }, { cluster }) => ({
+    results: resources.map(({ configurationKeys, ...resource }) => {
+      const refused = (errorMessage: string) => ({ ...resource, errorCode: INVALID_REQUEST, errorMessage });
+      if (resource.resourceType !== GROUP_RESOURCE) return refused('Embedded brokers describe only groups.');
+      if (resource.resourceName === '') return refused('The group has no name.');
+      const wanted = configurationKeys ?? [];
+      const names = GROUP_SETTINGS.filter((name) => wanted.length === 0 || wanted.includes(name));
+      return {
+        ...resource,
+        configs: names.map((name) => ({
+          name,
+          value: cluster.property(`group.${name}`),
+          configSource: SOURCE_DEFAULT,
+          configType: TYPE_INT,
+        })),
+      };
+    }),
+  }),
+
+  fail: ({ resources }, errorCode) => ({
+    results: resources.map(({ resourceType, resourceName }) => ({ errorCode, resourceType, resourceName })),
+  }),
+});
