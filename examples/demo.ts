@@ -1,19 +1,22 @@
 /**
  * Shows how the members of a group share a topic on an embedded cluster, or with --migrate how they move to the brokers'
- * coordinator. It checks each claim that it prints, needs only Node, and leaves no files or processes behind, even after
- * Ctrl-C.
+ * coordinator, or with --page the page of `zkconsumer monitor`. It checks each claim that it prints, needs only Node, and
+ * leaves no files or processes behind, even after Ctrl-C.
  */
 import { parseArgs } from 'node:util';
 
 import { DemoGroup } from './demo/DemoGroup';
 import { tellMigration } from './demo/migrationSteps';
+import { tellPage } from './demo/pageSteps';
 import { Screen } from './demo/Screen';
+import { Shop } from './demo/Shop';
 import { tell } from './demo/steps';
 
 const HELP = `Runs a consumer group on an embedded cluster, and checks each claim that it prints.
 
   npm run demo                 members share a topic, crash and leave
   npm run demo -- --migrate    a running group moves from ZooKeeper to the coordinator, and back
+  npm run demo -- --page       five groups on the page of zkconsumer monitor, until Ctrl-C
   npm run demo -- --help       print this text
 `;
 
@@ -21,19 +24,27 @@ async function main(): Promise<void> {
   let options;
   try {
     options = parseArgs({
-      options: { migrate: { type: 'boolean' }, help: { type: 'boolean', short: 'h' } },
+      options: {
+        migrate: { type: 'boolean' },
+        page: { type: 'boolean' },
+        help: { type: 'boolean', short: 'h' },
+      },
     }).values;
+    if (options.migrate && options.page) throw new Error('Give --migrate or --page, not both');
   } catch (error) {
     process.stderr.write(`${messageOf(error)}\n\n${HELP}`);
     process.exitCode = 2;
     return;
   }
   if (options.help) process.stdout.write(HELP);
-  else await run(options.migrate ? tellMigration : tell);
+  else if (options.page) await run(new Shop(), tellPage);
+  else await run(new DemoGroup(), options.migrate ? tellMigration : tell);
 }
 
-async function run(steps: (group: DemoGroup, screen: Screen) => Promise<void>): Promise<void> {
-  const group = new DemoGroup();
+async function run<Stage extends { stop(): Promise<void> }>(
+  stage: Stage,
+  steps: (stage: Stage, screen: Screen) => Promise<void>,
+): Promise<void> {
   const screen = new Screen(process.stdout);
   const interrupted = new Promise<number>((resolve) => {
     process.on('SIGINT', () => resolve(130));
@@ -42,7 +53,7 @@ async function run(steps: (group: DemoGroup, screen: Screen) => Promise<void>): 
     process.stdout.on('error', () => resolve(1));
   });
   try {
-    const end = await Promise.race([steps(group, screen), interrupted]);
+    const end = await Promise.race([steps(stage, screen), interrupted]);
     screen.still();
     if (end !== undefined) console.error('\nInterrupted: stopping everything.');
     process.exitCode = end ?? 0;
@@ -51,7 +62,7 @@ async function run(steps: (group: DemoGroup, screen: Screen) => Promise<void>): 
     console.error(`\nThe demo failed. ${messageOf(error)}`);
     process.exitCode = 1;
   } finally {
-    await group.stop();
+    await stage.stop();
   }
   // After an interruption, a step may still be waiting for something that will never happen.
   if (process.exitCode !== 0) process.exit();

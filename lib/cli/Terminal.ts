@@ -87,9 +87,10 @@ export class Terminal {
     this.#stderr.write(`${wrapped(printable(line), widthOf(this.#stderr)).join('\n')}\n`);
   }
 
-  noteErrors(errors: readonly string[]): void {
+  noteErrors(errors: readonly string[], fullList = '--json'): void {
     for (const error of errors.slice(0, MAX_NOTES)) this.note(`Error: ${error}`);
-    if (errors.length > MAX_NOTES) this.note(`... and ${errors.length - MAX_NOTES} more; --json lists all.`);
+    if (errors.length > MAX_NOTES)
+      this.note(`... and ${errors.length - MAX_NOTES} more; ${fullList} lists all.`);
   }
 
   /** Shows the progress until there is output. */

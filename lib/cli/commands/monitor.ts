@@ -120,6 +120,9 @@ function withPort(host: string, port: number): string {
 /** An error that lasts is noted once. */
 function noteChanges(before: readonly string[], errors: readonly string[], { terminal }: Invocation): void {
   const known = new Set(before);
-  terminal.noteErrors(errors.filter((error) => !known.has(error)));
+  terminal.noteErrors(
+    errors.filter((error) => !known.has(error)),
+    '/api/groups',
+  );
   if (errors.length === 0 && before.length > 0) terminal.note('All figures are up to date again.');
 }

@@ -1,5 +1,5 @@
 import { ExampleProcess } from '../../../examples/demo/ExampleProcess';
-import { withDeadline } from '../../support/waitFor';
+import { waitFor, withDeadline } from '../../support/waitFor';
 
 /** Longer than the limit of any step, whose error says more. */
 const LIMIT_MS = 110_000;
@@ -34,6 +34,26 @@ describe('the demo', () => {
         '8. The producer stops: has every message arrived once?',
       ]);
       expect(stdout.join('\n')).toMatch(/produced ([1-9]\d*), received \1: 0 lost, 0 repeated/);
+    },
+    LIMIT_MS + 10_000,
+  );
+
+  it(
+    'serves the page with --page, until Ctrl-C',
+    async () => {
+      const run = new ExampleProcess('demo.ts', ['--page']);
+      try {
+        await waitFor(() => run.hasExited || run.stdout.at(-1)?.endsWith('Ctrl-C ends the demo.'), {
+          description: 'the last claim',
+          timeoutMs: LIMIT_MS,
+        });
+        expect(run.stderr).toEqual([]);
+        const [, url = ''] = /^Open (\S+)$/m.exec(run.stdout.join('\n')) ?? [];
+        expect(await (await fetch(url)).text()).toContain('<title>');
+        expect(await withDeadline(run.end('SIGINT'), LIMIT_MS, 'end of the demo')).toBe(130);
+      } finally {
+        await run.end('SIGKILL');
+      }
     },
     LIMIT_MS + 10_000,
   );

@@ -1,0 +1,126 @@
+import { PassThrough } from 'node:stream';
+import { setTimeout as sleep } from 'node:timers/promises';
+
+import { ZookeeperConsumerConnector, type ConnectorConfig } from '../../lib';
+import { runCommandLine } from '../../lib/cli/runCommandLine';
+import { delay } from '../../lib/common/delay';
+import { EmbeddedCluster } from '../../lib/testing';
+import { waitFor } from '../../spec/support/waitFor';
+
+const TOPICS = { orders: 12, payments: 6, clicks: 8 };
+const TICK_MS = 100;
+const MESSAGES_PER_TICK = 5;
+
+type Topic = keyof typeof TOPICS;
+
+export interface Team {
+  readonly group: string;
+  readonly membership: NonNullable<ConnectorConfig['group.membership']>;
+  readonly topic: Topic;
+  /** How long a member needs for a message. Each topic gets one every 20 ms. */
+  readonly workMs: number;
+}
+
+/** The cluster, the members and the monitor of `--page`, all in this process. */
+export class Shop {
+  readonly #cluster = EmbeddedCluster.start({ kafka: '3.9', brokers: 3, topics: TOPICS });
+  readonly #stopping = new AbortController();
+  readonly #members = new Set<ZookeeperConsumerConnector>();
+  readonly #work: Promise<unknown>[] = [];
+  #produced = 0;
+  #fail: (error: unknown) => void = () => undefined;
+  /** Rejects when something that runs in the background fails. */
+  readonly failure = new Promise<never>((_, reject) => (this.#fail = reject));
+
+  get signal(): AbortSignal {
+    return this.#stopping.signal;
+  }
+
+  /** Writes messages as if they had arrived one by one until now. */
+  async produce(topic: Topic, count: number): Promise<void> {
+    const first = this.#produced;
+    this.#produced += count;
+    (await this.#cluster).produce(
+      topic,
+      Array.from({ length: count }, (_, n) => ({
+        partition: Math.floor(Math.random() * TOPICS[topic]),
+        value: String(first + n),
+        timestampMs: Date.now() - ((count - n) * TICK_MS) / MESSAGES_PER_TICK,
+      })),
+    );
+  }
+
+  keepProducing(): void {
+    const loop = async (): Promise<void> => {
+      while (!this.signal.aborted) {
+        for (const topic of Object.keys(TOPICS) as Topic[]) await this.produce(topic, MESSAGES_PER_TICK);
+        await delay(TICK_MS, this.signal);
+      }
+    };
+    this.#watch(loop());
+  }
+
+  /** Starts a member. Resolves with the function that stops it. */
+  async join({ group, membership, topic, workMs }: Team, name: string): Promise<() => Promise<void>> {
+    const { zookeeperConnect, bootstrapServers } = await this.#cluster;
+    this.signal.throwIfAborted();
+    const connector = new ZookeeperConsumerConnector(
+      {
+        'group.id': group,
+        'group.membership': membership,
+        'client.id': name,
+        'auto.offset.reset': 'smallest',
+        'auto.commit.interval.ms': 1000,
+        ...(membership !== 'coordinator' && { 'zookeeper.connect': zookeeperConnect, 'consumer.id': name }),
+        ...(membership !== 'zookeeper' && {
+          'bootstrap.servers': bootstrapServers,
+          'heartbeat.interval.ms': 500,
+        }),
+      },
+      { logger: null },
+    );
+    this.#members.add(connector);
+    const [stream] = (await connector.createMessageStreams({ [topic]: 1 })).get(topic) ?? [];
+    stream?.forEach(() => (workMs > 0 ? sleep(workMs) : undefined)).catch(this.#fail);
+    return async () => {
+      await connector.shutdown();
+      this.#members.delete(connector);
+    };
+  }
+
+  /** Runs `zkconsumer monitor`. Resolves with its arguments and the address that it prints. */
+  async monitor(): Promise<{ readonly args: readonly string[]; readonly url: string }> {
+    const args = [
+      'monitor',
+      '--zookeeper',
+      (await this.#cluster).zookeeperConnect,
+      '--port',
+      '0',
+      '--interval',
+      '1',
+    ];
+    const stdout = new PassThrough({ encoding: 'utf8' });
+    this.#watch(
+      runCommandLine(args, { stdin: new PassThrough(), stdout, stderr: process.stderr }, this.signal).then(
+        (code) => {
+          if (!this.signal.aborted) throw new Error(`The monitor has exited with ${code}.`);
+        },
+      ),
+    );
+    const line = await waitFor(() => stdout.read() as string | null, {
+      description: 'the address of the page',
+    });
+    return { args, url: line.trim() };
+  }
+
+  /** Stops everything that was started. Can be called at any time. */
+  async stop(): Promise<void> {
+    this.#stopping.abort();
+    await Promise.allSettled([...this.#work, ...Array.from(this.#members, (member) => member.shutdown())]);
+    await (await this.#cluster.catch(() => null))?.stop();
+  }
+
+  #watch(work: Promise<unknown>): void {
+    this.#work.push(work.catch(this.#fail));
+  }
+}

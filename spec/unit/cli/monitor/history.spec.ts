@@ -1,0 +1,274 @@
+import { Writable } from 'node:stream';
+
+import type { GroupDescription, PartitionDescription } from '../../../../lib/admin';
+import type { GroupReport, Survey } from '../../../../lib/admin/survey';
+import { Board } from '../../../../lib/cli/monitor/Board';
+import { EventStreams } from '../../../../lib/cli/monitor/EventStreams';
+import { sharesOf, type GroupView } from '../../../../lib/cli/monitor/views';
+import { ConnectorError } from '../../../../lib/common/errors';
+
+const MINUTE_MS = 60_000;
+const INTERVAL_MS = 5_000;
+
+let board: Board;
+beforeEach(() => {
+  jest.useFakeTimers({ doNotFake: ['nextTick', 'setImmediate'] });
+  board = new Board({ cluster: 'zk:2181', intervalMs: INTERVAL_MS });
+});
+afterEach(() => jest.useRealTimers());
+
+const FIGURES = { group: 'g', lag: 0, lagSeconds: null, trend: null };
+
+function row(partition: number, fields: Partial<PartitionDescription> = {}): PartitionDescription {
+  const offsets = { currentOffset: 0, logEndOffset: 0, store: 'zookeeper' } as const;
+  return {
+    ...FIGURES,
+    ...offsets,
+    topic: 't',
+    partition,
+    owner: null,
+    stillSeconds: null,
+    marks: [],
+    error: null,
+    ...fields,
+  };
+}
+
+function report(fields: Partial<GroupDescription>, sources: Partial<GroupReport> = {}): GroupReport {
+  const description: GroupDescription = {
+    ...FIGURES,
+    kind: 'zookeeper',
+    protocol: null,
+    migrationPhase: null,
+    state: 'Stable',
+    members: 0,
+    countedPartitions: 1,
+    isLagComplete: true,
+    storesDiffer: false,
+    consumers: [],
+    partitions: [row(0, { lag: fields.lag ?? 0 })],
+    errors: [],
+    ...fields,
+  };
+  const verification = { assignor: null, findings: [] };
+  return { description, verification, topics: ['t'], sources: ['zookeeper', 'logs'], silent: [], ...sources };
+}
+
+/** A round, after a pause. */
+function round(reports: readonly GroupReport[], pauseMs = INTERVAL_MS, fields: Partial<Survey> = {}): void {
+  jest.advanceTimersByTime(pauseMs);
+  board.update({
+    atMs: Date.now(),
+    reports,
+    unlisted: [],
+    errors: [],
+    brokers: 1,
+    partitionCounts: new Map(),
+    ...fields,
+  });
+}
+
+function view(): GroupView {
+  const found = board.groupView('g');
+  if (found?.exists !== true) throw new Error('the group is missing');
+  return found;
+}
+
+/** A report in which these members own the partitions 0, 1, 2, ... */
+function ownedBy(owners: readonly (string | null)[], sources: Partial<GroupReport> = {}): GroupReport {
+  const ids = new Set(owners.filter((owner) => owner !== null));
+  return report(
+    {
+      consumers: Array.from(ids, (consumerId) => ({ consumerId, clientId: null, host: null })),
+      partitions: owners.map((owner, n) => row(n, { owner })),
+    },
+    sources,
+  );
+}
+
+describe('the curves', () => {
+  it('have a point for each of the first rounds', () => {
+    for (const lag of [3, 0, 7]) round([report({ lag })]);
+    expect(view().history).toEqual({ endMs: Date.now(), stepMs: 5_000, lags: [3, 0, 7] });
+  });
+
+  it('grow to one hour, with the largest lag of each step', () => {
+    for (let n = 0; n < 2 * 720; n += 1) round([report({ lag: n })]);
+    const { history, axis, summary, partitions } = view();
+    expect([history.stepMs, axis.stepMs]).toEqual([10_000, MINUTE_MS]);
+    expect(history.lags).toEqual(Array.from({ length: 360 }, (_, n) => 721 + 2 * n));
+    expect(summary.curve[0]).toBe(1439);
+    expect(sharesOf(summary.curve)).toEqual(
+      Array.from({ length: 60 }, (_, n) => expect.closeTo((731 + 12 * n) / 1439, 1) as number),
+    );
+    expect(partitions[0]?.at(-1)).toEqual(summary.curve);
+  });
+
+  it('keep a short peak when their steps double', () => {
+    for (let n = 0; n < 400; n += 1) round([report({ lag: n === 4 ? 9 : 1 })]);
+    expect(view().history.lags.slice(0, 4)).toEqual([1, 1, 9, 1]);
+  });
+
+  it('have gaps before a group appears and where rounds failed, but not after a slow round', () => {
+    round([]);
+    round([report({ lag: 1 })]);
+    round([report({ lag: 2 })], 2 * INTERVAL_MS);
+    board.update(new ConnectorError('BROKER_UNREACHABLE', 'away'));
+    round([report({ lag: 3 })], 2 * INTERVAL_MS);
+    expect(view().history.lags).toEqual([null, 1, 2, 2, null, 3]);
+  });
+
+  it('start again after an outage of more than an hour', () => {
+    round([report({ lag: 1 })]);
+    board.update(new ConnectorError('BROKER_UNREACHABLE', 'away'));
+    round([report({ lag: 2 })], 90 * MINUTE_MS);
+    expect(view().history.lags).toEqual([...Array<null>(359).fill(null), 2]);
+  });
+});
+
+it.each([
+  [0, null, 0],
+  [100, -8, 13],
+  [100, 0, null],
+  [100, 5, null],
+  [null, null, null],
+])('with a lag of %s and a trend of %s, the time to catch up is %s', (lag, trend, seconds) => {
+  round([report({ lag, trend })]);
+  expect(view().summary.catchUpSeconds).toBe(seconds);
+});
+
+it('lists unowned and stalled partitions first, and finds the member of a thread', () => {
+  const partitions = [
+    row(0, { lag: 5, owner: 'a-0' }),
+    row(1, { lag: 9, owner: 'a-1' }),
+    row(2, { lag: 1, marks: ['unowned'] }),
+    row(3, { lag: 2, owner: 'gone-0', marks: ['standing-still'] }),
+  ];
+  round([report({ partitions, consumers: [{ consumerId: 'a', clientId: null, host: null }] })]);
+  expect(view()).toMatchObject({
+    summary: { unowned: 1, stalled: 1 },
+    owners: [{ member: 0 }, { member: 0 }, { member: null }],
+  });
+  expect(view().partitions.map(([, partition, owner]) => [partition, owner])).toEqual([
+    [3, 2],
+    [2, null],
+    [1, 1],
+    [0, 0],
+  ]);
+});
+
+it('keeps a group that cannot be read for an hour, but not one that is gone from the other side', () => {
+  round([report({ lag: 4 }), report({ group: 'deleted' }, { sources: ['kafka', 'logs'] })]);
+  const readAtMs = Date.now();
+  const outage = { unlisted: ['zookeeper'], errors: ['ZooKeeper is away'] } as const;
+  round([], 59 * MINUTE_MS, outage);
+  expect(board.groupsView()?.groups).toMatchObject([{ group: 'g', lag: 4, staleSinceMs: readAtMs }]);
+  expect([view().errors, view().history.lags.at(-1)]).toEqual([outage.errors, null]);
+  round([], MINUTE_MS, outage);
+  expect(board.groupsView()?.groups).toEqual([]);
+});
+
+describe('the changes of owners', () => {
+  it('say who came and went, and what moved, for an hour', () => {
+    round([ownedBy(['a', 'a', 'a', 'a', 'a'])]);
+    round([ownedBy(['b', 'b', 'b', 'a', 'b'])]);
+    round([ownedBy(['b', 'b', 'b', null, 'b'])], MINUTE_MS);
+    const atMs = Date.now();
+    round([ownedBy(['b', 'b', 'b', null, 'b'])]);
+    const last = {
+      atMs,
+      joined: [],
+      left: ['a'],
+      moves: [{ from: 'a', to: null, topic: 't', partitions: '3' }],
+      omitted: 0,
+    };
+    expect(view().changes).toEqual([
+      last,
+      {
+        atMs: atMs - MINUTE_MS,
+        joined: ['b'],
+        left: [],
+        moves: [{ from: 'a', to: 'b', topic: 't', partitions: '0-2, 4' }],
+        omitted: 0,
+      },
+    ]);
+    round([ownedBy(['b', 'b', 'b', null, 'b'])], 59 * MINUTE_MS);
+    expect(view().changes).toEqual([last]);
+  });
+
+  it('do not include members that were only out of sight', () => {
+    round([ownedBy([null], { sources: ['kafka', 'logs'], silent: ['zookeeper'] })]);
+    round([ownedBy(['a'], { sources: ['zookeeper', 'kafka', 'logs'] })]);
+    expect(view().changes).toEqual([]);
+  });
+
+  it('stay within their room in a large group that never rests', () => {
+    for (let turn = 0; turn < 20; turn += 1)
+      round([ownedBy(Array.from({ length: 500 }, (_, n) => `member-${turn}-${n}`))]);
+    const { changes } = view();
+    expect(JSON.stringify(changes).length).toBeLessThan(20_100);
+    expect(changes[0]?.atMs).toBe(Date.now());
+    expect(
+      changes.map(({ joined, left, moves, omitted }) => joined.length + left.length + moves.length + omitted),
+    ).toEqual(changes.map(() => 1500));
+  });
+});
+
+describe('the events', () => {
+  let streams: EventStreams;
+  beforeEach(() => (streams = new EventStreams(board)));
+  afterEach(() => streams.close());
+
+  /** A page that takes nothing while it is corked. */
+  function openPage(): { readonly output: Writable; readonly taken: () => string } {
+    let taken = '';
+    const output = new Writable({
+      write(chunk: Buffer, _, done) {
+        taken += chunk.toString();
+        done();
+      },
+    });
+    streams.open(output, null);
+    return { output, taken: () => taken };
+  }
+
+  async function publish(lag: number): Promise<void> {
+    await new Promise(setImmediate);
+    round([report({ lag })], 1000);
+    streams.publish(true);
+    await new Promise(setImmediate);
+  }
+
+  const lagsIn = (text: string): number[] =>
+    Array.from(text.matchAll(/"lag":(\d+)/g), ([, lag]) => Number(lag));
+
+  it('do not queue up for a slow page, which gets the latest view when it is ready', async () => {
+    const [slow, quick] = [openPage(), openPage()];
+    slow.output.cork();
+    await publish(1);
+    const queued = slow.output.writableLength;
+    for (const lag of [2, 3, 4]) await publish(lag);
+    expect(slow.output.writableLength).toBe(queued);
+    slow.output.uncork();
+    await new Promise(setImmediate);
+    expect([lagsIn(slow.taken()), lagsIn(quick.taken())]).toEqual([
+      [1, 4],
+      [1, 2, 3, 4],
+    ]);
+  });
+
+  it('end for a page that takes nothing for a minute', async () => {
+    const [stuck, quick] = [openPage(), openPage()];
+    stuck.output.cork();
+    for (let lag = 0; lag <= 60; lag += 1) await publish(lag);
+    expect([stuck.output.destroyed, quick.output.destroyed]).toEqual([true, false]);
+  });
+
+  it('tell the time between rounds, without repeating the view', async () => {
+    const page = openPage();
+    await publish(1);
+    const before = page.taken().length;
+    jest.advanceTimersByTime(4_000);
+    expect(page.taken().slice(before)).toBe(`event: status\ndata: ${JSON.stringify(board.status())}\n\n`);
+  });
+});
