@@ -1,7 +1,7 @@
 import { PassThrough } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';
 
-import { ZookeeperConsumerConnector, type ConnectorConfig } from '../../lib';
+import { ZookeeperConsumerConnector } from '../../lib';
 import { runCommandLine } from '../../lib/cli/runCommandLine';
 import { delay } from '../../lib/common/delay';
 import { EmbeddedCluster } from '../../lib/testing';
@@ -15,7 +15,7 @@ type Topic = keyof typeof TOPICS;
 
 export interface Team {
   readonly group: string;
-  readonly membership: NonNullable<ConnectorConfig['group.membership']>;
+  readonly membership: 'zookeeper' | 'coordinator' | 'migrating';
   readonly topic: Topic;
   /** How long a member needs for a message. Each topic gets one every 20 ms. */
   readonly workMs: number;
@@ -71,11 +71,9 @@ export class Shop {
         'client.id': name,
         'auto.offset.reset': 'smallest',
         'auto.commit.interval.ms': 1000,
-        ...(membership !== 'coordinator' && { 'zookeeper.connect': zookeeperConnect, 'consumer.id': name }),
-        ...(membership !== 'zookeeper' && {
-          'bootstrap.servers': bootstrapServers,
-          'heartbeat.interval.ms': 500,
-        }),
+        'zookeeper.connect': zookeeperConnect,
+        'bootstrap.servers': bootstrapServers,
+        'consumer.id': name,
       },
       { logger: null },
     );

@@ -2,12 +2,12 @@ import { lookup } from 'node:dns/promises';
 import { isIPv6 } from 'node:net';
 import { hostname } from 'node:os';
 
-import { ConnectorError } from '../../common/errors';
 import { errorCode, errorText } from '../../common/errorText';
 import { excerpt } from '../../common/excerpt';
 import { EXIT, type Command, type Invocation } from '../Command';
 import { loadAssets } from '../monitor/assets';
 import { Board } from '../monitor/Board';
+import { ErrorNotes } from '../monitor/ErrorNotes';
 import { Gate, isLoopback } from '../monitor/Gate';
 import { MonitorServer } from '../monitor/MonitorServer';
 import { loadPassword, PASSWORD_VARIABLE } from '../monitor/password';
@@ -51,13 +51,10 @@ export const monitor: Command = {
     try {
       const url = `http://${withPort(WILDCARDS.get(address) ?? host, await listen(server, address, port))}`;
       await (values.json ? terminal.printJson({ url }) : terminal.print([url]));
-      let noted: readonly string[] = [];
+      const notes = new ErrorNotes(terminal);
       for await (const result of rounds) {
         server.publish(result);
-        // The watch logs a failed round itself.
-        const errors = ConnectorError.is(result) ? [result.message] : result.errors;
-        if (!ConnectorError.is(result)) noteChanges(noted, errors, invocation);
-        noted = errors;
+        notes.update(result);
       }
       return EXIT.ok;
     } finally {
@@ -115,14 +112,4 @@ async function listen(server: MonitorServer, address: string, port: number): Pro
 
 function withPort(host: string, port: number): string {
   return `${isIPv6(host) ? `[${host}]` : host}:${port}`;
-}
-
-/** An error that lasts is noted once. */
-function noteChanges(before: readonly string[], errors: readonly string[], { terminal }: Invocation): void {
-  const known = new Set(before);
-  terminal.noteErrors(
-    errors.filter((error) => !known.has(error)),
-    '/api/groups',
-  );
-  if (errors.length === 0 && before.length > 0) terminal.note('All figures are up to date again.');
 }

@@ -1,10 +1,12 @@
-import { Writable } from 'node:stream';
+import { PassThrough, Writable } from 'node:stream';
 
 import type { GroupDescription, PartitionDescription } from '../../../../lib/admin';
 import type { GroupReport, Survey } from '../../../../lib/admin/survey';
 import { Board } from '../../../../lib/cli/monitor/Board';
+import { ErrorNotes } from '../../../../lib/cli/monitor/ErrorNotes';
 import { EventStreams } from '../../../../lib/cli/monitor/EventStreams';
 import { sharesOf, type GroupView } from '../../../../lib/cli/monitor/views';
+import { Terminal } from '../../../../lib/cli/Terminal';
 import { ConnectorError } from '../../../../lib/common/errors';
 
 const MINUTE_MS = 60_000;
@@ -212,6 +214,23 @@ describe('the changes of owners', () => {
       changes.map(({ joined, left, moves, omitted }) => joined.length + left.length + moves.length + omitted),
     ).toEqual(changes.map(() => 1500));
   });
+});
+
+it('notes an error once while it lasts, although its times and its order vary', () => {
+  const stderr = new PassThrough({ encoding: 'utf8' });
+  const notes = new ErrorNotes(new Terminal({ stdin: new PassThrough(), stdout: new PassThrough(), stderr }));
+  const first = 'a:1 is silent for 251 ms; b:2 is silent';
+  for (const errors of [
+    [],
+    [first],
+    ['b:2 is silent; a:1 is silent for 254 ms', 't/1 has no leader'],
+    [],
+    [first],
+  ])
+    notes.update({ atMs: 0, reports: [], unlisted: [], errors, brokers: 1, partitionCounts: new Map() });
+  expect(stderr.read()).toBe(
+    `Error: ${first}\nError: t/1 has no leader\nAll figures are up to date again.\nError: ${first}\n`,
+  );
 });
 
 describe('the events', () => {
