@@ -31,5 +31,5 @@ export class ErrorNotes {
 
 /** From round to round, the same problem has other times, and names its servers in another order. */
 function gistOf(error: string): string {
-  return [...new Set(error.replace(/\d+ ms/g, '').split(/[\s;,]+/))].sort().join(' ');
+  return [...new Set(error.replace(/\d+ ms/g, '').match(/[^\s;,]+/g))].sort().join(' ');
 }
