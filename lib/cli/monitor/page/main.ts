@@ -1,1 +1,5 @@
-document.body.append('Consumer groups');
+import { Page } from './Page';
+import { focusSearchAtShortcut } from './parts/search';
+
+new Page(document.body);
+document.addEventListener('keydown', focusSearchAtShortcut);

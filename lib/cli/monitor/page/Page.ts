@@ -1,0 +1,89 @@
+import { h, type Child } from './dom/markup';
+import { patch } from './dom/patch';
+import { groupTitle, groupView, missingGroup } from './group/groupView';
+import { LagChart } from './group/LagChart';
+import { GROUPS_TITLE, groupsView } from './groups/groupsView';
+import { SteadyOrder } from './groups/SteadyOrder';
+import { Feed } from './live/Feed';
+import { Figures } from './live/Figures';
+import { header, warnings } from './live/header';
+import { Navigation } from './Navigation';
+import { emptyState } from './parts/text';
+
+/** Shows the view that the URL names, with the latest figures. */
+export class Page {
+  readonly #root: Element;
+  readonly #content = document.createElement('div');
+  readonly #navigation = new Navigation(() => this.#navigate());
+  readonly #figures = new Figures();
+  readonly #order = new SteadyOrder();
+  readonly #chart = new LagChart();
+  #feed = this.#follow();
+
+  constructor(root: Element) {
+    this.#root = root;
+    this.#content.className = 'stack';
+    this.#draw();
+    setInterval(() => this.#drawFrame(), 1_000);
+  }
+
+  #follow(): Feed {
+    return new Feed(this.#navigation.route.group, (event) => {
+      this.#figures.take(event);
+      if (event.name === 'groups' || event.name === 'group' || !this.#figures.hasView) this.#draw();
+      else this.#drawFrame();
+    });
+  }
+
+  #navigate(): void {
+    if (this.#navigation.route.group !== this.#feed.group) {
+      this.#feed.end();
+      this.#figures.forgetView();
+      this.#feed = this.#follow();
+    }
+    this.#draw();
+  }
+
+  #draw(): void {
+    document.title = `${this.#navigation.route.group ?? GROUPS_TITLE} · zkconsumer`;
+    patch(this.#content, this.#view());
+    this.#drawFrame();
+    if (this.#figures.hasView) this.#navigation.arrive();
+  }
+
+  /** All but the view: this changes with each second. */
+  #drawFrame(): void {
+    const figures = this.#figures;
+    const main = h(
+      'main.stack',
+      { 'data-condition': figures.condition },
+      ...warnings(figures),
+      this.#content,
+    );
+    patch(this.#root, [header(figures), main]);
+  }
+
+  #view(): Child[] {
+    const { route } = this.#navigation;
+    const { groups, group, status } = this.#figures;
+    const nowMs = status?.nowMs ?? Date.now();
+    if (groups !== null) return groupsView(this.#order.arrange(groups.groups), groups.axis, route, nowMs);
+    if (group === null) return this.#waiting();
+    if (!group.exists) return missingGroup(route.group ?? '');
+    this.#chart.show(group);
+    return groupView(group, route, nowMs, this.#chart);
+  }
+
+  #waiting(): Child[] {
+    const { group } = this.#navigation.route;
+    const { condition } = this.#figures;
+    const text =
+      condition === 'lost' || condition === 'unreachable'
+        ? emptyState('No figures yet.', 'They will appear as soon as they can be read.')
+        : emptyState('Reading the cluster…', 'On a large cluster, this takes a few seconds.');
+    return [
+      group === null ? h('div.title', {}, h('div', {}, h('h1', {}, GROUPS_TITLE))) : groupTitle(group),
+      h('div.panel.waiting', {}, text),
+    ];
+  }
+}

@@ -1,0 +1,73 @@
+import type { MigrationPhase } from '../../../../common/events';
+import type { GroupRow, GroupView } from '../../views';
+import { h, type Child, type Markup } from '../dom/markup';
+import { count, counted, duration, UNKNOWN } from '../format';
+import { KINDS, lagText, outlook, trendText } from '../parts/groupFacts';
+import { section } from '../parts/section';
+import { someOf } from '../parts/text';
+
+const TOPICS_SHOWN = 8;
+
+export const STORES: Readonly<Record<NonNullable<GroupView['store']>, string>> = {
+  zookeeper: 'ZooKeeper',
+  kafka: 'Kafka',
+  both: 'ZooKeeper and Kafka',
+};
+
+const PROTOCOLS: Readonly<Record<NonNullable<GroupRow['protocol']>, string>> = {
+  classic: 'classic',
+  consumer: 'consumer (KIP-848)',
+};
+
+const PHASES: Readonly<Record<MigrationPhase, string>> = {
+  zookeeper: 'The members read through ZooKeeper.',
+  preparing: 'Paused, while the offsets are copied to ZooKeeper.',
+  joining: 'The members read through ZooKeeper, and join the coordinator.',
+  switching: 'Paused, while the offsets are copied to Kafka.',
+  coordinator: 'The members read through the coordinator, and can still go back.',
+  finished: 'Nothing is left in ZooKeeper.',
+  returning: 'Paused, while the members leave the coordinator.',
+  unlocking: 'Paused, while the locks in ZooKeeper are removed.',
+  leaving: 'The switch was called off, and the members leave the coordinator.',
+  restoring: 'Paused, while the offsets are copied to Kafka again.',
+};
+
+/** The four figures at the top. */
+export function keyFigures({ summary }: GroupView): Markup {
+  const figure = (title: string, value: Child, detail: string): Markup =>
+    h('div.panel', {}, h('dt', {}, title), h('dd.value', {}, value), h('dd.detail', {}, detail));
+  const trend = trendText(summary);
+  const counts = `messages in ${counted(summary.countedPartitions, 'partition')}`;
+  return h(
+    'dl.figures',
+    {},
+    figure('Lag', lagText(summary), summary.isLagComplete ? counts : `${counts}; the rest is unknown`),
+    figure('Behind by', duration(summary.lagSeconds), 'the oldest unread message'),
+    figure('Catches up', outlook(summary), trend === '' ? '' : `the lag changes by ${trend}`),
+    figure('Members', count(summary.members), `on ${counted(summary.topics.length, 'topic')}`),
+  );
+}
+
+/** How the group is set up. */
+export function setup({ summary, store, assignor, findings, errors }: GroupView): Markup {
+  const { kind, protocol, topics, migrationPhase: phase } = summary;
+  const fact = (title: string, ...value: readonly Child[]): Markup =>
+    h('div', { key: title }, h('dt', {}, title), h('dd', {}, ...value));
+  const isVerified = findings.length === 0 && errors.length === 0 && summary.staleSinceMs === null;
+  return section(
+    'setup',
+    'Setup',
+    null,
+    h(
+      'dl.facts',
+      {},
+      fact('Membership', KINDS[kind]),
+      protocol === null ? null : fact('Protocol', PROTOCOLS[protocol]),
+      fact('Offsets in', store === null ? 'none committed' : STORES[store]),
+      assignor === null ? null : fact('Assignor', assignor),
+      fact('Topics', ...(topics.length === 0 ? [UNKNOWN] : someOf(topics, TOPICS_SHOWN))),
+      phase === null ? null : fact('Migration', phase, h('div.detail', {}, PHASES[phase])),
+      isVerified ? fact('Findings', 'none') : null,
+    ),
+  );
+}

@@ -1,0 +1,67 @@
+import type { GroupView } from '../../views';
+import { h, type Child, type Markup } from '../dom/markup';
+import { errorList } from '../parts/errorList';
+import { badges, state } from '../parts/groupFacts';
+import { section } from '../parts/section';
+import { spanText } from '../parts/sparkline';
+import { emptyState, name } from '../parts/text';
+import { routeTo, urlOf, type Route } from '../route';
+import { changes } from './changes';
+import { keyFigures, setup } from './facts';
+import { findings } from './findings';
+import type { LagChart } from './LagChart';
+import { memberPicture } from './memberPicture';
+import { partitionsOf } from './partitions';
+import { partitionTable } from './partitionTable';
+
+export function groupView(view: GroupView, route: Route, nowMs: number, chart: LagChart): Child[] {
+  const { summary, history } = view;
+  const partitions = partitionsOf(view);
+  const legend = h(
+    'div.legend',
+    { 'aria-hidden': 'true' },
+    chart.readout,
+    view.changes.length === 0 ? null : h('span', {}, h('span.dashes'), 'change of owners'),
+  );
+  const chartTitle = `Lag, ${spanText(history, history.lags.length).toLowerCase()}`;
+  return [
+    groupTitle(summary.group, state(summary), ...badges(summary, nowMs)),
+    errorList(view.errors),
+    keyFigures(view),
+    h('div.pair', {}, section('lag', chartTitle, legend, chart.element), setup(view)),
+    findings(view),
+    memberPicture(view, partitions, route),
+    partitionTable(view, partitions, route),
+    changes(view, route, nowMs),
+  ];
+}
+
+export function missingGroup(group: string): Child[] {
+  const search = h('a', { href: urlOf(routeTo(null, group)) }, 'search for this name');
+  return [
+    groupTitle(group),
+    h(
+      'div.panel',
+      {},
+      emptyState(
+        'There is no such group.',
+        'It will appear here when a member joins it. You can also ',
+        search,
+        '.',
+      ),
+    ),
+  ];
+}
+
+export function groupTitle(group: string, ...marks: readonly Child[]): Markup {
+  return h(
+    'div.title',
+    {},
+    h(
+      'div',
+      {},
+      h('a.back', { href: urlOf(routeTo(null)) }, 'All groups'),
+      h('div.badges', {}, h('h1', { tabindex: -1 }, name(group)), ...marks),
+    ),
+  );
+}

@@ -1,0 +1,66 @@
+import type { MemberDescription } from '../../../../admin/types';
+import type { GroupView } from '../../views';
+import { h, type Child, type Markup } from '../dom/markup';
+import { count, counted } from '../format';
+import { pageOf } from '../parts/paging';
+import { section } from '../parts/section';
+import { emptyState } from '../parts/text';
+import { urlOf, withSearch, type Route } from '../route';
+import { memberName } from './memberName';
+import type { Partition } from './partitions';
+import { legend, tiles } from './tiles';
+
+/** A card for each member, with a tile for each of its partitions. */
+export function memberPicture(view: GroupView, partitions: readonly Partition[], route: Route): Markup {
+  if (view.members.length === 0) {
+    return section('members', 'Members', null, emptyState('No members.', 'Nobody reads for this group now.'));
+  }
+  const shares = sharesOf(partitions);
+  const fullLag = partitions.reduce((largest, { lag }) => Math.max(largest, lag ?? 0), 0);
+  const content = (id: string | null): Child[] => {
+    const own = shares.get(id) ?? [];
+    if (own.length === 0) return [h('p.detail', {}, 'Idle: it has no partitions.')];
+    const lag = own.reduce((sum, partition) => sum + (partition.lag ?? 0), 0);
+    return [
+      h('p.detail', {}, `${counted(own.length, 'partition')} · lag ${count(lag)}`),
+      ...tiles(own, fullLag),
+    ];
+  };
+  const card = ({ consumerId, host }: MemberDescription): Markup => {
+    const href = urlOf(withSearch(route, consumerId), 'partitions');
+    return h(
+      'li.member',
+      { key: consumerId },
+      h('h3', {}, h('a', { href }, memberName(consumerId, view.summary.group))),
+      host === null ? null : h('p.detail', {}, host.replace(/^\//, '')),
+      ...content(consumerId),
+    );
+  };
+  const { items, pager } = pageOf('members', view.members, route);
+  const nobody = shares.has(null) ? h('li.member.nobody', {}, h('h3', {}, 'Nobody'), ...content(null)) : null;
+  return section(
+    'members',
+    'Members',
+    legend(fullLag),
+    h('ul.members', {}, nobody, ...items.map(card)),
+    pager,
+  );
+}
+
+/** The partitions of each member, and under null those without one. Each counts once, also if the stores differ. */
+function sharesOf(partitions: readonly Partition[]): Map<string | null, Partition[]> {
+  const shares = new Map<string | null, Partition[]>();
+  const seen = new Set<string>();
+  for (const one of partitions) {
+    if (one.marks.includes('stale-offset')) continue;
+    if (one.marks.includes('stores-differ')) {
+      const key = `${one.topic} ${one.partition}`;
+      if (seen.has(key)) continue;
+      seen.add(key);
+    }
+    const share = shares.get(one.member);
+    if (share === undefined) shares.set(one.member, [one]);
+    else share.push(one);
+  }
+  return shares;
+}

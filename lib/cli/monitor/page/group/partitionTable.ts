@@ -1,0 +1,89 @@
+import type { PartitionMark } from '../../../../admin/types';
+import type { GroupView } from '../../views';
+import { h, type Child, type Markup } from '../dom/markup';
+import { count, duration, UNKNOWN } from '../format';
+import { pageOf } from '../parts/paging';
+import { searchBox } from '../parts/search';
+import { section } from '../parts/section';
+import { spanText, sparkline } from '../parts/sparkline';
+import { table, type Column } from '../parts/table';
+import { badge, emptyState, name, unit } from '../parts/text';
+import { urlOf, withSearch, type Route } from '../route';
+import { STORES } from './facts';
+import { memberName } from './memberName';
+import { searchPartitions, type Partition } from './partitions';
+
+const BADGES: Readonly<Record<PartitionMark, (partition: Partition) => Markup>> = {
+  unowned: () => badge('unowned', 'bad', 'No member reads this partition.'),
+  'stale-owner': () => badge('stale owner', 'bad', 'Its owner node belongs to no live member.'),
+  'stale-offset': () =>
+    badge('stale offset', 'plain', 'This offset is no longer used. The total leaves it out.'),
+  'out-of-range': () =>
+    badge('out of range', 'bad', 'The log does not contain this offset, so auto.offset.reset decides.'),
+  'stores-differ': ({ store }) =>
+    badge(`in ${STORES[store ?? 'both']}`, 'warning', 'ZooKeeper and Kafka hold different offsets.'),
+  'standing-still': ({ stillSeconds }) =>
+    badge(
+      `stalled for ${duration(stillSeconds)}`,
+      'warning',
+      'Messages are waiting, and nothing is committed.',
+    ),
+};
+
+export function partitionTable(view: GroupView, partitions: readonly Partition[], route: Route): Markup {
+  const found = searchPartitions(partitions, view, route.search);
+  const { items, pager } = pageOf('partitions', found, route);
+  const keyOf = ({ topic, partition, store }: Partition): string => `${topic} ${partition} ${store ?? ''}`;
+  return section(
+    'partitions',
+    'Partitions',
+    searchBox('Search by topic, number or owner', route.search, found.length, partitions.length, 'partition'),
+    found.length === 0 ? nothing(partitions, route) : table('partitions', columnsOf(view), items, keyOf),
+    pager,
+  );
+}
+
+function columnsOf({ summary, axis }: GroupView): Column<Partition>[] {
+  return [
+    { title: 'Partition', classes: 'subject', cell: subject },
+    {
+      title: 'Owner',
+      classes: 'owner',
+      cell: ({ owner }) => [unit('Owner: '), owner === null ? UNKNOWN : memberName(owner, summary.group)],
+    },
+    { title: 'Offset', classes: 'offset.number', cell: ({ offset }) => [unit('Offset '), count(offset)] },
+    { title: 'Log end', classes: 'log-end.number', cell: ({ logEnd }) => [unit('Log end '), count(logEnd)] },
+    { title: 'Lag', classes: 'lag.number', cell: ({ lag }) => [count(lag)] },
+    {
+      title: 'Behind by',
+      classes: 'age.number',
+      cell: ({ lagSeconds }) => [duration(lagSeconds), unit(' behind')],
+    },
+    {
+      title: spanText(axis, summary.curve[1].length),
+      classes: 'curve',
+      cell: ({ curve }) => [sparkline(curve)],
+    },
+  ];
+}
+
+function subject(partition: Partition): Child[] {
+  return [
+    h(
+      'div.badges',
+      {},
+      h('span', {}, name(partition.topic), ' ', h('strong', {}, String(partition.partition))),
+      ...partition.marks.map((mark) => BADGES[mark](partition)),
+    ),
+    partition.error === null ? null : h('div.detail', {}, partition.error),
+  ];
+}
+
+function nothing(partitions: readonly Partition[], route: Route): Markup {
+  return partitions.length === 0
+    ? emptyState('No partitions.', 'The group has no offsets, and no member reads a topic that exists.')
+    : emptyState(
+        'No partition matches.',
+        h('a', { href: urlOf(withSearch(route, ''), 'partitions') }, 'Show all partitions'),
+      );
+}

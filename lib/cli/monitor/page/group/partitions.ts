@@ -1,0 +1,63 @@
+import type { GroupView, PartitionRow } from '../../views';
+import { wordsOf } from '../parts/search';
+
+/** A {@link PartitionRow} with names. */
+export type Partition = ReturnType<typeof partitionOf>;
+
+function partitionOf(row: PartitionRow, { owners, members }: GroupView) {
+  const [
+    topic,
+    partition,
+    ownerIndex,
+    offset,
+    logEnd,
+    lag,
+    lagSeconds,
+    stillSeconds,
+    store,
+    marks,
+    error,
+    curve,
+  ] = row;
+  const owner = owners[ownerIndex ?? -1];
+  return {
+    topic,
+    partition,
+    offset,
+    logEnd,
+    lag,
+    lagSeconds,
+    stillSeconds,
+    store,
+    marks,
+    error,
+    curve,
+    owner: owner?.name ?? null,
+    /** The id of the live member that owns it. */
+    member: members[owner?.member ?? -1]?.consumerId ?? null,
+  };
+}
+
+export function partitionsOf(view: GroupView): Partition[] {
+  return view.partitions.map((row) => partitionOf(row, view));
+}
+
+/** Finds `orders`, `orders 7`, `orders-7` and parts of an owner's name. A member's whole id finds only its partitions. */
+export function searchPartitions(
+  partitions: readonly Partition[],
+  { members }: GroupView,
+  search: string,
+): readonly Partition[] {
+  if (members.some(({ consumerId }) => consumerId === search)) {
+    return partitions.filter(({ member }) => member === search);
+  }
+  return wordsOf(search).reduce((left, word) => {
+    // Most owners have every digit somewhere in their names.
+    if (/^\d+$/.test(word)) return left.filter(({ partition }) => partition === Number(word));
+    return left.filter(
+      ({ topic, partition, owner }) =>
+        `${topic}-${partition}`.toLowerCase() === word ||
+        [topic, owner ?? ''].some((text) => text.toLowerCase().includes(word)),
+    );
+  }, partitions);
+}

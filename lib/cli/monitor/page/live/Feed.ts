@@ -1,0 +1,74 @@
+import { EVENTS_PATH, STATUS_INTERVAL_MS, type Events } from '../../views';
+import { queryOf, routeTo } from '../route';
+
+const SILENCE_MS = 3 * STATUS_INTERVAL_MS;
+const FIRST_PAUSE_MS = 500;
+const LONGEST_PAUSE_MS = 5_000;
+const EVENT_NAMES = ['status', 'groups', 'group'] as const;
+
+/** An event of the server, or the end of the connection. */
+export type FeedEvent =
+  | { [Name in keyof Events]: { readonly name: Name; readonly data: Events[Name] } }[keyof Events]
+  | { readonly name: 'lost' };
+
+type State =
+  /** The timer ends a connection that has gone silent. */
+  | { readonly name: 'listening'; readonly source: EventSource; readonly timer: number }
+  /** The timer starts the next attempt. */
+  | { readonly name: 'waiting'; readonly timer: number }
+  | { readonly name: 'closed' };
+
+/** The server's events for one view. It connects again by itself, also where an `EventSource` would give up. */
+export class Feed {
+  readonly group: string | null;
+  readonly #onEvent: (event: FeedEvent) => void;
+  readonly #ended = new AbortController();
+  #state: State = { name: 'closed' };
+  #pauseMs = FIRST_PAUSE_MS;
+
+  constructor(group: string | null, onEvent: (event: FeedEvent) => void) {
+    this.group = group;
+    this.#onEvent = onEvent;
+    document.addEventListener('visibilitychange', () => this.#connect(), { signal: this.#ended.signal });
+    this.#connect();
+  }
+
+  end(): void {
+    this.#ended.abort();
+    this.#close();
+  }
+
+  #connect(): void {
+    this.#close();
+    // A browser allows six connections to a server, so hidden tabs must not hold one.
+    if (document.hidden) return;
+    const source = new EventSource(`.${EVENTS_PATH}${queryOf(routeTo(this.group))}`);
+    source.addEventListener('error', () => this.#lose());
+    for (const name of EVENT_NAMES) {
+      source.addEventListener(name, ({ data }: MessageEvent<string>) => {
+        this.#pauseMs = FIRST_PAUSE_MS;
+        this.#listen(source);
+        this.#onEvent({ name, data: JSON.parse(data) as unknown } as FeedEvent);
+      });
+    }
+    this.#listen(source);
+  }
+
+  #listen(source: EventSource): void {
+    if (this.#state.name === 'listening') clearTimeout(this.#state.timer);
+    this.#state = { name: 'listening', source, timer: window.setTimeout(() => this.#lose(), SILENCE_MS) };
+  }
+
+  #lose(): void {
+    this.#close();
+    this.#state = { name: 'waiting', timer: window.setTimeout(() => this.#connect(), this.#pauseMs) };
+    this.#pauseMs = Math.min(2 * this.#pauseMs, LONGEST_PAUSE_MS);
+    this.#onEvent({ name: 'lost' });
+  }
+
+  #close(): void {
+    if (this.#state.name === 'listening') this.#state.source.close();
+    if (this.#state.name !== 'closed') clearTimeout(this.#state.timer);
+    this.#state = { name: 'closed' };
+  }
+}

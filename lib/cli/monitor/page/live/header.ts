@@ -1,0 +1,56 @@
+import { h, type Child, type Markup } from '../dom/markup';
+import { duration } from '../format';
+import { errorList } from '../parts/errorList';
+import { routeTo, urlOf } from '../route';
+import type { Condition, Figures } from './Figures';
+
+const LABELS: Readonly<Record<Condition, string>> = {
+  connecting: 'Connecting',
+  reading: 'Reading',
+  live: 'Live',
+  late: 'Late',
+  unreachable: 'No cluster',
+  lost: 'Offline',
+};
+
+const WARNINGS: Readonly<Partial<Record<Condition, string>>> = {
+  late: 'The figures are late.',
+  unreachable: 'The cluster cannot be read.',
+  lost: 'The connection to zkconsumer monitor is lost.',
+};
+
+/** The bar at the top, which always says how old the figures are. */
+export function header({ status, condition, ageMs }: Figures): Markup {
+  return h(
+    'header.top',
+    {},
+    h('a.brand', { href: urlOf(routeTo(null)) }, h('img', { src: 'icon.svg', alt: '' }), 'zkconsumer'),
+    h('span.cluster', { title: status?.cluster ?? null }, status?.cluster ?? ''),
+    h(
+      'span.freshness',
+      { 'data-condition': condition },
+      h('strong', { role: 'status' }, LABELS[condition]),
+      ageMs === null ? null : ` ${duration(ageMs / 1000)} old`,
+    ),
+  );
+}
+
+/** Why the figures are old or incomplete. */
+export function warnings({ status, condition, ageMs, group }: Figures): Child[] {
+  const warning = WARNINGS[condition];
+  const age = ageMs === null ? '' : ` What you see is ${duration(ageMs / 1000)} old.`;
+  return [
+    warning === undefined
+      ? null
+      : h(
+          'div.notice',
+          { 'data-tone': condition === 'late' ? 'warning' : 'bad' },
+          // Only this part is read aloud, since the age changes every second.
+          h('strong', { role: 'alert' }, warning),
+          `${age} The page recovers by itself.`,
+          condition === 'unreachable' ? h('p.detail', {}, status?.failure ?? '') : null,
+        ),
+    // A group has its own errors.
+    warning === undefined && group?.exists !== true ? errorList(status?.errors ?? []) : null,
+  ];
+}

@@ -1,0 +1,64 @@
+import type { GroupRow } from '../../views';
+import { h, type Child, type Markup } from '../dom/markup';
+import { count, counted, duration, rate, UNKNOWN } from '../format';
+import { badge, type Tone } from './text';
+
+/* What both views say about a group. */
+
+export const KINDS: Readonly<Record<GroupRow['kind'], string>> = {
+  zookeeper: 'ZooKeeper',
+  coordinator: 'Coordinator',
+  both: 'ZooKeeper and coordinator',
+};
+
+const STATE_TONES: Readonly<Record<GroupRow['state'], Tone>> = {
+  Stable: 'good',
+  Rebalancing: 'warning',
+  Empty: 'plain',
+  Unknown: 'plain',
+};
+
+export function state(group: GroupRow): Markup {
+  return h('span.state', { 'data-tone': STATE_TONES[group.state] }, group.state);
+}
+
+export function lagText({ lag, isLagComplete }: GroupRow): string {
+  return lag === null || isLagComplete ? count(lag) : `≥ ${count(lag)}`;
+}
+
+export function isFallingBehind({ trend, catchUpSeconds }: GroupRow): boolean {
+  return catchUpSeconds === null && trend !== null && trend > 0;
+}
+
+/** When the group will have caught up. */
+export function outlook(group: GroupRow): Markup {
+  const { catchUpSeconds, trend } = group;
+  const say = (text: string, tone: Tone): Markup => h('span.outlook', { 'data-tone': tone }, text);
+  if (group.lag === 0) return say('Caught up', 'plain');
+  if (catchUpSeconds !== null) return say(`In ${duration(Math.max(1, catchUpSeconds))}`, 'good');
+  if (trend === null) return say(UNKNOWN, 'plain');
+  return isFallingBehind(group) ? say('Falling behind', 'bad') : say('Not shrinking', 'plain');
+}
+
+export function trendText({ trend }: GroupRow): string {
+  return trend === null || trend === 0 ? '' : rate(trend);
+}
+
+/** What is unusual about a group. */
+export function badges(group: GroupRow, nowMs: number): Child[] {
+  const { staleSinceMs, unowned, stalled, findings, migrationPhase } = group;
+  // It is no news that a stopped group reads nothing.
+  const isRunning = group.state !== 'Empty';
+  return [
+    staleSinceMs === null
+      ? null
+      : badge(`${duration((nowMs - staleSinceMs) / 1000)} old`, 'warning', 'The group cannot be read now.'),
+    isRunning && unowned > 0 ? badge(`${count(unowned)} unowned`, 'bad') : null,
+    isRunning && stalled > 0 ? badge(`${count(stalled)} stalled`, 'warning') : null,
+    isRunning && findings > 0 ? badge(counted(findings, 'finding'), 'warning') : null,
+    group.storesDiffer
+      ? badge('stores differ', 'warning', 'ZooKeeper and Kafka hold different offsets.')
+      : null,
+    migrationPhase === null ? null : badge(`migration: ${migrationPhase}`, 'info'),
+  ];
+}

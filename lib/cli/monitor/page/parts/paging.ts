@@ -1,0 +1,31 @@
+import { h, type Child, type Markup } from '../dom/markup';
+import { count } from '../format';
+import { urlOf, type List, type Route } from '../route';
+
+/** The browser lays out only one page of a list, so an update takes the same time on a cluster of any size. */
+const PAGE_SIZES: Readonly<Record<List, number>> = { groups: 50, members: 24, partitions: 50, changes: 10 };
+
+/** The items on the route's page of a list, and the links to the other pages. */
+export function pageOf<Item>(
+  list: List,
+  all: readonly Item[],
+  route: Route,
+): { items: Item[]; pager: Child } {
+  const size = PAGE_SIZES[list];
+  const last = Math.max(1, Math.ceil(all.length / size));
+  const page = Math.min(route.pages[list] ?? 1, last);
+  const start = (page - 1) * size;
+  const items = all.slice(start, start + size);
+  const link = (text: string, to: number): Markup => {
+    const href = urlOf({ ...route, pages: { ...route.pages, [list]: to } }, list);
+    return h('a.button', to < 1 || to > last ? { role: 'link', 'aria-disabled': 'true' } : { href }, text);
+  };
+  const pager = h(
+    'nav.pager',
+    { 'aria-label': `Pages of ${list}` },
+    h('span', {}, `${count(start + 1)}–${count(start + items.length)} of ${count(all.length)}`),
+    link('Previous', page - 1),
+    link('Next', page + 1),
+  );
+  return { items, pager: last === 1 ? null : pager };
+}

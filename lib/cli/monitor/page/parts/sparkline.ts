@@ -1,0 +1,47 @@
+import { sharesOf, type Sparkline, type TimeAxis } from '../../views';
+import { h, type Markup } from '../dom/markup';
+import { duration, shortCount } from '../format';
+
+const HEIGHT = 100;
+
+/** A small curve of the lag, from 0 to its own peak. */
+export function sparkline(curve: Sparkline): Markup {
+  const shares = sharesOf(curve);
+  const [peak] = curve;
+  const heights = shares.map((share) => (share === null ? null : Math.round(HEIGHT * (1 - share))));
+  let line = '';
+  let area = '';
+  heights.forEach((y, x) => {
+    if (y === null) return;
+    const isFirst = (heights[x - 1] ?? null) === null;
+    const isLast = (heights[x + 1] ?? null) === null;
+    // The empty stroke shows a single point as a dot.
+    line += isFirst ? `M${x} ${y}h0` : `L${x} ${y}`;
+    area += `${isFirst ? `M${x} ${HEIGHT}` : ''}L${x} ${y}${isLast ? `V${HEIGHT}Z` : ''}`;
+  });
+  const label = curveText(shares.flatMap((share) => (share === null ? [] : [share * peak])));
+  const viewBox = `0 0 ${Math.max(1, shares.length - 1)} ${HEIGHT}`;
+  return h(
+    'span.sparkline',
+    { role: 'img', 'aria-label': label, title: label },
+    h(
+      'svg',
+      { viewBox, preserveAspectRatio: 'none' },
+      h('path.area', { d: area }),
+      h('path.line', { d: line }),
+    ),
+  );
+}
+
+/** A curve in words. */
+export function curveText(lags: readonly number[]): string {
+  if (lags.length === 0) return 'No curve yet';
+  const about = (lag = 0): string => shortCount(Math.round(lag));
+  return `Lag from ${about(lags[0])} to ${about(lags.at(-1))}, at most ${about(Math.max(...lags))}`;
+}
+
+/** Such as `Last 12 min`. */
+export function spanText({ stepMs }: TimeAxis, points: number): string {
+  const seconds = (stepMs * Math.max(1, points - 1)) / 1000;
+  return seconds >= 58 * 60 ? 'Last hour' : `Last ${duration(Math.max(1, seconds))}`;
+}

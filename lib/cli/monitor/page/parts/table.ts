@@ -1,0 +1,29 @@
+import { h, type Child, type Markup } from '../dom/markup';
+import type { List } from '../route';
+
+export interface Column<Row> {
+  readonly title: string;
+  /** The classes of its cells, such as `lag.number`. */
+  readonly classes: string;
+  readonly cell: (row: Row) => readonly Child[];
+}
+
+/** The first column names the rows. */
+export function table<Row>(
+  list: List,
+  columns: readonly Column<Row>[],
+  rows: readonly Row[],
+  keyOf: (row: Row) => string,
+): Markup {
+  const titles = columns.map(({ title, classes }) => h(`th.${classes}`, { scope: 'col' }, title));
+  const cellsOf = (row: Row): Markup[] =>
+    columns.map(({ classes, cell }, index) =>
+      index === 0 ? h(`th.${classes}`, { scope: 'row' }, ...cell(row)) : h(`td.${classes}`, {}, ...cell(row)),
+    );
+  return h(
+    `table.${list}`,
+    { 'aria-labelledby': list },
+    h('thead', {}, h('tr', {}, ...titles)),
+    h('tbody', {}, ...rows.map((row) => h('tr', { key: keyOf(row) }, ...cellsOf(row)))),
+  );
+}
