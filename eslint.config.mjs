@@ -36,9 +36,24 @@ export default tseslint.config(
     },
   },
   {
+    // The page's types reach those of Node, but it runs in a browser. Names that users control must stay text.
+    files: ['lib/cli/monitor/page/**/*.ts'],
+    rules: {
+      'no-restricted-globals': ['error', 'Buffer', 'process', 'require', 'setImmediate', '__dirname'],
+      'no-restricted-properties': [
+        'error',
+        ...['innerHTML', 'outerHTML', 'insertAdjacentHTML'].map((property) => ({ property })),
+      ],
+    },
+  },
+  {
     files: ['spec/**/*.spec.ts'],
     extends: [jest.configs['flat/recommended']],
     rules: { 'jest/no-standalone-expect': 'off' },
+  },
+  {
+    files: ['spec/browser/*.spec.ts'],
+    rules: { 'jest/expect-expect': ['warn', { assertFunctionNames: ['expect', 'expectTexts'] }] },
   },
   prettier,
 );

@@ -1,3 +1,5 @@
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
 import { copyFile, mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
@@ -6,6 +8,7 @@ import { build } from 'esbuild';
 
 import { EmbeddedCluster } from '../../lib/testing';
 import { report } from '../support/report';
+import { waitFor } from '../support/waitFor';
 import { gitAddress } from './support/gitAddress';
 import { LIMIT_MS, npmInstall, ROOT, run } from './support/commands';
 import { allReadWithout, NATIVE_LIBRARIES, READ_CODECS, WASM_LIBRARIES } from './support/readCodecs';
@@ -202,6 +205,25 @@ describe('the package, installed in an empty folder', () => {
         '2\n',
       );
     });
+  });
+
+  it("serves the monitor's page on the oldest Node, with the licence of uPlot", async () => {
+    await using cluster = await EmbeddedCluster.start();
+    const args = ['node_modules/.bin/zkconsumer', 'monitor', '-b', cluster.bootstrapServers, '--port', '0'];
+    const monitor = spawn(nodeBinary('20.0.0'), args, { cwd: folder, stdio: ['ignore', 'pipe', 'inherit'] });
+    const exited = once(monitor, 'exit');
+    try {
+      const url = await waitFor(() => monitor.stdout.setEncoding('utf8').read() as string | null, {
+        description: 'the address',
+      });
+      const read = async (file: string): Promise<string> => (await fetch(new URL(file, url))).text();
+      const licence = await readFile(path.join(ROOT, 'node_modules', 'uplot', 'LICENSE'), 'utf8');
+      expect(await read('/')).toContain('<script src="page.js"');
+      for (const file of ['page.js', 'page.css']) expect(await read(file)).toContain(licence);
+    } finally {
+      monitor.kill();
+      await exited;
+    }
   });
 
   it('installs zkconsumer as an executable', async () => {

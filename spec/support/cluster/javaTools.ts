@@ -41,7 +41,13 @@ export function whatJavaLacks(env: NodeJS.ProcessEnv = process.env): string | nu
 
 /** Whether a program of that name exists. */
 export function isInPath(program: string, env: NodeJS.ProcessEnv = process.env): boolean {
-  return pathOf(env).some((folder) => isExecutable(path.join(folder, program)));
+  return findInPath(program, env) !== undefined;
+}
+
+export function findInPath(program: string, env: NodeJS.ProcessEnv = process.env): string | undefined {
+  return pathOf(env)
+    .map((folder) => path.join(folder, program))
+    .find(isExecutable);
 }
 
 function pathOf(env: NodeJS.ProcessEnv): string[] {

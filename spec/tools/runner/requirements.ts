@@ -1,3 +1,4 @@
+import { whatChromiumLacks } from '../../browser/support/findChromium';
 import { isInPath, whatJavaLacks } from '../../support/cluster/javaTools';
 import { whatKerberosLacks } from '../../support/kerberos/kerberosTools';
 import type { Run } from './plan';
@@ -13,6 +14,7 @@ export function usesJava({ file, clusters }: Run): boolean {
 
 /** What this machine lacks for a run, and how to install it; null if nothing is missing. */
 export function whatLacks(run: Run): string | null {
+  if (run.file.startsWith('browser/')) return whatChromiumLacks();
   if (WITH_KCAT.test(run.file) && !isInPath('kcat')) {
     return '"kcat" is not in PATH. Install it, e.g. "apt-get install kcat".';
   }

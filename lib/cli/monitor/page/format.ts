@@ -14,6 +14,11 @@ export function shortCount(value: number): string {
   return SHORT.format(value);
 }
 
+/** In full as long as that fits into a column. */
+export function lagCount(lag: number | null): string {
+  return lag !== null && lag >= 1e8 ? shortCount(lag) : count(lag);
+}
+
 /** Such as `1 member` and `2 members`. */
 export function counted(value: number, noun: string): string {
   return `${count(value)} ${noun}${value === 1 ? '' : 's'}`;

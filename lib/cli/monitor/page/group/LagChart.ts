@@ -4,7 +4,6 @@ import type { GroupView } from '../../views';
 import { clock, count, shortCount } from '../format';
 import { curveText } from '../parts/sparkline';
 
-const HEIGHT = 220;
 const FONT = '12px system-ui, sans-serif';
 /** Lags are whole numbers. */
 const LAG_STEPS = Array.from({ length: 15 }, (_, power) =>
@@ -34,9 +33,9 @@ export class LagChart {
     this.#plot?.setData(dataOf(view));
   }
 
-  /** The width is known only when the element is in the page. */
+  /** The size is known only when the element is in the page. */
   #fit(): void {
-    const size = { width: this.element.clientWidth, height: HEIGHT };
+    const size = { width: this.element.clientWidth, height: this.element.clientHeight };
     if (size.width === 0 || this.#view === null) return;
     if (this.#plot === null)
       this.#plot = new uPlot({ ...size, ...this.#options() }, dataOf(this.#view), this.element);
@@ -47,6 +46,7 @@ export class LagChart {
     const axis = { stroke: color('--muted'), font: FONT, ticks: { show: false } };
     return {
       padding: [10, 28, 0, 0],
+      pxAlign: false,
       legend: { show: false },
       cursor: { y: false, drag: { x: false, y: false } },
       scales: {

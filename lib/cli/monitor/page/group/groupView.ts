@@ -5,7 +5,7 @@ import { badges, state } from '../parts/groupFacts';
 import { section } from '../parts/section';
 import { spanText } from '../parts/sparkline';
 import { emptyState, name } from '../parts/text';
-import { routeTo, urlOf, type Route } from '../route';
+import { routeTo, urlOf, type List, type Route } from '../route';
 import { changes } from './changes';
 import { keyFigures, setup } from './facts';
 import { findings } from './findings';
@@ -25,7 +25,7 @@ export function groupView(view: GroupView, route: Route, nowMs: number, chart: L
   );
   const chartTitle = `Lag, ${spanText(history, history.lags.length).toLowerCase()}`;
   return [
-    groupTitle(summary.group, state(summary), ...badges(summary, nowMs)),
+    groupTitle(summary.group, [state(summary), ...badges(summary, nowMs)], shortcuts(route)),
     errorList(view.errors),
     keyFigures(view),
     h('div.pair', {}, section('lag', chartTitle, legend, chart.element), setup(view)),
@@ -34,6 +34,17 @@ export function groupView(view: GroupView, route: Route, nowMs: number, chart: L
     partitionTable(view, partitions, route),
     changes(view, route, nowMs),
   ];
+}
+
+function shortcuts(route: Route): Markup {
+  const link = (list: List, text: string): Markup => h('a.button', { href: urlOf(route, list) }, text);
+  return h(
+    'nav.shortcuts',
+    { 'aria-label': 'Parts of this group' },
+    link('members', 'Members'),
+    link('partitions', 'Partitions'),
+    link('changes', 'Changes'),
+  );
 }
 
 export function missingGroup(group: string): Child[] {
@@ -53,7 +64,7 @@ export function missingGroup(group: string): Child[] {
   ];
 }
 
-export function groupTitle(group: string, ...marks: readonly Child[]): Markup {
+export function groupTitle(group: string, marks: readonly Child[] = [], aside: Child = null): Markup {
   return h(
     'div.title',
     {},
@@ -63,5 +74,6 @@ export function groupTitle(group: string, ...marks: readonly Child[]): Markup {
       h('a.back', { href: urlOf(routeTo(null)) }, 'All groups'),
       h('div.badges', {}, h('h1', { tabindex: -1 }, name(group)), ...marks),
     ),
+    aside,
   );
 }

@@ -1,7 +1,7 @@
 import type { MemberDescription } from '../../../../admin/types';
 import type { GroupView } from '../../views';
 import { h, type Child, type Markup } from '../dom/markup';
-import { count, counted } from '../format';
+import { counted, lagCount } from '../format';
 import { pageOf } from '../parts/paging';
 import { section } from '../parts/section';
 import { emptyState } from '../parts/text';
@@ -22,7 +22,7 @@ export function memberPicture(view: GroupView, partitions: readonly Partition[],
     if (own.length === 0) return [h('p.detail', {}, 'Idle: it has no partitions.')];
     const lag = own.reduce((sum, partition) => sum + (partition.lag ?? 0), 0);
     return [
-      h('p.detail', {}, `${counted(own.length, 'partition')} · lag ${count(lag)}`),
+      h('p.detail', {}, `${counted(own.length, 'partition')} · lag ${lagCount(lag)}`),
       ...tiles(own, fullLag),
     ];
   };

@@ -1,7 +1,7 @@
 import type { PartitionMark } from '../../../../admin/types';
 import type { GroupView } from '../../views';
 import { h, type Child, type Markup } from '../dom/markup';
-import { count, duration, UNKNOWN } from '../format';
+import { count, duration, lagCount, UNKNOWN } from '../format';
 import { pageOf } from '../parts/paging';
 import { searchBox } from '../parts/search';
 import { section } from '../parts/section';
@@ -52,8 +52,8 @@ function columnsOf({ summary, axis }: GroupView): Column<Partition>[] {
       cell: ({ owner }) => [unit('Owner: '), owner === null ? UNKNOWN : memberName(owner, summary.group)],
     },
     { title: 'Offset', classes: 'offset.number', cell: ({ offset }) => [unit('Offset '), count(offset)] },
-    { title: 'Log end', classes: 'log-end.number', cell: ({ logEnd }) => [unit('Log end '), count(logEnd)] },
-    { title: 'Lag', classes: 'lag.number', cell: ({ lag }) => [count(lag)] },
+    { title: 'Log end', classes: 'log-end.number', cell: ({ logEnd }) => [count(logEnd)] },
+    { title: 'Lag', classes: 'lag.number', cell: ({ lag }) => [lagCount(lag)] },
     {
       title: 'Behind by',
       classes: 'age.number',

@@ -1,6 +1,6 @@
 import { h, type Child, type Markup } from '../dom/markup';
 import { count, shortCount } from '../format';
-import { name, type Tone } from '../parts/text';
+import type { Tone } from '../parts/text';
 import type { Partition } from './partitions';
 
 const TILES_SHOWN = 24;
@@ -18,7 +18,7 @@ export function tiles(partitions: readonly Partition[], fullLag: number): Child[
     return h(
       'div.topic',
       { key: topic },
-      h('span.detail', {}, name(topic)),
+      h('p.detail', { title: topic }, topic),
       h('ul.tiles', {}, ...own.map((one) => tile(one, fullLag))),
     );
   });

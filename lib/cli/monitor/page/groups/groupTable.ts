@@ -30,14 +30,9 @@ export function groupTable(
       cell: ({ curve }) => [sparkline(curve)],
     },
     {
-      title: 'Catches up',
+      title: 'Outlook',
       classes: 'catch-up',
-      cell: (group) => [
-        group.lag !== 0 && group.catchUpSeconds !== null ? unit('Catches up: ') : null,
-        outlook(group),
-        ' ',
-        h('span.trend', {}, trendText(group)),
-      ],
+      cell: (group) => [outlook(group), ' ', h('span.trend', {}, trendText(group))],
     },
     {
       title: 'Members',

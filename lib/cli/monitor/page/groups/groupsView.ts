@@ -1,6 +1,6 @@
 import type { GroupRow, TimeAxis } from '../../views';
 import { h, type Child, type Markup } from '../dom/markup';
-import { count, counted } from '../format';
+import { count, counted, lagCount } from '../format';
 import { isFallingBehind } from '../parts/groupFacts';
 import { pageOf } from '../parts/paging';
 import { searchBox, wordsOf } from '../parts/search';
@@ -25,18 +25,29 @@ export function groupsView(
     h(
       'div.title',
       {},
-      h('div', {}, h('h1', { id: 'groups', tabindex: -1 }, GROUPS_TITLE), h('p.muted', {}, overview(groups))),
+      h(
+        'div',
+        {},
+        h('h1', { id: 'groups', tabindex: -1 }, GROUPS_TITLE),
+        h('p.overview', {}, ...overview(groups)),
+      ),
       searchBox('Search by group or topic', route.search, found.length, groups.length, 'group'),
     ),
     h('div.panel', {}, found.length === 0 ? nothing(groups) : groupTable(items, axis, words, nowMs), pager),
   ];
 }
 
-function overview(groups: readonly GroupRow[]): string {
+function overview(groups: readonly GroupRow[]): Child[] {
+  if (groups.length === 0) return [];
   const behind = groups.filter(isFallingBehind).length;
   const lag = groups.reduce((sum, group) => sum + (group.lag ?? 0), 0);
-  if (groups.length === 0) return '';
-  return `${counted(groups.length, 'group')} · ${counted(lag, 'unread message')} · ${behind === 0 ? 'none' : count(behind)} falling behind`;
+  return [
+    h('span', {}, `${counted(groups.length, 'group')} ·`),
+    ' ',
+    h('span', {}, `${lagCount(lag)} unread ·`),
+    ' ',
+    h('span', {}, `${behind === 0 ? 'none' : count(behind)} falling behind`),
+  ];
 }
 
 function nothing(groups: readonly GroupRow[]): Markup {

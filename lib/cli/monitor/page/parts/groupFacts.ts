@@ -1,6 +1,6 @@
 import type { GroupRow } from '../../views';
 import { h, type Child, type Markup } from '../dom/markup';
-import { count, counted, duration, rate, UNKNOWN } from '../format';
+import { count, counted, duration, lagCount, rate, UNKNOWN } from '../format';
 import { badge, type Tone } from './text';
 
 /* What both views say about a group. */
@@ -23,7 +23,7 @@ export function state(group: GroupRow): Markup {
 }
 
 export function lagText({ lag, isLagComplete }: GroupRow): string {
-  return lag === null || isLagComplete ? count(lag) : `≥ ${count(lag)}`;
+  return lag === null || isLagComplete ? lagCount(lag) : `≥ ${lagCount(lag)}`;
 }
 
 export function isFallingBehind({ trend, catchUpSeconds }: GroupRow): boolean {
@@ -34,14 +34,14 @@ export function isFallingBehind({ trend, catchUpSeconds }: GroupRow): boolean {
 export function outlook(group: GroupRow): Markup {
   const { catchUpSeconds, trend } = group;
   const say = (text: string, tone: Tone): Markup => h('span.outlook', { 'data-tone': tone }, text);
-  if (group.lag === 0) return say('Caught up', 'plain');
-  if (catchUpSeconds !== null) return say(`In ${duration(Math.max(1, catchUpSeconds))}`, 'good');
+  if (group.lag === 0) return say(group.isLagComplete ? 'Caught up' : 'No known lag', 'plain');
+  if (catchUpSeconds !== null) return say(`Catches up in ${duration(Math.max(1, catchUpSeconds))}`, 'good');
   if (trend === null) return say(UNKNOWN, 'plain');
   return isFallingBehind(group) ? say('Falling behind', 'bad') : say('Not shrinking', 'plain');
 }
 
-export function trendText({ trend }: GroupRow): string {
-  return trend === null || trend === 0 ? '' : rate(trend);
+export function trendText({ lag, trend }: GroupRow): string {
+  return lag === 0 || trend === null || trend === 0 ? '' : rate(trend);
 }
 
 /** What is unusual about a group. */

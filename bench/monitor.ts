@@ -1,0 +1,121 @@
+/** How fast the page of `zkconsumer monitor` is with 500 groups and 10,000 partitions. Needs Chromium. */
+import { loadavg } from 'node:os';
+
+import type { Browser, Page } from 'playwright-core';
+
+import type { GroupView } from '../lib/cli/monitor/views';
+import { startChromium } from '../spec/browser/support/chromium';
+import { madeUpGroup, numbered } from '../spec/browser/support/madeUpGroup';
+import { StagedMonitor } from '../spec/browser/support/StagedMonitor';
+import { spreadOf } from './figures';
+import { spreadText } from './markdown';
+import { writeResultPage } from './resultPage';
+
+const LOADS = 7;
+const UPDATES = 20;
+const PAINT_LIMIT_MS = 1_000;
+const UPDATE_LIMIT_MS = 100;
+const VIEWPORT = { width: 1920, height: 1080 };
+
+/** Every curve differs between two rounds, and so do the rows that come first. */
+const lagOf = (round: number, seed: number) => (time: number, partition: number) =>
+  50_000 * (1 + Math.sin(40 * time + 3 * round + seed + partition));
+
+const SCENES = [
+  {
+    title: 'the list of 500 groups with 20 partitions each',
+    query: '',
+    groups: (round: number): GroupView[] =>
+      numbered('group', 500)
+        .map((name, n) => madeUpGroup(name, { topics: { [`topic-${n}`]: 20 }, lagOf: lagOf(round, n) }))
+        .sort((a, b) => (b.summary.lag ?? 0) - (a.summary.lag ?? 0)),
+  },
+  {
+    title: 'one group with 10,000 partitions and 200 members',
+    query: '?group=large',
+    groups: (round: number): GroupView[] => [
+      madeUpGroup('large', {
+        topics: Object.fromEntries(numbered('topic', 4).map((topic) => [topic, 2_500])),
+        members: numbered('member', 200),
+        lagOf: lagOf(round, 0),
+      }),
+    ],
+  },
+];
+
+/** Makes `painted` resolve with the time at which the next change of the table has been painted. */
+const WATCH_TABLE = `window.painted = new Promise((resolve) => {
+  new MutationObserver((changes, observer) => {
+    if (!changes.some(({ target }) => target.querySelector?.('tbody') ?? target.closest?.('tbody'))) return;
+    observer.disconnect();
+    requestAnimationFrame(() => setTimeout(() => resolve(performance.now())));
+  }).observe(document, { subtree: true, childList: true, attributes: true });
+}); undefined`;
+
+async function load(browser: Browser, url: string): Promise<{ page: Page; paintMs: number }> {
+  const page = await browser.newPage({ viewport: VIEWPORT });
+  await page.addInitScript(WATCH_TABLE);
+  await page.goto(url);
+  return { page, paintMs: Math.round(await page.evaluate<number>('painted')) };
+}
+
+/** The main thread's time in all its tasks, for each update. */
+async function measureUpdates(page: Page, update: (round: number) => void): Promise<number[]> {
+  const session = await page.context().newCDPSession(page);
+  await session.send('Performance.enable');
+  const busyMs = async (): Promise<number> => {
+    const { metrics } = await session.send('Performance.getMetrics');
+    return 1000 * (metrics.find(({ name }) => name === 'TaskDuration')?.value ?? Number.NaN);
+  };
+  const times: number[] = [];
+  for (let round = 1; round <= UPDATES; round += 1) {
+    await page.evaluate(WATCH_TABLE);
+    const beforeMs = await busyMs();
+    update(round);
+    await page.evaluate('painted');
+    times.push(Math.round((await busyMs()) - beforeMs));
+  }
+  return times;
+}
+
+async function measure(browser: Browser, { title, query, groups }: (typeof SCENES)[number]): Promise<string> {
+  const [even, odd] = [groups(0), groups(1)];
+  await using monitor = await StagedMonitor.start(even);
+  const url = `${monitor.url}/${query}`;
+  const paints: number[] = [];
+  for (let n = 0; n < LOADS; n += 1) {
+    const { page, paintMs } = await load(browser, url);
+    paints.push(paintMs);
+    await page.close();
+  }
+  const { page } = await load(browser, url);
+  const update = spreadOf(await measureUpdates(page, (round) => monitor.show(round % 2 === 0 ? even : odd)));
+  await page.close();
+  const paint = spreadOf(paints);
+  const isMet = paint.max <= PAINT_LIMIT_MS && update.max < UPDATE_LIMIT_MS;
+  if (!isMet) process.exitCode = 1;
+  return `| ${title} | ${spreadText(paint)} | ${spreadText(update)} | ${isMet ? 'met' : 'missed'} |`;
+}
+
+async function main(): Promise<void> {
+  const loadBefore = loadavg();
+  await using browser = await startChromium();
+  const rows: string[] = [];
+  for (const scene of SCENES) rows.push(await measure(browser, scene));
+  await writeResultPage('monitor', 'The page of zkconsumer monitor on a large cluster', loadBefore, [
+    `Chromium ${browser.version()} runs without a graphics card, in a window of ${VIEWPORT.width} × ${VIEWPORT.height}. The monitor's server runs on the same`,
+    'machine. It sends made-up groups with a full hour of history, and reads no cluster.',
+    '',
+    `- First paint: from the start of the navigation until the table with its figures is painted, in ${LOADS} new tabs with empty caches.`,
+    `- Update: the main thread's time in all tasks from before an event until it is painted, with parsing and layout, in ${UPDATES} updates.`,
+    '  Each of them changes all figures and curves, and which rows come first.',
+    '',
+    `The figures are the median and the range. The targets hold for the slowest run: ${PAINT_LIMIT_MS} ms and ${UPDATE_LIMIT_MS} ms.`,
+    '',
+    '| View | First paint, ms | Update, ms | Targets |',
+    '| - | - | - | - |',
+    ...rows,
+  ]);
+}
+
+void main();

@@ -1,0 +1,256 @@
+import type { GroupView } from '../../lib/cli/monitor/views';
+import { FaultProxy } from '../support/proxy/FaultProxy';
+import { waitFor } from '../support/waitFor';
+import { exampleGroups } from '../tools/docs/exampleGroups';
+import { madeUpGroup, numbered } from './support/madeUpGroup';
+import { StagedMonitor } from './support/StagedMonitor';
+import { cells, expectTexts, groupLinks, page, region, textsOf, usePage } from './support/usePage';
+
+/* The page with made-up figures. */
+
+usePage();
+
+let monitor: StagedMonitor;
+
+beforeEach(async () => {
+  monitor = await StagedMonitor.start(null);
+});
+
+afterEach(() => monitor[Symbol.asyncDispose]());
+
+async function open(groups: readonly GroupView[], query = ''): Promise<void> {
+  monitor.show(groups);
+  await page.goto(`${monitor.url}/${query}`);
+  await page.getByRole('table').waitFor();
+}
+
+/** Groups with a lag of three times this much. */
+const groupsOf = (names: readonly string[], lag = 0): GroupView[] =>
+  names.map((name) => madeUpGroup(name, { lagOf: () => lag }));
+const focused = () => page.locator(':focus');
+const query = (): string => new URL(page.url()).search;
+const scrollY = (): Promise<number> => page.evaluate('scrollY');
+
+describe('the list', () => {
+  it('says that it waits for the cluster, and then shows what is known of each group', async () => {
+    await page.goto(monitor.url);
+    await page.getByText('Reading the cluster…').waitFor();
+    monitor.show(exampleGroups(), ['broker 2 is silent']);
+    await expectTexts(page.locator('tbody tr'), [
+      /^billing 2 stalled Coordinator · orders, refunds [\d,]+ \d+ min Falling behind \+\d+\/s 3 Stable$/,
+      /^search-index ZooKeeper · products, prices [\d,]+ \d+ s Catches up in \d+ min −\d+\/s 4 Stable$/,
+      'archive ZooKeeper · audit-log 55,000 11 min Falling behind +4.7/s 0 Empty',
+      /^shipping migration: coordinator /,
+      'notifications Coordinator · orders, refunds, shipments 0 0 s Caught up 2 Stable',
+    ]);
+    await page.getByText('Some figures are missing or old.').click();
+    await page.getByText('broker 2 is silent').waitFor();
+  });
+
+  it('does not pass off figures that are incomplete or old as good ones', async () => {
+    await open([madeUpGroup('g', { summary: { isLagComplete: false, staleSinceMs: Date.now() - 600_000 } })]);
+    await expectTexts(page.locator('tbody :is(.badge, .lag, .outlook)'), [
+      /^1\d min old$/,
+      '≥ 0',
+      'No known lag',
+    ]);
+  });
+
+  it('is searched by group and topic, and the URL keeps the search', async () => {
+    await open(exampleGroups());
+    await page.getByRole('searchbox').fill('SHIP');
+    await expectTexts(groupLinks(), ['shipping', 'notifications']);
+    await page.getByRole('status').getByText('2 of 5 groups').waitFor();
+    expect(query()).toBe('?search=SHIP');
+    await page.reload();
+    await expectTexts(groupLinks(), ['shipping', 'notifications']);
+    await page.getByRole('searchbox').fill('ship nothing');
+    await page.getByRole('link', { name: 'Show all groups' }).click();
+    expect(await groupLinks().count()).toBe(5);
+    expect(await page.getByRole('searchbox').inputValue()).toBe('');
+  });
+
+  it('comes in pages, and a search starts at the first', async () => {
+    const names = numbered('group', 120);
+    await open(groupsOf(names));
+    await page.getByRole('link', { name: 'Next' }).click();
+    await expectTexts(groupLinks(), names.slice(50, 100));
+    expect(query()).toBe('?groups=2');
+    await page.getByRole('searchbox').fill('group');
+    await expectTexts(groupLinks(), names.slice(0, 50));
+    await page.goto(`${monitor.url}/?groups=99`);
+    await expectTexts(groupLinks(), names.slice(100));
+  });
+});
+
+describe('a group', () => {
+  it('shows its findings, its setup, and which partitions nobody reads', async () => {
+    const finding = { code: 'stale-node', message: 'A node is left.', command: 'delete /a' } as const;
+    const plan = { members: ['a', 'b'], unowned: [2], stalled: [1], lagOf: () => 400, findings: [finding] };
+    const summary = { protocol: 'consumer', migrationPhase: 'finished' } as const;
+    await open([madeUpGroup('g', { ...plan, summary })], '?group=g');
+    expect(await textsOf(page.locator('.title .badge'))).toEqual([
+      '1 unowned',
+      '1 stalled',
+      '1 finding',
+      'migration: finished',
+    ]);
+    expect(await textsOf(region('Findings').getByRole('listitem'))).toEqual([
+      'stale-node A node is left. delete /a',
+    ]);
+    expect(await textsOf(region('Setup').locator('dd'))).toEqual([
+      'Coordinator',
+      'consumer (KIP-848)',
+      'Kafka',
+      'roundrobin',
+      'orders',
+      'finished Nothing is left in ZooKeeper.',
+    ]);
+    expect(await textsOf(page.locator('.nobody'))).toEqual(['Nobody 1 partition · lag 400 orders 2']);
+    expect(await textsOf(cells('subject'))).toEqual([
+      'orders 1 stalled for 10 s',
+      'orders 2 unowned',
+      'orders 0',
+    ]);
+  });
+
+  it('tells who owns a partition, and what a member owns', async () => {
+    await open(
+      [madeUpGroup('g', { topics: { orders: 30, refunds: 30 }, members: numbered('m', 20) })],
+      '?group=g',
+    );
+    for (const search of ['refunds 2', 'refunds-2']) {
+      await page.getByRole('searchbox').fill(search);
+      await expectTexts(cells('owner'), ['m-13']);
+    }
+    await page.getByRole('link', { name: 'm-1', exact: true }).click();
+    await expectTexts(cells('subject'), ['orders 0', 'orders 20', 'refunds 10']);
+    await expectTexts(focused(), ['Partitions']);
+    expect(query()).toBe('?group=g&search=m-1');
+  });
+});
+
+describe('the keyboard', () => {
+  it('leads from the search to a group, and back to the same place', async () => {
+    await open(groupsOf([...numbered('group', 40), 'other']));
+    await page.keyboard.type('/group');
+    for (let n = 0; n < 30; n += 1) await page.keyboard.press('Tab');
+    await expectTexts(focused(), ['group-30']);
+    const before = await scrollY();
+    expect(before).toBeGreaterThan(0);
+
+    await page.keyboard.press('Enter');
+    await expectTexts(page.locator('h1:focus'), ['group-30']);
+    expect(await scrollY()).toBe(0);
+    await page.goBack();
+    await expectTexts(page.locator('a:focus'), ['group-30']);
+    expect([query(), await scrollY()]).toEqual(['?search=group', before]);
+    expect(await page.getByRole('searchbox').inputValue()).toBe('group');
+  });
+
+  it('keeps its place during updates, and the rows keep theirs until it leaves them', async () => {
+    const names = numbered('group', 60);
+    await open(groupsOf(names));
+    await page.getByRole('link', { name: 'group-3', exact: true }).focus();
+    await page.keyboard.press('Tab');
+    await page.evaluate('scrollTo(0, 200)');
+    monitor.show(groupsOf(names.toReversed(), 1));
+    await expectTexts(cells('lag').first(), ['3']);
+    expect([await textsOf(focused()), await scrollY()]).toEqual([['group-4'], 200]);
+    expect(await textsOf(groupLinks())).toEqual(names.slice(0, 50));
+
+    await page.keyboard.type('/gup');
+    await page.keyboard.press('ArrowLeft');
+    await page.keyboard.press('ArrowLeft');
+    await page.keyboard.type('r');
+    monitor.show(groupsOf(names.toReversed(), 2));
+    await page.getByText('360 unread').waitFor();
+    await page.keyboard.type('o');
+    await expectTexts(groupLinks(), names.toReversed().slice(0, 50));
+    expect(query()).toBe('?search=group');
+  });
+
+  it('keeps the focus on a member that changes its place', async () => {
+    await open([madeUpGroup('g', { members: ['a', 'b', 'c'] })], '?group=g');
+    await page.getByRole('link', { name: 'c', exact: true }).focus();
+    monitor.show([madeUpGroup('g', { members: ['c', 'b', 'a'] })]);
+    await expectTexts(page.locator('.member h3'), ['c', 'b', 'a']);
+    expect(await textsOf(focused())).toEqual(['c']);
+  });
+});
+
+it('keeps the scroll position when the rows change their order', async () => {
+  const names = numbered('group', 40);
+  await open(groupsOf(names));
+  await page.evaluate('scrollTo(0, 500)');
+  monitor.show(groupsOf(names.toReversed()));
+  await expectTexts(groupLinks(), names.toReversed());
+  expect(await scrollY()).toBe(500);
+});
+
+it.each(['', '?group='])('fits on a phone, also with long names (/%s)', async (start) => {
+  const long = 'x'.repeat(200);
+  const findings = [{ code: 'unowned', message: long, command: long } as const];
+  await page.setViewportSize({ width: 320, height: 600 });
+  await open(
+    [madeUpGroup(long, { topics: { [long]: 3 }, members: [long], lagOf: () => 1e9, findings })],
+    start && start + long,
+  );
+  const beyondTheEdge = `[...document.querySelectorAll('body *:not(thead *, .u-cursor-x)')]
+    .filter((element) => element.getBoundingClientRect().right > 320).map((element) => element.outerHTML.slice(0, 80))`;
+  expect(await page.evaluate(beyondTheEdge)).toEqual([]);
+});
+
+it('follows the color scheme, also in the chart', async () => {
+  await open(exampleGroups(), '?group=billing');
+  await page.locator('canvas').waitFor();
+  const look = (): Promise<string[]> =>
+    page.evaluate(`[getComputedStyle(document.body).color, document.querySelector('canvas').toDataURL()]`);
+  const light = await look();
+  await page.emulateMedia({ colorScheme: 'dark' });
+  const dark = await waitFor(async () => ((await look())[1] === light[1] ? null : look()), {
+    description: 'a new chart',
+  });
+  expect(dark[0]).not.toBe(light[0]);
+});
+
+describe('the connection', () => {
+  const freshness = () => page.locator('.freshness strong');
+
+  it('is replaced when it has gone silent', async () => {
+    await using proxy = await FaultProxy.to({ host: '127.0.0.1', port: monitor.port });
+    monitor.show(groupsOf(['before']));
+    await page.clock.install();
+    await page.goto(`http://${proxy.address}`);
+    await expectTexts(groupLinks(), ['before']);
+    proxy.blackHole();
+    await page.clock.fastForward('03:00');
+    await expectTexts(page.locator('.freshness'), ['Offline 3 min old']);
+    monitor.show(groupsOf(['after']));
+    proxy.heal();
+    await expectTexts(groupLinks(), ['after']);
+    await expectTexts(freshness(), ['Live']);
+  });
+
+  it('is tried again after a refusal, at which browsers give up', async () => {
+    await page.route('**/events', (route) => route.fulfill({ status: 503 }));
+    monitor.show(groupsOf(['g']));
+    await page.goto(monitor.url);
+    await page.getByText('No figures yet.').waitFor();
+    await page.unrouteAll();
+    await expectTexts(groupLinks(), ['g']);
+    expect(await textsOf(freshness())).toEqual(['Live']);
+  });
+
+  it('is closed while the tab is hidden', async () => {
+    const setHidden = (value: boolean): Promise<unknown> =>
+      page.evaluate(`Object.defineProperty(document, 'hidden', { value: ${value}, configurable: true });
+        document.dispatchEvent(new Event('visibilitychange'))`);
+    await open(groupsOf(['before']));
+    const [closed] = await Promise.all([page.waitForEvent('requestfailed'), setHidden(true)]);
+    expect(closed.url()).toBe(`${monitor.url}/events`);
+    monitor.show(groupsOf(['after']));
+    await setHidden(false);
+    await expectTexts(groupLinks(), ['after']);
+  });
+});

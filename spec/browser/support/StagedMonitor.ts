@@ -1,0 +1,67 @@
+import { loadAssets, type Assets } from '../../../lib/cli/monitor/assets';
+import { Board } from '../../../lib/cli/monitor/Board';
+import { Gate } from '../../../lib/cli/monitor/Gate';
+import { MonitorServer } from '../../../lib/cli/monitor/MonitorServer';
+import type { Events, GroupsView, GroupView } from '../../../lib/cli/monitor/views';
+import { silentLogger } from '../../../lib/common/logger';
+
+const HOST = '127.0.0.1';
+
+let assets: Promise<Assets> | undefined;
+
+class StagedBoard extends Board {
+  groups: readonly GroupView[] | null = null;
+
+  override groupsView(): GroupsView | null {
+    if (this.groups === null) return null;
+    const axis = this.groups[0]?.axis ?? { endMs: Date.now(), stepMs: 1_000 };
+    return { groups: this.groups.map(({ summary }) => summary), axis };
+  }
+
+  override groupView(name: string): Events['group'] | null {
+    return this.groups && (this.groups.find(({ summary }) => summary.group === name) ?? { exists: false });
+  }
+}
+
+/** The monitor's server without a cluster: it sends the groups that it is given, which can have any size and history. */
+export class StagedMonitor implements AsyncDisposable {
+  readonly port: number;
+  readonly #server: MonitorServer;
+  readonly #board: StagedBoard;
+
+  private constructor(port: number, server: MonitorServer, board: StagedBoard) {
+    this.port = port;
+    this.#server = server;
+    this.#board = board;
+  }
+
+  /** @param groups - null while the cluster has not been read */
+  static async start(groups: readonly GroupView[] | null, port = 0): Promise<StagedMonitor> {
+    const board = new StagedBoard({ cluster: 'zk1:2181/kafka and kafka1:9092', intervalMs: 5_000 });
+    const gate = new Gate(HOST, [], null);
+    const server = new MonitorServer({
+      board,
+      gate,
+      assets: await (assets ??= loadAssets()),
+      logger: silentLogger,
+    });
+    const monitor = new StagedMonitor(await server.listen(HOST, port), server, board);
+    if (groups !== null) monitor.show(groups);
+    return monitor;
+  }
+
+  get url(): string {
+    return `http://${HOST}:${this.port}`;
+  }
+
+  /** Ends a round, with the groups in this order. */
+  show(groups: readonly GroupView[], errors: readonly string[] = []): void {
+    this.#board.groups = groups;
+    const nothing = { reports: [], unlisted: [], brokers: null, partitionCounts: new Map<string, number>() };
+    this.#server.publish({ ...nothing, atMs: Date.now(), errors });
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.#server.close();
+  }
+}

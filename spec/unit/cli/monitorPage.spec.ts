@@ -1,0 +1,30 @@
+import { duration, lagCount, rate } from '../../../lib/cli/monitor/page/format';
+import { queryOf, routeOf } from '../../../lib/cli/monitor/page/route';
+
+/* The parts of the monitor's page that need no browser. */
+
+it.each([
+  [null, '–'],
+  [-3, '0 s'],
+  [119, '119 s'],
+  [120, '2 min'],
+  [3_590, '1 h'],
+  [7_260, '2 h 1 min'],
+  [172_800, '2 days'],
+])('writes %s seconds as %s', (seconds, text) => {
+  expect(duration(seconds)).toBe(text);
+});
+
+it('shortens only large lags, and rounds trends', () => {
+  expect([null, 99_999_999, 1_234_567_890].map(lagCount)).toEqual(['–', '99,999,999', '1.23B']);
+  expect([0.004, -4.72, 117.4, 12_345].map(rate)).toEqual(['+0.004/s', '−4.7/s', '+117/s', '+12.3K/s']);
+});
+
+it.each([null, '', '..', 'a/b?c=d&e#f +%2F'])('keeps the group %j in a URL', (group) => {
+  const route = { group, search: '&search= ü', pages: { members: 2 } };
+  expect(routeOf(queryOf(route))).toEqual(route);
+});
+
+it('takes the first page if a URL names one that cannot exist', () => {
+  expect(routeOf('?groups=-1&members=x&partitions=1.5&changes=Infinity').pages).toEqual({});
+});
