@@ -17,7 +17,7 @@ export function tiles(partitions: readonly Partition[], fullLag: number): Child[
     const own = worst.filter((one) => one.topic === topic).sort((a, b) => a.partition - b.partition);
     return h(
       'div.topic',
-      { key: topic },
+      {},
       h('p.detail', { title: topic }, topic),
       h('ul.tiles', {}, ...own.map((one) => tile(one, fullLag))),
     );
@@ -32,7 +32,6 @@ function tile({ topic, partition, lag, member, marks }: Partition, fullLag: numb
   return h(
     'li.tile',
     {
-      key: partition,
       title: `${topic} ${partition}: lag ${count(lag)}${isStalled ? ', stalled' : ''}`,
       'data-tone': tone,
       '--fill': `${Math.round((100 * (lag ?? 0)) / (fullLag || 1))}%`,

@@ -2,8 +2,8 @@ import { h, type Child, type Markup } from '../dom/markup';
 import { count } from '../format';
 import { urlOf, type List, type Route } from '../route';
 
-/** The browser lays out only one page of a list, so an update takes the same time on a cluster of any size. */
-const PAGE_SIZES: Readonly<Record<List, number>> = { groups: 50, members: 24, partitions: 50, changes: 10 };
+/** The browser lays out only one page of a list, which keeps an update short on a large cluster. */
+const PAGE_SIZES: Readonly<Record<List, number>> = { groups: 50, members: 12, partitions: 32, changes: 10 };
 
 /** The items on the route's page of a list, and the links to the other pages. */
 export function pageOf<Item>(
