@@ -1,5 +1,6 @@
 /** How fast the page of `zkconsumer monitor` is with 500 groups and 10,000 partitions. Needs Chromium. */
 import { loadavg } from 'node:os';
+import { setTimeout as delay } from 'node:timers/promises';
 
 import type { Browser, Page } from 'playwright-core';
 
@@ -13,6 +14,8 @@ import { writeResultPage } from './resultPage';
 
 const LOADS = 7;
 const UPDATES = 20;
+/** Lets the browser's other threads finish the last update, as the monitor's interval does. */
+const PAUSE_MS = 500;
 const PAINT_LIMIT_MS = 1_000;
 const UPDATE_LIMIT_MS = 100;
 const VIEWPORT = { width: 1920, height: 1080 };
@@ -69,6 +72,7 @@ async function measureUpdates(page: Page, update: (round: number) => void): Prom
   };
   const times: number[] = [];
   for (let round = 1; round <= UPDATES; round += 1) {
+    await delay(PAUSE_MS);
     await page.evaluate(WATCH_TABLE);
     const beforeMs = await busyMs();
     update(round);
@@ -107,7 +111,7 @@ async function main(): Promise<void> {
     'machine. It sends made-up groups with a full hour of history, and reads no cluster.',
     '',
     `- First paint: from the start of the navigation until the table with its figures is painted, in ${LOADS} new tabs with empty caches.`,
-    `- Update: the main thread's time in all tasks from before an event until it is painted, with parsing and layout, in ${UPDATES} updates.`,
+    `- Update: the main thread's time in all tasks from before an event until it is painted, with parsing and layout, in ${UPDATES} updates with pauses of ${PAUSE_MS} ms.`,
     '  Each of them changes all figures and curves, and which rows come first.',
     '',
     `The figures are the median and the range. The targets hold for the slowest run: ${PAINT_LIMIT_MS} ms and ${UPDATE_LIMIT_MS} ms.`,
