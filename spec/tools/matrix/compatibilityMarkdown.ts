@@ -40,8 +40,9 @@ const COORDINATOR = `## Coordinator groups
 
 - real brokers of Kafka 0.9.0.1, 0.10.2.2, 1.1.1, 3.9.1, 4.0.0 and 4.4.0, while members join, leave, stand still and are
   killed, and while responses are lost,
-- Java consumers of 0.9.0.1 to 4.4.0, kcat and kafkajs in the same group. Each client leads the group in turn. With Java
-  consumers that use \`group.protocol=consumer\`, the broker assigns the partitions (Kafka 4.0.0 and 4.4.0).
+- Java consumers of 0.9.0.1 to 4.4.0, kcat and kafkajs in the same group. Each client leads the group in turn.
+- [\`group.protocol=consumer\`](consumer-protocol.md) on Kafka 4.0.0 and 4.4.0, beside Java consumers with both protocols: a
+  rolling change from \`classic\` and back, a coordinator that restarts or moves, and missing permissions.
 - faults on [embedded brokers](testing.md): members hang, and the coordinator moves, stops and returns errors.
 
 Kafka 0.9.0.1 does not know the request ApiVersions, which a connector of either kind sends to each broker when it
@@ -95,16 +96,20 @@ ${table([
   ['KIP-405', '3.6', "`until: 'end'` waits for messages in tiered storage"],
   ['KIP-1094', '0.11', '[commits](commits.md#commit-offsets-manually) move past transaction markers'],
   ['KIP-896', '4.0', 'works without the old request versions'],
+  [
+    'KIP-848',
+    '4.0',
+    '[`group.protocol=consumer`](consumer-protocol.md): the coordinator assigns the partitions',
+  ],
 ])}
-[Cooperative rebalancing](cooperative-rebalancing.md) (KIP-429) needs nothing new from the brokers. The group protocol of KIP-848 is
-[not supported yet](coordinator-groups.md#not-supported-yet).
+[Cooperative rebalancing](cooperative-rebalancing.md) (KIP-429) needs nothing new from the brokers.
 `;
 
 const KRAFT = `## KRaft clusters
 
 Coordinator groups need neither ZooKeeper nor other settings than \`bootstrap.servers\`.
 
-For ZooKeeper groups, keep ZooKeeper running. KRaft brokers do not register in it, so tell the connector where they are:
+For ZooKeeper groups, keep ZooKeeper running until you have [migrated them](migrating.md). KRaft brokers do not register in it, so tell the connector where they are:
 
 \`\`\`ts
 new ZookeeperConsumerConnector({
@@ -126,7 +131,7 @@ If none of these servers can be used, \`createMessageStreams\` rejects with \`BR
 the message gives the reason for each server. Without \`bootstrap.servers\`, nothing can be fetched, and the event
 \`fetch:failed\` reports it. JVM members cannot take part in such a group, because they cannot find the brokers.
 
-You can set \`bootstrap.servers\` before the migration. As long as brokers are registered in ZooKeeper, the connector uses
+You can set \`bootstrap.servers\` before the brokers move. As long as brokers are registered in ZooKeeper, the connector uses
 them too, but asks those in \`bootstrap.servers\` first.
 
 ZooKeeper groups were tested with KRaft clusters of Kafka 3.9.1, 4.0.0 and 4.4.0.
