@@ -3,10 +3,11 @@ import { cluster, LATEST, useBrokers } from '../../real/support/coordinators';
 import { joinJava } from '../../support/clients/joinJava';
 import { coordinatorGroup } from '../../support/group/loadedGroup';
 import { FLAWLESS } from '../../support/group/TestGroup';
+import { CONSUMER, CONSUMER_RELEASES } from '../support/consumerProtocol';
 import { MoveWatch } from '../support/MoveWatch';
 import { listing } from '../support/stickyClients';
 
-describe.each(['4.0.0', '4.4.0'])('a group on Kafka %s', (kafka) => {
+describe.each(CONSUMER_RELEASES)('a group on Kafka %s', (kafka) => {
   useBrokers(kafka);
 
   it.each([
@@ -21,7 +22,7 @@ describe.each(['4.0.0', '4.4.0'])('a group on Kafka %s', (kafka) => {
     await group.countFromNow();
     const moves = new MoveWatch(group, members);
 
-    const java = await joinJava(group, '4.4.0', { 'group.protocol': 'consumer' });
+    const java = await joinJava(group, '4.4.0', CONSUMER);
     expect(await moves.settle()).toMatchObject({ taken: 4, ...protocol });
     const third = await group.join({ properties });
     expect(await moves.settle()).toMatchObject({ taken: 2, ...protocol });

@@ -3,6 +3,7 @@ import { joinJava } from '../../support/clients/joinJava';
 import { onEmbeddedBrokers, onRealBrokers } from '../../support/group/loadedGroup';
 import { leadInTurn } from '../../support/group/scenarios';
 import { FLAWLESS } from '../../support/group/TestGroup';
+import { CONSUMER, CONSUMER_RELEASES, protocolOf } from '../support/consumerProtocol';
 import { isFull } from '../support/isFull';
 
 interface Cell {
@@ -30,7 +31,7 @@ describe('a group of our members and Java consumers', () => {
     },
   );
 
-  it.each(isFull() ? ['4.0.0', '4.4.0'] : ['4.4.0'])(
+  it.each(isFull() ? CONSUMER_RELEASES : ['4.4.0'])(
     'shares the partitions on Kafka %s while consumers with group.protocol=consumer come and go',
     async (kafka) => {
       await using group = await onRealBrokers(kafka);
@@ -39,13 +40,17 @@ describe('a group of our members and Java consumers', () => {
       await group.settle(ours);
       await group.countFromNow();
       for (let turn = 0; turn < (isFull() ? 3 : 1); turn += 1) {
-        const java = await joinJava(group, '4.4.0', { 'group.protocol': 'consumer' });
+        const java = await joinJava(group, '4.4.0', CONSUMER);
         await group.settle(ours, java);
         await ours.stop();
         await group.settle(java);
         ours = await group.join({ properties: LATEST });
-        await group.settle(ours, java);
+        const newer = await group.join({ properties: { ...LATEST, ...CONSUMER } });
+        await group.settle(ours, java, newer);
         await java.stop();
+        await group.settle(ours, newer);
+        expect(await protocolOf(group)).toBe('consumer');
+        await newer.stop();
         await group.settle(ours);
       }
       expect(await group.flaws()).toEqual(FLAWLESS);
