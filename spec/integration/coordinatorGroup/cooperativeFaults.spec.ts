@@ -90,6 +90,40 @@ describe('a cooperative member', () => {
     expect(await group.flaws()).toEqual(FLAWLESS);
   });
 
+  it('that is new hears of the second round long before its next regular heartbeat', async () => {
+    await using scene = await newScene({ properties: { 'session.timeout.ms': 600_000 } });
+    await scene.join();
+    const newcomer = scene.prepare({
+      properties: { 'heartbeat.interval.ms': 200_000, 'max.poll.interval.ms': 600_000 },
+    });
+    const joining = newcomer.start();
+    await scene.group.until('the share of the newcomer', () => newcomer.owned.length > 0);
+    expect((await joining).owned).toHaveLength(2);
+  });
+
+  it('keeps the connection of a heartbeat that is on its way when its join ends', async () => {
+    await using scene = await newScene({ properties: { 'session.timeout.ms': 300_000 } });
+    const { group, tap } = scene;
+    const member = await scene.join();
+    await member.connector.commitOffsets();
+    const countOf = (api: 'FindCoordinator' | 'SyncGroup'): number =>
+      tap.requests(api, member.consumerId).length;
+    const join = tap.hold('JoinGroup', member.consumerId);
+    const joining = scene.join();
+    await join.arrived;
+    const heartbeat = tap.hold('Heartbeat', member.consumerId);
+    await heartbeat.arrived;
+    const [searches, syncs] = [countOf('FindCoordinator'), countOf('SyncGroup')];
+    join.release();
+    await group.until('the SyncGroup', () => countOf('SyncGroup') > syncs);
+    heartbeat.release();
+    await joining;
+    await group.leave(await scene.join()); // only a heartbeat announces these rebalances
+    await group.settle();
+    expect(countOf('FindCoordinator')).toBe(searches);
+    expect(await group.flaws()).toEqual(FLAWLESS);
+  });
+
   it('that is new waits for its partitions, although their owner misses a SyncGroup', async () => {
     await using scene = await newScene();
     const { group, tap } = scene;

@@ -74,8 +74,8 @@ export const COORDINATOR_MUTATIONS: readonly Mutation[] = [
     fault: 'a member of a coordinated group sends no more heartbeats after a lost response',
     edits: [
       inSession(
-        'const hasResponse = await this.#heartbeat();',
-        'const hasResponse = await this.#heartbeat();\n      if (!hasResponse) return;',
+        '!== sinceMs || (await this.#heartbeat());',
+        '!== sinceMs || (await this.#heartbeat());\n      if (!hasResponse) return;',
       ),
     ],
     spec: faults('heartbeats whose responses are lost are repeated in time, and the partitions stay'),

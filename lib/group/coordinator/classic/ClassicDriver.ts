@@ -45,7 +45,10 @@ export interface CoordinatorMigration {
 }
 
 /** This member's part of a generation. */
-interface Assigned extends Pick<JoinedGeneration, 'generationId' | 'memberId' | 'mayBePartial'> {
+interface Assigned extends Pick<
+  JoinedGeneration,
+  'generationId' | 'memberId' | 'hasRounds' | 'mayBePartial'
+> {
   /** The topics that it has joined with. */
   readonly topics: readonly string[];
   readonly partitions: readonly TopicPartition[];
@@ -222,10 +225,11 @@ export class ClassicDriver implements Driver {
    * @param awaited - the topics that are new to this member
    */
   async #needsNextRound(
-    { mustRelease, mayBePartial }: Assigned,
+    { mustRelease, hasRounds, mayBePartial }: Assigned,
     awaited: readonly string[],
   ): Promise<boolean> {
     if (mustRelease) return true;
+    if (hasRounds) this.session.hurry();
     const { config, signal } = this.#context;
     const access = { session: this.session, cluster: this.#cluster };
     const isWithheld = mayBePartial
@@ -295,7 +299,7 @@ export class ClassicDriver implements Driver {
       signal: goesOn ? this.#leaving.signal : signal,
     });
     this.#joinEnded = joining.catch(() => undefined);
-    const { generationId, memberId, assignment, mayBePartial } = await (goesOn
+    const { generationId, memberId, assignment, hasRounds, mayBePartial } = await (goesOn
       ? untilAborted(joining, signal)
       : joining);
     const { partitions, userData } = decodeAssignment(assignment);
@@ -319,6 +323,7 @@ export class ClassicDriver implements Driver {
       topics,
       tenures: tenuresOf(joined, this.#lastAssigned, this.#handover.owned),
       mustRelease: without(owned, joined.partitions).length > 0,
+      hasRounds,
       mayBePartial,
     });
   }

@@ -53,14 +53,14 @@ type Phase = 'syncing' | 'stable' | 'over' | 'rejoining';
 /** A generation of the group that this member belongs to. */
 interface Generation {
   readonly identity: GenerationIdentity;
-  /** Ends its heartbeats. */
+  /** Cancels its heartbeats. Generations through which this member keeps its partitions share it. */
   readonly ending: AbortController;
-  /** Sends the next one at once. */
+  /** Ends the pause before the next one. */
   readonly wakeup: Wakeup;
   phase: Phase;
   /** Whether this member may be reading partitions: those of its assignment, or those that it has brought along. */
   isOwner: boolean;
-  /** Since when a second round may begin, by performance.now(); null if the group's strategy has none. */
+  /** Since when a second round may begin, by performance.now(); null if this member waits for none. */
   hurriesSinceMs: number | null;
 }
 
@@ -157,12 +157,14 @@ export class GroupSession implements CommittingMember {
 
   /** This member belongs to the generation from now on: heartbeats keep it there. */
   enter(identity: GenerationIdentity): void {
-    const isOwner = this.#generation?.phase === 'rejoining';
-    if (isOwner) this.#generation?.ending.abort();
+    const last = this.#generation;
+    const isOwner = last?.phase === 'rejoining';
+    if (isOwner) last.wakeup.wake();
     else this.#end();
     const generation: Generation = {
       identity,
-      ending: new AbortController(),
+      // The last heartbeat may be on its way, and to cancel it would cost the connection.
+      ending: isOwner ? last.ending : new AbortController(),
       wakeup: new Wakeup(),
       phase: 'syncing',
       isOwner,
@@ -174,27 +176,27 @@ export class GroupSession implements CommittingMember {
     void this.#beat(generation);
   }
 
-  /**
-   * The coordinator has sent this member's assignment, in response to a request of that moment.
-   *
-   * @param hasRounds - whether the group's strategy may need a second round
-   */
-  async assigned(sentAt: Moment, hasRounds: boolean): Promise<void> {
+  /** The coordinator has sent this member's assignment, in response to a request of that moment. */
+  async assigned(sentAt: Moment): Promise<void> {
     const generation = this.#generation;
     if (generation === null) return;
     generation.phase = 'stable';
     generation.isOwner = true;
     this.#extendLease(sentAt, true);
-    if (hasRounds) {
-      generation.hurriesSinceMs = performance.now();
-      generation.wakeup.wake();
-    }
     // The response came when the leader had assigned, which may have taken long. A heartbeat extends the lease.
     const { config } = this.#context;
     const fullMs = Math.min(config['session.timeout.ms'], rebalanceTimeoutOf(config));
     if (!this.lease.isValid || this.lease.validUntilMs - performance.now() < fullMs / 2)
       await this.#heartbeat();
     if (this.#generation === generation) this.#connected();
+  }
+
+  /** Sends heartbeats more often for a while, because another member may start a second round. */
+  hurry(): void {
+    const generation = this.#generation;
+    if (generation?.hurriesSinceMs !== null) return;
+    generation.hurriesSinceMs = performance.now();
+    generation.wakeup.wake();
   }
 
   hasOwnedSince(identity: GenerationIdentity): boolean {
@@ -282,9 +284,11 @@ export class GroupSession implements CommittingMember {
     const enteredMs = performance.now();
     let pauseMs = intervalMs;
     for (;;) {
+      const sinceMs = generation.hurriesSinceMs;
       await generation.wakeup.wait(signal, pauseMs);
-      if (signal.aborted) return;
-      const hasResponse = await this.#heartbeat();
+      if (this.#generation !== generation) return;
+      // A hurry only shortens the pause: no member can have released its partitions yet.
+      const hasResponse = generation.hurriesSinceMs !== sinceMs || (await this.#heartbeat());
       const { phase, hurriesSinceMs } = generation;
       const waitedMs =
         phase === 'stable' && hurriesSinceMs !== null ? performance.now() - hurriesSinceMs : Infinity;

@@ -51,6 +51,8 @@ export interface JoinedGeneration {
   readonly generationId: number;
   readonly memberId: string;
   readonly assignment: Buffer;
+  /** Whether the group's strategy may need a second round. */
+  readonly hasRounds: boolean;
   /** Whether another member has assigned, and may have withheld partitions for a second round. */
   readonly mayBePartial: boolean;
 }
@@ -109,10 +111,10 @@ export async function joinGroup(session: GroupSession, options: JoinOptions): Pr
     });
     if (synced.outcome === 'accept') {
       const hasRounds = joined.protocolName === COOPERATIVE_STICKY;
-      await session.assigned(synced.sentAt, hasRounds);
+      await session.assigned(synced.sentAt);
       // Without a leader, the brokers assign.
       const mayBePartial = hasRounds && joined.leaderId !== '' && assignments.size === 0;
-      return { generationId, memberId, assignment: synced.response.assignment, mayBePartial };
+      return { generationId, memberId, assignment: synced.response.assignment, hasRounds, mayBePartial };
     }
     session.joinAnswered(synced.outcome);
     await pauseAfter(joins);
