@@ -4,13 +4,17 @@ import path from 'node:path';
 import { promisify } from 'node:util';
 
 import { compileJava, kafkaJars } from '../spec/support/cluster/kafkaJars';
-import type { KafkaVersion } from './cells';
 
 export const ROOT = path.resolve(__dirname, '..');
 /** The compiled clients. The package itself is in build/lib, built as for publication. */
 export const CLIENTS_FOLDER = path.join(__dirname, 'build', 'bench', 'clients');
 
 const JAVA_FOLDER = path.join(__dirname, 'java');
+/** The programs that a release cannot compile: `poll(Duration)` exists since Kafka 2.0, and `poll(long)` until 3.9. */
+const LEFT_OUT: Readonly<Record<string, readonly string[]>> = {
+  '0.10.2.2': ['Group.java'],
+  '4.4.0': ['ConsumerClient.java', 'Member.java'],
+};
 const TSC = path.join(ROOT, 'node_modules', 'typescript', 'bin', 'tsc');
 
 const run = promisify(execFile);
@@ -28,9 +32,11 @@ export async function buildClients(): Promise<void> {
 }
 
 /** Class path for the Java producer and consumer of this release. */
-export async function javaClasspath(kafka: KafkaVersion): Promise<string> {
+export async function javaClasspath(kafka: string): Promise<string> {
   const jars = await kafkaJars(kafka);
-  const sources = readdirSync(JAVA_FOLDER).filter((name) => name.endsWith('.java'));
+  const sources = readdirSync(JAVA_FOLDER).filter(
+    (name) => name.endsWith('.java') && LEFT_OUT[kafka]?.includes(name) !== true,
+  );
   const files = sources.sort().map((name) => path.join(JAVA_FOLDER, name));
   return [await compileJava(`bench-${kafka}`, files, jars), ...jars].join(path.delimiter);
 }

@@ -140,9 +140,7 @@ async function measureRebalances(options: BenchOptions): Promise<boolean> {
   const plan = rebalancePlanOf(options.isQuick, options.rounds);
   const facts = await beginRun(plan.rounds);
   const assignor = await measureAssignor();
-  const groups = await withCluster(TOPIC_KIND, { baseline: null, log }, (surroundings) =>
-    measureGroups(surroundings, plan),
-  );
+  const groups = await measureGroups(plan, log);
   const results = { ...(await facts()), plan, groups, assignor };
   const page = rebalanceMarkdown(results);
   process.stdout.write(page);

@@ -8,8 +8,9 @@ const QUIET_CORES = 0.25;
 
 /** The command and the machine. Ends with a list, which a page can continue. */
 export function factLines({ command, date, commit, tookMinutes, machine }: RunFacts): string[] {
+  const minutes = Math.max(1, Math.round(tookMinutes));
   return [
-    `Written by \`${command}\` on ${date} at commit ${commit}; it took ${tookMinutes.toFixed(0)} minutes.`,
+    `Written by \`${command}\` on ${date} at commit ${commit}; it took ${minutes} ${minutes === 1 ? 'minute' : 'minutes'}.`,
     '',
     `- Machine: ${machine.cores} cores (${machine.processor}), ${machine.memoryGib} GiB, ${machine.system}; load average ${loads(machine.loadBefore)} before and ${loads(machine.loadAfter)} after.`,
     `- Node ${machine.node}, Java ${machine.java}.`,

@@ -62,8 +62,8 @@ if a target is missed. Clients that no target depends on get fewer messages, cel
 The part "targets" measures rebalances and speeds that have a target, writes targets.md, and fails if one is missed.
 The part "load" counts connections, and the bytes and the broker's processor time for fetches of up to 10,000
 partitions, for which the broker needs as many open files. It writes load.md, and fails if a target is missed.
-The part "rebalance" lets a member join and leave ten others on 1,000 partitions, and measures silences, writes to
-ZooKeeper and the sticky assignor. It writes rebalance.md, and fails if a target is missed.
+The part "rebalance" lets a member join and leave ten others on 1,000 partitions, and measures silences with both
+group protocols, writes to ZooKeeper and the sticky assignor. It writes rebalance.md, and fails if a target is missed.
 The part "migration" switches a group on 100 partitions from ZooKeeper to the coordinator and back, and measures
 silences and durations. It writes migration.md, and fails if a target is missed.
 Only a full run of a part writes its page, unless --save is given.

@@ -6,7 +6,7 @@ import { javaClasspath } from './build';
 import type { Cell } from './cells';
 
 /** Compile fully, and leave room for the producer's load. Specs need less. */
-const BROKER_FLAGS = ['-Xmx1g', '-XX:TieredStopAtLevel=4'];
+export const BROKER_FLAGS = ['-Xmx1g', '-XX:TieredStopAtLevel=4'];
 
 /** What the clients of a cell run in. */
 export interface Surroundings {
@@ -46,6 +46,6 @@ export async function withCluster<T>(
   return await work({ ...given, cluster, proxy, javaClasspath: classpath });
 }
 
-export function bootstrapServersOf({ brokers }: RealCluster): string {
+export function bootstrapServersOf({ brokers }: Pick<RealCluster, 'brokers'>): string {
   return brokers.map(({ host, port }) => `${host}:${port}`).join();
 }

@@ -1,5 +1,6 @@
 import java.io.BufferedReader;
 import java.io.InputStreamReader;
+import java.time.Duration;
 import java.util.Arrays;
 import java.util.Collection;
 import java.util.List;
@@ -43,8 +44,6 @@ public class Group {
         System.exit(0);
     }
 
-    // Only poll(long) exists in both the oldest and the newest release.
-    @SuppressWarnings("deprecation")
     private static void read(String member, List<String> topics, Properties properties) {
         ByteArrayDeserializer bytes = new ByteArrayDeserializer();
         try (KafkaConsumer<byte[], byte[]> consumer = new KafkaConsumer<>(properties, bytes, bytes)) {
@@ -56,7 +55,8 @@ public class Group {
                 }
             });
             while (RUNNING.contains(member)) {
-                for (ConsumerRecord<byte[], byte[]> record : consumer.poll(PRINT_INTERVAL_MS)) {
+                // poll(long) would deliver nothing until a rebalance has ended.
+                for (ConsumerRecord<byte[], byte[]> record : consumer.poll(Duration.ofMillis(PRINT_INTERVAL_MS))) {
                     LINES.append("read " + member + " " + System.currentTimeMillis() + " " + record.topic() + "/"
                             + record.partition() + " " + record.offset() + " " + record.timestamp() + "\n");
                 }

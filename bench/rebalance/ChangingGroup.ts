@@ -1,11 +1,18 @@
 import { setTimeout as delay } from 'node:timers/promises';
 
-import type { RealCluster } from '../../spec/support/cluster/RealCluster';
 import { fourLetterWord } from '../../spec/support/fourLetterWord';
 import { shareOf, type GroupProcess } from './GroupProcess';
-import { TIMING, type RebalancePlan, type Subscription } from './plan';
+import {
+  changesOf,
+  TIMING,
+  usesConsumerProtocol,
+  type GroupName,
+  type RebalancePlan,
+  type Subscription,
+} from './plan';
 import type { ChangeFigures } from './results';
 import { hasMovesSince, silencesOf, type Silences } from './silences';
+import { zookeeperOf, type Stage } from './stages';
 
 /** A group that still moves partitions after so many periods does not settle. */
 const MAX_PERIODS = 5;
@@ -16,13 +23,21 @@ const memberName = (number: number): string => `member-${String(number).padStart
 /** Lets members join and leave a group, and watches what that does to its partitions. */
 export class ChangingGroup {
   readonly #members: GroupProcess;
-  readonly #cluster: RealCluster;
+  readonly #name: GroupName;
+  readonly #cluster: Stage['cluster'];
   readonly #plan: RebalancePlan;
   readonly #topics: readonly string[];
   #started = 0;
 
-  constructor(members: GroupProcess, cluster: RealCluster, plan: RebalancePlan, topics: readonly string[]) {
+  constructor(
+    members: GroupProcess,
+    name: GroupName,
+    { cluster }: Stage,
+    plan: RebalancePlan,
+    topics: readonly string[],
+  ) {
     this.#members = members;
+    this.#name = name;
     this.#cluster = cluster;
     this.#plan = plan;
     this.#topics = topics;
@@ -46,14 +61,18 @@ export class ChangingGroup {
       this.#members.join(name, topics);
       return this.#members.until(`${name} reads its share`, (newest) => shareOf(name, newest) >= share);
     });
-    const leave = await this.#watch(phase, () => {
+    const figures: ChangeFigures[] = [{ change: 'join', subscription, ...join }];
+    const leave = (): Promise<void> => {
       this.#members.leave(name);
       return this.#members.until(`others take over from ${name}`, (newest) => shareOf(name, newest) === 0);
-    });
-    return [
-      { change: 'join', subscription, ...join },
-      { change: 'leave', subscription, ...leave },
-    ];
+    };
+    if (changesOf(this.#name).includes('leave'))
+      figures.push({ change: 'leave', subscription, ...(await this.#watch(phase, leave)) });
+    else {
+      await leave();
+      await this.#untilAllRead(Date.now());
+    }
+    return figures;
   }
 
   async #watch(phase: number, change: () => Promise<void>): Promise<Silences & { writes: number }> {
@@ -82,7 +101,7 @@ export class ChangingGroup {
 
   /** Both clients count their heartbeats from the last rebalance. */
   async #untilPhase(phase: number): Promise<void> {
-    const { heartbeatMs } = TIMING;
+    const heartbeatMs = usesConsumerProtocol(this.#name) ? TIMING.consumerHeartbeatMs : TIMING.heartbeatMs;
     const passedMs = (Date.now() - this.#members.rebalancedMs(memberName(0))) % heartbeatMs;
     await delay((phase * heartbeatMs - passedMs + heartbeatMs) % heartbeatMs);
   }
@@ -94,8 +113,9 @@ export class ChangingGroup {
 
   /** The server numbers all writes, also those that fail, such as a claim of a partition that has an owner. */
   async #writes(): Promise<number> {
-    const [server] = this.#cluster.zookeeperServers;
-    const zxid = server && /^Zxid: (\w+)/m.exec(await fourLetterWord(server, 'srvr'))?.[1];
+    const server = zookeeperOf(this.#cluster)?.zookeeperServers[0];
+    if (server === undefined) return 0;
+    const zxid = /^Zxid: (\w+)/m.exec(await fourLetterWord(server, 'srvr'))?.[1];
     if (zxid === undefined) throw new Error('ZooKeeper has not told its last transaction');
     return Number(zxid);
   }

@@ -1,7 +1,8 @@
 import { LineProcess } from '../../spec/support/LineProcess';
 import { javaCommand } from '../commands';
-import { bootstrapServersOf, type Surroundings } from '../surroundings';
+import { bootstrapServersOf } from '../surroundings';
 import { TOPIC_KIND } from '../targets/plan';
+import type { Stage } from './stages';
 
 /** In each interval, one of the slices of the partitions gets a message. */
 interface Pace {
@@ -18,7 +19,7 @@ export class SteadyLoad implements AsyncDisposable {
   }
 
   static async start(
-    { cluster, javaClasspath }: Surroundings,
+    { cluster, javaClasspath }: Stage,
     topics: readonly string[],
     partitions: number,
     { loadIntervalMs, slices }: Pace,

@@ -1,16 +1,22 @@
 import { javaCommand, nodeCommand, type Command } from '../commands';
-import { bootstrapServersOf, type Surroundings } from '../surroundings';
-import { isInZookeeper, TIMING, type GroupName } from './plan';
+import { bootstrapServersOf } from '../surroundings';
+import { isInZookeeper, TIMING, usesConsumerProtocol, type GroupName } from './plan';
+import { zookeeperOf, type Stage } from './stages';
 
 const NEVER_MS = 3_600_000;
+const COOPERATIVE_STICKY = {
+  'partition.assignment.strategy': 'org.apache.kafka.clients.consumer.CooperativeStickyAssignor',
+  'heartbeat.interval.ms': TIMING.heartbeatMs,
+  'session.timeout.ms': TIMING.sessionMs,
+};
 
 /** The command that runs the members of this group. */
-export function groupCommand(name: GroupName, { cluster, javaClasspath }: Surroundings): Command {
+export function groupCommand(name: GroupName, { cluster, javaClasspath }: Stage): Command {
   const common = { 'group.id': `bench-${name}`, 'fetch.max.wait.ms': TIMING.fetchWaitMs };
   if (isInZookeeper(name)) {
     return nodeCommand('connectorGroup', {
       ...common,
-      'zookeeper.connect': cluster.zookeeperConnect,
+      'zookeeper.connect': zookeeperOf(cluster)?.zookeeperConnect,
       'rebalance.protocol': name === 'zookeeper-eager' ? 'eager' : 'cooperative',
       // Periodic commits would count as writes of a rebalance.
       'auto.commit.interval.ms': NEVER_MS,
@@ -19,11 +25,9 @@ export function groupCommand(name: GroupName, { cluster, javaClasspath }: Surrou
   const settings = {
     ...common,
     'bootstrap.servers': bootstrapServersOf(cluster),
-    'partition.assignment.strategy': 'org.apache.kafka.clients.consumer.CooperativeStickyAssignor',
-    'heartbeat.interval.ms': TIMING.heartbeatMs,
-    'session.timeout.ms': TIMING.sessionMs,
+    ...(usesConsumerProtocol(name) ? { 'group.protocol': 'consumer' } : COOPERATIVE_STICKY),
   };
-  return name === 'java'
+  return name.startsWith('java')
     ? javaCommand(javaClasspath, 'Group', Object.entries(settings).flat())
     : nodeCommand('connectorGroup', { ...settings, 'group.membership': 'coordinator' });
 }

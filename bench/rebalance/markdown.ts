@@ -4,12 +4,15 @@ import { verdictTable } from '../targets/markdown';
 import { TOPIC_KIND } from '../targets/plan';
 import {
   CHANGES,
+  changesOf,
+  CONSUMER_KAFKA,
   GROUP_NAMES,
   GROUP_TITLES,
   isInZookeeper,
   REBALANCE_TARGETS,
   TIMING,
   roundsOf,
+  warmUpsOf,
   type Change,
   type GroupName,
 } from './plan';
@@ -20,23 +23,25 @@ import { rebalanceVerdictsOf } from './verdicts';
 /** Formats the targets, the method and the figures as a Markdown page. */
 export function rebalanceMarkdown(results: RebalanceResults): string {
   const { members, topics, partitionsPerTopic, warmUps, rounds } = results.plan;
-  const { loadIntervalMs, slices, heartbeatMs, fetchWaitMs, watchMs } = TIMING;
+  const { loadIntervalMs, slices, heartbeatMs, consumerHeartbeatMs, fetchWaitMs, watchMs } = TIMING;
   const countOf = (name: GroupName): number => roundsOf(name, results.plan)['all topics'];
   const lines = [
     '# Cooperative rebalances',
     '',
     ...factLines(results),
-    `- ZooKeeper and one broker of Kafka ${TOPIC_KIND.kafka} run in one JVM, on the same cores as the clients. They have default settings, except for smaller internal topics, indexes and buffers, and no delay of a new group's first rebalance. The Java clients are of the same release.`,
+    `- ZooKeeper and one broker of Kafka ${TOPIC_KIND.kafka} run in one JVM, on the same cores as the clients. They have default settings, except for smaller internal topics, indexes and buffers, and no delay of a new group's first rebalance. For the groups with \`group.protocol=consumer\`, one broker of Kafka ${CONSUMER_KAFKA} takes their place, with the same smaller sizes and default settings for groups. The Java clients are of the broker's release.`,
+    '- The brokers have a heap of 1 GiB and the collector ZGC. The serial collector would stop them every few seconds, for about as long as the targets allow.',
     '',
     ...verdictTable(rebalanceVerdictsOf(results)),
     '',
     '## Method',
     '',
-    `- ${members} members read ${topics} topics of ${partitionsPerTopic} partitions. In each round, one more member joins, and then leaves again. Coordinator groups run ${rounds} rounds, the cooperative ZooKeeper group ${countOf('zookeeper-cooperative')} and the eager one ${countOf('zookeeper-eager')}, each after ${warmUps} that do not count.`,
-    "- The groups run one after the other. All members of a group are in one process, so the new member's code is already compiled. Each Java consumer has its own threads, and each connector a worker thread.",
+    `- ${members} members read ${topics} topics of ${partitionsPerTopic} partitions. In each round, one more member joins, and then leaves again. Classic coordinator groups run ${rounds} rounds, the cooperative ZooKeeper group ${countOf('zookeeper-cooperative')} and the eager one ${countOf('zookeeper-eager')}, each after ${warmUps} that do not count. Groups with the protocol \`consumer\` run ${countOf('consumer')} after ${warmUpsOf('consumer', results.plan)}, and only their joins are measured.`,
+    "- The groups run one after the other. All members of a group are in one process, so the new member's code is already compiled. Each Java consumer has its own threads, and each connector a worker thread. Java calls `poll(Duration)`, which goes on delivering during a rebalance.",
     `- Every ${loadIntervalMs} ms, one in ${slices} partitions gets a message of ${TOPIC_KIND.sizeBytes} bytes, in turn. A silence is the time from sending a message to its first delivery. A round's figure is the longest silence of any partition. It can be up to ${loadIntervalMs * slices} ms too short if only one partition pauses, and about ${loadIntervalMs} ms if many do. A run that skips a message is marked RED.`,
     `- A change is watched until all partitions deliver again, and for at least ${watchMs} ms. "Calm" is the figure of the partitions that stay, for an equally long time after that. "Longer" is the difference between the two in each round; its median has the target.`,
-    `- All members have a fetch wait of ${fetchWaitMs} ms. In coordinator groups, they learn of a change from their next heartbeat, every ${heartbeatMs} ms. The rounds begin at evenly spread points of that interval, so the target for partitions that move applies to the mean. Where the points fall can shift a mean by ${Math.round(heartbeatMs / rounds / 2)} ms.`,
+    `- All members have a fetch wait of ${fetchWaitMs} ms. In classic coordinator groups, they learn of a change from their next heartbeat, every ${heartbeatMs} ms. The rounds begin at evenly spread points of that interval, so the target for partitions that move applies to the mean. Where the points fall can shift a mean by ${Math.round(heartbeatMs / rounds / 2)} ms.`,
+    `- With the protocol \`consumer\`, the broker demands a heartbeat every ${consumerHeartbeatMs} ms, and the rounds are spread over that interval. A partition is silent from its release to the next heartbeat of the new member, which a connector sends early. The other partitions should not pause at all, but all members share the cores, so they have the same limit as in the other groups. Here Java runs first, on a broker whose code is not compiled yet, which adds to the silence of its partitions that stay.`,
     '- ZooKeeper groups use `range`, which moves far more partitions than a sticky assignor. Their members learn of a change at once, so their moves are not compared with those of Java.',
     '',
     '## Silences',
@@ -70,7 +75,11 @@ export function rebalanceMarkdown(results: RebalanceResults): string {
 
 function silenceTable({ groups }: RebalanceResults): string[] {
   const rows = CHANGES.flatMap((change) =>
-    GROUP_NAMES.map((name) => [change, GROUP_TITLES[name], ...silenceColumns(groups[name], change)]),
+    GROUP_NAMES.filter((name) => changesOf(name).includes(change)).map((name) => [
+      change,
+      GROUP_TITLES[name],
+      ...silenceColumns(groups[name], change),
+    ]),
   );
   const headings = [
     'stay: silence',

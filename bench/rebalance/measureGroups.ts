@@ -1,58 +1,81 @@
 import { waitFor } from '../../spec/support/waitFor';
 import { machineCpuMs } from '../machine';
-import type { Surroundings } from '../surroundings';
 import { ChangingGroup } from './ChangingGroup';
 import { groupCommand } from './groupCommand';
 import { GroupProcess } from './GroupProcess';
-import { GROUP_NAMES, GROUP_TITLES, roundsOf, TIMING, type GroupName, type RebalancePlan } from './plan';
+import {
+  CLASSIC_GROUPS,
+  CONSUMER_GROUPS,
+  GROUP_TITLES,
+  roundsOf,
+  TIMING,
+  warmUpsOf,
+  type GroupName,
+  type RebalancePlan,
+} from './plan';
 import type { ChangeFigures, GroupFigures, GroupRun } from './results';
+import { classicStage, consumerStage, zookeeperOf, type Stage } from './stages';
 import { SteadyLoad } from './SteadyLoad';
 
-/** Puts new topics under steady load, and measures one group after the other. */
-export async function measureGroups(
-  surroundings: Surroundings,
+type Log = (line: string) => void;
+
+export async function measureGroups(plan: RebalancePlan, log: Log): Promise<Record<GroupName, GroupRun>> {
+  const runs = [
+    ...(await measureOn(await classicStage(), CLASSIC_GROUPS, plan, log)),
+    ...(await measureOn(await consumerStage(), CONSUMER_GROUPS, plan, log)),
+  ];
+  return Object.fromEntries(runs) as Record<GroupName, GroupRun>;
+}
+
+/** Puts new topics under steady load, measures one group after the other, and stops the cluster. */
+async function measureOn(
+  stage: Stage,
+  names: readonly GroupName[],
   plan: RebalancePlan,
-): Promise<Record<GroupName, GroupRun>> {
-  const { cluster, log } = surroundings;
+  log: Log,
+): Promise<[GroupName, GroupRun][]> {
+  await using cluster = stage.cluster;
   const topics = Array.from({ length: plan.topics }, (_, at) => `bench-rebalance-${at}`);
-  await using load = await SteadyLoad.start(surroundings, topics, plan.partitionsPerTopic, TIMING);
-  const sessions = (await cluster.sessions()).length;
+  await using load = await SteadyLoad.start(stage, topics, plan.partitionsPerTopic, TIMING);
+  const countSessions = async (): Promise<number> => (await zookeeperOf(cluster)?.sessions())?.length ?? 0;
+  const sessions = await countSessions();
   const runs: [GroupName, GroupRun][] = [];
-  for (const name of GROUP_NAMES) {
+  for (const name of names) {
     log(GROUP_TITLES[name]);
-    const run = await measureGroup(surroundings, plan, name, topics).catch((error: unknown) => {
+    const run = await measureGroup(stage, plan, name, topics, log).catch((error: unknown) => {
       log(`  RED: ${String(error)}`);
       return { red: String(error) };
     });
     load.assertRunning();
     runs.push([name, run]);
     // The end of a session is a write, which must not count for the next group.
-    await waitFor(async () => (await cluster.sessions()).length <= sessions, {
+    await waitFor(async () => (await countSessions()) <= sessions, {
       description: "the members' sessions end",
     });
   }
-  return Object.fromEntries(runs) as Record<GroupName, GroupRun>;
+  return runs;
 }
 
 async function measureGroup(
-  surroundings: Surroundings,
+  stage: Stage,
   plan: RebalancePlan,
   name: GroupName,
   topics: readonly string[],
+  log: Log,
 ): Promise<GroupFigures> {
-  await using members = new GroupProcess(groupCommand(name, surroundings));
-  const group = new ChangingGroup(members, surroundings.cluster, plan, topics);
+  await using members = new GroupProcess(groupCommand(name, stage));
+  const group = new ChangingGroup(members, name, stage, plan, topics);
   await group.start();
-  for (let round = 0; round < plan.warmUps; round++) await group.joinAndLeave('all topics', 0);
+  for (let round = 0; round < warmUpsOf(name, plan); round++) await group.joinAndLeave('all topics', 0.5);
 
   const counts = roundsOf(name, plan);
   const [startedMs, cpuMs] = [performance.now(), machineCpuMs()];
   const changes: ChangeFigures[] = [];
   for (const subscription of ['all topics', 'one topic'] as const) {
     for (let round = 0; round < counts[subscription]; round++) {
-      for (const figures of await group.joinAndLeave(subscription, round / counts[subscription])) {
+      for (const figures of await group.joinAndLeave(subscription, (round + 0.5) / counts[subscription])) {
         const { change, stayMs, calmMs, moved, moveMs, writes } = figures;
-        surroundings.log(
+        log(
           `  round ${round + 1}, ${subscription}, ${change}: ${moved} moved in ${moveMs} ms, others ${stayMs} ms (calm: ${calmMs} ms), ${writes} writes`,
         );
         changes.push(figures);

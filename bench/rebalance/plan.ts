@@ -2,7 +2,15 @@
  * In the order in which they run. The first has no target, and warms up the broker. Java comes last, so it finds the
  * coordinator's code compiled.
  */
-export const GROUP_NAMES = ['zookeeper-eager', 'zookeeper-cooperative', 'coordinator', 'java'] as const;
+export const CLASSIC_GROUPS = ['zookeeper-eager', 'zookeeper-cooperative', 'coordinator', 'java'] as const;
+/**
+ * With `group.protocol=consumer`, on a broker of their own. Here Java warms it up: its only figure with a target depends on
+ * the interval of heartbeats, not on the broker's speed.
+ */
+export const CONSUMER_GROUPS = ['java-consumer', 'consumer'] as const;
+export const GROUP_NAMES = [...CLASSIC_GROUPS, ...CONSUMER_GROUPS] as const;
+
+export const CONSUMER_KAFKA = '4.4.0';
 
 export type GroupName = (typeof GROUP_NAMES)[number];
 
@@ -11,13 +19,21 @@ export const GROUP_TITLES: Readonly<Record<GroupName, string>> = {
   'zookeeper-cooperative': 'connector, ZooKeeper, cooperative',
   coordinator: 'connector, cooperative-sticky',
   java: 'KafkaConsumer (Java), cooperative-sticky',
+  consumer: 'connector, protocol consumer',
+  'java-consumer': 'KafkaConsumer (Java), protocol consumer',
 };
 
 export const isInZookeeper = (name: GroupName): boolean => name.startsWith('zookeeper');
 
+export const usesConsumerProtocol = (name: GroupName): boolean => name.endsWith('consumer');
+
 export const CHANGES = ['join', 'leave'] as const;
 
 export type Change = (typeof CHANGES)[number];
+
+/** With heartbeats of 5 s, each change takes long, so only those that have a target are measured. */
+export const changesOf = (name: GroupName): readonly Change[] =>
+  usesConsumerProtocol(name) ? ['join'] : CHANGES;
 
 /** What the member that joins and leaves reads. The others read all topics. */
 export type Subscription = 'all topics' | 'one topic';
@@ -31,6 +47,8 @@ export const TIMING = {
   slices: 20,
   /** Far shorter than the default, so that a few rounds cover the interval in small steps. */
   heartbeatMs: 250,
+  /** The brokers' default. Members with `group.protocol=consumer` have no say in it. */
+  consumerHeartbeatMs: 5_000,
   sessionMs: 10_000,
   fetchWaitMs: 500,
   /** A change is watched for at least this long. */
@@ -51,7 +69,7 @@ export interface RebalancePlan {
   readonly partitionsPerTopic: number;
   /** Rounds that do not count. */
   readonly warmUps: number;
-  /** Of coordinator groups. In each round, a member joins and leaves again. */
+  /** Of classic coordinator groups. In each round, a member joins and leaves again. */
   readonly rounds: number;
 }
 
@@ -64,8 +82,13 @@ export function rebalancePlanOf(isQuick: boolean, rounds: number | null): Rebala
   };
 }
 
+export function warmUpsOf(name: GroupName, { warmUps }: RebalancePlan): number {
+  return usesConsumerProtocol(name) ? Math.min(warmUps, 1) : warmUps;
+}
+
 /** ZooKeeper groups do not depend on heartbeats, so they need fewer. Writes hardly vary. */
 export function roundsOf(name: GroupName, { rounds }: RebalancePlan): Record<Subscription, number> {
+  if (usesConsumerProtocol(name)) return { 'all topics': Math.ceil(rounds / 2.5), 'one topic': 0 };
   if (!isInZookeeper(name)) return { 'all topics': rounds, 'one topic': 0 };
   return { 'all topics': Math.ceil(rounds / (name === 'zookeeper-eager' ? 5 : 2)), 'one topic': 1 };
 }

@@ -6,10 +6,18 @@ import type { GroupRun, RebalanceFigures } from './results';
 import { summaryOf } from './summary';
 
 export function rebalanceVerdictsOf({ groups, assignor }: RebalanceFigures): Verdict[] {
-  const { coordinator, java, 'zookeeper-cooperative': zookeeper } = groups;
+  const {
+    coordinator,
+    java,
+    consumer,
+    'java-consumer': javaConsumer,
+    'zookeeper-cooperative': zookeeper,
+  } = groups;
   return [
     ...CHANGES.map((change) => stayVerdict('Coordinator', coordinator, change)),
-    ...CHANGES.map((change) => moveVerdict(coordinator, java, change)),
+    ...CHANGES.map((change) => moveVerdict('Coordinator', coordinator, java, change)),
+    stayVerdict('Protocol consumer', consumer, 'join'),
+    moveVerdict('Protocol consumer', consumer, javaConsumer, 'join'),
     ...CHANGES.map((change) => stayVerdict('ZooKeeper', zookeeper, change)),
     ...CHANGES.map((change) => writesVerdict(zookeeper, change)),
     assignorVerdict(assignor),
@@ -24,8 +32,8 @@ function stayVerdict(kind: string, run: GroupRun, change: Change): Verdict {
   return { target, measured: `${Math.round(longerMs)} ms`, isMet: longerMs <= longerSilenceMs };
 }
 
-function moveVerdict(run: GroupRun, java: GroupRun, change: Change): Verdict {
-  const target = `Coordinator, ${change}: partitions that move are silent for less time than with Java`;
+function moveVerdict(kind: string, run: GroupRun, java: GroupRun, change: Change): Verdict {
+  const target = `${kind}, ${change}: partitions that move are silent for less time than with Java`;
   if (isRed(run) || isRed(java)) return { target, ...UNMEASURED };
   const [ours, theirs] = [summaryOf(run, change).meanMoveMs, summaryOf(java, change).meanMoveMs];
   return {

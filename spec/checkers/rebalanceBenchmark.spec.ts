@@ -97,6 +97,8 @@ describe('the verdicts on rebalances', () => {
       'zookeeper-cooperative': runOf(),
       coordinator: runOf(),
       java: runOf(() => ({ moveMs: 201 })),
+      consumer: runOf(),
+      'java-consumer': runOf(() => ({ moveMs: 201 })),
       ...changed,
     };
     return rebalanceVerdictsOf({ groups, assignor }).flatMap(({ target, isMet }) => (isMet ? [] : [target]));
@@ -110,6 +112,7 @@ describe('the verdicts on rebalances', () => {
 
   it.each([
     ['coordinator', 'join', /^Coordinator, join: partitions that stay/],
+    ['consumer', 'join', /^Protocol consumer, join: partitions that stay/],
     ['zookeeper-cooperative', 'leave', /^ZooKeeper, leave: partitions that stay/],
   ])('miss a longer silence of partitions that stay (%s, %s)', (name, slow, target) => {
     const run = runOf(({ change }, round) => (change === slow && round > 0 ? { stayMs: 71 } : {}));
@@ -121,6 +124,12 @@ describe('the verdicts on rebalances', () => {
       change === 'leave' && round === 0 ? { moveMs: 203 } : {},
     );
     expect(missedWith({ coordinator })).toEqual(only(/^Coordinator, leave: partitions that move/));
+  });
+
+  it("compare moves with the protocol consumer with those of Java's consumer that uses it, too", () => {
+    expect(missedWith({ 'java-consumer': runOf() })).toEqual(
+      only(/^Protocol consumer, join: partitions that move/),
+    );
   });
 
   it('miss writes that do not fall with the moves', () => {

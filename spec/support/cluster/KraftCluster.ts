@@ -20,6 +20,7 @@ export interface KraftClusterOptions {
   /** Default 1. */
   readonly brokers?: number;
   readonly brokerProperties?: BrokerProperties;
+  readonly jvmFlags?: readonly string[];
 }
 
 /** A whole cluster without ZooKeeper in one JVM, which ends with this process. Broker 1 is also the controller. */
@@ -48,7 +49,7 @@ export class KraftCluster implements AsyncDisposable {
   }
 
   static async #startOnce(options: KraftClusterOptions): Promise<KraftCluster> {
-    const { kafka, brokers: count = 1, brokerProperties = {} } = options;
+    const { kafka, brokers: count = 1, brokerProperties = {}, jvmFlags } = options;
     const classpath = await ClusterProcess.prepare(kafka);
     const directory = await mkdtemp(path.join(tmpdir(), 'kraft-'));
     try {
@@ -57,7 +58,7 @@ export class KraftCluster implements AsyncDisposable {
       for (const broker of brokers) {
         await writeKraftFile(directory, broker, controllerPort, brokerProperties);
       }
-      const process = await ClusterProcess.start(classpath, directory);
+      const process = await ClusterProcess.start(classpath, directory, jvmFlags);
       try {
         await process.startBrokers();
         return new KraftCluster(kafka, brokers, directory, process);

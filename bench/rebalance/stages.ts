@@ -1,0 +1,35 @@
+import { KraftCluster } from '../../spec/support/cluster/KraftCluster';
+import { RealCluster } from '../../spec/support/cluster/RealCluster';
+import { javaClasspath } from '../build';
+import { BROKER_FLAGS } from '../surroundings';
+import { TOPIC_KIND } from '../targets/plan';
+import { CONSUMER_KAFKA } from './plan';
+
+/** The serial collector of the specs stops the broker every few seconds, for as long as the targets allow or longer. */
+const jvmFlags = [...BROKER_FLAGS, '-Xms1g', '-XX:-UseSerialGC', '-XX:+UseZGC'];
+
+/** A running cluster, and the Java clients of its release. */
+export interface Stage {
+  readonly cluster: RealCluster | KraftCluster;
+  readonly javaClasspath: string;
+}
+
+export async function classicStage(): Promise<Stage> {
+  const { kafka } = TOPIC_KIND;
+  const brokerProperties = { 'group.initial.rebalance.delay.ms': '0' };
+  return {
+    javaClasspath: await javaClasspath(kafka),
+    cluster: await RealCluster.start({ kafka, jvmFlags, brokerProperties }),
+  };
+}
+
+export async function consumerStage(): Promise<Stage> {
+  return {
+    javaClasspath: await javaClasspath(CONSUMER_KAFKA),
+    cluster: await KraftCluster.start({ kafka: CONSUMER_KAFKA, jvmFlags }),
+  };
+}
+
+export function zookeeperOf(cluster: Stage['cluster']): RealCluster | null {
+  return cluster instanceof RealCluster ? cluster : null;
+}
