@@ -56,8 +56,9 @@ interface DescribedMember {
   readonly memberId: string;
   readonly clientId: string;
   readonly host: string;
-  /** Its subscription. Like the assignment, it is empty unless the group is stable. */
+  /** Its subscription. It is empty unless the group is stable. */
   readonly metadata: Buffer;
+  /** During a rebalance it is empty before Kafka 4, and may be the previous one since then. */
   readonly assignment: Buffer;
 }
 

@@ -29,8 +29,15 @@ const BROKER_PROPERTIES: Readonly<Record<string, string>> = {
 };
 
 /** Settings for all brokers on both sides. */
-export function brokerPropertiesOf({ generation }: Release): Readonly<Record<string, string>> {
+export function brokerPropertiesOf({
+  generation,
+  brokerProperties,
+}: Release): Readonly<Record<string, string>> {
   // Kafka 4 shuffles the brokers after each round, so with a third partition, chance would decide which groups share a
   // coordinator.
-  return { ...BROKER_PROPERTIES, 'offsets.topic.num.partitions': generation === '4' ? '2' : '3' };
+  return {
+    ...BROKER_PROPERTIES,
+    'offsets.topic.num.partitions': generation === '4' ? '2' : '3',
+    ...brokerProperties,
+  };
 }

@@ -12,7 +12,38 @@ export interface Release {
   readonly versions: Readonly<Record<string, VersionPair>>;
   /** Minimum number of responses to compare. */
   readonly minResponses: number;
+  /** For the brokers of both sides, besides the usual ones. */
+  readonly brokerProperties?: Readonly<Record<string, string>>;
 }
+
+export const KAFKA_4: Release = {
+  kafka: '4.0.0',
+  minResponses: 4400,
+  generation: '4',
+  format: 2,
+  versions: {
+    Produce: [3, 12],
+    Fetch: [4, 17],
+    ListOffsets: [1, 10],
+    Metadata: [0, 13],
+    OffsetCommit: [2, 9],
+    OffsetFetch: [1, 9],
+    FindCoordinator: [0, 6],
+    JoinGroup: [2, 9],
+    Heartbeat: [0, 4],
+    LeaveGroup: [0, 5],
+    SyncGroup: [0, 5],
+    DescribeGroups: [0, 6],
+    ListGroups: [0, 5],
+    ApiVersions: [0, 4],
+    InitProducerId: [0, 5],
+    OffsetForLeaderEpoch: [2, 4],
+    DescribeConfigs: [1, 4],
+    DeleteGroups: [0, 2],
+    ConsumerGroupHeartbeat: [0, 1],
+    ConsumerGroupDescribe: [0, 1],
+  },
+};
 
 export const RELEASES: readonly Release[] = [
   {
@@ -77,29 +108,5 @@ export const RELEASES: readonly Release[] = [
       DeleteGroups: [0, 2],
     },
   },
-  {
-    kafka: '4.0.0',
-    minResponses: 4400,
-    generation: '4',
-    format: 2,
-    versions: {
-      Produce: [3, 12],
-      Fetch: [4, 17],
-      ListOffsets: [1, 10],
-      Metadata: [0, 13],
-      OffsetCommit: [2, 9],
-      OffsetFetch: [1, 9],
-      FindCoordinator: [0, 6],
-      JoinGroup: [2, 9],
-      Heartbeat: [0, 4],
-      LeaveGroup: [0, 5],
-      SyncGroup: [0, 5],
-      DescribeGroups: [0, 6],
-      ListGroups: [0, 5],
-      ApiVersions: [0, 4],
-      InitProducerId: [0, 5],
-      OffsetForLeaderEpoch: [2, 4],
-      DeleteGroups: [0, 2],
-    },
-  },
+  KAFKA_4,
 ];

@@ -24,6 +24,8 @@ export interface GroupTraits {
   readonly checksFirstMember: boolean;
   /** A commit of an unknown member is refused as such, even while the group waits for SyncGroup. */
   readonly checksMemberFirst: boolean;
+  /** During a rebalance, the members are described with their previous assignments. */
+  readonly describesOldAssignments: boolean;
 }
 
 const KAFKA_0_9: GroupTraits = {
@@ -38,6 +40,7 @@ const KAFKA_0_9: GroupTraits = {
   hidesUnknownMembers: true,
   checksFirstMember: false,
   checksMemberFirst: false,
+  describesOldAssignments: false,
 };
 const KAFKA_0_10_2: GroupTraits = {
   ...KAFKA_0_9,
@@ -67,5 +70,5 @@ export const GROUP_TRAITS: Readonly<Record<Generation, GroupTraits>> = {
   '0.10.2': KAFKA_0_10_2,
   '1.1': KAFKA_1_1,
   '3.9': KAFKA_3_9,
-  '4': KAFKA_3_9,
+  '4': { ...KAFKA_3_9, describesOldAssignments: true },
 };

@@ -16,7 +16,7 @@ export interface DescribedMember {
   readonly clientHost: string;
   /** The member's subscription, in the bytes of the classic protocol; empty while a classic group is not stable. */
   readonly metadata: Buffer;
-  /** What the member may read, in the bytes of the classic protocol; empty while a classic group is not stable. */
+  /** What the member was last assigned, in the same bytes. Before Kafka 4, it is empty while the group is not stable. */
   readonly assignment: Buffer;
 }
 
@@ -79,7 +79,7 @@ export function describe(group: Group | ConsumerGroup): DescribedGroup {
       clientId: member.clientId,
       clientHost: member.clientHost,
       metadata: isStable ? member.metadata(protocol) : NO_BYTES,
-      assignment: isStable ? member.assignment : NO_BYTES,
+      assignment: isStable || group.traits.describesOldAssignments ? member.assignment : NO_BYTES,
     })),
   };
 }

@@ -8,7 +8,7 @@ import type { ConsumerGroup } from '../groups/consumer/ConsumerGroup';
 import { byTopicName } from '../groups/consumer/Partitions';
 import { Refusal } from '../groups/consumer/Refusal';
 import type { Api, ResponseOf } from '../protocol/Api';
-import { UNSUPPORTED_VERSION } from '../protocol/errorCodes';
+import { UNKNOWN_SERVER_ERROR, UNSUPPORTED_VERSION } from '../protocol/errorCodes';
 import { ONLY_IN_4 } from '../protocol/Generation';
 import { GROUP_OPERATIONS_OF_4 } from './describeGroups';
 import { requestHandler } from './RequestHandler';
@@ -18,17 +18,20 @@ export const consumerGroupDescribe = {
   newest: { ...ONLY_IN_4, '4': 1 },
 } satisfies Api<unknown, never>;
 
-type Described = NonNullable<ResponseOf<typeof consumerGroupDescribe>['groups']>[number];
+type Response = ResponseOf<typeof consumerGroupDescribe>;
+type Described = NonNullable<Response['groups']>[number];
 
 const CLASSIC_MEMBER = 0;
 const CONSUMER_MEMBER = 1;
 
 export const consumerGroupDescribeHandler = requestHandler(consumerGroupDescribe, {
   respond({ groupIds, includeAuthorizedOperations }, { groups, brokerId, cluster }) {
-    const { isEnabled } = consumerSettings(cluster);
+    if (!consumerSettings(cluster).isEnabled) return failed(groupIds, UNSUPPORTED_VERSION);
+    // Kafka 4.0.0 cannot write its refusal of a group without a name.
+    if (groupIds.includes('')) return failed(groupIds, UNKNOWN_SERVER_ERROR);
     return {
       groups: groupIds.map((groupId) => {
-        const errorCode = isEnabled ? groups.refusal(groupId, brokerId) : UNSUPPORTED_VERSION;
+        const errorCode = groups.refusal(groupId, brokerId);
         if (errorCode !== null) return { errorCode, groupId };
         const group = groups.findConsumerGroup(groupId);
         if (group instanceof Refusal)
@@ -41,8 +44,12 @@ export const consumerGroupDescribeHandler = requestHandler(consumerGroupDescribe
     };
   },
 
-  fail: ({ groupIds }, errorCode) => ({ groups: groupIds.map((groupId) => ({ errorCode, groupId })) }),
+  fail: ({ groupIds }, errorCode) => failed(groupIds, errorCode),
 });
+
+function failed(groupIds: readonly string[], errorCode: number): Response {
+  return { groups: groupIds.map((groupId) => ({ errorCode, groupId })) };
+}
 
 function described(group: ConsumerGroup): Described {
   return {

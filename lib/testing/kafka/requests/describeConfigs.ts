@@ -20,7 +20,7 @@ const SOURCE_DEFAULT = 5;
 const TYPE_INT = 3;
 
 export const describeConfigsHandler = requestHandler(describeConfigs, {
-  respond: ({ resources }, { cluster }) => ({
+  respond: ({ resources, includeSynonyms }, { cluster }) => ({
     results: resources.map(({ configurationKeys, ...resource }) => {
       const refused = (errorMessage: string) => ({ ...resource, errorCode: INVALID_REQUEST, errorMessage });
       if (resource.resourceType !== GROUP_RESOURCE) return refused('Embedded brokers describe only groups.');
@@ -29,12 +29,11 @@ export const describeConfigsHandler = requestHandler(describeConfigs, {
       const names = GROUP_SETTINGS.filter((name) => wanted.length === 0 || wanted.includes(name));
       return {
         ...resource,
-        configs: names.map((name) => ({
-          name,
-          value: cluster.property(`group.${name}`),
-          configSource: SOURCE_DEFAULT,
-          configType: TYPE_INT,
-        })),
+        configs: names.map((name) => {
+          const value = cluster.property(`group.${name}`);
+          const synonyms = includeSynonyms ? [{ name, value, source: SOURCE_DEFAULT }] : [];
+          return { name, value, configSource: SOURCE_DEFAULT, synonyms, configType: TYPE_INT };
+        }),
       };
     }),
   }),

@@ -87,7 +87,8 @@ function fetchAsMember(
   const group = context.groups.find(groupId);
   const isAnonymous = memberId === null && memberEpoch < 0;
   if (result.errorCode !== NONE || group?.type !== 'consumer' || isAnonymous) return result;
-  const errorCode = refusalOfEpoch(group.get(memberId ?? ''), memberEpoch);
+  const errorCode =
+    memberId === null ? UNKNOWN_SERVER_ERROR : refusalOfEpoch(group.get(memberId), memberEpoch);
   return errorCode === null ? result : { errorCode, topics: [] };
 }
 
