@@ -1,8 +1,14 @@
 // Every version of every request that the client and a real broker share.
 import { BrokerConnection } from '../../lib/kafka/connection/BrokerConnection';
 import { consumerGroupDescribeRequest } from '../../lib/kafka/protocol/consumerGroupDescribe';
+import {
+  consumerGroupHeartbeatRequest,
+  JOIN_EPOCH,
+  LEAVE_EPOCH,
+} from '../../lib/kafka/protocol/consumerGroupHeartbeat';
 import { encodeAssignment, encodeSubscription } from '../../lib/kafka/protocol/consumerProtocol';
 import { deleteGroupRequest } from '../../lib/kafka/protocol/deleteGroups';
+import { groupConfigsRequest } from '../../lib/kafka/protocol/describeConfigs';
 import { describeGroupRequest } from '../../lib/kafka/protocol/describeGroups';
 import {
   GROUP_ID_NOT_FOUND,
@@ -166,6 +172,32 @@ describe.each(['0.8.2.2', '0.9.0.1', '0.10.2.2', '1.1.1', '2.8.2', '3.9.1', '4.4
       expect(CLIENT_REQUESTS.map(({ api }) => connection.versions.of(api))).toEqual(
         CLIENT_REQUESTS.map(({ api }) => api.clientVersions.max),
       );
+    });
+
+    it('coordinates groups of KIP-848', async () => {
+      const heartbeat = (memberEpoch: number): ReturnType<typeof consumerGroupHeartbeatRequest> =>
+        consumerGroupHeartbeatRequest({
+          ...{ group: 'g', memberId: 'm', memberEpoch, instanceId: null, rackId: 'r' },
+          ...{ rebalanceTimeoutMs: 30_000, topics: ['t'], assignor: 'range', owned: [] },
+        });
+      let last = await send(heartbeat(JOIN_EPOCH), 1);
+      await waitFor(
+        async () => (last = await send(heartbeat(last.memberEpoch), 1)).assignment?.length === 1,
+        {
+          description: 'an assignment',
+        },
+      );
+
+      expect(last).toMatchObject({
+        errorCode: NONE,
+        heartbeatIntervalMs: 5000,
+        assignment: [{ topicId, partitions: [0] }],
+      });
+      expect(await send(groupConfigsRequest('g', ['consumer.session.timeout.ms']), 4)).toEqual({
+        errorCode: NONE,
+        values: new Map([['consumer.session.timeout.ms', '45000']]),
+      });
+      expect(await send(heartbeat(LEAVE_EPOCH), 1)).toMatchObject({ errorCode: NONE, assignment: null });
     });
   }
 

@@ -2,6 +2,11 @@ import {
   CONSUMER_GROUP_DESCRIBE,
   consumerGroupDescribeRequest,
 } from '../../../../lib/kafka/protocol/consumerGroupDescribe';
+import {
+  CONSUMER_GROUP_HEARTBEAT,
+  consumerGroupHeartbeatRequest,
+} from '../../../../lib/kafka/protocol/consumerGroupHeartbeat';
+import { DESCRIBE_CONFIGS, groupConfigsRequest } from '../../../../lib/kafka/protocol/describeConfigs';
 import { DESCRIBE_GROUPS, describeGroupRequest } from '../../../../lib/kafka/protocol/describeGroups';
 import {
   LEAVE_GROUP,
@@ -274,5 +279,49 @@ describe('the requests about groups', () => {
         ],
       },
     ]);
+  });
+});
+
+describe('ConsumerGroupHeartbeat', () => {
+  const member = { memberId: 'm', memberEpoch: 3, instanceId: 'i', rackId: 'r', rebalanceTimeoutMs: 9 };
+  const owned = [{ topicId: ID, partitions: [1, 2] }];
+  const request = consumerGroupHeartbeatRequest({
+    ...member,
+    group: 'g',
+    topics: ['t'],
+    assignor: 'range',
+    owned,
+  });
+
+  it('has all fields, but no regular expression', () => {
+    expect(sent(request, 1)).toEqual({
+      ...{ ...member, groupId: 'g', subscribedTopicNames: ['t'], subscribedTopicRegex: null },
+      ...{ serverAssignor: 'range', topicPartitions: owned },
+    });
+  });
+
+  it.each([[null], [[]], [owned]])('tells the assignment %j from the others', (assignment) => {
+    const fields = { errorCode: 0, errorMessage: null, memberEpoch: 4, heartbeatIntervalMs: 5000 };
+    const bytes = responseBytes(CONSUMER_GROUP_HEARTBEAT, 1, {
+      ...fields,
+      assignment: assignment && { topicPartitions: assignment },
+    });
+
+    expect(resultOf(request, 1, bytes)).toEqual({ ...fields, assignment });
+  });
+});
+
+describe('DescribeConfigs', () => {
+  it.each([
+    [[{ configs: [{ name: 'a', value: '1' }] }], 0, [['a', '1']]],
+    [[{ errorCode: 30 }], 30, []],
+    [[], -1, []],
+  ] as const)('reads the results %j', (results, errorCode, values) => {
+    expect(
+      resultOf(groupConfigsRequest('g', ['a']), 4, responseBytes(DESCRIBE_CONFIGS, 4, { results })),
+    ).toEqual({
+      errorCode,
+      values: new Map<string, string>(values),
+    });
   });
 });

@@ -34,8 +34,39 @@ describe('the properties of a broker', () => {
     ['advertised.port', '', 'advertised.port must be a whole number, not ""'],
     ['delete.topic.enable', 'yes', 'delete.topic.enable must be true or false, not "yes"'],
     ['replica.selector.class', 'a.B', `replica.selector.class must be ${RACK_AWARE}, not "a.B"`],
+    [
+      'group.consumer.session.timeout.ms',
+      '2000',
+      'must be from group.consumer.min.session.timeout.ms (45000) to group.consumer.max.session.timeout.ms (60000), not 2000',
+    ],
+    [
+      'group.consumer.max.heartbeat.interval.ms',
+      '100',
+      'group.consumer.max.heartbeat.interval.ms (100), not 5000',
+    ],
+    ['group.consumer.assignors', 'range,sticky', 'must be a list of uniform and range, not "range,sticky"'],
+    [
+      'group.consumer.migration.policy',
+      'both',
+      'must be one of bidirectional, upgrade, downgrade, disabled, not "both"',
+    ],
+    [
+      'group.coordinator.rebalance.protocols',
+      'consumer',
+      'group.coordinator.rebalance.protocols must include classic',
+    ],
   ])('are checked: %s is not %j', (name, value, message) => {
     expect(() => new BrokerProperties('1.1', { [name]: value })).toThrow(message);
+  });
+
+  it('must leave time for a heartbeat in a session', () => {
+    const given = {
+      'group.consumer.session.timeout.ms': '5000',
+      'group.consumer.min.session.timeout.ms': '1',
+    };
+    expect(() => new BrokerProperties('4', given)).toThrow(
+      'group.consumer.heartbeat.interval.ms must be less than group.consumer.session.timeout.ms (5000), not 5000',
+    );
   });
 });
 
