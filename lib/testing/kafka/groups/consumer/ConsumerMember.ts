@@ -69,7 +69,7 @@ export class ConsumerMember {
     const surplus = new Set([...this.assigned].filter((key) => !this.target.has(key)));
     this.previousEpoch = this.epoch;
     if (ownsAny(surplus)) {
-      // One release is over and the next begins, so a commit from before the first must fail.
+      // A release is answered with a new epoch, even if the next release follows at once.
       if (this.state === 'revoking') this.epoch += 1;
       this.#enter('revoking', kept, surplus);
       return true;

@@ -82,6 +82,7 @@ describe('a group with members of both protocols', () => {
     const classic = await classicOwner(cluster, { rebalanceTimeoutMs: 30 });
     await new TestConsumer(cluster, 'new').send();
     await waitFor(async () => (await classic.heartbeat()) === 25, WAIT);
+    expect(cluster.groups.describeGroup('g').members).toMatchObject([{ memberId: 'new' }]);
   });
 
   it('refuses classic members of another type, or without a protocol in common', async () => {
