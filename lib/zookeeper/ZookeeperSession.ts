@@ -198,9 +198,18 @@ export class ZookeeperSession {
     return this.#requests.create(path, data, kind);
   }
 
-  /** Creates missing parents as persistent nodes without data. */
-  createWithParents(path: string, data: Buffer | null, kind: ZnodeKind): Promise<'created' | 'exists'> {
-    return this.#requests.createWithParents(path, data, kind);
+  /**
+   * Creates missing parents as persistent nodes without data.
+   *
+   * @param check - rejects if the node is no longer wanted. Called before each request for the node itself.
+   */
+  createWithParents(
+    path: string,
+    data: Buffer | null,
+    kind: ZnodeKind,
+    check?: () => Promise<void>,
+  ): Promise<'created' | 'exists'> {
+    return this.#requests.createWithParents(path, data, kind, check);
   }
 
   /**

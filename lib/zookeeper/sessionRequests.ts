@@ -71,6 +71,7 @@ export class SessionRequests {
     path: string,
     data: Buffer | null,
     kind: ZnodeKind,
+    check?: () => Promise<void>,
     deadlineMs = this.#deadlineMs(),
   ): Promise<'created' | 'exists' | 'no-parent'> {
     const { client } = this.#gate;
@@ -79,6 +80,7 @@ export class SessionRequests {
       path,
       data,
       deadlineMs,
+      check,
       attempt: () => client.create(path, data, kind, access, deadlineMs),
       done: 'created',
       results: { NODE_EXISTS: 'exists', NO_NODE: 'no-parent' },
@@ -95,15 +97,16 @@ export class SessionRequests {
     path: string,
     data: Buffer | null,
     kind: ZnodeKind,
+    check?: () => Promise<void>,
     deadlineMs = this.#deadlineMs(),
   ): Promise<'created' | 'exists'> {
     for (let round = 0; round < MAX_ROUNDS; round += 1) {
-      const result = await this.create(path, data, kind, deadlineMs);
+      const result = await this.create(path, data, kind, check, deadlineMs);
       if (result !== 'no-parent') return result;
       const parent = path.slice(0, path.lastIndexOf('/'));
       // The chroot itself is gone. A consumer must not create it.
       if (parent === '') break;
-      await this.createWithParents(parent, null, 'persistent', deadlineMs);
+      await this.createWithParents(parent, null, 'persistent', undefined, deadlineMs);
     }
     throw new ConnectorError('ZOOKEEPER_UNREACHABLE', `The parents of ${path} keep disappearing.`, {
       path,

@@ -5,6 +5,16 @@ import { open, proxy, states, useSessions, watched, watches } from '../support/s
 useSessions();
 
 describe('nodes', () => {
+  it('are not created if they are no longer wanted when their parents are there', async () => {
+    const session = await open();
+    const unwanted = new Error('unwanted');
+    const check = async (): Promise<void> => {
+      if ((await session.exists('/test/a')) !== null) throw unwanted;
+    };
+    await expect(session.createWithParents('/test/a/b', null, 'persistent', check)).rejects.toBe(unwanted);
+    expect(await session.children('/test/a')).toEqual([]);
+  });
+
   it('can be created, read, written, listed and removed', async () => {
     const session = await open();
     expect(await session.create('/test/a', null, 'persistent')).toBe('no-parent');
