@@ -125,6 +125,8 @@ export class ClaimedPartitions {
       before: isUnbroken(last?.tenure, tenure) ? last?.info : undefined,
       fetchSizeBytes: this.#fetchSizeBytes,
     });
+    // The store may lack the position because the topic was created again, and this member is about to notice.
+    if (isOwn && offsets.get(key) == null) info.history.topic ??= last.topic;
     if (entry?.isForgotten) info.replaces(entry.info);
     info.forgetIfGone();
     info.paused = this.#pauses.has(at);

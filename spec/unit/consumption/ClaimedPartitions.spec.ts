@@ -59,6 +59,15 @@ describe.each([UNBROKEN, BROKEN])('a partition that is claimed again (%s)', (ten
     expect(claim(null, tenure).fetchOffset).toBeNull();
   });
 
+  it('forgets a position that the store lacks, if it notices only after the claim that the topic is new', () => {
+    const { claim, cluster } = released({ hasFetched: false });
+    const info = claim(null, tenure);
+    const known = cluster.metadata.topic('t');
+    known.recreate(null);
+    info.bind(known.identity);
+    expect(info).toMatchObject({ fetchOffset: null, processedOffset: null });
+  });
+
   it('starts in such a topic at the position that another member has stored', () => {
     const { claim, topic } = released();
     topic.isGone = true;
