@@ -349,6 +349,9 @@ const WRONG: Record<Rule, Cases> = {
   },
   'what stays goes on': {
     'a message that waits while its stream is idle': [PAUSED],
+    'a message that waits after the loops of another topic have started late': [
+      { ...PAUSED, late: { atMs: 11_500, member: 'B', type: 'reading', topic: 'b' } },
+    ],
     'such a message while another member is cut off': [
       { ...PAUSED, other: fault(11_000, 13_000, { kind: 'stall', member: 'A' }) },
     ],
@@ -399,6 +402,12 @@ const WRONG: Record<Rule, Cases> = {
     ],
     'a last shutdown without a commit': [{ finalCommit: [] }],
     'a repeat of what has survived a truncation': [{ ...TRUNCATED, again: read(1040, 'B', 0) }, IN_KAFKA],
+    'a repeat of the first message of a recreated topic, with brokers that have topic ids': [
+      {
+        rewrite: { atMs: 50, type: 'rewritten', partition, endOffset: 0, cause: 'recreation' },
+        again: read(160, 'A', 0),
+      },
+    ],
     'a repeat by the same owner': [{ again: read(300, 'A', 1) }],
     'a repeat of what a lost owner had committed': [
       { CUT_OFF, again: read(1050, 'B', 1), endOfA: event(930, 'A', 'lost') },
@@ -506,6 +515,13 @@ const ALLOWED: Cases = {
     { ...rewritten('recreation', 0, 300), early: read(400, 'A', 2), lastCommit: [] },
     { kafka: '1.1' },
   ],
+  'a repeat after such a fetch at position 0': [
+    {
+      rewrite: { atMs: 50, type: 'rewritten', partition, endOffset: 0, cause: 'recreation' },
+      again: read(300, 'A', 0),
+    },
+    { kafka: '1.1' },
+  ],
   'a smaller offset that the server refused': [{ back: commit(1200, 'B', 1, { outcome: 'refused' }) }],
   'swapped messages with different keys, if the loop orders by key': [
     { ...SWAPPED, started: started('A', { order: 'key' }) },
@@ -528,6 +544,9 @@ const ALLOWED: Cases = {
   ],
   'a message that waits in an eager member': [{ ...PAUSED, started: [] }],
   'a message that waits for the work on another': [{ ...PAUSED, third: read(1100, 'B', 2, 12_900) }],
+  'a message that waits after its loop has started late': [
+    { ...PAUSED, late: { atMs: 11_500, member: 'B', type: 'reading', topic: 'a' } },
+  ],
   'a message that waits for a broker': [
     { ...PAUSED, restart: fault(11_000, 11_900, { kind: 'restart broker', broker: 1 }) },
   ],

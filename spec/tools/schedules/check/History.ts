@@ -24,6 +24,8 @@ export type MemberFact =
   /** A rebalance has started partitions. The list also has those that the member has kept. */
   | { readonly type: 'assigned'; readonly partitions: readonly Owned[]; readonly side: Side }
   | { readonly type: 'rebalanced' }
+  /** The application has got the streams of a topic, or of its filter (null), and starts their loops. */
+  | { readonly type: 'reading'; readonly topic: string | null }
   | {
       readonly type: 'delivered';
       readonly partition: string;

@@ -97,10 +97,12 @@ export class RewrittenLog {
     }
   }
 
-  /** Whether an owner from before the rewrite has begun to read the new log in its middle. */
+  /** Whether an owner from before the rewrite has begun to read the new log at its old position, which may be 0. */
   get #wasFetchedEarly(): boolean {
     const [first] = this.#deliveries;
-    return first?.tenure !== undefined && first.tenure.fromMs < this.#rewrite.atMs && first.offset > 0;
+    if (first?.tenure === undefined || first.tenure.fromMs >= this.#rewrite.atMs) return false;
+    const hasStartedOver = this.#deliveries.filter(({ offset }) => offset === 0).length > 1;
+    return first.offset > 0 || (this.#oldDeliveries.length === 0 && hasStartedOver);
   }
 
   /** Whether the stored offset cannot mislead a member that has never read the old log. */

@@ -50,7 +50,8 @@ export function* nothingStayingPauses(
     for (const { tenure, member, partition, offset, value, atMs } of work) {
       const dueMs = Math.max(lastMs.get(tenure) ?? atMs, producedMs.get(value) ?? atMs);
       lastMs.set(tenure, atMs);
-      const pauseMs = Math.max(...idle.map((one) => Math.min(one.toMs, atMs) - Math.max(one.fromMs, dueMs)));
+      const fromMs = Math.max(dueMs, firstFetchedMs(history, tenure));
+      const pauseMs = Math.max(...idle.map((one) => Math.min(one.toMs, atMs) - Math.max(one.fromMs, fromMs)));
       if (pauseMs <= PAUSE_LIMIT_MS + slackMs) continue;
       const faults = history.faultsOf(member, { fromMs: dueMs - sessionMs, toMs: atMs });
       if (faults.some(({ kind }) => !HARMLESS_TO_FETCHES.includes(kind))) continue;
@@ -80,6 +81,25 @@ function idlePeriods(work: readonly Delivery[]): Period[] {
     if (processedMs > endMs) busy.push({ fromMs: Math.max(atMs, endMs), toMs: processedMs });
   }
   return idle;
+}
+
+/**
+ * A partition may start before the call that creates its stream has resolved. Until then its queue is full as well, and the
+ * fetch that has left it out may go on for as long again.
+ */
+function firstFetchedMs(history: History, tenure: Tenure | undefined): number {
+  if (tenure === undefined) return 0;
+  const { member, partition, fromMs, toMs } = tenure;
+  const reading = history
+    .all('reading')
+    .find(
+      (one) =>
+        one.member === member &&
+        (one.topic === null || partition.startsWith(`${one.topic}/`)) &&
+        one.atMs > fromMs &&
+        one.atMs < toMs,
+    );
+  return reading === undefined ? 0 : reading.atMs + Math.min(reading.atMs - fromMs, LONGEST_FETCH_MS);
 }
 
 /** A partition is lost only through a fault, and released only if it has to go. */

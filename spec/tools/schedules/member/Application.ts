@@ -144,6 +144,7 @@ export class Application {
 
   #start(streamsByTopic: StreamsByTopic): void {
     for (const [topic, streams] of streamsByTopic) {
+      this.#record({ type: 'reading', topic });
       const loops = streams.map(async (stream) => {
         this.#remains.push(new WeakRef(stream));
         await this.#read(stream);

@@ -24,7 +24,8 @@ const ERRORS: Partial<Record<ApiName, readonly KafkaErrorName[]>> = {
   OffsetCommit: [...OF_COORDINATORS, 'REQUEST_TIMED_OUT', 'UNKNOWN_SERVER_ERROR'],
   JoinGroup: [...OF_COORDINATORS, 'UNKNOWN_SERVER_ERROR'],
   SyncGroup: [...OF_COORDINATORS, 'REBALANCE_IN_PROGRESS'],
-  Heartbeat: [...OF_COORDINATORS, 'REBALANCE_IN_PROGRESS', 'ILLEGAL_GENERATION'],
+  // With REBALANCE_IN_PROGRESS a coordinator renews the session, but a refused request does not reach it.
+  Heartbeat: [...OF_COORDINATORS, 'ILLEGAL_GENERATION'],
   LeaveGroup: OF_COORDINATORS,
 };
 
