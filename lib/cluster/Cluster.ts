@@ -217,15 +217,18 @@ export class Cluster {
 
   /**
    * Finds out whether these topics were created again, unless a broker has just shown that they were not. Their
-   * identities are then gone. Never rejects: commits must also work while brokers are down.
+   * identities are then gone. Never rejects: commits must also work while brokers are down. For ZooKeeper it waits
+   * longer if a topic is suspect.
    */
   async confirmTopics(topics: ReadonlyMap<string, TopicIdentity>): Promise<void> {
     const unconfirmed = [...topics].filter(([, { isGone, isConfirmed }]) => !isGone && !isConfirmed);
     const withId = unconfirmed.filter(([, { id }]) => id !== null).map(([name]) => name);
     if (unconfirmed.length === 0) return;
+    const ofZookeeper = this.#confirmInZookeeper(new Map(unconfirmed).keys());
+    // This wait ends with the session, and then nothing is committed anyway.
+    if (unconfirmed.some(([, { isSuspect }]) => isSuspect)) await ofZookeeper.catch(() => undefined);
     await withinTime({ limitMs: CONFIRM_LIMIT_MS, late: () => new Error('no response') }, async (signal) => {
-      if ((await this.#currentRegistry()) !== null) await this.existingTopics(new Map(unconfirmed).keys());
-      else if (withId.length > 0) await this.refresh(assumed(withId), { signal });
+      if (!(await ofZookeeper) && withId.length > 0) await this.refresh(assumed(withId), { signal });
     }).catch(() => undefined);
   }
 
@@ -269,6 +272,13 @@ export class Cluster {
     const registry = this.#registry;
     if (registry === null || this.#context.config['bootstrap.servers'] === undefined) return registry;
     return (await registry.hasBrokers()) ? registry : null;
+  }
+
+  /** Resolves with false if the brokers keep no topics there. */
+  async #confirmInZookeeper(topics: Iterable<string>): Promise<boolean> {
+    const registry = await this.#currentRegistry();
+    if (registry !== null) await this.#compared(registry, registry.existingTopics(topics));
+    return registry !== null;
   }
 
   /** A topic whose node was created again is a new one, unless it has kept its id. */

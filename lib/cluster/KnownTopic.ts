@@ -139,7 +139,7 @@ export class KnownTopic {
 
   /** Nobody lists it. */
   markMissing(): void {
-    this.identity.doubt();
+    this.identity.suspect();
     this.#missingSinceMs ??= performance.now();
     // Without an id we cannot tell whether it comes back as a new topic, whose epochs start at 0.
     if (this.identity.id === null) this.#epochs.clear();

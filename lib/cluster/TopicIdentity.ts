@@ -8,7 +8,7 @@ export interface StoredPosition {
 }
 
 /** A topic that a broker has confirmed is taken to exist for this long. */
-const CONFIRMED_MS = 1_000;
+export const CONFIRMED_MS = 1_000;
 
 /**
  * One topic in one cluster, from its creation to its replacement. Offsets and leader epochs mean something only within
@@ -21,6 +21,8 @@ export class TopicIdentity {
   isRecreated: boolean;
   /** Whether another topic has taken its name, or its cluster was replaced. Its positions are never committed. */
   isGone = false;
+  /** Whether it has shown a sign of a deletion since it was last confirmed. */
+  isSuspect = false;
   /** By performance.now(). */
   #confirmedMs = Number.NEGATIVE_INFINITY;
 
@@ -36,9 +38,16 @@ export class TopicIdentity {
   /** A broker has just accepted its id. */
   confirm(): void {
     this.#confirmedMs = performance.now();
+    this.isSuspect = false;
   }
 
-  /** A broker did not know the topic or its id. */
+  /** A broker has stopped serving one of its partitions, or nobody lists it. */
+  suspect(): void {
+    this.doubt();
+    this.isSuspect = true;
+  }
+
+  /** The next commit must ask. */
   doubt(): void {
     this.#confirmedMs = Number.NEGATIVE_INFINITY;
   }

@@ -1,6 +1,7 @@
 import PQueue from 'p-queue';
 
 import type { Cluster } from '../cluster/Cluster';
+import { CONFIRMED_MS } from '../cluster/TopicIdentity';
 import { ConnectorError } from '../common/errors';
 import { errorText } from '../common/errorText';
 import type { Events } from '../common/events';
@@ -148,7 +149,8 @@ export class OffsetCommits {
       .filter(isCurrent)
       .map((one) => ({ ...one, isLost: () => this.#lost.has(one.info) }));
     const startedMs = performance.now();
-    const errors = await traced(this.#groupId, due, () => errorsOf(store, due, { retryOnFailure }));
+    const options = { retryOnFailure, confirmTopics: confirmationOf(cluster, due) };
+    const errors = await traced(this.#groupId, due, () => errorsOf(store, due, options));
     if (errors.size > 0) this.#releasing.clear();
     if (due.length > 0)
       this.#events.measured('commit', {
@@ -173,6 +175,20 @@ export class OffsetCommits {
     if (stored.length > 0) this.#events.emit('offsets:committed', { offsets: stored });
     return outcomes;
   }
+}
+
+/** Confirms the topics of these positions again, once the last confirmation is too old. Callers share the requests. */
+function confirmationOf(cluster: CommitTarget['cluster'], due: readonly WantedCommit[]): () => Promise<void> {
+  let confirming = Promise.resolve();
+  let untilMs = performance.now() + CONFIRMED_MS;
+  return () => {
+    if (performance.now() < untilMs) return confirming;
+    untilMs = Infinity;
+    confirming = cluster.confirmTopics(identitiesOf(due)).then(() => {
+      untilMs = performance.now() + CONFIRMED_MS;
+    });
+    return confirming;
+  };
 }
 
 /** The errors of the positions that could not be stored, by {@link keyOf}. */

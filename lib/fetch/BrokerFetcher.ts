@@ -13,7 +13,7 @@ import type { MemoryBudget } from '../stream/memory/MemoryBudget';
 import type { PartitionTopicInfo } from '../stream/PartitionTopicInfo';
 import { BrokerLink } from './BrokerLink';
 import { EmptyTails } from './EmptyTails';
-import { fetchFailure, isUnauthorized, isUnknownTopic, type Failures } from './fetchErrors';
+import { fetchFailure, isUnauthorized, mayBeDeleted, type Failures } from './fetchErrors';
 import { FetchOrder, type AssignedPartition, type FetchChoice, type RequestedPartition } from './FetchOrder';
 import { paceFor, type FetchPace } from './FetchPace';
 import { FetchPositions } from './FetchPositions';
@@ -293,6 +293,7 @@ export class BrokerFetcher {
     this.#partitions.settle();
     if (this.#stopping.signal.aborted) return hasMoved;
     for (const [assigned, brokerId] of referred) this.#refer(assigned, brokerId);
+    for (const { leader } of doubted) leader.topic.suspect();
     const infos = this.#release(doubted);
     for (const info of infos) info.doubtPosition();
     if (infos.length > 0) this.#settings.onDoubt(infos);
@@ -320,7 +321,7 @@ export class BrokerFetcher {
     let last: ConnectorError | undefined;
     for (const [assigned, error] of failures) {
       const { info, leader } = assigned;
-      if (isUnknownTopic(error)) leader.topic.doubt();
+      if (mayBeDeleted(error)) leader.topic.suspect();
       if (!this.#partitions.has(assigned)) continue;
       if (error.retriable || this.#settings.source === 'replica') {
         givenBack.push(assigned);

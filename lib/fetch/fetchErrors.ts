@@ -3,6 +3,7 @@ import type { TopicPartition } from '../common/types';
 import {
   CORRUPT_MESSAGE,
   INCONSISTENT_TOPIC_ID,
+  NOT_LEADER_OR_FOLLOWER,
   TOPIC_AUTHORIZATION_FAILED,
   UNKNOWN_TOPIC_ID,
   UNKNOWN_TOPIC_OR_PARTITION,
@@ -16,9 +17,9 @@ import type { AssignedPartition } from './FetchOrder';
 /** The partitions that a broker did not serve. */
 export type Failures = Map<AssignedPartition, ConnectorError>;
 
-/** Whether the broker does not know the topic, or knows it by another id. */
-export function isUnknownTopic({ context: { brokerCode } }: ConnectorError): boolean {
-  return [UNKNOWN_TOPIC_OR_PARTITION, UNKNOWN_TOPIC_ID, INCONSISTENT_TOPIC_ID].some(
+/** Whether a broker responds like this for a topic that was deleted. A new one with its name may have another leader. */
+export function mayBeDeleted({ context: { brokerCode } }: ConnectorError): boolean {
+  return [UNKNOWN_TOPIC_OR_PARTITION, UNKNOWN_TOPIC_ID, INCONSISTENT_TOPIC_ID, NOT_LEADER_OR_FOLLOWER].some(
     (code) => code === brokerCode,
   );
 }

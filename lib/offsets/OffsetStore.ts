@@ -27,6 +27,8 @@ export interface WriteOptions {
    * interval follows.
    */
   readonly retryOnFailure: boolean;
+  /** For a write that has had to wait: checks again whether its topics are gone. Costs nothing if that was just done. */
+  readonly confirmTopics?: () => Promise<void>;
 }
 
 /**

@@ -1,4 +1,5 @@
 import type { StoredPosition } from '../cluster/TopicIdentity';
+import { decodeId } from '../cluster/topicRegistration';
 import { ConnectorError } from '../common/errors';
 import { groupBy } from '../common/groupBy';
 import { inParallel } from '../common/inParallel';
@@ -8,7 +9,7 @@ import { NO_EPOCH } from '../kafka/protocol/leaderEpoch';
 import { decodeOffset, encodeOffset } from '../zookeeper/offsetText';
 import { BROKER_TOPICS_PATH, topicPath, type GroupPaths } from '../zookeeper/paths';
 import type { ZookeeperSession } from '../zookeeper/ZookeeperSession';
-import type { NewPosition, OffsetStore, StoredPositions } from './OffsetStore';
+import type { NewPosition, OffsetStore, StoredPositions, WriteOptions } from './OffsetStore';
 
 interface OffsetNode extends NextOffset {
   /** The transaction that last wrote it. */
@@ -28,7 +29,7 @@ export type AssertOwned = (at: TopicPartition) => Promise<void>;
 
 /**
  * Stores offsets in `/consumers/[group]/offsets/[topic]/[partition]`: persistent nodes with the decimal offset of the
- * next message.
+ * next message. The node of the topic has data only after `topicRecreated`.
  */
 export class ZookeeperOffsetStore implements OffsetStore {
   readonly forgets = false;
@@ -37,9 +38,9 @@ export class ZookeeperOffsetStore implements OffsetStore {
   readonly #paths: GroupPaths;
   readonly #outdated: OutdatedOffsets | undefined;
   readonly #assertOwned: AssertOwned | undefined;
-  /** By topic: the last transaction that wrote one of its offsets before `topicRecreated`. */
-  readonly #outdatedUpTo = new Map<string, Promise<bigint>>();
-  /** The offsets of earlier topics that the last read of each partition has found, by {@link keyOf}. */
+  /** The ids from `topicRecreated` that may not be in ZooKeeper yet, by topic. */
+  readonly #unmarked = new Map<string, string>();
+  /** The offsets that were older than the node of their topic at the last read, by {@link keyOf}. */
   readonly ignored = new Map<string, number>();
 
   constructor(
@@ -57,6 +58,7 @@ export class ZookeeperOffsetStore implements OffsetStore {
   async read(partitions: readonly TopicPartition[]): Promise<StoredPositions> {
     const positions = new Map<string, StoredPosition | null | ConnectorError>();
     const stored: OffsetNode[] = [];
+    await inParallel(new Set(partitions.map(({ topic }) => topic)), (topic) => this.#mark(topic));
     await inParallel(partitions, async ({ topic, partition }) => {
       const path = this.#paths.offset(topic, partition);
       this.ignored.delete(keyOf({ topic, partition }));
@@ -70,7 +72,12 @@ export class ZookeeperOffsetStore implements OffsetStore {
       if (node !== null && isOffset)
         stored.push({ topic, partition, nextOffset: offset, updatedBy: node.updatedBy });
     });
-    for (const at of await this.#ofEarlierTopics(stored)) {
+    const [beforeMarks, beforeNodes] = await Promise.all([
+      this.#ofEarlierTopics(stored, (topic, offsets) => this.#olderThanMark(topic, offsets)),
+      this.#ofEarlierTopics(stored, (topic, offsets) => this.#olderThanNode(topic, offsets)),
+    ]);
+    for (const at of beforeMarks) positions.set(keyOf(at), null);
+    for (const at of beforeNodes) {
       positions.set(keyOf(at), null);
       this.ignored.set(keyOf(at), at.nextOffset);
     }
@@ -78,11 +85,14 @@ export class ZookeeperOffsetStore implements OffsetStore {
   }
 
   /** Does not retry: the session has already waited for its connection. */
-  async write(positions: readonly NewPosition[]): Promise<ReadonlyMap<string, ConnectorError>> {
+  async write(
+    positions: readonly NewPosition[],
+    { confirmTopics }: Partial<WriteOptions> = {},
+  ): Promise<ReadonlyMap<string, ConnectorError>> {
     const errors = new Map<string, ConnectorError>();
     await inParallel(positions, async (at) => {
       try {
-        await this.#write(at);
+        await this.#write(at, confirmTopics);
       } catch (error) {
         if (!ConnectorError.is(error)) throw error;
         errors.set(keyOf(at), error);
@@ -91,57 +101,75 @@ export class ZookeeperOffsetStore implements OffsetStore {
     return errors;
   }
 
-  /** For brokers in KRaft mode, which have no topic nodes: the offsets that are stored now no longer count. */
-  topicRecreated(topic: string): void {
-    const lastUpdate = async (): Promise<bigint> => {
-      const parent = this.#paths.offsetsOf(topic);
-      const names = (await this.#session.children(parent)) ?? [];
-      const nodes = await inParallel(names, (name) => this.#session.exists(`${parent}/${name}`));
-      return nodes.reduce(
-        (last, node) => (node !== null && node.updatedBy > last ? node.updatedBy : last),
-        0n,
-      );
-    };
-    // This fails only with the session, and then so does the next read.
-    this.#outdatedUpTo.set(
-      topic,
-      lastUpdate().catch(() => 0n),
-    );
+  /**
+   * For brokers in KRaft mode, which have no topic nodes: the offsets that are stored now no longer count. The first member
+   * that notices leaves a mark, so that one that notices later does not discard the offsets of the new topic.
+   */
+  topicRecreated(topic: string, id: string): void {
+    this.#unmarked.set(topic, id);
+    // If this fails, the next read or write tries again, and reports why.
+    this.#mark(topic).catch(() => undefined);
   }
 
   close(): void {
     // The session does not belong to this store.
   }
 
-  /**
-   * Brokers leave these nodes alone when they delete a topic. An offset that was last written before its topic was
-   * created is of an earlier topic, unless both are copies. So a topic must also have been deleted in this ensemble,
-   * below a parent that is older than the offset.
-   */
-  async #ofEarlierTopics(stored: readonly OffsetNode[]): Promise<OffsetNode[]> {
+  async #mark(topic: string): Promise<void> {
+    const id = this.#unmarked.get(topic);
+    if (id === undefined) return;
+    const path = this.#paths.offsetsOf(topic);
+    const node = await this.#session.read(path);
+    // If the node changes in between, somebody else has left the mark.
+    if (node !== null && decodeId(node.data, 'topic_id') !== id)
+      await this.#session.replace(path, Buffer.from(JSON.stringify({ topic_id: id })), node.version);
+    if (this.#unmarked.get(topic) === id) this.#unmarked.delete(topic);
+  }
+
+  /** Brokers leave the offsets in ZooKeeper alone when they delete a topic. */
+  async #ofEarlierTopics(
+    stored: readonly OffsetNode[],
+    select: (topic: string, offsets: readonly OffsetNode[]) => Promise<OffsetNode[]>,
+  ): Promise<OffsetNode[]> {
     const outdated = this.#outdated;
     if (outdated === undefined) return [];
     const found = await inParallel(
       groupBy(stored, ({ topic }) => topic),
       async ([topic, offsets]) => {
-        const upTo = await this.#outdatedUpTo.get(topic);
-        if (upTo !== undefined) return offsets.filter(({ updatedBy }) => updatedBy <= upTo);
-        const node = await this.#session.exists(topicPath(topic));
-        const older = offsets.filter(({ updatedBy }) => node !== null && updatedBy < node.createdBy);
-        const parent = older.length === 0 ? null : await this.#session.exists(BROKER_TOPICS_PATH);
-        if (parent === null) return [];
-        const earlier = older.filter(
-          ({ updatedBy }) => parent.childrenDeleted > 0 && parent.createdBy < updatedBy,
-        );
+        const earlier = await select(topic, offsets);
         if (earlier.length > 0) outdated.onRecreated(topic);
-        else outdated.onDoubt(topic);
         return earlier;
       },
     );
     return found.flat();
   }
 
-  async #write({ topic, partition, nextOffset, isLost }: NewPosition): Promise<void> {
+  async #olderThanMark(topic: string, offsets: readonly OffsetNode[]): Promise<OffsetNode[]> {
+    const mark = await this.#session.read(this.#paths.offsetsOf(topic));
+    if (mark === null || decodeId(mark.data, 'topic_id') === null) return [];
+    return offsets.filter(({ updatedBy }) => updatedBy < mark.updatedBy);
+  }
+
+  /**
+   * An offset that was last written before its topic was created is of an earlier topic, unless both are copies. So a topic
+   * must also have been deleted in this ensemble, below a parent that is older than the offset.
+   */
+  async #olderThanNode(topic: string, offsets: readonly OffsetNode[]): Promise<OffsetNode[]> {
+    const node = await this.#session.exists(topicPath(topic));
+    const older = offsets.filter(({ updatedBy }) => node !== null && updatedBy < node.createdBy);
+    const parent = older.length === 0 ? null : await this.#session.exists(BROKER_TOPICS_PATH);
+    if (parent === null) return [];
+    const earlier = older.filter(
+      ({ updatedBy }) => parent.childrenDeleted > 0 && parent.createdBy < updatedBy,
+    );
+    if (earlier.length === 0) this.#outdated?.onDoubt(topic);
+    return earlier;
+  }
+
+  async #write(
+    { topic, partition, nextOffset, identity, isLost }: NewPosition,
+    confirmTopics: WriteOptions['confirmTopics'],
+  ): Promise<void> {
     const path = this.#paths.offset(topic, partition);
     if (!this.#session.isValid) {
       const text = `the lease of the session that owned ${topic}/${partition} has expired, so nothing is committed`;
@@ -149,15 +177,20 @@ export class ZookeeperOffsetStore implements OffsetStore {
     }
     const data = encodeOffset(nextOffset);
     const check = async (): Promise<void> => {
+      await confirmTopics?.();
       await this.#assertOwned?.({ topic, partition });
+      if (identity?.isGone === true) {
+        const text = `nothing can be committed for ${topic}/${partition}: the topic was deleted and created again`;
+        throw new ConnectorError('NOT_OWNED', text, { path, topic, partition });
+      }
       // The lost owner node may have been forgotten, or claimed again.
       if (isLost?.() !== true) return;
       const text = `${topic}/${partition} was lost, so nothing is committed for it`;
       throw new ConnectorError('NOT_OWNED', text, { path, topic, partition });
     };
+    if (this.#unmarked.has(topic)) await this.#mark(topic);
     if ((await this.#session.write(path, data, check)) === 'written') return;
-    await check();
-    if ((await this.#session.createWithParents(path, data, 'persistent')) === 'created') return;
+    if ((await this.#session.createWithParents(path, data, 'persistent', check)) === 'created') return;
     await this.#session.write(path, data, check);
   }
 }

@@ -31,7 +31,8 @@ export function sessionOffsets(
     assertOwned,
   );
   const topicRecreated = (topic: string): void => {
-    if (!cluster.brokers.areRegistered) inZookeeper.topicRecreated(topic);
+    const { id } = cluster.metadata.topic(topic).identity;
+    if (id !== null && !cluster.brokers.areRegistered) inZookeeper.topicRecreated(topic, id);
   };
   if (config['offsets.storage'] === 'zookeeper') return { store: inZookeeper, inZookeeper, topicRecreated };
   const inKafka = new KafkaOffsetStore(context, { group, cluster, isValid: () => session.isValid });

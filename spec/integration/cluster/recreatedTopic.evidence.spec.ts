@@ -76,6 +76,23 @@ describe('a topic that is replaced between two requests', () => {
     },
   );
 
+  it.concurrent.each(['zookeeper', 'dual'] as const)(
+    'is not read again in KRaft mode by a member that notices it late (%s)',
+    async (kind) => {
+      await using scene = await startScene({ kafka: '4' });
+      scene.cluster.produce('t', OLD);
+      const owner = await joinAs(scene.group, kind, 'g', { name: 'a' });
+      const idle = [await joinAs(scene.group, kind, 'g', { name: 'b' })];
+      await untilValue([owner], 'old9');
+      recreate(scene);
+      await untilValue([owner], 'new19');
+      await owner.stop();
+      scene.cluster.produce('t', ['last']);
+      await untilValue(idle, 'last');
+      expect(idle[0]?.messages.map(({ value }) => value)).toEqual(['last']);
+    },
+  );
+
   it.concurrent('is read completely after a stop if Kafka 0.9 has kept the old offsets, too', async () => {
     await using scene = await startScene({ kafka: '0.9' });
     scene.cluster.produce('t', OLD);

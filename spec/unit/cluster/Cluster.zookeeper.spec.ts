@@ -148,6 +148,20 @@ describe('a topic in ZooKeeper', () => {
     expect([identity.isGone, events]).toEqual([true, ['topic:recreated t']]);
   });
 
+  it.each([
+    ['for a second', false],
+    ['until it responds, if the topic is suspect', true],
+  ])('is confirmed by a commit that waits for ZooKeeper %s', async (_, isSuspect) => {
+    const { cluster, zookeeper, identity, recreate } = await reading(null);
+    const exists = zookeeper.exists.bind(zookeeper);
+    const connected = new Promise((resolve) => setTimeout(resolve, 4_000));
+    zookeeper.exists = (path) => connected.then(() => exists(path));
+    recreate(null);
+    identity[isSuspect ? 'suspect' : 'doubt']();
+    await settled(cluster.confirmTopics(new Map([['t', identity]])));
+    expect(identity.isGone).toBe(isSuspect);
+  });
+
   it('is the same if its new node has its id', async () => {
     const { leader, identity, recreate } = await reading('A');
     recreate('A');

@@ -55,6 +55,25 @@ describe('OffsetCommits', () => {
     expect([store.writes.length, recorded.length]).toEqual([1, 1]);
   });
 
+  it('lets a store that has had to wait confirm the topics again, once for all partitions', async () => {
+    const { commits, store, infos } = parts();
+    const confirmTopics = jest.fn(() => Promise.resolve());
+    await commits.commit(to(store, confirmTopics), wanted(infos, 11, 12), ONCE);
+    const confirmBoth = (): Promise<unknown> =>
+      Promise.all([0, 1].map(async () => store.calls[0]?.confirmTopics?.()));
+    const clock = jest.spyOn(performance, 'now');
+    try {
+      clock.mockReturnValue(0);
+      await confirmBoth();
+      expect(confirmTopics).toHaveBeenCalledTimes(1);
+      clock.mockReturnValue(Number.MAX_SAFE_INTEGER);
+      await confirmBoth();
+      expect(confirmTopics).toHaveBeenCalledTimes(2);
+    } finally {
+      clock.mockRestore();
+    }
+  });
+
   it('stores one commit after the other, so that they stay in order', async () => {
     const { commits, store, infos } = parts();
     const open = store.block();
@@ -173,7 +192,7 @@ describe('OffsetCommits', () => {
     const { commits, store, infos } = parts();
     await commits.commit(to(store), wanted(infos, 11, 12, 13), { retryOnFailure: true });
     await commits.commit(to(store), wanted(infos, 21, 12), ONCE);
-    expect(store.calls).toEqual([{ retryOnFailure: true }, { retryOnFailure: false }]);
+    expect(store.calls).toMatchObject([{ retryOnFailure: true }, { retryOnFailure: false }]);
     expect(store.writes).toEqual(['orders/0=11', 'orders/1=12', 'orders/2=13', 'orders/0=21']);
   });
 

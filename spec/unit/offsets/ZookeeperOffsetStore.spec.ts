@@ -1,3 +1,4 @@
+import { TopicIdentity } from '../../../lib/cluster/TopicIdentity';
 import { ConnectorError } from '../../../lib/common/errors';
 import { ZookeeperOffsetStore } from '../../../lib/offsets/ZookeeperOffsetStore';
 import { GroupPaths } from '../../../lib/zookeeper/paths';
@@ -36,6 +37,25 @@ it('sends nothing to ZooKeeper if the lease has expired', async () => {
   const errors = await store.write([{ ...at, nextOffset: 17 }]);
   expect([...errors]).toMatchObject([['t/0', { code: 'SESSION_LOST', context: { path } }]]);
   expect(fake.asked).toEqual([]);
+});
+
+it.each([
+  ['before the write', []],
+  ['between the write and the creation of its node', [`write ${path}`]],
+])('stores nothing for a partition that is lost %s', async (_, requests) => {
+  const { fake, store } = make();
+  const isLost = (): boolean => fake.asked.length >= requests.length;
+  const errors = await store.write([{ ...at, nextOffset: 17, isLost }]);
+  expect([...errors]).toMatchObject([['t/0', { code: 'NOT_OWNED', context: { path } }]]);
+  expect(fake.asked).toEqual(requests);
+});
+
+it('stores nothing for a topic that turns out to be gone when the connection is there', async () => {
+  const { fake, store } = make();
+  const identity = new TopicIdentity();
+  const confirmTopics = (): Promise<void> => Promise.resolve(void (identity.isGone = true));
+  const errors = await store.write([{ ...at, nextOffset: 17, identity }], { confirmTopics });
+  expect([[...errors.keys()], fake.asked]).toEqual([['t/0'], []]);
 });
 
 it('writes as many positions as possible, and returns the errors of the others', async () => {
@@ -121,5 +141,52 @@ describe('an offset of a topic', () => {
     ['all topics are newer than it', 'offset parent topic other -other'],
   ])('that may have been copied counts with a warning, if %s', async (_, history) => {
     expect(await readAfter(history)).toEqual({ positions: [withoutEpoch(5), null], reports: ['t doubted'] });
+  });
+});
+
+describe('a topic that has a new id in KRaft mode', () => {
+  const [T1, MARK] = [{ ...at, partition: 1 }, paths.offsetsOf('t')];
+
+  function withOldOffsets(): { fake: FakeSession; newStore: () => ZookeeperOffsetStore } {
+    const fake = new FakeSession();
+    for (const node of [MARK, path, paths.offset('t', 1)]) fake.put(node, node === MARK ? '' : '5', '0x0');
+    const outdated = { onRecreated: () => undefined, onDoubt: () => undefined };
+    return { fake, newStore: () => new ZookeeperOffsetStore(fake.session, paths, outdated) };
+  }
+
+  async function positionsIn(store: ZookeeperOffsetStore): Promise<unknown[]> {
+    const read = await store.read([at, T1]);
+    return [read.get('t/0'), read.get('t/1')];
+  }
+
+  it('has only the offsets since the first member has noticed, also for the others', async () => {
+    const { fake, newStore } = withOldOffsets();
+    const [first, late, unaware] = [newStore(), newStore(), newStore()];
+    first.topicRecreated('t', 'B');
+    await first.write([{ ...T1, nextOffset: 2 }]);
+    late.topicRecreated('t', 'B');
+    for (const store of [first, late, unaware])
+      expect(await positionsIn(store)).toEqual([null, withoutEpoch(2)]);
+    expect(fake.nodes.get(MARK)?.data.toString()).toBe('{"topic_id":"B"}');
+    late.topicRecreated('t', 'C');
+    expect(await positionsIn(late)).toEqual([null, null]);
+  });
+
+  it('has no offsets that could be read as long as that cannot be recorded', async () => {
+    const { fake, newStore } = withOldOffsets();
+    const store = newStore();
+    fake.before = (request) => {
+      if (request === `write ${MARK}`) throw new ConnectorError('NO_AUTH', 'no');
+    };
+    store.topicRecreated('t', 'B');
+    await expect(positionsIn(store)).rejects.toMatchObject({ code: 'NO_AUTH' });
+    fake.before = () => undefined;
+    expect(await positionsIn(store)).toEqual([null, null]);
+  });
+
+  it('is not suspected because of other data in the node above its offsets', async () => {
+    const { fake, newStore } = withOldOffsets();
+    fake.put(MARK, 'a note of some tool', '0x0');
+    expect(await positionsIn(newStore())).toEqual([withoutEpoch(5), withoutEpoch(5)]);
   });
 });

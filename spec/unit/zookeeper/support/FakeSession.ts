@@ -19,6 +19,7 @@ type Part = Pick<
   | 'children'
   | 'createWithParents'
   | 'write'
+  | 'replace'
   | 'remove'
 >;
 
@@ -88,7 +89,13 @@ export class FakeSession implements Part {
     });
   }
 
-  createWithParents(path: string, data: Buffer | null, kind: ZnodeKind): Promise<'created' | 'exists'> {
+  async createWithParents(
+    path: string,
+    data: Buffer | null,
+    kind: ZnodeKind,
+    check?: () => Promise<void>,
+  ): Promise<'created' | 'exists'> {
+    if (check) await check();
     return this.#respond(`create ${path}`, () => {
       if (this.nodes.has(path)) return 'exists';
       this.put(path, String(data ?? ''), kind === 'ephemeral' ? OWN_ID : '0x0');
@@ -96,7 +103,12 @@ export class FakeSession implements Part {
     });
   }
 
-  write(path: string, data: Buffer): Promise<'written' | 'absent'> {
+  replace(path: string, data: Buffer): Promise<'written' | 'absent'> {
+    return this.write(path, data);
+  }
+
+  async write(path: string, data: Buffer, check?: () => Promise<void>): Promise<'written' | 'absent'> {
+    if (check) await check();
     return this.#respond(`write ${path}`, () => {
       const node = this.nodes.get(path);
       if (node === undefined) return 'absent';
