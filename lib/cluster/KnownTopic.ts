@@ -89,6 +89,7 @@ export class KnownTopic {
       return null;
     }
     this.#missingSinceMs = null;
+    this.identity.isDeleted = false;
 
     // 2. Its id has changed, unless one broker still reports ours, or all report a former one.
     let change: TopicChange = null;
@@ -145,6 +146,7 @@ export class KnownTopic {
     if (this.identity.id === null) this.#epochs.clear();
     if (this.missingMs < DELETED_AFTER_MS || this.partitions.size === 0) return;
     this.#forgetPartitions();
+    this.identity.isDeleted = true;
     // If it returns, its positions still count, but a partition without one is new.
     if (this.identity.id === null) this.identity.isRecreated = true;
   }

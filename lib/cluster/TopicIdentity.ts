@@ -23,6 +23,8 @@ export class TopicIdentity {
   isGone = false;
   /** Whether it has shown a sign of a deletion since it was last confirmed. */
   isSuspect = false;
+  /** Whether nobody has listed it for so long that it counts as deleted. It may still come back. */
+  isDeleted = false;
   /** By performance.now(). */
   #confirmedMs = Number.NEGATIVE_INFINITY;
 

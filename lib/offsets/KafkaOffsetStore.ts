@@ -285,7 +285,10 @@ export class KafkaOffsetStore implements OffsetStore {
     for (const { identity } of unknown) identity?.doubt();
     const topics = new Set(unknown.map(({ topic }) => topic));
     const existing = await this.#options.cluster.existingTopics(topics);
-    const isThere = ({ topic }: TopicPartition): boolean => existing.some(({ name }) => name === topic);
+    const isThere = ({ topic, identity }: Wanted): boolean =>
+      existing.some(
+        ({ name, state }) => name === topic && (state !== 'assumed' || identity?.isDeleted !== true),
+      );
     for (const { topic, partition } of unknown.filter((at) => !isThere(at))) {
       results.set(keyOf({ topic, partition }), deletedResult({ topic, partition }));
     }
@@ -293,7 +296,8 @@ export class KafkaOffsetStore implements OffsetStore {
       existing.filter(({ state }) => state !== 'to be deleted').map(({ name }) => name),
     );
     return pending.filter(
-      (at) => !unknown.includes(at) || (lasting.has(at.topic) && !this.#unknown.has(keyOf(at))),
+      (at) =>
+        !unknown.includes(at) || (isThere(at) && lasting.has(at.topic) && !this.#unknown.has(keyOf(at))),
     );
   }
 

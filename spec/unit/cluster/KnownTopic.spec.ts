@@ -90,8 +90,9 @@ describe('a topic that brokers do not describe', () => {
       expect([epochsOf(topic), topic.identity.isConfirmed]).toEqual([[5], false]);
       jest.advanceTimersByTime(3_000);
       tell(topic, [report]);
-      expect(epochsOf(topic)).toEqual([]);
+      expect([epochsOf(topic), topic.identity.isDeleted]).toEqual([[], true]);
       expect([tell(topic, [topicOf('A', [5])]), topic.missingMs]).toEqual([null, 0]);
+      expect(topic.identity.isDeleted).toBe(false);
     },
   );
 

@@ -97,6 +97,17 @@ describe('a commit to Kafka', () => {
     expect(commits(broker)).toEqual([`OffsetCommit${ALL}`, 'OffsetCommit t/0=5 t/1=0']);
   });
 
+  it('is not repeated for a topic that the brokers have long stopped listing', async () => {
+    await using broker = await ScriptedCoordinator.start();
+    broker.commitErrorCode = () => 3;
+    const existingTopics = () => Promise.resolve([{ name: 't', state: 'assumed' } as const]);
+    using store = kafkaStoreOf([broker.endpoint], {}, { existingTopics });
+    const identity = Object.assign(new TopicIdentity(), { isDeleted: true });
+    const errors = await store.write([{ topic: 't', partition: 0, nextOffset: 5, identity }], AGAIN);
+    expect(errors.get('t/0')?.message).toContain('has been deleted');
+    expect(commits(broker)).toEqual(['OffsetCommit t/0=5']);
+  });
+
   it('does not delay later commits for a partition that stays unknown', async () => {
     await using broker = await ScriptedCoordinator.start();
     broker.commitErrorCode = (at) => (keyIs('t/0')(at) ? 3 : 0);
