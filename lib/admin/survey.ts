@@ -4,7 +4,7 @@ import type { ClusterAccess } from './cluster/ClusterAccess';
 import { messagesOf, orError, orNull } from './cluster/orError';
 import { describeAll, worstFirst } from './describe';
 import { readAllGroups, subscribedTopics, type GroupRecord } from './groups/readGroups';
-import type { GroupDescription, OffsetsStorage, Verification } from './types';
+import type { GroupDescription, GroupSummary, OffsetsStorage, Verification } from './types';
 import { verificationOf } from './verify';
 
 /** Where figures come from: the group's nodes, its coordinator, and the leaders of its partitions. */
@@ -60,6 +60,26 @@ export async function surveyGroups(access: ClusterAccess): Promise<Survey> {
     ],
     brokers: metadata && access.cluster.brokers.advertised.length,
     partitionCounts: new Map(metadata?.topics.map((topic) => [topic, metadata.partitionsOf(topic).length])),
+  };
+}
+
+/** What `listGroups` would say about the group. */
+export function summaryOf(description: GroupDescription): GroupSummary {
+  const { group, kind, protocol, migrationPhase, state, members, lag, lagSeconds, trend } = description;
+  const { countedPartitions, isLagComplete, storesDiffer } = description;
+  return {
+    group,
+    kind,
+    protocol,
+    migrationPhase,
+    state,
+    members,
+    lag,
+    lagSeconds,
+    trend,
+    countedPartitions,
+    isLagComplete,
+    storesDiffer,
   };
 }
 

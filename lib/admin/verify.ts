@@ -111,7 +111,7 @@ async function checkOwners(record: GroupRecord, metadata: MetadataCache | null):
 
 /** The coordinator holds the assignor's own result. It may be outdated, or wrong in itself. */
 function checkAssignments(group: KafkaGroup, metadata: MetadataCache): Owners {
-  const { state, assignor, members } = group;
+  const { state, assignor, members, isConverted = false } = group;
   if (state !== 'Stable')
     return only('rebalancing', `the group is rebalancing (${state}); try again in a moment`);
   const owners = groupBy(
@@ -121,14 +121,14 @@ function checkAssignments(group: KafkaGroup, metadata: MetadataCache): Owners {
   const partitions = topicsOfMembers(group)
     .sort()
     .flatMap((topic) => metadata.partitionsOf(topic).map(keyOf));
+  const remedy = isConverted
+    ? "the coordinator assigns it at a member's next heartbeat"
+    : "the group's leader finds it within metadata.max.age.ms";
   const findings = partitions.flatMap((key) => {
     const ids = owners.get(key)?.map(({ memberId }) => memberId) ?? [];
     if (ids.length === 1) return [];
     return ids.length === 0
-      ? finding(
-          'unowned',
-          `${key} has no owner; if it is new, the group's leader finds it within metadata.max.age.ms`,
-        )
+      ? finding('unowned', `${key} has no owner; if it is new, ${remedy}`)
       : finding('several-owners', `${key} is assigned to ${ids.join(' and ')}`);
   });
   return { assignor, partitions: partitions.length, findings };

@@ -1,15 +1,20 @@
-import type { Survey } from '../../admin/survey';
+import { summaryOf, type Survey } from '../../admin/survey';
 import type { GroupList } from '../../admin/types';
 import { ConnectorError } from '../../common/errors';
 import { excerpt } from '../../common/excerpt';
 import { METRICS_TYPE, metricsOf } from './metrics';
-import { summaryOf } from './TrackedGroup';
+
+const JSON_TYPE = 'application/json; charset=utf-8';
 
 export interface Answer {
   readonly status: number;
   readonly type: string;
   readonly body: Buffer | string;
   readonly headers?: Readonly<Record<string, string>>;
+}
+
+export function plainAnswer(status: number, text: string, headers: Answer['headers'] = {}): Answer {
+  return { status, type: 'text/plain; charset=utf-8', body: `${text}\n`, headers };
 }
 
 /** What the API and the metrics say after one round. Unlike the page, they never show the figures of an earlier one. */
@@ -66,8 +71,6 @@ export class Answers {
     return body;
   }
 }
-
-const JSON_TYPE = 'application/json; charset=utf-8';
 
 function refusal(status: number, errors: readonly string[]): Answer {
   return { status, type: JSON_TYPE, body: `${JSON.stringify({ errors })}\n` };

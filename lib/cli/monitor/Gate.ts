@@ -2,7 +2,7 @@ import type { IncomingMessage } from 'node:http';
 import { BlockList, isIP } from 'node:net';
 
 import { excerpt } from '../../common/excerpt';
-import type { Answer } from './Answers';
+import { plainAnswer, type Answer } from './Answers';
 import type { Password } from './password';
 
 const LOOPBACK = new BlockList();
@@ -12,10 +12,6 @@ LOOPBACK.addAddress('::1', 'ipv6');
 export function isLoopback(address: string): boolean {
   const family = isIP(address);
   return family !== 0 && LOOPBACK.check(address, family === 6 ? 'ipv6' : 'ipv4');
-}
-
-export function plainAnswer(status: number, text: string, headers: Answer['headers'] = {}): Answer {
-  return { status, type: 'text/plain; charset=utf-8', body: `${text}\n`, headers };
 }
 
 /** Decides which requests get an answer. */

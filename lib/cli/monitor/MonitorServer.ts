@@ -6,10 +6,10 @@ import type { Survey } from '../../admin/survey';
 import { ConnectorError } from '../../common/errors';
 import { errorText } from '../../common/errorText';
 import type { Logger } from '../../common/logger';
-import { Answers, type Answer } from './Answers';
+import { Answers, plainAnswer, type Answer } from './Answers';
 import type { Board } from './Board';
 import { EventStreams } from './EventStreams';
-import { plainAnswer, type Gate } from './Gate';
+import type { Gate } from './Gate';
 import { EVENTS_PATH, GROUP_PARAMETER } from './views';
 
 const API_PATH = '/api/groups';

@@ -1,4 +1,4 @@
-import type { GroupReport, Source, Survey } from '../../admin/survey';
+import { summaryOf, type GroupReport, type Source, type Survey } from '../../admin/survey';
 import type { GroupDescription, GroupSummary, PartitionDescription, PartitionMark } from '../../admin/types';
 import { groupBy } from '../../common/groupBy';
 import { keyOf } from '../../common/partitionNames';
@@ -37,10 +37,6 @@ export class TrackedGroup {
     this.#record(round);
   }
 
-  get summary(): GroupSummary {
-    return summaryOf(this.#report.description);
-  }
-
   /**
    * @param report - undefined if the round has not found the group
    * @returns false if the group is gone
@@ -53,13 +49,8 @@ export class TrackedGroup {
     } else if (report === undefined) {
       return false;
     } else {
-      // Members that were only out of sight have not joined.
-      const wasHidden = report.sources.some((one) => one !== 'logs' && this.#report.silent.includes(one));
-      this.#owners.compare(
-        wasHidden ? report.description : this.#report.description,
-        report.description,
-        atMs,
-      );
+      const before = seesMore(this.#report, report) || seesMore(report, this.#report) ? report : this.#report;
+      this.#owners.compare(before.description, report.description, atMs);
       this.#report = report;
       this.#readAtMs = atMs;
       this.#staleness = null;
@@ -78,7 +69,7 @@ export class TrackedGroup {
     const marked = (mark: PartitionMark): number =>
       new Set(description.partitions.filter(({ marks }) => marks.includes(mark)).map(keyOf)).size;
     return {
-      ...this.summary,
+      ...summaryOf(description),
       topics,
       catchUpSeconds: catchUpSeconds(description),
       unowned: marked('unowned'),
@@ -145,23 +136,9 @@ export function axisOf({ endMs, stepMs }: Span): TimeAxis {
   return { endMs, stepMs };
 }
 
-export function summaryOf(description: GroupDescription): GroupSummary {
-  const { group, kind, protocol, migrationPhase, state, members, lag, lagSeconds, trend } = description;
-  const { countedPartitions, isLagComplete, storesDiffer } = description;
-  return {
-    group,
-    kind,
-    protocol,
-    migrationPhase,
-    state,
-    members,
-    lag,
-    lagSeconds,
-    trend,
-    countedPartitions,
-    isLagComplete,
-    storesDiffer,
-  };
+/** Members that come into sight have not joined, and those that go out of sight have not left. */
+function seesMore(one: GroupReport, other: GroupReport): boolean {
+  return one.sources.some((source) => source !== 'logs' && other.silent.includes(source));
 }
 
 function catchUpSeconds({ lag, trend }: GroupSummary): number | null {

@@ -1,4 +1,5 @@
 import { execFile } from 'node:child_process';
+import { randomUUID } from 'node:crypto';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
@@ -70,20 +71,24 @@ it('checks the header Host of every request', async () => {
     expect((await monitor.request('/', { headers: { host } })).status).toBe(200);
 });
 
-it('asks for the password on every path, and never prints it', async () => {
+it('on all addresses, asks for the password on every path, and never prints it', async () => {
+  const password = randomUUID();
   const folder = await mkdtemp(path.join(tmpdir(), 'monitor-'));
   try {
-    await writeFile(path.join(folder, 'password'), 'sesame\n');
+    await writeFile(path.join(folder, 'password'), `${password}\n`);
     await using locked = await RunningMonitor.start(
-      `${address} --password-file ${path.join(folder, 'password')}`,
+      `${address} --host 0.0.0.0 --password-file ${path.join(folder, 'password')}`,
     );
     expect(await statusesOf(locked, {})).toEqual(PATHS.map(() => 401));
-    expect(await statusesOf(locked, { auth: 'me:sesam' })).toEqual(PATHS.map(() => 401));
+    expect(await statusesOf(locked, { auth: 'me:wrong' })).toEqual(PATHS.map(() => 401));
     expect((await locked.request('/')).headers['www-authenticate']).toContain('Basic realm=');
-    expect(await statusesOf(locked, { auth: 'me:sesame', method: 'HEAD' })).toEqual([
+    expect(await statusesOf(locked, { auth: `me:${password}`, method: 'HEAD' })).toEqual([
       200, 200, 200, 200, 404, 200, 404,
     ]);
-    expect(locked.command.stdout + locked.command.stderr).not.toContain('sesam');
+    expect(locked.url).toMatch(/^http:\/\/127\.0\.0\.1:\d+$/);
+    expect(locked.command.stderr).toMatch(
+      /^Warning: the password and the figures are not encrypted;[^\d\n]*\n$/,
+    );
   } finally {
     await rm(folder, { recursive: true });
   }

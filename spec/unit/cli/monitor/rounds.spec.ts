@@ -202,6 +202,8 @@ describe('the changes of owners', () => {
     round([ownedBy([null], { sources: ['kafka', 'logs'], silent: ['zookeeper'] })]);
     round([ownedBy(['a'], { sources: ['zookeeper', 'kafka', 'logs'] })]);
     expect(view().changes).toEqual([]);
+    round([ownedBy([null], { sources: ['kafka', 'logs'], silent: ['zookeeper'] })], 60 * MINUTE_MS);
+    expect(view().changes).toEqual([]);
   });
 
   it('stay within their room in a large group that never rests', () => {
