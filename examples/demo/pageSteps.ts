@@ -54,7 +54,7 @@ async function tell(shop: Shop, screen: Screen): Promise<void> {
     ({ kind, members }) => kind === 'zookeeper' && members === 2,
   );
   await shows(SHIPPING, 'is ready to migrate', ({ migrationPhase }) => migrationPhase === 'zookeeper');
-  await shows(ARCHIVE, 'has committed offsets', ({ isLagComplete }) => isLagComplete);
+  await shows(ARCHIVE, 'has committed offsets', ({ lag, isLagComplete }) => lag !== null && isLagComplete);
   await stopArchive();
   await shows(ARCHIVE, 'has stopped, so its partitions have no owner', ({ partitions }) =>
     partitions.every(({ marks }) => marks.includes('unowned')),

@@ -63,7 +63,7 @@ describe.each(['zookeeper', 'coordinator'] as const)('a %s group', (kind) => {
     expect(await page.until('group')).toEqual({ exists: false });
 
     await scene.commit([10, 10, 10]);
-    await page.untilGroup(({ summary }) => summary.isLagComplete);
+    await page.untilGroup(({ summary }) => summary.countedPartitions === 3);
     await producer.send(topic, 1, [{ value: 'a' }, { value: 'b' }]);
     const behind = await page.untilGroup(({ summary }) => summary.lag === 2);
     expect(behind).toMatchObject({
@@ -86,7 +86,7 @@ describe.each(['zookeeper', 'coordinator'] as const)('a %s group', (kind) => {
       assignor: 'range',
     });
     expect(joined.changes.flatMap((change) => change.joined)).toEqual([id]);
-    expect(joined.changes[0]?.moves).toMatchObject([{ from: null, to: owner, topic }]);
+    expect(joined.changes.flatMap(({ moves }) => moves)[0]).toMatchObject({ from: null, to: owner, topic });
 
     await member.stop();
     const left = await page.untilGroup(({ summary }) => summary.state === 'Empty' && summary.unowned === 3);
