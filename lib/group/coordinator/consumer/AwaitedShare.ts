@@ -1,12 +1,12 @@
 import { coordinatorFailure } from '../../../cluster/coordinatorErrors';
 import { backoff } from '../../../common/backoff';
-import { untilAborted } from '../../../common/withinTime';
 import type { Context } from '../../../config/Context';
 import {
   describeConsumerGroupRequest,
   type PlannedPartition,
   type DescribedConsumerGroup,
 } from '../../../kafka/protocol/consumerGroupDescribe';
+import { NONE } from '../../../kafka/protocol/errorCodes';
 import { isElection } from '../../attemptFailures';
 import type { CoordinatorChannel } from './CoordinatorChannel';
 
@@ -20,8 +20,10 @@ export async function describeGroup(
   limitMs: number,
 ): Promise<DescribedConsumerGroup> {
   const group = config['group.id'];
-  const sending = channel.send(() => describeConsumerGroupRequest(group), limitMs);
-  const { response, broker } = await untilAborted(sending, signal);
+  const { response, broker } = await channel.send(() => describeConsumerGroupRequest(group), {
+    limitMs,
+    signal,
+  });
   const error = coordinatorFailure(response.errorCode, 'ConsumerGroupDescribe', group, broker);
   if (isElection(error)) throw error;
   return response;
@@ -34,6 +36,10 @@ export async function describeGroup(
 export class AwaitedShare {
   /** The topics that are new to the member. */
   readonly topics: ReadonlySet<string>;
+  /** When the member began to wait for the last of them, by performance.now(). */
+  readonly sinceMs: number;
+  /** Whether the coordinator refuses to describe the group, as it does if the client may not describe one of its topics. */
+  isHidden = false;
   /** Null until the coordinator has computed it. */
   target: readonly PlannedPartition[] | null = null;
   /** When to look again, by performance.now(). */
@@ -42,16 +48,20 @@ export class AwaitedShare {
   /** The first epoch of the group that was seen with these topics. */
   #groupEpoch: number | null = null;
 
-  constructor(topics: Iterable<string>) {
+  constructor(topics: Iterable<string>, sinceMs = performance.now()) {
     this.topics = new Set(topics);
+    this.sinceMs = sinceMs;
   }
 
-  update({ members, groupEpoch, assignmentEpoch }: DescribedConsumerGroup, memberId: string): void {
+  update(
+    { errorCode, members, groupEpoch, assignmentEpoch }: DescribedConsumerGroup,
+    memberId: string,
+  ): void {
     this.dueMs = performance.now() + backoff(this.#looks++, BACKOFF);
+    this.isHidden = errorCode !== NONE;
+    // If it is missing, the next heartbeat will show that it was removed.
     const member = members.find((one) => one.memberId === memberId);
-    // The coordinator refuses to tell, or the next heartbeat will show that the member was removed.
-    if (member === undefined) this.target = [];
-    else if (member.topics.filter((topic) => this.topics.has(topic)).length === this.topics.size) {
+    if (member?.topics.filter((topic) => this.topics.has(topic)).length === this.topics.size) {
       this.#groupEpoch ??= groupEpoch;
       if (assignmentEpoch >= this.#groupEpoch) this.target = member.target;
     }

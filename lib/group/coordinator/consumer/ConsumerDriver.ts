@@ -39,10 +39,11 @@ export class ConsumerDriver implements Driver {
   #topics: readonly string[] = [];
   /** The grants under which partitions were claimed, by {@link keyOf}. */
   #claimed: ReadonlyMap<string, Grant> = new Map();
+  /** The topics that had streams at the last claim. A new stream waits for a claim, even one without partitions. */
+  #claimedTopics = '';
   #share: AwaitedShare | null = null;
-  /** Wakes the current attempt; null between attempts. */
-  #news: Wakeup | null = null;
-  #isRunWaiting = false;
+  /** Null between attempts. `news` wakes it. */
+  #attempt: { readonly news: Wakeup; isRunWaiting: boolean } | null = null;
 
   constructor(context: Context, parts: MemberParts) {
     const { config, logger } = context;
@@ -55,7 +56,10 @@ export class ConsumerDriver implements Driver {
       { ...this.#context, logger },
       {
         channel: this.#channel,
-        onAssignment: () => this.#notify('members-changed'),
+        onAssignment: () => {
+          if (this.#share?.target === null) this.#share.dueMs = 0;
+          this.#notify('members-changed');
+        },
         onTopicRefused: () => {
           this.#wanted = null;
           this.#notify('topic-changed');
@@ -80,8 +84,8 @@ export class ConsumerDriver implements Driver {
   async rebalance(trigger: RebalanceTrigger): Promise<void> {
     const { handover, runs, streams } = this.#parts;
     const startedMs = performance.now();
-    const news = (this.#news = new Wakeup());
-    this.#isRunWaiting = false;
+    this.#attempt = { news: new Wakeup(), isRunWaiting: false };
+    const attempt = this.#attempt;
     let changed = false;
     try {
       for (let looks = 0; ;) {
@@ -111,30 +115,34 @@ export class ConsumerDriver implements Driver {
 
         // 4. Wait for what is still to come.
         const share = await this.#missingShare();
-        if (this.session.assignment?.grants !== assignment.grants || this.#wanted === null) continue;
+        if (this.#hasChangedSince(assignment)) continue;
         if (share === null && unnamed.length === 0) break;
-        const mayProceed = this.#mayProceed(unnamed, performance.now() - startedMs);
-        if (mayProceed && this.#isRunWaiting) break;
-        if (mayProceed) runs.releaseCallers();
+        const leftMs = (share?.sinceMs ?? startedMs) + this.session.noticeMs - performance.now();
+        if (this.#mayProceed(unnamed, leftMs <= 0)) {
+          if (attempt.isRunWaiting) return; // that run goes on waiting, and reports the end
+          runs.releaseCallers();
+        }
         const pauseMs = Math.min(
+          leftMs > 0 ? leftMs : Infinity,
           (share?.dueMs ?? Infinity) - performance.now(),
           unnamed.length === 0 ? Infinity : backoff(looks++, NAME_BACKOFF),
         );
-        await news.wait(this.#context.signal, Math.max(0, pauseMs));
+        await attempt.news.wait(this.#context.signal, Math.max(0, pauseMs));
       }
     } catch (error) {
       this.#wanted = null;
       throw error;
     } finally {
-      this.#news = null;
+      this.#attempt = null;
     }
     handover.finished({ trigger, startedMs, changed });
   }
 
   triggered(): void {
     this.#wanted = null;
-    this.#isRunWaiting = true;
-    this.#news?.wake();
+    if (this.#attempt === null) return;
+    this.#attempt.isRunWaiting = true;
+    this.#attempt.news.wake();
   }
 
   /** The coordinator goes by topic ids, so it may have given the partitions of the new topic to others already. */
@@ -163,8 +171,12 @@ export class ConsumerDriver implements Driver {
   }
 
   #notify(trigger: RebalanceTrigger): void {
-    if (this.#news === null) this.#parts.runs.trigger(trigger);
-    else this.#news.wake();
+    if (this.#attempt === null) this.#parts.runs.trigger(trigger);
+    else this.#attempt.news.wake();
+  }
+
+  #hasChangedSince({ grants }: SessionAssignment): boolean {
+    return this.session.assignment?.grants !== grants || this.#wanted === null;
   }
 
   /** Without the topics that the client may not describe: one of them would fail all heartbeats. */
@@ -184,11 +196,12 @@ export class ConsumerDriver implements Driver {
   async #join(wanted: WantedTopics): Promise<WantedTopics> {
     this.store.prepare(); // after the join, nobody reads our new partitions until the offsets are known
     if (this.#newPartitions.isUnrecorded) {
-      const { members } = await describeGroup(this.#context, this.#channel, this.session.limitMs);
       // A broker that has just started lists no topics, so old ones would count as new. It knows them once it coordinates.
+      await describeGroup(this.#context, this.#channel, this.session.limitMs);
       if (this.#parts.cluster.metadata.topics.length === 0) wanted = await (this.#wanted = this.#evaluate());
       await this.#newPartitions.recordExisting(wanted);
-      if (members.length === 0) await this.#newPartitions.recallAdded();
+      // Members cannot tell each other which partitions are new, so only the stored offsets show it.
+      await this.#newPartitions.recallAdded();
     } else await this.#newPartitions.recordExisting(wanted);
     await this.session.join(wanted.topics);
     this.#topics = wanted.topics;
@@ -210,7 +223,8 @@ export class ConsumerDriver implements Driver {
   #await(added: readonly string[]): void {
     const subscribed = new Set(this.#topics);
     const topics = [...(this.#share?.topics ?? []), ...added].filter((topic) => subscribed.has(topic));
-    this.#share = topics.length === 0 ? null : new AwaitedShare(topics);
+    const sinceMs = added.length === 0 ? this.#share?.sinceMs : undefined;
+    this.#share = topics.length === 0 ? null : new AwaitedShare(topics, sinceMs);
     this.session.hurry(this.#share !== null);
   }
 
@@ -221,7 +235,10 @@ export class ConsumerDriver implements Driver {
     const granted = new Map(named.map(({ grant, ...at }) => [keyOf(at), grant]));
     const mine = this.#streamAssignor.assign(named, wanted);
     const staying = mine.filter((at) => this.#claimed.get(keyOf(at)) === granted.get(keyOf(at)));
-    const isUpToDate = staying.length === mine.length && consumption.isConsuming(mine);
+    const isUpToDate =
+      this.#claimedTopics === wanted.named.join() &&
+      staying.length === mine.length &&
+      consumption.isConsuming(mine);
     if (!isUpToDate) await handover.revoke(handover.allBut(staying), { reason: 'rebalance' });
     // Only now may others have the revoked ones.
     if (!signal.aborted) this.session.keepOnly(grants);
@@ -237,12 +254,13 @@ export class ConsumerDriver implements Driver {
         signal,
         findAdded: (offsets) => this.#newPartitions.among(partitions, offsets),
       });
+      this.#claimedTopics = wanted.named.join();
       // A topic may have been replaced while the offsets were read.
       for (const topic of new Set(partitions.map((at) => at.topic))) this.topicRecreated(topic);
     }
     if (unnamed.length > 0 && (await this.#names.lookUp(unnamed, wanted.topics))) {
       this.#wanted = null; // it is no longer absent
-      this.#news?.wake();
+      this.#attempt?.news.wake();
     }
     return unnamed;
   }
@@ -260,7 +278,12 @@ export class ConsumerDriver implements Driver {
   }
 
   /** Null while the share is unknown. */
-  #missing({ target }: AwaitedShare): TopicPartition[] | null {
+  #missing({ target, isHidden, topics, sinceMs }: AwaitedShare): TopicPartition[] | null {
+    if (isHidden) {
+      const started = new Set(this.#parts.handover.owned.map(({ topic }) => topic));
+      const isOver = performance.now() - sinceMs >= this.session.noticeMs;
+      return isOver || [...topics].every((topic) => started.has(topic)) ? [] : null;
+    }
     const grants = this.session.assignment?.grants ?? [];
     const granted = new Set(grants.map(({ topicId, partition }) => `${topicId}/${partition}`));
     return target && target.filter(({ topicId, partition }) => !granted.has(`${topicId}/${partition}`));
@@ -270,11 +293,11 @@ export class ConsumerDriver implements Driver {
    * Whether the application should get its streams now. Its first partitions must not lie unread while it waits for the others,
    * which their owners still read. Explains a long wait.
    */
-  #mayProceed(unnamed: readonly string[], waitedMs: number): boolean {
+  #mayProceed(unnamed: readonly string[], isOverdue: boolean): boolean {
     const { logger } = this.#context;
     const share = this.#share;
     const missing = share === null ? [] : this.#missing(share);
-    if (waitedMs < this.session.noticeMs) {
+    if (!isOverdue) {
       const hasFirst = this.#parts.handover.owned.some(({ topic }) => share?.topics.has(topic) ?? true);
       return missing !== null && unnamed.length === 0 && hasFirst;
     }

@@ -6,7 +6,7 @@ import { ConnectorError } from '../../../common/errors';
 import type { Moment, SessionState } from '../../../common/lease';
 import { SessionLease } from '../../../common/SessionLease';
 import { Wakeup } from '../../../common/Wakeup';
-import { untilAborted, withinTime } from '../../../common/withinTime';
+import { withinTime } from '../../../common/withinTime';
 import type { Context } from '../../../config/Context';
 import {
   consumerGroupHeartbeatRequest,
@@ -83,7 +83,9 @@ const RULES: Readonly<Record<number, Rule>> = {
 const TEMPORARY = always('retry');
 
 const RETRY_BACKOFF = { firstMs: 50, maxMs: 1_000 };
-/** A lost response costs this much. Each failure in a row adds as much, so that a slow coordinator gets its time. */
+/** How long a join is repeated after temporary errors, before that is reported as a failed attempt. */
+const RETRY_LIMIT_MS = 10_000;
+/** A lost response costs this much. Each one in a row adds as much, so that a slow coordinator gets its time. */
 const RESPONSE_LIMIT_MS = 5_000;
 /** How long `leave` may take in total. */
 const LEAVE_LIMIT_MS = 3_000;
@@ -157,8 +159,8 @@ export class ConsumerSession implements CommittingMember {
   #topics: readonly string[] = [];
   /** Since when this member has been waiting for partitions, by performance.now(); null if it is not. */
   #hurriesSinceMs: number | null = null;
-  /** Requests in a row without a response. */
-  #failures = 0;
+  /** Requests in a row that have used up their time, since the last loss. */
+  #timeouts = 0;
 
   constructor(context: Context, options: ConsumerSessionOptions) {
     this.#context = context;
@@ -190,7 +192,7 @@ export class ConsumerSession implements CommittingMember {
   get limitMs(): number {
     const maxMs =
       this.#member === null ? this.#context.config['socket.timeout.ms'] : this.#leaseMs / MIN_HEARTBEATS;
-    return Math.min(maxMs, RESPONSE_LIMIT_MS * (1 + this.#failures));
+    return Math.min(maxMs, RESPONSE_LIMIT_MS * (1 + this.#timeouts));
   }
 
   /**
@@ -202,11 +204,17 @@ export class ConsumerSession implements CommittingMember {
     const startedMs = performance.now();
     this.#topics = topics;
     for (let retries = 0; ; retries += 1) {
-      if (this.#state.name === 'leaving') await untilAborted(this.#sendLeave(this.#state.epoch), signal);
-      // A shutdown lets the request finish, so that its leave comes after it.
-      const result = await untilAborted(this.#heartbeat(null), signal);
+      if (this.#state.name === 'leaving') await this.#sendLeave(this.#state.epoch, signal);
+      const result = await whileTemporary(
+        () => this.#heartbeat(null),
+        (one) => ruleFor(one).joining === 'retry',
+        signal,
+      );
       const reaction = ruleFor(result).joining;
-      if (reaction === 'accept') return this.#enter(result);
+      if (reaction === 'accept') {
+        this.#enter(result);
+        return;
+      }
       const isTemporary = reaction === 'retry' || reaction === 'check topics';
       const error = this.#failure(result, isTemporary ? 'BROKER_UNREACHABLE' : 'BROKER_ERROR');
       if (reaction === 'use classic') throw new ProtocolRefusal(error.message);
@@ -252,20 +260,13 @@ export class ConsumerSession implements CommittingMember {
     if (this.#state.name === 'outside') return;
     const late = (): Error => new Error(`no response within ${LEAVE_LIMIT_MS} ms`);
     const epoch = this.#beginToLeave(options);
-    await withinTime({ limitMs: LEAVE_LIMIT_MS, late }, async (signal) => {
-      for (let retries = 0; !signal.aborted; retries += 1) {
-        try {
-          return await this.#sendLeave(epoch);
-        } catch (error) {
-          if (!ConnectorError.is(error) || error.context.brokerCode === undefined) throw error;
-          await delay(backoff(retries, RETRY_BACKOFF), signal);
-        }
-      }
-    }).catch((error: unknown) => {
-      this.#context.logger.info('the coordinator could not be told that this member leaves the group', {
-        error,
-      });
-    });
+    await withinTime({ limitMs: LEAVE_LIMIT_MS, late }, (signal) => this.#sendLeave(epoch, signal)).catch(
+      (error: unknown) => {
+        this.#context.logger.info('the coordinator could not be told that this member leaves the group', {
+          error,
+        });
+      },
+    );
   }
 
   /** The coordinator belonged to a cluster that was replaced. */
@@ -329,7 +330,10 @@ export class ConsumerSession implements CommittingMember {
       if (this.#state !== member) return;
       retries += 1;
       if ('error' in result) {
-        if (result.error instanceof ProtocolRefusal) return this.#lose(result.error.message);
+        if (result.error instanceof ProtocolRefusal) {
+          this.#lose(result.error.message);
+          return;
+        }
         logger.debug('a heartbeat has failed', result);
         this.#report.suspended(this.#memberId);
         continue;
@@ -341,10 +345,14 @@ export class ConsumerSession implements CommittingMember {
         continue;
       }
       const error = this.#failure(result, 'BROKER_ERROR');
-      if (reaction === 'lose') return this.#lose(`${REMOVED}: ${error.message}`);
+      if (reaction === 'lose') {
+        this.#lose(`${REMOVED}: ${error.message}`);
+        return;
+      }
       if (reaction === 'stop') {
         this.#end();
-        return this.#options.onFenced(error);
+        this.#options.onFenced(error);
+        return;
       }
       if (reaction === 'check topics') this.#options.onTopicRefused();
       const isNews = reaction === 'fail' && this.state === 'connected';
@@ -389,21 +397,22 @@ export class ConsumerSession implements CommittingMember {
 
   /** @param member - null to join */
   async #heartbeat(member: Member | null): Promise<Response> {
+    const limits = { limitMs: this.limitMs, signal: member?.ending.signal ?? this.#context.signal };
+    const startedMs = performance.now();
     try {
-      if (this.#timeout.isDue) await this.#timeout.update(this.limitMs);
+      if (this.#timeout.isDue) await this.#timeout.update(limits);
       const result = await this.#options.channel.send(() => {
         if (member === null) {
-          this.#context.signal.throwIfAborted();
           this.#state = { name: 'unknown' };
           return this.#request({ memberEpoch: JOIN_EPOCH, owned: [] });
         }
-        member.ending.signal.throwIfAborted();
         return this.#request({ memberEpoch: member.identity.generationId, owned: member.grants.owned });
-      }, this.limitMs);
-      this.#failures = 0;
+      }, limits);
+      this.#timeouts = 0;
       return result;
     } catch (error) {
-      this.#failures += 1;
+      // A connection that is refused says nothing about how slow the coordinator is.
+      if (!limits.signal.aborted && performance.now() - startedMs > limits.limitMs / 2) this.#timeouts += 1;
       throw error;
     }
   }
@@ -417,13 +426,14 @@ export class ConsumerSession implements CommittingMember {
   }
 
   /** Rejects unless the coordinator has taken note, or has said that it does not know this member. */
-  async #sendLeave(memberEpoch: number): Promise<void> {
-    const memberId = this.#memberId;
+  async #sendLeave(memberEpoch: number, signal: AbortSignal): Promise<void> {
     // A topic or an assignor that the coordinator refuses would fail the leave, too.
     const request = this.#request({ memberEpoch, topics: [], assignor: null });
-    const result = await this.#options.channel.send(() => request, this.limitMs);
-    if (ruleFor(result).member === 'retry') throw this.#failure(result, 'BROKER_UNREACHABLE');
-    if (this.#memberId !== memberId) return;
+    const send = (): Promise<Response> =>
+      this.#options.channel.send(() => request, { limitMs: this.limitMs, signal });
+    const isTemporary = (result: Response): boolean => ruleFor(result).member === 'retry';
+    const result = await whileTemporary(send, isTemporary, signal);
+    if (isTemporary(result)) throw this.#failure(result, 'BROKER_UNREACHABLE');
     this.#memberId = randomUUID();
     this.#state = { name: 'outside' };
   }
@@ -480,6 +490,7 @@ export class ConsumerSession implements CommittingMember {
     if (member === null) return;
     this.#state = { name: 'unknown' };
     this.#hurriesSinceMs = null;
+    this.#timeouts = 0;
     this.lease.end();
     member.ending.abort();
   }
@@ -501,4 +512,19 @@ export class ConsumerSession implements CommittingMember {
 
 function ruleFor({ response }: Response): Rule {
   return RULES[response.errorCode] ?? TEMPORARY;
+}
+
+/** Repeats a request for a while, as long as its error is temporary. Returns the last response. */
+async function whileTemporary(
+  send: () => Promise<Response>,
+  isTemporary: (result: Response) => boolean,
+  signal: AbortSignal,
+): Promise<Response> {
+  const untilMs = performance.now() + RETRY_LIMIT_MS;
+  for (let retries = 0; ; retries += 1) {
+    const result = await send();
+    if (!isTemporary(result) || performance.now() >= untilMs) return result;
+    await delay(backoff(retries, RETRY_BACKOFF), signal);
+    signal.throwIfAborted();
+  }
 }

@@ -3,9 +3,13 @@ import PQueue from 'p-queue';
 import type { Cluster } from '../../../cluster/Cluster';
 import { GroupCoordinator, type CoordinatorResponse } from '../../../cluster/GroupCoordinator';
 import { thisMoment, type Moment } from '../../../common/lease';
+import { untilAborted, withGracePeriod } from '../../../common/withinTime';
 import { CONSUMER_GROUP_HEARTBEAT } from '../../../kafka/protocol/consumerGroupHeartbeat';
 import { COORDINATOR_NOT_AVAILABLE, NOT_COORDINATOR } from '../../../kafka/protocol/errorCodes';
 import type { KafkaRequest } from '../../../kafka/protocol/wire';
+
+/** How long a request may go on when nobody waits for it any more. A leave should come after it, but must not miss its own time. */
+const GRACE_MS = 1_000;
 
 /** This member cannot join with `group.protocol=consumer`, for the reason in the message. It may with `classic`. */
 export class ProtocolRefusal extends Error {}
@@ -15,11 +19,17 @@ export interface TimedResponse<R> extends CoordinatorResponse<R> {
   readonly sentAt: Moment;
 }
 
+export interface Limits {
+  /** For the response. */
+  readonly limitMs: number;
+  /** Ends the wait. */
+  readonly signal: AbortSignal;
+}
+
 /** The connection of a member to its coordinator. It sends one request at a time, so that none overtakes another. */
 export class CoordinatorChannel {
   readonly #coordinator: GroupCoordinator;
   readonly #queue = new PQueue({ concurrency: 1 });
-  readonly #closing = new AbortController();
 
   constructor(cluster: Cluster, group: string) {
     this.#coordinator = new GroupCoordinator(cluster, group);
@@ -32,26 +42,32 @@ export class CoordinatorChannel {
    */
   send<R extends { readonly errorCode: number }>(
     request: () => KafkaRequest<R>,
-    limitMs: number,
+    { limitMs, signal }: Limits,
   ): Promise<TimedResponse<R>> {
-    return this.#queue.add(async () => {
+    const send = async (abandoned: AbortSignal): Promise<TimedResponse<R>> => {
+      signal.throwIfAborted();
       let sentAt = thisMoment();
       const { response, broker } = await this.#coordinator.request(
         (versions) => {
+          signal.throwIfAborted();
           if (versions.of(CONSUMER_GROUP_HEARTBEAT) === null)
             throw new ProtocolRefusal('the group coordinator does not support it, which requires Kafka 4.0');
           sentAt = thisMoment();
           return request();
         },
-        { signal: this.#closing.signal, untilMs: performance.now() + limitMs },
+        { signal: abandoned, untilMs: performance.now() + limitMs },
       );
       if ([COORDINATOR_NOT_AVAILABLE, NOT_COORDINATOR].includes(response.errorCode)) this.#coordinator.drop();
       return { response, broker, sentAt };
-    });
+    };
+    return untilAborted(
+      this.#queue.add(() => withGracePeriod(signal, GRACE_MS, send)),
+      signal,
+    );
   }
 
+  /** Cancels the running request. */
   close(): void {
-    this.#closing.abort();
     this.#coordinator.close();
   }
 }

@@ -2,7 +2,7 @@ import type { Context } from '../../../config/Context';
 import { groupConfigsRequest } from '../../../kafka/protocol/describeConfigs';
 import { NONE } from '../../../kafka/protocol/errorCodes';
 import { errorName } from '../../../kafka/protocol/errorNames';
-import type { CoordinatorChannel } from './CoordinatorChannel';
+import type { CoordinatorChannel, Limits } from './CoordinatorChannel';
 
 const GROUP_SETTING = 'consumer.session.timeout.ms';
 /** The default of the brokers, and by default also the least that a group may have. */
@@ -39,10 +39,10 @@ export class SessionTimeout {
   }
 
   /** Asks the coordinator. If that refuses to tell, the last value stays. Rejects if there is no response. */
-  async update(limitMs: number): Promise<void> {
+  async update(limits: Limits): Promise<void> {
     const { config } = this.#context;
     const request = groupConfigsRequest(config['group.id'], [GROUP_SETTING]);
-    const { response, broker } = await this.#channel.send(() => request, limitMs);
+    const { response, broker } = await this.#channel.send(() => request, limits);
     const { errorCode, values } = response;
     const ms = Number(values.get(GROUP_SETTING));
     if (errorCode === NONE && ms > 0) {
