@@ -3,14 +3,14 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 
 import { BrokerConnection } from '../produce/BrokerConnection';
-import { ByteWriter } from '../produce/bytes';
+import { ByteWriter, type ByteReader } from '../produce/bytes';
 import type { Request } from '../produce/requests';
 import { waitFor } from '../waitFor';
 import { HOST, writeKraftFile, type BrokerAddress } from './clusterFiles';
 import { ClusterProcess } from './ClusterProcess';
 import { freePorts, startOnFreePorts } from './freePorts';
-import type { BrokerProperties, TopicOptions } from './TestCluster';
-import { roundRobin, whatTopicLacks } from './topics';
+import type { TestClusterOptions, TopicOptions } from './TestCluster';
+import { isTopicUnknown, roundRobin, whatTopicLacks } from './topics';
 
 const TOPIC_LIMIT_MS = 90_000;
 
@@ -19,8 +19,8 @@ export interface KraftClusterOptions {
   readonly kafka: string;
   /** Default 1. */
   readonly brokers?: number;
-  readonly brokerProperties?: BrokerProperties;
   readonly jvmFlags?: readonly string[];
+  readonly brokerProperties?: NonNullable<TestClusterOptions['brokerProperties']>;
 }
 
 /** A whole cluster without ZooKeeper in one JVM, which ends with this process. Broker 1 is also the controller. */
@@ -56,7 +56,9 @@ export class KraftCluster implements AsyncDisposable {
       const [controllerPort = 0, ...ports] = await freePorts(1 + count);
       const brokers = ports.map((port, index) => ({ id: index + 1, host: HOST, port }));
       for (const broker of brokers) {
-        await writeKraftFile(directory, broker, controllerPort, brokerProperties);
+        const properties =
+          typeof brokerProperties === 'function' ? await brokerProperties(broker) : brokerProperties;
+        await writeKraftFile(directory, broker, controllerPort, properties);
       }
       const process = await ClusterProcess.start(classpath, directory, jvmFlags);
       try {
@@ -103,6 +105,16 @@ export class KraftCluster implements AsyncDisposable {
     await this.#change(topic, total, createPartitionsRequest(topic, total, TOPIC_LIMIT_MS));
   }
 
+  /** Resolves when all brokers have forgotten the topic. */
+  async deleteTopic(topic: string): Promise<void> {
+    await this.#ask(deleteTopicRequest(topic, TOPIC_LIMIT_MS), `Topic ${topic} cannot be deleted`);
+    for (const broker of this.brokers)
+      await waitFor(() => isTopicUnknown(broker, topic), {
+        timeoutMs: TOPIC_LIMIT_MS,
+        description: `the deletion of ${topic}`,
+      });
+  }
+
   async stopBroker(id: number): Promise<void> {
     await this.#process.command(`stop ${id}`);
   }
@@ -126,15 +138,18 @@ export class KraftCluster implements AsyncDisposable {
     return first;
   }
 
-  async #change(topic: string, partitions: number, request: Request<number>): Promise<void> {
+  async #ask(request: Request<number>, failure: string): Promise<void> {
     const connection = new BrokerConnection(this.#first, { timeoutMs: TOPIC_LIMIT_MS });
     try {
       const errorCode = await connection.ask(request);
-      if (errorCode !== 0)
-        throw new Error(`Topic ${topic} cannot get ${partitions} partitions: error ${errorCode}`);
+      if (errorCode !== 0) throw new Error(`${failure}: error ${errorCode}`);
     } finally {
       connection.close();
     }
+  }
+
+  async #change(topic: string, partitions: number, request: Request<number>): Promise<void> {
+    await this.#ask(request, `Topic ${topic} cannot get ${partitions} partitions`);
     await waitFor(
       async () => {
         const lack = await whatTopicLacks(this.brokers, topic, partitions, 1);
@@ -170,21 +185,24 @@ function createPartitionsRequest(topic: string, total: number, timeoutMs: number
   return topicRequest({ apiKey: 37, apiVersion: 0 }, body, timeoutMs);
 }
 
-/** Both requests end alike. The response is the error code. */
+function deleteTopicRequest(topic: string, timeoutMs: number): Request<number> {
+  const body = new ByteWriter().int32(1).string(topic).int32(timeoutMs).toBuffer();
+  return { apiKey: 20, apiVersion: 1, body, read: errorOfTopic };
+}
+
+/** Both requests that add partitions end alike. */
 function topicRequest(
   api: Pick<Request<number>, 'apiKey' | 'apiVersion'>,
   body: ByteWriter,
   timeoutMs: number,
 ): Request<number> {
   body.int32(timeoutMs).int8(0); // not only to validate
-  return {
-    ...api,
-    body: body.toBuffer(),
-    read: (response) => {
-      response.int32(); // throttle time
-      response.int32(); // one topic
-      response.string();
-      return response.int16();
-    },
-  };
+  return { ...api, body: body.toBuffer(), read: errorOfTopic };
+}
+
+function errorOfTopic(response: ByteReader): number {
+  response.int32(); // throttle time
+  response.int32(); // one topic
+  response.string();
+  return response.int16();
 }

@@ -1,5 +1,5 @@
 import { RealCluster } from './RealCluster';
-import { CLUSTER_KINDS } from './clusterKinds';
+import { CLUSTER_KINDS, type ClusterKind } from './clusterKinds';
 import { EmbeddedTestCluster } from './EmbeddedTestCluster';
 import type { TestCluster, TestClusterOptions } from './TestCluster';
 
@@ -9,10 +9,15 @@ import type { TestCluster, TestClusterOptions } from './TestCluster';
  */
 export const SHORT_SESSIONS = { tickTime: '500', maxSessionTimeout: '40000' };
 
-/** Starts a cluster of the kind in CLUSTERS: in this process (`embedded`, the default) or in a JVM (`real`). */
+/** The kind in CLUSTERS: in this process (`embedded`, the default) or in a JVM (`real`). */
+export function clusterKind(): ClusterKind {
+  const name = process.env['CLUSTERS'] ?? 'embedded';
+  const kind = CLUSTER_KINDS.find((one) => one === name);
+  if (kind !== undefined) return kind;
+  throw new Error(`Unknown value "${name}" of CLUSTERS. Valid values: ${CLUSTER_KINDS.join(', ')}`);
+}
+
+/** Starts a cluster of that kind. */
 export function startCluster(options: TestClusterOptions): Promise<TestCluster> {
-  const kind = process.env['CLUSTERS'] ?? 'embedded';
-  if (kind === 'embedded') return EmbeddedTestCluster.start(options);
-  if (kind === 'real') return RealCluster.start(options);
-  throw new Error(`Unknown value "${kind}" of CLUSTERS. Valid values: ${CLUSTER_KINDS.join(', ')}`);
+  return clusterKind() === 'real' ? RealCluster.start(options) : EmbeddedTestCluster.start(options);
 }

@@ -71,6 +71,7 @@ export class KafkaTap implements AsyncDisposable {
   readonly #seen: { readonly request: KafkaRequest; readonly link: Link; readonly atMs: number }[] = [];
   readonly #holds: Hold[] = [];
   readonly #delays: (Rule & { readonly keep: (frame: Buffer) => void })[] = [];
+  readonly #drops = new Set<Rule>();
   readonly #rewrites = new Set<(frame: Buffer, request: KafkaRequest) => Buffer>();
 
   private constructor(target: ServerAddress, clients: string) {
@@ -174,6 +175,13 @@ export class KafkaTap implements AsyncDisposable {
     };
   }
 
+  /** Keeps all requests of this kind from the broker, until the returned function is called. */
+  drop(api: ApiName, clientId: string): () => void {
+    const rule = { api, clientId };
+    this.#drops.add(rule);
+    return () => void this.#drops.delete(rule);
+  }
+
   [Symbol.asyncDispose](): Promise<void> {
     return this.proxy[Symbol.asyncDispose]();
   }
@@ -187,6 +195,7 @@ export class KafkaTap implements AsyncDisposable {
       link.isSpared = !(request.header.clientId ?? '').startsWith(this.#clients);
       if (!link.isSpared) this.#seen.push({ request, link, atMs: performance.now() });
       if (this.dropsApiVersions && request.api === 'ApiVersions') return;
+      if ([...this.#drops].some((rule) => matches(rule, request))) return;
       const [hold, delay] = [take(this.#holds, request), take(this.#delays, request)];
       if (this.isRefusing && !link.isSpared) resetSocket(link.client);
       else if (delay !== undefined) delay.keep(frame);

@@ -1,0 +1,243 @@
+import {
+  TOPIC_AUTHORIZATION_FAILED,
+  UNKNOWN_TOPIC_OR_PARTITION,
+} from '../../../lib/kafka/protocol/errorCodes';
+import { KAFKA_4 } from '../../support/cluster/startKafka4';
+import { FLAWLESS } from '../../support/group/TestGroup';
+import { keywords, withKeywords } from '../../support/keywords';
+import type { LocalMember } from '../../support/members/LocalMember';
+import type { MemberFilter } from '../../support/members/subscription';
+import type { Rewrite } from '../../support/proxy/KafkaTap';
+import { HEARTBEAT, LATEST, useKafka4, type ConsumerScene } from '../support/ConsumerScene';
+import { goneFrom } from '../support/CoordinatedScene';
+
+const CHECKING = { 'metadata.max.age.ms': 1_000 };
+
+function hideTopic(scene: ConsumerScene, member: LocalMember, topic: string, errorCode: number): Rewrite {
+  return scene.rewrite(member, 'Metadata', (response) => ({
+    ...response,
+    topics: response.topics.map((one) =>
+      one.name === topic ? { name: topic, errorCode, partitions: [] } : one,
+    ),
+  }));
+}
+
+describe.each(KAFKA_4)('on Kafka %s, a member with the consumer protocol', (kafka) => {
+  const newScene = useKafka4(kafka);
+
+  it('reads the topics that a filter selects with the classic protocol', async () => {
+    await using scene = await newScene({ load: false, partitions: 1 });
+    const { topic } = scene.group;
+    const [a, b] = [await scene.addTopic(1, 'a'), await scene.addTopic(1, 'b')];
+    const filters: readonly (readonly [MemberFilter, readonly string[]])[] = [
+      [{ whitelist: `${a},${b}` }, [a, b]],
+      [{ whitelist: `${topic}-(?!a).*` }, [b]],
+      [{ blacklist: '.*-b' }, [topic, a]],
+      [{ whitelist: '.*' }, [topic, a, b]],
+    ];
+    for (const [filter, selected] of filters) {
+      for (const protocol of ['classic', 'consumer'] as const) {
+        const member = await scene.join({ filter, properties: { 'group.protocol': protocol } });
+        expect(member.owned).toEqual(selected.map((name) => `${name}/0`).sort());
+        await scene.group.leave(member);
+      }
+    }
+  });
+
+  it('starts with a filter that selects nothing, and reads a later topic from its first message', async () => {
+    await using scene = await newScene({ load: false, properties: { ...LATEST, ...CHECKING } });
+    const member = await scene.join({ filter: { whitelist: `${scene.group.topic}-.*` } });
+    expect([member.owned, member.connector.state]).toEqual([[], 'running']);
+    const values = await scene.write('a', [0, 1], await scene.addTopic(2));
+    expect(await scene.received(values)).toEqual(values);
+  });
+
+  it('reads on while an assigned topic has no name yet, and then reads that from its first message', async () => {
+    await using scene = await newScene({ partitions: 2, properties: LATEST });
+    const { group } = scene;
+    const later = `${group.topic}-b`;
+    const member = scene.prepare({ topics: { [group.topic]: 1, [later]: 1 } });
+    const hidden = hideTopic(scene, member, later, UNKNOWN_TOPIC_OR_PARTITION);
+    await group.countFromNow(async () => {
+      await member.start();
+    });
+    const first = member.owned;
+    await scene.addTopic(2);
+    await group.until('the warning', () =>
+      member.logged.warnings.some((text) => keywords('ids … do not list yet').test(text)),
+    );
+    await scene.untilDelivered(member, first);
+    expect([member.owned, await scene.listedBy(member)]).toEqual([first, 4]);
+    hidden.stop();
+    await group.settle();
+    expect([await group.flaws(), goneFrom(member, 'released')]).toEqual([FLAWLESS, []]);
+    expect(member.connector.health().problems).toEqual([]);
+  });
+
+  it('reads partitions that are added while it runs from their first messages', async () => {
+    await using scene = await newScene({ load: false, partitions: 1, properties: LATEST });
+    await scene.write('old');
+    const member = await scene.join();
+    const heartbeat = scene.tap.hold(HEARTBEAT, member.consumerId);
+    await heartbeat.arrived;
+    await scene.group.addPartitions(3);
+    const values = await scene.write('a');
+    heartbeat.release();
+    expect(await scene.received(values)).toEqual(values);
+  });
+
+  it('reads partitions from their first messages that were added just before it joined', async () => {
+    await using scene = await newScene({ load: false, partitions: 1, properties: LATEST });
+    await scene.write('old');
+    const heal = scene.dropHeartbeats(await scene.join());
+    await scene.group.addPartitions(4);
+    const values = await scene.write('a');
+    await scene.join();
+    heal();
+    scene.tap.proxy.cut();
+    expect(await scene.received(values)).toEqual(values);
+  });
+
+  it.each([
+    ['a dynamic', {}],
+    ['a static', { 'group.instance.id': 'one' }],
+  ])(
+    'reads partitions from their first messages that were added while it was down, as %s member',
+    async (_, properties) => {
+      await using scene = await newScene({
+        load: false,
+        partitions: 1,
+        properties: { ...LATEST, ...properties },
+      });
+      await scene.write('old');
+      await scene.group.leave(await scene.join());
+      await scene.group.addPartitions(3);
+      const values = await scene.write('a');
+      await scene.join();
+      expect(await scene.received(values)).toEqual(values);
+    },
+  );
+
+  it('hands over a topic that it removes, without a repeat and without touching the others', async () => {
+    await using scene = await newScene({ partitions: 2 });
+    const { group } = scene;
+    const removed = await scene.addTopic(2);
+    const member = await scene.join({ topics: { [group.topic]: 1, [removed]: 1 } });
+    await group.settle();
+    await member.connector.removeMessageStreams([removed]);
+    const released = [`${removed}/0`, `${removed}/1`];
+    expect([member.owned.length, goneFrom(member, 'released')]).toEqual([2, released]);
+    const other = await scene.join({ topics: { [removed]: 1 } });
+    await scene.untilDelivered(other, released);
+    expect([await group.flaws(), goneFrom(member, 'released')]).toEqual([FLAWLESS, released]);
+  });
+
+  it('hands over a topic whose stream is silent for max.poll.interval.ms, and reads the other on', async () => {
+    await using scene = await newScene({ partitions: 2 });
+    const { group } = scene;
+    const unread = await scene.addTopic(2);
+    const member = await scene.join({
+      topics: { [group.topic]: 1, [unread]: 1 },
+      consume: false,
+      properties: { 'max.poll.interval.ms': 3_000 },
+    });
+    member.consume([member.stream(group.topic)]);
+    await group.until('the release', () => member.owned.length === 2);
+    const other = await scene.join({ topics: { [unread]: 1 } });
+    await scene.untilDelivered(other, [`${unread}/0`, `${unread}/1`]);
+    await group.leave(other);
+    member.consume([member.stream(unread)]);
+    await group.settle();
+    expect([await group.flaws(), goneFrom(member, 'released')]).toEqual([
+      FLAWLESS,
+      [`${unread}/0`, `${unread}/1`],
+    ]);
+  });
+
+  it('leaves out a topic that it may no longer describe, and reads it again when it may', async () => {
+    await using scene = await newScene({ partitions: 2 });
+    const { group } = scene;
+    const secret = await scene.addTopic(2);
+    const member = await scene.join({ topics: { [group.topic]: 1, [secret]: 1 }, properties: CHECKING });
+    await group.settle();
+    const rules = [
+      hideTopic(scene, member, secret, TOPIC_AUTHORIZATION_FAILED),
+      scene.rewrite(member, HEARTBEAT, () =>
+        scene.heartbeatsOf(member).at(-1)?.subscribedTopicNames?.includes(secret)
+          ? { errorCode: TOPIC_AUTHORIZATION_FAILED }
+          : undefined,
+      ),
+    ];
+    await group.untilOwned(member, [0, 1]);
+    await group.until('the release', async () => (await scene.listedBy(member)) === 2);
+    await scene.untilDelivered(member, member.owned);
+    expect(member.logged.warnings).toContainEqual(withKeywords(`${secret} … until that is corrected`));
+    for (const rule of rules) rule.stop();
+    await group.settle();
+    expect([await group.flaws(), scene.lost]).toEqual([FLAWLESS, []]);
+  });
+
+  it('waits for its first partitions although it may not see the plan of the group', async () => {
+    await using scene = await newScene({ load: false, properties: LATEST });
+    const member = scene.prepare();
+    scene.rewrite(member, 'ConsumerGroupDescribe', ({ groups }) => ({
+      groups: groups.map(({ groupId }) => ({ groupId, errorCode: TOPIC_AUTHORIZATION_FAILED })),
+    }));
+    scene.rewrite(member, HEARTBEAT, (response, changed) =>
+      changed < 3 ? { ...response, assignment: null } : undefined,
+    );
+    await member.start();
+    expect([member.owned.length, member.logged.warnings]).toEqual([4, []]);
+  });
+
+  it('starts without a warning when it gets no partition, and takes over when another member leaves', async () => {
+    await using scene = await newScene({ partitions: 1 });
+    const first = await scene.join({
+      properties: { 'group.remote.assignor': 'range', 'group.instance.id': 'first' },
+    });
+    const spare = await scene.join();
+    expect([spare.owned, spare.connector.state, spare.logged.warnings]).toEqual([[], 'running', []]);
+    await first.connector.removeMessageStreams([scene.group.topic]);
+    await scene.group.settle(spare);
+    expect(await scene.group.flaws()).toEqual(FLAWLESS);
+  });
+
+  it('reads to the end of partitions that their owner releases only after it has its streams', async () => {
+    await using scene = await newScene({ load: false });
+    const { group } = scene;
+    await scene.write('a');
+    const heal = scene.dropHeartbeats(await scene.join({ consume: false }));
+    const member = await scene.join({ consume: false, properties: CHECKING });
+    expect([member.owned, member.logged.warnings]).toEqual([
+      [],
+      [withKeywords(`waits for ${group.topic}/ … crashed`)],
+    ]);
+    const values: string[] = [];
+    const loop = member.stream().forEach(({ value }) => values.push(String(value)), { until: 'end' });
+    const attempts = member.eventsOf('rebalance:started').length;
+    await group.until(
+      'two regular checks',
+      () => member.eventsOf('rebalance:started').length >= attempts + 2,
+    );
+    await group.until('the problem', () =>
+      member.connector.health().problems.some(({ code }) => code === 'NO_OWNER'),
+    );
+    heal();
+    scene.tap.proxy.cut();
+    await loop;
+    expect(values).toHaveLength(2);
+    expect(values.sort()).toEqual(member.owned.map((at) => `a${at.slice(-1)}`));
+  });
+
+  it('comes to the end of an added topic of which it gets no partition', async () => {
+    await using scene = await newScene({ load: false, properties: { 'group.remote.assignor': 'range' } });
+    const taken = await scene.addTopic(1);
+    await scene.join({ topics: { [taken]: 1 }, properties: { 'group.instance.id': 'first' } });
+    const member = await scene.join();
+    const [stream] = (await member.connector.addMessageStreams({ [taken]: 1 })).get(taken) ?? [];
+    let isOver = false;
+    void stream?.forEach(() => undefined, { until: 'end' }).then(() => (isOver = true));
+    await scene.group.until('the end', () => isOver);
+    expect(member.owned).toHaveLength(4);
+  });
+});
