@@ -10,11 +10,16 @@ import { memberName } from './memberName';
 import type { Partition } from './partitions';
 import { legend, tiles } from './tiles';
 
+/** The cards share them. More would make an update slow. */
+const TILES_SHOWN = 168;
+
 /** A card for each member, with a tile for each of its partitions. */
 export function memberPicture(view: GroupView, partitions: readonly Partition[], route: Route): Markup {
   if (view.members.length === 0) {
     return section('members', 'Members', null, emptyState('No members.', 'Nobody reads for this group now.'));
   }
+  const { items, pager } = pageOf('members', view.members, route);
+  const room = Math.floor(TILES_SHOWN / items.length);
   const shares = sharesOf(partitions);
   const fullLag = partitions.reduce((largest, { lag }) => Math.max(largest, lag ?? 0), 0);
   const content = (id: string | null): Child[] => {
@@ -23,7 +28,7 @@ export function memberPicture(view: GroupView, partitions: readonly Partition[],
     const lag = own.reduce((sum, partition) => sum + (partition.lag ?? 0), 0);
     return [
       h('p.detail', {}, `${counted(own.length, 'partition')} · lag ${lagCount(lag)}`),
-      ...tiles(own, fullLag),
+      ...tiles(own, fullLag, room),
     ];
   };
   const card = ({ consumerId, host }: MemberDescription): Markup => {
@@ -36,7 +41,6 @@ export function memberPicture(view: GroupView, partitions: readonly Partition[],
       ...content(consumerId),
     );
   };
-  const { items, pager } = pageOf('members', view.members, route);
   const nobody = shares.has(null) ? h('li.member.nobody', {}, h('h3', {}, 'Nobody'), ...content(null)) : null;
   return section(
     'members',

@@ -3,15 +3,14 @@ import { count, shortCount } from '../format';
 import type { Tone } from '../parts/text';
 import type { Partition } from './partitions';
 
-const TILES_SHOWN = 24;
 const TOPICS_SHOWN = 4;
 
 /**
  * A member's partitions by topic, each filled as high as its lag.
  * @param partitions - the worst first, since there may be no room for all
  */
-export function tiles(partitions: readonly Partition[], fullLag: number): Child[] {
-  const worst = partitions.slice(0, TILES_SHOWN);
+export function tiles(partitions: readonly Partition[], fullLag: number, room: number): Child[] {
+  const worst = partitions.slice(0, room);
   const topics = [...new Set(worst.map(({ topic }) => topic))].slice(0, TOPICS_SHOWN).sort();
   const lines = topics.map((topic) => {
     const own = worst.filter((one) => one.topic === topic).sort((a, b) => a.partition - b.partition);
