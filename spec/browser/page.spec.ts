@@ -40,7 +40,7 @@ describe('the list', () => {
       /^billing 2 stalled Coordinator · orders, refunds [\d,]+ \d+ min Falling behind \+\d+\/s 3 Stable$/,
       /^search-index ZooKeeper · products, prices [\d,]+ \d+ s Catches up in \d+ min −\d+\/s 4 Stable$/,
       'archive ZooKeeper · audit-log 55,000 11 min Falling behind +4.7/s 0 Empty',
-      /^shipping migration: coordinator /,
+      /^shipping migration: coordinator .* \d s Keeping up 6 Stable$/,
       'notifications Coordinator · orders, refunds, shipments 0 0 s Caught up 2 Stable',
     ]);
     await page.getByText('Some figures are missing or old.').click();

@@ -5,6 +5,8 @@ import { badge, type Tone } from './text';
 
 /* What both views say about a group. */
 
+const KEEPING_UP_SECONDS = 10;
+
 export const KINDS: Readonly<Record<GroupRow['kind'], string>> = {
   zookeeper: 'ZooKeeper',
   coordinator: 'Coordinator',
@@ -26,8 +28,13 @@ export function lagText({ lag, isLagComplete }: GroupRow): string {
   return lag === null || isLagComplete ? lagCount(lag) : `≥ ${lagCount(lag)}`;
 }
 
-export function isFallingBehind({ trend, catchUpSeconds }: GroupRow): boolean {
-  return catchUpSeconds === null && trend !== null && trend > 0;
+/** The lag of such a group rises and falls with each commit, so its trend says nothing. */
+function isKeepingUp({ members, lagSeconds }: GroupRow): boolean {
+  return members > 0 && lagSeconds !== null && lagSeconds < KEEPING_UP_SECONDS;
+}
+
+export function isFallingBehind(group: GroupRow): boolean {
+  return group.lag !== 0 && (group.trend ?? 0) > 0 && !isKeepingUp(group);
 }
 
 /** When the group will have caught up. */
@@ -35,13 +42,15 @@ export function outlook(group: GroupRow): Markup {
   const { catchUpSeconds, trend } = group;
   const say = (text: string, tone: Tone): Markup => h('span.outlook', { 'data-tone': tone }, text);
   if (group.lag === 0) return say(group.isLagComplete ? 'Caught up' : 'No known lag', 'plain');
+  if (isKeepingUp(group)) return say('Keeping up', 'plain');
   if (catchUpSeconds !== null) return say(`Catches up in ${duration(Math.max(1, catchUpSeconds))}`, 'good');
   if (trend === null) return say(UNKNOWN, 'plain');
   return isFallingBehind(group) ? say('Falling behind', 'bad') : say('Not shrinking', 'plain');
 }
 
-export function trendText({ lag, trend }: GroupRow): string {
-  return lag === 0 || trend === null || trend === 0 ? '' : rate(trend);
+export function trendText(group: GroupRow): string {
+  const { lag, trend } = group;
+  return lag === 0 || trend === null || trend === 0 || isKeepingUp(group) ? '' : rate(trend);
 }
 
 /** What is unusual about a group. */

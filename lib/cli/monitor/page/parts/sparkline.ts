@@ -26,7 +26,7 @@ export function sparkline(curve: Sparkline): Markup {
     { role: 'img', 'aria-label': label, title: label },
     h(
       'svg',
-      { viewBox, preserveAspectRatio: 'none' },
+      { viewBox, preserveAspectRatio: 'none', 'aria-hidden': 'true' },
       h('path.area', { d: area }),
       h('path.line', { d: line }),
     ),
