@@ -33,12 +33,11 @@ const BADGES: Readonly<Record<PartitionMark, (partition: Partition) => Markup>> 
 export function partitionTable(view: GroupView, partitions: readonly Partition[], route: Route): Markup {
   const found = searchPartitions(partitions, view, route.search);
   const { items, pager } = pageOf('partitions', found, route);
-  const keyOf = ({ topic, partition, store }: Partition): string => `${topic} ${partition} ${store ?? ''}`;
   return section(
     'partitions',
     'Partitions',
     searchBox('Search by topic, number or owner', route.search, found.length, partitions.length, 'partition'),
-    found.length === 0 ? nothing(partitions, route) : table('partitions', columnsOf(view), items, keyOf),
+    found.length === 0 ? nothing(partitions, route) : table('partitions', columnsOf(view), items),
     pager,
   );
 }

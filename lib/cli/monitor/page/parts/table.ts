@@ -8,12 +8,15 @@ export interface Column<Row> {
   readonly cell: (row: Row) => readonly Child[];
 }
 
-/** The first column names the rows. */
+/**
+ * The first column names the rows.
+ * @param keyOf - lets a row take the focus along when it moves. Without it, rows are filled in place, which is faster.
+ */
 export function table<Row>(
   list: List,
   columns: readonly Column<Row>[],
   rows: readonly Row[],
-  keyOf: (row: Row) => string,
+  keyOf: (row: Row) => string | null = () => null,
 ): Markup {
   const titles = columns.map(({ title, classes }) => h(`th.${classes}`, { scope: 'col' }, title));
   const cellsOf = (row: Row): Markup[] =>
