@@ -74,10 +74,10 @@ describe('the list', () => {
     const names = numbered('group', 120);
     await open(groupsOf(names));
     await page.getByRole('link', { name: 'Next' }).click();
-    await expectTexts(groupLinks(), names.slice(50, 100));
+    await expectTexts(groupLinks(), names.slice(25, 50));
     expect(query()).toBe('?groups=2');
     await page.getByRole('searchbox').fill('group');
-    await expectTexts(groupLinks(), names.slice(0, 50));
+    await expectTexts(groupLinks(), names.slice(0, 25));
     await page.goto(`${monitor.url}/?groups=99`);
     await expectTexts(groupLinks(), names.slice(100));
   });
@@ -134,16 +134,16 @@ describe('the keyboard', () => {
   it('leads from the search to a group, and back to the same place', async () => {
     await open(groupsOf([...numbered('group', 40), 'other']));
     await page.keyboard.type('/group');
-    for (let n = 0; n < 30; n += 1) await page.keyboard.press('Tab');
-    await expectTexts(focused(), ['group-30']);
+    for (let n = 0; n < 20; n += 1) await page.keyboard.press('Tab');
+    await expectTexts(focused(), ['group-20']);
     const before = await scrollY();
     expect(before).toBeGreaterThan(0);
 
     await page.keyboard.press('Enter');
-    await expectTexts(page.locator('h1:focus'), ['group-30']);
+    await expectTexts(page.locator('h1:focus'), ['group-20']);
     expect(await scrollY()).toBe(0);
     await page.goBack();
-    await expectTexts(page.locator('a:focus'), ['group-30']);
+    await expectTexts(page.locator('a:focus'), ['group-20']);
     expect([query(), await scrollY()]).toEqual(['?search=group', before]);
     expect(await page.getByRole('searchbox').inputValue()).toBe('group');
   });
@@ -157,7 +157,7 @@ describe('the keyboard', () => {
     monitor.show(groupsOf(names.toReversed(), 1));
     await expectTexts(cells('lag').first(), ['3']);
     expect([await textsOf(focused()), await scrollY()]).toEqual([['group-4'], 200]);
-    expect(await textsOf(groupLinks())).toEqual(names.slice(0, 50));
+    expect(await textsOf(groupLinks())).toEqual(names.slice(0, 25));
 
     await page.keyboard.type('/gup');
     await page.keyboard.press('ArrowLeft');
@@ -166,7 +166,7 @@ describe('the keyboard', () => {
     monitor.show(groupsOf(names.toReversed(), 2));
     await page.getByText('360 unread').waitFor();
     await page.keyboard.type('o');
-    await expectTexts(groupLinks(), names.toReversed().slice(0, 50));
+    await expectTexts(groupLinks(), names.toReversed().slice(0, 25));
     expect(query()).toBe('?search=group');
   });
 
@@ -180,7 +180,7 @@ describe('the keyboard', () => {
 });
 
 it('keeps the scroll position when the rows change their order', async () => {
-  const names = numbered('group', 40);
+  const names = numbered('group', 25);
   await open(groupsOf(names));
   await page.evaluate('scrollTo(0, 500)');
   monitor.show(groupsOf(names.toReversed()));

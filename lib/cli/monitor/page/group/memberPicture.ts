@@ -11,7 +11,7 @@ import type { Partition } from './partitions';
 import { legend, tiles } from './tiles';
 
 /** The cards share them. More would make an update slow. */
-const TILES_SHOWN = 168;
+const TILES_SHOWN = 120;
 
 /** A card for each member, with a tile for each of its partitions. */
 export function memberPicture(view: GroupView, partitions: readonly Partition[], route: Route): Markup {

@@ -3,7 +3,7 @@ import { count } from '../format';
 import { urlOf, type List, type Route } from '../route';
 
 /** The browser lays out only one page of a list, which keeps an update short on a large cluster. */
-const PAGE_SIZES: Readonly<Record<List, number>> = { groups: 50, members: 12, partitions: 32, changes: 10 };
+const PAGE_SIZES: Readonly<Record<List, number>> = { groups: 25, members: 12, partitions: 24, changes: 10 };
 
 /** The items on the route's page of a list, and the links to the other pages. */
 export function pageOf<Item>(
