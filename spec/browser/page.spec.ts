@@ -183,8 +183,10 @@ it('keeps the scroll position when the rows change their order', async () => {
   const names = numbered('group', 25);
   await open(groupsOf(names));
   await page.evaluate('scrollTo(0, 500)');
-  monitor.show(groupsOf(names.toReversed()));
-  await expectTexts(groupLinks(), names.toReversed());
+  const lastFirst = [...names.slice(-1), ...names.slice(0, -1)];
+  monitor.show(groupsOf(lastFirst));
+  await expectTexts(groupLinks(), lastFirst);
+  await page.evaluate('new Promise(requestAnimationFrame)');
   expect(await scrollY()).toBe(500);
 });
 
