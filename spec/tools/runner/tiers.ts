@@ -31,6 +31,13 @@ export const TIERS = {
     'integration/fetch/corruptResponses',
     'differential/zookeeper/',
     'checkers/',
+    'browser/',
+    'integration/consumerProtocol/rebalances.spec.ts',
+    'integration/consumerProtocol/fencing.spec.ts',
+    'integration/consumerProtocol/fallback.spec.ts',
+    'integration/admin/monitorFaults.spec.ts',
+    'integration/admin/monitorHttp.spec.ts',
+    'integration/admin/consumerProtocol.spec.ts',
     'integration/zookeeperGroup/membersUnderLoad.spec.ts',
     'integration/coordinatorGroup/cooperative',
     'integration/zookeeperGroup/cooperative',
@@ -71,7 +78,7 @@ export const TIERS = {
     'unit/testing/',
   ],
   /** Exceptions from the entries above, which wait for many sessions to end. */
-  release: ['integration/migration/'],
+  release: ['integration/migration/', 'integration/consumerProtocol/'],
 };
 
 /** The integration specs that `npm run test:ci` repeats on real servers. `npm run test:release` repeats the others. */

@@ -69,7 +69,7 @@ export class NewPartitions {
     for (const topic of added) this.#named.add(topic);
   }
 
-  /** As the first member of a group without a leader: finds the partitions that were added while the group was down. */
+  /** In a group without a leader: finds the partitions that were added before this member started, and have no offset yet. */
   async recallAdded(): Promise<void> {
     if (this.#known !== null)
       this.#known = (await this.#merge([{ known: this.#known, hasJoinedBefore: false }])).known;
