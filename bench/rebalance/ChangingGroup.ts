@@ -3,6 +3,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { fourLetterWord } from '../../spec/support/fourLetterWord';
 import { shareOf, type GroupProcess } from './GroupProcess';
 import {
+  CHANGES,
   changesOf,
   TIMING,
   usesConsumerProtocol,
@@ -52,27 +53,38 @@ export class ChangingGroup {
     await this.#untilAllRead(Date.now());
   }
 
+  /** A round that is not watched. */
+  async warmUp(): Promise<void> {
+    const name = memberName(this.#started++);
+    await this.#join(name, this.#topics);
+    await this.#leave(name);
+  }
+
   /** @param phase - where in the heartbeat interval each change begins, from 0 to 1 */
   async joinAndLeave(subscription: Subscription, phase: number): Promise<ChangeFigures[]> {
     const name = memberName(this.#started++);
     const topics = subscription === 'all topics' ? this.#topics : this.#topics.slice(0, 1);
-    const share = topics.length * Math.floor(this.#plan.partitionsPerTopic / (this.#plan.members + 1));
-    const join = await this.#watch(phase, () => {
-      this.#members.join(name, topics);
-      return this.#members.until(`${name} reads its share`, (newest) => shareOf(name, newest) >= share);
-    });
-    const figures: ChangeFigures[] = [{ change: 'join', subscription, ...join }];
-    const leave = (): Promise<void> => {
-      this.#members.leave(name);
-      return this.#members.until(`others take over from ${name}`, (newest) => shareOf(name, newest) === 0);
-    };
-    if (changesOf(this.#name).includes('leave'))
-      figures.push({ change: 'leave', subscription, ...(await this.#watch(phase, leave)) });
-    else {
-      await leave();
-      await this.#untilAllRead(Date.now());
+    const steps = { join: () => this.#join(name, topics), leave: () => this.#leave(name) };
+    const figures: ChangeFigures[] = [];
+    for (const change of CHANGES) {
+      if (changesOf(this.#name).includes(change))
+        figures.push({ change, subscription, ...(await this.#watch(phase, steps[change])) });
+      else await steps[change]();
     }
     return figures;
+  }
+
+  async #join(name: string, topics: readonly string[]): Promise<void> {
+    const share = topics.length * Math.floor(this.#plan.partitionsPerTopic / (this.#plan.members + 1));
+    this.#members.join(name, topics);
+    await this.#members.until(`${name} reads its share`, (newest) => shareOf(name, newest) >= share);
+    await this.#untilAllRead(Date.now());
+  }
+
+  async #leave(name: string): Promise<void> {
+    this.#members.leave(name);
+    await this.#members.until(`others take over from ${name}`, (newest) => shareOf(name, newest) === 0);
+    await this.#untilAllRead(Date.now());
   }
 
   async #watch(phase: number, change: () => Promise<void>): Promise<Silences & { writes: number }> {
@@ -81,7 +93,6 @@ export class ChangingGroup {
     this.#members.forget();
     const fromMs = Date.now();
     await change();
-    await this.#untilAllRead(Date.now());
     await delay(Math.max(0, fromMs + TIMING.watchMs - Date.now()));
     for (let period = 0; period < MAX_PERIODS; period++) {
       // The longest of many waits grows with their number, so both periods have the same length.

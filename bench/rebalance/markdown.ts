@@ -42,7 +42,7 @@ export function rebalanceMarkdown(results: RebalanceResults): string {
     `- A change is watched until all partitions deliver again, and for at least ${watchMs} ms. "Calm" is the figure of the partitions that stay, for an equally long time after that. "Longer" is the difference between the two in each round; its median has the target.`,
     `- All members have a fetch wait of ${fetchWaitMs} ms. In classic coordinator groups, they learn of a change from their next heartbeat, every ${heartbeatMs} ms. The rounds begin at evenly spread points of that interval, so the target for partitions that move applies to the mean. Where the points fall can shift a mean by ${Math.round(heartbeatMs / rounds / 2)} ms.`,
     `- With the protocol \`consumer\`, the broker demands a heartbeat every ${consumerHeartbeatMs} ms, and the rounds are spread over that interval. A partition is silent from its release to the next heartbeat of the new member, which a connector sends early. The other partitions should not pause at all, but all members share the cores, so they have the same limit as in the other groups. Here Java runs first, on a broker whose code is not compiled yet, which adds to the silence of its partitions that stay.`,
-    '- ZooKeeper groups use `range`, which moves far more partitions than a sticky assignor. Their members learn of a change at once, so their moves are not compared with those of Java.',
+    '- ZooKeeper groups use `range`, which moves far more partitions than a sticky assignor. That work, also of the server, competes for the cores with the partitions that stay. Their members learn of a change at once, so their moves are not compared with those of Java.',
     '',
     '## Silences',
     '',

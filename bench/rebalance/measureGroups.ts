@@ -66,7 +66,7 @@ async function measureGroup(
   await using members = new GroupProcess(groupCommand(name, stage));
   const group = new ChangingGroup(members, name, stage, plan, topics);
   await group.start();
-  for (let round = 0; round < warmUpsOf(name, plan); round++) await group.joinAndLeave('all topics', 0.5);
+  for (let round = 0; round < warmUpsOf(name, plan); round++) await group.warmUp();
 
   const counts = roundsOf(name, plan);
   const [startedMs, cpuMs] = [performance.now(), machineCpuMs()];

@@ -90,5 +90,5 @@ export function warmUpsOf(name: GroupName, { warmUps }: RebalancePlan): number {
 export function roundsOf(name: GroupName, { rounds }: RebalancePlan): Record<Subscription, number> {
   if (usesConsumerProtocol(name)) return { 'all topics': Math.ceil(rounds / 2.5), 'one topic': 0 };
   if (!isInZookeeper(name)) return { 'all topics': rounds, 'one topic': 0 };
-  return { 'all topics': Math.ceil(rounds / (name === 'zookeeper-eager' ? 5 : 2)), 'one topic': 1 };
+  return { 'all topics': Math.ceil(rounds / (name === 'zookeeper-eager' ? 10 : 2)), 'one topic': 1 };
 }
