@@ -101,6 +101,8 @@ export class LagHistory {
     const { samples } = series;
     samples.push({ atMs, lag });
     while ((samples[1]?.atMs ?? atMs) <= atMs - WINDOW_MS) samples.shift();
+    // After an outage, the figure from before it must not stand for the last two minutes.
+    if (samples.length > 2 && (samples[0]?.atMs ?? atMs) < atMs - 2 * WINDOW_MS) samples.shift();
     return series;
   }
 }

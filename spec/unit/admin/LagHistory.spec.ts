@@ -39,6 +39,13 @@ it('has the trend of the last two minutes', () => {
   expect(trends).toEqual([null, 10, 10, 0, -10]);
 });
 
+it('has the present trend from the second round after an outage', () => {
+  const history = new LagHistory();
+  history.ofGroup(round(0, 0), 0);
+  expect(history.ofGroup(round(0, 6000), 600_000).trend).toBe(10);
+  expect(history.ofGroup(round(500, 6000), 605_000).trend).toBe(-100);
+});
+
 it('does not take a total with missing partitions for a falling lag', () => {
   const history = new LagHistory();
   history.ofGroup(round(0, 500), 0);
