@@ -56,6 +56,14 @@ describe('the list', () => {
     ]);
   });
 
+  it('tells a group that waits for its next commit from one that is stalled', async () => {
+    await open([
+      madeUpGroup('stuck', { lagOf: () => 5, stalled: [0], summary: { isKeepingUp: false } }),
+      madeUpGroup('healthy', { lagOf: (time) => 2000 * time, summary: { isKeepingUp: true } }),
+    ]);
+    await expectTexts(cells('catch-up'), ['Stalled', 'Keeping up']);
+  });
+
   it('is searched by group and topic, and the URL keeps the search', async () => {
     await open(exampleGroups());
     await page.getByRole('searchbox').fill('SHIP');

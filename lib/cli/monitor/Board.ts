@@ -3,7 +3,7 @@ import type { Survey } from '../../admin/survey';
 import { ConnectorError } from '../../common/errors';
 import { spanAt } from './Curve';
 import { axisOf, MAX_ERRORS, TrackedGroup, type Round } from './TrackedGroup';
-import type { Events, GroupsView, Status } from './views';
+import type { Events, GroupRow, GroupsView, Status } from './views';
 
 const CHART_POINTS = 360;
 const SPARKLINE_POINTS = 60;
@@ -59,11 +59,17 @@ export class Board {
   groupsView(): GroupsView | null {
     if (this.#round === null) return null;
     const groups = Array.from(this.#groups.values(), (group) => group.row());
-    return { groups: groups.sort(worstFirst), axis: axisOf(this.#round.coarse) };
+    groups.sort((a, b) => Number(isStuck(b)) - Number(isStuck(a)) || worstFirst(a, b));
+    return { groups, axis: axisOf(this.#round.coarse) };
   }
 
   groupView(name: string): Events['group'] | null {
     if (this.#round === null) return null;
     return this.#groups.get(name)?.view(this.#round) ?? { exists: false };
   }
+}
+
+/** It needs help, however small its lag is. A stopped group stalls, too, but that is often intended. */
+function isStuck({ members, stalled }: GroupRow): boolean {
+  return members > 0 && stalled > 0;
 }

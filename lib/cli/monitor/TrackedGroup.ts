@@ -5,6 +5,7 @@ import { keyOf } from '../../common/partitionNames';
 import { consumerOfThread } from '../../group/consumerId';
 import { Curve, HISTORY_MS, type Span } from './Curve';
 import { OwnerLog } from './OwnerLog';
+import { Pace } from './Pace';
 import { sparklineOf, type GroupRow, type GroupView, type PartitionRow, type TimeAxis } from './views';
 
 export const MAX_ERRORS = 20;
@@ -26,7 +27,8 @@ export class TrackedGroup {
   #staleness: readonly string[] | null = null;
   readonly #chart: Curve;
   readonly #sparkline: Curve;
-  #partitions = new Map<string, Curve>();
+  #partitions = new Map<string, { readonly curve: Curve; readonly pace: Pace }>();
+  #isKeepingUp = false;
   readonly #owners = new OwnerLog();
 
   constructor(report: GroupReport, round: Round) {
@@ -61,19 +63,23 @@ export class TrackedGroup {
 
   /** Notes that a round has brought nothing. */
   interrupt(): void {
-    for (const curve of [this.#chart, this.#sparkline, ...this.#partitions.values()]) curve.interrupt();
+    this.#chart.interrupt();
+    this.#sparkline.interrupt();
+    for (const { curve } of this.#partitions.values()) curve.interrupt();
   }
 
   row(): GroupRow {
     const { description, verification, topics } = this.#report;
     const marked = (mark: PartitionMark): number =>
       new Set(description.partitions.filter(({ marks }) => marks.includes(mark)).map(keyOf)).size;
+    const stalled = marked('standing-still');
     return {
       ...summaryOf(description),
       topics,
-      catchUpSeconds: catchUpSeconds(description),
+      isKeepingUp: this.#isKeepingUp && stalled === 0,
+      catchUpSeconds: stalled === 0 ? catchUpSeconds(description) : null,
       unowned: marked('unowned'),
-      stalled: marked('standing-still'),
+      stalled,
       findings: verification.findings.length,
       staleSinceMs: this.#staleness === null ? null : this.#readAtMs,
       curve: sparklineOf(this.#sparkline.lags),
@@ -100,7 +106,7 @@ export class TrackedGroup {
         .flatMap(([key, rows]) =>
           // The curve is that of the offset that counts.
           rows.map((row, n) =>
-            partitionRow(row, owners.get(row.owner), n === 0 ? this.#partitions.get(key) : undefined),
+            partitionRow(row, owners.get(row.owner), n === 0 ? this.#partitions.get(key)?.curve : undefined),
           ),
         ),
       axis: axisOf(coarse),
@@ -116,7 +122,7 @@ export class TrackedGroup {
     return sources.some((source) => this.#report.sources.includes(source));
   }
 
-  #record({ fine, coarse }: Round): void {
+  #record({ survey, fine, coarse }: Round): void {
     const { description } = this.#report;
     const lagOf = ({ lag }: Pick<GroupSummary, 'lag'>): number | null =>
       this.#staleness === null ? lag : null;
@@ -124,10 +130,14 @@ export class TrackedGroup {
     this.#sparkline.record(coarse, lagOf(description));
     const before = this.#partitions;
     this.#partitions = new Map();
+    this.#isKeepingUp = description.members > 0 && description.lag !== null;
     for (const [key, [row]] of groupBy(description.partitions, keyOf)) {
-      const curve = before.get(key) ?? new Curve(coarse);
-      curve.record(coarse, lagOf(row));
-      this.#partitions.set(key, curve);
+      const partition = before.get(key) ?? { curve: new Curve(coarse), pace: new Pace() };
+      this.#partitions.set(key, partition);
+      partition.curve.record(coarse, lagOf(row));
+      if (this.#staleness === null) partition.pace.record(row, description.kind, survey.atMs);
+      if (row.lag !== null && !row.marks.includes('stale-offset'))
+        this.#isKeepingUp &&= partition.pace.isKeepingUp;
     }
   }
 }

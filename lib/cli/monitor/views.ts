@@ -47,7 +47,9 @@ export type Sparkline = readonly [max: number, levels: string];
 
 export interface GroupRow extends GroupSummary {
   readonly topics: readonly string[];
-  /** When the lag will be 0 at the present trend. 0 without lag; null if it is not shrinking, or that is unknown. */
+  /** It has members, and its lag is only what arrives between two commits. Then the trend says nothing. */
+  readonly isKeepingUp: boolean;
+  /** When the lag will be 0 at the present trend. 0 without lag; null unless it shrinks and no partition is stalled. */
   readonly catchUpSeconds: number | null;
   /** How many partitions have the marks `unowned` and `standing-still`, and how many findings `verify` has. */
   readonly unowned: number;
@@ -59,7 +61,7 @@ export interface GroupRow extends GroupSummary {
 }
 
 export interface GroupsView {
-  /** The worst first. */
+  /** Running groups with stalled partitions first, then the largest lag. */
   readonly groups: readonly GroupRow[];
   readonly axis: TimeAxis;
 }

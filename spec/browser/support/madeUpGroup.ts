@@ -55,6 +55,7 @@ export function madeUpGroup(group: string, plan: GroupPlan = {}): GroupView {
   });
   const [lag, endMs] = [totalAt(1), Date.now()];
   const trend = (lag - totalAt(0.95)) / ((0.05 * HOUR_MS) / 1000);
+  const lagSeconds = Math.max(0, ...partitions.map((row) => row[6] ?? 0));
   return {
     exists: true,
     summary: {
@@ -66,8 +67,9 @@ export function madeUpGroup(group: string, plan: GroupPlan = {}): GroupView {
       members: members.length,
       topics: Object.keys(topics),
       lag,
-      lagSeconds: Math.max(0, ...partitions.map((row) => row[6] ?? 0)),
+      lagSeconds,
       trend,
+      isKeepingUp: members.length > 0 && lagSeconds < 10,
       catchUpSeconds: lag === 0 ? 0 : trend < 0 ? lag / -trend : null,
       countedPartitions: all.length,
       isLagComplete: true,

@@ -1,6 +1,6 @@
 import { PassThrough, Writable } from 'node:stream';
 
-import type { GroupDescription, PartitionDescription } from '../../../../lib/admin';
+import type { GroupDescription } from '../../../../lib/admin';
 import type { GroupReport, Survey } from '../../../../lib/admin/survey';
 import { Board } from '../../../../lib/cli/monitor/Board';
 import { ErrorNotes } from '../../../../lib/cli/monitor/ErrorNotes';
@@ -8,6 +8,7 @@ import { EventStreams } from '../../../../lib/cli/monitor/EventStreams';
 import { sharesOf, type GroupView } from '../../../../lib/cli/monitor/views';
 import { Terminal } from '../../../../lib/cli/Terminal';
 import { ConnectorError } from '../../../../lib/common/errors';
+import { report, row, survey } from '../../../support/madeUpSurvey';
 
 const MINUTE_MS = 60_000;
 const INTERVAL_MS = 5_000;
@@ -19,55 +20,10 @@ beforeEach(() => {
 });
 afterEach(() => jest.useRealTimers());
 
-const FIGURES = { group: 'g', lag: 0, lagSeconds: null, trend: null };
-
-function row(partition: number, fields: Partial<PartitionDescription> = {}): PartitionDescription {
-  const offsets = { currentOffset: 0, logEndOffset: 0, store: 'zookeeper' } as const;
-  return {
-    ...FIGURES,
-    ...offsets,
-    topic: 't',
-    partition,
-    owner: null,
-    stillSeconds: null,
-    marks: [],
-    error: null,
-    ...fields,
-  };
-}
-
-function report(fields: Partial<GroupDescription>, sources: Partial<GroupReport> = {}): GroupReport {
-  const description: GroupDescription = {
-    ...FIGURES,
-    kind: 'zookeeper',
-    protocol: null,
-    migrationPhase: null,
-    state: 'Stable',
-    members: 0,
-    countedPartitions: 1,
-    isLagComplete: true,
-    storesDiffer: false,
-    consumers: [],
-    partitions: [row(0, { lag: fields.lag ?? 0 })],
-    errors: [],
-    ...fields,
-  };
-  const verification = { assignor: null, findings: [] };
-  return { description, verification, topics: ['t'], sources: ['zookeeper', 'logs'], silent: [], ...sources };
-}
-
 /** A round, after a pause. */
 function round(reports: readonly GroupReport[], pauseMs = INTERVAL_MS, fields: Partial<Survey> = {}): void {
   jest.advanceTimersByTime(pauseMs);
-  board.update({
-    atMs: Date.now(),
-    reports,
-    unlisted: [],
-    errors: [],
-    brokers: 1,
-    partitionCounts: new Map(),
-    ...fields,
-  });
+  board.update(survey(reports, fields));
 }
 
 function view(): GroupView {
@@ -137,6 +93,66 @@ it.each([
 ])('with a lag of %s and a trend of %s, the time to catch up is %s', (lag, trend, seconds) => {
   round([report({ lag, trend })]);
   expect(view().summary.catchUpSeconds).toBe(seconds);
+});
+
+it('promises no time to catch up while a partition is stalled', () => {
+  const partitions = [row(0, { lag: 99 }), row(1, { lag: 1, marks: ['standing-still'] })];
+  round([report({ lag: 100, trend: -8, partitions })]);
+  expect(view().summary.catchUpSeconds).toBeNull();
+});
+
+it('lists running groups with stalled partitions before those with a larger lag', () => {
+  const partitions = [row(0, { lag: 1, marks: ['standing-still'] })];
+  round([
+    report({ group: 'stopped', lag: 9, partitions }),
+    report({ group: 'busy', lag: 5000, members: 1 }),
+    report({ group: 'stuck', lag: 1, members: 1, partitions }),
+  ]);
+  expect(board.groupsView()?.groups.map(({ group }) => group)).toEqual(['stuck', 'busy', 'stopped']);
+});
+
+describe.each([true, false])('a group that keeps up (timestamps: %s)', (hasTimestamps) => {
+  interface Reader extends Partial<Pick<GroupDescription, 'kind' | 'members'>> {
+    readonly commitSeconds: number;
+    readonly offsetAt?: (second: number) => number;
+  }
+
+  /** The seconds of ten minutes in which it does not keep up with one message per second. */
+  function secondsBehind({ commitSeconds, offsetAt = (second) => second, ...fields }: Reader): number[] {
+    return Array.from({ length: 120 }, (_, n) => 5 * n + 2).filter((second) => {
+      const currentOffset = offsetAt(second - (second % commitSeconds));
+      const lag = second - currentOffset;
+      const figures = { lag, lagSeconds: hasTimestamps ? lag : null };
+      const partitions = [row(0, { ...figures, currentOffset, logEndOffset: second })];
+      round([report({ members: 1, ...figures, ...fields, partitions })]);
+      return !view().summary.isKeepingUp;
+    });
+  }
+
+  it.each([
+    ['zookeeper', 60, 0, 60],
+    ['coordinator', 5, 0, 5],
+    ['coordinator', 60, 120, 120],
+  ] as const)('may be a %s group that commits every %d s', (kind, commitSeconds, knownAt, estimatedAt) => {
+    const seconds = secondsBehind({ kind, commitSeconds });
+    expect(seconds.filter((second) => second > (hasTimestamps ? knownAt : estimatedAt))).toEqual([]);
+  });
+
+  it.each([
+    [5, 322],
+    [60, 372],
+  ])('and commits every %d s no longer does so when it hangs', (commitSeconds, noticedAt) => {
+    const seconds = secondsBehind({ commitSeconds, offsetAt: (second) => Math.min(second, 300) });
+    const late = seconds.filter((second) => second > 60);
+    expect([late[0], late.length]).toEqual([noticedAt, (602 - noticedAt) / 5]);
+  });
+
+  it.each<[string, Partial<Reader>]>([
+    ['stays two minutes behind', { offsetAt: (second) => second - 120 }],
+    ['has no members', { members: 0 }],
+  ])('is not one that %s', (_, reader) => {
+    expect(secondsBehind({ commitSeconds: 60, ...reader })).toHaveLength(120);
+  });
 });
 
 it('lists unowned and stalled partitions first, and finds the member of a thread', () => {
@@ -229,7 +245,7 @@ it('notes an error once while it lasts, although its times and its order vary', 
     [],
     [first],
   ])
-    notes.update({ atMs: 0, reports: [], unlisted: [], errors, brokers: 1, partitionCounts: new Map() });
+    notes.update(survey([], { errors }));
   expect(stderr.read()).toBe(
     `Error: ${first}\nError: t/1 has no leader\nAll figures are up to date again.\nError: ${first}\n`,
   );

@@ -5,8 +5,6 @@ import { badge, type Tone } from './text';
 
 /* What both views say about a group. */
 
-const KEEPING_UP_SECONDS = 10;
-
 export const KINDS: Readonly<Record<GroupRow['kind'], string>> = {
   zookeeper: 'ZooKeeper',
   coordinator: 'Coordinator',
@@ -28,13 +26,8 @@ export function lagText({ lag, isLagComplete }: GroupRow): string {
   return lag === null || isLagComplete ? lagCount(lag) : `≥ ${lagCount(lag)}`;
 }
 
-/** The lag of such a group rises and falls with each commit, so its trend says nothing. */
-function isKeepingUp({ members, lagSeconds }: GroupRow): boolean {
-  return members > 0 && lagSeconds !== null && lagSeconds < KEEPING_UP_SECONDS;
-}
-
 export function isFallingBehind(group: GroupRow): boolean {
-  return group.lag !== 0 && (group.trend ?? 0) > 0 && !isKeepingUp(group);
+  return group.lag !== 0 && (group.trend ?? 0) > 0 && !group.isKeepingUp;
 }
 
 /** When the group will have caught up. */
@@ -42,15 +35,16 @@ export function outlook(group: GroupRow): Markup {
   const { catchUpSeconds, trend } = group;
   const say = (text: string, tone: Tone): Markup => h('span.outlook', { 'data-tone': tone }, text);
   if (group.lag === 0) return say(group.isLagComplete ? 'Caught up' : 'No known lag', 'plain');
-  if (isKeepingUp(group)) return say('Keeping up', 'plain');
+  if (group.isKeepingUp) return say('Keeping up', 'plain');
   if (catchUpSeconds !== null) return say(`Catches up in ${duration(Math.max(1, catchUpSeconds))}`, 'good');
   if (trend === null) return say(UNKNOWN, 'plain');
-  return isFallingBehind(group) ? say('Falling behind', 'bad') : say('Not shrinking', 'plain');
+  if (isFallingBehind(group)) return say('Falling behind', 'bad');
+  return group.stalled > 0 && group.members > 0 ? say('Stalled', 'bad') : say('Not shrinking', 'plain');
 }
 
 export function trendText(group: GroupRow): string {
   const { lag, trend } = group;
-  return lag === 0 || trend === null || trend === 0 || isKeepingUp(group) ? '' : rate(trend);
+  return lag === 0 || trend === null || trend === 0 || group.isKeepingUp ? '' : rate(trend);
 }
 
 /** What is unusual about a group. */
