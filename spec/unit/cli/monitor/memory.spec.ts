@@ -1,0 +1,50 @@
+import { setImmediate as nextTurn } from 'node:timers/promises';
+import { setFlagsFromString } from 'node:v8';
+import { runInNewContext } from 'node:vm';
+
+import { LagHistory } from '../../../../lib/admin/LagHistory';
+import { Board } from '../../../../lib/cli/monitor/Board';
+import { report, row, survey } from '../../../support/madeUpSurvey';
+
+const INTERVAL_MS = 5_000;
+/** docs/monitor-page.md promises 100 kB for each group with 20 partitions. */
+const GROUPS = 100;
+const LIMIT_MB = 10;
+
+async function usedMb(): Promise<number> {
+  setFlagsFromString('--expose-gc');
+  const collect = runInNewContext('gc') as () => void;
+  collect();
+  await nextTurn(); // the memory of typed arrays is freed later
+  collect();
+  const { heapUsed, arrayBuffers } = process.memoryUsage();
+  return (heapUsed + arrayBuffers) / 1e6;
+}
+
+beforeEach(() => jest.useFakeTimers({ doNotFake: ['nextTick', 'setImmediate'] }));
+afterEach(() => jest.useRealTimers());
+
+it('keeps the history within its limit, and forgets groups that are gone', async () => {
+  const history = new LagHistory();
+  const board = new Board({ cluster: 'zk:2181', intervalMs: INTERVAL_MS });
+  /** Every partition gets a new offset and a new owner. */
+  const round = (prefix: string, turn: number): void => {
+    const reports = Array.from({ length: GROUPS }, (_, n) => {
+      const group = `${prefix}-${n}`;
+      const partitions = Array.from({ length: 20 }, (_, partition) =>
+        row(partition, { group, lag: 7, currentOffset: turn, owner: `${group}-host-${turn}-${partition}` }),
+      );
+      return report({ group, lag: 140, partitions });
+    });
+    jest.advanceTimersByTime(INTERVAL_MS);
+    board.update(history.ofSurvey(survey(reports), performance.now()));
+  };
+  const beforeMb = await usedMb();
+  for (let turn = 0; turn < 10; turn += 1) round(`passing-${turn}`, turn);
+  // Enough to fill the trend's two minutes and the logs of owners. Curves have their size from the start.
+  for (let turn = 0; turn < 30; turn += 1) round('lasting', turn);
+  expect((await usedMb()) - beforeMb).toBeLessThan(LIMIT_MB);
+  // Also keeps both histories alive during the measurement.
+  round('lasting', 30);
+  expect(board.groupsView()?.groups).toHaveLength(GROUPS);
+});
