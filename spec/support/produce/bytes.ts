@@ -28,6 +28,20 @@ export class ByteWriter {
   }
 
   /** Starts with the length, which is -1 for null. */
+  /** The length of a string or array in a flexible version, up to 126. */
+  compactLength(length: number): this {
+    return this.int8(length + 1);
+  }
+
+  compactString(value: string): this {
+    return this.compactLength(Buffer.byteLength(value)).raw(Buffer.from(value));
+  }
+
+  /** Ends the header or a structure in a flexible version. */
+  noTags(): this {
+    return this.int8(0);
+  }
+
   bytes(value: Buffer | null): this {
     return value === null ? this.int32(-1) : this.int32(value.length).raw(value);
   }
@@ -88,6 +102,11 @@ export class ByteReader {
   bytes(): Buffer {
     const start = this.#advance(Math.max(this.int32(), 0));
     return this.#buffer.subarray(start, this.#position);
+  }
+
+  /** All that has not been read yet. */
+  rest(): Buffer {
+    return this.#buffer.subarray(this.#position);
   }
 
   array<T>(read: () => T): T[] {

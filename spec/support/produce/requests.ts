@@ -13,6 +13,7 @@ export interface PartitionMetadata {
   readonly errorCode: number;
   /** The broker id; -1 while there is no leader. */
   readonly leader: number;
+  readonly isr: readonly number[];
 }
 
 export interface TopicMetadata {
@@ -54,8 +55,7 @@ function readMetadata(response: ByteReader): Metadata {
         leader: response.int32(),
       };
       response.array(() => response.int32()); // replicas
-      response.array(() => response.int32()); // in-sync replicas
-      return partition;
+      return { ...partition, isr: response.array(() => response.int32()) };
     }),
   }));
   return { brokers, topics };

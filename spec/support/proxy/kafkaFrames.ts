@@ -25,6 +25,11 @@ const FIRST_WITH_TOPIC_IDS = 10;
 /** By id, the topics that brokers have told clients about. Ids are unique, so all clusters can share this. */
 const TOPIC_NAMES = new Map<string, string>();
 
+/** Undefined until `learnFrom` has seen the id. */
+export function topicNameOf(id: string): string | undefined {
+  return TOPIC_NAMES.get(id);
+}
+
 /** Adds the names of topics to a message whose version has only their ids. */
 function withTopicNames<M extends object>(message: M): M {
   const named = (entry: unknown): unknown => {

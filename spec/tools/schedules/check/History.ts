@@ -89,7 +89,14 @@ export type WireFact =
       /** The coordinator has found no strategy in common with the other members. */
       readonly isRefused: boolean;
     }
-  /** The response to a SyncGroup. */
+  /** A ConsumerGroupHeartbeat, likewise. */
+  | {
+      readonly type: 'heartbeat';
+      readonly owned: readonly string[];
+      readonly epoch: number;
+      readonly sentMs: number;
+    }
+  /** The response to a SyncGroup or ConsumerGroupHeartbeat. */
   | { readonly type: 'assignment'; readonly partitions: readonly string[] }
   /** A write to the member's node in `ids`, which may have failed. */
   | { readonly type: 'registration' }

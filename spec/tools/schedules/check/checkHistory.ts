@@ -1,4 +1,4 @@
-import { failedClaims, joinsTellWhatIsOwned } from './claimRules';
+import { failedClaims, heartbeatsTellWhatIsOwned, joinsTellWhatIsOwned } from './claimRules';
 import {
   lastOwnerCommits,
   offsetsNeverGoBack,
@@ -26,7 +26,13 @@ const GROUP_RULES = [
   shutdownInTime,
   cleanProcesses,
 ];
-const OWNER_RULES = [oneReaderAtATime, onlyOwnersCommit, joinsTellWhatIsOwned, nothingStayingIsGivenUp];
+const OWNER_RULES = [
+  oneReaderAtATime,
+  onlyOwnersCommit,
+  joinsTellWhatIsOwned,
+  heartbeatsTellWhatIsOwned,
+  nothingStayingIsGivenUp,
+];
 const OFFSET_RULES = [
   inOrder,
   nothingIsLostOrRepeated,

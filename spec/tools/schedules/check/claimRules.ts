@@ -31,6 +31,21 @@ export function* failedClaims(
   }
 }
 
+/** With Kafka 4's protocol, the coordinator gives away a revoked partition as soon as a heartbeat does not list it. */
+export function* heartbeatsTellWhatIsOwned(
+  history: History,
+  { name, tenures }: PartitionHistory,
+): Iterable<Violation> {
+  const marginMs = TRANSIT_MS + history.rules.slackMs;
+  for (const { member, owned, sentMs } of history.all('heartbeat')) {
+    if (owned.includes(name)) continue;
+    if (tenures.some((one) => one.member === member && one.fromMs < sentMs - marginMs && one.toMs > sentMs)) {
+      const text = `${member} sent a heartbeat without ${name}, which it still had`;
+      yield { rule: 'joins tell what is owned', atMs: sentMs, text };
+    }
+  }
+}
+
 /** The leader gives away what nobody lists, and withholds what somebody lists. */
 export function* joinsTellWhatIsOwned(
   history: History,

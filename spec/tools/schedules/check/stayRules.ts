@@ -159,12 +159,13 @@ function wasDeleted(history: History, { member, partition, toMs }: Tenure): bool
 }
 
 function isStillAssigned(history: History, { member, partition, fromMs, toMs }: Tenure): boolean {
+  // A heartbeat can revoke a partition while its offset is being read.
+  const heartbeats = history.all('heartbeat').filter((one) => one.member === member && one.sentMs < fromMs);
+  const grantedMs = heartbeats.findLast(({ owned }) => !owned.includes(partition))?.atMs ?? Infinity;
+  const isInTenure = (atMs: number): boolean => (atMs >= fromMs || atMs > grantedMs) && atMs <= toMs;
   return history
     .all('assignment')
-    .every(
-      (one) =>
-        one.member !== member || one.atMs < fromMs || one.atMs > toMs || one.partitions.includes(partition),
-    );
+    .every((one) => one.member !== member || !isInTenure(one.atMs) || one.partitions.includes(partition));
 }
 
 /** Whether the same stream has the partition next, although nothing can have changed the assignment in between. */

@@ -1,7 +1,7 @@
 import { availableParallelism } from 'node:os';
 import { parseArgs } from 'node:util';
 
-import { MIGRATION_STEP } from '../plan/scheduleOf';
+import { ALL_SEEDS, CONSUMER_PROTOCOL, MIGRATIONS } from '../plan/scheduleOf';
 import { DEFECTS } from './defects';
 import type { Run } from './runSeeds';
 
@@ -12,12 +12,13 @@ const MAX_PARALLEL = 256;
 
 export const HELP = `Plays random faults against a consumer group, and checks what its members delivered and committed.
 
-  npm run schedules -- [--seeds N] [--seed N] [--migrations] [--real] [--parallel N] [--trace] [--defect NAME]
+  npm run schedules -- [--seeds N] [--seed N] [--migrations | --consumer] [--real] [--parallel N] [--trace] [--defect NAME]
 
   --seeds N      how many seeds to play (default ${DEFAULT_SEEDS.embedded}; ${DEFAULT_SEEDS.real} with --real; 1 with --seed)
-  --seed N       the first seed (default 1). Multiples of ${MIGRATION_STEP} have a group that migrates. Otherwise odd seeds have a
+  --seed N       the first seed (default 1). Multiples of ${MIGRATIONS.step} have a group that migrates. Otherwise odd seeds have a
                  ZooKeeper group, and even ones a coordinator group
   --migrations   plays only the seeds with a group that migrates
+  --consumer     plays only the seeds with members that have group.protocol=consumer: those that end in ${CONSUMER_PROTOCOL.first}
   --real         real servers and a process for each member; needs a JDK and Maven
   --parallel N   how many seeds to play at once (default: the number of cores)
   --trace        also saves the traces of seeds that pass
@@ -36,6 +37,7 @@ export function readOptions(args: string[]): Run | 'help' {
       seeds: { type: 'string' },
       seed: { type: 'string' },
       migrations: { type: 'boolean', default: false },
+      consumer: { type: 'boolean', default: false },
       real: { type: 'boolean', default: false },
       parallel: { type: 'string' },
       trace: { type: 'boolean', default: false },
@@ -54,10 +56,11 @@ export function readOptions(args: string[]): Run | 'help' {
   if (values.defect !== undefined && defect === undefined)
     throw new Error(`Unknown defect "${values.defect}"`);
   const cluster = values.real ? 'real' : 'embedded';
-  const step = values.migrations ? MIGRATION_STEP : 1;
+  if (values.migrations && values.consumer) throw new Error('No seed has both --migrations and --consumer');
+  const { first, step } = values.migrations ? MIGRATIONS : values.consumer ? CONSUMER_PROTOCOL : ALL_SEEDS;
   return {
     cluster,
-    from: Math.ceil((numberOf('seed', LARGEST_SEED) ?? 1) / step) * step,
+    from: first + Math.ceil(((numberOf('seed', LARGEST_SEED) ?? 1) - first) / step) * step,
     step,
     count: numberOf('seeds', LARGEST_SEED) ?? (values.seed === undefined ? DEFAULT_SEEDS[cluster] : 1),
     parallel: numberOf('parallel', MAX_PARALLEL) ?? availableParallelism(),

@@ -1,6 +1,7 @@
+import type { PartitionsOfTopic } from '../../../../lib/kafka/protocol/consumerGroupHeartbeat';
 import { errorCodeOf, type KafkaErrorName } from '../../../../lib/testing/kafka/protocol/errorCodes';
 import { HANDLERS } from '../../../../lib/testing/kafka/requests/handlers';
-import { KafkaRequest, type ApiName } from '../../../support/proxy/kafkaFrames';
+import { KafkaRequest, topicNameOf, type ApiName } from '../../../support/proxy/kafkaFrames';
 import type { WireFact } from '../check/History';
 import { assignedIn, ownedIn } from './groupBytes';
 import type { Protocol } from './Protocol';
@@ -27,11 +28,20 @@ const ERRORS: Partial<Record<ApiName, readonly KafkaErrorName[]>> = {
   // With REBALANCE_IN_PROGRESS a coordinator renews the session, but a refused request does not reach it.
   Heartbeat: [...OF_COORDINATORS, 'ILLEGAL_GENERATION'],
   LeaveGroup: OF_COORDINATORS,
+  ConsumerGroupHeartbeat: [...OF_COORDINATORS, 'UNKNOWN_SERVER_ERROR'],
+  ConsumerGroupDescribe: OF_COORDINATORS,
 };
 
 /** After other errors, a commit may still be in the log of the next coordinator. */
 const REFUSALS = (
-  ['ILLEGAL_GENERATION', 'UNKNOWN_MEMBER_ID', 'REBALANCE_IN_PROGRESS', 'UNKNOWN_TOPIC_OR_PARTITION'] as const
+  [
+    'ILLEGAL_GENERATION',
+    'UNKNOWN_MEMBER_ID',
+    'REBALANCE_IN_PROGRESS',
+    'UNKNOWN_TOPIC_OR_PARTITION',
+    'UNKNOWN_TOPIC_ID',
+    'STALE_MEMBER_EPOCH',
+  ] as const
 ).map(errorCodeOf);
 
 export const kafkaProtocol: Protocol = {
@@ -51,11 +61,26 @@ export const kafkaProtocol: Protocol = {
   refusalOf(frame, draw) {
     const request = new KafkaRequest(frame);
     const errors = request.api && ERRORS[request.api];
-    return errors === undefined ? null : request.refusal(errorCodeOf(draw.one(errors)));
+    if (errors === undefined) return null;
+    // As after two lost responses. The coordinator keeps such a member, and never sends this to one that leaves.
+    const mayBeFenced = (request.as('ConsumerGroupHeartbeat')?.memberEpoch ?? 0) > 0;
+    return request.refusal(errorCodeOf(draw.one(mayBeFenced ? [...errors, 'FENCED_MEMBER_EPOCH'] : errors)));
   },
 
   factsOf(frame, response, journey) {
     const request = new KafkaRequest(frame);
+    if (response !== null) request.learnFrom(response);
+    const heartbeat = request.as('ConsumerGroupHeartbeat');
+    if (heartbeat !== null) {
+      const { topicPartitions, memberEpoch: epoch } = heartbeat;
+      const assignment = response && request.readResponse('ConsumerGroupHeartbeat', response).assignment;
+      return [
+        { type: 'heartbeat', owned: namesOf(topicPartitions ?? []), epoch, sentMs: journey.sentMs },
+        ...(assignment
+          ? [{ type: 'assignment', partitions: namesOf(assignment.topicPartitions) } as const]
+          : []),
+      ];
+    }
     const join = request.as('JoinGroup');
     if (join !== null) {
       const owned = join.protocols.flatMap(({ metadata }) => ownedIn(metadata));
@@ -86,6 +111,12 @@ export const kafkaProtocol: Protocol = {
     );
   },
 };
+
+function namesOf(topics: readonly PartitionsOfTopic[]): string[] {
+  return topics.flatMap(({ topicId, partitions }) =>
+    partitions.map((n) => `${topicNameOf(topicId) ?? topicId}/${n}`),
+  );
+}
 
 function assignmentIn(request: KafkaRequest, response: Buffer): WireFact[] {
   const { errorCode, assignment } = request.readResponse('SyncGroup', response);

@@ -15,6 +15,8 @@ export interface GroupPlan {
   readonly store: 'zookeeper' | 'kafka' | 'dual';
   readonly sessionMs: number;
   readonly drainMs: number;
+  /** Whether some or all members of a coordinator group have `group.protocol=consumer`. */
+  readonly hasConsumerProtocol?: boolean;
 }
 
 /** The longest delays of a member without a fault. They widen the gaps between its steps, until all is healed. */

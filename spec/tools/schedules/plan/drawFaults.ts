@@ -9,6 +9,7 @@ import {
   type Fault,
   type MemberPlan,
   type Schedule,
+  type Settings,
   type Target,
 } from './Schedule';
 
@@ -58,10 +59,12 @@ export function drawFaults(
   nextMember: () => MemberPlan,
   cluster: ClusterKind,
 ): Fault[] {
-  const { membership, store, sessionMs, drainMs } = start.group;
+  const { membership, store, sessionMs, drainMs, hasConsumerProtocol } = start.group;
   const live = new Map(start.members.map((plan) => [plan.name, plan]));
   const topics = new Map(Object.entries(start.topics));
   const rewritten = new Set<string>();
+  /** The `group.instance.id` of each static member that has gone, and has no successor yet. */
+  const vacant: Settings[] = [];
   const faults: Fault[] = [];
   const targets: Target[] = ['all', 'all', ...BROKERS];
   if (membership !== 'coordinator') targets.push('zookeeper', 'zookeeper', 'zookeeper', 'brokers');
@@ -80,15 +83,20 @@ export function drawFaults(
     switch (kind) {
       case 'join': {
         if (live.size === MAX_MEMBERS) return null;
-        const next = nextMember();
+        const drawn = nextMember();
+        const inherited = 'group.protocol' in drawn.settings ? vacant.pop() : undefined;
+        const next = { ...drawn, settings: { ...drawn.settings, ...inherited } };
         live.set(next.name, next);
         return { kind, member: next.name, plan: next };
       }
       case 'leave':
-      case 'kill':
+      case 'kill': {
         if (live.size === MIN_MEMBERS) return null;
         live.delete(member);
+        const id = plan?.settings['group.instance.id'];
+        if (id !== undefined) vacant.push({ 'group.instance.id': id });
         return { kind, member };
+      }
       case 'stall':
       case 'slow work':
         return { kind, member };
@@ -146,6 +154,7 @@ export function drawFaults(
         return { kind, ...rewrite, lostWrites: draw.one([1, 3, 10]) };
       }
       case 'restart zookeeper':
+        if (hasConsumerProtocol === true) return null;
         return { kind, servers: start.zookeepers === 1 ? [1] : draw.one([[1], [2], [3], [2, 3]]) };
       case 'move leaders':
         return { kind, topic };

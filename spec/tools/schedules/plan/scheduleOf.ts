@@ -12,6 +12,9 @@ const RELEASES: Readonly<Record<ClusterKind, readonly Generation[]>> = {
 
 type ProtocolPlan = Pick<MemberPlan, 'isCooperative' | 'settings'>;
 
+/** Draws the protocol and the strategies of the member with this name. */
+type NextProtocol = (name: string) => ProtocolPlan;
+
 /** Each has a name in common with the cooperative members. While there is none, the group may choose another. */
 const EAGER_LISTS = [
   'range,cooperative-sticky',
@@ -19,8 +22,19 @@ const EAGER_LISTS = [
   'cooperative-sticky,roundrobin',
 ];
 
-/** Every fifth seed has a migrating group. */
-export const MIGRATION_STEP = 5;
+/** Seeds at a fixed distance that have one kind of group. */
+export interface Series {
+  readonly first: number;
+  readonly step: number;
+}
+
+export const ALL_SEEDS: Series = { first: 1, step: 1 };
+export const MIGRATIONS: Series = { first: 5, step: 5 };
+export const CONSUMER_PROTOCOL: Series = { first: 6, step: 10 };
+
+export function isIn({ first, step }: Series, seed: number): boolean {
+  return (seed - first) % step === 0;
+}
 
 /** Enough for a migration there and back, with a member that has to time out. */
 const ROUND_TRIP_MS = 35_000;
@@ -35,17 +49,20 @@ const OLDEST: Readonly<Record<GroupPlan['membership'], Generation>> = {
 export function scheduleOf(seed: number, cluster: ClusterKind): Schedule {
   const draw = new Draw(seed);
   const group = drawGroup(draw, seed);
-  const kafka = draw.one(RELEASES[cluster].filter((one) => isSince(one, OLDEST[group.membership])));
+  const releases = RELEASES[cluster].filter((one) => isSince(one, OLDEST[group.membership]));
+  const kafka = group.hasConsumerProtocol === true ? '4' : draw.one(releases);
   const zookeepers = group.membership === 'coordinator' ? 1 : draw.one([1, 3]);
   const names = TOPICS.slice(0, draw.between(2, 4));
   const topics = Object.fromEntries(names.map((name) => [name, draw.between(1, 5)]));
   const settings = settingsOf(group, kafka);
-  const nextProtocol = protocolsOf(draw, group);
+  const nextProtocol =
+    group.hasConsumerProtocol === true ? bothProtocolsOf(draw, group) : protocolsOf(draw, group);
   let count = 0;
   const nextMember = (): MemberPlan => {
-    const protocol = nextProtocol();
+    const name = `m${(count += 1)}`;
+    const protocol = nextProtocol(name);
     return {
-      ...drawMember(draw, `m${(count += 1)}`, names, { ...settings, ...protocol.settings }),
+      ...drawMember(draw, name, names, { ...settings, ...protocol.settings }),
       isCooperative: protocol.isCooperative,
       expectsTimestamps: kafka !== '0.8' && kafka !== '0.9',
     };
@@ -76,13 +93,16 @@ export function scheduleOf(seed: number, cluster: ClusterKind): Schedule {
 /** Unless they migrate, odd seeds have a ZooKeeper group, and even ones a coordinator group. */
 function drawGroup(draw: Draw, seed: number): GroupPlan {
   const drainMs = draw.one([500, 2000]);
-  // The session timeouts are the defaults.
-  if (seed % MIGRATION_STEP === 0) {
+  // The session timeouts are the defaults of the client.
+  if (isIn(MIGRATIONS, seed)) {
     // In turn, so that a few seeds have all of them.
-    const store = (['dual', 'kafka', 'zookeeper'] as const)[(seed / MIGRATION_STEP) % 3] ?? 'dual';
+    const store = (['dual', 'kafka', 'zookeeper'] as const)[(seed / MIGRATIONS.step) % 3] ?? 'dual';
     return { membership: 'migrating', store, sessionMs: 10_000, drainMs };
   }
-  if (seed % 2 === 0) return { membership: 'coordinator', store: 'kafka', sessionMs: 10_000, drainMs };
+  if (seed % 2 === 0) {
+    const hasConsumerProtocol = isIn(CONSUMER_PROTOCOL, seed);
+    return { membership: 'coordinator', store: 'kafka', sessionMs: 10_000, drainMs, hasConsumerProtocol };
+  }
   const store = draw.one(['zookeeper', 'zookeeper', 'kafka', 'dual']);
   return { membership: 'zookeeper', store, sessionMs: 6000, drainMs };
 }
@@ -103,8 +123,7 @@ function settingsOf(group: GroupPlan, kafka: Generation): MemberPlan['settings']
   };
 }
 
-/** Returns a function that draws the protocol and the strategies of the next member. */
-function protocolsOf(draw: Draw, { membership }: GroupPlan): () => ProtocolPlan {
+function protocolsOf(draw: Draw, { membership }: GroupPlan): NextProtocol {
   const protocols = draw.one(['eager', 'mixed', 'mixed', 'cooperative']);
   const common = draw.one(
     membership === 'coordinator' ? ['range', 'roundrobin', 'sticky'] : ['range', 'roundrobin'],
@@ -121,6 +140,24 @@ function protocolsOf(draw: Draw, { membership }: GroupPlan): () => ProtocolPlan 
     if (protocols === 'eager') return { isCooperative, settings };
     const list = isCooperative ? 'cooperative-sticky' : draw.one(EAGER_LISTS);
     return { isCooperative, settings: { 'partition.assignment.strategy': list } };
+  };
+}
+
+/** With few members of Kafka 4's protocol, the brokers convert the group back and forth. */
+function bothProtocolsOf(draw: Draw, group: GroupPlan): NextProtocol {
+  const share = draw.one([1, 1, 0.6, 0.25]);
+  const staticShare = draw.one([0, 0.3, 1]);
+  const assignor = draw.one(['uniform', 'range']);
+  const nextClassic = protocolsOf(draw, group);
+  return (name) => {
+    const classic = nextClassic(name);
+    if (name !== 'm1' && !draw.chance(share)) return classic;
+    const settings = {
+      'group.protocol': 'consumer',
+      'group.remote.assignor': assignor,
+      ...(draw.chance(staticShare) && { 'group.instance.id': `static-${name}` }),
+    };
+    return { isCooperative: true, settings };
   };
 }
 

@@ -3,13 +3,23 @@ import type { BrokerAddress, ServerAddress } from '../../../support/cluster/clus
 import type { Command } from '../member/Application';
 import type { Recorder } from '../member/recordEvents';
 import type { Routes } from '../network/redirect';
-import type { ProcessPlan } from '../plan/Schedule';
+import type { GroupPlan, ProcessPlan } from '../plan/Schedule';
 
 /** Every broker can become the coordinator. */
 export const OFFSETS_TOPIC_SIZE = {
   'offsets.topic.num.partitions': '1',
   'offsets.topic.replication.factor': '3',
 };
+
+/** The times of classic members. Seeds would take more than four times as long with the default of 45 s. */
+export function consumerProtocolTimes({ sessionMs }: GroupPlan): Record<string, string> {
+  return {
+    'group.consumer.session.timeout.ms': String(sessionMs),
+    'group.consumer.min.session.timeout.ms': String(sessionMs),
+    'group.consumer.heartbeat.interval.ms': '3000',
+    'group.consumer.min.heartbeat.interval.ms': '3000',
+  };
+}
 
 export interface Payload {
   readonly key: string;

@@ -1,4 +1,6 @@
 /** Asks the servers about the group, without the code under test. */
+import { CONSUMER_GROUP_DESCRIBE } from '../../../../lib/kafka/protocol/consumerGroupDescribe';
+import { ByteReader as FlexibleReader } from '../../../../lib/kafka/protocol/encoding/ByteReader';
 import { ZookeeperAdmin } from '../../../support/cluster/ZookeeperAdmin';
 import { GroupOffsets } from '../../../support/GroupOffsets';
 import { BrokerConnection } from '../../../support/produce/BrokerConnection';
@@ -24,9 +26,10 @@ interface GroupState {
 
 export async function groupOnServers(
   servers: Servers,
-  { membership }: GroupPlan,
+  { membership, hasConsumerProtocol }: GroupPlan,
 ): Promise<GroupState & Pick<Survey, 'migration'>> {
   if (membership === 'zookeeper') return groupInZookeeper(servers);
+  if (hasConsumerProtocol === true) return (await convertedGroup(servers)) ?? groupAtCoordinator(servers);
   if (membership === 'coordinator') return groupAtCoordinator(servers);
   const { phase, goal } = await migrationOf(servers);
   const sides = [await groupInZookeeper(servers), await groupAtCoordinator(servers)] as const;
@@ -112,6 +115,31 @@ async function groupAtCoordinator(servers: Servers): Promise<GroupState> {
     registered: members.map(({ member }) => member),
     owned: members.flatMap(({ member, partitions }) =>
       partitions.map((partition) => ({ partition, member })),
+    ),
+  };
+}
+
+/** Null if it is a classic group at the moment. */
+async function convertedGroup(servers: Servers): Promise<GroupState | null> {
+  const body = new ByteWriter().noTags().compactLength(1).compactString(GROUP).int8(0).noTags().toBuffer();
+  const read = (response: ByteReader) => {
+    const reader = new FlexibleReader(response.rest(), 0, true);
+    reader.tags();
+    return CONSUMER_GROUP_DESCRIBE.response.read(reader).groups[0];
+  };
+  const group = await askCoordinator(servers, {
+    apiKey: CONSUMER_GROUP_DESCRIBE.key,
+    apiVersion: 0,
+    body,
+    read,
+  });
+  if (group?.errorCode !== 0) return null;
+  return {
+    registered: group.members.map(({ clientId }) => clientId),
+    owned: group.members.flatMap(({ clientId: member, assignment }) =>
+      assignment.topicPartitions.flatMap(({ topicName, partitions }) =>
+        partitions.map((n) => ({ partition: `${topicName}/${n}`, member })),
+      ),
     ),
   };
 }

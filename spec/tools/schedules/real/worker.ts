@@ -2,6 +2,7 @@
 import { Player } from '../play/Player';
 import { serveSeeds } from '../play/serveSeeds';
 import type { World } from '../play/World';
+import { kraftServers } from './kraftServers';
 import { RealMember } from './RealMember';
 import { realServers } from './realServers';
 
@@ -12,5 +13,6 @@ const startMember: World['startMember'] = (plan, routes, record) =>
 for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(signal, () => process.exit(1));
 
 serveSeeds('real', async (schedule, journal) => {
-  await new Player(schedule, { servers: await realServers(schedule), startMember }, journal).play();
+  const servers = await (schedule.kafka === '4' ? kraftServers(schedule) : realServers(schedule));
+  await new Player(schedule, { servers, startMember }, journal).play();
 });

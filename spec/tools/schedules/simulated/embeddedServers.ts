@@ -1,9 +1,15 @@
 import { EmbeddedCluster } from '../../../../lib/testing';
 import { BROKERS, type Schedule } from '../plan/Schedule';
-import { OFFSETS_TOPIC_SIZE, type Servers } from '../play/World';
+import { consumerProtocolTimes, OFFSETS_TOPIC_SIZE, type Servers } from '../play/World';
 
 /** With a simulated clock, waiting costs nothing, so the times are the defaults of real servers. */
-export async function embeddedServers({ seed, kafka, zookeepers, faults }: Schedule): Promise<Servers> {
+export async function embeddedServers({
+  seed,
+  kafka,
+  zookeepers,
+  group,
+  faults,
+}: Schedule): Promise<Servers> {
   const hasInitialDelay = ['1.1', '3.9', '4'].includes(kafka);
   const cluster = await EmbeddedCluster.start({
     seed,
@@ -13,6 +19,7 @@ export async function embeddedServers({ seed, kafka, zookeepers, faults }: Sched
     zookeeperProperties: { tickTime: 3000 },
     brokerProperties: {
       ...OFFSETS_TOPIC_SIZE,
+      ...(group.hasConsumerProtocol === true && consumerProtocolTimes(group)),
       // Old brokers would create a deleted topic for a member that has not noticed the deletion yet.
       'auto.create.topics.enable': String(faults.every(({ kind }) => kind !== 'recreate topic')),
       ...(hasInitialDelay && { 'group.initial.rebalance.delay.ms': '3000' }),
