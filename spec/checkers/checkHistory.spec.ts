@@ -70,6 +70,14 @@ const assignment = (atMs: number, member: string, partitions: string[]): Entry =
   type: 'assignment',
   partitions,
 });
+const heartbeat = (sentMs: number, member: string, owned: string[], epoch = 1): Entry => ({
+  atMs: sentMs + 1,
+  member,
+  type: 'heartbeat',
+  owned,
+  epoch,
+  sentMs,
+});
 const node = (atMs: number, member: string, change: 'created' | 'deleted'): Entry => ({
   atMs,
   member,
@@ -150,6 +158,17 @@ const REFUSED: Lines = {
 };
 const COORDINATED = { ...IN_KAFKA, membership: 'coordinator' } as const;
 const COOPERATIVE: Lines = { started: ['A', 'B'].map((member) => started(member, { isCooperative: true })) };
+/** B gets the partition while A, a classic member, is still giving it up. */
+const OVERLOOKED: Lines = {
+  ...COOPERATIVE,
+  ...REPEATED,
+  rounds: [join(800, 'A', [partition]), assignment(890, 'A', [])],
+};
+const OUTDATED: Lines = {
+  ...REPEATED,
+  refused: [join(-5, 'A', []), { atMs: 925, member: 'A', type: 'outdated' }],
+  endOfA: event(930, 'A', 'lost'),
+};
 const PARTIAL_CLAIM: Lines = {
   ...COOPERATIVE,
   created: node(990, 'B', 'created'),
@@ -341,6 +360,7 @@ const WRONG: Record<Rule, Cases> = {
   },
   'joins tell what is owned': {
     'a join without a partition that is being read': [{ join: join(500, 'A', []) }, COORDINATED],
+    'a heartbeat without it': [{ heartbeat: heartbeat(500, 'A', []) }, COORDINATED],
     'a join with a partition that was released': [{ join: join(950, 'A', [partition]) }, COORDINATED],
     'a join with a partition that was lost': [
       { CUT_OFF, endOfA: event(930, 'A', 'lost'), join: join(950, 'A', [partition]) },
@@ -408,6 +428,11 @@ const WRONG: Record<Rule, Cases> = {
         again: read(160, 'A', 0),
       },
     ],
+    'a repeat after a group was converted between two rebalances': [
+      { ...OVERLOOKED, conversion: heartbeat(700, 'B', [], 0) },
+      COORDINATED,
+    ],
+    'a repeat after a refused generation in a classic group': [OUTDATED, COORDINATED],
     'a repeat by the same owner': [{ again: read(300, 'A', 1) }],
     'a repeat of what a lost owner had committed': [
       { CUT_OFF, again: read(1050, 'B', 1), endOfA: event(930, 'A', 'lost') },
@@ -521,6 +546,14 @@ const ALLOWED: Cases = {
       again: read(300, 'A', 0),
     },
     { kafka: '1.1' },
+  ],
+  'a repeat after a group was converted before a cooperative member had released': [
+    { ...OVERLOOKED, conversion: heartbeat(900, 'B', [], 0) },
+    COORDINATED,
+  ],
+  'a repeat after a refused generation in a group that was converted back': [
+    OUTDATED,
+    { ...COORDINATED, hasConsumerProtocol: true },
   ],
   'a smaller offset that the server refused': [{ back: commit(1200, 'B', 1, { outcome: 'refused' }) }],
   'swapped messages with different keys, if the loop orders by key': [

@@ -98,6 +98,8 @@ export type WireFact =
     }
   /** The response to a SyncGroup or ConsumerGroupHeartbeat. */
   | { readonly type: 'assignment'; readonly partitions: readonly string[] }
+  /** The coordinator has refused a Heartbeat or a commit with ILLEGAL_GENERATION. */
+  | { readonly type: 'outdated' }
   /** A write to the member's node in `ids`, which may have failed. */
   | { readonly type: 'registration' }
   /** The steward of a migration locks a partition with a persistent node. */

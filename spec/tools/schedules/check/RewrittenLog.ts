@@ -5,7 +5,13 @@
 import { isSince } from '../../../../lib/testing/kafka/protocol/Generation';
 import type { Fault } from '../plan/Schedule';
 import type { EntryOf, History } from './History';
-import { firstUnprocessed, type Delivery, type PartitionHistory, type Tenure } from './partitionHistories';
+import {
+  firstUnprocessed,
+  type Commit,
+  type Delivery,
+  type PartitionHistory,
+  type Tenure,
+} from './partitionHistories';
 import type { Violation } from './Violation';
 
 /** How long a member relies on a topic id that a broker has confirmed, and the way of a commit to its proxy. */
@@ -49,7 +55,7 @@ export class RewrittenLog {
       tenures: [...movedTenures.values()],
       deliveries: this.#deliveries.map((one) => ({ ...one, tenure: movedTenures.get(one.tenure) })),
       commits: commits.map((one) =>
-        this.#isOld(one.offset, one.sentMs) ? { ...one, offset: endOffset } : one,
+        this.#isOld(one.offset, firstTryOf(one, commits).sentMs) ? { ...one, offset: endOffset } : one,
       ),
       produced: new Map([...produced].filter(([, value]) => !this.#removed.has(value))),
     };
@@ -145,4 +151,15 @@ export class RewrittenLog {
       firstUnprocessed(deliveries, atMs, endOffset);
     return nextOffset > reachedBy(this.#deliveries) && nextOffset <= reachedBy(this.#oldDeliveries);
   }
+}
+
+/** A commit that has failed is repeated with the same position, whatever its member has read since. */
+function firstTryOf(commit: Commit, commits: readonly Commit[]): Commit {
+  const before = commits.findLast(
+    ({ member, store, sentMs }) =>
+      member === commit.member && store === commit.store && sentMs < commit.sentMs,
+  );
+  return before?.offset === commit.offset && before.outcome !== 'stored'
+    ? firstTryOf(before, commits)
+    : commit;
 }

@@ -11,6 +11,7 @@ type Claim = Pick<Tenure, 'member' | 'partition'>;
  */
 export function wasEvicted(history: History, claim: Claim, atMs: number): boolean {
   const { member } = claim;
+  if (wasOverlooked(history, claim, atMs)) return true;
   const ousted = oustedBefore(history, claim, atMs);
   if (ousted !== undefined && atMs <= ousted.atMs + noticeLimitMs(history, ousted, atMs)) return true;
   const period = { fromMs: atMs - history.rules.sessionMs, toMs: atMs };
@@ -25,6 +26,21 @@ export function wasEvicted(history: History, claim: Claim, atMs: number): boolea
         (lost) => lost.member === member && lost.atMs >= sinceMs && lost.atMs < atMs && isOfSession(lost),
       );
   return history.faultsOf(member, period).some(({ kind, toMs }) => kind === 'expire' && !knowsSince(toMs));
+}
+
+/**
+ * When the first member of Kafka 4's protocol joins, the coordinator takes each classic member to own just its last assignment.
+ * If a cooperative one has not yet released what that has revoked, another member may get it at once.
+ */
+function wasOverlooked(history: History, { member, partition }: Claim, atMs: number): boolean {
+  if (!history.isCooperative(member)) return false;
+  const join = history.all('join request').findLast((one) => one.member === member && one.sentMs < atMs);
+  if (join?.owned.includes(partition) !== true) return false;
+  const revoking = history.all('assignment').find((one) => one.member === member && one.atMs >= join.atMs);
+  if (revoking?.partitions.includes(partition) !== false) return false;
+  return history
+    .all('heartbeat')
+    .some((one) => one.epoch === 0 && one.atMs >= revoking.atMs && one.atMs <= atMs);
 }
 
 /** The deletion of the member's owner node by the schedule, unless the member has created it again or no longer needs it. */
@@ -76,6 +92,7 @@ export function isLate(history: History, { tenures }: PartitionHistory, commit: 
   if (isCopy) return store === 'kafka' && (isAbandoned || wasEvicted(history, commit, atMs));
   if (!isMarked && oustedBefore(history, commit, atMs) !== undefined) return true;
   if (store !== 'kafka') return false;
+  if (wasOverlooked(history, commit, sentMs)) return true;
   if (history.rules.membership === 'coordinator' || isMarked) {
     // A coordinator refuses the commits of members that have lost their partitions.
     return isAbandoned && tenures.findLast(({ fromMs }) => fromMs < arrivedMs)?.member === member;
@@ -94,6 +111,7 @@ export function isLostOwner(history: History, tenure: Tenure): boolean {
   if (end === 'killed' || end === null || wasEvicted(history, tenure, toMs)) return true;
   if (end === 'lost' && (hasOutwaitedItsSession(history, tenure) || hasOutwaitedItsLeader(history, tenure)))
     return true;
+  if ((end === 'lost' || hasFailedCommit) && wasLeftBehind(history, tenure)) return true;
   const { store, sessionMs, slackMs } = history.rules;
   // A session can still end for a fault that is over, or because a real machine is busy.
   const period = { fromMs: Math.min(stopMs, toMs) - sessionMs, toMs };
@@ -101,6 +119,19 @@ export function isLostOwner(history: History, tenure: Tenure): boolean {
     slackMs > 0 || history.wasCutOff(member, period, server);
   if (end === 'lost' && wasCutOffFrom(side === 'zookeeper' ? 'zookeeper' : 'kafka')) return true;
   return hasFailedCommit && wasCutOffFrom(side === 'zookeeper' ? store : 'kafka');
+}
+
+/**
+ * When the last member of Kafka 4's protocol has gone, the group's epoch becomes its generation. A classic member that had not
+ * reached that epoch is refused, although it has missed no join.
+ */
+function wasLeftBehind(history: History, { member, toMs }: Tenure): boolean {
+  if (history.rules.hasConsumerProtocol !== true) return false;
+  const joins = history.all('join request').filter((one) => one.member === member);
+  const last = joins.findLast(({ sentMs }) => sentMs < toMs);
+  return history
+    .all('outdated')
+    .some((one) => one.member === member && one.atMs > (last?.atMs ?? Infinity) && one.atMs <= toMs);
 }
 
 /**

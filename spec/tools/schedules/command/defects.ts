@@ -17,6 +17,7 @@ const CONSUMPTION = 'lib/consumption/Consumption.ts';
 const OWNERSHIP = 'lib/group/zookeeper/PartitionOwnership.ts';
 const MEMBERSHIP = 'lib/group/coordinator/classic/ClassicDriver.ts';
 const SESSION = 'lib/group/coordinator/classic/GroupSession.ts';
+const CONSUMER = 'lib/group/coordinator/consumer';
 const MIGRATING = 'lib/group/migration/MigratingMembership.ts';
 const COPIES = 'lib/group/migration/OffsetCopies.ts';
 
@@ -303,6 +304,36 @@ export const DEFECTS: readonly Defect[] = [
         file: MIGRATING,
         find: "phase === 'zookeeper' ? offsets.store : offsets.inZookeeper",
         replace: 'offsets.store',
+      },
+    ],
+  },
+  {
+    name: 'heartbeat releases before the commit',
+    searchFrom: 6,
+    rule: 'nothing is repeated',
+    edits: [
+      {
+        file: `${CONSUMER}/Grants.ts`,
+        find: 'groupBy([...this.#held.values()],',
+        replace: 'groupBy(this.assigned,',
+      },
+    ],
+  },
+  {
+    name: 'session timeout of the brokers ignored',
+    searchFrom: 6,
+    rule: 'one reader at a time',
+    edits: [{ file: `${CONSUMER}/SessionTimeout.ts`, find: 'this.ms = ms;', replace: '' }],
+  },
+  {
+    name: 'a new assignment stops all partitions',
+    searchFrom: 6,
+    rule: 'what stays goes on',
+    edits: [
+      {
+        file: `${CONSUMER}/ConsumerDriver.ts`,
+        find: 'handover.allBut(staying)',
+        replace: 'handover.allBut([])',
       },
     ],
   },

@@ -89,11 +89,13 @@ export const kafkaProtocol: Protocol = {
       return [{ type: 'join request', owned, ...journey, isRefused }];
     }
     if (request.api === 'SyncGroup' && response !== null) return assignmentIn(request, response);
+    if (request.api === 'Heartbeat' && response !== null)
+      return outdatedIn([request.readResponse('Heartbeat', response).errorCode]);
     const commit = request.as('OffsetCommit');
     if (commit === null) return [];
     const codes = new Map(response === null ? [] : codesIn(request, response));
-    return commit.topics.flatMap(({ name, partitions }) =>
-      partitions.map(({ partitionIndex, committedOffset, committedMetadata }) => {
+    const commits = commit.topics.flatMap(({ name, partitions }) =>
+      partitions.map(({ partitionIndex, committedOffset, committedMetadata }): WireFact => {
         const partition = `${name}/${partitionIndex}`;
         const code = codes.get(partition) ?? -1;
         const failure = REFUSALS.includes(code) ? 'refused' : 'unknown';
@@ -109,8 +111,13 @@ export const kafkaProtocol: Protocol = {
         };
       }),
     );
+    return [...commits, ...outdatedIn([...codes.values()])];
   },
 };
+
+function outdatedIn(errorCodes: readonly number[]): WireFact[] {
+  return errorCodes.includes(errorCodeOf('ILLEGAL_GENERATION')) ? [{ type: 'outdated' }] : [];
+}
 
 function namesOf(topics: readonly PartitionsOfTopic[]): string[] {
   return topics.flatMap(({ topicId, partitions }) =>
