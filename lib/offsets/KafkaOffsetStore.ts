@@ -205,10 +205,12 @@ export class KafkaOffsetStore implements OffsetStore {
       name: 'OffsetCommit',
       assertAllowed: (pending) => {
         this.#assertLeaseValid();
-        // The lease covers all partitions, but a cooperative member in ZooKeeper can lose a single one.
-        if (member === undefined) assertNoneLost(pending);
-        else if (first === null || !member.hasOwnedSince(first)) throw rebalanced();
-        else generation = member.generation;
+        if (member !== undefined) {
+          if (first === null || !member.hasOwnedSince(first)) throw rebalanced();
+          generation = member.generation;
+        }
+        // The lease covers all partitions, but a single one can be lost with its owner node or its topic.
+        assertNoneLost(pending);
       },
       request: (pending) =>
         offsetCommitRequest(
@@ -257,7 +259,7 @@ export class KafkaOffsetStore implements OffsetStore {
       await delay(backoffMs, exchange.signal);
       // A topic that was unknown may be back as a new one.
       await this.#options.cluster.confirmTopics(identitiesOf(pending));
-      pending = pending.filter(({ identity, isLost }) => identity?.isGone !== true && isLost?.() !== true);
+      pending = pending.filter((at) => !isObsolete(at));
     }
     for (const [key, result] of results) {
       if (isUnknown(result)) this.#unknown.add(key);
@@ -373,9 +375,13 @@ function givenUp(name: string, cause: unknown): ConnectorError {
   return new ConnectorError('BROKER_UNREACHABLE', text, { cause });
 }
 
+function isObsolete({ identity, isLost }: Wanted): boolean {
+  return identity?.isGone === true || isLost?.() === true;
+}
+
 /** The next try leaves them out. */
 function assertNoneLost(pending: readonly NewPosition[]): void {
-  const lost = pending.filter(({ isLost }) => isLost?.() === true);
+  const lost = pending.filter(isObsolete);
   if (lost.length > 0)
     throw new ConnectorError(
       'BROKER_UNREACHABLE',

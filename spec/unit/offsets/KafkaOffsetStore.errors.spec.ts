@@ -108,6 +108,22 @@ describe('a commit to Kafka', () => {
     expect(commits(broker)).toEqual(['OffsetCommit t/0=5']);
   });
 
+  it('does not follow a coordinator that has moved with a position of a topic that is gone by now', async () => {
+    await using broker = await ScriptedCoordinator.start();
+    const identity = new TopicIdentity();
+    broker.commitErrorCode = (_, nth) => {
+      identity.isGone = true;
+      return nth === 1 ? 16 : 0;
+    };
+    using store = kafkaStoreOf([broker.endpoint]);
+    const both = [
+      { topic: 't', partition: 0, nextOffset: 5, identity },
+      { topic: 'u', partition: 0, nextOffset: 7 },
+    ];
+    expect([...(await store.write(both, AGAIN)).keys()]).toEqual(['t/0']);
+    expect(commits(broker)).toEqual(['OffsetCommit t/0=5 u/0=7', 'OffsetCommit u/0=7']);
+  });
+
   it('does not delay later commits for a partition that stays unknown', async () => {
     await using broker = await ScriptedCoordinator.start();
     broker.commitErrorCode = (at) => (keyIs('t/0')(at) ? 3 : 0);
