@@ -310,7 +310,7 @@ export const DEFECTS: readonly Defect[] = [
   {
     name: 'heartbeat releases before the commit',
     searchFrom: 6,
-    rule: 'nothing is repeated',
+    rule: 'joins tell what is owned',
     edits: [
       {
         file: `${CONSUMER}/Grants.ts`,
@@ -321,7 +321,7 @@ export const DEFECTS: readonly Defect[] = [
   },
   {
     name: 'session timeout of the brokers ignored',
-    searchFrom: 6,
+    searchFrom: 16,
     rule: 'one reader at a time',
     edits: [{ file: `${CONSUMER}/SessionTimeout.ts`, find: 'this.ms = ms;', replace: '' }],
   },
