@@ -1,5 +1,6 @@
 import { ASSIGNMENT_MUTATIONS } from './assignmentMutations';
 import { CLUSTER_MUTATIONS } from './clusterMutations';
+import { CONSUMER_PROTOCOL_MUTATIONS } from './consumerProtocolMutations';
 import { CONSUMPTION_MUTATIONS } from './consumptionMutations';
 import { COOPERATIVE_MUTATIONS } from './cooperativeMutations';
 import { COORDINATOR_MUTATIONS } from './coordinatorMutations';
@@ -18,6 +19,7 @@ export const MUTATIONS: readonly Mutation[] = [
   ...SESSION_MUTATIONS,
   ...COORDINATOR_MUTATIONS,
   ...COOPERATIVE_MUTATIONS,
+  ...CONSUMER_PROTOCOL_MUTATIONS,
   ...FOR_EACH_MUTATIONS,
   ...CLUSTER_MUTATIONS,
 ];
