@@ -103,7 +103,7 @@ describe.each(KAFKA_4)('on Kafka %s, a member with the consumer protocol', (kafk
     await offsets.arrived;
     joins.push(other.start());
     await group.until('the revocation', async () => {
-      return (await scene.describe()).members.flatMap(({ partitions }) => partitions).length === 2;
+      return (await scene.describe()).members.some(({ target }) => target.length === 2);
     });
     expect([await scene.listedBy(slow), await scene.listedBy(other)]).toEqual([4, 0]);
     offsets.release();
@@ -190,24 +190,17 @@ describe.each(KAFKA_4)('on Kafka %s, a member with the consumer protocol', (kafk
     expect(member.eventsOf('session:connected')).toHaveLength(1);
   });
 
-  it('skips nothing that is written after it has its streams, although its first assignments are empty', async () => {
+  it('skips nothing that is written after it has its streams, although its assignments come late', async () => {
     await using scene = await newScene({ load: false, partitions: 2, properties: LATEST });
     const added = await scene.addTopic(2);
     await scene.write('old');
     await scene.write('old', [0, 1], added);
     const member = scene.prepare();
-    const delayAssignment = (topics: number): unknown =>
-      scene.rewrite(member, HEARTBEAT, (response, changed) =>
-        changed < 3 && response.assignment?.topicPartitions.length === topics
-          ? { ...response, assignment: null }
-          : undefined,
-      );
-
-    delayAssignment(1);
+    scene.delayAssignment(member);
     await member.start();
     expect(member.owned).toHaveLength(2);
     const first = await scene.write('a');
-    delayAssignment(2);
+    scene.delayAssignment(member, 2);
     member.consume((await member.connector.addMessageStreams({ [added]: 1 })).get(added));
     expect(member.owned).toHaveLength(4);
     const values = [...first, ...(await scene.write('b', [0, 1], added))];

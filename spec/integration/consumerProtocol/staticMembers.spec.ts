@@ -7,7 +7,6 @@ import { goneFrom } from '../support/CoordinatedScene';
 const STATIC = { properties: { 'group.instance.id': 'one' } };
 
 describe.each(KAFKA_4)('on Kafka %s, a static member with the consumer protocol', (kafka) => {
-  // A test that waited for the end of a session would notice that by its warning.
   const newScene = useKafka4(kafka);
 
   it('gets its partitions back after a restart, and nothing else moves', async () => {
@@ -41,6 +40,7 @@ describe.each(KAFKA_4)('on Kafka %s, a static member with the consumer protocol'
     await join.arrived;
     scene.tap.proxy.cut();
     await scene.group.settle(await starting);
+    // A member that waits for the end of a session says so.
     expect(member.logged.warnings).not.toContainEqual(withKeywords('predecessor'));
   });
 
@@ -53,6 +53,18 @@ describe.each(KAFKA_4)('on Kafka %s, a static member with the consumer protocol'
     await scene.untilLost(member);
     await scene.group.settle();
     expect(member.logged.warnings).not.toContainEqual(withKeywords('predecessor'));
+  });
+
+  it('ends with an error when a classic member takes its instance id', async () => {
+    await using scene = await newScene({ load: false });
+    await scene.join();
+    const member = await scene.join(STATIC);
+    await scene.join({ properties: { ...STATIC.properties, 'group.protocol': 'classic' } });
+    await member.connector.closed;
+    expect(member.eventsOf('connector:closed')).toMatchObject([
+      { error: { message: withKeywords('FENCED_INSTANCE_ID … unique') } },
+    ]);
+    expect((await scene.describe()).members).toHaveLength(2);
   });
 
   it('gives its partitions up for good while none of its streams is read', async () => {
@@ -81,9 +93,7 @@ describe.each(KAFKA_4)(
       await group.settle();
       await group.kill(crashing);
       const member = scene.prepare(STATIC);
-      scene.rewrite(member, HEARTBEAT, (response, changed) =>
-        changed < 3 && response.errorCode === 0 ? { ...response, assignment: null } : undefined,
-      );
+      scene.delayAssignment(member);
       await member.start();
       expect(member.owned).toHaveLength(4);
       expect(member.logged.warnings).toEqual([withKeywords('cannot join yet … 4000 ms … predecessor')]);

@@ -25,6 +25,7 @@ function hideTopic(scene: ConsumerScene, member: LocalMember, topic: string, err
 describe.each(KAFKA_4)('on Kafka %s, a member with the consumer protocol', (kafka) => {
   const newScene = useKafka4(kafka);
 
+  // It comes first, because its filters would select the topics of the other tests.
   it('reads the topics that a filter selects with the classic protocol', async () => {
     await using scene = await newScene({ load: false, partitions: 1 });
     const { topic } = scene.group;
@@ -118,6 +119,18 @@ describe.each(KAFKA_4)('on Kafka %s, a member with the consumer protocol', (kafk
     },
   );
 
+  it('gives up a topic that is deleted, and reads the other on', async () => {
+    await using scene = await newScene({ load: false, partitions: 2 });
+    const { group, cluster } = scene;
+    const deleted = await scene.addTopic(2);
+    const member = await scene.join({ topics: { [group.topic]: 1, [deleted]: 1 } });
+    const before = await scene.received(await scene.write('a', [0, 1], deleted));
+    await cluster.deleteTopic(deleted);
+    await group.until('the release', async () => (await scene.listedBy(member)) === 2);
+    const values = [...before, ...(await scene.write('b'))];
+    expect([await scene.received(values), member.owned.length, member.errors]).toEqual([values, 2, []]);
+  });
+
   it('hands over a topic that it removes, without a repeat and without touching the others', async () => {
     await using scene = await newScene({ partitions: 2 });
     const { group } = scene;
@@ -183,9 +196,7 @@ describe.each(KAFKA_4)('on Kafka %s, a member with the consumer protocol', (kafk
     scene.rewrite(member, 'ConsumerGroupDescribe', ({ groups }) => ({
       groups: groups.map(({ groupId }) => ({ groupId, errorCode: TOPIC_AUTHORIZATION_FAILED })),
     }));
-    scene.rewrite(member, HEARTBEAT, (response, changed) =>
-      changed < 3 ? { ...response, assignment: null } : undefined,
-    );
+    scene.delayAssignment(member);
     await member.start();
     expect([member.owned.length, member.logged.warnings]).toEqual([4, []]);
   });
@@ -195,7 +206,9 @@ describe.each(KAFKA_4)('on Kafka %s, a member with the consumer protocol', (kafk
     const first = await scene.join({
       properties: { 'group.remote.assignor': 'range', 'group.instance.id': 'first' },
     });
-    const spare = await scene.join();
+    const spare = scene.prepare();
+    scene.delayAssignment(spare, 0);
+    await spare.start();
     expect([spare.owned, spare.connector.state, spare.logged.warnings]).toEqual([[], 'running', []]);
     await first.connector.removeMessageStreams([scene.group.topic]);
     await scene.group.settle(spare);

@@ -139,6 +139,18 @@ export class ConsumerScene extends CoordinatedScene {
     return rule;
   }
 
+  /**
+   * Keeps the member's first three assignments of this many topics from it. It also gets the default interval of
+   * heartbeats, and so waits long enough for a busy machine.
+   */
+  delayAssignment(member: LocalMember, topics = 1): void {
+    let delayed = 0;
+    this.rewrite(member, HEARTBEAT, (response) => {
+      const isDelayed = response.assignment?.topicPartitions.length === topics && ++delayed <= 3;
+      return { ...response, heartbeatIntervalMs: 5_000, ...(isDelayed && { assignment: null }) };
+    });
+  }
+
   /** The member's other requests still arrive. Returns a function that ends this. */
   dropHeartbeats({ consumerId }: LocalMember): () => void {
     const stop = this.tap.drop(HEARTBEAT, consumerId);
