@@ -61,6 +61,12 @@ export interface MemberDescription {
   /** This and the host are null in ZooKeeper groups. */
   readonly clientId: string | null;
   readonly host: string | null;
+  /** The `group.instance.id` of a static member. */
+  readonly instanceId: string | null;
+  /** The `group.protocol` that it speaks; null in ZooKeeper groups, and if the coordinator does not tell. */
+  readonly protocol: 'classic' | 'consumer' | null;
+  /** Whether it is a static member with `group.protocol=consumer` that has shut down. Its partitions wait for it. */
+  readonly isAway: boolean;
 }
 
 /** What is unusual about a partition. docs/zkconsumer.md explains each mark. */

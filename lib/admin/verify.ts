@@ -1,7 +1,7 @@
 import type { MetadataCache } from '../cluster/MetadataCache';
 import { ConnectorError } from '../common/errors';
 import { groupBy } from '../common/groupBy';
-import { keyOf } from '../common/partitionNames';
+import { keyOf, shortList } from '../common/partitionNames';
 import type { Assignment } from '../group/Assignor';
 import { consumerOfThread } from '../group/consumerId';
 import { THREAD_RANGE } from '../group/rangeAssignor';
@@ -112,6 +112,11 @@ async function checkOwners(record: GroupRecord, metadata: MetadataCache | null):
 /** The coordinator holds the assignor's own result. It may be outdated, or wrong in itself. */
 function checkAssignments(group: KafkaGroup, metadata: MetadataCache): Owners {
   const { state, assignor, members, isConverted = false } = group;
+  const away = members.filter(({ isAway }) => isAway).map(({ instanceId }) => instanceId ?? '');
+  if (away.length > 0) {
+    const text = `static members have shut down (${shortList(away)}): nobody reads their partitions until they are back, or their sessions end`;
+    return only('rebalancing', text);
+  }
   if (state !== 'Stable')
     return only('rebalancing', `the group is rebalancing (${state}); try again in a moment`);
   const owners = groupBy(

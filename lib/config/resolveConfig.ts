@@ -359,18 +359,7 @@ function combinationWarnings({ given, ignored }: GivenSettings, config: Resolved
     (name) => usesZookeeper(config) || (membership === 'none' && ONLY_FOR_MEMBERS.includes(name)),
   );
   const warnings = unused.length === 0 ? [] : [noEffectText(unused, `group.membership is ${membership}`)];
-  const protocol = isCooperative(config) ? 'cooperative' : 'eager';
-  if (
-    membership === 'coordinator' &&
-    config['group.protocol'] === 'classic' &&
-    given.has('rebalance.protocol') &&
-    config['rebalance.protocol'] !== protocol
-  ) {
-    warnings.push(
-      `rebalance.protocol has no effect, and this member is ${protocol}: in a coordinator group, it is cooperative ` +
-        'if partition.assignment.strategy is cooperative-sticky alone.',
-    );
-  }
+  if (membership === 'coordinator') warnings.push(...protocolWarnings(config));
   if (!usesZookeeper(config)) {
     const who = membership === 'none' ? 'without zookeeper.connect, a connector' : 'a coordinator group';
     return warnings.concat(
@@ -384,6 +373,26 @@ function combinationWarnings({ given, ignored }: GivenSettings, config: Resolved
   }
   if (given.has('roundrobin.text.order') && config['partition.assignment.strategy'].includes('range')) {
     warnings.push('roundrobin.text.order has no effect: partition.assignment.strategy is range.');
+  }
+  return warnings;
+}
+
+function protocolWarnings(config: ResolvedConfig): string[] {
+  const wanted = config.given.has('rebalance.protocol') ? config['rebalance.protocol'] : null;
+  if (config['group.protocol'] === 'consumer') {
+    const text =
+      'rebalance.protocol=eager has no effect with group.protocol=consumer, which is always cooperative.';
+    return wanted === 'eager' ? [text] : [];
+  }
+  const protocol = isCooperative(config) ? 'cooperative' : 'eager';
+  const warnings = config.given.has('group.remote.assignor')
+    ? [noEffectText(['group.remote.assignor'], 'group.protocol is classic')]
+    : [];
+  if (wanted !== null && wanted !== protocol) {
+    warnings.push(
+      `rebalance.protocol has no effect, and this member is ${protocol}: in a coordinator group, it is cooperative ` +
+        'if partition.assignment.strategy is cooperative-sticky alone.',
+    );
   }
   return warnings;
 }

@@ -10,7 +10,7 @@ export async function expectCommandsToWork(brokers: readonly BrokerAddress[]): P
   const servers = brokers.map(({ host, port }) => `${host}:${port}`).join();
   const run = (line: string): ReturnType<typeof zkconsumer> =>
     zkconsumer(`${line} -b ${servers} --group modern`);
-  const join = (group: string, protocol: 'classic' | 'consumer'): Promise<LocalMember> =>
+  const join = (group: string, protocol: 'classic' | 'consumer', more = {}): Promise<LocalMember> =>
     LocalMember.start({
       zookeeperConnect: 'unused:2181',
       group,
@@ -19,6 +19,7 @@ export async function expectCommandsToWork(brokers: readonly BrokerAddress[]): P
         'group.membership': 'coordinator',
         'group.protocol': protocol,
         'bootstrap.servers': servers,
+        ...more,
       },
     });
   const producer = new Producer({ brokers, magic: 2 });
@@ -73,7 +74,17 @@ export async function expectCommandsToWork(brokers: readonly BrokerAddress[]): P
   await third.untilReceived(2);
   expect(third.messages.map(({ value }) => value)).toEqual(['b', 'b']);
 
-  await third.stop();
+  await using late = await join('modern', 'classic', { 'client.id': 'late', 'heartbeat.interval.ms': 100 });
+  expect((await run('describe')).stderr).toContain('Members with group.protocol=classic: late at 127.0.0.1.');
+  await Promise.all([third.stop(), late.stop()]);
   expect(await run('delete-group')).toMatchObject({ code: 0 });
   await page.until('group', ({ exists }) => !exists);
+
+  await using away = await join('modern', 'consumer', { 'group.instance.id': 'pod-1' });
+  await away.stop();
+  expect(
+    (await page.untilGroup(({ members }) => members.some(({ isAway }) => isAway))).members,
+  ).toMatchObject([{ consumerId: containing('pod-1-'), instanceId: 'pod-1', protocol: 'consumer' }]);
+  expect((await run('describe')).stderr).toContain('keep their partitions: pod-1 at 127.0.0.1.');
+  expect(await run('verify')).toMatchObject({ stdout: containing('static members have shut down (pod-1)') });
 }

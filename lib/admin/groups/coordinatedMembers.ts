@@ -110,6 +110,8 @@ function classicMembers({
   try {
     const decoded = members.map(({ metadata, assignment, ...member }) => ({
       ...member,
+      protocol: 'classic' as const,
+      isAway: false,
       consumerId: consumerIdIn(assignor, metadata),
       topics: metadata.length === 0 ? [] : decodeSubscription(metadata).topics,
       partitions: decodeAssignment(assignment).partitions,

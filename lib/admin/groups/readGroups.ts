@@ -116,11 +116,21 @@ export async function readStoppedGroup(access: ClusterAccess, group: string): Pr
 export function membersOf(record: GroupRecord): MemberDescription[] {
   const registered = record.zookeeper?.registrations.filter(({ isLive }) => isLive) ?? [];
   return [
-    ...registered.map(({ consumerId }) => ({ consumerId, clientId: null, host: null })),
-    ...onlyAtCoordinator(record).map(({ memberId, clientId, host }) => ({
+    ...registered.map(({ consumerId }) => ({
+      consumerId,
+      clientId: null,
+      host: null,
+      instanceId: null,
+      protocol: null,
+      isAway: false,
+    })),
+    ...onlyAtCoordinator(record).map(({ memberId, clientId, host, instanceId, protocol, isAway }) => ({
       consumerId: memberId,
       clientId,
       host,
+      instanceId,
+      protocol,
+      isAway,
     })),
   ];
 }

@@ -1,4 +1,5 @@
 import type { GroupDescription, GroupList, GroupSummary, PartitionDescription } from '../../admin/types';
+import { shortList } from '../../common/partitionNames';
 import { EXIT, type Command, type Invocation } from '../Command';
 import { required, usageError, type Values } from '../options';
 import { intervalMs } from '../optionValues';
@@ -124,10 +125,29 @@ function groupPage(description: GroupDescription, { values, terminal }: Invocati
     ...timeColumns(values),
     { title: 'MARKS', overflow: 'below', cell: marksOf },
   ];
-  const notes = values.json ? [] : ['', totalOf(description)];
+  const notes = values.json ? [] : ['', totalOf(description), ...memberNotes(description)];
   if (description.storesDiffer)
     notes.push(`ZooKeeper and Kafka hold different offsets, so both are shown. ${CHOOSE_STORE}`);
   return { lines: tableLines(columns, description.partitions, terminal.width), notes };
+}
+
+/** What a rolling change of the protocol, or a restart, still waits for. */
+function memberNotes({ protocol, consumers }: GroupDescription): string[] {
+  const namesOf = (members: typeof consumers): string =>
+    shortList(
+      members.map(
+        ({ instanceId, clientId, host }) =>
+          `${instanceId ?? clientId ?? ''} at ${host?.replace(/^\//, '') ?? ''}`,
+      ),
+    );
+  const classic = protocol === 'consumer' ? consumers.filter((one) => one.protocol === 'classic') : [];
+  const away = consumers.filter(({ isAway }) => isAway);
+  return [
+    ...(classic.length === 0 ? [] : [`Members with group.protocol=classic: ${namesOf(classic)}.`]),
+    ...(away.length === 0
+      ? []
+      : [`Static members that have shut down, and keep their partitions: ${namesOf(away)}.`]),
+  ];
 }
 
 function timeColumns({ watch }: Values): Column<Pick<GroupSummary, 'lagSeconds' | 'trend'>>[] {

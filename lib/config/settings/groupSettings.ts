@@ -29,6 +29,11 @@ export const GROUP_SETTINGS = {
     default: 'classic',
     ignoreCase: true,
     emptyIsUnset: true,
+    hints: {
+      eager: 'that is a value of rebalance.protocol',
+      cooperative:
+        'consumer is cooperative; with classic, set partition.assignment.strategy=cooperative-sticky',
+    },
     only: 'coordinator',
     doc: 'How the member talks to its coordinator. With `consumer` (KIP-848, Kafka 4.0 and later), the coordinator assigns the partitions, members do not wait for each other, and only partitions that move are stopped. Members with both values can share a group. If the brokers do not offer `consumer`, the member uses `classic` and logs a warning. So does a member with a rebalance listener, unless it sets `rebalance.protocol=cooperative`. See docs/consumer-protocol.md.',
     source: 'org.apache.kafka.clients.consumer.ConsumerConfig',

@@ -1,4 +1,5 @@
 import type { TopicPartition } from '../../common/types';
+import { STATIC_LEAVE_EPOCH } from './consumerGroupHeartbeat';
 import { field, struct } from './encoding/struct';
 import {
   array,
@@ -24,7 +25,7 @@ export const CONSUMER_GROUP_DESCRIBE = {
   key: 69,
   name: 'ConsumerGroupDescribe',
   flexibleSince: 0,
-  clientVersions: { min: 0, max: 0 },
+  clientVersions: { min: 0, max: 1 },
   request: struct({ groupIds: field(array(string)), includeAuthorizedOperations: field(bool) }),
   response: struct({
     throttleTimeMs: field(int32),
@@ -62,12 +63,20 @@ export const CONSUMER_GROUP_DESCRIBE = {
   }),
 } satisfies Api;
 
+/** By `memberType`. */
+const PROTOCOLS = ['classic', 'consumer'] as const;
+
 export interface PlannedPartition extends TopicPartition {
   readonly topicId: string;
 }
 
 interface ConsumerGroupMember {
   readonly memberId: string;
+  readonly instanceId: string | null;
+  /** Null if the coordinator does not tell. */
+  readonly protocol: (typeof PROTOCOLS)[number] | null;
+  /** A static member that has shut down. Its partitions wait for it. */
+  readonly isAway: boolean;
   readonly clientId: string;
   readonly host: string;
   /** Those that it subscribes to by name. */
@@ -105,6 +114,9 @@ export function consumerGroupDescribeRequest(
         assignmentEpoch,
         members: members.map((member) => ({
           memberId: member.memberId,
+          instanceId: member.instanceId,
+          protocol: PROTOCOLS[member.memberType] ?? null,
+          isAway: member.memberEpoch === STATIC_LEAVE_EPOCH,
           clientId: member.clientId,
           host: member.clientHost,
           topics: member.subscribedTopicNames,

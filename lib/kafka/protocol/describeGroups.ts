@@ -54,6 +54,7 @@ export const DESCRIBE_GROUPS = {
 
 interface DescribedMember {
   readonly memberId: string;
+  readonly instanceId: string | null;
   readonly clientId: string;
   readonly host: string;
   /** Its subscription. It is empty unless the group is stable. */
@@ -82,13 +83,16 @@ export function describeGroupsRequest(groups: readonly string[]): KafkaRequest<r
       state: groupState,
       protocolType,
       assignor: protocolData,
-      members: members.map(({ memberId, clientId, clientHost, memberMetadata, memberAssignment }) => ({
-        memberId,
-        clientId,
-        host: clientHost,
-        metadata: memberMetadata,
-        assignment: memberAssignment,
-      })),
+      members: members.map(
+        ({ memberId, groupInstanceId, clientId, clientHost, memberMetadata, memberAssignment }) => ({
+          memberId,
+          instanceId: groupInstanceId,
+          clientId,
+          host: clientHost,
+          metadata: memberMetadata,
+          assignment: memberAssignment,
+        }),
+      ),
     })),
   );
 }

@@ -41,6 +41,20 @@ describe('The settings of the consumer protocol', () => {
     });
   });
 
+  it('explain a value of rebalance.protocol as group.protocol', () => {
+    const error = connectorErrorOf(() => resolveConfig({ ...COORDINATOR, 'group.protocol': 'cooperative' }));
+    expect(error.context.faults).toEqual([
+      withKeywords('group.protocol: … "cooperative" … cooperative-sticky'),
+    ]);
+  });
+
+  it.each([
+    [{ 'group.remote.assignor': 'range' }, 'group.remote.assignor … no effect … classic'],
+    [{ ...CONSUMER, 'rebalance.protocol': 'eager' }, 'rebalance.protocol=eager … no effect … consumer'],
+  ])('warn of %j', (settings, warning) => {
+    expect(resolveConfig({ ...COORDINATOR, ...settings }).warnings).toEqual([withKeywords(warning)]);
+  });
+
   it.each(['zookeeper', 'migrating', 'none'])(
     'have no effect with group.membership=%s, and cause a warning',
     (membership) => {

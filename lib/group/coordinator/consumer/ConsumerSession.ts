@@ -66,7 +66,11 @@ const RULES: Readonly<Record<number, Rule>> = {
   [codes.FENCED_INSTANCE_ID]: always('stop', UNIQUE),
   // When joining: a classic group that cannot be converted.
   [codes.GROUP_ID_NOT_FOUND]: { joining: 'use classic', member: 'lose' },
-  [codes.UNSUPPORTED_VERSION]: { joining: 'use classic', member: 'lose' },
+  [codes.UNSUPPORTED_VERSION]: {
+    joining: 'use classic',
+    member: 'lose',
+    advice: "see the brokers' group.coordinator.rebalance.protocols, and the cluster's feature group.version",
+  },
   [codes.TOPIC_AUTHORIZATION_FAILED]: always(
     'check topics',
     'the client needs Describe permission for its topics',
@@ -82,6 +86,8 @@ const RULES: Readonly<Record<number, Rule>> = {
 };
 const TEMPORARY = always('retry');
 
+/** In a member id, which each heartbeat and commit carries. */
+const MAX_NAME_CHARS = 200;
 const RETRY_BACKOFF = { firstMs: 50, maxMs: 1_000 };
 /** How long a join is repeated after temporary errors, before that is reported as a failed attempt. */
 const RETRY_LIMIT_MS = 10_000;
@@ -155,7 +161,7 @@ export class ConsumerSession implements CommittingMember {
   readonly #timeout: SessionTimeout;
   readonly #report: SessionReport;
   #state: State = { name: 'outside' };
-  #memberId = randomUUID();
+  #memberId: string;
   #topics: readonly string[] = [];
   /** Since when this member has been waiting for partitions, by performance.now(); null if it is not. */
   #hurriesSinceMs: number | null = null;
@@ -165,6 +171,7 @@ export class ConsumerSession implements CommittingMember {
   constructor(context: Context, options: ConsumerSessionOptions) {
     this.#context = context;
     this.#options = options;
+    this.#memberId = newMemberId(context.config);
     this.#timeout = new SessionTimeout(context, options.channel);
     this.#report = new SessionReport(context.events);
   }
@@ -434,7 +441,7 @@ export class ConsumerSession implements CommittingMember {
     const isTemporary = (result: Response): boolean => ruleFor(result).member === 'retry';
     const result = await whileTemporary(send, isTemporary, signal);
     if (isTemporary(result)) throw this.#failure(result, 'BROKER_UNREACHABLE');
-    this.#memberId = randomUUID();
+    this.#memberId = newMemberId(this.#context.config);
     this.#state = { name: 'outside' };
   }
 
@@ -508,6 +515,12 @@ export class ConsumerSession implements CommittingMember {
       { broker, brokerCode: errorCode },
     );
   }
+}
+
+/** Of the same form as those that coordinators make for classic members, so that tools show whose it is. */
+function newMemberId(config: Context['config']): string {
+  const name = config['group.instance.id'] ?? config['client.id'];
+  return `${[...name].slice(0, MAX_NAME_CHARS).join('')}-${randomUUID()}`;
 }
 
 function ruleFor({ response }: Response): Rule {

@@ -40,12 +40,21 @@ export class SessionTimeout {
 
   /** Asks the coordinator. If that refuses to tell, the last value stays. Rejects if there is no response. */
   async update(limits: Limits): Promise<void> {
-    const { config } = this.#context;
+    const { config, logger } = this.#context;
     const request = groupConfigsRequest(config['group.id'], [GROUP_SETTING]);
     const { response, broker } = await this.#channel.send(() => request, limits);
     const { errorCode, values } = response;
     const ms = Number(values.get(GROUP_SETTING));
     if (errorCode === NONE && ms > 0) {
+      if (
+        this.#asked === null &&
+        config.given.has('session.timeout.ms') &&
+        config['session.timeout.ms'] !== ms
+      ) {
+        logger.warn(
+          `session.timeout.ms has no effect with group.protocol=consumer: the brokers' ${GROUP_SETTING} for this group is ${ms}.`,
+        );
+      }
       this.setting = GROUP_SETTING;
       this.ms = ms;
       this.#doubt = null;

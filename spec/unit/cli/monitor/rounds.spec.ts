@@ -37,7 +37,14 @@ function ownedBy(owners: readonly (string | null)[], sources: Partial<GroupRepor
   const ids = new Set(owners.filter((owner) => owner !== null));
   return report(
     {
-      consumers: Array.from(ids, (consumerId) => ({ consumerId, clientId: null, host: null })),
+      consumers: Array.from(ids, (consumerId) => ({
+        consumerId,
+        clientId: null,
+        host: null,
+        instanceId: null,
+        protocol: null,
+        isAway: false,
+      })),
       partitions: owners.map((owner, n) => row(n, { owner })),
     },
     sources,
@@ -162,7 +169,14 @@ it('lists unowned and stalled partitions first, and finds the member of a thread
     row(2, { lag: 1, marks: ['unowned'] }),
     row(3, { lag: 2, owner: 'gone-0', marks: ['standing-still'] }),
   ];
-  round([report({ partitions, consumers: [{ consumerId: 'a', clientId: null, host: null }] })]);
+  round([
+    report({
+      partitions,
+      consumers: [
+        { consumerId: 'a', clientId: null, host: null, instanceId: null, protocol: null, isAway: false },
+      ],
+    }),
+  ]);
   expect(view()).toMatchObject({
     summary: { unowned: 1, stalled: 1 },
     owners: [{ member: 0 }, { member: 0 }, { member: null }],

@@ -4,7 +4,7 @@ import { h, type Child, type Markup } from '../dom/markup';
 import { counted, lagCount } from '../format';
 import { pageOf } from '../parts/paging';
 import { section } from '../parts/section';
-import { emptyState } from '../parts/text';
+import { badge, emptyState } from '../parts/text';
 import { urlOf, withSearch, type Route } from '../route';
 import { memberName } from './memberName';
 import type { Partition } from './partitions';
@@ -31,13 +31,21 @@ export function memberPicture(view: GroupView, partitions: readonly Partition[],
       ...tiles(own, fullLag, room),
     ];
   };
-  const card = ({ consumerId, host }: MemberDescription): Markup => {
+  const card = ({ consumerId, clientId, instanceId, host, protocol, isAway }: MemberDescription): Markup => {
+    const name = instanceId ?? clientId;
+    // Not all clients begin their member id with their name.
+    const origin = [name === null || consumerId.startsWith(name) ? null : name, host?.replace(/^\//, '')];
+    const isBehind = protocol === 'classic' && view.summary.protocol === 'consumer';
     const href = urlOf(withSearch(route, consumerId), 'partitions');
     return h(
       'li.member',
       { key: consumerId },
       h('h3', {}, h('a', { href }, memberName(consumerId, view.summary.group))),
-      host === null ? null : h('p.detail', {}, host.replace(/^\//, '')),
+      host === null ? null : h('p.detail', {}, origin.filter(Boolean).join(' at ')),
+      isBehind ? badge('classic', 'plain', 'This member does not use group.protocol=consumer.') : null,
+      isAway
+        ? badge('away', 'warning', 'It has shut down. Its partitions wait for it until its session ends.')
+        : null,
       ...content(consumerId),
     );
   };
