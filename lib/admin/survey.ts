@@ -16,6 +16,8 @@ export interface GroupReport {
   readonly verification: Pick<Verification, 'assignor' | 'findings'>;
   /** Those that it has partitions of or subscribes to, sorted. */
   readonly topics: readonly string[];
+  /** Those of them that no member subscribes to. Null unless the group is stable, and so shows all subscriptions. */
+  readonly unsubscribed: readonly string[] | null;
   /** The sources that have told something about the group, and those that may only have failed to. */
   readonly sources: readonly Source[];
   readonly silent: readonly Source[];
@@ -97,10 +99,13 @@ async function reportOf(
   // Of a deleted topic, the brokers have nothing to tell.
   const hasLogs = partitions.some((at) => orNull(access.metadata)?.has(at) !== false);
   const verification = await orError(verificationOf(access, record));
+  const subscribed = new Set(subscribedTopics(record));
+  const topics = [...new Set([...partitions.map(({ topic }) => topic), ...subscribed])].sort();
   return {
     description: { ...description, errors: [...new Set([...errors, ...messagesOf([verification])])] },
     verification: ConnectorError.is(verification) ? { assignor: null, findings: [] } : verification,
-    topics: [...new Set([...partitions.map(({ topic }) => topic), ...subscribedTopics(record)])].sort(),
+    topics,
+    unsubscribed: description.state === 'Stable' ? topics.filter((topic) => !subscribed.has(topic)) : null,
     sources,
     silent: [...failed, ...(hasLogs ? (['logs'] as const) : [])].filter((one) => !sources.includes(one)),
   };

@@ -30,10 +30,10 @@ export function wholeNumber(name: OptionName, text: string, min?: number): numbe
   throw invalidValue(name, text, min === undefined ? 'a whole number' : `a whole number from ${min}`);
 }
 
-export function intervalMs(text: string): number {
+export function intervalMs(text: string, maxSeconds = 86_400): number {
   const seconds = Number(text.replace(/s$/, ''));
-  if (seconds >= 0.1 && seconds <= 86_400) return seconds * 1000;
-  throw invalidValue('interval', text, 'seconds from 0.1 to 86400');
+  if (seconds >= 0.1 && seconds <= maxSeconds) return seconds * 1000;
+  throw invalidValue('interval', text, `seconds from 0.1 to ${maxSeconds}`);
 }
 
 export function portNumber(text: string): number {

@@ -172,7 +172,7 @@ describe('the keyboard', () => {
     await page.keyboard.press('ArrowLeft');
     await page.keyboard.type('r');
     monitor.show(groupsOf(names.toReversed(), 2));
-    await page.getByText('360 unread').waitFor();
+    await page.getByText('total lag 360').waitFor();
     await page.keyboard.type('o');
     await expectTexts(groupLinks(), names.toReversed().slice(0, 25));
     expect(query()).toBe('?search=group');

@@ -76,7 +76,10 @@ export async function expectCommandsToWork(brokers: readonly BrokerAddress[]): P
 
   await using late = await join('modern', 'classic', { 'client.id': 'late', 'heartbeat.interval.ms': 100 });
   expect((await run('describe')).stderr).toContain('Members with group.protocol=classic: late at 127.0.0.1.');
-  await Promise.all([third.stop(), late.stop()]);
+  await late.stop();
+  await third.connector.removeMessageStreams(['orders']);
+  await page.untilGroup(({ summary }) => summary.unsubscribed.join() === 'orders');
+  await third.stop();
   expect(await run('delete-group')).toMatchObject({ code: 0 });
   await page.until('group', ({ exists }) => !exists);
 

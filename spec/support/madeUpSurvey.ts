@@ -35,7 +35,15 @@ export function report(fields: Partial<GroupDescription>, sources: Partial<Group
     ...fields,
   };
   const verification = { assignor: null, findings: [] };
-  return { description, verification, topics: ['t'], sources: ['zookeeper', 'logs'], silent: [], ...sources };
+  return {
+    description,
+    verification,
+    topics: ['t'],
+    unsubscribed: [],
+    sources: ['zookeeper', 'logs'],
+    silent: [],
+    ...sources,
+  };
 }
 
 export function survey(reports: readonly GroupReport[], fields: Partial<Survey> = {}): Survey {

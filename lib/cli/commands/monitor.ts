@@ -18,6 +18,8 @@ const DEFAULT_HOST = '127.0.0.1';
 /** That of kafka_exporter. */
 const DEFAULT_PORT = '9308';
 const DEFAULT_INTERVAL = '5';
+/** Curves cover an hour, so more is probably meant as milliseconds. */
+const MAX_INTERVAL_SECONDS = 900;
 
 /** The addresses that stand for all of this machine, and one that a browser can open instead. */
 const WILDCARDS = new Map([
@@ -41,7 +43,7 @@ export const monitor: Command = {
   async run(invocation) {
     const { values, settings, admin, terminal } = invocation;
     const port = portNumber(values.port ?? DEFAULT_PORT);
-    const pauseMs = intervalMs(values.interval ?? DEFAULT_INTERVAL);
+    const pauseMs = intervalMs(values.interval ?? DEFAULT_INTERVAL, MAX_INTERVAL_SECONDS);
     const host = hostName('host', values.host ?? DEFAULT_HOST);
     const address = await addressOf(host);
     const gate = await gateOf(host, address, invocation);

@@ -29,6 +29,8 @@ export class TrackedGroup {
   readonly #sparkline: Curve;
   #partitions = new Map<string, { readonly curve: Curve; readonly pace: Pace }>();
   #isKeepingUp = false;
+  /** As of the last round in which the group was stable, unless it has been empty since. */
+  #unsubscribed: readonly string[] = [];
   readonly #owners = new OwnerLog();
 
   constructor(report: GroupReport, round: Round) {
@@ -70,12 +72,15 @@ export class TrackedGroup {
 
   row(): GroupRow {
     const { description, verification, topics } = this.#report;
+    const unsubscribed = this.#unsubscribed;
+    const wanted = description.partitions.filter(({ topic }) => !unsubscribed.includes(topic));
     const marked = (mark: PartitionMark): number =>
-      new Set(description.partitions.filter(({ marks }) => marks.includes(mark)).map(keyOf)).size;
+      new Set(wanted.filter(({ marks }) => marks.includes(mark)).map(keyOf)).size;
     const stalled = marked('standing-still');
     return {
       ...summaryOf(description),
       topics,
+      unsubscribed,
       isKeepingUp: this.#isKeepingUp && stalled === 0,
       catchUpSeconds: stalled === 0 ? catchUpSeconds(description) : null,
       unowned: marked('unowned'),
@@ -123,7 +128,8 @@ export class TrackedGroup {
   }
 
   #record({ survey, fine, coarse }: Round): void {
-    const { description } = this.#report;
+    const { description, unsubscribed } = this.#report;
+    this.#unsubscribed = unsubscribed ?? (description.members > 0 ? this.#unsubscribed : []);
     const lagOf = ({ lag }: Pick<GroupSummary, 'lag'>): number | null =>
       this.#staleness === null ? lag : null;
     this.#chart.record(fine, lagOf(description));

@@ -47,6 +47,8 @@ export type Sparkline = readonly [max: number, levels: string];
 
 export interface GroupRow extends GroupSummary {
   readonly topics: readonly string[];
+  /** Those that a running group has offsets in, but that no member subscribes to. They count only for the lag. */
+  readonly unsubscribed: readonly string[];
   /** It has members, and its lag is only what arrives between two commits. Then the trend says nothing. */
   readonly isKeepingUp: boolean;
   /** When the lag will be 0 at the present trend. 0 without lag; null unless it shrinks and no partition is stalled. */

@@ -66,6 +66,7 @@ export function madeUpGroup(group: string, plan: GroupPlan = {}): GroupView {
       state: members.length === 0 ? 'Empty' : 'Stable',
       members: members.length,
       topics: Object.keys(topics),
+      unsubscribed: [],
       lag,
       lagSeconds,
       trend,
@@ -85,6 +86,9 @@ export function madeUpGroup(group: string, plan: GroupPlan = {}): GroupView {
     members: members.map((consumerId, n) => ({
       consumerId,
       clientId: null,
+      instanceId: null,
+      protocol: null,
+      isAway: false,
       host: store === 'kafka' ? `/192.0.2.${11 + (n % 200)}` : null,
     })),
     owners: members.map((name, member) => ({ name, member })),

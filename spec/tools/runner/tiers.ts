@@ -75,6 +75,7 @@ export const TIERS = {
     'integration/offsets/startPositions',
     'integration/withoutGroup/faults.spec.ts',
     'integration/withoutGroup/wrongMetadata.spec.ts',
+    'unit/cli/monitor/memory.spec.ts',
     'unit/testing/',
   ],
   /** Exceptions from the entries above, which wait for many sessions to end. */

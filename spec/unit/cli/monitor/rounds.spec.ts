@@ -102,6 +102,18 @@ it.each([
   expect(view().summary.catchUpSeconds).toBe(seconds);
 });
 
+it('counts a topic that no member subscribes to as neither unowned nor stalled, also during a rebalance', () => {
+  const partitions = [row(0, { topic: 'removed', lag: 5, marks: ['unowned', 'standing-still'] })];
+  const summaryAfter = (members: number, unsubscribed: string[] | null): object => {
+    round([report({ members, lag: 5, partitions }, { unsubscribed })]);
+    return view().summary;
+  };
+  const labelled = { unsubscribed: ['removed'], unowned: 0, stalled: 0, lag: 5 };
+  expect(summaryAfter(1, ['removed'])).toMatchObject(labelled);
+  expect(summaryAfter(2, null)).toMatchObject(labelled);
+  expect(summaryAfter(0, null)).toMatchObject({ unsubscribed: [], unowned: 1, stalled: 1 });
+});
+
 it('promises no time to catch up while a partition is stalled', () => {
   const partitions = [row(0, { lag: 99 }), row(1, { lag: 1, marks: ['standing-still'] })];
   round([report({ lag: 100, trend: -8, partitions })]);

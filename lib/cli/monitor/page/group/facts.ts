@@ -42,7 +42,7 @@ export function keyFigures({ summary }: GroupView): Markup {
     'dl.figures',
     {},
     figure('Lag', lagText(summary), summary.isLagComplete ? counts : `${counts}; the rest is unknown`),
-    figure('Behind by', duration(summary.lagSeconds), 'the oldest unread message'),
+    figure('Behind by', duration(summary.lagSeconds), 'the oldest uncommitted message'),
     figure('Outlook', outlook(summary), trend === '' ? '' : `the lag changes by ${trend}`),
     figure('Members', count(summary.members), `on ${counted(summary.topics.length, 'topic')}`),
   );

@@ -40,13 +40,14 @@ export function groupsView(
 function overview(groups: readonly GroupRow[]): Child[] {
   if (groups.length === 0) return [];
   const behind = groups.filter(isFallingBehind).length;
+  const hasTrend = groups.some(({ trend }) => trend !== null);
   const lag = groups.reduce((sum, group) => sum + (group.lag ?? 0), 0);
   return [
     h('span', {}, `${counted(groups.length, 'group')} ·`),
     ' ',
-    h('span', {}, `${lagCount(lag)} unread ·`),
+    h('span', {}, `total lag ${lagCount(lag)} ·`),
     ' ',
-    h('span', {}, `${behind === 0 ? 'none' : count(behind)} falling behind`),
+    h('span', {}, hasTrend ? `${behind === 0 ? 'none' : count(behind)} falling behind` : 'no trend yet'),
   ];
 }
 

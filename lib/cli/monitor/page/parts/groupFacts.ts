@@ -49,7 +49,7 @@ export function trendText(group: GroupRow): string {
 
 /** What is unusual about a group. */
 export function badges(group: GroupRow, nowMs: number): Child[] {
-  const { staleSinceMs, unowned, stalled, findings, migrationPhase } = group;
+  const { staleSinceMs, unowned, stalled, findings, migrationPhase, unsubscribed } = group;
   // It is no news that a stopped group reads nothing.
   const isRunning = group.state !== 'Empty';
   return [
@@ -58,6 +58,13 @@ export function badges(group: GroupRow, nowMs: number): Child[] {
       : badge(`${duration((nowMs - staleSinceMs) / 1000)} old`, 'warning', 'The group cannot be read now.'),
     isRunning && unowned > 0 ? badge(`${count(unowned)} unowned`, 'bad') : null,
     isRunning && stalled > 0 ? badge(`${count(stalled)} stalled`, 'warning') : null,
+    unsubscribed.length === 0
+      ? null
+      : badge(
+          `${counted(unsubscribed.length, 'topic')} not subscribed`,
+          'warning',
+          `The lag includes ${unsubscribed.join(', ')}, which no member subscribes to.`,
+        ),
     isRunning && findings > 0 ? badge(counted(findings, 'finding'), 'warning') : null,
     group.storesDiffer
       ? badge('stores differ', 'warning', 'ZooKeeper and Kafka hold different offsets.')
