@@ -47,7 +47,7 @@ export interface CoordinatorMigration {
 /** This member's part of a generation. */
 interface Assigned extends Pick<
   JoinedGeneration,
-  'generationId' | 'memberId' | 'hasRounds' | 'mayBePartial'
+  'generationId' | 'memberId' | 'hasRounds' | 'mayBePartial' | 'isConverted'
 > {
   /** The topics that it has joined with. */
   readonly topics: readonly string[];
@@ -123,6 +123,16 @@ export class ClassicDriver implements Driver {
     this.#newPartitions = new NewPartitions({ ...this.#context, logger }, this.#cluster, this.store);
     this.#leader = new GroupLeader(this.#context, this.#cluster, this.#newPartitions);
     this.#inherited = new InheritedAssignment(this.#context, this.session, this.#cluster.metadata);
+  }
+
+  /** Brokers that assign go by topic ids, so they may have given the partitions of the new topic to others already. */
+  topicRecreated(topic: string): void {
+    const last = this.#lastAssigned;
+    if (last?.isConverted !== true || !last.partitions.some((at) => at.topic === topic)) return;
+    const partitions = this.#handover.owned.filter((at) => at.topic === topic);
+    if (partitions.length > 0) this.#consumption.abandon({ partitions, why: 'its topic was created again' });
+    this.#assignmentEnds.abort();
+    this.#rejoin('topic-changed');
   }
 
   startOver(): void {
@@ -299,7 +309,7 @@ export class ClassicDriver implements Driver {
       signal: goesOn ? this.#leaving.signal : signal,
     });
     this.#joinEnded = joining.catch(() => undefined);
-    const { generationId, memberId, assignment, hasRounds, mayBePartial } = await (goesOn
+    const { generationId, memberId, assignment, hasRounds, mayBePartial, isConverted } = await (goesOn
       ? untilAborted(joining, signal)
       : joining);
     const { partitions, userData } = decodeAssignment(assignment);
@@ -325,6 +335,7 @@ export class ClassicDriver implements Driver {
       mustRelease: without(owned, joined.partitions).length > 0,
       hasRounds,
       mayBePartial,
+      isConverted,
     });
   }
 }

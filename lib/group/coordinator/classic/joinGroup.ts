@@ -55,6 +55,8 @@ export interface JoinedGeneration {
   readonly hasRounds: boolean;
   /** Whether another member has assigned, and may have withheld partitions for a second round. */
   readonly mayBePartial: boolean;
+  /** Whether the brokers have assigned, because the group has members with `group.protocol=consumer`. */
+  readonly isConverted: boolean;
 }
 
 /**
@@ -112,9 +114,16 @@ export async function joinGroup(session: GroupSession, options: JoinOptions): Pr
     if (synced.outcome === 'accept') {
       const hasRounds = joined.protocolName === COOPERATIVE_STICKY;
       await session.assigned(synced.sentAt);
-      // Without a leader, the brokers assign.
-      const mayBePartial = hasRounds && joined.leaderId !== '' && assignments.size === 0;
-      return { generationId, memberId, assignment: synced.response.assignment, hasRounds, mayBePartial };
+      const isConverted = joined.leaderId === '';
+      const mayBePartial = hasRounds && !isConverted && assignments.size === 0;
+      return {
+        generationId,
+        memberId,
+        assignment: synced.response.assignment,
+        hasRounds,
+        mayBePartial,
+        isConverted,
+      };
     }
     session.joinAnswered(synced.outcome);
     await pauseAfter(joins);
