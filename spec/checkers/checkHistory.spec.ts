@@ -256,6 +256,23 @@ const command = (atMs: number, toMs: number, kind: CommandPlan['kind'], isKilled
 };
 const surveyIn = (name: MigrationPhase, strays: string[] = []): Entry =>
   survey(14_000, ['B'], { migration: { phase: name, goal: 'coordinator', strays } });
+/** C still believes in the phase `joining`, and its join keeps A from committing. */
+const STRAY: Lines = {
+  ...REPEATED,
+  state: {
+    atMs: -10,
+    member: 'A',
+    type: 'state written',
+    phase: 'zookeeper',
+    goal: 'zookeeper',
+    calledOff: null,
+  },
+  phases: [...phase(-10, 'zookeeper'), ...phase(-20, 'joining', ['C'])],
+  survey: survey(14_000, ['B'], { migration: { phase: 'zookeeper', goal: 'zookeeper', strays: [] } }),
+  stall: fault(0, 800, { kind: 'stall', member: 'C' }),
+  join: join(810, 'C', []),
+  failed: event(925, 'A', 'not committed'),
+};
 const MARKED = { ...IN_KAFKA, isMarked: true };
 /** The partition goes from A in ZooKeeper to B at the coordinator. A is the steward. */
 const SWITCHED: Lines = {
@@ -433,6 +450,10 @@ const WRONG: Record<Rule, Cases> = {
       COORDINATED,
     ],
     'a repeat after a refused generation in a classic group': [OUTDATED, COORDINATED],
+    'a repeat after a member has joined the coordinator without a fault': [
+      { ...STRAY, stall: [] },
+      { ...MIGRATING, ...IN_KAFKA },
+    ],
     'a repeat by the same owner': [{ again: read(300, 'A', 1) }],
     'a repeat of what a lost owner had committed': [
       { CUT_OFF, again: read(1050, 'B', 1), endOfA: event(930, 'A', 'lost') },
@@ -554,6 +575,10 @@ const ALLOWED: Cases = {
   'a repeat after a refused generation in a group that was converted back': [
     OUTDATED,
     { ...COORDINATED, hasConsumerProtocol: true },
+  ],
+  'a repeat after a member that has missed the way back has joined the coordinator': [
+    STRAY,
+    { ...MIGRATING, ...IN_KAFKA },
   ],
   'a smaller offset that the server refused': [{ back: commit(1200, 'B', 1, { outcome: 'refused' }) }],
   'swapped messages with different keys, if the loop orders by key': [

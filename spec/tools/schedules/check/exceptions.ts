@@ -112,6 +112,7 @@ export function isLostOwner(history: History, tenure: Tenure): boolean {
   if (end === 'lost' && (hasOutwaitedItsSession(history, tenure) || hasOutwaitedItsLeader(history, tenure)))
     return true;
   if ((end === 'lost' || hasFailedCommit) && wasLeftBehind(history, tenure)) return true;
+  if (hasFailedCommit && wasBlockedByStray(history, tenure)) return true;
   const { store, sessionMs, slackMs } = history.rules;
   // A session can still end for a fault that is over, or because a real machine is busy.
   const period = { fromMs: Math.min(stopMs, toMs) - sessionMs, toMs };
@@ -132,6 +133,24 @@ function wasLeftBehind(history: History, { member, toMs }: Tenure): boolean {
   return history
     .all('outdated')
     .some((one) => one.member === member && one.atMs > (last?.atMs ?? Infinity) && one.atMs <= toMs);
+}
+
+/**
+ * A member that has missed the way back may join the coordinator before it learns of that. Until it is gone again, the
+ * coordinator refuses the commits of the members in ZooKeeper.
+ */
+function wasBlockedByStray(history: History, { side, toMs }: Tenure): boolean {
+  const { store, sessionMs } = history.rules;
+  if (side !== 'zookeeper' || store === 'zookeeper') return false;
+  return history.all('join request').some(({ member, sentMs }) => {
+    if (sentMs > toMs || sentMs < toMs - sessionMs) return false;
+    const phase = history.all('state written').findLast(({ atMs }) => atMs < sentMs)?.phase;
+    const isBack = phase === 'restoring' || phase === 'unlocking' || phase === 'zookeeper';
+    const period = { fromMs: sentMs - sessionMs, toMs: sentMs };
+    return (
+      isBack && history.phaseOf(member, sentMs) !== phase && history.wasCutOff(member, period, 'zookeeper')
+    );
+  });
 }
 
 /**

@@ -141,8 +141,8 @@ export const DEFECTS: readonly Defect[] = [
   },
   {
     name: 'nothing withheld',
-    searchFrom: 46,
-    rule: 'one reader at a time',
+    searchFrom: 12,
+    rule: 'nothing is repeated',
     edits: [
       {
         file: 'lib/group/coordinator/classic/GroupLeader.ts',
