@@ -271,6 +271,9 @@ describe('the requests about groups', () => {
           {
             memberId: 'm',
             clientId: 'c',
+            instanceId: null,
+            protocol: null,
+            isAway: false,
             host: '/h',
             topics: ['t'],
             partitions: [AT],
