@@ -51,13 +51,17 @@ export async function runSeeds({
   const source = (file: string): string => path.join(__dirname, '..', file);
   // Faults cause many errors, whose stacks take time. A seed that is repeated alone has them.
   const stacks = `--stack-trace-limit=${count === 1 ? 10 : 0}`;
+  // A function that waits for the compiler's thread keeps its objects, so that they look like a leak.
+  const compiler = '--no-concurrent-recompilation';
   const startWorker = (): ChildProcess =>
     cluster === 'real'
       ? fork(source('real/worker.ts'), [program], {
           execArgv: ['--import', 'tsx', '--no-deprecation'],
           cwd: ROOT,
         })
-      : fork(program, { execArgv: ['--expose-gc', '--no-deprecation', '--max-semi-space-size=64', stacks] });
+      : fork(program, {
+          execArgv: ['--expose-gc', '--no-deprecation', '--max-semi-space-size=64', compiler, stacks],
+        });
 
   const results: Result[] = [];
   let next = from;
