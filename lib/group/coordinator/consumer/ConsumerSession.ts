@@ -520,7 +520,7 @@ export class ConsumerSession implements CommittingMember {
 /** Of the same form as those that coordinators make for classic members, so that tools show whose it is. */
 function newMemberId(config: Context['config']): string {
   const name = config['group.instance.id'] ?? config['client.id'];
-  return `${[...name].slice(0, MAX_NAME_CHARS).join('')}-${randomUUID()}`;
+  return `${Array.from(name).slice(0, MAX_NAME_CHARS).join('')}-${randomUUID()}`;
 }
 
 function ruleFor({ response }: Response): Rule {
