@@ -24,7 +24,7 @@ export function* onlyOwnersCommit(
     if (isFirstMark(history, commit, tenure)) continue;
     if (tenure === undefined || sentMs > tenure.toMs + marginMs) {
       yield violation('only owners commit', commit, 'without owning it');
-    } else if (node?.change === 'deleted' && node.atMs > tenure.fromMs) {
+    } else if (tenure.side === 'zookeeper' && node?.change === 'deleted' && node.atMs > tenure.fromMs) {
       yield violation('only owners commit', commit, 'after deleting its owner node');
     } else if (oustedBefore(history, commit, sentMs) !== undefined && !wasEvicted(history, commit, sentMs)) {
       yield violation('only owners commit', commit, 'long after its owner node was deleted');

@@ -27,10 +27,18 @@ export function* oneReaderAtATime(history: History, partition: PartitionHistory)
     else if (oustedBefore(history, tenure, atMs) !== undefined)
       yield violation('one reader at a time', delivery, 'long after its owner node was deleted');
     else if (newest === undefined || tenure.fromMs >= newest.fromMs) newest = tenure;
-    else if (!wasInProgress(history, partition, delivery)) {
+    else if (!wasInProgress(history, partition, delivery) && !isOfDeletedTopic(history, delivery)) {
       yield violation('one reader at a time', delivery, `after ${newest.member} had taken over`);
     }
   }
+}
+
+/** With Kafka 4's protocol, the partition of the new topic is another one, and its owner does not wait. */
+function isOfDeletedTopic(history: History, { partition, value }: Delivery): boolean {
+  if (history.rules.hasConsumerProtocol !== true) return false;
+  const rewrite = history.all('rewritten').find((one) => one.partition === partition);
+  if (rewrite?.cause !== 'recreation') return false;
+  return history.all('produced').some((one) => one.value === value && one.atMs < rewrite.atMs);
 }
 
 export function* inOrder(history: History, { deliveries }: PartitionHistory): Iterable<Violation> {
