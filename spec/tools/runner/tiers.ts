@@ -79,7 +79,11 @@ export const TIERS = {
     'unit/testing/',
   ],
   /** Exceptions from the entries above, which wait for many sessions to end. */
-  release: ['integration/migration/', 'integration/consumerProtocol/'],
+  release: [
+    'integration/migration/',
+    'integration/consumerProtocol/',
+    'integration/coordinatorGroup/lateAssignment.spec.ts',
+  ],
 };
 
 /** The integration specs that `npm run test:ci` repeats on real servers. `npm run test:release` repeats the others. */
