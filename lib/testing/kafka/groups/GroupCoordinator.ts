@@ -12,9 +12,10 @@ import {
 import { ConsumerGroup } from './consumer/ConsumerGroup';
 import { downgraded, upgradedMembers } from './consumer/conversion';
 import { Refusal } from './consumer/Refusal';
-import { Group } from './Group';
-import { describe, type DescribedGroup, type StoredGroup, UNKNOWN_GROUP } from './groupSnapshots';
-import { GROUP_TRAITS, type GroupTraits } from './GroupTraits';
+import { Group } from './classic/Group';
+import { describe, type DescribedGroup, UNKNOWN_GROUP } from './groupSnapshots';
+import type { StoredGroup } from './classic/storedGroup';
+import { GROUP_TRAITS, type GroupTraits } from './classic/GroupTraits';
 import { OffsetStore, type StoredOffset } from './OffsetStore';
 
 const NO_LEADER = -1;

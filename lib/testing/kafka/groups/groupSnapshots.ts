@@ -1,8 +1,7 @@
-import { encodeSubscription } from '../../../kafka/protocol/consumerProtocol';
-import { assignmentBytes } from './consumer/classicBytes';
+import { assignmentBytes, subscriptionBytes } from './consumer/classicBytes';
 import type { ConsumerGroup } from './consumer/ConsumerGroup';
-import type { Group } from './Group';
-import { type GroupMember, type MemberTraits, NO_BYTES } from './GroupMember';
+import type { Group } from './classic/Group';
+import { NO_BYTES } from './classic/GroupMember';
 
 /** A member of a group that a broker coordinates. */
 export interface DescribedMember {
@@ -37,21 +36,6 @@ export interface DescribedGroup {
   readonly generation: number;
   /** Includes members that are still joining. */
   readonly members: readonly DescribedMember[];
-}
-
-/** What the offsets topic keeps of a member. */
-export interface StoredMember extends MemberTraits {
-  readonly id: string;
-  readonly assignment: Buffer;
-}
-
-/** What the offsets topic keeps of a group for the next broker that coordinates it. */
-export interface StoredGroup {
-  readonly generationId: number;
-  readonly protocolType: string | null;
-  readonly protocolName: string | null;
-  /** The leader comes first. */
-  readonly members: readonly StoredMember[];
 }
 
 export const UNKNOWN_GROUP: DescribedGroup = {
@@ -96,35 +80,8 @@ function describeConsumerGroup(group: ConsumerGroup): DescribedGroup {
       groupInstanceId: member.instanceId,
       clientId: member.clientId,
       clientHost: member.clientHost,
-      metadata: encodeSubscription({ topics: [...member.topics], userData: NO_BYTES }),
+      metadata: subscriptionBytes([...member.topics]),
       assignment: assignmentBytes(group, member, member.assigned),
     })),
-  };
-}
-
-export function store(group: Group): StoredGroup {
-  const { generationId, protocolType, protocolName, roster } = group;
-  const isLeader = ({ id }: GroupMember): boolean => id === roster.leader;
-  const members = [...roster.all].sort((a, b) => Number(isLeader(b)) - Number(isLeader(a)));
-  return {
-    generationId,
-    protocolType,
-    protocolName,
-    members: members.map((member) => storeMember(member, protocolName ?? '')),
-  };
-}
-
-/** Of the member's protocols, only the one that the group has chosen is kept. */
-function storeMember(member: GroupMember, protocolName: string): StoredMember {
-  return {
-    id: member.id,
-    groupInstanceId: member.groupInstanceId,
-    clientId: member.clientId,
-    clientHost: member.clientHost,
-    sessionTimeoutMs: member.sessionTimeoutMs,
-    rebalanceTimeoutMs: member.rebalanceTimeoutMs,
-    protocolType: member.protocolType,
-    protocols: [{ name: protocolName, metadata: member.metadata(protocolName) }],
-    assignment: member.assignment,
   };
 }

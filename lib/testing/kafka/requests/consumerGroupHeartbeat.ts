@@ -2,7 +2,6 @@
  * ConsumerGroupHeartbeat (KIP-848): versions 0 and 1, in Kafka 4.
  * Leaves out: subscriptions by regular expression, which are refused; authorization and quotas.
  */
-import { javaTrim } from '../../../common/javaString';
 import {
   CONSUMER_GROUP_HEARTBEAT,
   JOIN_EPOCH,
@@ -62,11 +61,16 @@ export const consumerGroupHeartbeatHandler = requestHandler(consumerGroupHeartbe
   topicsOf: ({ subscribedTopicNames }) => subscribedTopicNames ?? [],
 });
 
+/** As after Java's `trim`. */
+function isBlank(text: string): boolean {
+  return Array.from(text).every((char) => char <= ' ');
+}
+
 function problemOf(body: Request, version: number): string | null {
   const { memberId, groupId, instanceId, rackId, memberEpoch } = body;
   const needsId = version >= FIRST_WITH_OWN_ID || memberEpoch > JOIN_EPOCH || memberEpoch === LEAVE_EPOCH;
   const names = { memberId: needsId ? memberId : null, groupId, instanceId, rackId };
-  const [blank] = Object.entries(names).find(([, text]) => text !== null && javaTrim(text) === '') ?? [];
+  const [blank] = Object.entries(names).find(([, text]) => text !== null && isBlank(text)) ?? [];
   if (blank !== undefined) return `${blank} is blank.`;
   if (memberEpoch < STATIC_LEAVE_EPOCH)
     return `memberEpoch must be ${STATIC_LEAVE_EPOCH} or more, not ${memberEpoch}.`;

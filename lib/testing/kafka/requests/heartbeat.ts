@@ -3,8 +3,8 @@
  * Leaves out: quotas.
  */
 import { HEARTBEAT } from '../../../kafka/protocol/groupRequests';
-import { heartbeatAsClassic } from '../groups/consumer/classicMembers';
-import type { Group } from '../groups/Group';
+import { heartbeatAsClassic } from '../groups/classicMembers';
+import type { Group } from '../groups/classic/Group';
 import type { Api, RequestOf } from '../protocol/Api';
 import { ILLEGAL_GENERATION, NONE, REBALANCE_IN_PROGRESS, UNKNOWN_MEMBER_ID } from '../protocol/errorCodes';
 import { requestHandler } from './RequestHandler';

@@ -4,11 +4,11 @@
  */
 import { JOIN_GROUP } from '../../../kafka/protocol/groupRequests';
 import type { RandomNumbers } from '../../util/RandomNumbers';
-import { joinAsClassic } from '../groups/consumer/classicMembers';
-import type { Group } from '../groups/Group';
-import { GroupMember, type JoinRequest } from '../groups/GroupMember';
-import { joined, refusedJoin, refusedSync, type JoinResult } from '../groups/memberResults';
-import { electProtocol } from '../groups/Roster';
+import { joinAsClassic } from '../groups/classicMembers';
+import type { Group } from '../groups/classic/Group';
+import { GroupMember, type JoinRequest } from '../groups/classic/GroupMember';
+import { joined, refusedJoin, refusedSync, type JoinResult } from '../groups/classic/memberResults';
+import { electProtocol } from '../groups/classic/Roster';
 import type { Api, RequestOf } from '../protocol/Api';
 import {
   FENCED_INSTANCE_ID,

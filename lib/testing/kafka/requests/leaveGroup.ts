@@ -3,9 +3,9 @@
  * Leaves out: the reasons that a client gives, and quotas.
  */
 import { LEAVE_GROUP } from '../../../kafka/protocol/groupRequests';
-import { leaveAsClassic } from '../groups/consumer/classicMembers';
-import type { Group } from '../groups/Group';
-import type { MemberIdentity } from '../groups/Roster';
+import { leaveAsClassic } from '../groups/classicMembers';
+import type { Group } from '../groups/classic/Group';
+import type { MemberIdentity } from '../groups/classic/Roster';
 import type { Api } from '../protocol/Api';
 import { NONE, UNKNOWN_MEMBER_ID } from '../protocol/errorCodes';
 import { requestHandler } from './RequestHandler';

@@ -6,7 +6,7 @@
 import { OFFSET_COMMIT } from '../../../kafka/protocol/offsetCommit';
 import type { ConsumerGroup } from '../groups/consumer/ConsumerGroup';
 import { refusalOfEpoch } from '../groups/consumer/memberEpochs';
-import type { Group } from '../groups/Group';
+import type { Group } from '../groups/classic/Group';
 import { coordinatorPartition } from '../groups/GroupCoordinator';
 import { storeInZookeeper } from '../groups/OffsetStore';
 import type { Api, RequestOf } from '../protocol/Api';

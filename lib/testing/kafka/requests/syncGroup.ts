@@ -3,9 +3,9 @@
  * Leaves out: quotas.
  */
 import { SYNC_GROUP } from '../../../kafka/protocol/groupRequests';
-import { syncAsClassic } from '../groups/consumer/classicMembers';
-import type { Group } from '../groups/Group';
-import { refusedSync, synced, type SyncResult } from '../groups/memberResults';
+import { syncAsClassic } from '../groups/classicMembers';
+import type { Group } from '../groups/classic/Group';
+import { refusedSync, synced, type SyncResult } from '../groups/classic/memberResults';
 import type { Api, RequestOf } from '../protocol/Api';
 import {
   ILLEGAL_GENERATION,

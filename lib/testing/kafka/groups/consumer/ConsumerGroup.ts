@@ -2,7 +2,7 @@ import { JOIN_EPOCH } from '../../../../kafka/protocol/consumerGroupHeartbeat';
 import { type AssignorName, type ConsumerSettings, consumerSettings } from '../../cluster/consumerSettings';
 import type { KafkaState } from '../../cluster/KafkaState';
 import { FENCED_INSTANCE_ID, GROUP_MAX_SIZE_REACHED, UNKNOWN_MEMBER_ID } from '../../protocol/errorCodes';
-import type { MemberIdentity } from '../Roster';
+import type { MemberIdentity } from '../classic/Roster';
 import { ASSIGNORS, type SubscribedTopic } from './assignors';
 import type { ConsumerMember } from './ConsumerMember';
 import { areSame, type Partitions } from './Partitions';

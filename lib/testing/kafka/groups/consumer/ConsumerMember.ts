@@ -1,6 +1,6 @@
 import type { AssignorName } from '../../cluster/consumerSettings';
-import { Deadline } from '../Deadline';
-import type { GroupProtocol } from '../GroupMember';
+import { Deadline } from '../../../util/Deadline';
+import type { GroupProtocol } from '../classic/GroupMember';
 import { NO_PARTITIONS, type Partitions } from './Partitions';
 
 /**

@@ -1,5 +1,3 @@
-import { groupBy } from '../../../../common/groupBy';
-import type { TopicPartition } from '../../../../common/types';
 import type { PartitionsOfTopic } from '../../../../kafka/protocol/consumerGroupHeartbeat';
 import type { KafkaState } from '../../cluster/KafkaState';
 
@@ -19,11 +17,14 @@ export function partitionsIn(topics: readonly PartitionsOfTopic[]): Partitions {
 }
 
 export function byTopicId(partitions: Partitions): PartitionsOfTopic[] {
-  const byId = groupBy(partitions, (key) => key.slice(0, key.indexOf(':')));
-  return Array.from(byId, ([topicId, keys]) => ({
-    topicId,
-    partitions: keys.map((key) => Number(key.slice(topicId.length + 1))).sort((a, b) => a - b),
-  }));
+  const byId = new Map<string, number[]>();
+  for (const key of partitions) {
+    const [topicId = '', partition] = key.split(':');
+    const numbers = byId.get(topicId) ?? [];
+    numbers.push(Number(partition));
+    byId.set(topicId, numbers);
+  }
+  return Array.from(byId, ([topicId, numbers]) => ({ topicId, partitions: numbers.sort((a, b) => a - b) }));
 }
 
 /** Leaves out topics that no longer exist. */
@@ -39,11 +40,14 @@ export function byTopicName(
 }
 
 /** Leaves out topics that do not exist. */
-export function partitionsNamed(named: readonly TopicPartition[], topics: Topics): Partitions {
+export function partitionsNamed(
+  named: readonly { readonly topic: string; readonly partitions: readonly number[] }[],
+  topics: Topics,
+): Partitions {
   return new Set(
-    named.flatMap(({ topic, partition }) => {
+    named.flatMap(({ topic, partitions }) => {
       const topicId = topics.get(topic)?.topicId;
-      return topicId === undefined ? [] : [keyOf(topicId, partition)];
+      return topicId === undefined ? [] : partitions.map((partition) => keyOf(topicId, partition));
     }),
   );
 }

@@ -1,22 +1,48 @@
 /* The subscriptions and assignments that classic members exchange with a group of the protocol of KIP-848. */
-import { ConnectorError } from '../../../../common/errors';
-import { encodeAssignment } from '../../../../kafka/protocol/consumerProtocol';
-import { NO_BYTES } from '../GroupMember';
+import { ByteReader } from '../../../../kafka/protocol/encoding/ByteReader';
+import { ByteWriter } from '../../../../kafka/protocol/encoding/ByteWriter';
+import { field, struct } from '../../../../kafka/protocol/encoding/struct';
+import {
+  array,
+  int32,
+  nullableBytes,
+  nullableString,
+  string,
+  type Readable,
+  type Writable,
+} from '../../../../kafka/protocol/encoding/types';
+import { NO_BYTES } from '../classic/GroupMember';
 import type { ConsumerGroup } from './ConsumerGroup';
 import type { ConsumerMember } from './ConsumerMember';
 import { byTopicName, type Partitions } from './Partitions';
 
-/** All versions of an assignment have the same layout. */
-const NEWEST_ASSIGNMENT = 3;
+/** Kafka reads a later version as this one. */
+const NEWEST = 3;
+
+const topicPartitions = array(struct({ topic: field(string), partitions: field(array(int32)) }));
+
+const SUBSCRIPTION = struct({
+  topics: field(array(string)),
+  userData: field(nullableBytes),
+  ownedPartitions: field(topicPartitions, { since: 1 }),
+  generationId: field(int32, { since: 2, fallback: -1 }),
+  rackId: field(nullableString, { since: 3 }),
+});
+
+const ASSIGNMENT = struct({ assignedPartitions: field(topicPartitions), userData: field(nullableBytes) });
 
 /** Null if the bytes are malformed. */
-export function decodedOrNull<T>(decode: (bytes: Buffer) => T, bytes: Buffer): T | null {
-  try {
-    return decode(bytes);
-  } catch (error) {
-    if (ConnectorError.is(error)) return null;
-    throw error;
-  }
+export function subscriptionIn(bytes: Buffer): ReturnType<typeof SUBSCRIPTION.read> | null {
+  return read(SUBSCRIPTION, bytes);
+}
+
+/** Null if the bytes are malformed. A member that has no assignment yet has none at all. */
+export function assignmentIn(bytes: Buffer): ReturnType<typeof ASSIGNMENT.read> | null {
+  return bytes.length === 0 ? { assignedPartitions: [], userData: null } : read(ASSIGNMENT, bytes);
+}
+
+export function subscriptionBytes(topics: readonly string[]): Buffer {
+  return written(SUBSCRIPTION, { topics, userData: null }, 0);
 }
 
 /** In the version of the member's subscription. */
@@ -25,11 +51,28 @@ export function assignmentBytes(
   { classic }: ConsumerMember,
   assigned: Partitions,
 ): Buffer {
-  const partitions = byTopicName(assigned, group.knownTopics).flatMap(({ topicName: topic, partitions }) =>
-    partitions.map((partition) => ({ topic, partition })),
-  );
-  const bytes = encodeAssignment({ partitions, userData: NO_BYTES });
+  const assignedPartitions = byTopicName(assigned, group.knownTopics).map(({ topicName, partitions }) => ({
+    topic: topicName,
+    partitions,
+  }));
   const subscription = classic?.protocols[0].metadata ?? NO_BYTES;
-  if (subscription.length >= 2) bytes.writeInt16BE(Math.min(subscription.readInt16BE(), NEWEST_ASSIGNMENT));
-  return bytes;
+  const version = subscription.length < 2 ? 0 : Math.min(subscription.readInt16BE(), NEWEST);
+  return written(ASSIGNMENT, { assignedPartitions, userData: null }, version);
+}
+
+function read<T>(type: Readable<T>, bytes: Buffer): T | null {
+  try {
+    const version = new ByteReader(bytes).int16();
+    return version < 0 ? null : type.read(new ByteReader(bytes.subarray(2), Math.min(version, NEWEST)));
+  } catch (error) {
+    if (error instanceof RangeError) return null;
+    throw error;
+  }
+}
+
+function written<W>(type: Writable<W>, fields: NoInfer<W>, version: number): Buffer {
+  const writer = new ByteWriter(version);
+  writer.int16(version);
+  type.write(writer, fields);
+  return writer.toBuffer();
 }

@@ -1,13 +1,12 @@
 /* A group changes its type while it runs: with its first member of the protocol of KIP-848, and after its last one. */
-import { decodeAssignment, decodeSubscription } from '../../../../kafka/protocol/consumerProtocol';
 import { consumerSettings } from '../../cluster/consumerSettings';
 import type { KafkaState } from '../../cluster/KafkaState';
 import { GROUP_ID_NOT_FOUND, UNKNOWN_SERVER_ERROR } from '../../protocol/errorCodes';
-import type { Group } from '../Group';
-import type { GroupMember } from '../GroupMember';
-import type { StoredGroup } from '../groupSnapshots';
-import { electProtocol } from '../Roster';
-import { assignmentBytes, decodedOrNull } from './classicBytes';
+import type { Group } from '../classic/Group';
+import type { GroupMember } from '../classic/GroupMember';
+import type { StoredGroup } from '../classic/storedGroup';
+import { electProtocol } from '../classic/Roster';
+import { assignmentBytes, assignmentIn, subscriptionIn } from './classicBytes';
 import type { ConsumerGroup } from './ConsumerGroup';
 import { ConsumerMember } from './ConsumerMember';
 import { partitionsNamed } from './Partitions';
@@ -33,16 +32,16 @@ export function upgradedMembers(group: Group, cluster: Cluster): ConsumerMember[
 
 function upgraded(classic: GroupMember, group: Group, { topics }: Cluster): ConsumerMember | Refusal {
   const { protocolName, generationId } = group;
-  const assignment = decodedOrNull(decodeAssignment, classic.assignment);
+  const assignment = assignmentIn(classic.assignment);
   if (assignment === null) return staysClassic(group, `the assignment of ${classic.id} is malformed`);
-  if (assignment.userData.length > 0)
+  if ((assignment.userData?.length ?? 0) > 0)
     return staysClassic(group, `the assignment of ${classic.id} has user data`);
   const [first, ...others] = classic.protocols;
   // Kafka fails like this while the members have not agreed on a protocol.
   if (protocolName === null || first === undefined || !classic.supports(protocolName)) {
     return new Refusal(UNKNOWN_SERVER_ERROR);
   }
-  const subscription = decodedOrNull(decodeSubscription, classic.metadata(protocolName));
+  const subscription = subscriptionIn(classic.metadata(protocolName));
   if (subscription === null) return staysClassic(group, `the subscription of ${classic.id} is malformed`);
   const member = new ConsumerMember(classic.id);
   member.instanceId = classic.groupInstanceId;
@@ -53,7 +52,7 @@ function upgraded(classic: GroupMember, group: Group, { topics }: Cluster): Cons
   member.classic = { sessionTimeoutMs: classic.sessionTimeoutMs, protocols: [first, ...others] };
   member.epoch = generationId;
   member.previousEpoch = generationId;
-  member.assigned = partitionsNamed(assignment.partitions, topics);
+  member.assigned = partitionsNamed(assignment.assignedPartitions, topics);
   member.target = member.assigned;
   return member;
 }

@@ -1,5 +1,5 @@
-import { FENCED_INSTANCE_ID, UNKNOWN_MEMBER_ID } from '../protocol/errorCodes';
-import { Deadline } from './Deadline';
+import { FENCED_INSTANCE_ID, UNKNOWN_MEMBER_ID } from '../../protocol/errorCodes';
+import { Deadline } from '../../../util/Deadline';
 import type { GroupMember, GroupProtocol, MemberTraits } from './GroupMember';
 
 /** How a member identifies itself in its requests. */

@@ -1,8 +1,8 @@
 import { once } from 'node:events';
 import { connect, createServer } from 'node:net';
 
-import { Deadline } from '../../../../../lib/testing/kafka/groups/Deadline';
-import { waitFor } from '../../../../support/waitFor';
+import { Deadline } from '../../../../lib/testing/util/Deadline';
+import { waitFor } from '../../../support/waitFor';
 
 /** Blocks this process. */
 function block(ms: number): void {

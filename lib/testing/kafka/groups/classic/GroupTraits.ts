@@ -1,4 +1,4 @@
-import type { Generation } from '../protocol/Generation';
+import type { Generation } from '../../protocol/Generation';
 
 /** How the group coordinators of Kafka's releases differ. */
 export interface GroupTraits {

@@ -1,8 +1,8 @@
-import type { RandomNumbers } from '../../util/RandomNumbers';
-import { NOT_COORDINATOR, REBALANCE_IN_PROGRESS, UNKNOWN_MEMBER_ID } from '../protocol/errorCodes';
-import { Deadline, JoinWait } from './Deadline';
+import type { RandomNumbers } from '../../../util/RandomNumbers';
+import { NOT_COORDINATOR, REBALANCE_IN_PROGRESS, UNKNOWN_MEMBER_ID } from '../../protocol/errorCodes';
+import { Deadline, JoinWait } from '../../../util/Deadline';
 import { GroupMember, NO_BYTES } from './GroupMember';
-import { store, type StoredGroup } from './groupSnapshots';
+import { store, type StoredGroup } from './storedGroup';
 import type { GroupTraits } from './GroupTraits';
 import { joined, refusedJoin, refusedSync, synced, type SyncResult } from './memberResults';
 import { electProtocol, Roster } from './Roster';

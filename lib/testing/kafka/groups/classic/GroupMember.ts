@@ -1,4 +1,4 @@
-import { Deadline } from './Deadline';
+import { Deadline } from '../../../util/Deadline';
 import type { JoinResult, SyncResult } from './memberResults';
 
 type Respond<T> = (result: T | null) => void;

@@ -2,7 +2,6 @@
  * How a group of the protocol of KIP-848 responds to classic members. There is no leader and nobody waits for the others:
  * a member's generation is its own epoch, and each JoinGroup is one step towards its target.
  */
-import { decodeSubscription } from '../../../../kafka/protocol/consumerProtocol';
 import {
   ILLEGAL_GENERATION,
   INCONSISTENT_GROUP_PROTOCOL,
@@ -11,16 +10,16 @@ import {
   REBALANCE_IN_PROGRESS,
   UNKNOWN_MEMBER_ID,
   UNKNOWN_SERVER_ERROR,
-} from '../../protocol/errorCodes';
-import type { GroupCoordinator } from '../GroupCoordinator';
-import type { JoinRequest } from '../GroupMember';
-import { type JoinResult, refusedJoin, refusedSync, type SyncResult } from '../memberResults';
-import type { MemberIdentity } from '../Roster';
-import { assignmentBytes, decodedOrNull } from './classicBytes';
-import type { ConsumerGroup } from './ConsumerGroup';
-import { ConsumerMember } from './ConsumerMember';
-import { partitionsNamed } from './Partitions';
-import { Refusal } from './Refusal';
+} from '../protocol/errorCodes';
+import type { GroupCoordinator } from './GroupCoordinator';
+import type { JoinRequest } from './classic/GroupMember';
+import { type JoinResult, refusedJoin, refusedSync, type SyncResult } from './classic/memberResults';
+import type { MemberIdentity } from './classic/Roster';
+import { assignmentBytes, subscriptionIn } from './consumer/classicBytes';
+import type { ConsumerGroup } from './consumer/ConsumerGroup';
+import { ConsumerMember } from './consumer/ConsumerMember';
+import { partitionsNamed } from './consumer/Partitions';
+import { Refusal } from './consumer/Refusal';
 
 interface GenerationRequest extends MemberIdentity {
   readonly generationId: number;
@@ -37,7 +36,7 @@ export function joinAsClassic(group: ConsumerGroup, body: JoinRequest, groups: G
   if (body.memberId === '' && body.mustKnowMemberId) return refused(MEMBER_ID_REQUIRED, id);
   const member = joiningMember(group, id, body);
   if (member instanceof Refusal) return refused(member.errorCode);
-  const subscription = decodedOrNull(decodeSubscription, first.metadata);
+  const subscription = subscriptionIn(first.metadata);
   if (subscription === null) return refused(UNKNOWN_SERVER_ERROR);
 
   const replacesNewProtocol =
@@ -48,7 +47,11 @@ export function joinAsClassic(group: ConsumerGroup, body: JoinRequest, groups: G
   member.clientHost = body.clientHost;
   member.rebalanceTimeoutMs = body.rebalanceTimeoutMs;
   member.classic = { sessionTimeoutMs: body.sessionTimeoutMs, protocols: [first, ...others] };
-  group.update(member, new Set(subscription.topics), partitionsNamed(subscription.owned, group.knownTopics));
+  group.update(
+    member,
+    new Set(subscription.topics),
+    partitionsNamed(subscription.ownedPartitions, group.knownTopics),
+  );
   member.deadlines.join.stop();
   group.removeAfter(member, 'sync', member.rebalanceTimeoutMs);
   if (replacesNewProtocol && group.shouldBeClassic) groups.downgrade(group);

@@ -1,4 +1,4 @@
-import { NONE } from '../protocol/errorCodes';
+import { NONE } from '../../protocol/errorCodes';
 import type { Group } from './Group';
 import { type GroupMember, NO_BYTES } from './GroupMember';
 import type { GroupTraits } from './GroupTraits';
