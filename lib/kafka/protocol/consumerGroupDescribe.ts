@@ -1,5 +1,6 @@
 import type { TopicPartition } from '../../common/types';
 import { STATIC_LEAVE_EPOCH } from './consumerGroupHeartbeat';
+import { ofOneGroup } from './describeGroups';
 import { field, struct } from './encoding/struct';
 import {
   array,
@@ -134,13 +135,5 @@ export function consumerGroupDescribeRequest(
 
 /** The same for one group. */
 export function describeConsumerGroupRequest(group: string): KafkaRequest<DescribedConsumerGroup> {
-  const request = consumerGroupDescribeRequest([group]);
-  return {
-    ...request,
-    read(reader) {
-      const [described] = request.read(reader);
-      if (described === undefined) throw reader.malformed('no group');
-      return described;
-    },
-  };
+  return ofOneGroup(consumerGroupDescribeRequest([group]));
 }

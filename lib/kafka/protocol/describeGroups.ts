@@ -99,7 +99,11 @@ export function describeGroupsRequest(groups: readonly string[]): KafkaRequest<r
 
 /** The same for one group. */
 export function describeGroupRequest(group: string): KafkaRequest<DescribedGroup> {
-  const request = describeGroupsRequest([group]);
+  return ofOneGroup(describeGroupsRequest([group]));
+}
+
+/** Turns a request that describes a list with one group into one that gives this group. */
+export function ofOneGroup<T>(request: KafkaRequest<readonly T[]>): KafkaRequest<T> {
   return {
     ...request,
     read(reader) {
