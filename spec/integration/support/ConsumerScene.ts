@@ -10,15 +10,14 @@ import {
 import type { KafkaRequest } from '../../../lib/kafka/protocol/wire';
 import { startKafka4, type Kafka4Cluster } from '../../support/cluster/startKafka4';
 import type { BrokerProperties } from '../../support/cluster/TestCluster';
-import { TestGroup } from '../../support/group/TestGroup';
+import type { TestGroup } from '../../support/group/TestGroup';
 import { sessionOf, type LocalMember } from '../../support/members/LocalMember';
 import { produceValues } from '../../support/produceValues';
-import { BrokerTaps } from '../../support/proxy/BrokerTaps';
 import type { ClientApiName } from '../../support/proxy/clientApis';
 import type { ChangedResponse, Fields, ResponseFields } from '../../support/proxy/kafkaFrames';
 import type { KafkaTap, Rewrite } from '../../support/proxy/KafkaTap';
 import { WAIT_LIMIT_MS } from '../../support/waitFor';
-import { CoordinatedScene, type SceneOptions } from './CoordinatedScene';
+import { CoordinatedScene, useTappedGroups, type SceneOptions } from './CoordinatedScene';
 
 export const HEARTBEAT = 'ConsumerGroupHeartbeat';
 export const LATEST = { 'auto.offset.reset': 'largest' } as const;
@@ -43,33 +42,11 @@ export function useKafka4(
   kafka: string,
   brokerProperties: BrokerProperties = QUICK_HEARTBEATS,
 ): (options?: SceneOptions) => Promise<ConsumerScene> {
-  const taps = new BrokerTaps(kafka, 'group-');
-  let cluster: Kafka4Cluster;
-  beforeAll(async () => {
-    cluster = await startKafka4({
-      kafka,
-      brokerProperties: async (broker) => ({ ...brokerProperties, ...(await taps.advertise(broker)) }),
-    });
+  const newGroup = useTappedGroups(startKafka4, kafka, {
+    brokerProperties,
+    defaults: { 'group.protocol': 'consumer' },
   });
-  afterAll(async () => {
-    await cluster.stop();
-    await taps[Symbol.asyncDispose]();
-  });
-  return async ({ partitions = 4, load = true, properties } = {}) => {
-    const tap = taps.of(1);
-    const group = await TestGroup.on(cluster, {
-      membership: 'coordinator',
-      partitions,
-      load,
-      properties: {
-        'group.protocol': 'consumer',
-        'bootstrap.servers': tap.proxy.address,
-        'metadata.max.age.ms': 300_000, // the regular check would hide a missing rebalance
-        ...properties,
-      },
-    });
-    return new ConsumerScene(group, tap);
-  };
+  return async (options) => new ConsumerScene(...(await newGroup(options)));
 }
 
 /** A group whose members have `group.protocol=consumer`, by default under load. */

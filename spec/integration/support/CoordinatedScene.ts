@@ -2,9 +2,10 @@ import type { ConnectorConfig, ConsumerRebalanceListener, TopicPartition } from 
 import { decodeAssignment, decodeSubscription } from '../../../lib/kafka/protocol/consumerProtocol';
 import { LEAVE_GROUP } from '../../../lib/kafka/protocol/groupRequests';
 import { partitionOf } from '../../support/checker/deliveries';
+import type { BrokerAddress } from '../../support/cluster/clusterFiles';
 import { startCluster } from '../../support/cluster/startCluster';
-import type { TestCluster } from '../../support/cluster/TestCluster';
-import { TestGroup, type JoinOptions } from '../../support/group/TestGroup';
+import type { BrokerProperties } from '../../support/cluster/TestCluster';
+import { TestGroup, type Cluster, type JoinOptions } from '../../support/group/TestGroup';
 import { LocalMember } from '../../support/members/LocalMember';
 import { BrokerConnection } from '../../support/produce/BrokerConnection';
 import { ByteWriter } from '../../support/produce/bytes';
@@ -43,12 +44,31 @@ export interface HeldRebalance {
 
 /** Starts a broker behind a tap for the tests of a file or a describe block. Returns a function that makes scenes on it. */
 export function useCoordinator(kafka: string): (options?: SceneOptions) => Promise<CoordinatedScene> {
+  const newGroup = useTappedGroups(startCluster, kafka, {
+    brokerProperties: BROKER_PROPERTIES,
+    defaults: { ...COOPERATIVE, 'heartbeat.interval.ms': 50 },
+  });
+  return async (options) => new CoordinatedScene(...(await newGroup(options)));
+}
+
+/** The same with any kind of cluster. The function makes a group whose members have these defaults. */
+export function useTappedGroups<C extends Cluster & { stop(): Promise<unknown> }>(
+  start: (options: {
+    readonly kafka: string;
+    readonly brokerProperties: (broker: BrokerAddress) => Promise<BrokerProperties>;
+  }) => Promise<C>,
+  kafka: string,
+  {
+    brokerProperties,
+    defaults,
+  }: { readonly brokerProperties: BrokerProperties; readonly defaults: Partial<ConnectorConfig> },
+): (options?: SceneOptions) => Promise<[TestGroup<C>, KafkaTap]> {
   const taps = new BrokerTaps(kafka, 'group-');
-  let cluster: TestCluster;
+  let cluster: C;
   beforeAll(async () => {
-    cluster = await startCluster({
+    cluster = await start({
       kafka,
-      brokerProperties: async (broker) => ({ ...BROKER_PROPERTIES, ...(await taps.advertise(broker)) }),
+      brokerProperties: async (broker) => ({ ...brokerProperties, ...(await taps.advertise(broker)) }),
     });
   });
   afterAll(async () => {
@@ -62,14 +82,13 @@ export function useCoordinator(kafka: string): (options?: SceneOptions) => Promi
       partitions,
       load,
       properties: {
-        ...COOPERATIVE,
+        ...defaults,
         'bootstrap.servers': tap.proxy.address,
-        'heartbeat.interval.ms': 50,
         'metadata.max.age.ms': 300_000, // the regular check would hide a missing rebalance
         ...properties,
       },
     });
-    return new CoordinatedScene(group, tap);
+    return [group, tap];
   };
 }
 
