@@ -10,6 +10,7 @@ import {
 import { startScene, type Scene } from '../support/scene';
 
 const MAX_BESIDES_FETCHER = 3;
+const OF_FETCHERS = new Set<string | undefined>(['ListOffsets', 'OffsetForLeaderEpoch', 'Fetch']);
 const OFTEN = { 'metadata.max.age.ms': 1_000, 'auto.commit.interval.ms': 50 };
 /** A request that waits behind a held one then waits for longer than the spec. */
 const PATIENT = { ...OFTEN, 'socket.timeout.ms': 600_000 };
@@ -70,7 +71,7 @@ describe.each(BOTH_MEMBERSHIPS)('a member of a %s group', (kind) => {
     expect(before[0]).toBeLessThanOrEqual(MAX_BESIDES_FETCHER + 1);
   });
 
-  it.concurrent('opens no connection to a broker for a rebalance', async () => {
+  it.concurrent('keeps all connections but the fetcher’s through rebalances', async () => {
     await using scene = await startScene({ topics: { t: 4 } });
     const member = await joinAs(scene.group, kind, 'g');
     const tap = scene.taps.of(1);
@@ -82,9 +83,10 @@ describe.each(BOTH_MEMBERSHIPS)('a member of a %s group', (kind) => {
     }
     scene.cluster.produce('t', ['last']);
     await untilValue([member], 'last');
-    // Each connection starts with one ApiVersions. A fetcher's is closed if its fetch was pending.
-    const opened = tap.requests('ApiVersions', 'member0').length;
-    expect(opened - tap.fetchersOf('member0', 'all').length).toBeLessThanOrEqual(MAX_BESIDES_FETCHER);
+    // A rebalance closes a fetcher's connection if a request is pending, also before its first fetch.
+    const others = tap.workOf('member0').filter((apis) => apis.some((api) => !OF_FETCHERS.has(api)));
+    expect(others).toHaveLength(kind === 'coordinator' ? MAX_BESIDES_FETCHER : 1);
+    expect(tap.openOf('member0')).toBeLessThanOrEqual(others.length + 1);
   });
 });
 

@@ -1,6 +1,7 @@
 import { once } from 'node:events';
 import { connect } from 'node:net';
 
+import { groupBy } from '../../../lib/common/groupBy';
 import { resetSocket } from '../../../lib/testing/network/resetSocket';
 import { HOST, type ServerAddress } from '../cluster/clusterFiles';
 import { CLIENT_APIS, type ClientApiName } from './clientApis';
@@ -122,6 +123,13 @@ export class KafkaTap implements AsyncDisposable {
     }
     const { compare } = new Intl.Collator('en', { numeric: true });
     return Array.from(fetched.values(), (partitions) => [...partitions].sort(compare).join(' ')).sort();
+  }
+
+  /** For each connection that this client has opened: its requests after the first two, which check the broker. */
+  workOf(clientId: string): KafkaRequest['api'][][] {
+    const own = this.#seen.filter(({ request }) => request.header.clientId === clientId);
+    const connections = groupBy(own, ({ link }) => link).values();
+    return Array.from(connections, (seen) => seen.slice(2).map(({ request }) => request.api));
   }
 
   /** The number of open connections of this client. */
