@@ -101,20 +101,25 @@ export class NewPartitions {
     userData: ReadonlyMap<string, Buffer>,
     existing: ReadonlyMap<string, readonly number[]>,
   ): Promise<ReadonlyMap<string, Buffer>> {
-    const members = [...userData].flatMap(([memberId, bytes]) => {
-      const report = decodeReport(bytes);
-      return report === null ? [] : [{ memberId, ...report }];
+    // The group waits, and may be large. Most of its members send the same report.
+    const alike = groupBy(userData, ([, bytes]) => bytes.toString('latin1')).values();
+    const reports = [...alike].flatMap((members) => {
+      const report = decodeReport(members[0][1]);
+      return report === null ? [] : [{ memberIds: members.map(([memberId]) => memberId), ...report }];
     });
-    const merged = await this.#merge(members);
+    const merged = await this.#merge(reports);
     const disagrees = ({ known }: PartitionReport, at: TopicPartition): boolean =>
       known.has(at.topic) && isNew(at, known) !== isNew(at, merged.known);
     const disputed = await this.#withoutOffset(
-      [...existing]
-        .flatMap(([topic, ids]) => ids.map((partition) => ({ topic, partition })))
-        .filter((at) => members.some((member) => disagrees(member, at))),
+      [...existing].flatMap(([topic, ids]) => {
+        const counts = [merged, ...reports].flatMap(({ known }) => known.get(topic) ?? []);
+        const [from, to] = [Math.min(...counts), Math.max(...counts)];
+        return ids.filter((id) => id >= from && id < to).map((partition) => ({ topic, partition }));
+      }),
     );
-    const outdated = members.filter((member) => disputed.some((at) => disagrees(member, at)));
-    return new Map(outdated.map(({ memberId }) => [memberId, encodeReport(merged)]));
+    const outdated = reports.filter((report) => disputed.some((at) => disagrees(report, at)));
+    const correction = encodeReport(merged);
+    return new Map(outdated.flatMap(({ memberIds }) => memberIds.map((id) => [id, correction])));
   }
 
   /** As a static leader that has restarted: partitions that it had not assigned were added while it was away. */
