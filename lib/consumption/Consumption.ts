@@ -166,6 +166,7 @@ export class Consumption {
   async stop(partitions: Iterable<TopicPartition>): Promise<void> {
     const stopping = new Set(this.#partitions.among(partitions));
     const isStopped = this.#halt(stopping);
+    if (isStopped !== ALL && stopping.size === 0) return;
     if (isStopped === ALL) {
       await this.#fetchers?.stop();
       this.#fetchers = null;
@@ -420,6 +421,7 @@ export class Consumption {
       return ALL;
     }
     const isStopped: Selection = (info) => stopping.has(info);
+    if (stopping.size === 0) return isStopped;
     this.#fetchers?.remove(stopping);
     this.streams.stop(isStopped);
     if (this.#running !== null && this.#fetchers !== null)

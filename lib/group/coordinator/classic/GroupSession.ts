@@ -25,8 +25,11 @@ const LEAVE_LIMIT_MS = 3_000;
 const HEARTBEAT_RETRY_MS = 500;
 /** With fewer heartbeats per rebalance timeout, a whole rebalance could pass between two of them, so the lease would end. */
 const MIN_HEARTBEATS = 3;
-/** Withheld partitions are unread until all members have heard of the second round. So the pauses start at this. */
-const HURRIED_PAUSE_MS = 20;
+/**
+ * Withheld partitions are unread until all members have heard of the second round. So the pauses start at this. With less,
+ * the heartbeats of a whole group would compete with the commits and offset look-ups of the partitions that move.
+ */
+const HURRIED_PAUSE_MS = 60;
 /** Older coordinators are asked for the state of the group only when this part of the lease has passed. */
 const CONFIRM_AFTER = 1 / 4;
 
