@@ -35,6 +35,9 @@ describe.each(KAFKA_4)('on Kafka %s, a member with the consumer protocol', (kafk
     const member = await scene.join();
     await group.settle();
     expect(member.eventsOf('session:connected')).toMatchObject([{ timeoutMs: SHORT_SESSION_MS }]);
+    expect(member.logged.warnings).toContainEqual(
+      withKeywords(`session.timeout.ms has no effect … ${SHORT_SESSION_MS}`),
+    );
     const heal = scene.dropHeartbeats(member);
     const other = await scene.join();
     await group.settle(other);
