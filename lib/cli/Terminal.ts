@@ -4,6 +4,7 @@ import type { Progress } from '../admin/types';
 import { messageLine } from '../common/consoleLogger';
 import { silentLogger, type Logger } from '../common/logger';
 import { printable } from '../common/printable';
+import { withOptionNames } from './optionSettings';
 import { wrapped } from './textWidth';
 
 type Output = Writable & { readonly isTTY?: boolean; readonly columns?: number };
@@ -24,8 +25,8 @@ const MAX_NOTES = 20;
 export class Terminal {
   readonly logger: Logger = {
     ...silentLogger,
-    warn: (message, fields) => this.note(`Warning: ${messageLine(message, fields)}`),
-    error: (message, fields) => this.note(`Error: ${messageLine(message, fields)}`),
+    warn: (message, fields) => this.noteProblem(`Warning: ${messageLine(message, fields)}`),
+    error: (message, fields) => this.noteProblem(`Error: ${messageLine(message, fields)}`),
   };
   /** Node opens standard input when it is first used. */
   readonly #streams: Pick<Streams, 'stdin'>;
@@ -87,8 +88,13 @@ export class Terminal {
     this.#stderr.write(`${wrapped(printable(line), widthOf(this.#stderr)).join('\n')}\n`);
   }
 
+  /** For the library's errors and warnings, which name settings. */
+  noteProblem(line: string): void {
+    this.note(withOptionNames(line));
+  }
+
   noteErrors(errors: readonly string[], fullList = '--json'): void {
-    for (const error of errors.slice(0, MAX_NOTES)) this.note(`Error: ${error}`);
+    for (const error of errors.slice(0, MAX_NOTES)) this.noteProblem(`Error: ${error}`);
     if (errors.length > MAX_NOTES)
       this.note(`... and ${errors.length - MAX_NOTES} more; ${fullList} lists all.`);
   }

@@ -16,6 +16,7 @@ import { deleteGroup, exportOffsets, importOffsets, resetOffsets } from './comma
 import { verify } from './commands/verify';
 import { commandHelp, generalHelp } from './help';
 import { COMMON_OPTIONS, parseCommandLine, usageError, type Values } from './options';
+import { OPTION_SETTINGS } from './optionSettings';
 import { wholeNumber } from './optionValues';
 import { Terminal, type Streams } from './Terminal';
 
@@ -43,13 +44,6 @@ const JVM_COMMANDS = new Map([
   ['--delete', 'delete-group'],
 ]);
 
-/** The settings that options stand for. They take precedence over the file. */
-const SETTINGS = [
-  ['zookeeper', 'zookeeper.connect'],
-  ['bootstrap-server', 'bootstrap.servers'],
-  ['offsets-storage', 'offsets.storage'],
-] as const;
-
 /** Runs `zkconsumer`, and resolves with its exit code. */
 export async function runCommandLine(
   args: readonly string[],
@@ -64,11 +58,11 @@ export async function runCommandLine(
     if (errorCode(error) === 'EPIPE') return EXIT.ok;
     if (signal.aborted && error === signal.reason) return EXIT.interrupted;
     if (ConnectorError.is(error) && error.code === 'CONFIG_INVALID') {
-      for (const line of `Error: ${error.message}`.split('\n')) terminal.note(line);
+      for (const line of `Error: ${error.message}`.split('\n')) terminal.noteProblem(line);
       terminal.note('--help explains the options.');
       return EXIT.usage;
     }
-    terminal.note(`Error: ${errorText(error)}${ConnectorError.is(error) ? ` [${error.code}]` : ''}`);
+    terminal.noteProblem(`Error: ${errorText(error)}${ConnectorError.is(error) ? ` [${error.code}]` : ''}`);
     return EXIT.failed;
   } finally {
     terminal.endProgress();
@@ -133,7 +127,7 @@ async function settingsOf(values: Values): Promise<Invocation['settings']> {
   const settings: Record<string, unknown> = {
     ...(file !== undefined && (await loadConsumerProperties(file))),
   };
-  for (const [option, setting] of SETTINGS) settings[setting] = values[option] ?? settings[setting];
+  for (const [option, setting] of OPTION_SETTINGS) settings[setting] = values[option] ?? settings[setting];
   if (settings['zookeeper.connect'] === undefined && settings['bootstrap.servers'] === undefined) {
     throw usageError(
       'The cluster is missing: give --zookeeper zk1:2181/kafka, --bootstrap-server kafka1:9092, or both',

@@ -1,8 +1,9 @@
 import { worstFirst } from '../../admin/describe';
 import type { Survey } from '../../admin/survey';
 import { ConnectorError } from '../../common/errors';
+import { withOptionNames } from '../optionSettings';
 import { spanAt } from './Curve';
-import { axisOf, MAX_ERRORS, TrackedGroup, type Round } from './TrackedGroup';
+import { axisOf, shownErrors, TrackedGroup, type Round } from './TrackedGroup';
 import type { Events, GroupRow, GroupsView, Status } from './views';
 
 const CHART_POINTS = 360;
@@ -24,7 +25,7 @@ export class Board {
 
   update(result: Survey | ConnectorError): void {
     if (ConnectorError.is(result)) {
-      this.#failure = result.message;
+      this.#failure = withOptionNames(result.message);
       for (const group of this.#groups.values()) group.interrupt();
       return;
     }
@@ -51,7 +52,7 @@ export class Board {
       nowMs: Date.now(),
       readAtMs: survey?.atMs ?? null,
       failure: this.#failure,
-      errors: survey?.errors.slice(0, MAX_ERRORS) ?? [],
+      errors: shownErrors(survey?.errors ?? []),
     };
   }
 

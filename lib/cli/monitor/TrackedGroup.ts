@@ -3,12 +3,13 @@ import type { GroupDescription, GroupSummary, PartitionDescription, PartitionMar
 import { groupBy } from '../../common/groupBy';
 import { keyOf } from '../../common/partitionNames';
 import { consumerOfThread } from '../../group/consumerId';
+import { withOptionNames } from '../optionSettings';
 import { Curve, HISTORY_MS, type Span } from './Curve';
 import { OwnerLog } from './OwnerLog';
 import { Pace } from './Pace';
 import { sparklineOf, type GroupRow, type GroupView, type PartitionRow, type TimeAxis } from './views';
 
-export const MAX_ERRORS = 20;
+const MAX_ERRORS = 20;
 const MAX_FINDINGS = 100;
 
 /** A round that has brought figures. */
@@ -49,7 +50,7 @@ export class TrackedGroup {
     const { atMs, unlisted, errors } = round.survey;
     if (this.#dependsOn(report?.silent ?? unlisted) && atMs - this.#readAtMs < HISTORY_MS) {
       const own = report?.description.errors ?? [];
-      this.#staleness = (own.length > 0 ? own : errors).slice(0, MAX_ERRORS);
+      this.#staleness = shownErrors(own.length > 0 ? own : errors);
     } else if (report === undefined) {
       return false;
     } else {
@@ -119,7 +120,7 @@ export class TrackedGroup {
       assignor: verification.assignor,
       findings: verification.findings.slice(0, MAX_FINDINGS),
       store: storeOf(description),
-      errors: this.#staleness ?? errors.slice(0, MAX_ERRORS),
+      errors: this.#staleness ?? shownErrors(errors),
     };
   }
 
@@ -150,6 +151,10 @@ export class TrackedGroup {
 
 export function axisOf({ endMs, stepMs }: Span): TimeAxis {
   return { endMs, stepMs };
+}
+
+export function shownErrors(errors: readonly string[]): string[] {
+  return errors.slice(0, MAX_ERRORS).map(withOptionNames);
 }
 
 /** Members that come into sight have not joined, and those that go out of sight have not left. */
@@ -184,7 +189,7 @@ function partitionRow(
     row.stillSeconds,
     row.store,
     row.marks,
-    row.error,
+    row.error === null ? null : withOptionNames(row.error),
     sparklineOf(curve?.lags ?? []),
   ];
 }

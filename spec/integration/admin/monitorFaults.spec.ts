@@ -93,6 +93,14 @@ it('starts without the cluster, and later says how old its figures are', async (
   expect(await monitor.command.stop()).toBe(0);
 });
 
+it('names the option to correct, on the terminal and on the page', async () => {
+  const advice = containing('of zookeeper.connect (--zookeeper) does not exist');
+  await using monitor = await RunningMonitor.start(`--zookeeper ${cluster.zookeeperConnect}/nothing`);
+  using page = await monitor.events();
+  expect((await page.until('status', ({ failure }) => failure !== null)).failure).toEqual(advice);
+  expect(monitor.command.stderr).toEqual(advice);
+});
+
 it('forgets a deleted group, and does not take a deleted topic for an outage', async () => {
   await using monitor = await start('--interval 0.1');
   using page = await monitor.events();
@@ -140,13 +148,13 @@ it('keeps names as they are, in the API, the events and the metrics', async () =
 });
 
 it('does not ask the cluster for pages, the API or the metrics', async () => {
-  await using monitor = await start('--interval 600');
+  await using monitor = await start('--interval 900');
   const first = await monitor.request('/api/groups');
   cluster.network.refuse();
   for (const group of [undefined, 'in-kafka', 'in-zookeeper']) {
     using page = await monitor.events(group);
     await page.until(group === undefined ? 'groups' : 'group');
-    expect(await page.until('status')).toMatchObject({ failure: null, errors: [], intervalMs: 600_000 });
+    expect(await page.until('status')).toMatchObject({ failure: null, errors: [], intervalMs: 900_000 });
   }
   expect(await monitor.json('/api/groups/in-kafka')).toMatchObject({ lag: 1, errors: [] });
   expect((await monitor.request('/metrics')).body).toContain('\nzkconsumer_errors 0\n');

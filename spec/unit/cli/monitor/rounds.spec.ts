@@ -260,6 +260,15 @@ describe('the changes of owners', () => {
   });
 });
 
+it('names options in the errors of a round, a group and a partition', () => {
+  const [error, shown] = ['set bootstrap.servers', 'set bootstrap.servers (--bootstrap-server)'];
+  round([report({ errors: [error], partitions: [row(0, { error })] })], INTERVAL_MS, { errors: [error] });
+  expect([board.status().errors, view().errors]).toEqual([[shown], [shown]]);
+  expect(view().partitions[0]).toContain(shown);
+  round([], INTERVAL_MS, { unlisted: ['zookeeper'], errors: [error] });
+  expect(view().errors).toEqual([shown]);
+});
+
 it('notes an error once while it lasts, although its times and its order vary', () => {
   const stderr = new PassThrough({ encoding: 'utf8' });
   const notes = new ErrorNotes(new Terminal({ stdin: new PassThrough(), stdout: new PassThrough(), stderr }));
