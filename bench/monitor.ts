@@ -96,7 +96,7 @@ async function measure(browser: Browser, { title, query, groups }: (typeof SCENE
   const update = spreadOf(await measureUpdates(page, (round) => monitor.show(round % 2 === 0 ? even : odd)));
   await page.close();
   const paint = spreadOf(paints);
-  const isMet = paint.median <= PAINT_LIMIT_MS && update.median < UPDATE_LIMIT_MS;
+  const isMet = paint.max <= PAINT_LIMIT_MS && update.max < UPDATE_LIMIT_MS;
   if (!isMet) process.exitCode = 1;
   return `| ${title} | ${spreadText(paint)} | ${spreadText(update)} | ${isMet ? 'met' : 'missed'} |`;
 }
@@ -114,7 +114,7 @@ async function main(): Promise<void> {
     `- Update: the main thread's time in all tasks from before an event until it is painted, with parsing and layout, in ${UPDATES} updates with pauses of ${PAUSE_MS} ms.`,
     '  Each of them changes all figures and curves, and which rows come first.',
     '',
-    `The figures are the median and the range. The targets for the medians are ${PAINT_LIMIT_MS} ms and ${UPDATE_LIMIT_MS} ms.`,
+    `The figures are the median and the range. The targets hold for the slowest run: ${PAINT_LIMIT_MS} ms and ${UPDATE_LIMIT_MS} ms.`,
     '',
     '| View | First paint, ms | Update, ms | Targets |',
     '| - | - | - | - |',

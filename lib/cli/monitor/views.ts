@@ -14,7 +14,7 @@ export const EVENTS_PATH = '/events';
 /** The longest pause between two events `status`. A much longer one means that the connection is dead. */
 export const STATUS_INTERVAL_MS = 5_000;
 
-/** The data of each event, as JSON. A stream starts with `status`, followed by its view once the cluster was read. */
+/** The data of each event, as one line of JSON. A stream starts with `status`, followed by its view once the cluster was read. */
 export interface Events {
   readonly status: Status;
   readonly groups: GroupsView;

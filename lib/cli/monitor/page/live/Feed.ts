@@ -1,24 +1,22 @@
-import { EVENTS_PATH, STATUS_INTERVAL_MS, type Events } from '../../views';
+import { EVENTS_PATH, STATUS_INTERVAL_MS } from '../../views';
 import { queryOf, routeTo } from '../route';
+import { readEvents, type ServerEvent } from './readEvents';
 
 const SILENCE_MS = 3 * STATUS_INTERVAL_MS;
 const FIRST_PAUSE_MS = 500;
 const LONGEST_PAUSE_MS = 5_000;
-const EVENT_NAMES = ['status', 'groups', 'group'] as const;
 
 /** An event of the server, or the end of the connection. */
-export type FeedEvent =
-  | { [Name in keyof Events]: { readonly name: Name; readonly data: Events[Name] } }[keyof Events]
-  | { readonly name: 'lost' };
+export type FeedEvent = ServerEvent | { readonly name: 'lost' };
 
 type State =
   /** The timer ends a connection that has gone silent. */
-  | { readonly name: 'listening'; readonly source: EventSource; readonly timer: number }
+  | { readonly name: 'listening'; readonly connection: AbortController; readonly timer: number }
   /** The timer starts the next attempt. */
   | { readonly name: 'waiting'; readonly timer: number }
   | { readonly name: 'closed' };
 
-/** The server's events for one view. It connects again by itself, also where an `EventSource` would give up. */
+/** The server's events for one view. It connects again by itself, also after a refusal. */
 export class Feed {
   readonly group: string | null;
   readonly #onEvent: (event: FeedEvent) => void;
@@ -42,21 +40,25 @@ export class Feed {
     this.#close();
     // A browser allows six connections to a server, so hidden tabs must not hold one.
     if (document.hidden) return;
-    const source = new EventSource(`.${EVENTS_PATH}${queryOf(routeTo(this.group))}`);
-    source.addEventListener('error', () => this.#lose());
-    for (const name of EVENT_NAMES) {
-      source.addEventListener(name, ({ data }: MessageEvent<string>) => {
-        this.#pauseMs = FIRST_PAUSE_MS;
-        this.#listen(source);
-        this.#onEvent({ name, data: JSON.parse(data) as unknown } as FeedEvent);
-      });
-    }
-    this.#listen(source);
+    void this.#read(new AbortController());
   }
 
-  #listen(source: EventSource): void {
+  async #read(connection: AbortController): Promise<void> {
+    this.#listen(connection);
+    for await (const event of readEvents(
+      `.${EVENTS_PATH}${queryOf(routeTo(this.group))}`,
+      connection.signal,
+    )) {
+      this.#pauseMs = FIRST_PAUSE_MS;
+      this.#listen(connection);
+      this.#onEvent(event);
+    }
+    if (!connection.signal.aborted) this.#lose();
+  }
+
+  #listen(connection: AbortController): void {
     if (this.#state.name === 'listening') clearTimeout(this.#state.timer);
-    this.#state = { name: 'listening', source, timer: window.setTimeout(() => this.#lose(), SILENCE_MS) };
+    this.#state = { name: 'listening', connection, timer: window.setTimeout(() => this.#lose(), SILENCE_MS) };
   }
 
   #lose(): void {
@@ -67,7 +69,7 @@ export class Feed {
   }
 
   #close(): void {
-    if (this.#state.name === 'listening') this.#state.source.close();
+    if (this.#state.name === 'listening') this.#state.connection.abort();
     if (this.#state.name !== 'closed') clearTimeout(this.#state.timer);
     this.#state = { name: 'closed' };
   }
