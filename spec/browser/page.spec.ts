@@ -64,6 +64,23 @@ describe('the list', () => {
     await expectTexts(cells('catch-up'), ['Stalled', 'Keeping up']);
   });
 
+  it('keeps colors for health, so a stuck group is not stable in green', async () => {
+    const states = ['Stable', 'Rebalancing', 'Empty'] as const;
+    await open(states.map((state) => madeUpGroup(state, { stalled: [0], summary: { state } })));
+    const colorsOf = (selector: string): Promise<string[][]> =>
+      page.evaluate(`[...document.querySelectorAll('${selector}')].map((element) =>
+        [getComputedStyle(element).color, getComputedStyle(element, '::before').backgroundColor])`);
+    const [neutral] = await colorsOf('.detail');
+    expect(await colorsOf('.state')).toEqual([neutral, neutral, neutral]);
+  });
+
+  it('tells which topics count for the lag although no member subscribes to them', async () => {
+    await open([madeUpGroup('g', { summary: { unsubscribed: ['a', 'b'] } }), madeUpGroup('other')]);
+    const badges = page.locator('.badge');
+    expect(await textsOf(badges)).toEqual(['2 topics not subscribed']);
+    expect(await badges.getAttribute('title')).toBe('The lag includes a, b, which no member subscribes to.');
+  });
+
   it('is searched by group and topic, and the URL keeps the search', async () => {
     await open(exampleGroups());
     await page.getByRole('searchbox').fill('SHIP');
@@ -131,10 +148,51 @@ describe('a group', () => {
       await page.getByRole('searchbox').fill(search);
       await expectTexts(cells('owner'), ['m-13']);
     }
-    await page.getByRole('link', { name: 'm-1', exact: true }).click();
+    await region('Members').getByRole('link', { name: 'm-1', exact: true }).click();
     await expectTexts(cells('subject'), ['orders 0', 'orders 20', 'refunds 10']);
     await expectTexts(focused(), ['Partitions']);
     expect(query()).toBe('?group=g&search=m-1');
+  });
+
+  it('marks members that are away, and classic ones in a group of the new protocol', async () => {
+    const groupOf = (protocol: 'classic' | 'consumer'): GroupView => {
+      const view = madeUpGroup('g', { members: ['a', 'b', 'c'], summary: { protocol } });
+      const members = view.members.map((member, n) => ({
+        ...member,
+        protocol: n === 0 ? 'classic' : protocol,
+        isAway: n === 1,
+      }));
+      return { ...view, members };
+    };
+    const marks = page.locator('.member :is(h3, .badge)');
+    await open([groupOf('consumer')], '?group=g');
+    expect(await textsOf(marks)).toEqual(['a', 'classic', 'b', 'away', 'c']);
+    monitor.show([groupOf('classic')]);
+    await expectTexts(marks, ['a', 'b', 'away', 'c']);
+  });
+
+  it('shortens a long owner to one line, and gives all of it to the keyboard and to screen readers', async () => {
+    const id = 'billing-worker-3dfdb766-4dad-43ec-b1eb-d5ef1d0ade4b';
+    await page.setViewportSize({ width: 1280, height: 700 });
+    await open([madeUpGroup('g', { members: [id, 'short'] })], '?group=g');
+    const heightOf = async (name: string): Promise<number> =>
+      (await cells('owner').getByRole('link', { name, exact: true }).first().boundingBox())?.height ??
+      Number.NaN;
+    const isEndVisible = `(() => {
+      const link = document.querySelector('tbody .owner a');
+      return link.scrollWidth <= link.clientWidth;
+    })()`;
+    const lineHeight = await heightOf('short');
+    expect(await heightOf(id)).toBeCloseTo(lineHeight);
+    expect(await page.evaluate(isEndVisible)).toBe(true);
+
+    await page.keyboard.type('/');
+    await page.keyboard.press('Tab');
+    expect(await textsOf(focused())).toEqual([id]);
+    expect(await heightOf(id)).toBeGreaterThan(lineHeight);
+    await page.keyboard.press('Enter');
+    await expectTexts(cells('subject'), ['orders 0', 'orders 2']);
+    expect(await page.getByRole('searchbox').inputValue()).toBe(id);
   });
 });
 
@@ -180,7 +238,7 @@ describe('the keyboard', () => {
 
   it('keeps the focus on a member that changes its place', async () => {
     await open([madeUpGroup('g', { members: ['a', 'b', 'c'] })], '?group=g');
-    await page.getByRole('link', { name: 'c', exact: true }).focus();
+    await region('Members').getByRole('link', { name: 'c', exact: true }).focus();
     monitor.show([madeUpGroup('g', { members: ['c', 'b', 'a'] })]);
     await expectTexts(page.locator('.member h3'), ['c', 'b', 'a']);
     expect(await textsOf(focused())).toEqual(['c']);
@@ -242,7 +300,7 @@ describe('the connection', () => {
     await expectTexts(freshness(), ['Live']);
   });
 
-  it('is tried again after a refusal, at which browsers give up', async () => {
+  it('is tried again after a refusal', async () => {
     await page.route('**/events', (route) => route.fulfill({ status: 503 }));
     monitor.show(groupsOf(['g']));
     await page.goto(monitor.url);
@@ -250,6 +308,18 @@ describe('the connection', () => {
     await page.unrouteAll();
     await expectTexts(groupLinks(), ['g']);
     expect(await textsOf(freshness())).toEqual(['Live']);
+  });
+
+  it('brings a view that comes in many pieces, with characters of several bytes', async () => {
+    const error = '€'.repeat(1_000_000);
+    await open([madeUpGroup('g', { errors: [error] })], '?group=g');
+    expect((await page.locator('.notice li').textContent()) === error).toBe(true);
+  });
+
+  it('works if the URL of the page has a password', async () => {
+    monitor.show(groupsOf(['g']));
+    await page.goto(monitor.url.replace('//', '//me:sesame@'));
+    await expectTexts(groupLinks(), ['g']);
   });
 
   it('is closed while the tab is hidden', async () => {

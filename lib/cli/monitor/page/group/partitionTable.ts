@@ -10,7 +10,7 @@ import { table, type Column } from '../parts/table';
 import { badge, emptyState, name, unit } from '../parts/text';
 import { urlOf, withSearch, type Route } from '../route';
 import { STORES } from './facts';
-import { memberName } from './memberName';
+import { shrinkingMemberName } from './memberName';
 import { searchPartitions, type Partition } from './partitions';
 
 const BADGES: Readonly<Record<PartitionMark, (partition: Partition) => Markup>> = {
@@ -37,18 +37,18 @@ export function partitionTable(view: GroupView, partitions: readonly Partition[]
     'partitions',
     'Partitions',
     searchBox('Search by topic, number or owner', route.search, found.length, partitions.length, 'partition'),
-    found.length === 0 ? nothing(partitions, route) : table('partitions', columnsOf(view), items),
+    found.length === 0 ? nothing(partitions, route) : table('partitions', columnsOf(view, route), items),
     pager,
   );
 }
 
-function columnsOf({ summary, axis }: GroupView): Column<Partition>[] {
+function columnsOf({ summary, axis }: GroupView, route: Route): Column<Partition>[] {
   return [
     { title: 'Partition', classes: 'subject', cell: subject },
     {
       title: 'Owner',
       classes: 'owner',
-      cell: ({ owner }) => [unit('Owner: '), owner === null ? UNKNOWN : memberName(owner, summary.group)],
+      cell: (partition) => [unit('Owner: '), ownerLink(partition, summary.group, route)],
     },
     { title: 'Offset', classes: 'offset.number', cell: ({ offset }) => [unit('Offset '), count(offset)] },
     { title: 'Log end', classes: 'log-end.number', cell: ({ logEnd }) => [count(logEnd)] },
@@ -76,6 +76,14 @@ function subject(partition: Partition): Child[] {
     ),
     partition.error === null ? null : h('div.detail', {}, partition.error),
   ];
+}
+
+/** It leads to all partitions of the owner. With the focus, it shows the whole id. */
+function ownerLink({ owner, member }: Partition, group: string, route: Route): Child {
+  if (owner === null) return UNKNOWN;
+  const href = urlOf(withSearch(route, member ?? owner), 'partitions');
+  // Screen readers would take the two parts of the name for two words.
+  return h('a', { href, 'aria-label': owner }, shrinkingMemberName(owner, group));
 }
 
 function nothing(partitions: readonly Partition[], route: Route): Markup {

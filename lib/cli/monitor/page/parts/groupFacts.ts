@@ -11,15 +11,9 @@ export const KINDS: Readonly<Record<GroupRow['kind'], string>> = {
   both: 'ZooKeeper and coordinator',
 };
 
-const STATE_TONES: Readonly<Record<GroupRow['state'], Tone>> = {
-  Stable: 'good',
-  Rebalancing: 'warning',
-  Empty: 'plain',
-  Unknown: 'plain',
-};
-
+/** Without a color, which would stand for health: a stable group can be stuck. */
 export function state(group: GroupRow): Markup {
-  return h('span.state', { 'data-tone': STATE_TONES[group.state] }, group.state);
+  return h('span.state', {}, group.state);
 }
 
 export function lagText({ lag, isLagComplete }: GroupRow): string {
