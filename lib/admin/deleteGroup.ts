@@ -20,12 +20,12 @@ export async function deleteGroup(access: ClusterAccess, group: string): Promise
   if (stores.length === 0)
     throw new ConnectorError(
       'GROUP_NOT_FOUND',
-      `group ${excerpt(group)} has nothing in the store that offsets.storage names`,
+      `group ${excerpt(group)} has nothing in the store that offsets.storage (--offsets-storage) names`,
     );
   const kept = STORES.find((store) => record[store] !== null && !stores.includes(store));
   if (kept !== undefined)
     access.logger.warn(
-      `the group's data in ${kept} is not deleted, because offsets.storage names the other store`,
+      `the group's data in ${kept} is not deleted, because offsets.storage (--offsets-storage) names the other store`,
     );
   progressOf(access, 'deleting the group', 0);
   if (kafka !== null && stores.includes('kafka')) await deleteInKafka(access, group, kafka);

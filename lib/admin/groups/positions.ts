@@ -31,7 +31,9 @@ export function storeOf(record: GroupRecord, storage: OffsetsStorage | null): St
 export function warnOfIgnoredStorage({ storage, logger }: ClusterAccess, record: GroupRecord): void {
   const store = storeOf(record, storage);
   if (storage !== null && store !== storage)
-    logger.warn(`offsets.storage is ignored: the group's migration has made ${store} the valid store`);
+    logger.warn(
+      `offsets.storage (--offsets-storage) is ignored: the group's migration has made ${store} the valid store`,
+    );
 }
 
 /** The committed offsets of a group, by {@link keyOf}. */

@@ -78,7 +78,7 @@ describe('after the switch', () => {
     expect(await group.run('export-offsets --offsets-storage zookeeper')).toEqual({
       code: 0,
       stdout: 't,0,5\nt,1,5\n',
-      stderr: containing('offsets.storage is ignored'),
+      stderr: containing('offsets.storage (--offsets-storage) is ignored'),
     });
     // Where Kafka has none, the copy counts.
     await group.run('delete-group --offsets-storage kafka');
