@@ -236,6 +236,19 @@ describe('the keyboard', () => {
     expect(query()).toBe('?search=group');
   });
 
+  it('stays on the owner of the same partition when another one becomes the worst', async () => {
+    const group = madeUpGroup('g', { topics: { t: 2 }, members: ['a', 'b'], lagOf: (_, n) => 7 * n });
+    await open([madeUpGroup('g', { topics: { t: 2 }, members: ['a', 'b'] })], '?group=g');
+    await page.keyboard.type('/');
+    await page.keyboard.press('Tab');
+    monitor.show([group]);
+    await expectTexts(cells('lag'), ['0', '7']);
+    expect(await textsOf(focused())).toEqual(['a']);
+
+    await page.keyboard.type('/t');
+    await expectTexts(cells('subject'), ['t 1', 't 0']);
+  });
+
   it('keeps the focus on a member that changes its place', async () => {
     await open([madeUpGroup('g', { members: ['a', 'b', 'c'] })], '?group=g');
     await region('Members').getByRole('link', { name: 'c', exact: true }).focus();
@@ -308,6 +321,12 @@ describe('the connection', () => {
     await page.unrouteAll();
     await expectTexts(groupLinks(), ['g']);
     expect(await textsOf(freshness())).toEqual(['Live']);
+  });
+
+  it('that lacks the right password asks for a reload', async () => {
+    await page.route('**/events', (route) => route.fulfill({ status: 401 }));
+    await page.goto(monitor.url);
+    await expectTexts(page.locator('.notice'), [/does not accept the password. Reload the page/]);
   });
 
   it('brings a view that comes in many pieces, with characters of several bytes', async () => {

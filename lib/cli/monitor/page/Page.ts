@@ -1,13 +1,15 @@
+import type { GroupRow } from '../views';
 import { h, type Child } from './dom/markup';
 import { patch } from './dom/patch';
 import { groupTitle, groupView, missingGroup } from './group/groupView';
 import { LagChart } from './group/LagChart';
+import type { Partition } from './group/partitions';
 import { GROUPS_TITLE, groupsView } from './groups/groupsView';
-import { SteadyOrder } from './groups/SteadyOrder';
 import { Feed } from './live/Feed';
 import { Figures } from './live/Figures';
 import { header, warnings } from './live/header';
 import { Navigation } from './Navigation';
+import { SteadyOrder } from './parts/SteadyOrder';
 import { emptyState } from './parts/text';
 
 /** Shows the view that the URL names, with the latest figures. */
@@ -16,7 +18,8 @@ export class Page {
   readonly #content = document.createElement('div');
   readonly #navigation = new Navigation(() => this.#navigate());
   readonly #figures = new Figures();
-  readonly #order = new SteadyOrder();
+  readonly #groupOrder = new SteadyOrder<GroupRow>('groups', ({ group }) => group);
+  readonly #partitionOrder = new SteadyOrder<Partition>('partitions', (at) => `${at.topic}/${at.partition}`);
   readonly #chart = new LagChart();
   #feed = this.#follow();
 
@@ -67,20 +70,20 @@ export class Page {
     const { route } = this.#navigation;
     const { groups, group, status } = this.#figures;
     const nowMs = status?.nowMs ?? Date.now();
-    if (groups !== null) return groupsView(this.#order.arrange(groups.groups), groups.axis, route, nowMs);
+    if (groups !== null)
+      return groupsView(this.#groupOrder.arrange(groups.groups), groups.axis, route, nowMs);
     if (group === null) return this.#waiting();
     if (!group.exists) return missingGroup(route.group ?? '');
     this.#chart.show(group);
-    return groupView(group, route, nowMs, this.#chart);
+    return groupView(group, route, nowMs, { chart: this.#chart, order: this.#partitionOrder });
   }
 
   #waiting(): Child[] {
     const { group } = this.#navigation.route;
     const { condition } = this.#figures;
-    const text =
-      condition === 'lost' || condition === 'unreachable'
-        ? emptyState('No figures yet.', 'They will appear as soon as they can be read.')
-        : emptyState('Reading the cluster…', 'On a large cluster, this takes a few seconds.');
+    const text = ['lost', 'refused', 'unreachable'].includes(condition)
+      ? emptyState('No figures yet.', 'They will appear as soon as they can be read.')
+      : emptyState('Reading the cluster…', 'On a large cluster, this takes a few seconds.');
     return [
       group === null ? h('div.title', {}, h('div', {}, h('h1', {}, GROUPS_TITLE))) : groupTitle(group),
       h('div.panel.waiting', {}, text),

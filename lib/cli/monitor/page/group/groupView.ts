@@ -4,6 +4,7 @@ import { errorList } from '../parts/errorList';
 import { badges, state } from '../parts/groupFacts';
 import { section } from '../parts/section';
 import { spanText } from '../parts/sparkline';
+import type { SteadyOrder } from '../parts/SteadyOrder';
 import { emptyState, name } from '../parts/text';
 import { routeTo, urlOf, type List, type Route } from '../route';
 import { changes } from './changes';
@@ -11,10 +12,16 @@ import { keyFigures, setup } from './facts';
 import { findings } from './findings';
 import type { LagChart } from './LagChart';
 import { memberPicture } from './memberPicture';
-import { partitionsOf } from './partitions';
+import { partitionsOf, type Partition } from './partitions';
 import { partitionTable } from './partitionTable';
 
-export function groupView(view: GroupView, route: Route, nowMs: number, chart: LagChart): Child[] {
+/** What outlasts an update. */
+interface Lasting {
+  readonly chart: LagChart;
+  readonly order: SteadyOrder<Partition>;
+}
+
+export function groupView(view: GroupView, route: Route, nowMs: number, { chart, order }: Lasting): Child[] {
   const { summary, history } = view;
   const partitions = partitionsOf(view);
   const legend = h(
@@ -31,7 +38,7 @@ export function groupView(view: GroupView, route: Route, nowMs: number, chart: L
     h('div.pair', {}, section('lag', chartTitle, legend, chart.element), setup(view)),
     findings(view),
     memberPicture(view, partitions, route),
-    partitionTable(view, partitions, route),
+    partitionTable(view, order.arrange(partitions), route),
     changes(view, route, nowMs),
   ];
 }

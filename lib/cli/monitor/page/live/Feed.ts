@@ -6,8 +6,10 @@ const SILENCE_MS = 3 * STATUS_INTERVAL_MS;
 const FIRST_PAUSE_MS = 500;
 const LONGEST_PAUSE_MS = 5_000;
 
-/** An event of the server, or the end of the connection. */
-export type FeedEvent = ServerEvent | { readonly name: 'lost' };
+/** How a connection has ended. It is `refused` without the right password. */
+export type Ending = 'lost' | 'refused';
+
+export type FeedEvent = ServerEvent | { readonly name: Ending };
 
 type State =
   /** The timer ends a connection that has gone silent. */
@@ -45,27 +47,30 @@ export class Feed {
 
   async #read(connection: AbortController): Promise<void> {
     this.#listen(connection);
-    for await (const event of readEvents(
-      `.${EVENTS_PATH}${queryOf(routeTo(this.group))}`,
-      connection.signal,
-    )) {
+    const path = `.${EVENTS_PATH}${queryOf(routeTo(this.group))}`;
+    let ending: Ending = 'lost';
+    for await (const event of readEvents(path, connection.signal, () => (ending = 'refused'))) {
       this.#pauseMs = FIRST_PAUSE_MS;
       this.#listen(connection);
       this.#onEvent(event);
     }
-    if (!connection.signal.aborted) this.#lose();
+    if (!connection.signal.aborted) this.#lose(ending);
   }
 
   #listen(connection: AbortController): void {
     if (this.#state.name === 'listening') clearTimeout(this.#state.timer);
-    this.#state = { name: 'listening', connection, timer: window.setTimeout(() => this.#lose(), SILENCE_MS) };
+    this.#state = {
+      name: 'listening',
+      connection,
+      timer: window.setTimeout(() => this.#lose('lost'), SILENCE_MS),
+    };
   }
 
-  #lose(): void {
+  #lose(ending: Ending): void {
     this.#close();
     this.#state = { name: 'waiting', timer: window.setTimeout(() => this.#connect(), this.#pauseMs) };
     this.#pauseMs = Math.min(2 * this.#pauseMs, LONGEST_PAUSE_MS);
-    this.#onEvent({ name: 'lost' });
+    this.#onEvent({ name: ending });
   }
 
   #close(): void {

@@ -1,22 +1,22 @@
 import type { Events, Status } from '../../views';
-import type { FeedEvent } from './Feed';
+import type { Ending, FeedEvent } from './Feed';
 
 /** A round may take this much longer than two intervals before the figures count as late. */
 const PATIENCE_MS = 15_000;
 
-export type Condition = 'connecting' | 'reading' | 'live' | 'late' | 'unreachable' | 'lost';
+export type Condition = 'connecting' | 'reading' | 'live' | 'late' | 'unreachable' | Ending;
 
 /** What the server has sent for the current view, and how old it is. */
 export class Figures {
   status: Status | null = null;
   groups: Events['groups'] | null = null;
   group: Events['group'] | null = null;
-  #isLost = false;
+  #ending: Ending | null = null;
   /** On the browser's clock, which may differ from the server's. */
   #readAtMs: number | null = null;
 
   take(event: FeedEvent): void {
-    this.#isLost = event.name === 'lost';
+    this.#ending = event.name === 'lost' || event.name === 'refused' ? event.name : null;
     if (event.name === 'groups') this.groups = event.data;
     if (event.name === 'group') this.group = event.data;
     if (event.name !== 'status') return;
@@ -40,7 +40,7 @@ export class Figures {
   }
 
   get condition(): Condition {
-    if (this.#isLost) return 'lost';
+    if (this.#ending !== null) return this.#ending;
     if (this.status === null) return 'connecting';
     if (this.status.failure !== null) return 'unreachable';
     if (this.status.readAtMs === null) return 'reading';

@@ -11,12 +11,14 @@ const LABELS: Readonly<Record<Condition, string>> = {
   late: 'Late',
   unreachable: 'No cluster',
   lost: 'Offline',
+  refused: 'Offline',
 };
 
 const WARNINGS: Readonly<Partial<Record<Condition, string>>> = {
   late: 'The figures are late.',
   unreachable: 'The cluster cannot be read.',
   lost: 'The connection to zkconsumer monitor is lost.',
+  refused: 'zkconsumer monitor does not accept the password.',
 };
 
 /** The bar at the top, which always says how old the figures are. */
@@ -47,7 +49,7 @@ export function warnings({ status, condition, ageMs, group }: Figures): Child[] 
           { 'data-tone': condition === 'late' ? 'warning' : 'bad' },
           // Only this part is read aloud, since the age changes every second.
           h('strong', { role: 'alert' }, warning),
-          `${age} The page recovers by itself.`,
+          `${age} ${condition === 'refused' ? 'Reload the page to enter it.' : 'The page recovers by itself.'}`,
           condition === 'unreachable' ? h('p.detail', {}, status?.failure ?? '') : null,
         ),
     // A group has its own errors.

@@ -2,6 +2,7 @@ import type { Events } from '../../views';
 
 const NAME_FIELD = 'event: ';
 const DATA_FIELD = 'data: ';
+const UNAUTHORIZED = 401;
 
 export type ServerEvent = {
   [Name in keyof Events]: { readonly name: Name; readonly data: Events[Name] };
@@ -11,10 +12,16 @@ export type ServerEvent = {
  * The events of one connection, until it ends for any reason. The server writes the data of each on one line.
  *
  * An `EventSource` would keep the main thread busy for much longer with the megabyte that a large group has.
+ *
+ * @param onRefused - called if the server does not accept the password
  */
-export async function* readEvents(path: string, signal: AbortSignal): AsyncGenerator<ServerEvent> {
+export async function* readEvents(
+  path: string,
+  signal: AbortSignal,
+  onRefused: () => void,
+): AsyncGenerator<ServerEvent> {
   let name = '';
-  for await (const line of readLines(path, signal)) {
+  for await (const line of readLines(path, signal, onRefused)) {
     if (signal.aborted) return;
     if (line.startsWith(NAME_FIELD)) name = line.slice(NAME_FIELD.length);
     if (line.startsWith(DATA_FIELD))
@@ -23,15 +30,16 @@ export async function* readEvents(path: string, signal: AbortSignal): AsyncGener
 }
 
 /** Leaves out a line that the end of the connection has cut off. */
-async function* readLines(path: string, signal: AbortSignal): AsyncGenerator<string> {
+async function* readLines(path: string, signal: AbortSignal, onRefused: () => void): AsyncGenerator<string> {
   // The page's own URL may have a password, which `fetch` refuses.
   const url = new URL(path, location.origin + location.pathname);
   try {
-    const { ok, body } = await fetch(url, {
+    const { ok, status, body } = await fetch(url, {
       signal,
       cache: 'no-store',
       headers: { Accept: 'text/event-stream' },
     });
+    if (status === UNAUTHORIZED) onRefused();
     if (!ok || body === null) return;
     const reader = body.pipeThrough(new TextDecoderStream()).getReader();
     let line = '';

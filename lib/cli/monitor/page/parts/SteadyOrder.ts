@@ -1,0 +1,42 @@
+import type { List } from '../route';
+
+/** How long after its last move the pointer may still be aiming at a row. */
+const AIMING_MS = 2_000;
+
+/** Keeps the rows of a table in their places while somebody aims at one, or walks through them with the keyboard. */
+export class SteadyOrder<Row> {
+  readonly #table: string;
+  readonly #keyOf: (row: Row) => string;
+  #shown: readonly Row[] = [];
+  #pointedAtMs = -Infinity;
+
+  constructor(list: List, keyOf: (row: Row) => string) {
+    this.#table = `table.${list}`;
+    this.#keyOf = keyOf;
+    document.addEventListener('pointermove', ({ target }) => {
+      if (target instanceof Element && target.closest(`${this.#table} tbody`) !== null)
+        this.#pointedAtMs = performance.now();
+    });
+  }
+
+  /** @param rows - the worst first */
+  arrange(rows: readonly Row[]): readonly Row[] {
+    const isInUse =
+      document.querySelector(`${this.#table} :focus-visible`) !== null ||
+      (document.querySelector(`${this.#table}:hover`) !== null &&
+        performance.now() - this.#pointedAtMs < AIMING_MS);
+    return (this.#shown = isInUse ? this.#asShown(rows) : rows);
+  }
+
+  /** New rows come last. */
+  #asShown(rows: readonly Row[]): Row[] {
+    const left = new Map(rows.map((row) => [this.#keyOf(row), row]));
+    const kept: Row[] = [];
+    for (const key of this.#shown.map(this.#keyOf)) {
+      const row = left.get(key);
+      if (row !== undefined) kept.push(row);
+      left.delete(key);
+    }
+    return [...kept, ...left.values()];
+  }
+}
