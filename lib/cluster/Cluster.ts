@@ -298,6 +298,7 @@ export class Cluster {
       }
       topic.createdBy ??= createdBy;
       topic.hasNewId = false;
+      topic.identity.isContested = false;
     }
     return nodes;
   }

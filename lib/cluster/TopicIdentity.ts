@@ -21,6 +21,8 @@ export class TopicIdentity {
   isRecreated: boolean;
   /** Whether another topic has taken its name, or its cluster was replaced. Its positions are never committed. */
   isGone = false;
+  /** Whether the only broker that describes it reports an id that is new to us. Until that is settled, nothing is committed. */
+  isContested = false;
   /** Whether it has shown a sign of a deletion since it was last confirmed. */
   isSuspect = false;
   /** Whether nobody has listed it for so long that it counts as deleted. It may still come back. */

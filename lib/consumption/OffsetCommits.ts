@@ -9,7 +9,13 @@ import { keyOf } from '../common/partitionNames';
 import { tracers } from '../common/tracing';
 import type { NextOffset } from '../common/types';
 import type { Context } from '../config/Context';
-import { identitiesOf, type NewPosition, type OffsetStore, type WriteOptions } from '../offsets/OffsetStore';
+import {
+  contested,
+  identitiesOf,
+  type NewPosition,
+  type OffsetStore,
+  type WriteOptions,
+} from '../offsets/OffsetStore';
 import type { PartitionTopicInfo } from '../stream/PartitionTopicInfo';
 
 /** A position to store. */
@@ -144,6 +150,12 @@ export class OffsetCommits {
       if (!isCurrent(one)) onIgnored?.('its topic was deleted and created again');
       else if (nextOffset !== info.storedOffset && !info.needsCommit(nextOffset))
         onIgnored?.(behind(info.storedOffset));
+    }
+    for (const one of owned) {
+      const { info, identity, nextOffset } = one;
+      if (!isCurrent(one) || identity?.isContested !== true) continue;
+      owned.delete(one);
+      if (info.needsCommit(nextOffset)) outcomes.set(info, contested(info));
     }
     const due = [...owned]
       .filter(isCurrent)

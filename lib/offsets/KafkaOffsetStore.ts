@@ -376,7 +376,7 @@ function givenUp(name: string, cause: unknown): ConnectorError {
 }
 
 function isObsolete({ identity, isLost }: Wanted): boolean {
-  return identity?.isGone === true || isLost?.() === true;
+  return identity?.isGone === true || identity?.isContested === true || isLost?.() === true;
 }
 
 /** The next try leaves them out. */

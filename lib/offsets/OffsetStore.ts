@@ -72,6 +72,14 @@ export function isPosition(
   return stored != null && !ConnectorError.is(stored);
 }
 
+/** Why nothing can be committed while a topic's identity is contested. */
+export function contested({ topic, partition }: TopicPartition): ConnectorError {
+  const text =
+    `nothing is committed for ${topic}/${partition} at the moment: one broker says that the topic was created again, ` +
+    'and no other has confirmed or denied that yet';
+  return new ConnectorError('BROKER_UNREACHABLE', text, { topic, partition });
+}
+
 /** The topics that these positions were read from, by name. */
 export function identitiesOf(
   positions: readonly Pick<NewPosition, 'topic' | 'identity'>[],

@@ -9,7 +9,13 @@ import { NO_EPOCH } from '../kafka/protocol/leaderEpoch';
 import { decodeOffset, encodeOffset } from '../zookeeper/offsetText';
 import { BROKER_TOPICS_PATH, topicPath, type GroupPaths } from '../zookeeper/paths';
 import type { ZookeeperSession } from '../zookeeper/ZookeeperSession';
-import type { NewPosition, OffsetStore, StoredPositions, WriteOptions } from './OffsetStore';
+import {
+  contested,
+  type NewPosition,
+  type OffsetStore,
+  type StoredPositions,
+  type WriteOptions,
+} from './OffsetStore';
 
 interface OffsetNode extends NextOffset {
   /** The transaction that last wrote it. */
@@ -183,6 +189,7 @@ export class ZookeeperOffsetStore implements OffsetStore {
         const text = `nothing can be committed for ${topic}/${partition}: the topic was deleted and created again`;
         throw new ConnectorError('NOT_OWNED', text, { path, topic, partition });
       }
+      if (identity?.isContested === true) throw contested({ topic, partition });
       // The lost owner node may have been forgotten, or claimed again.
       if (isLost?.() !== true) return;
       const text = `${topic}/${partition} was lost, so nothing is committed for it`;

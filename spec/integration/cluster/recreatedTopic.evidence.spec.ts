@@ -13,7 +13,7 @@ import {
   untilValue,
 } from '../../support/group/everyKind';
 import { withKeywords } from '../../support/keywords';
-import { committedTo, startScene, type Scene } from '../support/scene';
+import { committedTo, startScene, storedIn, type Scene } from '../support/scene';
 
 const [OLD, NEW] = [numbered(10, 'old'), numbered(20, 'new')];
 const T0 = { topic: 't', partition: 0 };
@@ -73,6 +73,38 @@ describe('a topic that is replaced between two requests', () => {
       await member.stop();
       const next = [await joinAs(scene.group, kind, 'g')];
       expect(await outcomesOf(next, 'new19')).toEqual(alike(next, { values: NEW }));
+    },
+  );
+
+  it.concurrent.each(EVERY_KIND)(
+    'gets no old offset while only one broker can report its new id (%s)',
+    async (kind) => {
+      await using scene = await startScene({
+        kafka: '4',
+        brokers: 2,
+        topics: { t: { assignment: [[1]] } },
+        properties: { 'auto.commit.enable': false },
+      });
+      scene.cluster.produce('t', OLD);
+      const member = await joinAs(scene.group, kind, 'g');
+      await untilValue([member], 'old9');
+      member.connector.pause([T0]);
+      const stored = (): number =>
+        Math.max(
+          Number(storedIn(scene.cluster, `g-${kind}`) ?? 0),
+          committedTo(scene.cluster, `g-${kind}`)?.offset ?? 0,
+        );
+      scene.taps.of(2).isRefusing = true;
+      recreate(scene);
+      // It fails, or is ignored if the member has waited long enough to believe the one broker.
+      await Promise.allSettled([member.connector.commitOffsets()]);
+      expect(stored()).toBe(0);
+
+      scene.taps.of(2).isRefusing = false;
+      member.connector.resume([T0]);
+      await untilValue([member], 'new19');
+      await member.connector.commitOffsets();
+      expect(stored()).toBe(NEW.length);
     },
   );
 

@@ -147,6 +147,15 @@ describe('the id of a topic', () => {
     expect(alone()).toBe('recreated');
   });
 
+  it('is contested by one broker with a new id, until another reports ours, but not by one with a former id', () => {
+    const topic = knownAs(topicOf('A', [0]), topicOf('B', [0]));
+    const isContestedAfter = (id: string): boolean => {
+      tell(topic, [topicOf(id, [0])], { isComplete: false });
+      return topic.identity.isContested;
+    };
+    expect(['A', 'C', 'B'].map(isContestedAfter)).toEqual([false, true, false]);
+  });
+
   it('becomes a former one again only if all brokers insist for 10 s', () => {
     const topic = knownAs(...['A', 'B', 'C'].map((id) => topicOf(id, [0])));
     expect(tell(topic, [topicOf('A', [0]), topicOf('B', [0])])).toBeNull();
