@@ -1,8 +1,7 @@
-import type { Cluster } from '../../../../../lib/cluster/Cluster';
 import { decodeReport, encodeReport } from '../../../../../lib/group/coordinator/shared/knownPartitions';
 import { NewPartitions } from '../../../../../lib/group/coordinator/shared/NewPartitions';
 import type { OffsetStore } from '../../../../../lib/offsets/OffsetStore';
-import { contextOf } from '../../../fetch/support/parts';
+import { clusterOf, contextOf } from '../../../fetch/support/parts';
 
 type Counts = Readonly<Record<string, number>>;
 
@@ -28,7 +27,7 @@ async function correctionsOf(
     write: () => Promise.resolve(new Map()),
     close: () => undefined,
   };
-  const leader = new NewPartitions(contextOf(), {} as Cluster, store);
+  const leader = new NewPartitions(contextOf(), clusterOf([]), store);
   const corrections = await leader.corrections(new Map(Object.entries(reports)), EXISTING);
   return Object.fromEntries(
     Array.from(corrections, ([id, bytes]) => [id, Object.fromEntries(decodeReport(bytes)?.known ?? [])]),
