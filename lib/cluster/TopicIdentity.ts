@@ -42,7 +42,7 @@ export class TopicIdentity {
   /** A broker has just accepted its id. */
   confirm(): void {
     this.#confirmedMs = performance.now();
-    this.isSuspect = false;
+    this.isSuspect = this.isContested = false;
   }
 
   /** A broker has stopped serving one of its partitions, or nobody lists it. */

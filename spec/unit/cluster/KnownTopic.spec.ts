@@ -156,6 +156,13 @@ describe('the id of a topic', () => {
     expect(['A', 'C', 'B'].map(isContestedAfter)).toEqual([false, true, false]);
   });
 
+  it('is no longer contested when its leader serves a fetch, since no commit would ask again', () => {
+    const topic = knownAs(topicOf('A', [0]));
+    tell(topic, [topicOf('B', [0])], { isComplete: false });
+    topic.identity.confirm();
+    expect(topic.identity.isContested).toBe(false);
+  });
+
   it('becomes a former one again only if all brokers insist for 10 s', () => {
     const topic = knownAs(...['A', 'B', 'C'].map((id) => topicOf(id, [0])));
     expect(tell(topic, [topicOf('A', [0]), topicOf('B', [0])])).toBeNull();
