@@ -194,13 +194,13 @@ export const DEFECTS: readonly Defect[] = [
   },
   {
     name: 'kept partitions paused',
-    searchFrom: 2,
+    searchFrom: 8,
     rule: 'what stays goes on',
     edits: [
       {
         file: CONSUMPTION,
-        find: 'this.#fetchers?.remove(stopping);',
-        replace: 'this.#fetchers?.remove([...stopping, ...this.#partitions.owned]);',
+        find: 'if (stopping.size === 0) return isStopped;',
+        replace: 'this.#fetchers?.remove(this.#partitions.owned);',
       },
       {
         file: CONSUMPTION,
@@ -245,7 +245,7 @@ export const DEFECTS: readonly Defect[] = [
   },
   {
     name: 'loops end before the commit',
-    searchFrom: 14,
+    searchFrom: 24,
     rule: 'removed streams end',
     edits: [
       {
@@ -276,7 +276,7 @@ export const DEFECTS: readonly Defect[] = [
   {
     name: 'marks not erased',
     searchFrom: 25,
-    rule: 'one reader at a time',
+    rule: 'nothing is repeated',
     edits: [
       { file: COPIES, find: 'row.isMarked || row.kafka === null', replace: 'row.kafka === null' },
       { file: COPIES, find: ' || markedPhase([...stored.values()]) !== null', replace: '' },
@@ -285,7 +285,7 @@ export const DEFECTS: readonly Defect[] = [
   {
     name: 'new member id not confirmed',
     searchFrom: 25,
-    rule: 'one reader at a time',
+    rule: 'nothing is repeated',
     edits: [
       { file: MIGRATING, find: 'memberId !== confirmedId', replace: 'confirmedId === null' },
       {
