@@ -30,10 +30,9 @@ import type { ConnectorMetrics } from './monitoring/metricTable';
 import { Monitor } from './monitoring/Monitor';
 import type { Health } from './monitoring/problems';
 import { setUpClient, type ClientSetup } from './setUpClient';
-import type { ConnectorStream } from './stream/ConnectorStream';
 import { withPromiseGuards } from './stream/decoders';
 import { EventLoopTurn } from './stream/EventLoopTurn';
-import { MessageStream } from './stream/MessageStream';
+import { MessageStream, type ConnectorStream } from './stream/MessageStream';
 import { assertStreamOptions } from './stream/streamOptions';
 import type { TopicFilter } from './topicFilter/TopicFilter';
 
@@ -118,7 +117,7 @@ export class ZookeeperConsumerConnector implements AsyncDisposable {
     this.#consumption = new Consumption(this.#context, codecsWith(options.codecs ?? {}));
     this.#positions = new ManualPositions(this.#context, {
       consumption: this.#consumption,
-      untilClaimed: () => this.#untilClaimed(),
+      attempt: () => this.#attempt(),
       hasStreams: () => this.#phase !== 'idle',
       isListener: () => this.#callbacks.isCaller,
     });
@@ -210,9 +209,9 @@ export class ZookeeperConsumerConnector implements AsyncDisposable {
     const { subscription, selected, byTopic } = this.#streamsFor(topicCountMap, options);
     await this.#changeTopics('addMessageStreams', async (own, membership) => {
       own.add(subscription, selected);
-      for (const stream of [...byTopic.values()].flat()) this.#consumption.addStream(stream);
+      for (const stream of [...byTopic.values()].flat()) this.#consumption.streams.add(stream);
       await membership.request('subscription-changed');
-      await this.#consumption.untilPositioned(this.#closing.signal);
+      await this.#consumption.automaticCommits.untilPositioned(this.#closing.signal);
     });
     return byTopic;
   }
@@ -275,14 +274,14 @@ export class ZookeeperConsumerConnector implements AsyncDisposable {
    * Unfinished work of `forEach` is never included.
    *
    * Positions before the last stored one are ignored with a warning, except after a seek, or if `auto.offset.reset` has
-   * only looked that one up. During a rebalance the call waits for its end.
+   * only looked that one up. While a rebalance has left this member without partitions, the call waits for the new ones.
    *
    * @throws ConnectorError COMMIT_FAILED, NOT_OWNED, OFFSET_INVALID, CONNECTOR_CLOSED, CONFIG_INVALID (wrong arguments,
    *   or no `group.id`)
    */
   commitOffsets(offsets?: Iterable<NextOffset>): Promise<void> {
     if (this.groupId === '') return Promise.reject(noGroupId());
-    return offsets === undefined ? this.#positions.commitDelivered() : this.#positions.commitExactly(offsets);
+    return offsets === undefined ? this.#positions.commitAll() : this.#positions.commitExactly(offsets);
   }
 
   /**
@@ -419,11 +418,14 @@ export class ZookeeperConsumerConnector implements AsyncDisposable {
         topic,
         turn: this.#turn,
         logger: this.#context.logger,
-        commit: (queue) =>
-          this.groupId === '' ? Promise.reject(noGroupId()) : this.#positions.commitStream(queue),
+        commit: (stream) =>
+          this.groupId === '' ? Promise.reject(noGroupId()) : this.#positions.commitAll(stream),
         threadId: threadId(this.consumerId, n),
         maxChunks: this.#context.config['queued.max.message.chunks'],
         readsAhead: !this.#context.config.given.has('queued.max.message.chunks'),
+        budget: this.#consumption.budget,
+        wakeFetchers: this.#consumption.wakeFetchers,
+        isolationLevel: this.#context.config['isolation.level'],
         timeoutMs: this.#context.config['consumer.timeout.ms'],
         onFailure: ({ topic, partition }, error) =>
           this.#context.events.emit('partition:failed', { topic, partition, error }),
@@ -442,7 +444,7 @@ export class ZookeeperConsumerConnector implements AsyncDisposable {
     loadSocketSource(); // before a session or a deadline starts
     this.#phase = 'connecting';
     this.#subscription = subscription;
-    for (const stream of streams) this.#consumption.addStream(stream);
+    for (const stream of streams) this.#consumption.streams.add(stream);
     const Membership = MEMBERSHIPS[this.#context.config['group.membership']];
     this.#membership = new Membership(this.#context, {
       ...this.#client,
@@ -454,7 +456,7 @@ export class ZookeeperConsumerConnector implements AsyncDisposable {
     });
     try {
       await this.#membership.join();
-      await this.#consumption.untilPositioned(this.#closing.signal);
+      await this.#consumption.automaticCommits.untilPositioned(this.#closing.signal);
     } catch (error) {
       // Nothing stays registered, so the application can try again.
       await this.#membership.close();
@@ -472,8 +474,8 @@ export class ZookeeperConsumerConnector implements AsyncDisposable {
     startPeriodicTasks(this.#context, this.#consumption, () => this.#membership?.trigger('interval'));
   }
 
-  /** Waits if a rebalance has released the partitions and not claimed them again yet. */
-  async #untilClaimed(): Promise<void> {
+  /** Resolves when no rebalance attempt runs. */
+  async #attempt(): Promise<void> {
     if (this.#phase === 'closed') throw closedError();
     await this.#membership?.attempt;
   }

@@ -11,7 +11,7 @@ import type { BrokerPool } from './BrokerPool';
 import type { Leader, MetadataCache, RefreshOptions } from './MetadataCache';
 
 export interface OffsetLookUp<P> {
-  readonly time: OffsetQuery['time'];
+  readonly time: OffsetQuery['time'] | ((at: P) => OffsetQuery['time']);
   readonly isolationLevel: IsolationLevel;
   readonly signal: AbortSignal;
   /** Each partition is passed to one of these two, as soon as its leader has responded. */
@@ -87,10 +87,10 @@ async function requestFrom<P extends TopicPartition>(
   led: readonly [P, Leader][],
   { time, isolationLevel, signal, onOffset, onError }: OffsetLookUp<P>,
 ): Promise<void> {
-  const queries = led.map(([{ topic, partition }, { epoch }]) => ({
-    topic,
-    partition,
-    time,
+  const queries = led.map(([at, { epoch }]) => ({
+    topic: at.topic,
+    partition: at.partition,
+    time: typeof time === 'function' ? time(at) : time,
     currentLeaderEpoch: epoch,
   }));
   let response: readonly ListedOffset[];

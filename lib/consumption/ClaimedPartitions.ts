@@ -5,7 +5,7 @@ import type { PauseTarget } from '../common/positionTypes';
 import type { TopicPartition } from '../common/types';
 import { isPosition } from '../offsets/OffsetStore';
 import type { BlockingQueue } from '../stream/BlockingQueue';
-import { PartitionTopicInfo } from '../stream/PartitionTopicInfo';
+import { PartitionTopicInfo } from '../stream/partition/PartitionTopicInfo';
 import { type Claim, isUnbroken, type Tenure } from './Claim';
 import { Pauses } from './Pauses';
 
@@ -16,7 +16,6 @@ interface Entry {
   readonly tenure: Tenure | undefined;
   /** As known at the claim. The partition itself learns its topic only when it gets a leader. */
   readonly topic: TopicIdentity;
-  isOwned: boolean;
   /** Whether its positions belong to a cluster that was replaced. */
   isForgotten?: true;
 }
@@ -27,6 +26,7 @@ interface Entry {
  */
 export class ClaimedPartitions {
   readonly #fetchSizeBytes: number;
+  #claim: Claim | null = null;
   /** By key. */
   #entries = new Map<string, Entry>();
   /** They survive rebalances. */
@@ -36,49 +36,49 @@ export class ClaimedPartitions {
     this.#fetchSizeBytes = fetchSizeBytes;
   }
 
+  /** The latest claim; null once all partitions are given up. */
+  get claim(): Claim | null {
+    return this.#claim;
+  }
+
   /** Owned and released ones. */
   get all(): PartitionTopicInfo[] {
     return Array.from(this.#entries.values(), ({ info }) => info);
   }
 
   get owned(): PartitionTopicInfo[] {
-    return [...this.#entries.values()].filter(({ isOwned }) => isOwned).map(({ info }) => info);
+    return this.all.filter(({ isOwned }) => isOwned);
+  }
+
+  get(at: TopicPartition): PartitionTopicInfo | undefined {
+    return this.#entries.get(keyOf(at))?.info;
   }
 
   /** Those of these partitions that are owned or remembered. */
   among(partitions: Iterable<TopicPartition>): PartitionTopicInfo[] {
-    return [...partitions].flatMap((at) => this.#entries.get(keyOf(at))?.info ?? []);
+    return [...partitions].flatMap((at) => this.get(at) ?? []);
   }
 
-  readonly isOwned = (info: PartitionTopicInfo): boolean => {
-    const entry = this.#entries.get(keyOf(info));
-    return entry?.info === info && entry.isOwned;
-  };
-
-  /** @throws ConnectorError NOT_OWNED */
-  getOwned(at: TopicPartition): PartitionTopicInfo {
-    const entry = this.#entries.get(keyOf(at));
-    if (entry?.isOwned === true) return entry.info;
-    const { topic, partition } = at;
-    const text = `${topic}/${partition} is not owned by this member at the moment; see ownedPartitions()`;
-    throw new ConnectorError('NOT_OWNED', text, { topic, partition });
+  ownedAmong(partitions: Iterable<TopicPartition>): PartitionTopicInfo[] {
+    return this.among(partitions).filter(({ isOwned }) => isOwned);
   }
 
   /** Adds the partitions of a claim, and forgets the released ones that are not part of it. */
   add(claim: Claim, queueOf: (at: Assigned) => BlockingQueue): void {
-    const entries = new Map([...this.#entries].filter(([, { isOwned }]) => isOwned));
+    this.releaseLost();
+    const entries = new Map([...this.#entries].filter(([, { info }]) => info.isOwned));
     for (const at of claim.partitions) entries.set(keyOf(at), this.#entryFor(at, queueOf(at), claim));
     this.#entries = entries;
+    this.#claim = claim;
   }
 
-  /** Returns those that were owned. */
-  release(partitions: Iterable<TopicPartition>): TopicPartition[] {
-    return [...partitions].flatMap(({ topic, partition }) => {
-      const entry = this.#entries.get(keyOf({ topic, partition }));
-      if (entry?.isOwned !== true) return [];
-      entry.isOwned = false;
-      return { topic, partition };
-    });
+  endClaim(): void {
+    this.#claim = null;
+  }
+
+  /** Nobody waits for the messages of lost partitions any longer. */
+  releaseLost(): void {
+    for (const partition of this.all) if (partition.state === 'lost') partition.enter('released');
   }
 
   /** The next claim uses none of the positions that are known now. */
@@ -86,23 +86,12 @@ export class ClaimedPartitions {
     for (const entry of this.#entries.values()) entry.isForgotten = true;
   }
 
-  /** @throws ConnectorError NOT_OWNED for a single partition. Nothing is paused then. */
-  pause(targets: readonly PauseTarget[]): void {
-    for (const at of targets) if (at.partition !== undefined) this.getOwned(at);
-    this.#setPaused(targets, true);
-  }
-
-  /** A paused partition may belong to another member now. It must not be paused when it comes back. */
-  resume(targets: readonly PauseTarget[]): void {
-    this.#setPaused(targets, false);
-  }
-
-  #setPaused(targets: readonly PauseTarget[], isPaused: boolean): void {
+  setPaused(targets: readonly PauseTarget[], isPaused: boolean): void {
     for (const at of targets) {
       this.#pauses.set(at, isPaused);
       const infos =
         at.partition === undefined ? this.all.filter(({ topic }) => topic === at.topic) : this.among([at]);
-      for (const info of infos) info.paused = isPaused;
+      for (const info of infos) info.setPaused(isPaused);
     }
   }
 
@@ -116,28 +105,29 @@ export class ClaimedPartitions {
     const tenure = tenures.get(key);
     // If the store has lost its data (a new ZooKeeper, for example), this member still knows the position. A topic that
     // was created again has other messages there.
-    const isNew = added.has(key) || (last?.info.history.topic === null && last.topic.isGone);
+    const isNew = added.has(key) || (last?.info.reader.history.topic === null && last.topic.isGone);
     const stored = offsets.get(key) ?? (isNew ? null : storedBy(last?.info));
     // If this member has stored it, it knows which topic it was meant for.
-    const isOwn = isPosition(stored) && last?.info.mayHaveStored(stored.nextOffset) === true;
+    const isOwn = isPosition(stored) && last?.info.commits.mayHaveStored(stored.nextOffset) === true;
     const info = claimedPartition(at, queue, {
-      stored: isOwn ? { ...stored, topic: last.info.history.topic } : stored,
+      stored: isOwn ? { ...stored, topic: last.info.reader.history.topic } : stored,
       before: isUnbroken(last?.tenure, tenure) ? last?.info : undefined,
       fetchSizeBytes: this.#fetchSizeBytes,
     });
     // The store may lack the position because the topic was created again, and this member is about to notice.
-    if (isOwn && offsets.get(key) == null) info.history.topic ??= last.topic;
-    if (entry?.isForgotten) info.replaces(entry.info);
+    if (isOwn && offsets.get(key) == null) info.reader.history.topic ??= last.topic;
+    if (entry?.isForgotten) info.commits.replaces(entry.info.commits);
     info.forgetIfGone();
-    info.paused = this.#pauses.has(at);
-    info.isAdded = added.has(key);
-    return { info, tenure, topic, isOwned: true };
+    info.setPaused(this.#pauses.has(at));
+    info.claim(added.has(key));
+    return { info, tenure, topic };
   }
 }
 
 function storedBy(info: PartitionTopicInfo | undefined): StoredPosition | null {
-  if (info?.storedOffset == null) return null;
-  return { nextOffset: info.storedOffset, leaderEpoch: info.history.epochBefore(info.storedOffset) };
+  const nextOffset = info?.commits.storedOffset;
+  if (info === undefined || nextOffset == null) return null;
+  return { nextOffset, leaderEpoch: info.reader.history.epochBefore(nextOffset) };
 }
 
 /**
@@ -164,11 +154,12 @@ function claimedPartition(
 ): PartitionTopicInfo {
   const position = ConnectorError.is(stored) ? null : stored;
   const offset = position?.nextOffset ?? null;
-  const untouched = position === stored && before?.mayHaveStored(offset) === true ? before : undefined;
-  untouched?.foundStored(offset);
+  const untouched =
+    position === stored && before?.commits.mayHaveStored(offset) === true ? before : undefined;
+  untouched?.commits.found(offset);
   if (untouched?.queue === queue && untouched.failure === null) return untouched;
-  const info = new PartitionTopicInfo(at, at.threadId, queue, position, fetchSizeBytes);
-  if (ConnectorError.is(stored)) info.failure = stored;
-  else if (untouched !== undefined) info.continueFrom(untouched);
+  const info = new PartitionTopicInfo(at, queue, fetchSizeBytes);
+  info.startAt(stored);
+  if (untouched !== undefined) info.continueFrom(untouched);
   return info;
 }

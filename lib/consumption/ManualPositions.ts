@@ -1,21 +1,31 @@
-import { delay } from '../common/delay';
+import type { Cluster } from '../cluster/Cluster';
 import { closedError, ConnectorError } from '../common/errors';
-import { partitionGiven, partitionsGiven, pauseTargetsGiven } from '../common/partitionArguments';
+import { excerpt } from '../common/excerpt';
+import {
+  assertOffset,
+  partitionGiven,
+  partitionsGiven,
+  pauseTargetsGiven,
+  seekTargetGiven,
+  type LogPlace,
+} from '../common/partitionArguments';
 import { keyOf } from '../common/partitionNames';
 import type { PauseTarget, SeekTarget } from '../common/positionTypes';
 import type { NextOffset, TopicPartition } from '../common/types';
 import type { Context } from '../config/Context';
-import type { BlockingQueue } from '../stream/BlockingQueue';
+import { lookUpOffset, offsetsOf, type OffsetSource } from '../fetch/lookUpOffset';
+import type { ConnectorStream } from '../stream/MessageStream';
+import type { PartitionTopicInfo } from '../stream/partition/PartitionTopicInfo';
+import type { Claim } from './Claim';
 import type { Consumption } from './Consumption';
+import { wantedCommit, wantedOf, type WantedCommit } from './OffsetCommits';
 
-/** The pause before `seek` tries again after a rebalance. */
-const SEEK_PAUSE_MS = 50;
 const YEAR_MS = 365 * 24 * 60 * 60 * 1000;
 
 export interface ManualPositionsOptions {
   readonly consumption: Consumption;
-  /** Waits if a rebalance has released the partitions and not claimed them again yet. */
-  readonly untilClaimed: () => Promise<void>;
+  /** Resolves when no rebalance attempt runs. Rejects if the connector has ended. */
+  readonly attempt: () => Promise<void>;
   readonly hasStreams: () => boolean;
   /** Whether the current call comes from the application's rebalance listener. */
   readonly isListener: () => boolean;
@@ -25,76 +35,175 @@ export interface ManualPositionsOptions {
 export class ManualPositions {
   readonly #context: Context;
   readonly #options: ManualPositionsOptions;
+  readonly #consumption: Consumption;
+  /** Seeks are numbered, and each partition has the number of the last one that has moved it, by key. */
+  #seekCount = 0;
+  readonly #lastSeeks = new Map<string, number>();
+  readonly #offsetSources = new WeakMap<Cluster, OffsetSource<TopicPartition>>();
+  /** The partitions for which an ignored commit has been logged. */
+  readonly #ignored = new WeakSet<PartitionTopicInfo>();
 
   constructor(context: Context, options: ManualPositionsOptions) {
     this.#context = context;
     this.#options = options;
+    this.#consumption = options.consumption;
   }
 
-  async commitDelivered(): Promise<void> {
-    const { consumption } = this.#options;
+  /** Commits what all streams have delivered, or what one stream has processed. */
+  async commitAll(stream?: ConnectorStream): Promise<void> {
+    const { claimed, streams, automaticCommits } = this.#consumption;
+    const isMeant = ({ queue }: PartitionTopicInfo): boolean => queue === (stream?.queue ?? queue);
+    const positionOf = ({ reader }: PartitionTopicInfo): number | null =>
+      stream === undefined ? reader.deliveredOffset : reader.processedOffset;
+    const inProgress = [...streams].flatMap(({ inProgress }) => inProgress?.partition ?? []);
+    const gone = [...claimed.all, ...inProgress].filter(
+      (partition) => !partition.isOwned && isMeant(partition),
+    );
     // Await only if necessary: messages that are delivered after this call must not be included.
-    if (!consumption.isClaimed) await this.#options.untilClaimed();
-    this.#assertClaimed();
-    return consumption.commitDelivered();
+    if (claimed.claim === null) await this.#untilClaimed();
+    // In the rebalance listener it is no error if there is nothing to store.
+    if (claimed.claim === null && this.#options.hasStreams() && !this.#options.isListener()) {
+      const why = this.#whyLeft() ?? 'the last rebalance failed';
+      throw new ConnectorError('COMMIT_FAILED', `no partition is claimed at the moment, because ${why}`);
+    }
+    for (const { info, nextOffset } of wantedOf(gone, positionOf)) {
+      if (!info.isOwned && info.commits.needs(nextOffset))
+        this.#warnOfIgnored(
+          info,
+          nextOffset,
+          'this member has given up the partition, and its next owner continues from the stored offset',
+        );
+    }
+    const owned = claimed.owned.filter(isMeant);
+    for (const partition of owned) automaticCommits.partialBatches.onFullCommit(partition);
+    await this.#commit(wantedOf(owned, positionOf));
   }
 
-  /** Commits what the stream with this queue has processed. */
-  async commitStream(queue: BlockingQueue): Promise<void> {
-    const { consumption } = this.#options;
-    if (!consumption.isClaimed) await this.#options.untilClaimed();
-    this.#assertClaimed();
-    return consumption.commitStream(queue);
-  }
-
+  /** Stores these positions. If a partition is listed several times, the last one counts. */
   async commitExactly(offsets: Iterable<NextOffset>): Promise<void> {
-    const { consumption } = this.#options;
     const given = partitionsGiven(offsets, 'commitOffsets takes a list of { topic, partition, nextOffset }');
-    if (!consumption.isClaimed) await this.#options.untilClaimed();
-    return consumption.commitExactly(given);
+    for (const at of given) assertOffset('commitOffsets', at, at.nextOffset);
+    if (this.#consumption.claimed.claim === null) await this.#untilClaimed();
+    const positions = new Map(given.map((at) => [this.#owned(at), at.nextOffset]));
+    const wanted = [...positions].flatMap(([partition, nextOffset]) => {
+      const onIgnored = (why: string): void => this.#warnOfIgnored(partition, nextOffset, why);
+      if (partition.commits.isLost(nextOffset)) {
+        onIgnored(
+          'the log has lost the message before it, and the one that is there now has not been delivered',
+        );
+        return [];
+      }
+      if (partition.overridesAutoReset(nextOffset)) partition.seek(nextOffset);
+      this.#consumption.automaticCommits.partialBatches.onExactCommit(partition, nextOffset);
+      return { ...wantedCommit(partition, nextOffset), onIgnored };
+    });
+    await this.#commit(wanted);
   }
 
+  /** Moves the position, and restarts a partition that has stopped after an error. */
   async seek(to: SeekTarget): Promise<void> {
-    const { consumption, untilClaimed, isListener } = this.#options;
-    const { signal, logger } = this.#context;
+    const { claimed, automaticCommits } = this.#consumption;
     partitionGiven(to, 'seek takes { topic, partition, nextOffset }');
+    const target = seekTargetGiven(to, to.nextOffset);
+    const at = { topic: to.topic, partition: to.partition };
+    this.#warnOfMistakes(to);
+    const number = (this.#seekCount += 1);
+    for (;;) {
+      if (claimed.claim === null) await this.#untilClaimed();
+      const partition = this.#owned(at);
+      const nextOffset = typeof target === 'number' ? target : await this.#lookUp(partition, target.place);
+      if (number < (this.#lastSeeks.get(keyOf(at)) ?? 0)) return; // a later one has overtaken it
+      if (nextOffset === null) continue;
+      this.#lastSeeks.set(keyOf(at), number);
+      const { reader, failure } = partition;
+      // Stored at once, as after a reset: if the same choice were made again after a crash, it could skip messages.
+      if (reader.processedOffset === null || failure?.code === 'OFFSET_OUT_OF_RANGE')
+        automaticCommits.positionsChanged();
+      partition.seek(nextOffset);
+      return;
+    }
+  }
+
+  /** @throws ConnectorError NOT_OWNED. A whole topic needs no owned partitions, but a stream that may get some. */
+  pause(partitions: Iterable<PauseTarget>): void {
+    const targets = pauseTargetsGiven('pause', partitions);
+    for (const at of targets) {
+      if (at.partition !== undefined) this.#owned(at);
+      else if (!this.#consumption.streams.reads(at.topic)) {
+        const text = `topic ${excerpt(at.topic)} cannot be paused, because this connector has no stream for it`;
+        throw new ConnectorError('NOT_OWNED', text, { topic: at.topic });
+      }
+    }
+    this.#consumption.claimed.setPaused(targets, true);
+  }
+
+  /** A paused partition may belong to another member now. It must not be paused when it comes back. */
+  resume(partitions: Iterable<PauseTarget>): void {
+    this.#consumption.claimed.setPaused(pauseTargetsGiven('resume', partitions), false);
+  }
+
+  #untilClaimed(): Promise<void> {
+    return this.#consumption.untilClaimed(this.#options.attempt());
+  }
+
+  /** @throws ConnectorError NOT_OWNED */
+  #owned({ topic, partition }: TopicPartition): PartitionTopicInfo {
+    const found = this.#consumption.claimed.get({ topic, partition });
+    if (found?.isOwned === true) return found;
+    const why = this.#whyLeft();
+    const text = `${topic}/${partition} is not owned by this member at the moment${why === null ? '; see ownedPartitions()' : `, because ${why}`}`;
+    throw new ConnectorError('NOT_OWNED', text, { topic, partition });
+  }
+
+  /** Null unless the member has left its group, because the application was too slow. */
+  #whyLeft(): string | null {
+    const [stream] = this.#consumption.streams;
+    if (stream === undefined || !this.#consumption.streams.areAllLeftOut) return null;
+    return (
+      `this member has left its group: ${stream.name} has not asked for its next message within max.poll.interval.ms ` +
+      `(${this.#context.config['max.poll.interval.ms']}). Process messages faster, or raise that setting`
+    );
+  }
+
+  /** Null if the partition was given up before the offset was known. It may come back. */
+  async #lookUp(partition: PartitionTopicInfo, place: LogPlace): Promise<number | null> {
+    const { claims } = partition;
+    const { cluster } = this.#consumption.claimed.claim as Claim;
+    const source = this.#offsetSources.get(cluster) ?? offsetsOf(this.#context, cluster);
+    this.#offsetSources.set(cluster, source);
+    const [result] = await Promise.allSettled([lookUpOffset<TopicPartition>(partition, place, source)]);
+    if (this.#context.signal.aborted) throw closedError();
+    if (!partition.isOwned || partition.claims !== claims) return null;
+    if (result.status === 'rejected') throw result.reason;
+    if (ConnectorError.is(result.value)) throw result.value;
+    return result.value.offset;
+  }
+
+  #commit(wanted: readonly WantedCommit[]): Promise<void> {
+    const { commits, claimed } = this.#consumption;
+    return commits.commit(claimed.claim, wanted, { retryOnFailure: true, isManual: true });
+  }
+
+  #warnOfMistakes(to: SeekTarget): void {
+    const { logger } = this.#context;
+    const { claimed, isCooperative } = this.#consumption;
     if (typeof to.nextOffset === 'number' && Math.abs(to.nextOffset - Date.now()) < YEAR_MS)
       logger.warn(
         `seek takes ${to.nextOffset} as an offset, but it looks like a time. To start at a time, pass a Date`,
       );
-    if (isListener() && consumption.isCooperative && consumption.isDelivering(to))
+    if (this.#options.isListener() && isCooperative && claimed.get(to)?.state === 'reading')
       logger.warn(
         `the rebalance listener seeks ${keyOf(to)}, which has stayed with this member and is still being read, so messages may be ` +
           'repeated or skipped. In a cooperative member, seek only the partitions that the listener is called with',
       );
-    if (!consumption.isClaimed) await untilClaimed();
-    while (!(await consumption.seek(to, to.nextOffset))) {
-      // The rebalance waits for its listener, which therefore cannot wait for the rebalance.
-      if (isListener()) throw beingReleased(to);
-      if (signal.aborted) throw closedError();
-      await untilClaimed();
-      await delay(SEEK_PAUSE_MS, signal); // the attempt may have failed after it stopped the fetchers
-    }
   }
 
-  pause(partitions: Iterable<PauseTarget>): void {
-    this.#options.consumption.pause(pauseTargetsGiven('pause', partitions));
+  /** Workers that commit out of order would fill the log, so each partition gets one warning. */
+  #warnOfIgnored(partition: PartitionTopicInfo, nextOffset: number, why: string): void {
+    const level = this.#ignored.has(partition) ? 'debug' : 'warn';
+    this.#ignored.add(partition);
+    this.#context.logger[level](
+      `commitOffsets has ignored offset ${nextOffset} of ${keyOf(partition)}: ${why}`,
+    );
   }
-
-  resume(partitions: Iterable<PauseTarget>): void {
-    this.#options.consumption.resume(pauseTargetsGiven('resume', partitions));
-  }
-
-  #assertClaimed(): void {
-    const { consumption, hasStreams, isListener } = this.#options;
-    // In the rebalance listener it is no error if there is nothing to store.
-    if (consumption.isClaimed || !hasStreams() || isListener()) return;
-    const text = 'no partition is claimed at the moment, because the last rebalance failed';
-    throw new ConnectorError('COMMIT_FAILED', text);
-  }
-}
-
-function beingReleased({ topic, partition }: TopicPartition): ConnectorError {
-  const text = `${topic}/${partition} is being released, so its offsets cannot be looked up`;
-  return new ConnectorError('NOT_OWNED', text, { topic, partition });
 }

@@ -16,22 +16,35 @@ import {
   type OffsetStore,
   type WriteOptions,
 } from '../offsets/OffsetStore';
-import type { PartitionTopicInfo } from '../stream/PartitionTopicInfo';
+import type { PartitionTopicInfo } from '../stream/partition/PartitionTopicInfo';
 
 /** A position to store. */
 export interface WantedCommit extends NewPosition {
   readonly info: PartitionTopicInfo;
-  /** `info.jumps` at the time of the request. A position from before a seek does not limit the positions after it. */
+  /** Those of the partition at the time of the request. */
+  readonly claims: number;
   readonly jumps: number;
   /** For a position that the application has named: called if it is not stored, although nothing has failed. */
   readonly onIgnored?: (why: string) => void;
 }
 
 export function wantedCommit(info: PartitionTopicInfo, position: number): WantedCommit {
-  const nextOffset = info.pastGap(position);
-  const { topic, partition, jumps, history } = info;
+  const { topic, partition, claims, reader } = info;
+  const { jumps, history } = reader;
+  const nextOffset = reader.pastGap(position);
   const leaderEpoch = history.epochBefore(nextOffset);
-  return { topic, partition, nextOffset, leaderEpoch, identity: history.topic, info, jumps };
+  return { topic, partition, nextOffset, leaderEpoch, identity: history.topic, info, claims, jumps };
+}
+
+/** For those of these partitions that have such a position. */
+export function wantedOf(
+  partitions: readonly PartitionTopicInfo[],
+  positionOf: (partition: PartitionTopicInfo) => number | null,
+): WantedCommit[] {
+  return partitions.flatMap((partition) => {
+    const position = positionOf(partition);
+    return position === null ? [] : wantedCommit(partition, position);
+  });
 }
 
 /** Where positions are stored, and the cluster that they come from. */
@@ -44,6 +57,8 @@ interface CommitTarget {
 interface Batch extends CommitTarget {
   readonly wanted: Map<PartitionTopicInfo, WantedCommit>;
   retryOnFailure: boolean;
+  /** Whether the commit that it has waited for has failed. */
+  followsFailure?: true;
   outcomes?: Promise<Outcomes>;
 }
 
@@ -58,42 +73,38 @@ type Outcomes = ReadonlyMap<PartitionTopicInfo, unknown>;
 export class OffsetCommits {
   readonly #events: Events;
   readonly #groupId: string;
-  /** Whether the partition is still owned. Checked when the commit starts. */
-  readonly #isOwned: (info: PartitionTopicInfo) => boolean;
   /** One at a time, so that a later commit is never overwritten by an earlier one. */
   readonly #queue = new PQueue({ concurrency: 1 });
   /** One by one, commits could pile up until the last one before a release runs out of time. */
   #waiting: Batch | null = null;
-  /** The partitions that were lost since the running commit started. */
-  readonly #lost = new Set<PartitionTopicInfo>();
-  /** Partitions whose release waits for the commits that were requested before it. */
-  #releasing = new Set<PartitionTopicInfo>();
 
-  constructor(
-    { config, events }: Pick<Context, 'config' | 'events'>,
-    isOwned: (info: PartitionTopicInfo) => boolean,
-  ) {
+  constructor({ config, events }: Pick<Context, 'config' | 'events'>) {
     this.#events = events;
     this.#groupId = config['group.id'];
-    this.#isOwned = isOwned;
   }
 
   /**
    * Stores positions, at most one per partition. Rejects with COMMIT_FAILED if any of them could not be stored, or its
    * partition is no longer owned when the commit starts. The others are stored.
+   *
+   * @param target - null if nothing is claimed
    */
   async commit(
-    { store, cluster }: CommitTarget,
+    target: CommitTarget | null,
     wanted: readonly WantedCommit[],
-    options: WriteOptions,
+    options: WriteOptions & { readonly isManual?: boolean },
   ): Promise<void> {
+    if (target === null) return;
+    const { store, cluster } = target;
     if (this.#waiting?.store !== store)
       this.#waiting = { store, cluster, wanted: new Map(), retryOnFailure: false };
     const batch = this.#waiting;
     batch.retryOnFailure ||= options.retryOnFailure;
     for (const one of wanted) {
       const other = batch.wanted.get(one.info);
-      if (other?.jumps !== one.jumps || other.nextOffset < one.nextOffset) batch.wanted.set(one.info, one);
+      one.info.commits.requested(options.isManual === true);
+      if (other?.jumps !== one.jumps || other.claims !== one.claims || other.nextOffset < one.nextOffset)
+        batch.wanted.set(one.info, one);
       else if (other.nextOffset > one.nextOffset) one.onIgnored?.(behind(other.nextOffset));
     }
     const outcomes = await (batch.outcomes ??= this.#queue.add(() => this.#write(batch)));
@@ -110,20 +121,9 @@ export class OffsetCommits {
     );
   }
 
-  /** These partitions are lost. A commit that has not been sent yet must not go out after their next claim. */
-  abandon(infos: Iterable<PartitionTopicInfo>): void {
-    if (this.#queue.pending > 0) for (const info of infos) this.#lost.add(info);
-  }
-
-  /**
-   * Resolves when the commits that were requested so far have ended. Those of other partitions may follow without a gap.
-   *
-   * @param releasing - no longer owned, but not handed over yet. Their waiting commits are still sent, unless one before
-   *   them fails: an unavailable store must not hold up the group again.
-   */
-  async finished(releasing: readonly PartitionTopicInfo[]): Promise<void> {
-    this.#releasing = new Set(releasing);
-    await this.#queue.add(() => this.#releasing.clear());
+  /** Resolves when the commits that were requested so far have ended. Those of other partitions may follow without a gap. */
+  async finished(): Promise<void> {
+    await this.#queue.add(() => undefined);
   }
 
   async #write(batch: Batch): Promise<Outcomes> {
@@ -131,39 +131,38 @@ export class OffsetCommits {
     const { store, cluster, wanted, retryOnFailure } = batch;
     const needed = [...wanted.values()].filter(
       ({ info, nextOffset }) =>
-        info.needsCommit(nextOffset) || (store.forgets && nextOffset === info.storedOffset),
+        info.commits.needs(nextOffset) || (store.forgets && nextOffset === info.commits.storedOffset),
     );
     const outcomes = new Map<PartitionTopicInfo, unknown>();
-    const claimed = needed.filter(({ info }) => this.#isOwned(info) || this.#releasing.has(info));
+    // A release waits for its commits, but an unavailable store must not hold up the group twice.
+    const claimed = needed.filter(
+      (one) => !isLost(one) && (one.info.isOwned || batch.followsFailure !== true),
+    );
     // No fetch would have reported the deletion of these.
-    for (const { info, identity } of claimed) if (info.paused) identity?.doubt();
-    this.#lost.clear();
+    for (const { info, identity } of claimed) if (info.isPaused) identity?.doubt();
     await cluster.confirmTopics(identitiesOf(claimed));
-    const owned = new Set(claimed.filter(({ info }) => !this.#lost.has(info)));
+    const owned = new Set(claimed.filter((one) => !isLost(one)));
     for (const one of needed) {
-      const { info, nextOffset } = one;
-      if (!owned.has(one) && (info.needsCommit(nextOffset) || this.#lost.has(info)))
-        outcomes.set(info, noLongerOwned(info));
+      if (!owned.has(one) && one.info.commits.needs(one.nextOffset))
+        outcomes.set(one.info, noLongerOwned(one.info));
     }
     for (const one of wanted.values()) {
       const { info, nextOffset, onIgnored } = one;
       if (!isCurrent(one)) onIgnored?.('its topic was deleted and created again');
-      else if (nextOffset !== info.storedOffset && !info.needsCommit(nextOffset))
-        onIgnored?.(behind(info.storedOffset));
+      else if (nextOffset !== info.commits.storedOffset && !info.commits.needs(nextOffset))
+        onIgnored?.(behind(info.commits.storedOffset));
     }
     for (const one of owned) {
       const { info, identity, nextOffset } = one;
       if (!isCurrent(one) || identity?.isContested !== true) continue;
       owned.delete(one);
-      if (info.needsCommit(nextOffset)) outcomes.set(info, contested(info));
+      if (info.commits.needs(nextOffset)) outcomes.set(info, contested(info));
     }
-    const due = [...owned]
-      .filter(isCurrent)
-      .map((one) => ({ ...one, isLost: () => this.#lost.has(one.info) }));
+    const due = [...owned].filter(isCurrent).map((one) => ({ ...one, isLost: () => isLost(one) }));
     const startedMs = performance.now();
     const options = { retryOnFailure, confirmTopics: confirmationOf(cluster, due) };
     const errors = await traced(this.#groupId, due, () => errorsOf(store, due, options));
-    if (errors.size > 0) this.#releasing.clear();
+    if (errors.size > 0 && this.#waiting !== null) this.#waiting.followsFailure = true;
     if (due.length > 0)
       this.#events.measured('commit', {
         durationMs: performance.now() - startedMs,
@@ -173,13 +172,12 @@ export class OffsetCommits {
     for (const one of due) {
       const { info, nextOffset, jumps } = one;
       const key = keyOf(info);
-      if (!isCurrent(one)) info.notStored(nextOffset);
+      if (!isCurrent(one)) info.commits.notStored(nextOffset);
       else if (errors.has(key)) {
-        info.notStored(nextOffset);
+        info.commits.notStored(nextOffset, errors.get(key));
         outcomes.set(info, errors.get(key));
-        info.commitFailure = errors.get(key);
       } else {
-        info.stored(nextOffset, jumps);
+        info.commits.stored(nextOffset, jumps);
         outcomes.set(info, null);
         stored.push({ topic: info.topic, partition: info.partition, nextOffset });
       }
@@ -235,6 +233,11 @@ function traced(
 
 function behind(offset: number | null): string {
   return `${offset} was committed before it, and commits never go back. To go back, call seek first`;
+}
+
+/** A commit that has not been sent yet must not go out after the next claim of its partition either. */
+function isLost({ info, claims }: WantedCommit): boolean {
+  return claims !== info.claims || !(info.isOwned || info.state === 'releasing');
 }
 
 function isCurrent({ identity }: WantedCommit): boolean {

@@ -1,6 +1,6 @@
 import type { Logger } from '../common/logger';
 import { keyOf } from '../common/partitionNames';
-import type { PartitionTopicInfo } from '../stream/PartitionTopicInfo';
+import type { PartitionTopicInfo } from '../stream/partition/PartitionTopicInfo';
 
 /** The highest exact position that the application has committed since the last jump. */
 interface ExactCommit {
@@ -25,14 +25,14 @@ export class PartialBatches {
   }
 
   onExactCommit(info: PartitionTopicInfo, nextOffset: number): void {
-    const { jumps, processedOffset, deliveredOffset, workEndOffset } = info;
+    const { jumps, processedOffset, receivedOffset } = info.reader;
     const last = this.#commits.get(info);
     // Batches that run at the same time may end in any order.
     if (last?.jumps === jumps && last.nextOffset >= nextOffset) return;
     // A later batch must not hide that this one was left.
     const leftEnd = last?.jumps === jumps ? (last.batchEnd ?? Infinity) : Infinity;
     if ((processedOffset ?? 0) >= leftEnd && nextOffset > leftEnd) return;
-    const end = workEndOffset ?? deliveredOffset ?? 0;
+    const end = receivedOffset ?? 0;
     const isInside = nextOffset > (processedOffset ?? end) && nextOffset < end;
     this.#commits.set(info, { nextOffset, jumps, batchEnd: isInside ? end : null });
   }
@@ -45,9 +45,9 @@ export class PartialBatches {
 
   onAutomaticCommit(info: PartitionTopicInfo): void {
     const last = this.#commits.get(info);
-    if (last?.jumps !== info.jumps) return;
+    if (last?.jumps !== info.reader.jumps) return;
     const { nextOffset, batchEnd } = last;
-    if (batchEnd === null || (info.processedOffset ?? 0) < batchEnd) return;
+    if (batchEnd === null || (info.reader.processedOffset ?? 0) < batchEnd) return;
     last.batchEnd = null;
     this.#logger[this.#hasWarned ? 'debug' : 'warn'](
       `an automatic commit passes offset ${nextOffset} of ${keyOf(info)}, which was committed in the middle of a batch: ` +

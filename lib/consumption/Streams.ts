@@ -3,8 +3,8 @@ import type { ConnectorError } from '../common/errors';
 import { keyOf } from '../common/partitionNames';
 import type { Context } from '../config/Context';
 import type { BlockingQueue } from '../stream/BlockingQueue';
-import type { ConnectorStream } from '../stream/ConnectorStream';
-import type { Selection } from '../stream/PartitionTopicInfo';
+import type { ConnectorStream } from '../stream/MessageStream';
+import type { Selection } from '../stream/partition/PartitionTopicInfo';
 
 /** Key for a stream that is not limited to one topic. No topic has this name. */
 const ALL_TOPICS = '*';
@@ -29,12 +29,18 @@ export class Streams implements Iterable<ConnectorStream> {
   get totals(): { readonly records: number; readonly bytes: number } {
     let { records, bytes } = this.#removed;
     for (const { queue } of this) {
-      records += queue.recordsRead;
-      bytes += queue.bytesRead;
+      records += queue.totals.records;
+      bytes += queue.totals.bytes;
     }
     return { records, bytes };
   }
 
+  /** Whether the member has left its group, because no stream has asked for a message within `max.poll.interval.ms`. */
+  get areAllLeftOut(): boolean {
+    return this.#streams.size > 0 && [...this].every(({ isLeftOut }) => isLeftOut);
+  }
+
+  /** Adds the stream of one consumer thread, for one topic or for all topics. */
   add(stream: ConnectorStream): void {
     this.#streams.set(`${stream.topic ?? ALL_TOPICS}/${stream.threadId}`, stream);
   }
@@ -45,8 +51,8 @@ export class Streams implements Iterable<ConnectorStream> {
       if (!which(stream)) continue;
       stream.close();
       this.#streams.delete(key);
-      this.#removed.records += stream.queue.recordsRead;
-      this.#removed.bytes += stream.queue.bytesRead;
+      this.#removed.records += stream.queue.totals.records;
+      this.#removed.bytes += stream.queue.totals.bytes;
     }
   }
 
@@ -60,14 +66,6 @@ export class Streams implements Iterable<ConnectorStream> {
       this.#streams.get(`${topic}/${threadId}`) ?? this.#streams.get(`${ALL_TOPICS}/${threadId}`);
     if (stream === undefined) throw new Error(`no stream for ${topic} of ${threadId}`);
     return stream.queue;
-  }
-
-  stop(which?: Selection): void {
-    for (const stream of this) stream.stop(which);
-  }
-
-  wake(): void {
-    for (const stream of this) stream.wake();
   }
 
   /** Ends all loops; with this error, if there is one. */
@@ -92,10 +90,10 @@ export class Streams implements Iterable<ConnectorStream> {
     const limit = `rebalance.drain.timeout.ms (${limitMs})`;
     for (const stream of streams) {
       stream.interrupt(isStopped, `the work has not finished within ${limit}`);
-      const message = stream.inProgress(isStopped);
-      if (message === null) continue;
+      const message = stream.inProgress;
+      if (message === null || !isStopped(message.partition)) continue;
       this.#context.logger.warn(
-        `processing ${keyOf(message)} at offset ${message.offset} takes longer than ${limit}, so its partition is released. ` +
+        `processing ${keyOf(message.partition)} at offset ${message.offset} takes longer than ${limit}, so its partition is released. ` +
           'The next owner of the partition will process the message again. ' +
           'Raise that setting if your processing needs more time',
       );

@@ -21,6 +21,7 @@ export function startPeriodicTasks(
   consumption: Consumption,
   check: () => void,
 ): void {
+  const { automaticCommits } = consumption;
   /** Logs a repeated problem only once, until a round succeeds without it. */
   const every = async (intervalMs: number, task: (log: Logger) => void | Promise<void>): Promise<void> => {
     const repeated = new LogDeduplicator(logger);
@@ -42,17 +43,17 @@ export function startPeriodicTasks(
   void every(UNREAD_INTERVAL_MS, (log) => warnOfUnread(consumption, log));
   if (config['auto.commit.enable']) {
     void every(config['auto.commit.interval.ms'], () =>
-      consumption.commitProcessed(consumption.partitions, { retryOnFailure: false }),
+      automaticCommits.storeProcessed(consumption.partitions, { retryOnFailure: false }),
     );
-  } else void every(CORRECT_INTERVAL_MS, () => consumption.correctCommits(consumption.partitions));
+  } else void every(CORRECT_INTERVAL_MS, () => automaticCommits.correctStored(consumption.partitions));
 }
 
 /** No other member can own these partitions, so without a loop nobody receives their messages. */
 function warnOfUnread(consumption: Consumption, log: Logger): void {
-  for (const { threadId, topic } of consumption.unreadStreams(UNREAD_LIMIT_MS)) {
-    const stream = topic === null ? `stream ${threadId}` : `stream ${threadId} of topic "${topic}"`;
+  for (const { name, queue, unreadMs } of consumption.streams) {
+    if (unreadMs < UNREAD_LIMIT_MS || queue.partitions.every(({ isPaused }) => isPaused)) continue;
     log.warn(
-      `nobody reads the messages of ${stream}: it owns partitions, but has had no loop for ${UNREAD_LIMIT_MS / 1000} s; ` +
+      `nobody reads the messages of ${name}: it owns partitions, but has had no loop for ${UNREAD_LIMIT_MS / 1000} s; ` +
         'read it, or call shutdown() to release its partitions',
     );
   }

@@ -10,7 +10,7 @@ import { NONE } from '../kafka/protocol/errorCodes';
 import type { FetchResponse } from '../kafka/protocol/fetch';
 import { NO_EPOCH } from '../kafka/protocol/leaderEpoch';
 import type { MemoryBudget } from '../stream/memory/MemoryBudget';
-import type { PartitionTopicInfo } from '../stream/PartitionTopicInfo';
+import type { PartitionTopicInfo } from '../stream/partition/PartitionTopicInfo';
 import { BrokerLink } from './BrokerLink';
 import { EmptyTails } from './EmptyTails';
 import { fetchFailure, isUnauthorized, mayBeDeleted, type Failures } from './fetchErrors';
@@ -240,7 +240,8 @@ export class BrokerFetcher {
     const hasMoved = await this.#accept(response, tookMs);
     if (probe !== null) await this.#endEmpty(this.#tails.count(response), link);
     const hasBacklog =
-      hasMoved && requested.some(({ assigned: { info } }) => info.readableEnd > (info.fetchOffset ?? 0));
+      hasMoved &&
+      requested.some(({ assigned: { info } }) => info.fetch.readableEnd > (info.fetch.offset ?? 0));
     const visited = this.#session.isOpen && !hasBacklog ? requested.length : 0;
     const pauseMs = Math.max(
       throttledMs,
@@ -295,7 +296,6 @@ export class BrokerFetcher {
     for (const [assigned, brokerId] of referred) this.#refer(assigned, brokerId);
     for (const { leader } of doubted) leader.topic.suspect();
     const infos = this.#release(doubted);
-    for (const info of infos) info.doubtPosition();
     if (infos.length > 0) this.#settings.onDoubt(infos);
     this.#handleErrors(failures);
     return hasMoved;
@@ -329,7 +329,7 @@ export class BrokerFetcher {
       } else if (isUnauthorized(error)) {
         this.#partitions.remove(info);
         this.#settings.onUnauthorized(info, error);
-      } else info.stopFetching(error);
+      } else info.fail(error);
     }
     if (last !== undefined) this.#giveBack(givenBack, last);
   }
@@ -342,7 +342,6 @@ export class BrokerFetcher {
     const { config, events } = this.#context;
     const infos = this.#release(partitions);
     if (infos.length === 0) return;
-    for (const info of infos) info.resetsInARow = 0;
     events.emit('fetch:failed', {
       broker: this.#broker,
       error,

@@ -4,20 +4,14 @@ import type { Cluster, Leader } from '../cluster/Cluster';
 import { delay } from '../common/delay';
 import type { ConnectorError } from '../common/errors';
 import { javaHashCode } from '../common/javaString';
-import type { LogPlace } from '../common/partitionArguments';
-import type { TopicPartition } from '../common/types';
-import { untilAnyAborted } from '../common/withinTime';
 import type { Context } from '../config/Context';
 import type { Codecs } from '../kafka/compression/codecs';
 import { brokerAddress, type BrokerEndpoint } from '../kafka/connection/brokerVersions';
-import type { Share } from '../stream/EndOffsets';
 import type { MemoryBudget } from '../stream/memory/MemoryBudget';
-import type { PartitionTopicInfo } from '../stream/PartitionTopicInfo';
+import type { PartitionTopicInfo } from '../stream/partition/PartitionTopicInfo';
 import { BrokerFetcher, type ReadSource } from './BrokerFetcher';
 import { abandonedSessionsAt } from './FetchSession';
 import { LeaderFinder } from './LeaderFinder';
-import { findEnds } from './logEnds';
-import { lookUpPlace } from './lookUpPlace';
 import { StalledPartitions, type Stall } from './StalledPartitions';
 
 /** How often we check whether a missing permission has been granted. */
@@ -70,7 +64,7 @@ export class ConsumerFetcherManager {
   constructor(context: Context, settings: ConsumerFetcherManagerSettings) {
     this.#context = { ...context, signal: this.#stopping.signal };
     this.#settings = settings;
-    setMaxListeners(Infinity, this.#stopping.signal); // looking up many positions at once is not a leak
+    setMaxListeners(Infinity, this.#stopping.signal); // one per partition that waits for a permission, which is not a leak
     this.#stalled = new StalledPartitions(
       this.#context,
       (info) => this.#assignments.get(info)?.fetcher.hasConnected === true,
@@ -119,7 +113,7 @@ export class ConsumerFetcherManager {
     for (const fetcher of this.#fetchers.values()) fetcher.wake();
   }
 
-  /** Aborted by `stop`, which also ends look-ups of offsets. */
+  /** Aborted by `stop`. */
   get stopped(): AbortSignal {
     return this.#stopping.signal;
   }
@@ -132,16 +126,6 @@ export class ConsumerFetcherManager {
       ({ info }) => info.failure === null,
     );
   }
-
-  /** The offset at the start of a partition's log, at its end, or at a time. */
-  lookUpOffset(at: TopicPartition, place: LogPlace): Promise<number> {
-    return lookUpPlace(this.#context, this.#settings.cluster, at, place);
-  }
-
-  readonly findEnds: Share['findEnds'] = (infos, onEnd, loopEnds) =>
-    untilAnyAborted([loopEnds, this.stopped], (signal) =>
-      findEnds({ ...this.#context, signal }, this.#settings.cluster, infos, onEnd),
-    );
 
   /** Resolves when everything has ended. No message arrives after that. */
   async stop(): Promise<void> {
@@ -229,10 +213,13 @@ export class ConsumerFetcherManager {
     const reported = this.#unauthorized.get(key);
     // A seek discards an error that was not delivered yet, so it must be reported again. If the stored position cannot
     // be read either, the stream receives that error instead.
-    if (info.failure === null && (reported === undefined || reported.revision !== reported.info.revision)) {
-      const { revision } = info;
+    if (
+      info.failure === null &&
+      (reported === undefined || reported.revision !== reported.info.fetch.revision)
+    ) {
+      const { revision } = info.fetch;
       this.#unauthorized.set(key, { info, revision, error, sinceMs: performance.now() });
-      info.queue.put({ kind: 'unauthorized', info, revision, error });
+      info.reader.add({ kind: 'unauthorized', error });
     }
     this.#refused.add(info);
     void delay(REFUSED_PAUSE_MS, this.#stopping.signal).then(() => {

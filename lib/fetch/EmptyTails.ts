@@ -4,7 +4,7 @@ import type { Context } from '../config/Context';
 import { NONE, UNSUPPORTED_VERSION } from '../kafka/protocol/errorCodes';
 import type { FetchResponse } from '../kafka/protocol/fetch';
 import { LIST_OFFSETS } from '../kafka/protocol/listOffsets';
-import type { PartitionTopicInfo } from '../stream/PartitionTopicInfo';
+import type { PartitionTopicInfo } from '../stream/partition/PartitionTopicInfo';
 import type { BrokerLink } from './BrokerLink';
 import { isOutdated, type AssignedPartition, type FetchOrder } from './FetchOrder';
 import type { Stall } from './StalledPartitions';
@@ -63,7 +63,7 @@ export class EmptyTails {
     const known = this.#tails;
     this.#tails = new Map();
     for (const assigned of partitions) {
-      const { fetchOffset: offset } = assigned.info;
+      const { offset } = assigned.info.fetch;
       if (offset === null || !isBeforeEnd(assigned.info)) continue;
       const tail = known.get(assigned);
       this.#tails.set(
@@ -84,7 +84,7 @@ export class EmptyTails {
         const { assigned } = requested;
         const tail = this.#tails.get(assigned);
         // Bytes without a new message may be followed by one that needs a larger fetch.
-        const hadRoom = !hasBytes || assigned.info.fetchSizeBytes >= this.#context.config['fetch.max.bytes'];
+        const hadRoom = !hasBytes || assigned.info.fetch.sizeBytes >= this.#context.config['fetch.max.bytes'];
         if (tail !== undefined && hadRoom && ++tail.emptyProbes >= MIN_EMPTY_PROBES) empty.push(assigned);
       }
       // Only the first partition with data is sure to get room in a response.
@@ -105,16 +105,14 @@ export class EmptyTails {
         const { offset = null, errorCode = UNSUPPORTED_VERSION } = offsets.get(assigned.key) ?? {};
         // After any other error, the next probe asks again.
         if (offset === null) return errorCode === NONE || errorCode === UNSUPPORTED_VERSION;
-        const hasMore = (assigned.info.fetchOffset ?? 0) < (time === 'newest' ? offset + 1 : offset);
+        const hasMore = (assigned.info.fetch.offset ?? 0) < (time === 'newest' ? offset + 1 : offset);
         if (hasMore) waiting.push(assigned);
         return !hasMore;
       });
       this.#keepWaiting(waiting, link.broker, why);
     }
-    for (const { info } of ending.filter((assigned) => this.#standsStill(assigned))) {
-      info.endOffset = info.fetchOffset ?? info.endOffset;
-      info.queue.onChunk();
-    }
+    for (const { info } of ending.filter((assigned) => this.#standsStill(assigned)))
+      info.setEnd(info.fetch.offset ?? info.endOffset);
   }
 
   #keepWaiting(partitions: readonly AssignedPartition[], broker: string, why: string): void {
@@ -134,7 +132,7 @@ export class EmptyTails {
   #standsStill(assigned: AssignedPartition): boolean {
     const { info } = assigned;
     return (
-      this.#tails.get(assigned)?.offset === info.fetchOffset &&
+      this.#tails.get(assigned)?.offset === info.fetch.offset &&
       isBeforeEnd(info) &&
       this.#partitions.has(assigned)
     );
@@ -142,6 +140,6 @@ export class EmptyTails {
 }
 
 /** A replica, or a leader that was just elected, may not serve everything up to the end yet. That does not count. */
-function isBeforeEnd({ fetchOffset, endOffset, readableEnd }: PartitionTopicInfo): boolean {
-  return fetchOffset !== null && fetchOffset < endOffset && endOffset <= readableEnd;
+function isBeforeEnd({ fetch: { offset, readableEnd }, endOffset }: PartitionTopicInfo): boolean {
+  return offset !== null && offset < endOffset && endOffset <= readableEnd;
 }

@@ -2,7 +2,7 @@ import type { Leader } from '../cluster/Cluster';
 import { keyOf } from '../common/partitionNames';
 import type { TopicPartition } from '../common/types';
 import type { FetchAllowance } from '../stream/memory/PartitionMemory';
-import type { PartitionTopicInfo } from '../stream/PartitionTopicInfo';
+import type { PartitionTopicInfo } from '../stream/partition/PartitionTopicInfo';
 
 /** Which partitions a fetch leaves out: those of full streams, or also those that did not fit into the size limit. */
 export type LeftOut = 'nothing' | 'full' | 'too-much';
@@ -83,14 +83,12 @@ export class FetchOrder {
     let enoughBytes = Infinity;
     for (const assigned of candidates) {
       const { info, requested: last } = assigned;
-      const { fetchOffset: offset, revision } = info;
+      const { offset, revision, endsInDamage, readableEnd, sizeBytes: wantedBytes } = info.fetch;
       assigned.requested = null;
-      if (info.isResting || info.failure !== null || offset === null || info.endsInDamage) continue;
+      if (info.isFetchPaused || info.failure !== null || offset === null || endsInDamage) continue;
       const unmoved = last?.offset === offset && last.revision === revision ? last : null;
-      const isBehind = info.readableEnd > offset;
-      const allowance = info.queue.accepts(info)
-        ? info.memory.allowFetch(info.fetchSizeBytes, isBehind)
-        : null;
+      const isBehind = readableEnd > offset;
+      const allowance = info.queue.accepts(info) ? info.memory.allowFetch(info.fetch, isBehind) : null;
       if (allowance === null) {
         // An idle partition goes on waiting for its next chunk, as in one long fetch. Otherwise thousands would leave
         // the session and return whenever their stream is full for a moment.
@@ -105,7 +103,7 @@ export class FetchOrder {
         leftOut = 'too-much';
         break;
       }
-      if (isBehind && maxBytes < info.fetchSizeBytes) enoughBytes = Math.min(enoughBytes, maxBytes);
+      if (isBehind && maxBytes < wantedBytes) enoughBytes = Math.min(enoughBytes, maxBytes);
       const isSame = unmoved?.maxBytes === maxBytes && unmoved.loanBytes === loanBytes;
       assigned.requested = isSame ? unmoved : { assigned, revision, offset, maxBytes, loanBytes };
       requested.push(assigned.requested);
@@ -133,5 +131,5 @@ export class FetchOrder {
 
 /** Whether the position has been moved since the request. */
 export function isOutdated({ assigned: { info }, revision, offset }: RequestedPartition): boolean {
-  return revision !== info.revision || offset !== info.fetchOffset;
+  return revision !== info.fetch.revision || offset !== info.fetch.offset;
 }

@@ -4,7 +4,7 @@ import type { Context } from '../config/Context';
 import { NONE } from '../kafka/protocol/errorCodes';
 import { NO_EPOCH } from '../kafka/protocol/leaderEpoch';
 import { OFFSET_FOR_LEADER_EPOCH } from '../kafka/protocol/offsetForLeaderEpoch';
-import { LogHistory } from '../stream/LogHistory';
+import { LogHistory } from '../stream/partition/LogHistory';
 import type { BrokerLink } from './BrokerLink';
 import { validationFailure, type Failures } from './fetchErrors';
 import type { AssignedPartition, FetchOrder } from './FetchOrder';
@@ -36,12 +36,12 @@ export class FetchPositions {
   pendingAmong(partitions: readonly AssignedPartition[], { connection }: BrokerLink): AssignedPartition[] {
     return partitions.filter(({ info, leader }) => {
       if (info.failure !== null) return false;
-      if (info.fetchOffset === null) return true;
-      if (info.fetchHistory.validatedEpoch === leader.epoch) return false;
+      if (info.fetch.offset === null) return true;
+      if (info.fetch.history.validatedEpoch === leader.epoch) return false;
       const hasEpochs = leader.epoch !== NO_EPOCH && info.knownEpoch !== NO_EPOCH;
       if (hasEpochs && connection.versions.of(OFFSET_FOR_LEADER_EPOCH) !== null) return true;
       // There is nothing to compare, and all that is fetched from now on comes from this leader.
-      info.fetchHistory.validatedEpoch = leader.epoch;
+      info.fetch.history.validatedEpoch = leader.epoch;
       return false;
     });
   }
@@ -49,9 +49,9 @@ export class FetchPositions {
   /** Looks up unknown positions and validates the others. Returns the errors of those for which that has failed. */
   async establish(pending: readonly AssignedPartition[], link: BrokerLink): Promise<Failures> {
     const failures: Failures = new Map();
-    const unknown = pending.filter(({ info }) => info.fetchOffset === null);
+    const unknown = pending.filter(({ info }) => info.fetch.offset === null);
     let validations = pending.flatMap((assigned): Validation | [] => {
-      const { revision, fetchOffset: from, fetchHistory: history } = assigned.info;
+      const { revision, offset: from, history } = assigned.info.fetch;
       return from === null ? [] : { assigned, revision, from, offset: from, history };
     });
     if (unknown.length > 0) await this.#reset(unknown, link, failures);
@@ -65,22 +65,22 @@ export class FetchPositions {
     link: BrokerLink,
     failures: Failures,
   ): Promise<void> {
-    const requested = partitions.map((assigned) => ({ assigned, revision: assigned.info.revision }));
+    const requested = partitions.map((assigned) => ({ assigned, revision: assigned.info.fetch.revision }));
     const resets = await lookUpResets(this.#context, partitions, link);
-    for (const { assigned, revision } of requested) {
-      const reset = resets.get(assigned.info);
+    for (const [index, { assigned, revision }] of requested.entries()) {
+      const reset = resets[index];
       if (reset === undefined || !this.#isCurrent(assigned, revision)) continue;
       if (ConnectorError.is(reset)) {
         failures.set(assigned, reset);
         continue;
       }
       const { info, leader } = assigned;
-      const { topic, partition, outOfRangeOffset: from } = info;
+      const { topic, partition } = info;
+      const from = info.fetch.outOfRangeOffset;
       const { offset: to, leaderEpoch } = reset;
       const history = new LogHistory(leader.topic, { nextOffset: to, leaderEpoch });
       history.validatedEpoch = leader.epoch;
-      info.resetsInARow += 1;
-      info.reset(from, to, history);
+      info.reset(to, history);
       const why = from === null ? 'none' : 'out-of-range';
       this.#context.events.emit('offset:reset', { topic, partition, from, to, why });
     }
@@ -146,12 +146,12 @@ export class FetchPositions {
 
   #complete({ assigned: { info, leader }, from, offset: to, history }: Validation): void {
     if (to !== from && this.#context.config['auto.offset.reset'] === 'none') {
-      info.stopFetching(logTruncated(info, from, to));
+      info.fail(logTruncated(info, from, to));
       return;
     }
     history.validatedEpoch = leader.epoch;
     if (to === from) return;
-    info.reset(from, to, history);
+    info.reset(to, history);
     this.#context.events.emit('partition:truncated', {
       topic: info.topic,
       partition: info.partition,
@@ -163,7 +163,9 @@ export class FetchPositions {
   /** False if a seek has set the position, the partition has moved, or its topic is gone. */
   #isCurrent(assigned: AssignedPartition, revision: number): boolean {
     return (
-      assigned.info.revision === revision && this.#partitions.has(assigned) && !assigned.leader.topic.isGone
+      assigned.info.fetch.revision === revision &&
+      this.#partitions.has(assigned) &&
+      !assigned.leader.topic.isGone
     );
   }
 }

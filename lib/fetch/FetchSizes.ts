@@ -1,6 +1,6 @@
 import type { ResolvedConfig } from '../config/configTable';
 import type { FetchResponse } from '../kafka/protocol/fetch';
-import type { PartitionTopicInfo } from '../stream/PartitionTopicInfo';
+import type { PartitionTopicInfo } from '../stream/partition/PartitionTopicInfo';
 
 /** Sizes do not grow beyond these, for one partition and for all that have messages in a response. */
 const MAX_PARTITION_BYTES = 8 * 1024 * 1024;
@@ -35,10 +35,11 @@ export class FetchSizes {
     );
   }
 
-  /** Called once the partition's fetch position has moved. */
-  nextFor(info: PartitionTopicInfo): number {
-    if ((info.fetchOffset ?? 0) >= info.readableEnd) return this.#minBytes;
-    const wantedBytes = this.#waiting.has(info) ? info.fetchSizeBytes * 2 : info.fetchSizeBytes >> 1;
+  /** The size of the partition's next fetch, which starts at this offset. */
+  nextFor(info: PartitionTopicInfo, offset: number): number {
+    const { readableEnd, sizeBytes } = info.fetch;
+    if (offset >= readableEnd) return this.#minBytes;
+    const wantedBytes = this.#waiting.has(info) ? sizeBytes * 2 : sizeBytes >> 1;
     return Math.max(this.#minBytes, Math.min(this.#maxBytes, wantedBytes));
   }
 }

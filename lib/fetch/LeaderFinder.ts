@@ -4,7 +4,7 @@ import { delay } from '../common/delay';
 import { ConnectorError } from '../common/errors';
 import { Wakeup } from '../common/Wakeup';
 import type { Context } from '../config/Context';
-import type { PartitionTopicInfo } from '../stream/PartitionTopicInfo';
+import type { PartitionTopicInfo } from '../stream/partition/PartitionTopicInfo';
 import { isUnauthorized } from './fetchErrors';
 import type { StalledPartitions } from './StalledPartitions';
 

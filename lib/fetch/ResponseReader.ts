@@ -6,7 +6,7 @@ import { NONE, OFFSET_OUT_OF_RANGE } from '../kafka/protocol/errorCodes';
 import type { FetchedPartition, FetchResponse } from '../kafka/protocol/fetch';
 import { MessageCursor } from '../kafka/records/MessageCursor';
 import { scanMessageSet } from '../kafka/records/messageSet';
-import { NO_END, type PartitionTopicInfo } from '../stream/PartitionTopicInfo';
+import { NO_END, type PartitionTopicInfo } from '../stream/partition/PartitionTopicInfo';
 import { offsetTooLarge, partitionFailure, tooLarge, type Failures } from './fetchErrors';
 import { isOutdated, type AssignedPartition, type FetchOrder, type RequestedPartition } from './FetchOrder';
 import { FetchSizes } from './FetchSizes';
@@ -89,20 +89,19 @@ export class ResponseReader {
     }
     // Also after a seek, because a session does not repeat the watermarks.
     this.#settings.onRead(info);
-    info.highWatermark = highWatermark;
-    info.readableEnd =
-      this.#context.config['isolation.level'] === 'read_committed' ? lastStableOffset : highWatermark;
+    const isCommitted = this.#context.config['isolation.level'] === 'read_committed';
+    info.fetch.foundEnds(highWatermark, isCommitted ? lastStableOffset : highWatermark);
     if (isOutdated(requested)) return;
     if (preferredReplica >= 0) {
       outcome.hasMoved = true;
       outcome.referred.set(assigned, preferredReplica);
       return;
     }
-    info.doubtedOffset = null;
+    info.fetch.accepted();
     if (this.#enqueue(requested, fetched, isCut, sizes, outcome.failures)) {
       outcome.hasMoved = true;
       this.#partitions.moveToEnd(assigned);
-    } else if (info.endOffset !== NO_END) info.queue.onChunk(); // the watermark may show that a loop is at its end
+    } else if (info.endOffset !== NO_END) info.queue.added(info); // the watermark may show that a loop is at its end
   }
 
   #readError(requested: RequestedPartition, errorCode: number, outcome: ResponseOutcome): void {
@@ -110,15 +109,13 @@ export class ResponseReader {
     const { broker, isLeader } = this.#settings;
     const { assigned, offset } = requested;
     const { info } = assigned;
-    if (errorCode !== OFFSET_OUT_OF_RANGE || !isLeader || info.resetsInARow > 0) {
+    if (errorCode !== OFFSET_OUT_OF_RANGE || !isLeader || info.fetch.status === 'reset') {
       outcome.failures.set(assigned, partitionFailure(info, offset, errorCode, broker));
       return;
     }
     outcome.hasMoved = true;
-    if (info.doubtedOffset === offset) {
-      info.outOfRangeOffset = offset;
-      info.fetchOffset = null;
-    } else outcome.doubted.push(assigned);
+    info.fetch.refused();
+    if (info.fetch.status === 'doubted') outcome.doubted.push(assigned);
   }
 
   /** Queues the fetched messages. Returns true if there were any. */
@@ -133,39 +130,37 @@ export class ResponseReader {
     const { codecs, buffers } = this.#settings;
     const { assigned, offset, maxBytes } = requested;
     const { info } = assigned;
+    const { fetch } = info;
     const { records, abortedTransactions } = fetched;
     if (records.length === 0) return false;
     const scan = scanMessageSet(records, fetched.highWatermark);
     const nextOffset = Math.max(offset, scan.nextOffset);
     if (nextOffset === offset && !scan.damaged) {
-      info.memory.neededBytes = scan.needsBytes > maxBytes ? scan.needsBytes : maxBytes * 2;
+      fetch.needs(scan.needsBytes > maxBytes ? scan.needsBytes : maxBytes * 2);
       // A fetch that was made smaller to save memory says nothing about the configured sizes.
-      if (maxBytes < info.fetchSizeBytes && !isCut) return true;
+      if (maxBytes < fetch.sizeBytes && !isCut) return true;
       // Not even one complete message: request more, up to the limit. A message that was too long for the connection is
       // above the limit already.
       const limitBytes = config['fetch.max.bytes'];
-      if (scan.partial && (isCut || info.fetchSizeBytes >= limitBytes)) {
+      if (scan.partial && (isCut || fetch.sizeBytes >= limitBytes)) {
         failures.set(
           assigned,
           tooLarge(info, offset, records.subarray(scan.validBytes), scan.needsBytes, limitBytes),
         );
       }
-      info.fetchSizeBytes = Math.min(limitBytes, Math.max(scan.needsBytes, info.fetchSizeBytes * 2));
+      fetch.resize(Math.min(limitBytes, Math.max(scan.needsBytes, fetch.sizeBytes * 2)));
       // If there is not even the beginning of a message, this is the padding of a converted set (transaction markers),
       // or a compressed set whose last messages are gone. What follows may need more space, or may not have been
       // written yet.
       return scan.partial;
     }
-    info.fetchOffset = nextOffset;
-    info.fetchHistory.record(offset, scan.epochs);
-    info.endsInDamage = scan.damaged;
-    info.fetchSizeBytes = sizes.nextFor(info);
-    info.resetsInARow = 0;
+    fetch.advance(nextOffset, scan);
+    fetch.resize(sizes.nextFor(info, nextOffset));
     const memory = info.memory.hold(records.length);
     const options = { codecs, abortedTransactions, memory, isBorrowed: buffers.isBorrowed };
     const cursor = new MessageCursor(records, offset, info.topic, info.partition, options);
     buffers.add(cursor);
-    info.queue.put({ kind: 'messages', info, revision: info.revision, cursor, memory, nextOffset });
+    info.reader.add({ kind: 'messages', cursor, memory, nextOffset });
     return true;
   }
 }

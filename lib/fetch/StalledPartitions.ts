@@ -3,7 +3,7 @@ import type { ConnectorError } from '../common/errors';
 import { namesOf } from '../common/partitionNames';
 import { Wakeup } from '../common/Wakeup';
 import type { Context } from '../config/Context';
-import type { PartitionTopicInfo, Selection } from '../stream/PartitionTopicInfo';
+import type { PartitionTopicInfo, Selection } from '../stream/partition/PartitionTopicInfo';
 
 /** An election or the restart of a broker takes less time. If messages stop for longer, the log must say why. */
 export const WARN_AFTER_MS = 5_000;
@@ -81,7 +81,7 @@ export class StalledPartitions {
     const due = new Map<string, { infos: PartitionTopicInfo[]; error: ConnectorError }>();
     for (const [info, stall] of this.#partitions) {
       // It would not be fetched now anyway, so nobody is waiting for it.
-      if (info.isResting || info.memory.isFull || !info.queue.accepts(info)) {
+      if (info.isFetchPaused || !info.hasSpace) {
         stall.wantedSinceMs = nowMs;
         // No fetch will show that it has recovered.
         if (this.#isServed(info)) this.remove(info);

@@ -102,7 +102,7 @@ export class Handover {
     if (this.#turn.state !== 'ending') return;
     // The offsets are about to be copied, and an application that commits itself may have been idle for days.
     if (!this.#context.config['auto.commit.enable'])
-      await this.#runs.try('commit', () => this.#consumption.renewStored());
+      await this.#runs.try('commit', () => this.#consumption.automaticCommits.renewStored());
     await this.revoke(this.#consumption.partitions, { reason: 'rebalance', ...(release && { release }) });
     this.#turn.ended();
   }
@@ -128,7 +128,7 @@ export class Handover {
     await step('stop-fetchers', () => this.#consumption.stop(partitions));
     if (this.#context.config['auto.commit.enable']) await step('commit', () => this.#commit(partitions));
     // It fails for a partition that the new topic does not have.
-    await this.#consumption.correctCommits(partitions).catch((error: unknown) => {
+    await this.#consumption.automaticCommits.correctStored(partitions).catch((error: unknown) => {
       this.#context.logger.info('stored offsets could not be corrected', { error });
     });
     if (reason === 'rebalance') await this.#beforeReleasing(this.#owned(partitions));
@@ -221,7 +221,7 @@ export class Handover {
   async #commit(partitions: Iterable<TopicPartition>): Promise<void> {
     const { config } = this.#context;
     const commit = (): Promise<void> =>
-      this.#consumption.commitProcessed(partitions, { retryOnFailure: true });
+      this.#consumption.automaticCommits.storeProcessed(partitions, { retryOnFailure: true });
     if (config['offsets.storage'] === 'zookeeper' && config['group.membership'] !== 'none') return commit();
 
     const limitMs = config['offsets.channel.socket.timeout.ms'];

@@ -86,13 +86,16 @@ export class HealthCheck {
     this.sample();
     const nowMs = performance.now();
     const problems = [...this.#sightings.values()]
-      .filter(({ symptom, sinceMs }) => nowMs - sinceMs >= PROBLEMS[symptom.code].thresholdMs)
+      .filter(
+        ({ symptom, sinceMs }) =>
+          nowMs - sinceMs >= (symptom.thresholdMs ?? PROBLEMS[symptom.code].thresholdMs),
+      )
       .sort((a, b) => a.sinceMs - b.sinceMs)
-      .map(({ symptom: { code, message, partitions = [] }, since }) => ({
+      .map(({ symptom: { code, message, advice = PROBLEMS[code].advice, partitions = [] }, since }) => ({
         code,
         message,
         since,
-        advice: PROBLEMS[code].advice,
+        advice,
         partitions: partitions.map(({ topic, partition }) => ({ topic, partition })),
       }));
     const migrationPhase = this.#source.membership()?.migration?.phase;
@@ -108,7 +111,7 @@ export class HealthCheck {
       yield {
         code: 'LISTENER_STALLED',
         sinceMs,
-        partitions: consumption.view.owned.filter((info) => !consumption.isDelivering(info)),
+        partitions: consumption.claimed.owned.filter((partition) => partition.state !== 'reading'),
         message:
           'beforeStartingFetchers of the rebalance listener has not succeeded yet, so its partitions deliver nothing',
       };
@@ -146,6 +149,8 @@ export class HealthCheck {
         };
         return;
       case 'suspended': {
+        // The member has left by itself, so the servers are not to blame unless it fails to come back.
+        if (consumption.streams.areAllLeftOut && this.#rebalanceError === null) break;
         const server =
           currentKind(config, membership) === 'coordinator' ? 'the group coordinator' : 'ZooKeeper';
         yield {
@@ -187,8 +192,8 @@ export class HealthCheck {
         message: withCause('the rebalance keeps failing', this.#rebalanceError),
       };
     yield* absenceSymptoms(membership);
-    const { owned, stalls } = consumption.view;
-    yield* fetchSymptoms(stalls);
+    const { owned } = consumption.claimed;
+    yield* fetchSymptoms(consumption.stalls);
     yield* failureSymptoms(owned);
     yield* streamSymptoms(consumption.streams, owned);
   }

@@ -1,5 +1,5 @@
 import type { Context } from '../config/Context';
-import type { PartitionTopicInfo } from '../stream/PartitionTopicInfo';
+import type { PartitionTopicInfo } from '../stream/partition/PartitionTopicInfo';
 import { Meter } from './Meter';
 import type { ConnectorMetrics } from './metricTable';
 import type { Monitored } from './Monitored';
@@ -60,22 +60,17 @@ export class Metrics {
   async refreshEnds(): Promise<void> {
     const { config, signal } = this.#context;
     const { consumption } = this.#source;
-    const { owned, stalls, cluster } = consumption.view;
-    const stalled = new Set(stalls.map(({ info }) => info));
+    const { owned, claim } = consumption.claimed;
+    const stalled = new Set(consumption.stalls.map(({ info }) => info));
     const resting = owned.filter(
-      (info) =>
-        info.isHeld ||
-        stalled.has(info) ||
-        info.failure !== null ||
-        info.memory.isFull ||
-        !info.queue.accepts(info),
+      (info) => info.isDeliveryPaused || stalled.has(info) || info.failure !== null || !info.hasSpace,
     );
-    if (cluster === undefined || resting.length === 0) return;
-    await cluster.lookUpOffsets(resting, {
+    if (claim === null || resting.length === 0) return;
+    await claim.cluster.lookUpOffsets(resting, {
       signal,
       time: 'largest',
       isolationLevel: config['isolation.level'],
-      onOffset: (info, offset) => (info.readableEnd = offset),
+      onOffset: ({ fetch }, offset) => fetch.foundEnds(fetch.highWatermark, offset),
       onError: () => undefined, // the last known end stays
     });
   }
@@ -83,8 +78,8 @@ export class Metrics {
   read(): ConnectorMetrics {
     this.sample();
     const { consumption, membership } = this.#source;
-    const { owned } = consumption.view;
-    const lags = owned.map(({ readableEnd, deliveredOffset }) => distance(deliveredOffset, readableEnd));
+    const { owned } = consumption.claimed;
+    const lags = owned.map(({ fetch, reader }) => distance(reader.deliveredOffset, fetch.readableEnd));
     const chunks = Array.from(consumption.streams, ({ queue }) => queue.size);
     const [fetch, size, throttle] = [this.#fetchMs.read(), this.#fetchBytes.read(), this.#throttleMs.read()];
     const [commit, rebalance] = [this.#commitMs.read(), this.#rebalanceMs.read()];
@@ -128,8 +123,8 @@ export class Metrics {
 }
 
 /** How many messages of a partition were fetched and are not processed yet. */
-export function queuedIn({ processedOffset, fetchOffset }: PartitionTopicInfo): number {
-  return distance(processedOffset, fetchOffset);
+export function queuedIn({ reader, fetch }: PartitionTopicInfo): number {
+  return distance(reader.processedOffset, fetch.offset);
 }
 
 function distance(from: number | null, to: number | null): number {

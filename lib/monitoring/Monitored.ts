@@ -4,7 +4,7 @@ import type { GroupMembership } from '../group/GroupMembership';
 
 /** The parts of a connector that metrics and health look at. */
 export interface Monitored {
-  readonly consumption: Pick<Consumption, 'view' | 'streams' | 'isDelivering' | 'budget' | 'isCooperative'>;
+  readonly consumption: Pick<Consumption, 'claimed' | 'stalls' | 'streams' | 'budget' | 'isCooperative'>;
   readonly membership: () => Pick<
     GroupMembership,
     'lastHeartbeatMs' | 'absentTopics' | 'absentPartitions' | 'findUnowned' | 'migration'

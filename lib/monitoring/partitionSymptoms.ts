@@ -4,10 +4,13 @@ import { keyOf, namesOf } from '../common/partitionNames';
 import { isUnauthorized } from '../fetch/fetchErrors';
 import type { Stall } from '../fetch/StalledPartitions';
 import { isTemporary } from '../offsets/OffsetStore';
-import type { ConnectorStream } from '../stream/ConnectorStream';
-import type { PartitionTopicInfo } from '../stream/PartitionTopicInfo';
+import type { ConnectorStream } from '../stream/MessageStream';
+import type { PartitionTopicInfo } from '../stream/partition/PartitionTopicInfo';
 import { queuedIn } from './Metrics';
 import type { HealthProblemCode, Symptom } from './problems';
+
+const SLOW_HANDLER_ADVICE =
+  'Check that a loop reads the stream, and process its messages faster or raise max.poll.interval.ms. It gets partitions again when it asks for a message.';
 
 /** One symptom per cause, because one broker stalls many partitions. */
 export function* fetchSymptoms(stalls: readonly Stall[]): Generator<Symptom> {
@@ -51,12 +54,12 @@ export function* failureSymptoms(owned: readonly PartitionTopicInfo[]): Generato
       message: `${namesOf(partitions)} stopped: ${errorText(partitions[0].failure)}`,
     };
   }
-  const partitions = owned.filter(({ commitFailure }) => commitFailure !== null);
+  const partitions = owned.filter(({ commits }) => commits.failure !== null);
   if (partitions.length === 0) return;
   yield {
     code: 'COMMIT_FAILED',
     partitions,
-    message: `the last commit of ${namesOf(partitions)} failed: ${errorText(partitions[0]?.commitFailure)}`,
+    message: `the last commit of ${namesOf(partitions)} failed: ${errorText(partitions[0]?.commits.failure)}`,
   };
 }
 
@@ -67,22 +70,25 @@ export function* streamSymptoms(
 ): Generator<Symptom> {
   const code = 'STREAM_STALLED';
   const waiting = groupBy(
-    owned.filter((info) => !info.paused && info.failure === null && queuedIn(info) > 0),
+    owned.filter((info) => !info.isPaused && info.failure === null && queuedIn(info) > 0),
     ({ queue }) => queue,
   );
-  for (const { threadId, topic, queue, pollCount, isWaiting, activity } of streams) {
-    const { hasLoop, hasMessage, isPaused, isLeftOut, oldestTasks } = activity;
-    const name = topic === null ? `stream ${threadId}` : `stream ${threadId} of topic "${topic}"`;
+  for (const stream of streams) {
+    const { name, queue, pollCount, isWaiting, hasLoop, isPaused, oldestTasks } = stream;
+    const what = hasLoop ? 'has not finished its current message' : 'has no loop that reads its messages';
+    if (stream.isLeftOut && !isWaiting) {
+      const message = `${name} ${what}, and has lost its partitions after max.poll.interval.ms`;
+      yield { code, subject: name, message, thresholdMs: 0, advice: SLOW_HANDLER_ADVICE };
+      continue;
+    }
     for (const at of oldestTasks) {
       const subject = `${keyOf(at)} at offset ${at.offset}`;
       yield { code, subject, partitions: [at], message: `${name} has not finished processing ${subject}` };
     }
     const partitions = waiting.get(queue) ?? [];
     // A rebalance empties the queue, but does not end the work on a message.
-    const hasWork = hasMessage || partitions.length > 0 || isLeftOut;
+    const hasWork = stream.inProgress !== null || partitions.length > 0;
     if (oldestTasks.length > 0 || isPaused || isWaiting || !hasWork) continue;
-    const what = hasLoop ? 'has not finished its current message' : 'has no loop that reads its messages';
-    const consequence = isLeftOut ? ', and has lost its partitions after max.poll.interval.ms' : '';
-    yield { code, subject: `${name} ${pollCount}`, partitions, message: `${name} ${what}${consequence}` };
+    yield { code, subject: `${name} ${pollCount}`, partitions, message: `${name} ${what}` };
   }
 }

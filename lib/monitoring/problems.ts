@@ -48,6 +48,9 @@ export interface Symptom extends Pick<HealthProblem, 'code' | 'message'> {
   /** By performance.now(). Default: when it was first seen. */
   readonly sinceMs?: number;
   readonly partitions?: readonly TopicPartition[];
+  /** These two replace the ones of its code. */
+  readonly thresholdMs?: number;
+  readonly advice?: string;
 }
 
 /** How long each symptom is normal, as in an election or a rebalance, and what to do after that. */

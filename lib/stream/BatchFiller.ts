@@ -1,17 +1,12 @@
 import type { BatchOptions, Message } from '../common/types';
 import type { Alarm } from './Alarm';
-import type { BlockingQueue } from './BlockingQueue';
+import type { PartitionTopicInfo } from './partition/PartitionTopicInfo';
 
 const DEFAULT_MAX_WAIT_MS = 1000;
 
-/** A batch that may still grow. */
-export interface OpenBatch {
-  readonly messages: Message[];
-  /** Of its keys and values. */
-  bytes: number;
-}
-
 interface Wait {
+  /** Identifies the batch. If the reader has another first message, it has dropped the batch. */
+  readonly first: Message;
   /** By performance.now(). */
   endsMs: number;
   /** The size of the batch when it was last seen. */
@@ -22,42 +17,50 @@ interface Wait {
 export class BatchFiller {
   readonly #minMessages: number;
   readonly #maxWaitMs: number;
-  readonly #queue: BlockingQueue;
   readonly #alarm: Alarm;
-  readonly #waits = new Map<OpenBatch, Wait>();
+  readonly #waits = new Map<PartitionTopicInfo, Wait>();
   #bytes = 0;
 
-  private constructor(minMessages: number, maxWaitMs: number, queue: BlockingQueue, alarm: Alarm) {
+  constructor({ minMessages = 1, maxWaitMs = DEFAULT_MAX_WAIT_MS }: BatchOptions, alarm: Alarm) {
     this.#minMessages = minMessages;
     this.#maxWaitMs = maxWaitMs;
-    this.#queue = queue;
     this.#alarm = alarm;
   }
 
-  /** Null if batches do not wait. */
-  static for(options: BatchOptions, queue: BlockingQueue, alarm: Alarm): BatchFiller | null {
-    const { minMessages, maxWaitMs = DEFAULT_MAX_WAIT_MS } = options;
-    return minMessages === undefined ? null : new BatchFiller(minMessages, maxWaitMs, queue, alarm);
+  /** Whether a batch will be delivered when its time is over. */
+  get isFilling(): boolean {
+    this.prune();
+    return [...this.#waits.keys()].some(({ isDeliveryPaused }) => !isDeliveryPaused);
   }
 
-  /** If the batch must wait, the alarm rings when its time is over. */
-  mustWait(batch: OpenBatch): boolean {
-    if (batch.messages.length >= this.#minMessages) return false;
+  /** Whether the batch in the partition's reader must wait for more messages. The alarm then rings when its time is over. */
+  mustWait(partition: PartitionTopicInfo): boolean {
+    const { first, count, bytes } = partition.reader.buffered;
+    if (first === undefined || count >= this.#minMessages) return false;
     const nowMs = performance.now();
-    const wait = this.#waits.get(batch) ?? { endsMs: nowMs + this.#maxWaitMs, bytes: 0 };
-    this.#waits.set(batch, wait);
-    this.#bytes += batch.bytes - wait.bytes;
-    wait.bytes = batch.bytes;
-    if (this.#bytes >= this.#queue.budget.batchBytes) this.#endAllWaits();
+    if (this.#waits.get(partition)?.first !== first) this.forget(partition);
+    const wait = this.#waits.get(partition) ?? { first, endsMs: nowMs + this.#maxWaitMs, bytes: 0 };
+    this.#waits.set(partition, wait);
+    this.#bytes += bytes - wait.bytes;
+    wait.bytes = bytes;
+    const { batchBytes } = partition.queue.budget;
+    if (this.#bytes >= batchBytes) this.prune();
+    if (this.#bytes >= batchBytes) this.#endAllWaits();
     if (nowMs >= wait.endsMs) return false;
     this.#alarm.set(wait.endsMs);
     return true;
   }
 
-  /** The batch is delivered or dropped. */
-  forget(batch: OpenBatch): void {
-    this.#bytes -= this.#waits.get(batch)?.bytes ?? 0;
-    this.#waits.delete(batch);
+  /** The partition's batch no longer waits. */
+  forget(partition: PartitionTopicInfo): void {
+    this.#bytes -= this.#waits.get(partition)?.bytes ?? 0;
+    this.#waits.delete(partition);
+  }
+
+  /** Forgets the batches that a seek or rebalance has dropped. */
+  prune(): void {
+    for (const [partition, { first }] of this.#waits)
+      if (partition.reader.buffered.first !== first) this.forget(partition);
   }
 
   /** If only the last batch went, the others would keep the memory, and all new batches would be tiny. */

@@ -1,190 +1,173 @@
-import type { ConnectorError } from '../common/errors';
-import { silentLogger } from '../common/logger';
-import type { MessageCursor } from '../kafka/records/MessageCursor';
-import type { MessageFields } from '../kafka/records/MessageFields';
-import type { LogHistory } from './LogHistory';
-import { MemoryBudget } from './memory/MemoryBudget';
-import type { ChunkMemory } from './memory/PartitionMemory';
-import { ALL, type PartitionTopicInfo, type Selection } from './PartitionTopicInfo';
+import type { MemoryBudget } from './memory/MemoryBudget';
+import type { PartitionTopicInfo } from './partition/PartitionTopicInfo';
 import { ReadAhead } from './ReadAhead';
 
-/** For a queue without a connector. Not Infinity, which would make V8 store all sizes as floats. */
-const UNSHARED_LIMIT_BYTES = 2 ** 30;
+/** With a limit for each partition: one chunk is read while the next one is fetched. */
+const CHUNKS_PER_PARTITION = 2;
 
-/** Reads the messages of a chunk. */
-export type Cursor = MessageFields &
-  Pick<MessageCursor, 'advance' | 'stepBack' | 'lentKey' | 'lentValue' | 'sizeBytes'>;
-
-interface ChunkBase {
-  readonly info: PartitionTopicInfo;
-  /**
-   * The partition's revision when the chunk was fetched. If the partition has another revision by now, the chunk is stale.
-   */
-  readonly revision: number;
+export interface BlockingQueueSettings {
+  /** `queued.max.message.chunks` */
+  readonly maxChunks: number;
+  /** Whether a fast stream may exceed that. */
+  readonly readsAhead: boolean;
+  readonly budget: MemoryBudget;
+  /** Neither side does any work inside these calls. */
+  readonly wakeFetchers: () => void;
+  readonly wakeLoop: () => void;
 }
 
-/** Messages of one partition. Each one is decoded when it is delivered. */
-export interface MessageChunk extends ChunkBase {
-  readonly kind: 'messages';
-  readonly cursor: Cursor;
-  /** Missing for messages that a loop has returned. */
-  readonly memory?: ChunkMemory;
-  /** The position after the chunk. */
-  readonly nextOffset: number;
-  /** Why the next message cannot be delivered. Set when the messages before it were delivered as a batch. */
-  failure?: ConnectorError;
-}
-
-/** The position has been reset to `nextOffset`. */
-interface ResetChunk extends ChunkBase {
-  readonly kind: 'reset';
-  readonly nextOffset: number;
-  readonly history: LogHistory;
-}
-
-/** The partition cannot be read any further. */
-interface FailureChunk extends ChunkBase {
-  readonly kind: 'failure';
-  readonly error: ConnectorError;
+interface Entry {
+  /** Those that count towards the limit. */
+  chunks: number;
+  hasTurn: boolean;
 }
 
 /**
- * The client is not authorized to read the partition. Fetching continues once it is, so the partition has not failed.
- */
-interface UnauthorizedChunk extends ChunkBase {
-  readonly kind: 'unauthorized';
-  readonly error: ConnectorError;
-}
-
-/** What a fetcher puts into the queue for one partition. */
-export type Chunk = MessageChunk | ResetChunk | FailureChunk | UnauthorizedChunk;
-
-/**
- * The queue between the fetchers and one stream, limited by `queued.max.message.chunks`.
+ * The queue between the fetchers and one stream, and the only way in which they wake each other. The chunks are in the
+ * readers of the partitions. The queue counts them, and lines up the partitions that may have something for the loop.
  *
  * A fetcher never blocks on the queue, because that would delay the other partitions of its broker. Instead it asks
  * {@link accepts} before it fetches. One fetch may return more chunks than there is space for, so the queue can exceed
- * its limit by one chunk per partition (and by one more per partition that was paused during delivery).
+ * its limit by one chunk per partition.
  */
 export class BlockingQueue {
-  /** The messages that were read from its chunks, and the bytes of their keys and values. */
-  recordsRead = 0;
-  bytesRead = 0;
-  /** Replaced by the one that all streams share, when the stream is added to a connector. */
-  budget = new MemoryBudget(UNSHARED_LIMIT_BYTES, silentLogger);
-  /** Oldest first. */
-  #chunks: Chunk[] = [];
-  /** `queued.max.message.chunks` */
-  readonly #capacity: number;
-  /** Null if the user has set the capacity. */
+  readonly budget: MemoryBudget;
+  readonly #settings: BlockingQueueSettings;
+  /** Null if the user has set the limit. */
   readonly #readAhead: ReadAhead | null;
-  /** Replaces the capacity while `forEach` runs. */
-  #hasSpace: Selection | null = null;
-  /** Called when a chunk has been added or the end of a partition found, because the stream may be waiting for it. */
-  onChunk: () => void = () => undefined;
-  /** Called when a chunk has been taken and there is space for another one, so fetchers can continue. */
-  onSpace: () => void = () => undefined;
+  /** The running partitions of the stream. */
+  readonly #entries = new Map<PartitionTopicInfo, Entry>();
+  #turns: PartitionTopicInfo[] = [];
+  #current: PartitionTopicInfo | undefined;
+  /** Without those of paused partitions, which may stay for a long time and must not block the others. */
+  #chunks = 0;
+  #limitsEach = false;
+  #recordsRead = 0;
+  #bytesRead = 0;
 
-  constructor(capacity: number, readsAhead = false) {
-    this.#capacity = capacity;
-    this.#readAhead = readsAhead ? new ReadAhead() : null;
+  constructor(settings: BlockingQueueSettings) {
+    this.budget = settings.budget;
+    this.#settings = settings;
+    this.#readAhead = settings.readsAhead ? new ReadAhead() : null;
   }
 
-  /** The number of chunks, including those above the limit. */
+  get partitions(): PartitionTopicInfo[] {
+    return [...this.#entries.keys()];
+  }
+
+  /** The number of chunks that wait, including those above the limit. */
   get size(): number {
-    return this.#chunks.length;
+    return this.partitions.reduce((sum, { reader }) => sum + reader.waitingChunks, 0);
   }
 
-  /** Whether none of its chunks can be read now. */
+  /** The messages that loops have taken, and the bytes of their keys and values. */
+  get totals(): { readonly records: number; readonly bytes: number } {
+    return { records: this.#recordsRead, bytes: this.#bytesRead };
+  }
+
+  // --- the fetchers' side ---------------------------------------------------------------------------------------
+
+  /** Whether a partition without chunks has to wait for the network, and not for the chunks of others. */
   get isDry(): boolean {
-    return this.#chunks.every((chunk) => isStale(chunk) || isHeld(chunk));
-  }
-
-  /** Gives each partition a limit of its own, so that a slow one does not block the others; null ends this. */
-  limitBy(hasSpace: Selection | null): void {
-    this.#hasSpace = hasSpace;
-    this.onSpace();
+    return this.#limitsEach || this.#chunks === 0;
   }
 
   /** Whether another chunk of this partition may be fetched. */
-  accepts(info: PartitionTopicInfo): boolean {
-    if (this.#hasSpace !== null) return this.#hasSpace(info) && !this.#has(info);
-    if (this.#chunks.length < this.#capacity || this.#readAhead?.isDue === true) return true;
-    // Chunks of held partitions may stay for a long time. They must not block the other partitions, so each of those
-    // gets space for one chunk.
-    return !this.#isFullOfRunning() && !this.#has(info);
+  accepts(partition: PartitionTopicInfo): boolean {
+    if (partition.reader.waitingChunks > 0 && partition.isDeliveryPaused) return false;
+    return this.#hasSpaceFor(partition);
   }
 
-  put(chunk: Chunk): void {
-    this.#chunks.push(chunk);
-    if (this.#readAhead !== null) this.#readAhead.isDue = false;
-    this.onChunk();
+  /** The partition has a new chunk or watermark. */
+  added(partition: PartitionTopicInfo): void {
+    this.#readAhead?.fetched();
+    this.#recount(partition);
+    this.lineUp(partition);
+    this.#settings.wakeLoop();
   }
 
-  /** The oldest chunk whose partition is not held. Stale chunks before it are discarded. */
-  take(): Chunk | undefined {
-    for (;;) {
-      const index = this.#chunks.findIndex((chunk) => isStale(chunk) || !isHeld(chunk));
-      if (index < 0) return undefined;
-      const [chunk] = this.#chunks.splice(index, 1);
-      const current = chunk === undefined || isStale(chunk) ? undefined : chunk;
-      if (current !== undefined) this.#readAhead?.taken(current, this.#chunks);
-      if (this.#readAhead?.isDue === true || !this.#isFullOfRunning()) this.onSpace();
-      if (current !== undefined) return current;
-    }
+  /** Something has happened to the partition that may concern both sides, such as a seek or the end of a pause. */
+  changed(partition: PartitionTopicInfo): void {
+    if (partition.isRunning && !this.#entries.has(partition))
+      this.#entries.set(partition, { chunks: 0, hasTurn: false });
+    this.added(partition);
+    this.#settings.wakeFetchers();
   }
 
-  /** Returns a chunk that was taken, so that it is the next one of its partition. */
-  putBack(chunk: Chunk): void {
-    this.#chunks.unshift(chunk);
+  /** Forgets the partitions that have stopped. */
+  prune(): void {
+    for (const partition of this.#entries.keys()) if (!partition.isRunning) this.#entries.delete(partition);
+    this.#turns = this.#turns.filter(({ isRunning }) => isRunning);
+    if (this.#current?.isRunning === false) this.#current = undefined;
   }
 
-  clear(which: Selection = ALL): void {
-    this.#chunks = this.#chunks.filter(({ info }) => !which(info));
-    this.onSpace();
+  // --- the loop's side ------------------------------------------------------------------------------------------
+
+  /** The partition whose turn it is. The next loop starts with it. */
+  get current(): PartitionTopicInfo | undefined {
+    return this.#current;
   }
 
-  count({ sizeBytes }: Cursor): void {
-    this.recordsRead += 1;
-    this.bytesRead += sizeBytes;
+  /** Ends the current turn, and gives the next one to `next`, or else to the partition that has waited longest. */
+  nextTurn(next?: PartitionTopicInfo): PartitionTopicInfo | undefined {
+    this.#current = next ?? this.#turns.shift();
+    const entry = next === undefined && this.#current !== undefined && this.#entries.get(this.#current);
+    if (entry) entry.hasTurn = false;
+    return this.#current;
   }
 
-  #has(info: PartitionTopicInfo): boolean {
-    return this.#chunks.some((chunk) => chunk.info === info);
+  /** Gives the partition a turn after the others, unless it has one coming. */
+  lineUp(partition: PartitionTopicInfo): void {
+    const entry = this.#entries.get(partition);
+    if (entry === undefined || entry.hasTurn) return;
+    entry.hasTurn = true;
+    this.#turns.push(partition);
   }
 
-  #isFullOfRunning(): boolean {
-    let count = 0;
-    return this.#chunks.some(({ info }) => !info.isHeld && (count += 1) === this.#capacity);
+  /** Lets the loop look at all partitions again. */
+  lineUpAll(): void {
+    for (const partition of this.#entries.keys()) this.lineUp(partition);
+    this.#settings.wakeLoop();
   }
-}
 
-/** Whether the position has changed since the chunk was fetched. */
-function isStale({ revision, info }: Chunk): boolean {
-  return revision !== info.revision;
-}
-
-/** Without the permission to read a partition, its end cannot be looked up either, so that error does not wait for it. */
-function isHeld({ kind, info }: Chunk): boolean {
-  return kind === 'unauthorized' ? info.paused : info.isHeld;
-}
-
-/**
- * Moves the cursor to the next message, unless that is beyond the end of the loop (`until: 'end'`).
- *
- * @throws ConnectorError if the message cannot be read
- */
-export function advanceBeforeEnd(chunk: MessageChunk): 'message' | 'end of chunk' | 'end of loop' {
-  const { info, cursor, failure } = chunk;
-  if (failure !== undefined) throw failure;
-  if (!cursor.advance()) {
-    chunk.memory?.release();
-    return 'end of chunk';
+  /** A loop that reads several partitions at once gives each a limit of its own, so that a slow one does not block the others. */
+  limitEach(limitsEach: boolean): void {
+    if (limitsEach === this.#limitsEach) return;
+    this.#limitsEach = limitsEach;
+    this.lineUpAll();
+    this.#settings.wakeFetchers();
   }
-  if (cursor.offset < info.endOffset || info.isRewinding) {
-    info.queue.count(cursor);
-    return 'message';
+
+  /** A chunk of this size no longer waits. */
+  opened(partition: PartitionTopicInfo, bytes: number): void {
+    if (!this.#limitsEach)
+      this.#readAhead?.opened(bytes, () =>
+        this.partitions.reduce((sum, one) => sum + one.reader.waitingBytes, 0),
+      );
+    this.freed(partition);
   }
-  cursor.stepBack();
-  return 'end of loop';
+
+  /** The partition may take up less space. */
+  freed(partition: PartitionTopicInfo): void {
+    this.#recount(partition);
+    if (this.#hasSpaceFor(partition)) this.#settings.wakeFetchers();
+  }
+
+  count(bytes: number): void {
+    this.#recordsRead += 1;
+    this.#bytesRead += bytes;
+  }
+
+  #hasSpaceFor({ reader }: PartitionTopicInfo): boolean {
+    if (this.#limitsEach) return reader.chunkCount < CHUNKS_PER_PARTITION;
+    return this.#chunks < this.#settings.maxChunks || this.#readAhead?.isDue === true;
+  }
+
+  #recount(partition: PartitionTopicInfo): void {
+    const entry = this.#entries.get(partition);
+    if (entry === undefined) return;
+    const chunks = partition.isDeliveryPaused ? 0 : partition.reader.waitingChunks;
+    this.#chunks += chunks - entry.chunks;
+    entry.chunks = chunks;
+  }
 }

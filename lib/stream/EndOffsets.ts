@@ -1,49 +1,60 @@
+import { setMaxListeners } from 'node:events';
+
+import type { Cluster } from '../cluster/Cluster';
+import { backoff } from '../common/backoff';
 import { delay } from '../common/delay';
-import { keyOf } from '../common/partitionNames';
-import { END_UNKNOWN, NO_END, type PartitionTopicInfo } from './PartitionTopicInfo';
+import { ConnectorError } from '../common/errors';
+import type { Logger } from '../common/logger';
+import { keyOf, namesOf } from '../common/partitionNames';
+import type { IsolationLevel } from '../kafka/protocol/isolationLevel';
+import { END_UNKNOWN, NO_END, type PartitionTopicInfo } from './partition/PartitionTopicInfo';
 
 /** How often to check whether a log has become shorter. */
 const REVIEW_MS = 1_000;
+const BACKOFF = { firstMs: 100, maxMs: 2_000 };
+/** An election or the restart of a broker takes less time. */
+const WARN_AFTER_MS = 5_000;
 
-/** The partitions of one stream, from one rebalance to the next. */
-export interface Share {
-  readonly infos: readonly PartitionTopicInfo[];
-  /** Whether a rebalance may be about to add partitions, in place of those that it has taken. */
-  readonly isSettling: () => boolean;
-  /** Looks up where partitions end, until all ends are known, the signal is aborted or the fetchers stop. */
-  readonly findEnds: (
-    infos: readonly PartitionTopicInfo[],
-    onEnd: (info: PartitionTopicInfo, offset: number) => void,
-    signal: AbortSignal,
-  ) => Promise<void>;
-}
+type Leaders = Pick<Cluster, 'lookUpOffsets'>;
 
 /**
  * Where a loop with `until: 'end'` stops. A partition delivers nothing while its end is looked up, so messages that the
  * loop itself causes are never part of it.
  */
 export class EndOffsets {
-  /** Whether the stream has lost its partitions because nobody read it. A loop waits until they come back. */
-  isLeftOut = false;
-  /** Null before the first successful rebalance. */
-  #share: Share | null = null;
+  readonly #settings: { readonly logger: Logger; readonly isolationLevel: IsolationLevel };
+  /** Whether the stream has the partitions of a finished rebalance. Otherwise more may be about to come. */
+  readonly #isSettled: () => boolean;
+  #partitions: readonly PartitionTopicInfo[] = [];
+  /** Null before the first claim. */
+  #cluster: Leaders | null = null;
   /** Ends the look-up; null unless a loop reads to the end. */
   #lookUp: AbortController | null = null;
 
+  constructor(
+    settings: { readonly logger: Logger; readonly isolationLevel: IsolationLevel },
+    isSettled: () => boolean,
+  ) {
+    this.#settings = settings;
+    this.#isSettled = isSettled;
+  }
+
   /** Partitions that stay with the stream keep their ends. */
-  assign(share: Share): void {
+  assign(partitions: readonly PartitionTopicInfo[], cluster: Leaders): void {
     const isSet = this.#lookUp !== null;
-    const known = new Map(this.#infos.map((info) => [keyOf(info), info.endOffset]));
+    const known = new Map(isSet ? this.#partitions.map((one) => [keyOf(one), one.endOffset]) : []);
     this.clear();
-    this.#share = share;
+    this.#partitions = partitions;
+    this.#cluster = cluster;
     if (isSet) this.set(known);
   }
 
   /** Makes the partitions stop at their current ends, or at these known ones. */
   set(known: ReadonlyMap<string, number> = new Map()): void {
-    this.#lookUp = new AbortController();
-    for (const info of this.#infos) info.endOffset = known.get(keyOf(info)) ?? END_UNKNOWN;
-    if (this.#share !== null) void keepEnds(this.#share, this.#lookUp.signal);
+    const { signal } = (this.#lookUp = new AbortController());
+    setMaxListeners(Infinity, signal); // asking many brokers at once is not a leak
+    for (const partition of this.#partitions) partition.setEnd(known.get(keyOf(partition)) ?? END_UNKNOWN);
+    if (this.#cluster !== null) void this.#keepEnds(this.#cluster, signal);
   }
 
   /**
@@ -52,40 +63,64 @@ export class EndOffsets {
    * @throws ConnectorError if only partitions are left that have stopped with an error: they would never get there
    */
   areReached(): boolean {
-    if (this.#lookUp === null || this.#share === null || this.isLeftOut || this.#share.isSettling())
-      return false;
-    if (!this.#infos.every((info) => info.isAtEnd || info.hasStopped)) return false;
-    const failure = this.#infos.find((info) => !info.isAtEnd)?.failure ?? null;
+    if (this.#lookUp === null || !this.#isSettled()) return false;
+    if (!this.#partitions.every((one) => one.isAtEnd || one.hasThrown || !one.isRunning)) return false;
+    const failure = this.#partitions.find((one) => !one.isAtEnd && one.isRunning)?.failure ?? null;
     if (failure !== null) throw failure;
     return true;
   }
 
   /** Lets the partitions continue beyond their ends. */
   clear(): void {
-    this.#lookUp?.abort();
+    if (this.#lookUp === null) return;
+    this.#lookUp.abort();
     this.#lookUp = null;
-    for (const info of this.#infos) info.endOffset = NO_END;
+    for (const partition of this.#partitions) partition.setEnd(NO_END);
   }
 
-  get #infos(): Share['infos'] {
-    return this.#share?.infos ?? [];
+  /** Looks up the ends. A log may become shorter (a recreated topic, an unclean election), and then never reach its end. */
+  async #keepEnds(cluster: Leaders, signal: AbortSignal): Promise<void> {
+    const { logger, isolationLevel } = this.#settings;
+    let error: unknown;
+    let warning: NodeJS.Timeout | undefined;
+    const unanswered = new Set<PartitionTopicInfo>();
+    const warn = (): void => {
+      const names = namesOf([...unanswered]);
+      logger.warn(`a loop with until: 'end' is waiting for the end offsets of ${names}`, { error });
+    };
+    const onOffset = (partition: PartitionTopicInfo, offset: number): void => {
+      const { endOffset } = partition;
+      unanswered.delete(partition);
+      if (!signal.aborted) partition.setEnd(endOffset === END_UNKNOWN ? offset : Math.min(offset, endOffset));
+    };
+    const onError = (partition: PartitionTopicInfo, cause: unknown): void => {
+      error = cause;
+      // The end is too large for a number. The fetcher stops the partition, and the loop must receive that error.
+      if (ConnectorError.is(cause) && cause.code === 'OFFSET_INVALID') onOffset(partition, NO_END);
+    };
+    for (let failures = 0; !signal.aborted;) {
+      unanswered.clear();
+      for (const partition of this.#partitions) if (isUncertain(partition)) unanswered.add(partition);
+      warning ??= setTimeout(warn, WARN_AFTER_MS);
+      await cluster.lookUpOffsets([...unanswered], {
+        time: 'largest',
+        isolationLevel,
+        signal,
+        onOffset,
+        onError,
+      });
+      if (unanswered.size === 0) {
+        clearTimeout(warning);
+        [warning, failures] = [undefined, 0];
+      }
+      await delay(unanswered.size === 0 ? REVIEW_MS : backoff(failures++, BACKOFF), signal);
+    }
+    clearTimeout(warning);
   }
 }
 
-/** Looks up the ends. A log may become shorter (a recreated topic, an unclean election), and then never reach its end. */
-async function keepEnds({ infos, findEnds }: Share, signal: AbortSignal): Promise<void> {
-  while (!signal.aborted) {
-    const uncertain = infos.filter(
-      ({ endOffset, fetchOffset, highWatermark }) =>
-        endOffset === END_UNKNOWN || (fetchOffset === highWatermark && highWatermark < endOffset),
-    );
-    if (uncertain.length > 0) await findEnds(uncertain, setEnd, signal);
-    await delay(REVIEW_MS, signal);
-  }
-}
-
-function setEnd(info: PartitionTopicInfo, offset: number): void {
-  info.endOffset = info.endOffset === END_UNKNOWN ? offset : Math.min(offset, info.endOffset);
-  info.queue.onSpace(); // if the partition is at its end, its chunks no longer block the others
-  info.queue.onChunk();
+function isUncertain({ isRunning, endOffset, fetch, highWatermark }: PartitionTopicInfo): boolean {
+  return (
+    isRunning && (endOffset === END_UNKNOWN || (fetch.offset === highWatermark && highWatermark < endOffset))
+  );
 }

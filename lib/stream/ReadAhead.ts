@@ -1,5 +1,3 @@
-import type { Chunk } from './BlockingQueue';
-
 /** A fetch is sent when the queued chunks will last no longer than this, and are no larger than this. */
 const AHEAD_MS = 50;
 const MAX_AHEAD_BYTES = 8 * 1024 * 1024;
@@ -10,22 +8,22 @@ const MIN_CHUNK_BYTES = 256 * 1024;
 export class ReadAhead {
   /** Whether the stream may fetch although its queue is full. */
   isDue = false;
-  /** The size of the chunk that is being read, and when it was taken, by performance.now(). */
+  /** The size of the chunk that is being read, and when it was opened, by performance.now(). */
   #readingBytes = 0;
-  #takenMs = 0;
+  #openedMs = 0;
 
-  /** The stream has read its last chunk and takes this one. */
-  taken(chunk: Chunk, queued: readonly Chunk[]): void {
+  fetched(): void {
+    this.isDue = false;
+  }
+
+  /** The stream has read its last chunk, and opens one of this size. */
+  opened(bytes: number, waitingBytes: () => number): void {
     const nowMs = performance.now();
-    const bytesPerMs = this.#readingBytes / (nowMs - this.#takenMs);
+    const bytesPerMs = this.#readingBytes / (nowMs - this.#openedMs);
     this.isDue =
       this.#readingBytes >= MIN_CHUNK_BYTES &&
-      queued.reduce((sum, one) => sum + bytesOf(one), 0) <= Math.min(MAX_AHEAD_BYTES, bytesPerMs * AHEAD_MS);
-    this.#readingBytes = bytesOf(chunk);
-    this.#takenMs = nowMs;
+      waitingBytes() <= Math.min(MAX_AHEAD_BYTES, bytesPerMs * AHEAD_MS);
+    this.#readingBytes = bytes;
+    this.#openedMs = nowMs;
   }
-}
-
-function bytesOf(chunk: Chunk): number {
-  return chunk.kind === 'messages' ? (chunk.memory?.fetchedBytes ?? 0) : 0;
 }

@@ -5,8 +5,7 @@ import type { Logger } from '../common/logger';
 import { shownValue } from '../common/shownValue';
 import type { AwaitedDecoder, DecodedField, Decoder, Message, StreamOptions } from '../common/types';
 import { wrongArguments } from '../common/wrongArguments';
-import type { MessageFields } from '../kafka/records/MessageFields';
-import type { Cursor } from './BlockingQueue';
+import type { CurrentMessage, MessageFields } from '../kafka/records/MessageFields';
 import { PlainMessage, type Origin } from './PlainMessage';
 
 /** Parses JSON. Use it as it is, with a type (`decoders.json<Order>`), or with a check (`decoders.json(isOrder)`). */
@@ -124,31 +123,42 @@ export interface Decoded<K, V> {
 export class MessageDecoder<K, V> {
   /** Whether a decoder is awaited. Only `decodeAwaited` may be used then. */
   readonly awaits: boolean;
+  /** Creates messages for this decoder to decode later: for retries, for `onFailure` and for the next loop. */
+  readonly raw: MessageDecoder<Buffer, Buffer>;
   readonly #given: StreamOptions<K, V>;
+  readonly #isRaw: boolean;
   /** undefined: the bytes are delivered without a decoder call, which is faster. */
   readonly #key: Decoder<K> | undefined;
   readonly #value: Decoder<V> | undefined;
   readonly #borrowsKey: boolean;
   readonly #borrowsValue: boolean;
 
-  constructor(given: StreamOptions<K, V>) {
+  constructor(given: StreamOptions<K, V>, isRaw = false) {
     const { keyDecoder, valueDecoder } = (this.#given = given);
+    this.#isRaw = isRaw;
+    this.raw = (isRaw ? this : new MessageDecoder(given, true)) as MessageDecoder<Buffer, Buffer>;
     this.awaits = isAwaited(keyDecoder) || isAwaited(valueDecoder);
-    this.#key = plainOf(keyDecoder);
-    this.#value = plainOf(valueDecoder);
+    this.#key = isRaw ? undefined : plainOf(keyDecoder);
+    this.#value = isRaw ? undefined : plainOf(valueDecoder);
     this.#borrowsKey = keyDecoder !== undefined && BORROWERS.has(keyDecoder);
     this.#borrowsValue = valueDecoder !== undefined && BORROWERS.has(valueDecoder);
   }
 
   /** Creates the message at a cursor. */
-  read(origin: Origin, cursor: Cursor): Message<K, V> {
-    const key = this.#borrowsKey ? cursor.lentKey : cursor.key;
-    return this.#message(origin, cursor, key, this.#borrowsValue ? cursor.lentValue : cursor.value);
+  read(origin: Origin, cursor: CurrentMessage): Message<K, V> {
+    const key = !this.#borrowsKey ? cursor.key : this.#isRaw ? cursor.keptKey : cursor.lentKey;
+    const value = !this.#borrowsValue ? cursor.value : this.#isRaw ? cursor.keptValue : cursor.lentValue;
+    return this.#message(origin, cursor, key, value);
   }
 
   /** Creates a new message from a raw one. */
   decode(raw: Message): Message<K, V> {
     return this.#message(raw, raw, raw.key, raw.value);
+  }
+
+  /** Like `decode`, for a raw message that nobody needs afterwards. */
+  finish(raw: Message): Message<K, V> {
+    return this.#key === undefined && this.#value === undefined ? (raw as Message<K, V>) : this.decode(raw);
   }
 
   /** Like `decode`. The key comes first, and the value's decoder is not called if that fails. */

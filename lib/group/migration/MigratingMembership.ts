@@ -85,7 +85,7 @@ export class MigratingMembership implements GroupMembership {
         this.#follow();
         // ZooKeeper may be turned off long before the next commit, which would also store the new mark.
         if (this.#watch.phase === 'finished' && this.#reader === this.#sides.coordinator)
-          options.consumption.renewStored().catch(() => undefined);
+          options.consumption.automaticCommits.renewStored().catch(() => undefined);
       },
     });
     this.#sides = {

@@ -125,7 +125,7 @@ export class StandaloneMembership implements GroupMembership {
       return;
     }
     if (leaving.size > 0) {
-      const infos = consumption.view.owned;
+      const infos = consumption.claimed.owned;
       await this.#handover.revoke(leaving, { reason: 'rebalance' });
       this.#unstored?.keep(without(infos, wanted));
     }
@@ -148,13 +148,15 @@ export class StandaloneMembership implements GroupMembership {
     this.#handover.finished({ trigger, startedMs, changed: true });
   }
 
-  /** Those that are gone, and those that the application's listener has to position again. */
+  /** Those that are gone, and those for which the application's listener has failed. */
   #leaving(wanted: readonly TopicPartition[]): ReadonlySet<TopicPartition> {
-    const { isRunning, partitions, view } = this.#consumption;
+    const { isRunning, partitions, claimed } = this.#consumption;
     // The fetchers of a replaced cluster must end before new ones start.
     if (!isRunning) return partitions;
-    const unpositioned = view.owned.filter(({ listenerHold }) => listenerHold?.hasFailed === true);
-    return new Set([...without(view.owned, wanted), ...unpositioned]);
+    const unpositioned = claimed.owned.filter(
+      ({ state }) => state !== 'reading' && state !== 'awaitingListener',
+    );
+    return new Set([...without(claimed.owned, wanted), ...unpositioned]);
   }
 
   /** The cluster was replaced. Nothing that was known holds in the new one. */

@@ -4,7 +4,7 @@ import { keyOf } from '../../common/partitionNames';
 import type { TopicPartition } from '../../common/types';
 import { wrongArguments } from '../../common/wrongArguments';
 import type { OffsetStore, StoredPositions } from '../../offsets/OffsetStore';
-import type { PartitionTopicInfo } from '../../stream/PartitionTopicInfo';
+import type { PartitionTopicInfo } from '../../stream/partition/PartitionTopicInfo';
 
 /**
  * Takes the place of the offset store if there is no `group.id`. It only remembers where released partitions were: a
@@ -18,7 +18,7 @@ export class UnstoredPositions implements OffsetStore {
   keep(released: readonly PartitionTopicInfo[]): void {
     for (const [key, { topic }] of this.#positions) if (topic?.isGone === true) this.#positions.delete(key);
     for (const info of released) {
-      const { processedOffset: nextOffset, history } = info;
+      const { processedOffset: nextOffset, history } = info.reader;
       // Only its id tells a topic that returns from a new one, whose first messages would be skipped.
       if (nextOffset === null || history.topic?.id == null) continue;
       const leaderEpoch = history.epochBefore(nextOffset);

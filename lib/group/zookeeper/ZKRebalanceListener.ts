@@ -176,7 +176,7 @@ export class ZKRebalanceListener implements GroupMembership {
     const { mine: staying = [], unread = [] } = (this.#isCooperative ? before : null) ?? {};
     const deleteOwnerNodes = (): Promise<void> =>
       member.ownership.release(
-        (at) => consumption.isAhead(at),
+        (at) => consumption.claimed.get(at)?.commits.isAhead === true,
         [...consumption.ownedPartitions(), ...unread],
       );
     const leaving = this.#handover.allBut(staying);

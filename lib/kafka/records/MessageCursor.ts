@@ -128,14 +128,6 @@ export class MessageCursor extends CurrentMessage {
     }
   }
 
-  /** Undoes the `advance()` that has just returned true. Its entry is opened again. */
-  stepBack(): void {
-    this.#nextOffset = this.offset;
-    this.#at = this.#entryAt;
-    this.#lastOffset = this.#lastOffsetBefore;
-    this.#run = null;
-  }
-
   #advance(): boolean {
     for (;;) {
       if (this.#run !== null) {

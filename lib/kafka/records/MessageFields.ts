@@ -59,6 +59,15 @@ export class CurrentMessage implements MessageFields {
     return this.valueBytes === MISSING ? null : this.source.lend(this.valueAt, this.valueBytes);
   }
 
+  /** This and the next never change, but are only for a decoder that keeps no view. */
+  get keptKey(): Buffer | null {
+    return this.keyBytes === MISSING ? null : this.source.keep(this.keyAt, this.keyBytes);
+  }
+
+  get keptValue(): Buffer | null {
+    return this.valueBytes === MISSING ? null : this.source.keep(this.valueAt, this.valueBytes);
+  }
+
   get timestamp(): number | null {
     return this.timeMs === MISSING ? null : this.timeMs;
   }

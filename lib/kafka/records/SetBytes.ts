@@ -25,8 +25,8 @@ export const bufferOver: (buffer: ArrayBufferLike, byteOffset: number, length: n
     : (buffer, byteOffset, length) => new View(buffer, byteOffset, length);
 
 /**
- * The bytes of a fetched or decompressed set. Every Buffer that reaches the application comes from `share` or
- * `shareSmall`, and never changes.
+ * The bytes of a fetched or decompressed set. Every Buffer that reaches the application comes from `share`,
+ * `shareSmall` or `keep`, and never changes.
  */
 export class SetBytes {
   readonly bytes: Buffer;
@@ -43,6 +43,8 @@ export class SetBytes {
   #sharedFrom = 0;
   #sharedTo = -1;
   #shift = 0;
+  /** Whether the application gets views of the values. */
+  #sharesValues = false;
 
   constructor(bytes: Buffer, sharing: Sharing = 'views') {
     this.bytes = bytes;
@@ -64,6 +66,12 @@ export class SetBytes {
 
   /** For values, which make up most of the bytes. */
   share(at: number, sizeBytes: number): Buffer {
+    this.#sharesValues = true;
+    return this.keep(at, sizeBytes);
+  }
+
+  /** For fields that wait for their decoder. The message that the application gets has no view of them. */
+  keep(at: number, sizeBytes: number): Buffer {
     if (at + sizeBytes > this.#sharedTo || at < this.#sharedFrom) {
       if (this.sharing === 'views') this.#open(this.bytes, 0);
       else if (this.sharing === 'windows' && sizeBytes <= MAX_FIELD_IN_WINDOW)
@@ -75,7 +83,8 @@ export class SetBytes {
 
   /** For keys and headers. They are copied unless the values around them are shared anyway. */
   shareSmall(at: number, sizeBytes: number): Buffer {
-    if (at + sizeBytes > this.#sharedTo || at < this.#sharedFrom) return this.#copy(at, sizeBytes);
+    if (!this.#sharesValues || at + sizeBytes > this.#sharedTo || at < this.#sharedFrom)
+      return this.#copy(at, sizeBytes);
     return bufferOver(this.#shared, this.#shift + at, sizeBytes);
   }
 

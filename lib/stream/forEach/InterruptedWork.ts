@@ -23,7 +23,7 @@ export class InterruptedWork {
   }
 
   has(at: TopicPartition): boolean {
-    return this.count > 0 && this.#partitions.some(({ info }) => keyOf(info) === keyOf(at));
+    return this.count > 0 && this.#partitions.some(({ partition }) => keyOf(partition) === keyOf(at));
   }
 
   /** Takes over the running calls of a loop that has ended. */

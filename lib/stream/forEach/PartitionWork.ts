@@ -1,9 +1,10 @@
 import type { ConnectorError } from '../../common/errors';
+import type { Message } from '../../common/types';
 import type { Alarm } from '../Alarm';
-import type { BatchFiller } from '../BatchFiller';
-import type { Chunk } from '../BlockingQueue';
-import { ChunkReader } from '../ChunkReader';
-import type { PartitionTopicInfo } from '../PartitionTopicInfo';
+import type { MessageDecoder } from '../decoders';
+import type { Loop } from '../Loop';
+import { bytesOf } from '../partition/PartitionReader';
+import type { PartitionTopicInfo } from '../partition/PartitionTopicInfo';
 import { KeyOrder } from './KeyOrder';
 import { Leftovers } from './Leftovers';
 import type { Schedule } from './plans';
@@ -19,6 +20,14 @@ const STATE_AFTER = {
   failed: 'unfinished',
 } as const;
 
+/** What the partitions of one loop share. */
+export interface WorkSource {
+  readonly schedule: Schedule;
+  readonly loop: Pick<Loop<unknown, unknown>, 'take'>;
+  readonly raw: MessageDecoder<Buffer, Buffer>;
+  readonly alarm: Alarm;
+}
+
 /**
  * The tasks of one partition: which one may start next, and how far the position may move.
  *
@@ -31,13 +40,16 @@ export class PartitionWork {
   /** Of tasks that have ended. */
   readonly spareContexts: TaskContext[] = [];
 
+  readonly #source: WorkSource;
   readonly #schedule: Schedule;
   /** Null unless the order is `key`. */
   readonly #keys: KeyOrder | null;
-  readonly #filler: BatchFiller | null;
-  #reader: ChunkReader;
-  /** `stopping`: from the start of a rebalance or shutdown. `stopped`: until the partition is fetched again. */
-  #state: 'open' | 'stopping' | 'stopped' = 'open';
+  /** A rebalance may replace it while interrupted calls are still running. */
+  #partition: PartitionTopicInfo;
+  /** Those of the reader when the tasks were read. */
+  #jumps: number;
+  /** The position after the newest task; null if there was none. */
+  #nextOffset: number | null = null;
   /** The ends of the list of tasks, which starts with the oldest unfinished one. */
   #oldest: Task | null = null;
   #newest: Task | null = null;
@@ -52,16 +64,17 @@ export class PartitionWork {
   /** The lowest index that has ended unfinished. */
   #unfinishedIndex = Infinity;
 
-  constructor(info: PartitionTopicInfo, schedule: Schedule, alarm: Alarm, filler: BatchFiller | null) {
-    this.#filler = filler;
-    this.#leftovers = new Leftovers(alarm);
-    this.#schedule = schedule;
-    this.#keys = schedule.order === 'key' ? new KeyOrder() : null;
-    this.#reader = new ChunkReader(info, filler);
+  constructor(partition: PartitionTopicInfo, source: WorkSource) {
+    this.#partition = partition;
+    this.#jumps = partition.reader.jumps;
+    this.#source = source;
+    this.#schedule = source.schedule;
+    this.#leftovers = new Leftovers(source.alarm);
+    this.#keys = source.schedule.order === 'key' ? new KeyOrder() : null;
   }
 
-  get info(): PartitionTopicInfo {
-    return this.#reader.info;
+  get partition(): PartitionTopicInfo {
+    return this.#partition;
   }
 
   get running(): readonly Task[] {
@@ -86,19 +99,17 @@ export class PartitionWork {
 
   /** Whether it has messages that only wait for their time. */
   get hasWaitingMessages(): boolean {
-    return (
-      this.#state === 'open' && !this.info.isHeld && (this.#reader.isFilling || !this.#leftovers.isEmpty)
-    );
+    return !this.#partition.isDeliveryPaused && !this.#leftovers.isEmpty;
   }
 
   /** Whether the partition is gone, and nothing is left of its work. */
   get isOver(): boolean {
-    return this.#state === 'stopped' && this.#running.length === 0;
+    return !this.#partition.isRunning && this.#oldest === null && this.#running.length === 0;
   }
 
-  /** Whether another chunk may be fetched. */
-  get hasSpace(): boolean {
-    return this.#reader.hasSpace;
+  /** False from the start of a rebalance or shutdown. */
+  get #isOpen(): boolean {
+    return this.#partition.state === 'reading';
   }
 
   /** Unfinished tasks below this index have been overtaken, and can still move the position. */
@@ -106,28 +117,21 @@ export class PartitionWork {
     return Math.min(this.#startedIndex, this.#unfinishedIndex);
   }
 
-  add(chunk: Chunk): void {
-    if (this.#state === 'stopped') {
-      this.#state = 'open';
-      this.#reader = new ChunkReader(chunk.info, this.#filler);
-    }
-    this.followSeek();
-    this.#reader.add(chunk);
-  }
-
-  /** Drops all tasks if the position has been moved. */
-  followSeek(): void {
-    if (this.#reader.isStale) this.#reset();
+  /** Drops all tasks if the position has been moved, or the partition was claimed anew. */
+  followSeek(partition = this.#partition): void {
+    if (partition === this.#partition && partition.reader.jumps === this.#jumps) return;
+    this.#partition = partition;
+    this.#reset();
   }
 
   /** Whether the work may still be called for a task that has been started. Before a release, only for an overtaken one. */
   wants({ isVoid, index }: Task): boolean {
-    return !isVoid && (this.#state === 'open' || index < this.#overtakenBelow);
+    return !isVoid && (this.#isOpen || index < this.#overtakenBelow);
   }
 
   /** The work gets a batch that ends here. If all of it may count without a mark, a commit inside it deserves a warning. */
   handOver(nextOffset: number): void {
-    if (this.#schedule.autoMark) this.info.workEndOffset = Math.max(nextOffset, this.info.workEndOffset ?? 0);
+    if (this.#schedule.autoMark) this.#partition.reader.markWorkEnd(nextOffset);
   }
 
   /** Moves the position after a mark. */
@@ -145,10 +149,10 @@ export class PartitionWork {
    */
   startNext(isFailing: boolean): Task | undefined {
     this.followSeek();
-    if (this.info.paused || (isFailing && this.#unfinishedIndex === Infinity)) return undefined;
+    if (this.#partition.isPaused || (isFailing && this.#unfinishedIndex === Infinity)) return undefined;
     if (this.#schedule.order === 'partition' && this.#running.length > 0) return undefined;
     // Before a release, only overtaken tasks start. Otherwise the next owner would repeat the ones that overtook them.
-    const isOpen = this.#state === 'open' && !isFailing;
+    const isOpen = this.#isOpen && !isFailing;
     const below = isOpen ? Infinity : this.#overtakenBelow;
     const task =
       takeBelow(this.#split, below) ?? this.#keys?.takeReady(below) ?? (isOpen ? this.#next() : undefined);
@@ -156,7 +160,7 @@ export class PartitionWork {
     task.state = 'running';
     task.slot = this.#running.push(task) - 1;
     if (task.index > this.#startedIndex) this.#startedIndex = task.index;
-    if (this.#state !== 'open') {
+    if (!this.#isOpen) {
       task.endRetries();
       task.drain();
     }
@@ -168,13 +172,13 @@ export class PartitionWork {
    * next message at hand; the task must then end.
    */
   renew(task: Task): boolean {
-    const reader = this.#reader;
-    const { info, position } = reader;
-    if (this.#schedule.order !== 'partition' || this.#state !== 'open' || task !== this.#oldest) return false;
-    if (reader.revision !== info.revision) return false;
-    const messages = reader.readMessages(this.#schedule);
+    const { reader } = this.#partition;
+    if (this.#schedule.order !== 'partition' || task !== this.#oldest || reader.jumps !== this.#jumps)
+      return false;
+    const position = this.#nextOffset;
+    const messages = this.#take();
     if (messages === undefined) return false;
-    info.deliveredOffset = info.processedOffset = position;
+    reader.markProcessed(position);
     task.renew(messages, (this.#startedIndex = this.#nextIndex++));
     return true;
   }
@@ -203,7 +207,6 @@ export class PartitionWork {
 
   /** A rebalance or shutdown begins. */
   stop(): void {
-    if (this.#state === 'open') this.#state = 'stopping';
     this.#drain((task) => this.wants(task));
   }
 
@@ -217,7 +220,7 @@ export class PartitionWork {
     if (this.#oldest?.state === 'unfinished') return 'it has failed, and its partition is released';
     if (this.#oldest !== null && this.#leftovers.has(this.#oldest))
       return 'the work has not marked it, so the later batches that have overtaken it are repeated';
-    if (!this.hasOvertaken || !(isStreamPaused || this.info.paused)) return null;
+    if (!this.hasOvertaken || !(isStreamPaused || this.#partition.isPaused)) return null;
     return 'its partition is released during a pause, so the later messages that have overtaken it are repeated';
   }
 
@@ -227,7 +230,6 @@ export class PartitionWork {
     const offsets = this.#unfinished()
       .filter(({ index, state }) => state !== 'waiting' || index < this.#startedIndex)
       .map(({ offset }) => offset);
-    this.#state = 'stopped';
     this.#reset();
     for (const task of this.#running) task.abort(reason);
     return offsets;
@@ -236,9 +238,10 @@ export class PartitionWork {
   /** The loop has ended. The next one continues with the unfinished messages. */
   putBack(): void {
     this.followSeek();
-    this.info.workEndOffset = null;
+    const { reader } = this.#partition;
+    reader.markWorkEnd(null);
     // After a rebalance they are fetched again.
-    if (this.#state === 'open') this.#reader.putBack(this.#unfinished().flatMap(({ messages }) => messages));
+    if (this.#isOpen) reader.unread(this.#unfinished().flatMap(({ messages }) => messages));
   }
 
   /** Asks the running tasks to end soon. Nobody waits for the decoders of messages that the work will not get. */
@@ -255,15 +258,41 @@ export class PartitionWork {
     if (this.#leftovers.isEmpty) return this.#read();
     const task = this.#leftovers.take();
     if (this.#schedule.order === 'none') return task ?? this.#read();
-    // The work may have left these messages because it needs the following ones, too.
-    if (task !== undefined) task.messages = this.#reader.extend(task.messages, this.#schedule);
+    if (task !== undefined) this.#extend(task);
     return task;
   }
 
+  /** The work may have left the task's messages because it needs the following ones, too. Adds those that are at hand and fit. */
+  #extend(task: Task): void {
+    const { reader, queue, isDeliveryPaused } = this.#partition;
+    const count = this.#schedule.maxMessages - task.messages.length;
+    const batchBytes = queue.budget.batchBytes / this.#schedule.concurrency;
+    const bytes = task.messages.reduce((left, message) => left - bytesOf(message), batchBytes);
+    if (isDeliveryPaused || count <= 0 || bytes <= 0) return;
+    reader.fill(this.#source.raw, count, bytes);
+    task.messages = [...task.messages, ...(this.#taken(reader.take(this.#source.raw, count, bytes)) ?? [])];
+  }
+
+  #take(): Message[] | undefined {
+    const { loop, raw, schedule } = this.#source;
+    return this.#taken(loop.take(this.#partition, raw, schedule.maxMessages, schedule.concurrency));
+  }
+
+  #taken(messages: Message[] | undefined): Message[] | undefined {
+    if (messages !== undefined) this.#nextOffset = (messages[messages.length - 1] as Message).offset + 1;
+    return messages;
+  }
+
   #read(): Task | undefined {
+    const partition = this.#partition;
     while (!this.isFull) {
-      const messages = this.#reader.read(this.#schedule, this.#oldest === null);
-      if (messages === undefined) break;
+      const messages = this.#take();
+      if (messages === undefined) {
+        if (this.#oldest === null) partition.catchUp();
+        this.followSeek();
+        if (partition.isDeliveryPaused || !partition.reader.open()) break;
+        continue;
+      }
       const key = this.#keys === null ? '' : (messages[0]?.key?.toString('latin1') ?? '');
       const task = new Task(messages, this.#nextIndex++, key);
       if (this.#newest === null) this.#oldest = task;
@@ -271,7 +300,6 @@ export class PartitionWork {
       this.#newest = task;
       if (this.#keys === null || this.#keys.acquire(task)) return task;
     }
-    this.#movePosition();
     return undefined;
   }
 
@@ -282,8 +310,7 @@ export class PartitionWork {
       done.next = null; // a spare context must not keep all later tasks in memory
     }
     if (this.#oldest === null) this.#newest = null;
-    const position = this.#oldest === null ? this.#reader.position : this.#oldest.offset;
-    if (position !== null) this.info.deliveredOffset = this.info.processedOffset = position;
+    this.#partition.reader.markProcessed(this.#oldest === null ? this.#nextOffset : this.#oldest.offset);
   }
 
   #unfinished(): Task[] {
@@ -304,8 +331,8 @@ export class PartitionWork {
     this.#leftovers.clear();
     this.#oldest = this.#newest = null;
     this.#unfinishedIndex = Infinity;
-    this.info.workEndOffset = null;
-    this.#reader.discard();
-    this.#reader = new ChunkReader(this.info, this.#filler);
+    this.#nextOffset = null;
+    this.#jumps = this.#partition.reader.jumps;
+    this.#partition.reader.markWorkEnd(null);
   }
 }

@@ -33,9 +33,9 @@ export class SlowTasks {
   }
 
   /** Called every {@link SLOW_CHECK_MS} for each partition. */
-  check(partition: PartitionWork): void {
-    const task = slowestOf(partition);
-    const seen = this.#sightings.get(partition);
+  check(work: PartitionWork): void {
+    const task = slowestOf(work);
+    const seen = this.#sightings.get(work);
     if (
       seen === undefined ||
       seen.task !== task ||
@@ -43,20 +43,20 @@ export class SlowTasks {
       seen.offset !== task.offset
     ) {
       if (seen !== undefined && hasSucceeded(seen)) this.#usualMs = Math.max(this.#usualMs, seen.ms);
-      if (task === undefined) this.#sightings.delete(partition);
-      else this.#sightings.set(partition, sightingOf(task));
+      if (task === undefined) this.#sightings.delete(work);
+      else this.#sightings.set(work, sightingOf(task));
       return;
     }
     seen.ms += SLOW_CHECK_MS;
     seen.hasFailed = task.lastError !== undefined;
-    const thresholdMs = Math.max(partition.isFull ? FULL_THRESHOLD_MS : WARN_AFTER_MS, 2 * this.#usualMs);
+    const thresholdMs = Math.max(work.isFull ? FULL_THRESHOLD_MS : WARN_AFTER_MS, 2 * this.#usualMs);
     if (task.decoding !== null) return; // which has its own warning
     if (seen.isLogged || seen.ms < Math.min(thresholdMs, MAX_THRESHOLD_MS)) return;
     seen.isLogged = true;
     const { offset, lastError: error } = seen.task;
     const text =
-      `processing ${keyOf(partition.info)} at offset ${offset} has not finished after ${Math.round(seen.ms / 1000)} s. ` +
-      consequenceOf(seen.task, partition);
+      `processing ${keyOf(work.partition)} at offset ${offset} has not finished after ${Math.round(seen.ms / 1000)} s. ` +
+      consequenceOf(seen.task, work);
     if (error === undefined) this.#logger.warn(text);
     else this.#logger.warn(`${text}. Its last attempt failed`, { error });
   }
@@ -79,9 +79,10 @@ export function placeOf({ topic, partition, offset }: TaskPlace): TaskPlace {
 /** The oldest running task of each partition, or the one that its work keeps leaving unmarked. */
 export function oldestTasksOf(partitions: readonly PartitionWork[], isPaused = false): TaskPlace[] {
   return partitions.flatMap((work) => {
-    const { topic, partition } = work.info;
+    const { topic, partition } = work.partition;
     const { oldest } = work;
-    const standsStill = oldest !== null && oldest.callsWithoutMark > 0 && !isPaused && !work.info.paused;
+    const standsStill =
+      oldest !== null && oldest.callsWithoutMark > 0 && !isPaused && !work.partition.isPaused;
     const task = standsStill ? oldest : slowestOf(work);
     return task === undefined ? [] : { topic, partition, offset: task.offset };
   });

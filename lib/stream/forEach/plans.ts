@@ -1,6 +1,5 @@
 import type { Logger } from '../../common/logger';
 import type {
-  BatchOptions,
   ForEachBatchOptions,
   ForEachOptions,
   Message,
@@ -53,7 +52,6 @@ export type Call<Item> = (
 /** What a loop does with its items: messages or batches. */
 export interface Plan<Item, Raw> extends Schedule {
   readonly work: Call<Item>;
-  readonly fill: BatchOptions;
   readonly retries: number;
   readonly onFailure: ForEachOptions<Item, Raw>['onFailure'];
   /**
@@ -80,7 +78,6 @@ export function messagePlan<K, V>(
     work,
     maxAhead: options.maxAhead ?? DEFAULT_MESSAGES_AHEAD,
     maxMessages: 1,
-    fill: {},
     autoMark: true,
     decode: (messages) => decoder.decode(firstOf(messages)),
     decodeAwaited: awaitedDecodeOf(decoder, firstOf),
@@ -101,7 +98,6 @@ export function batchPlan<K, V>(
     order: options.order === 'none' ? 'none' : 'partition', // a batch has many keys
     maxAhead: options.maxAhead ?? DEFAULT_BATCHES_AHEAD,
     maxMessages: maxMessagesOf(options),
-    fill: options,
     autoMark: options.autoMark ?? true,
     decode: (messages) => batchOf(messagesOf(decoder.decodeAll(messages))),
     decodeAwaited: awaitedDecodeOf(decoder, batchOf),

@@ -92,17 +92,17 @@ export async function runTask<Item, Raw>(
 function mayCall(task: Task, partition: PartitionWork, owner: TaskOwner, isRetry: boolean): boolean {
   partition.followSeek();
   if (!owner.isValid || !partition.wants(task)) return false;
-  return isRetry || !(owner.holdsBack || partition.info.paused);
+  return isRetry || !(owner.holdsBack || partition.partition.isPaused);
 }
 
 function warnOfLateError(
   { isVoid, offset, lastError }: Task,
-  { info }: PartitionWork,
+  { partition }: PartitionWork,
   owner: TaskOwner,
 ): void {
   if (isVoid) return;
   owner.logger.warn(
-    `the work on ${keyOf(info)} has failed after it had marked its whole batch, so the loop continues at offset ${offset}`,
+    `the work on ${keyOf(partition)} has failed after it had marked its whole batch, so the loop continues at offset ${offset}`,
     { error: lastError },
   );
 }

@@ -1,4 +1,5 @@
 import type { SetMemory } from '../../kafka/records/inflateSet';
+import type { FetchCursor } from '../partition/FetchCursor';
 import type { MemoryBudget } from './MemoryBudget';
 
 /** Smaller fetches would consist mostly of their headers. */
@@ -25,21 +26,21 @@ interface Holding {
 
 /** Counts the bytes in the chunks of one partition, and decides how much more may be fetched. */
 export class PartitionMemory {
-  /** A smaller fetch would not contain the next message; 0 unless one was too small. */
-  neededBytes = 0;
-  /** Whether nothing is fetched until one of its chunks has been read. */
-  isFull = false;
   readonly #name: string;
   readonly #budget: MemoryBudget;
-  readonly #onSpace: () => void;
   readonly #holdings = new Set<Holding>();
   #fetchedBytes = 0;
   #borrowedBytes = 0;
+  #isFull = false;
 
-  constructor(name: string, budget: MemoryBudget, onSpace: () => void) {
+  constructor(name: string, budget: MemoryBudget) {
     this.#name = name;
     this.#budget = budget;
-    this.#onSpace = onSpace;
+  }
+
+  /** Whether nothing is fetched until one of its chunks has been read. */
+  get isFull(): boolean {
+    return this.#isFull;
   }
 
   /** Whether all its chunks have been read. */
@@ -52,13 +53,16 @@ export class PartitionMemory {
    *
    * @param isBehind - whether the broker has messages. Otherwise a loan would lie unused while the fetch waits.
    */
-  allowFetch(wantedBytes: number, isBehind: boolean): FetchAllowance | null {
+  allowFetch(
+    { sizeBytes: wantedBytes, neededBytes }: Pick<FetchCursor, 'sizeBytes' | 'neededBytes'>,
+    isBehind: boolean,
+  ): FetchAllowance | null {
     const { shareBytes, loanBytes } = this.#budget;
     const ownBytes = Math.max(0, shareBytes - this.#fetchedBytes);
     const freeBytes = ownBytes + (isBehind ? loanBytes : 0);
-    const minBytes = Math.min(wantedBytes, Math.max(this.neededBytes, shareBytes >> 1, MIN_FETCH_BYTES));
-    this.isFull = freeBytes < minBytes && this.#holdings.size > 0;
-    if (this.isFull) return null;
+    const minBytes = Math.min(wantedBytes, Math.max(neededBytes, shareBytes >> 1, MIN_FETCH_BYTES));
+    this.#isFull = freeBytes < minBytes && this.#holdings.size > 0;
+    if (this.#isFull) return null;
     const maxBytes = Math.max(minBytes, Math.min(wantedBytes, freeBytes));
     return { maxBytes, loanBytes: Math.max(0, maxBytes - ownBytes) };
   }
@@ -67,7 +71,6 @@ export class PartitionMemory {
   hold(fetchedBytes: number): ChunkMemory {
     const budget = this.#budget;
     const holding: Holding = { fetchedBytes, inflatedBytes: 0 };
-    this.neededBytes = 0;
     this.#holdings.add(holding);
     this.#addFetched(fetchedBytes);
     return {
@@ -85,7 +88,6 @@ export class PartitionMemory {
 
   /** None of its chunks will be read any more. */
   releaseAll(): void {
-    this.neededBytes = 0;
     for (const holding of this.#holdings) this.#release(holding);
   }
 
@@ -93,9 +95,7 @@ export class PartitionMemory {
     if (!this.#holdings.delete(holding)) return;
     this.#budget.inflatedBytes -= holding.inflatedBytes;
     this.#addFetched(-holding.fetchedBytes);
-    if (!this.isFull) return;
-    this.isFull = false;
-    this.#onSpace();
+    this.#isFull = false;
   }
 
   #addFetched(bytes: number): void {

@@ -39,8 +39,6 @@ export class ConsumerDriver implements Driver {
   #topics: readonly string[] = [];
   /** The grants under which partitions were claimed, by {@link keyOf}. */
   #claimed: ReadonlyMap<string, Grant> = new Map();
-  /** The topics that had streams at the last claim. A new stream waits for a claim, even one without partitions. */
-  #claimedTopics = '';
   #share: AwaitedShare | null = null;
   /** Null between attempts. `news` wakes it. */
   #attempt: { readonly news: Wakeup; isRunWaiting: boolean } | null = null;
@@ -235,10 +233,7 @@ export class ConsumerDriver implements Driver {
     const granted = new Map(named.map(({ grant, ...at }) => [keyOf(at), grant]));
     const mine = this.#streamAssignor.assign(named, wanted);
     const staying = mine.filter((at) => this.#claimed.get(keyOf(at)) === granted.get(keyOf(at)));
-    const isUpToDate =
-      this.#claimedTopics === wanted.named.join() &&
-      staying.length === mine.length &&
-      consumption.isConsuming(mine);
+    const isUpToDate = staying.length === mine.length && consumption.isConsuming(mine);
     if (!isUpToDate) await handover.revoke(handover.allBut(staying), { reason: 'rebalance' });
     // Only now may others have the revoked ones.
     if (!signal.aborted) this.session.keepOnly(grants);
@@ -254,7 +249,6 @@ export class ConsumerDriver implements Driver {
         signal,
         findAdded: (offsets) => this.#newPartitions.among(partitions, offsets),
       });
-      this.#claimedTopics = wanted.named.join();
       // A topic may have been replaced while the offsets were read.
       for (const topic of new Set(partitions.map((at) => at.topic))) this.topicRecreated(topic);
     }

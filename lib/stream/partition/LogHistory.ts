@@ -1,6 +1,6 @@
-import type { StoredPosition, TopicIdentity } from '../cluster/TopicIdentity';
-import { NO_EPOCH } from '../kafka/protocol/leaderEpoch';
-import type { EpochRange } from '../kafka/records/messageSet';
+import type { StoredPosition, TopicIdentity } from '../../cluster/TopicIdentity';
+import { NO_EPOCH } from '../../kafka/protocol/leaderEpoch';
+import type { EpochRange } from '../../kafka/records/messageSet';
 
 /** Logs diverge within the last few elections. */
 const MAX_RANGES = 64;

@@ -1,0 +1,151 @@
+import { backoff } from '../common/backoff';
+import { delay } from '../common/delay';
+import { namesOf } from '../common/partitionNames';
+import type { TopicPartition } from '../common/types';
+import { Wakeup } from '../common/Wakeup';
+import type { Context } from '../config/Context';
+import type { WriteOptions } from '../offsets/OffsetStore';
+import type { PartitionTopicInfo } from '../stream/partition/PartitionTopicInfo';
+import type { ClaimedPartitions } from './ClaimedPartitions';
+import { wantedOf, type OffsetCommits } from './OffsetCommits';
+import { PartialBatches } from './PartialBatches';
+
+/** After failures to store positions. */
+const BACKOFF = { firstMs: 100, maxMs: 5_000 };
+/** How long `createMessageStreams` waits for the first positions. */
+const POSITIONS_LIMIT_MS = 5_000;
+const ONCE = { retryOnFailure: false };
+
+/** The commits that a member makes by itself. They never pass a message that is not processed. */
+export class AutomaticCommits {
+  readonly partialBatches: PartialBatches;
+  readonly #context: Context;
+  readonly #partitions: Pick<ClaimedPartitions, 'claim' | 'owned' | 'ownedAmong'>;
+  readonly #commits: OffsetCommits;
+  readonly #isEnabled: boolean;
+  /** False if only the application may choose positions (`auto.offset.reset=none`). */
+  readonly #mayChoose: boolean;
+  /** These wake `storeFirstPositions` and `untilPositioned`. */
+  readonly #found = new Wakeup();
+  readonly #changed = new Wakeup();
+
+  constructor(context: Context, partitions: ClaimedPartitions, commits: OffsetCommits) {
+    this.#context = context;
+    this.#partitions = partitions;
+    this.#commits = commits;
+    this.partialBatches = new PartialBatches(context.logger);
+    this.#isEnabled = context.config['auto.commit.enable'];
+    this.#mayChoose = context.config['auto.offset.reset'] !== 'none';
+  }
+
+  /** Stores the positions after the last processed messages of those partitions that are owned. */
+  storeProcessed(partitions: Iterable<TopicPartition>, options: WriteOptions): Promise<void> {
+    const owned = this.#partitions.ownedAmong(partitions);
+    for (const partition of owned) this.partialBatches.onAutomaticCommit(partition);
+    const wanted = wantedOf(owned, ({ reader }) => reader.processedOffset);
+    return this.#commits.commit(this.#partitions.claim, wanted, options);
+  }
+
+  /** Stores the seeks that came after the last commit, so that they also hold for the next owner. Never rejects. */
+  async storeLateSeeks(partitions: readonly PartitionTopicInfo[]): Promise<void> {
+    const sought = partitions.filter(({ commits }) => this.#isEnabled && commits.hasNewJump);
+    if (sought.length === 0) return;
+    await this.storeProcessed(sought, ONCE).catch((error: unknown) => {
+      const text = `the new positions of ${namesOf(sought)} could not be committed, so the next owner starts at the old ones`;
+      this.#context.logger.error(text, { error });
+    });
+  }
+
+  /** Stores the stored positions again, if the store may have deleted them. */
+  async renewStored(): Promise<void> {
+    const { claim, owned } = this.#partitions;
+    if (claim?.store.forgets !== true) return;
+    await this.#commits.commit(
+      claim,
+      wantedOf(owned, ({ commits }) => commits.storedOffset),
+      ONCE,
+    );
+  }
+
+  /**
+   * Corrects stored positions that the log has lost, or that have only offsets without messages before them. An
+   * application that commits nothing gets no commits.
+   */
+  async correctStored(partitions: Iterable<TopicPartition>): Promise<void> {
+    const owned = this.#partitions
+      .ownedAmong(partitions)
+      .filter(({ commits }) => this.#isEnabled || commits.isManual);
+    for (const partition of owned) partition.forgetIfGone();
+    // The start of a new topic is a valid position, although its leader may not be known yet.
+    const wanted = wantedOf(owned, ({ commits }) => commits.correctedOffset(this.#mayChoose)).map((one) =>
+      one.identity?.isGone === true ? { ...one, identity: null } : one,
+    );
+    if (wanted.length > 0) await this.#commits.commit(this.#partitions.claim, wanted, ONCE);
+  }
+
+  /** Called when positions have been set or cannot be read, or when there is a new claim. */
+  readonly positionsChanged = (): void => {
+    this.#found.wake();
+    this.#changed.wake();
+  };
+
+  /**
+   * Stores the positions that `auto.offset.reset` sets at once, until the signal is aborted. Otherwise, after a crash,
+   * `largest` would be looked up again, and the messages in between would be skipped. Never rejects.
+   */
+  async storeFirstPositions(signal: AbortSignal): Promise<void> {
+    const isOver = (): boolean => signal.aborted;
+    let failures = 0;
+    while (this.#isEnabled && !isOver()) {
+      // Commits skip the positions of a topic that is gone, until the fetcher has replaced them.
+      const unstored = this.#partitions.owned.filter(
+        ({ commits, reader }) => commits.isUnstored && reader.history.topic?.isGone !== true,
+      );
+      if (unstored.length === 0) {
+        failures = 0;
+        await this.#found.wait(signal);
+        continue;
+      }
+      try {
+        await this.storeProcessed(unstored, ONCE);
+        this.#changed.wake();
+      } catch (error) {
+        if (isOver()) return;
+        const text = `first positions of ${namesOf(unstored)} could not be stored; trying again`;
+        this.#context.logger[failures === 0 ? 'warn' : 'debug'](text, { error });
+        await delay(backoff(failures++, BACKOFF), signal);
+      }
+    }
+  }
+
+  /**
+   * Resolves when each claimed partition has a position (stored, with automatic commits) or has failed. From then on no
+   * new message is skipped. After a few seconds, it logs a warning that names the other partitions, and resolves.
+   */
+  async untilPositioned(signal: AbortSignal): Promise<void> {
+    const hasClaim = (): boolean => this.#partitions.claim !== null;
+    if (!hasClaim()) return;
+    const untilMs = performance.now() + POSITIONS_LIMIT_MS;
+    this.#found.wake(); // the rebalance listener may have moved positions
+    while (!signal.aborted) {
+      const missing = this.#partitions.owned.filter((partition) => !this.#isPositioned(partition));
+      const leftMs = untilMs - performance.now();
+      if (missing.length === 0 && (hasClaim() || leftMs <= 0)) return;
+      if (leftMs <= 0) {
+        this.#context.logger.warn(
+          `the streams are ready, except for ${namesOf(missing)}: their start position has not been received from the brokers ` +
+            'or has not been stored yet. This is retried, but with auto.offset.reset=largest messages that arrive before that may be skipped',
+        );
+        return;
+      }
+      await this.#changed.wait(signal, leftMs);
+    }
+  }
+
+  #isPositioned({ failure, reader, commits }: PartitionTopicInfo): boolean {
+    if (failure !== null) return true;
+    // The application's seek cannot be waited for.
+    if (reader.processedOffset === null) return !this.#mayChoose;
+    return !this.#isEnabled || !commits.isUnstored;
+  }
+}

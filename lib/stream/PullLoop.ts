@@ -1,0 +1,236 @@
+import type { ConnectorError } from '../common/errors';
+import type { BatchOptions, LoopOptions, Message, MessageBatch } from '../common/types';
+import { Decoding } from './Decoding';
+import { placeOf, type TaskPlace } from './forEach/SlowTasks';
+import { Loop, streamBusy, type LoopSource } from './Loop';
+import type { PartitionTopicInfo } from './partition/PartitionTopicInfo';
+import { maxMessagesOf } from './streamOptions';
+
+const DONE: IteratorResult<never, undefined> = { value: undefined, done: true };
+
+/** Messages that are with an awaited decoder, or have been and come next. Nothing else is read meanwhile. */
+interface Awaited<K, V> {
+  readonly partition: PartitionTopicInfo;
+  readonly jumps: number;
+  readonly raw: readonly Message[];
+  readonly decoding: Decoding<K, V>;
+}
+
+/**
+ * One `for await` loop over messages or batches. The partitions take turns, a chunk at a time. It is written by hand,
+ * because an async generator costs several times as much per message.
+ */
+export class PullLoop<K, V, Item extends Message<K, V> | MessageBatch<K, V>>
+  extends Loop<K, V>
+  implements AsyncIterableIterator<Item>
+{
+  /** Null in a loop over single messages. */
+  readonly #maxMessages: number | null;
+  /** It is `idle` before the first call of next(), so that an unused iterator does not block other loops, and after an error. */
+  #state: 'idle' | 'running' | 'waiting' | 'done' = 'idle';
+  #awaited: Awaited<K, V> | null = null;
+
+  constructor(source: LoopSource<K, V>, items: 'messages' | 'batches', options: LoopOptions & BatchOptions) {
+    super(source, options);
+    this.#maxMessages = items === 'messages' ? null : maxMessagesOf(options);
+  }
+
+  get isWaiting(): boolean {
+    return this.#state === 'waiting' && !this.#isDecoding;
+  }
+
+  get oldestTasks(): TaskPlace[] {
+    const current = this.#awaited?.decoding.current;
+    return this.#isDecoding && current !== undefined ? [placeOf(current)] : [];
+  }
+
+  next(): Promise<IteratorResult<Item, undefined>> {
+    if (this.#state !== 'running') return this.#nextAfterBegin();
+    this.source.poll();
+    try {
+      const value = this.#take();
+      return value === undefined ? this.#wait() : Promise.resolve({ value, done: false });
+    } catch (error) {
+      this.#leave('idle');
+      return Promise.reject(error);
+    }
+  }
+
+  /** The item that was delivered last does not count as processed. */
+  return(): Promise<IteratorResult<Item, undefined>> {
+    this.#leave('done');
+    return Promise.resolve(DONE);
+  }
+
+  [Symbol.asyncIterator](): this {
+    return this;
+  }
+
+  override stop(): void {
+    super.stop();
+    if (this.#awaited?.partition.isRunning === false) this.#cancelDecoding();
+  }
+
+  get #isDecoding(): boolean {
+    return this.#awaited?.decoding.result === null;
+  }
+
+  #nextAfterBegin(): Promise<IteratorResult<Item, undefined>> {
+    if (this.#state === 'done') return Promise.resolve(DONE);
+    try {
+      if (this.#state === 'waiting')
+        throw streamBusy(this.source.settings.threadId, 'already has a pending call of next()');
+      this.begin(this.filler !== null);
+    } catch (error) {
+      return Promise.reject(error);
+    }
+    this.#state = 'running';
+    return this.next();
+  }
+
+  #wait(): Promise<IteratorResult<Item, undefined>> {
+    if (this.#state === 'done') return Promise.resolve(DONE); // a decoder has ended the loop
+    this.#state = 'waiting';
+    return this.#untilItem();
+  }
+
+  async #untilItem(): Promise<IteratorResult<Item, undefined>> {
+    const { source } = this;
+    try {
+      for (;;) {
+        if (source.closed?.failure) throw source.closed.failure;
+        if (source.closed !== null || this.isAborted) break;
+        if (!this.waitsForTurn && !this.isWoken) {
+          if (source.ends.areReached()) break;
+          this.checkTimeout(() => this.#isDecoding);
+        }
+        if (!this.isWoken) {
+          await this.sleep();
+          if (this.#state === 'done') break;
+          this.hasTurn = true; // live messages must not wait for a second one
+        }
+        this.isWoken = false;
+        const value = this.#take();
+        if (value === undefined) continue;
+        if (this.#state === 'waiting') this.#state = 'running';
+        return { value, done: false };
+      }
+    } catch (error) {
+      this.#leave('idle');
+      throw error;
+    }
+    this.#leave('done');
+    return DONE;
+  }
+
+  #leave(state: 'idle' | 'done'): void {
+    const hasBegun = this.#state === 'running' || this.#state === 'waiting';
+    if (this.#state !== 'done') this.#state = state;
+    if (!hasBegun) return;
+    this.#cancelDecoding();
+    this.end();
+    this.resume();
+  }
+
+  /** The next item, if there is one that may be delivered now. Throws if a partition cannot be read. */
+  #take(): Item | undefined {
+    const { queue, closed, interrupted } = this.source;
+    const awaited = this.#awaited;
+    if (
+      awaited !== null &&
+      (awaited.partition.reader.jumps !== awaited.jumps || awaited.partition.isDeliveryPaused)
+    )
+      this.#cancelDecoding();
+    if (closed !== null || this.isAborted || !this.mayDeliver() || interrupted.count > 0) return undefined;
+    for (
+      let partition = queue.current ?? this.#nextTurn();
+      partition !== undefined;
+      partition = this.#nextTurn()
+    ) {
+      const item = this.#takeFrom(partition);
+      if (item !== undefined || this.#awaited !== null) return item;
+      this.#catchUp(partition);
+      if (!partition.isDeliveryPaused && partition.reader.canOpen) queue.lineUp(partition);
+    }
+    return undefined;
+  }
+
+  #nextTurn(): PartitionTopicInfo | undefined {
+    const partition = this.source.queue.nextTurn();
+    if (partition?.isDeliveryPaused === false) partition.reader.open();
+    return partition;
+  }
+
+  #takeFrom(partition: PartitionTopicInfo): Item | undefined {
+    const { decoder } = this.source;
+    const { jumps } = partition.reader;
+    if (this.#maxMessages === null && !decoder.awaits) {
+      const message = partition.isDeliveryPaused ? undefined : partition.reader.read(decoder);
+      if (message !== undefined) this.#deliver(partition, jumps, message.offset + 1);
+      return message as Item | undefined;
+    }
+    const messages = decoder.awaits
+      ? this.#takeAwaited(partition)
+      : this.take(partition, decoder, this.#maxMessages ?? 1);
+    const last = messages?.at(-1);
+    if (messages === undefined || last === undefined) return undefined;
+    const nextOffset = last.offset + 1;
+    this.#deliver(partition, jumps, nextOffset);
+    if (this.#maxMessages === null) return last as Item;
+    // A batch that fills up goes on into the next chunks, so its partition would never end its turn.
+    if (this.filler !== null) {
+      this.source.queue.lineUp(partition);
+      this.#nextTurn();
+    }
+    const { topic, highWatermark } = partition;
+    const batch: MessageBatch<K, V> = {
+      topic,
+      partition: partition.partition,
+      messages,
+      nextOffset,
+      highWatermark,
+    };
+    return batch as Item;
+  }
+
+  /** Starts the decoders, or returns their results. Whether a delivery is allowed has just been checked again. */
+  #takeAwaited(partition: PartitionTopicInfo): Message<K, V>[] | undefined {
+    const { decoder, settings, wake } = this.source;
+    if (this.#awaited === null) {
+      const raw = this.take(partition, decoder.raw, this.#maxMessages ?? 1);
+      if (raw === undefined) return undefined;
+      const decoding = new Decoding(decoder, raw, settings.logger);
+      this.#awaited = { partition, jumps: partition.reader.jumps, raw, decoding };
+      void decoding.ended.then(wake);
+    }
+    const { result } = this.#awaited.decoding;
+    if (result === null) return undefined;
+    this.#awaited = null;
+    if (result.failure !== null) partition.reader.failAt(result.failure.offset, result.failure.error);
+    return result.messages;
+  }
+
+  #cancelDecoding(): void {
+    if (this.#awaited === null) return;
+    const { partition, jumps, raw, decoding } = this.#awaited;
+    this.#awaited = null;
+    decoding.cancel();
+    if (partition.isRunning && partition.reader.jumps === jumps) partition.reader.unread(raw);
+  }
+
+  #deliver(partition: PartitionTopicInfo, jumps: number, nextOffset: number): void {
+    // If a decoder has called seek, the position is already the new one.
+    if (partition.reader.jumps === jumps) partition.reader.markDelivered(nextOffset);
+    this.source.delivered(partition, nextOffset);
+    this.delivering();
+  }
+
+  #catchUp(partition: PartitionTopicInfo): void {
+    try {
+      partition.catchUp();
+    } catch (error) {
+      this.source.settings.onFailure(partition, error as ConnectorError);
+      throw error;
+    }
+  }
+}

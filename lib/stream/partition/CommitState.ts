@@ -1,0 +1,149 @@
+import type { PartitionReader } from './PartitionReader';
+
+/** Stored, it means that there is no position, to all clients and in both stores. */
+const NO_OFFSET = -1;
+
+/** What the offset store contains for a partition, and which positions it still needs. */
+export class CommitState {
+  readonly #reader: PartitionReader;
+  #storedOffset: number | null = null;
+  #committedOffset: number | null = null;
+  /** Positions whose commit has failed since the last successful one. If only the response was lost, they are stored. */
+  readonly #unconfirmed = new Set<number>();
+  #failure: unknown = null;
+  #isManual = false;
+  #hasNewJump = false;
+  /** Delivered offsets that the log has lost in its last truncation, or with its topic. New messages now have them. */
+  #lost: { readonly from: number; readonly to: number; isStored: boolean } | null = null;
+
+  constructor(reader: PartitionReader) {
+    this.#reader = reader;
+  }
+
+  /** What the store contains, as far as this member last wrote or read it; null: nothing. */
+  get storedOffset(): number | null {
+    return this.#storedOffset;
+  }
+
+  /** Positions up to this one need no commit; null after a jump, because the next commit may then go back. */
+  get committedOffset(): number | null {
+    return this.#committedOffset;
+  }
+
+  /** Why the last commit has failed; null if it has not. */
+  get failure(): unknown {
+    return this.#failure;
+  }
+
+  /** Whether the application has committed a position since this member got the partition. */
+  get isManual(): boolean {
+    return this.#isManual;
+  }
+
+  /** Whether the position has jumped (by a reset or seek) since the last commit was requested. */
+  get hasNewJump(): boolean {
+    return this.#hasNewJump;
+  }
+
+  /** Whether the position has jumped and not been stored since. */
+  get isUnstored(): boolean {
+    const { processedOffset } = this.#reader;
+    return processedOffset !== null && this.#committedOffset === null && this.needs(processedOffset);
+  }
+
+  /** Whether the application has received more than what is stored, as far as we know. */
+  get isAhead(): boolean {
+    return this.#reader.deliveredOffset !== this.#storedOffset || this.#unconfirmed.size > 0;
+  }
+
+  /** Whether this position must be stored. */
+  needs(nextOffset: number): boolean {
+    if (nextOffset === this.#storedOffset && this.#unconfirmed.size === 0) return false;
+    return this.#committedOffset === null || nextOffset > this.#committedOffset;
+  }
+
+  /** Whether the store can contain this position without another member having written it. */
+  mayHaveStored(offset: number | null): boolean {
+    return offset === this.#storedOffset || (offset !== null && this.#unconfirmed.has(offset));
+  }
+
+  /** Whether the offset points into a truncated part of the log. */
+  isLost(nextOffset: number): boolean {
+    return nextOffset > (this.#reader.deliveredOffset ?? 0) && nextOffset <= (this.#lost?.to ?? -1);
+  }
+
+  /**
+   * What must replace the stored position, because the log has lost it or has no message there; null if nothing.
+   *
+   * @param mayChoose - false if only the application may say where a topic that was created again starts
+   */
+  correctedOffset(mayChoose: boolean): number | null {
+    if (this.#lost?.isStored === true) return mayChoose ? this.#lost.from : NO_OFFSET;
+    const stored = this.#storedOffset;
+    return stored !== null && this.#reader.pastGap(stored) > stored ? this.#reader.pastGap(stored) : null;
+  }
+
+  requested(isManual: boolean): void {
+    this.#hasNewJump = false;
+    this.#isManual ||= isManual;
+  }
+
+  /** @param jumps - the reader's, from before the request. A position from before a seek does not limit later ones. */
+  stored(nextOffset: number, jumps: number): void {
+    this.found(nextOffset === NO_OFFSET ? null : nextOffset);
+    if (jumps !== this.#reader.jumps) return;
+    this.#committedOffset = nextOffset;
+    if (this.#lost !== null) this.#lost.isStored = false;
+  }
+
+  /** The commit of this position has not succeeded, though the position may have been stored. */
+  notStored(nextOffset: number, error: unknown = this.#failure): void {
+    this.#unconfirmed.add(nextOffset);
+    this.#failure = error;
+  }
+
+  /** Sets what the store contains. */
+  found(offset: number | null): void {
+    this.#storedOffset = offset;
+    this.#unconfirmed.clear();
+    this.#failure = null;
+  }
+
+  startAt(stored: number | null): void {
+    this.found(stored);
+    this.#committedOffset = stored;
+  }
+
+  continueFrom(before: CommitState): void {
+    this.#committedOffset = before.#committedOffset;
+    this.#isManual = before.#isManual;
+    this.#lost = before.#lost;
+  }
+
+  jumped(): void {
+    this.#committedOffset = null;
+    this.#hasNewJump = true;
+  }
+
+  /** The log has lost the messages from this offset on. */
+  lose(from: number): void {
+    const isStored = this.#lost?.isStored === true || (this.#storedOffset ?? 0) > from;
+    this.#lost = { from, to: this.#reader.deliveredOffset ?? from, isStored };
+  }
+
+  /** The messages that `before` has delivered were in a cluster that ours has replaced. */
+  replaces(before: CommitState): void {
+    this.#lost = { from: 0, to: before.#reader.deliveredOffset ?? 0, isStored: false };
+  }
+
+  forgetLoss(): void {
+    this.#lost = null;
+  }
+
+  topicGone(): void {
+    if (this.#reader.deliveredOffset !== null) this.lose(0);
+    // If a rebalance still finds it in the store, nobody else has written it.
+    if (this.#storedOffset !== null) this.#unconfirmed.add(this.#storedOffset);
+    this.#storedOffset = this.#committedOffset = null;
+  }
+}
