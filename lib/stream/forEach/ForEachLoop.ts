@@ -23,7 +23,7 @@ type State = 'running' | 'failing' | 'ending' | 'closed';
 
 interface Failure {
   readonly error: unknown;
-  readonly partition?: PartitionWork;
+  readonly work?: PartitionWork;
   /** Of the failed task. */
   readonly index?: number;
 }
@@ -110,7 +110,7 @@ export class ForEachLoop<K, V, Item, Raw> extends Loop<K, V> implements TaskOwne
       interrupted.add(this.#partitions.values());
       this.end();
       // The next loop starts with the failed message.
-      if (this.#failure?.partition !== undefined) queue.nextTurn(this.#failure.partition.partition);
+      if (this.#failure?.work !== undefined) queue.nextTurn(this.#failure.work.partition);
     }
     if (this.#failure !== null) throw this.#failure.error;
   }
@@ -171,33 +171,33 @@ export class ForEachLoop<K, V, Item, Raw> extends Loop<K, V> implements TaskOwne
   }
 
   /** The short way to the next task of a partition, if nothing else is waiting for the loop. */
-  renew(task: Task, partition: PartitionWork): boolean {
+  renew(task: Task, work: PartitionWork): boolean {
     if (this.#state !== 'running' || this.isWoken || this.#ready.length > 0) return false;
-    if (!this.mayDeliver() || !partition.renew(task)) return false;
+    if (!this.mayDeliver() || !work.renew(task)) return false;
     this.delivering();
     this.source.poll();
     return true;
   }
 
-  taskEnded(task: Task, partition: PartitionWork, outcome: Outcome): void {
+  taskEnded(task: Task, work: PartitionWork, outcome: Outcome): void {
     this.#runningCount -= 1;
     if (task.isAborted) this.#abortedCount -= 1;
-    partition.end(task, outcome);
-    if (outcome === 'left' && task === partition.oldest && deservesWarning(task)) {
+    work.end(task, outcome);
+    if (outcome === 'left' && task === work.oldest && deservesWarning(task)) {
       this.logger.warn(
-        `${keyOf(partition.partition)} stands still at offset ${task.offset}, because the work has returned ` +
+        `${keyOf(work.partition)} stands still at offset ${task.offset}, because the work has returned ` +
           `${task.callsWithoutMark} times without a mark. With autoMark: false, and for the rest of a marked batch, call markProcessed(message)`,
       );
     }
     if (outcome === 'failed') {
       const { lastError: error, offset, index } = task;
       // The application's own error does not say which message it is about.
-      const text = `forEach ends, because processing ${keyOf(partition.partition)} at offset ${offset} has failed`;
+      const text = `forEach ends, because processing ${keyOf(work.partition)} at offset ${offset} has failed`;
       if (this.#failure === null) this.logger.warn(text, { error });
-      this.#fail({ error, partition, index });
+      this.#fail({ error, work, index });
     }
     if (this.#hasEnded) this.source.interrupted.callEnded();
-    this.#enqueue(partition);
+    this.#enqueue(work);
     this.source.poll();
     this.resume();
   }
@@ -224,32 +224,32 @@ export class ForEachLoop<K, V, Item, Raw> extends Loop<K, V> implements TaskOwne
     const { concurrency } = this.#plan;
     const ready = this.#ready;
     while (this.#freeCount > 0 && ready.length > 0 && this.#mayStart && this.mayDeliver()) {
-      const partition = ready.shift() as PartitionWork;
+      const work = ready.shift() as PartitionWork;
       // Slow tasks would take over all calls in the end. So a partition gets only its share while others are waiting.
-      if (partition.running.length * (ready.length + 1) >= concurrency) {
-        ready.push(partition);
+      if (work.running.length * (ready.length + 1) >= concurrency) {
+        ready.push(work);
         continue;
       }
-      partition.isQueued = false;
-      if (this.#plan.order !== 'none' && this.source.interrupted.has(partition.partition)) continue;
-      const task = this.#nextOf(partition);
+      work.isQueued = false;
+      if (this.#plan.order !== 'none' && this.source.interrupted.has(work.partition)) continue;
+      const task = this.#nextOf(work);
       if (task === undefined) {
-        if (partition.isOver) this.#partitions.delete(keyOf(partition.partition));
+        if (work.isOver) this.#partitions.delete(keyOf(work.partition));
         continue;
       }
-      if (this.#plan.order !== 'partition') this.#enqueue(partition);
+      if (this.#plan.order !== 'partition') this.#enqueue(work);
       this.#runningCount += 1;
       this.delivering();
-      void runTask(task, partition, this.#plan, this);
+      void runTask(task, work, this.#plan, this);
     }
   }
 
-  #nextOf(partition: PartitionWork): Task | undefined {
+  #nextOf(work: PartitionWork): Task | undefined {
     try {
-      return partition.startNext(this.#state === 'failing');
+      return work.startNext(this.#state === 'failing');
     } catch (error) {
       this.#fail({ error });
-      this.source.settings.onFailure(partition.partition, error as ConnectorError);
+      this.source.settings.onFailure(work.partition, error as ConnectorError);
       return undefined;
     }
   }
@@ -258,10 +258,10 @@ export class ForEachLoop<K, V, Item, Raw> extends Loop<K, V> implements TaskOwne
   #fail(failure: Failure): void {
     if (this.#state === 'running') this.#state = 'failing';
     const first = this.#failure ?? failure;
-    const isEarlier = failure.partition === first.partition && (failure.index ?? 0) < (first.index ?? 0);
+    const isEarlier = failure.work === first.work && (failure.index ?? 0) < (first.index ?? 0);
     this.#failure = isEarlier ? failure : first;
-    const { partition, index } = this.#failure;
-    for (const one of this.#partitions.values()) one.endRetries(one === partition ? index : 0);
+    const { work, index } = this.#failure;
+    for (const one of this.#partitions.values()) one.endRetries(one === work ? index : 0);
   }
 
   #isOver(): boolean {
@@ -278,9 +278,9 @@ export class ForEachLoop<K, V, Item, Raw> extends Loop<K, V> implements TaskOwne
     return [...this.#partitions.values()].filter(({ partition }) => which(partition));
   }
 
-  #enqueue(partition: PartitionWork): void {
-    if (partition.isQueued) return;
-    partition.isQueued = true;
-    this.#ready.push(partition);
+  #enqueue(work: PartitionWork): void {
+    if (work.isQueued) return;
+    work.isQueued = true;
+    this.#ready.push(work);
   }
 }

@@ -36,8 +36,8 @@ export interface TaskOwner {
   /** Called for a failed attempt and for a mark. Both show that the application is not stuck. */
   countAsPoll(): void;
   /** Called when the task is done. Returns true if it has been given the next messages, and runs on. */
-  renew(task: Task, partition: PartitionWork): boolean;
-  taskEnded(task: Task, partition: PartitionWork, outcome: Outcome): void;
+  renew(task: Task, work: PartitionWork): boolean;
+  taskEnded(task: Task, work: PartitionWork, outcome: Outcome): void;
 }
 
 /** Calls the application's function once. */
@@ -45,13 +45,13 @@ export type Call<Item> = (
   item: Item,
   context: WorkContext,
   task: Task,
-  partition: PartitionWork,
+  work: PartitionWork,
   owner: TaskOwner,
 ) => unknown;
 
 /** What a loop does with its items: messages or batches. */
 export interface Plan<Item, Raw> extends Schedule {
-  readonly work: Call<Item>;
+  readonly call: Call<Item>;
   readonly retries: number;
   readonly onFailure: ForEachOptions<Item, Raw>['onFailure'];
   /**
@@ -69,13 +69,13 @@ export interface Plan<Item, Raw> extends Schedule {
 }
 
 export function messagePlan<K, V>(
-  work: Call<Message<K, V>>,
+  call: Call<Message<K, V>>,
   options: ForEachOptions<Message<K, V>>,
   decoder: MessageDecoder<K, V>,
 ): Plan<Message<K, V>, Message> {
   return {
     ...withDefaults(options),
-    work,
+    call,
     maxAhead: options.maxAhead ?? DEFAULT_MESSAGES_AHEAD,
     maxMessages: 1,
     autoMark: true,
@@ -88,13 +88,13 @@ export function messagePlan<K, V>(
 }
 
 export function batchPlan<K, V>(
-  work: Call<MessageBatch<K, V>>,
+  call: Call<MessageBatch<K, V>>,
   options: ForEachBatchOptions<K, V>,
   decoder: MessageDecoder<K, V>,
 ): Plan<MessageBatch<K, V>, MessageBatch> {
   return {
     ...withDefaults(options),
-    work,
+    call,
     order: options.order === 'none' ? 'none' : 'partition', // a batch has many keys
     maxAhead: options.maxAhead ?? DEFAULT_BATCHES_AHEAD,
     maxMessages: maxMessagesOf(options),

@@ -14,12 +14,12 @@ const LEASE_CHECK_MS = 100;
  */
 export async function runTask<Item, Raw>(
   task: Task,
-  partition: PartitionWork,
+  work: PartitionWork,
   plan: Plan<Item, Raw>,
   owner: TaskOwner,
 ): Promise<void> {
-  const { work, onFailure, decodeAwaited } = plan;
-  const context = TaskContext.for(task, partition.spareContexts.pop());
+  const { call, onFailure, decodeAwaited } = plan;
+  const context = TaskContext.for(task, work.spareContexts.pop());
   let outcome: Outcome = 'interrupted';
   try {
     for (let retries = 0; ;) {
@@ -32,13 +32,13 @@ export async function runTask<Item, Raw>(
         else {
           item = await decodeAwaited(task, owner.logger);
           if (item !== undefined && !(await untilValid(task, owner))) break;
-          if (item === undefined || !mayCall(task, partition, owner, retries > 0)) {
+          if (item === undefined || !mayCall(task, work, owner, retries > 0)) {
             outcome = 'split';
             break;
           }
         }
         size = plan.sizeOf(item);
-        await work(item, context, task, partition, owner);
+        await call(item, context, task, work, owner);
         task.call = null;
         if (task.markedCount > 0 || task.needsMarks || !plan.autoMark) {
           if (task.markedCount === 0) task.callsWithoutMark += 1;
@@ -53,7 +53,7 @@ export async function runTask<Item, Raw>(
         task.call = null;
         task.lastError = error;
         owner.countAsPoll();
-        partition.followSeek();
+        work.followSeek();
         if (item !== undefined && task.markedCount > 0) {
           size -= task.dropMarked();
           item = plan.restOf(item, task.offset);
@@ -61,7 +61,7 @@ export async function runTask<Item, Raw>(
         }
         if (size === 0) {
           if (onFailure === undefined && plan.retries === 0) throw error;
-          warnOfLateError(task, partition, owner);
+          warnOfLateError(task, work, owner);
         } else if (item !== undefined && retries < plan.retries) {
           const delayMs = backoff(retries++, RETRY_BACKOFF);
           if ((await task.waitForRetry(delayMs)) && (await untilValid(task, owner))) continue;
@@ -75,7 +75,7 @@ export async function runTask<Item, Raw>(
       }
       const isDone = size === task.messages.length;
       retries = 0;
-      if (isDone && owner.renew(task, partition)) continue;
+      if (isDone && owner.renew(task, work)) continue;
       if (!isDone) task.messages = task.messages.slice(size);
       outcome = isDone ? 'done' : 'split';
       break;
@@ -84,15 +84,15 @@ export async function runTask<Item, Raw>(
     task.lastError = error;
     if (!task.isVoid) outcome = 'failed';
   }
-  partition.spareContexts.push(context);
-  owner.taskEnded(task, partition, outcome);
+  work.spareContexts.push(context);
+  owner.taskEnded(task, work, outcome);
 }
 
 /** Anything may have happened while the decoders were awaited. A retry continues during a pause, as it always does. */
-function mayCall(task: Task, partition: PartitionWork, owner: TaskOwner, isRetry: boolean): boolean {
-  partition.followSeek();
-  if (!owner.isValid || !partition.wants(task)) return false;
-  return isRetry || !(owner.holdsBack || partition.partition.isPaused);
+function mayCall(task: Task, work: PartitionWork, owner: TaskOwner, isRetry: boolean): boolean {
+  work.followSeek();
+  if (!owner.isValid || !work.wants(task)) return false;
+  return isRetry || !(owner.holdsBack || work.partition.isPaused);
 }
 
 function warnOfLateError(
