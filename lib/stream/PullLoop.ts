@@ -49,7 +49,7 @@ export class PullLoop<K, V, Item extends Message<K, V> | MessageBatch<K, V>>
     this.source.poll();
     try {
       const value = this.#take();
-      return value === undefined ? this.#wait() : Promise.resolve({ value, done: false });
+      return value === undefined ? this.#untilItem() : Promise.resolve({ value, done: false });
     } catch (error) {
       this.#leave('idle');
       return Promise.reject(error);
@@ -66,9 +66,19 @@ export class PullLoop<K, V, Item extends Message<K, V> | MessageBatch<K, V>>
     return this;
   }
 
+  /** A loop that waits ends at once, so that the next one can start right after an abort. */
+  override wake(): void {
+    super.wake();
+    if (this.#state === 'waiting' && this.isAborted) this.#leave('done');
+  }
+
   override stop(): void {
     super.stop();
     if (this.#awaited?.partition.isRunning === false) this.#cancelDecoding();
+  }
+
+  get #hasBegun(): boolean {
+    return this.#state === 'running' || this.#state === 'waiting';
   }
 
   get #isDecoding(): boolean {
@@ -88,32 +98,24 @@ export class PullLoop<K, V, Item extends Message<K, V> | MessageBatch<K, V>>
     return this.next();
   }
 
-  #wait(): Promise<IteratorResult<Item, undefined>> {
-    if (this.#state === 'done') return Promise.resolve(DONE); // a decoder has ended the loop
-    this.#state = 'waiting';
-    return this.#untilItem();
-  }
-
   async #untilItem(): Promise<IteratorResult<Item, undefined>> {
     const { source } = this;
     try {
-      for (;;) {
+      while (this.#state === 'running') {
         if (source.closed?.failure) throw source.closed.failure;
         if (source.closed !== null || this.isAborted) break;
-        if (!this.waitsForTurn && !this.isWoken) {
-          if (source.ends.areReached()) break;
-          this.checkTimeout(() => this.#isDecoding);
-        }
         if (!this.isWoken) {
+          if (!this.waitsForTurn && source.ends.areReached()) break;
+          if (!this.waitsForTurn) this.checkTimeout(() => this.#isDecoding);
+          this.#state = 'waiting';
           await this.sleep();
-          if (this.#state === 'done') break;
+          if (!this.#hasBegun) break;
+          this.#state = 'running';
           this.hasTurn = true; // live messages must not wait for a second one
         }
         this.isWoken = false;
         const value = this.#take();
-        if (value === undefined) continue;
-        if (this.#state === 'waiting') this.#state = 'running';
-        return { value, done: false };
+        if (value !== undefined) return { value, done: false };
       }
     } catch (error) {
       this.#leave('idle');
@@ -124,7 +126,7 @@ export class PullLoop<K, V, Item extends Message<K, V> | MessageBatch<K, V>>
   }
 
   #leave(state: 'idle' | 'done'): void {
-    const hasBegun = this.#state === 'running' || this.#state === 'waiting';
+    const hasBegun = this.#hasBegun;
     if (this.#state !== 'done') this.#state = state;
     if (!hasBegun) return;
     this.#cancelDecoding();
