@@ -119,14 +119,15 @@ describe.each(['0.8.2.2', '3.9.1'])('with Kafka %s', (kafka) => {
     await group.settle();
     const b = await group.join({ properties });
     await group.settle();
-    const sessions = [a, b].map(sessionOf);
     await group.until('commits of both', () =>
       [a, b].every((member) => member.eventsOf('offsets:committed').length > 0),
     );
+    // On a busy machine, such a short session may have been lost before.
+    const sessions = [a, b].map(sessionOf);
     await cluster.stopZookeeper();
     try {
       await group.until('the loss of both sessions', () =>
-        [a, b].every((member) => member.eventsOf('session:lost').length === 1),
+        [a, b].every((member) => member.eventsOf('session:lost').at(-1)?.sessionId === sessionOf(member)),
       );
     } finally {
       await cluster.startZookeeper();
