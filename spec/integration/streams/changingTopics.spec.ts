@@ -110,6 +110,18 @@ describe.each(KINDS)('with $kind', ({ properties, keeps, isStatic = false }) => 
     },
   );
 
+  it.concurrent("a loop with until: 'end' over an added topic that does not exist ends", async () => {
+    await using scene = await start({ load: false });
+    const { group, member } = scene;
+    await member.start();
+    const missing = `${group.topic}-missing`;
+    const [stream] = (await member.connector.addMessageStreams({ [missing]: 1 })).get(missing) ?? [];
+    let hasEnded = false;
+    void stream?.forEach(() => undefined, { until: 'end' }).then(() => (hasEnded = true));
+    await group.until('the end of the loop', () => hasEnded);
+    expect(member.connector.state).toBe('running');
+  });
+
   it.concurrent('each kind of loop over a removed stream ends normally, after its commit', async () => {
     await using scene = await start({ partitions: LOOPS.length });
     const { group, second, member } = scene;

@@ -8,6 +8,7 @@ import {
   type Message,
 } from '../../../lib';
 import { EmbeddedCluster } from '../../../lib/testing';
+import { waitFor } from '../../support/waitFor';
 
 const PARTITIONS = 3;
 const PER_SET = 20;
@@ -87,4 +88,79 @@ describe.each([
     expect(intact).toHaveLength(kept.length);
     expect(new Set(intact).size).toBe(VALUES.length);
   });
+});
+
+describe('in every kind of loop', () => {
+  const COUNT = 1000;
+  const END = { until: 'end' } as const;
+  type Text = Message<Buffer, string>;
+  const TEXT_LOOPS: Record<
+    string,
+    (stream: KafkaStream<Buffer, string>, see: (message: Text) => void) => Promise<void>
+  > = {
+    async 'for await'(stream, see) {
+      for await (const message of stream.messages(END)) see(message);
+    },
+    async 'batches that fill up'(stream, see) {
+      for await (const { messages } of stream.batches({ ...END, minMessages: 100 })) messages.forEach(see);
+    },
+    forEach: (stream, see) => stream.forEach(see, END),
+    forEachBatch: (stream, see) => stream.forEachBatch(({ messages }) => messages.forEach(see), END),
+  };
+  let cluster: EmbeddedCluster;
+
+  beforeAll(async () => {
+    cluster = await EmbeddedCluster.start({ topics: { t: 1 } });
+    const message = { key: 'k', value: 'x'.repeat(1000), headers: [{ key: 'trace', value: 'abc' }] };
+    for (const compression of ['gzip', 'none'] as const)
+      cluster.produce(
+        't',
+        Array.from({ length: COUNT / 2 }, () => message),
+        { compression },
+      );
+  });
+
+  afterAll(() => cluster.stop());
+
+  async function start(valueDecoder: Decoder<string>) {
+    const connector = new ZookeeperConsumerConnector({
+      'group.membership': 'none',
+      'bootstrap.servers': cluster.bootstrapServers,
+      'auto.offset.reset': 'smallest',
+    });
+    const [stream] = (await connector.createMessageStreams({ t: 1 }, { valueDecoder })).get('t') ?? [];
+    if (stream === undefined) throw new Error('there is no stream');
+    return { connector, stream, [Symbol.asyncDispose]: () => connector.shutdown() };
+  }
+
+  it.each(Object.entries(TEXT_LOOPS))(
+    'keys and headers do not hold the values that were decoded: %s',
+    async (_, loop) => {
+      await using reading = await start(decoders.utf8);
+      const heldBytes: number[] = [];
+      await loop(reading.stream, ({ key, headers }) =>
+        heldBytes.push(...[key, headers[0]?.value].map((bytes) => bytes?.buffer.byteLength ?? Infinity)),
+      );
+      expect(heldBytes).toHaveLength(2 * COUNT);
+      expect(Math.max(...heldBytes)).toBeLessThanOrEqual(Buffer.poolSize);
+    },
+  );
+
+  it.each(Object.entries(TEXT_LOOPS))(
+    'messages that earlier loops have left are decoded and counted once: %s',
+    async (_, loop) => {
+      let decoded = 0;
+      await using reading = await start(() => String((decoded += 1)));
+      const { connector, stream } = reading;
+      for (let round = 0; round < 3; round += 1) {
+        const filling = stream.batches({ minMessages: 2 * COUNT, maxWaitMs: 600_000 });
+        const next = filling.next();
+        await waitFor(() => connector.metrics()['records-queued'] === COUNT, { description: 'the messages' });
+        await Promise.all([next, filling.return?.()]);
+      }
+      expect([decoded, connector.metrics()['records-consumed-total']]).toEqual([0, 0]);
+      await loop(stream, () => undefined);
+      expect([decoded, connector.metrics()['records-consumed-total']]).toEqual([COUNT, COUNT]);
+    },
+  );
 });

@@ -1,0 +1,245 @@
+import { ZookeeperConsumerConnector, type ConnectorConfig, type Message } from '../../../lib';
+import { silentLogger } from '../../../lib/common/logger';
+import { EmbeddedCluster } from '../../../lib/testing';
+import { numbered, tappedGroup } from '../../support/group/embeddedGroup';
+import { waitFor } from '../../support/waitFor';
+
+const CLASSIC = { 'group.membership': 'coordinator', 'heartbeat.interval.ms': 100 } as const;
+const ZOOKEEPER = { 'group.membership': 'zookeeper', 'zookeeper.session.timeout.ms': 30_000 } as const;
+const KINDS = {
+  'an eager ZooKeeper group': ZOOKEEPER,
+  'a cooperative ZooKeeper group': { ...ZOOKEEPER, 'rebalance.protocol': 'cooperative' },
+  'an eager coordinator group': CLASSIC,
+  'a cooperative coordinator group': { ...CLASSIC, 'partition.assignment.strategy': 'cooperative-sticky' },
+  "a group with Kafka 4's protocol": {
+    ...CLASSIC,
+    'group.protocol': 'consumer',
+    'rebalance.protocol': 'cooperative',
+  },
+} as const;
+/** Longer than any wait of these specs, so a call that waits for the drain fails them. */
+const DRAIN_MS = 120_000;
+
+/** Two partitions with ten messages each. */
+class Scene implements AsyncDisposable {
+  readonly cluster: EmbeddedCluster;
+  readonly warnings: string[] = [];
+  readonly #settings: Partial<ConnectorConfig>;
+  readonly #connectors: ZookeeperConsumerConnector[] = [];
+
+  constructor(cluster: EmbeddedCluster, settings: Partial<ConnectorConfig>) {
+    this.cluster = cluster;
+    this.#settings = settings;
+    cluster.produce('t', numbered(20));
+  }
+
+  static async start(settings: Partial<ConnectorConfig>): Promise<Scene> {
+    const isNew = settings['group.protocol'] === 'consumer';
+    const brokerProperties = {
+      'group.initial.rebalance.delay.ms': '0',
+      ...(isNew && {
+        'group.consumer.heartbeat.interval.ms': '100',
+        'group.consumer.min.heartbeat.interval.ms': '100',
+      }),
+    };
+    const cluster = await EmbeddedCluster.start({
+      kafka: isNew ? '4' : '3.9',
+      topics: { t: 2 },
+      brokerProperties,
+    });
+    return new Scene(cluster, settings);
+  }
+
+  member(settings: Partial<ConnectorConfig> = {}): ZookeeperConsumerConnector {
+    const config = {
+      'zookeeper.connect': this.cluster.zookeeperConnect,
+      'bootstrap.servers': this.cluster.bootstrapServers,
+      'group.id': 'g',
+      'auto.offset.reset': 'smallest',
+      'rebalance.drain.timeout.ms': DRAIN_MS,
+      ...this.#settings,
+      ...settings,
+    } as const;
+    const logger = { ...silentLogger, warn: (text: string) => void this.warnings.push(text) };
+    const connector = new ZookeeperConsumerConnector(config, { logger });
+    this.#connectors.push(connector);
+    return connector;
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await Promise.all(this.#connectors.map((connector) => connector.shutdown()));
+    await this.cluster.stop();
+  }
+}
+
+async function streamOf(connector: ZookeeperConsumerConnector) {
+  const [stream] = (await connector.createMessageStreams({ t: 1 })).get('t') ?? [];
+  if (stream === undefined) throw new Error('there is no stream');
+  return stream;
+}
+
+/** Resolves with the message that a loop body is then processing. Disposing leaves the loop. */
+async function inBody(connector: ZookeeperConsumerConnector) {
+  const stream = await streamOf(connector);
+  const loop = stream.messages();
+  const message = (await loop.next()).value as Message;
+  return { stream, loop, message, [Symbol.asyncDispose]: async () => void (await loop.return?.()) };
+}
+
+/** The outcome of a call: 'resolved' or its error. Fails if the call still waits after the usual limit. */
+async function outcomeOf(call: Promise<void>): Promise<unknown> {
+  let outcome: unknown;
+  call.then(
+    () => (outcome = 'resolved'),
+    (error: unknown) => (outcome = error),
+  );
+  return waitFor(() => outcome, { description: 'the end of the call' });
+}
+
+describe.each(Object.entries(KINDS))('in %s', (_, settings) => {
+  it('a seek after the last commit holds for the next owner', async () => {
+    await using scene = await Scene.start(settings);
+    const first = scene.member();
+    const seen: Message[] = [];
+    const sought: number[] = [];
+    first.setConsumerRebalanceListener({
+      async beforeReleasingPartitions(owned) {
+        for (const partition of owned.get('t') ?? []) {
+          if (sought.includes(partition)) continue;
+          sought.push(partition);
+          await first.seek({ topic: 't', partition, nextOffset: 7 });
+        }
+      },
+    });
+    void (await streamOf(first)).forEach((message) => seen.push(message));
+    await waitFor(() => seen.length === 20, { description: 'all messages' });
+
+    const second: number[] = [];
+    void (await streamOf(scene.member())).forEach(({ offset }) => second.push(offset));
+    await waitFor(() => second.length >= 3, { description: 'the messages after the seek' });
+    expect(second).toEqual([7, 8, 9]);
+  });
+
+  it('a loop body can seek to a place while a rebalance waits for it', async () => {
+    await using scene = await Scene.start(settings);
+    const first = scene.member();
+    await using body = await inBody(first);
+    const { topic, partition } = body.message;
+    const removing = first.removeMessageStreams(['t']);
+    await waitFor(() => first.state === 'rebalancing', { description: 'the stop' });
+
+    for (const nextOffset of ['earliest', new Date(0), 'latest'] as const)
+      expect(await outcomeOf(first.seek({ topic, partition, nextOffset }))).toBe('resolved');
+    await body.loop.return?.();
+    await removing;
+    const next = scene.member();
+    await streamOf(next);
+    expect(next.ownedPartitions().find((at) => at.partition === partition)?.nextOffset).toBe(10);
+  });
+});
+
+it('a seek that comes while the listener runs is stored if the member shuts down instead of starting', async () => {
+  await using scene = await Scene.start(ZOOKEEPER);
+  const first = scene.member();
+  first.setConsumerRebalanceListener({
+    async beforeStartingFetchers() {
+      await first.seek({ topic: 't', partition: 1, nextOffset: 4 });
+      void first.shutdown();
+    },
+  });
+  await streamOf(first);
+  expect(scene.cluster.znodes().get('/consumers/g/offsets/t/1')).toBe('4');
+});
+
+it.each(['commit', 'seek'] as const)(
+  'a loop body can %s after a lost session, without holding up the rebalance',
+  async (call) => {
+    await using scene = await Scene.start({ ...ZOOKEEPER, 'auto.commit.enable': false });
+    const connector = scene.member();
+    const sessions: string[] = [];
+    connector.on('session:connected', ({ sessionId }) => sessions.push(sessionId));
+    await using body = await inBody(connector);
+    scene.cluster.expireSession(sessions[0] ?? '');
+    await waitFor(() => connector.ownedPartitions().length === 0, { description: 'the loss' });
+
+    const { topic, partition } = body.message;
+    const seeking = call === 'seek' ? connector.seek({ topic, partition, nextOffset: 5 }) : Promise.resolve();
+    expect(await outcomeOf(seeking)).toBe('resolved');
+    expect(await outcomeOf(body.stream.commitOffsets())).toBe('resolved');
+    expect(scene.cluster.znodes().get(`/consumers/g/offsets/t/${partition}`)).toBe(
+      call === 'seek' ? '5' : '1',
+    );
+  },
+);
+
+it('a loop body is warned if its commit is not stored, because its partition has moved', async () => {
+  await using scene = await Scene.start({ ...ZOOKEEPER, 'rebalance.drain.timeout.ms': 100 });
+  await using body = await inBody(scene.member({ 'consumer.id': 'm' }));
+  const { partition } = body.message;
+  const other = scene.member({ 'consumer.id': partition === 0 ? 'a' : 'z' });
+  await streamOf(other);
+  await waitFor(() => other.ownedPartitions()[0]?.partition === partition, { description: 'the move' });
+
+  expect(await outcomeOf(body.stream.commitOffsets())).toBe('resolved');
+  expect(scene.cluster.znodes().get(`/consumers/g/offsets/t/${partition}`)).toBe('0');
+  expect(scene.warnings).toContainEqual(
+    expect.stringContaining(`commitOffsets has ignored offset 1 of t/${partition}: this member has given up`),
+  );
+});
+
+it('a member that has left because of max.poll.interval.ms names the slow stream', async () => {
+  await using scene = await Scene.start(CLASSIC);
+  const connector = scene.member({ 'max.poll.interval.ms': 1000, 'rebalance.drain.timeout.ms': 100 });
+  await using body = await inBody(connector);
+  await waitFor(() => connector.state === 'suspended', { description: 'that the member leaves' });
+  const message = expect.stringMatching(
+    /stream \S+-0 of topic "t" has not .* max\.poll\.interval\.ms/,
+  ) as string;
+  expect(await outcomeOf(body.stream.commitOffsets())).toMatchObject({ code: 'COMMIT_FAILED', message });
+  expect(await outcomeOf(connector.seek({ ...body.message, nextOffset: 0 }))).toMatchObject({
+    code: 'NOT_OWNED',
+    message,
+  });
+  expect(connector.health().problems).toMatchObject([
+    {
+      code: 'STREAM_STALLED',
+      message,
+      advice: expect.stringContaining('raise max.poll.interval.ms') as string,
+    },
+  ]);
+});
+
+it('seeks that run together share their requests, although each has its own time', async () => {
+  await using group = await tappedGroup({ topics: { t: 50 }, membership: 'zookeeper' });
+  const partitions = numbered(50).map(Number);
+  const timeOf = (n: number): number => Date.now() - 100_000 + n * 1000;
+  const times = partitions.map(timeOf);
+  for (const partition of partitions)
+    group.cluster.produce(
+      't',
+      times.map((timestampMs) => ({ value: 'v', partition, timestampMs })),
+    );
+  const member = group.prepare({ consume: false });
+  const { connector } = member;
+  const requests = (): number[] => [
+    group.tap.metadataRequests.length,
+    group.tap.requests('ListOffsets').length,
+  ];
+  let sent: number[] = [];
+  connector.setConsumerRebalanceListener({
+    async beforeStartingFetchers() {
+      const before = requests();
+      await Promise.all(
+        times.map((timeMs, partition) =>
+          connector.seek({ topic: 't', partition, nextOffset: new Date(timeMs) }),
+        ),
+      );
+      sent = requests().map((count, index) => count - (before[index] ?? 0));
+    },
+  });
+  await member.start();
+  expect(connector.ownedPartitions().filter(({ partition, nextOffset }) => partition !== nextOffset)).toEqual(
+    [],
+  );
+  expect([sent.length, Math.max(...sent)]).toEqual([2, 2]);
+});
