@@ -4,6 +4,7 @@ import { SPECS } from './specNames';
 const FILE = 'lib/consumption/Consumption.ts';
 
 const STREAMS = 'lib/consumption/Streams.ts';
+const PARTITION = 'lib/stream/partition/PartitionTopicInfo.ts';
 const STORE = 'lib/offsets/ZookeeperOffsetStore.ts';
 
 /** Faults in streams, positions and commits during a rebalance. */
@@ -33,16 +34,9 @@ export const CONSUMPTION_MUTATIONS: readonly Mutation[] = [
   {
     fault: 'streams deliver queued messages during a rebalance',
     edits: [
-      {
-        file: FILE,
-        find: 'this.#running = null;\n      this.streams.stop();',
-        replace: 'this.#running = null;',
-      },
-      {
-        file: FILE,
-        find: 'this.streams.stop(); // the last',
-        replace: '// the last',
-      },
+      { file: PARTITION, find: '} else if (!this.isRunning) this.reader.discard();', replace: '}' },
+      { file: PARTITION, find: "return this.#state !== 'reading' || this.#isPaused;", replace: "return (this.#state !== 'reading' && this.#state !== 'draining') || this.#isPaused;" },
+      { file: 'lib/stream/MessageStream.ts', find: 'this.queue.prune();', replace: '' },
     ],
     spec: SPECS.inFlight,
   },
@@ -50,9 +44,9 @@ export const CONSUMPTION_MUTATIONS: readonly Mutation[] = [
     fault: 'messages that a rebalance discarded are not fetched again',
     edits: [
       {
-        file: FILE,
-        find: 'info.discardFetched();',
-        replace: '',
+        file: PARTITION,
+find: 'this.#applyRewind();\n      this.#fetchAgain();',
+replace: 'this.#applyRewind();',
       },
     ],
     spec: SPECS.inFlight,
@@ -62,15 +56,15 @@ export const CONSUMPTION_MUTATIONS: readonly Mutation[] = [
     edits: [
       {
         file: FILE,
-        find: 'const released = this.#disown(partitions);',
-        replace: 'const released = [...partitions];',
+        find: "for (const partition of releasing) partition.enter('releasing');",
+replace: '',
       },
     ],
     spec: SPECS.commitDuringRebalance,
   },
   {
     fault: 'partitions of a lost session stay claimed',
-    edits: [{ file: FILE, find: 'this.#disown(infos);', replace: 'infos;' }],
+    edits: [{ file: FILE, find: "this.#halt(lost, 'lost');", replace: "this.#halt(lost, 'draining');" }],
     spec: SPECS.expiredSession,
   },
   {
@@ -78,7 +72,7 @@ export const CONSUMPTION_MUTATIONS: readonly Mutation[] = [
     edits: [
       {
         file: 'lib/consumption/ClaimedPartitions.ts',
-        find: 'before?.mayHaveStored(offset) === true ? before : undefined;',
+        find: 'before?.commits.mayHaveStored(offset) === true ? before : undefined;',
         replace: 'Date.now() < 0 ? before : undefined;',
       },
     ],
@@ -89,7 +83,7 @@ export const CONSUMPTION_MUTATIONS: readonly Mutation[] = [
     edits: [
       {
         file: 'lib/consumption/ClaimedPartitions.ts',
-        find: 'before?.mayHaveStored(offset) === true ? before : undefined;',
+        find: 'before?.commits.mayHaveStored(offset) === true ? before : undefined;',
         replace: 'before;',
       },
     ],
@@ -110,8 +104,8 @@ export const CONSUMPTION_MUTATIONS: readonly Mutation[] = [
     fault: 'the first position of a partition, from auto.offset.reset, is not committed',
     edits: [
       {
-        file: 'lib/stream/PartitionTopicInfo.ts',
-        find: 'this.#restartAt(to, history);',
+        file: PARTITION,
+find: 'this.#jump(to, history);',
         replace: '',
       },
     ],

@@ -81,7 +81,7 @@ export const COOPERATIVE_MUTATIONS: readonly Mutation[] = [
   },
   {
     fault: "a loop with until: 'end' ends in the middle of a cooperative rebalance",
-    edits: [edit('consumption/Moves', 'this.isSettling = true;', '')],
+    edits: [edit('stream/MessageStream', 'this.#isSettled = false;', '')],
     spec: inZookeeper(
       "while one of its new partitions still has another owner, a cooperative member does not end a loop with until: 'end'",
     ),

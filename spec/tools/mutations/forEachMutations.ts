@@ -11,7 +11,7 @@ const inRebalance = (test: string): NamedSpec => ({
 export const FOR_EACH_MUTATIONS: readonly Mutation[] = [
   {
     fault: 'forEach commits past unfinished messages',
-    edits: [{ file: WORK, find: ': this.#oldest.offset;', replace: ': this.#reader.position;' }],
+    edits: [{ file: WORK, find: ': this.#oldest.offset);', replace: ': this.#nextOffset);' }],
     spec: {
       file: 'unit/stream/forEach/order.spec.ts',
       test: 'forEach keeps the position at the oldest unfinished message, also at the end of a chunk',
@@ -24,7 +24,7 @@ export const FOR_EACH_MUTATIONS: readonly Mutation[] = [
   },
   {
     fault: 'forEach counts the results of interrupted work',
-    edits: [{ file: WORK, find: "= 'stopped';\n    this.#reset();", replace: "= 'stopped';" }],
+    edits: [{ file: WORK, find: 'this.#reset();\n    for (const task of this.#running) task.abort(reason);', replace: 'for (const task of this.#running) task.abort(reason);' }],
     spec: inRebalance('aborts and names work that takes too long, and never commits its result'),
   },
   {
@@ -32,7 +32,7 @@ export const FOR_EACH_MUTATIONS: readonly Mutation[] = [
     edits: [
       {
         file: 'lib/consumption/Consumption.ts',
-        find: 'for (const stream of this.streams) stream.interrupt(isLost, why);',
+        find: "for (const stream of this.streams) stream.interrupt(({ state }) => state === 'lost', why);",
         replace: '',
       },
     ],

@@ -39,13 +39,13 @@ export const REBALANCE_MUTATIONS: readonly Mutation[] = [
     fault: 'a rebalance does not wait for the responses to its commits',
     edits: [
       inHandover(COMMIT, COMMIT.replace('await', 'void')),
-      editIn('consumption/Consumption')('await this.#commits.finished(', 'void this.#commits.finished('),
+      editIn('consumption/Consumption')('await Promise.all([storing, this.commits.finished()]);', 'void storing;'),
     ],
     spec: SPECS.lateCommit,
   },
   {
     fault: 'a rebalance commits delivered messages that were not processed',
-    edits: [inHandover('commitProcessed(partitions, { retryOnFailure: true })', 'commitDelivered()')],
+    edits: [editIn('consumption/AutomaticCommits')('({ reader }) => reader.processedOffset', '({ reader }) => reader.deliveredOffset')],
     spec: SPECS.drainTimeout,
   },
   {

@@ -1,11 +1,10 @@
 import { TopicIdentity } from '../../../lib/cluster/TopicIdentity';
 import type { Claim } from '../../../lib/consumption/Claim';
 import { ClaimedPartitions } from '../../../lib/consumption/ClaimedPartitions';
-import { BlockingQueue } from '../../../lib/stream/BlockingQueue';
-import type { PartitionTopicInfo } from '../../../lib/stream/PartitionTopicInfo';
+import type { PartitionTopicInfo } from '../../../lib/stream/partition/PartitionTopicInfo';
 import { clusterOf } from '../fetch/support/parts';
 import { MemoryOffsetStore } from '../offsets/support/MemoryOffsetStore';
-import { VALID_LEASE } from '../stream/support/parts';
+import { feed, queueOf, VALID_LEASE } from '../stream/support/parts';
 
 const AT = { topic: 't', partition: 0, threadId: 'g_a-0' };
 const [UNBROKEN, BROKEN] = [Symbol('unbroken'), Symbol('broken')];
@@ -13,7 +12,7 @@ const [UNBROKEN, BROKEN] = [Symbol('unbroken'), Symbol('broken')];
 /** A member that has found 5 stored, has processed up to 8, and has released the partition. */
 function released({ hasFetched = true } = {}) {
   const partitions = new ClaimedPartitions(1024);
-  const queue = new BlockingQueue(2);
+  const queue = queueOf();
   const cluster = clusterOf([]);
   const claim = (nextOffset: number | null, watched: symbol): PartitionTopicInfo => {
     const claimed: Claim = {
@@ -25,38 +24,40 @@ function released({ hasFetched = true } = {}) {
       cluster,
       lease: VALID_LEASE,
     };
+    partitions.get(AT)?.enter('lost');
     partitions.add(claimed, () => queue);
-    return partitions.getOwned(AT);
+    return partitions.get(AT) as PartitionTopicInfo;
   };
   const topic = new TopicIdentity();
   const info = claim(5, UNBROKEN);
   if (hasFetched) {
     info.bind(topic);
-    info.fetchOffset = info.deliveredOffset = info.processedOffset = 8;
+    feed(info, 3);
+info.reader.markProcessed(8);
   }
-  partitions.release([AT]);
+  for (const state of ['draining', 'stopped', 'releasing', 'released'] as const) info.enter(state);
   return { partitions, topic, claim, cluster };
 }
 
 describe.each([UNBROKEN, BROKEN])('a partition that is claimed again (%s)', (tenure) => {
   it.each([5, null])('keeps its position with its epoch if the store has %s', (stored) => {
     const { claim, topic } = released();
-    const { fetchOffset, history } = claim(stored, tenure);
-    expect([fetchOffset, history.epochBefore(5)]).toEqual([tenure === UNBROKEN ? 8 : 5, 3]);
+    const { fetch, reader: { history } } = claim(stored, tenure);
+    expect([fetch.offset, history.epochBefore(5)]).toEqual([tenure === UNBROKEN ? 8 : 5, 3]);
     expect(history.topic).toBe(topic);
   });
 
   it.each([5, null])('has no position in a topic that was created again if the store has %s', (stored) => {
     const { claim, topic } = released();
     topic.isGone = true;
-    expect(claim(stored, tenure)).toMatchObject({ fetchOffset: null, processedOffset: null });
+    expect(claim(stored, tenure)).toMatchObject({ fetch: { offset: null }, reader: { processedOffset: null } });
   });
 
   it('has none either if that topic was deleted before its first fetch', () => {
     const { claim, cluster } = released({ hasFetched: false });
-    expect(claim(null, tenure).fetchOffset).toBe(5);
+    expect(claim(null, tenure).fetch.offset).toBe(5);
     cluster.metadata.topic('t').recreate(null);
-    expect(claim(null, tenure).fetchOffset).toBeNull();
+    expect(claim(null, tenure).fetch.offset).toBeNull();
   });
 
   it('forgets a position that the store lacks, if it notices only after the claim that the topic is new', () => {
@@ -65,19 +66,19 @@ describe.each([UNBROKEN, BROKEN])('a partition that is claimed again (%s)', (ten
     const known = cluster.metadata.topic('t');
     known.recreate(null);
     info.bind(known.identity);
-    expect(info).toMatchObject({ fetchOffset: null, processedOffset: null });
+    expect(info).toMatchObject({ fetch: { offset: null }, reader: { processedOffset: null } });
   });
 
   it('starts in such a topic at the position that another member has stored', () => {
     const { claim, topic } = released();
     topic.isGone = true;
-    expect(claim(2, tenure).fetchOffset).toBe(2);
+    expect(claim(2, tenure).fetch.offset).toBe(2);
   });
 
   it.each([5, null])('knows only what the store has (%s) after the cluster was replaced', (stored) => {
     const { partitions, claim, topic } = released();
     topic.isGone = true;
     partitions.forgetPositions();
-    expect(claim(stored, tenure).fetchOffset).toBe(stored);
+    expect(claim(stored, tenure).fetch.offset).toBe(stored);
   });
 });

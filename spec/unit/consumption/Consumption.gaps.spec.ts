@@ -35,11 +35,11 @@ describe('manual commits before offsets without messages', () => {
       }
       await using member = new MemberUnderTest(clusterOf([broker]), { settings: SETTINGS });
       await member.claim([0]);
-      const { stream, consumption } = member;
+      const { stream } = member;
       const options = { until: 'end' } as const;
-      const commitBatch = (batch: MessageBatch): Promise<void> => consumption.commitExactly([batch]);
+      const commitBatch = (batch: MessageBatch): Promise<void> => member.positions.commitExactly([batch]);
       const commit = ({ offset }: { offset: number }): Promise<void> =>
-        consumption.commitExactly([{ ...member.at(0), nextOffset: offset + 1 }]);
+        member.positions.commitExactly([{ ...member.at(0), nextOffset: offset + 1 }]);
       if (loop === 'batches') for await (const batch of stream.batches(options)) await commitBatch(batch);
       if (loop === 'messages') for await (const message of stream.messages(options)) await commit(message);
       if (loop === 'forEachBatch') await stream.forEachBatch(commitBatch, options);
@@ -66,11 +66,11 @@ describe('manual commits before offsets without messages', () => {
     await member.claim([0]);
     if (committed !== null) {
       await reader.until(2);
-      await consumption.commitExactly([{ ...member.at(0), nextOffset: committed }]);
+      await member.positions.commitExactly([{ ...member.at(0), nextOffset: committed }]);
     }
     end(broker, 'commit');
     await until('the marker to be passed', () => consumption.ownedPartitions()[0]?.nextOffset === 3);
-    await consumption.correctCommits(consumption.partitions);
+    await consumption.automaticCommits.correctStored(consumption.partitions);
     expect(store.writes.at(-1)).toBe(expected === 0 ? undefined : `orders/0=${expected}`);
   });
 });

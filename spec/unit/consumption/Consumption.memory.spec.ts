@@ -27,7 +27,7 @@ function fill(broker: ScriptedBroker): void {
 }
 
 function untilFull({ consumption }: MemberUnderTest): Promise<unknown> {
-  return until('full partitions', () => consumption.view.owned.every(({ memory }) => memory.isFull));
+  return until('full partitions', () => consumption.claimed.owned.every(({ memory }) => memory.isFull));
 }
 
 function heldBy({ consumption: { budget } }: MemberUnderTest): number[] {
@@ -41,8 +41,8 @@ describe.each(['0.8', '2.1'] as const)('queued.max.bytes with Kafka %s', (kafka)
     fill(broker);
     await member.claim([3], [2], [1], [0]);
     await untilFull(member);
-    const fetchedBytes = member.consumption.view.owned.reduce(
-      (sum, { fetchOffset }) => sum + 500 * (fetchOffset ?? 0),
+    const fetchedBytes = member.consumption.claimed.owned.reduce(
+      (sum, { fetch }) => sum + 500 * (fetch.offset ?? 0),
       0,
     );
     expect(fetchedBytes).toBeGreaterThan(LIMIT_BYTES / 4); // more than the shares
@@ -85,7 +85,7 @@ describe('queued.max.bytes', () => {
     fill(broker);
     await member.claim(PARTITIONS);
     await untilFull(member);
-    member.consumption.pause([member.at(0), member.at(1)]);
+    member.positions.pause([member.at(0), member.at(1)]);
     const [stuck, ending] = [gate(), new AbortController()];
     const got: string[] = [];
     const loop = member.stream.forEach(
@@ -153,7 +153,7 @@ describe('queued.max.bytes', () => {
     broker.log('orders', 0).appendRaw(200, damaged(entry({ offset: 200 }), CRC_AT));
     await member.claim([0], [1]);
     await untilFull(member);
-    await member.consumption.seek(member.at(1), VALUES.length);
+    await member.positions.seek({ ...member.at(1), nextOffset: VALUES.length });
     await expect(read(member.stream, Infinity)).rejects.toMatchObject({ code: 'MESSAGE_CORRUPT' });
     await until('that nothing is held', () => heldBy(member).every((bytes) => bytes === 0));
   });

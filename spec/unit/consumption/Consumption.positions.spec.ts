@@ -34,7 +34,7 @@ describe('Consumption, commits', () => {
     member.store.stored.set('orders/0', 0);
     await member.claim([0]);
     const open = member.store.block();
-    const commit = member.consumption.commitExactly([{ ...member.at(0), nextOffset: 3 }]);
+    const commit = member.positions.commitExactly([{ ...member.at(0), nextOffset: 3 }]);
     const release = member.consumption.release(member.consumption.partitions);
     expect(await isPending(release)).toBe(true);
     open();
@@ -49,21 +49,21 @@ describe('Consumption, commits', () => {
     await member.claim([0]);
     const loop = member.stream.messages();
     for (let count = 0; count < 3; count += 1) await loop.next();
-    await consumption.commitProcessed(consumption.partitions, { retryOnFailure: false });
+    await consumption.automaticCommits.storeProcessed(consumption.partitions, { retryOnFailure: false });
     expect(store.stored.get('orders/0')).toBe(2);
-    await consumption.commitDelivered();
+    await member.positions.commitAll();
     expect(store.stored.get('orders/0')).toBe(3);
-    await consumption.commitProcessed(consumption.partitions, { retryOnFailure: false }); // positions never go back
-    await consumption.commitExactly([
+    await consumption.automaticCommits.storeProcessed(consumption.partitions, { retryOnFailure: false }); // positions never go back
+    await member.positions.commitExactly([
       { ...member.at(0), nextOffset: 5 },
       { ...member.at(0), nextOffset: 4 },
     ]);
     expect(store.writes).toEqual(['orders/0=0', 'orders/0=2', 'orders/0=3', 'orders/0=4']);
-    await expect(consumption.commitExactly([{ ...member.at(1), nextOffset: 1 }])).rejects.toMatchObject({
+    await expect(member.positions.commitExactly([{ ...member.at(1), nextOffset: 1 }])).rejects.toMatchObject({
       code: 'NOT_OWNED',
     });
     for (const nextOffset of [-1, 1.5, Number.NaN, 2 ** 53]) {
-      await expect(consumption.commitExactly([{ ...member.at(0), nextOffset }])).rejects.toMatchObject({
+      await expect(member.positions.commitExactly([{ ...member.at(0), nextOffset }])).rejects.toMatchObject({
         code: 'OFFSET_INVALID',
         message: expect.stringMatching(`^commitOffsets.*orders/0.*not ${nextOffset} `) as string,
       });
@@ -78,9 +78,9 @@ describe('Consumption, commits', () => {
     const loop = member.stream.messages();
     await loop.next();
     const open = member.store.block();
-    const commits = [member.consumption.commitDelivered()];
+    const commits = [member.positions.commitAll()];
     await loop.next();
-    commits.push(member.consumption.commitDelivered());
+    commits.push(member.positions.commitAll());
     await loop.next();
     open();
     await Promise.all(commits);
@@ -97,12 +97,12 @@ describe('Consumption, commits', () => {
     const [first, second] = member.streams.map((stream) => new Reader(stream)) as [Reader, Reader];
     await member.claim([0], []);
     await first.until(10);
-    await member.consumption.commitDelivered();
-    await member.consumption.seek(member.at(0), 4);
+    await member.positions.commitAll();
+    await member.positions.seek({ ...member.at(0), nextOffset: 4 });
     await member.rebalance([], [0]);
     await second.until(6);
     expect(second.seen).toEqual(range(0, 4, 9));
-    await member.consumption.commitExactly([{ ...member.at(0), nextOffset: 6 }]);
+    await member.positions.commitExactly([{ ...member.at(0), nextOffset: 6 }]);
     expect(member.store.stored.get('orders/0')).toBe(6);
   });
 });
@@ -115,7 +115,7 @@ describe('Consumption, pause and seek', () => {
     const readers = member.streams.map((stream) => new Reader(stream)) as [Reader, Reader];
     await member.claim([0, 1], []);
     await readers[0].until(5);
-    member.consumption.pause([member.at(0)]);
+    member.positions.pause([member.at(0)]);
     broker.produce('orders', 0, 'd');
     broker.produce('orders', 1, 'd');
     await readers[0].until(6);
@@ -132,7 +132,7 @@ describe('Consumption, pause and seek', () => {
       highWatermark: -1,
       paused: true,
     });
-    member.consumption.resume([member.at(0)]);
+    member.positions.resume([member.at(0)]);
     await readers[1].until(1);
     expect(readers[1].seen).toEqual(['0@3']);
   });
@@ -144,8 +144,8 @@ describe('Consumption, pause and seek', () => {
     const reader = new Reader(member.stream);
     const flip = (): void => {
       try {
-        member.consumption.pause([member.at(0)]);
-        member.consumption.resume([member.at(0)]);
+        member.positions.pause([member.at(0)]);
+        member.positions.resume([member.at(0)]);
       } catch (error) {
         // Between two claims nothing is owned.
         if (!ConnectorError.is(error) || error.code !== 'NOT_OWNED') throw error;
@@ -172,7 +172,7 @@ describe('Consumption, pause and seek', () => {
     const loop = member.stream.messages();
     await loop.next();
     await until('a full queue', () => member.stream.queue.size === 2);
-    member.consumption.pause([member.at(0)]);
+    member.positions.pause([member.at(0)]);
     broker.produce('orders', 1, ...values(3));
     const offsets: unknown[] = [];
     for (let count = 0; count < 3; count += 1) {
@@ -180,7 +180,7 @@ describe('Consumption, pause and seek', () => {
       offsets.push(`${value.partition}@${value.offset}`);
     }
     expect(offsets).toEqual(range(1, 0, 2));
-    member.consumption.resume([member.at(0)]);
+    member.positions.resume([member.at(0)]);
     expect(await loop.next()).toMatchObject({ value: { partition: 0, offset: 1 } });
     await loop.return?.();
   });
@@ -198,15 +198,15 @@ describe('Consumption, pause and seek', () => {
     expect(
       await isPending(until('no fetch', () => broker.fetches.length > before).catch(() => undefined)),
     ).toBe(true);
-    await member.consumption.seek(member.at(0), 20);
+    await member.positions.seek({ ...member.at(0), nextOffset: 20 });
     expect(await isPending(Promise.resolve())).toBe(false); // the application is slow
     expect(await loop.next()).toMatchObject({ value: { offset: 20 } });
-    await member.consumption.seek(member.at(0), 'smallest');
+    await member.positions.seek({ ...member.at(0), nextOffset: 'smallest' });
     expect(await loop.next()).toMatchObject({ value: { offset: 0 } });
-    await member.consumption.seek(member.at(0), 'largest');
+    await member.positions.seek({ ...member.at(0), nextOffset: 'largest' });
     broker.produce('orders', 0, 'new');
     expect(await loop.next()).toMatchObject({ value: { offset: 30 } });
-    await member.consumption.seek(member.at(0), 10);
+    await member.positions.seek({ ...member.at(0), nextOffset: 10 });
     await member.release(); // the message being processed, which the seek has made stale
     expect(member.store.stored.get('orders/0')).toBe(10);
     await loop.return?.();
@@ -219,9 +219,9 @@ describe('Consumption, pause and seek', () => {
     const loop = member.stream.messages();
     await loop.next();
     const released = member.release();
-    await member.consumption.seek(member.at(0), 7);
+    await member.positions.seek({ ...member.at(0), nextOffset: 7 });
     await released;
-    await expect(member.consumption.seek(member.at(0), 3)).rejects.toMatchObject({ code: 'NOT_OWNED' });
+    await expect(member.positions.seek({ ...member.at(0), nextOffset: 3 })).rejects.toMatchObject({ code: 'NOT_OWNED' });
     expect(member.store.stored.get('orders/0')).toBe(7);
     const next = loop.next();
     await member.claim([0]);
@@ -229,13 +229,15 @@ describe('Consumption, pause and seek', () => {
     await loop.return?.();
   });
 
-  it('reports that a rebalance has started before it knew the offset to seek to', async () => {
+  it('follows the partition into its next claim if a rebalance starts before the offset is known', async () => {
     await using broker = await brokerWith(10);
     await using member = new MemberUnderTest(clusterOf([broker]));
+    member.store.stored.set('orders/0', 5);
     await member.claim([0]);
-    const sought = member.consumption.seek(member.at(0), 'smallest');
-    await member.release();
-    await expect(sought).resolves.toBe(false);
+    const sought = member.positions.seek({ ...member.at(0), nextOffset: 'smallest' });
+    member.attempt = member.rebalance([0]);
+    await Promise.all([sought, member.attempt]);
+    expect(await member.stream.messages().next()).toMatchObject({ value: { offset: 0 } });
   });
 
   it('rejects invalid positions, and partitions of other members', async () => {
@@ -250,15 +252,15 @@ describe('Consumption, pause and seek', () => {
       new Date('x'),
       null as unknown as number,
     ]) {
-      await expect(member.consumption.seek(member.at(0), to)).rejects.toMatchObject({
+      await expect(member.positions.seek({ ...member.at(0), nextOffset: to })).rejects.toMatchObject({
         code: 'OFFSET_INVALID',
         message: expect.stringMatching(
           /^seek: nextOffset of orders\/0 must be a whole number from 0, a Date, "smallest" .* "largest" .*, not /,
         ) as string,
       });
     }
-    await expect(member.consumption.seek(member.at(1), 0)).rejects.toMatchObject({ code: 'NOT_OWNED' });
-    expect(() => member.consumption.pause([member.at(0), member.at(1)])).toThrow(ConnectorError);
+    await expect(member.positions.seek({ ...member.at(1), nextOffset: 0 })).rejects.toMatchObject({ code: 'NOT_OWNED' });
+    expect(() => member.positions.pause([member.at(0), member.at(1)])).toThrow(ConnectorError);
     expect(member.consumption.ownedPartitions()).toMatchObject([{ paused: false }]);
   });
 
@@ -266,9 +268,9 @@ describe('Consumption, pause and seek', () => {
     await using broker = await brokerWith(2, 2);
     await using member = new MemberUnderTest(clusterOf([broker]));
     await member.claim([0, 1]);
-    member.consumption.pause([member.at(0)]);
+    member.positions.pause([member.at(0)]);
     await member.rebalance([1]);
-    member.consumption.resume([member.at(0), member.at(1)]);
+    member.positions.resume([member.at(0), member.at(1)]);
     await member.rebalance([0, 1]);
     expect(member.consumption.ownedPartitions().map(({ paused }) => paused)).toEqual([false, false]);
   });
@@ -292,7 +294,7 @@ describe('Consumption, stopped partitions', () => {
     expect(reader.seen).toEqual(range(1, 0, 2));
     const [error] = reader.errors;
     expect(error).toMatchObject({ code: 'MESSAGE_CORRUPT', context: { partition: 0, nextOffset: 1 } });
-    await member.consumption.seek(member.at(0), 1);
+    await member.positions.seek({ ...member.at(0), nextOffset: 1 });
     await reader.until(13);
     expect(reader.seen.slice(3)).toEqual(range(0, 1, 10));
     expect(reader.errors).toHaveLength(1);
@@ -324,10 +326,10 @@ describe('Consumption, stopped partitions', () => {
     await member.rebalance([0, 1]);
     await until('two errors', () => reader.errors.length === 2);
     expect(reader.errors).toMatchObject([{ code: 'OFFSET_INVALID' }, { code: 'OFFSET_INVALID' }]);
-    await member.consumption.seek(member.at(0), 1);
+    await member.positions.seek({ ...member.at(0), nextOffset: 1 });
     await reader.until(5);
     expect(reader.seen).toEqual([...range(1, 0, 2), ...range(0, 1, 2)]);
-    await member.consumption.commitProcessed(member.consumption.partitions, { retryOnFailure: false });
+    await member.consumption.automaticCommits.storeProcessed(member.consumption.partitions, { retryOnFailure: false });
     await member.rebalance([0, 1]);
     expect(store.stored.get('orders/0')).toBe(3);
     expect(reader.errors).toHaveLength(2);

@@ -18,12 +18,12 @@ describe('Consumption, with some of its partitions', () => {
     await consumption.stop(moved);
     for (const partition of [1, 0]) broker.produce('orders', partition, 'new');
     await reader.until(7);
-    await consumption.commitProcessed(moved, { retryOnFailure: false });
+    await consumption.automaticCommits.storeProcessed(moved, { retryOnFailure: false });
     await consumption.release(moved);
     expect(Object.fromEntries(member.store.stored)).toEqual({ 'orders/0': 0, 'orders/1': 3 });
     expect(member.recorded).toContainEqual(['partitions:released', { partitions: [...moved] }]);
     expect(consumption.ownedPartitions()).toMatchObject([member.at(0)]);
-    await expect(consumption.commitExactly([{ ...member.at(1), nextOffset: 4 }])).rejects.toMatchObject({
+    await expect(member.positions.commitExactly([{ ...member.at(1), nextOffset: 4 }])).rejects.toMatchObject({
       code: 'NOT_OWNED',
     });
     expect(reader.seen.slice(6)).toEqual(['0@3']);

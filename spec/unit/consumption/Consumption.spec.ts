@@ -45,7 +45,7 @@ describe('Consumption, between two claims', () => {
     const reader = new Reader(member.stream);
     await member.claim([0]);
     await reader.until(10);
-    await member.consumption.commitExactly([{ ...member.at(0), nextOffset: 4 }]);
+    await member.positions.commitExactly([{ ...member.at(0), nextOffset: 4 }]);
     member.tenure = { watched: Symbol('next'), othersInTopic: null };
     await member.rebalance([0]);
     await reader.until(16);
@@ -61,7 +61,7 @@ describe('Consumption, between two claims', () => {
     member.store.stored.set('orders/0', 0);
     await member.claim([0]);
     await reader.until(10);
-    await member.consumption.commitExactly([{ ...member.at(0), nextOffset: 4 }]);
+    await member.positions.commitExactly([{ ...member.at(0), nextOffset: 4 }]);
     member.store.stored.clear();
     member.tenure = { watched: Symbol('next'), othersInTopic: null };
     await member.rebalance([0]);
@@ -78,7 +78,7 @@ describe('Consumption, between two claims', () => {
     await member.claim([0]);
     await reader.until(10);
     member.store.failing.set('orders/0', new ConnectorError('BROKER_UNREACHABLE', 'no response'));
-    const commit = member.consumption.commitExactly([{ ...member.at(0), nextOffset: 4 }]);
+    const commit = member.positions.commitExactly([{ ...member.at(0), nextOffset: 4 }]);
     await expect(commit).rejects.toMatchObject({ code: 'COMMIT_FAILED' });
     member.store.stored.set('orders/0', 4);
     await member.rebalance([0]);
@@ -154,13 +154,13 @@ describe('Consumption, between two claims', () => {
     await using member = new MemberUnderTest(clusterOf([broker]), { threads: 2 });
     const { consumption } = member;
     const assigned = [{ ...member.at(0), threadId: 'g_a-0' }];
-    expect([consumption.isConsuming([]), consumption.isRunning, consumption.isClaimed]).toEqual([
+    expect([consumption.isConsuming([]), consumption.isRunning, consumption.claimed.claim !== null]).toEqual([
       false,
       false,
       false,
     ]);
     await member.claim([0]);
-    expect([consumption.isConsuming(assigned), consumption.isRunning, consumption.isClaimed]).toEqual([
+    expect([consumption.isConsuming(assigned), consumption.isRunning, consumption.claimed.claim !== null]).toEqual([
       true,
       true,
       true,
@@ -168,7 +168,7 @@ describe('Consumption, between two claims', () => {
     expect(consumption.isConsuming([{ ...member.at(0), threadId: 'g_a-1' }])).toBe(false);
     expect(consumption.isConsuming([{ ...member.at(1), threadId: 'g_a-0' }])).toBe(false);
     await consumption.stop(consumption.partitions);
-    expect([consumption.isConsuming(assigned), consumption.isRunning, consumption.isClaimed]).toEqual([
+    expect([consumption.isConsuming(assigned), consumption.isRunning, consumption.claimed.claim !== null]).toEqual([
       false,
       false,
       true,
@@ -231,8 +231,8 @@ describe('Consumption, stopping', () => {
     await member.claim([1]);
     work.open();
     await reader.until(8);
-    await member.consumption.commitProcessed(member.consumption.partitions, { retryOnFailure: false });
-    await member.consumption.commitDelivered();
+    await member.consumption.automaticCommits.storeProcessed(member.consumption.partitions, { retryOnFailure: false });
+    await member.positions.commitAll();
     expect(member.store.stored).toEqual(
       new Map([
         ['orders/0', 2],
@@ -240,7 +240,7 @@ describe('Consumption, stopping', () => {
       ]),
     );
     await expect(
-      member.consumption.commitExactly([{ ...member.at(0), nextOffset: 3 }]),
+      member.positions.commitExactly([{ ...member.at(0), nextOffset: 3 }]),
     ).rejects.toMatchObject({
       code: 'NOT_OWNED',
     });
@@ -268,8 +268,8 @@ describe('Consumption, stopping', () => {
     member.consumption.abandon();
     broker.produce('orders', 0, 'f');
     expect(await isPending(reader.done)).toBe(true);
-    await member.consumption.commitProcessed(member.consumption.partitions, { retryOnFailure: false });
-    await member.consumption.commitDelivered();
+    await member.consumption.automaticCommits.storeProcessed(member.consumption.partitions, { retryOnFailure: false });
+    await expect(member.positions.commitAll()).rejects.toMatchObject({ code: 'COMMIT_FAILED' });
     expect([member.store.writes, member.consumption.ownedPartitions()]).toEqual([[], []]);
     expect(member.recorded.map(([event]) => event)).toEqual(['partitions:lost']);
     await member.rebalance([0]);

@@ -2,11 +2,10 @@ import type { Cluster } from '../../../lib/cluster/Cluster';
 import { TopicIdentity } from '../../../lib/cluster/TopicIdentity';
 import { ConnectorError } from '../../../lib/common/errors';
 import { OffsetCommits, wantedCommit, type WantedCommit } from '../../../lib/consumption/OffsetCommits';
-import { BlockingQueue } from '../../../lib/stream/BlockingQueue';
-import type { PartitionTopicInfo } from '../../../lib/stream/PartitionTopicInfo';
+import type { PartitionTopicInfo } from '../../../lib/stream/partition/PartitionTopicInfo';
 import { configOf, recordedEvents, type RecordedEvent } from '../fetch/support/parts';
 import { MemoryOffsetStore } from '../offsets/support/MemoryOffsetStore';
-import { infoOf, isPending } from '../stream/support/parts';
+import { infoOf, isPending, queueOf } from '../stream/support/parts';
 
 const ONCE = { retryOnFailure: false };
 
@@ -14,20 +13,17 @@ interface Parts {
   readonly commits: OffsetCommits;
   readonly store: MemoryOffsetStore;
   readonly recorded: RecordedEvent[];
-  readonly owned: Set<PartitionTopicInfo>;
   readonly infos: readonly PartitionTopicInfo[];
 }
 
 function parts(): Parts {
   const { events, recorded } = recordedEvents();
-  const queue = new BlockingQueue(2);
+  const queue = queueOf();
   const infos = [0, 1, 2].map((partition) => infoOf(queue, { partition, stored: 10 }));
-  const owned = new Set(infos);
   return {
-    commits: new OffsetCommits({ config: configOf(), events }, (info) => owned.has(info)),
+    commits: new OffsetCommits({ config: configOf(), events }),
     store: new MemoryOffsetStore(),
     recorded,
-    owned,
     infos,
   };
 }
@@ -41,6 +37,14 @@ function wanted(infos: readonly PartitionTopicInfo[], ...offsets: number[]): Wan
     const nextOffset = offsets[index];
     return nextOffset === undefined ? [] : [wantedCommit(info, nextOffset)];
   });
+}
+
+function release(infos: readonly PartitionTopicInfo[]): void {
+  for (const info of infos) for (const state of ['releasing', 'released'] as const) info.enter(state);
+}
+
+function lose(infos: readonly PartitionTopicInfo[]): void {
+  for (const info of infos) info.enter('lost');
 }
 
 describe('OffsetCommits', () => {
@@ -100,7 +104,7 @@ describe('OffsetCommits', () => {
     const { commits, store, infos } = parts();
     const open = store.block();
     const before = [20, 30].map((offset) => commits.commit(to(store), wanted(infos, offset), ONCE));
-    infos[0]?.jump(5);
+    infos[0]?.seek(5);
     const after = commits.commit(to(store), wanted(infos, 5), ONCE);
     open();
     await Promise.all([...before, after]);
@@ -108,27 +112,41 @@ describe('OffsetCommits', () => {
   });
 
   it('rejects a waiting commit only for its own partitions', async () => {
-    const { commits, store, owned, infos } = parts();
+    const { commits, store, infos } = parts();
     const open = store.block();
     const all = infos.map((info) => commits.commit(to(store), wanted([info], 20), ONCE));
-    for (const info of infos.slice(2)) owned.delete(info);
+    release(infos.slice(2));
     open();
     const results = await Promise.allSettled(all);
     expect(results.map(({ status }) => status)).toEqual(['fulfilled', 'fulfilled', 'rejected']);
   });
 
   it('rejects without storing anything for partitions that were released before the commit started', async () => {
-    const { commits, store, recorded, owned, infos } = parts();
+    const { commits, store, recorded, infos } = parts();
     const open = store.block();
     const first = commits.commit(to(store), wanted(infos, 20), ONCE);
     const second = commits.commit(to(store), wanted(infos, 30, 30), ONCE);
     expect(await isPending(first)).toBe(true);
-    for (const info of infos) owned.delete(info);
+    release(infos);
     open();
     await first;
     await expect(second).rejects.toMatchObject({ code: 'COMMIT_FAILED', cause: { code: 'NOT_OWNED' } });
     expect(store.writes).toEqual(['orders/0=20']);
     expect(recorded).toHaveLength(1);
+  });
+
+  it.each([
+    ['succeeds', 'fulfilled', ['orders/0=20', 'orders/0=30']],
+    ['fails', 'rejected', ['orders/0=20']],
+  ])('decides on a commit from before the release by the one before it, which %s', async (how, status, writes) => {
+    const { commits, store, infos } = parts();
+    if (how === 'fails') store.failing.set('orders/0', new ConnectorError('BROKER_UNREACHABLE', 'away'));
+    const open = store.block();
+    const all = Promise.allSettled([20, 30].map((offset) => commits.commit(to(store), wanted(infos, offset), ONCE)));
+    expect(await isPending(all)).toBe(true);
+    infos[0]?.enter('releasing');
+    open();
+    expect([(await all)[1]?.status, store.writes]).toEqual([status, writes]);
   });
 
   it('goes back only after a seek, and an earlier commit does not limit the later ones', async () => {
@@ -138,7 +156,7 @@ describe('OffsetCommits', () => {
     const slow = commits.commit(to(store), wanted(infos, 20), ONCE);
     const queued = commits.commit(to(store), wanted(infos, 30), ONCE);
     expect(await isPending(slow)).toBe(true);
-    info.jump(5);
+    info.seek(5);
     open();
     await Promise.all([slow, queued]);
     await commits.commit(to(store), wanted(infos, 6), ONCE);
@@ -197,9 +215,8 @@ describe('OffsetCommits', () => {
   });
 
   it('stores a position with the epoch of the message before it', async () => {
-    const { commits, store, owned } = parts();
-    const info = infoOf(new BlockingQueue(2), { stored: 10, epoch: 3 });
-    owned.add(info);
+    const { commits, store } = parts();
+    const info = infoOf(queueOf(), { stored: 10, epoch: 3 });
     const write = jest.spyOn(store, 'write');
     store.forgets = true;
     await commits.commit(to(store), wanted([info], 10), ONCE);
@@ -208,7 +225,7 @@ describe('OffsetCommits', () => {
 
   it('sends nothing if the claim is lost while the topics are confirmed', async () => {
     const { commits, store, infos } = parts();
-    const losing = to(store, () => Promise.resolve().then(() => commits.abandon(infos)));
+    const losing = to(store, () => Promise.resolve().then(() => lose(infos)));
     await expect(commits.commit(losing, wanted(infos, 11), ONCE)).rejects.toMatchObject({
       cause: { code: 'NOT_OWNED' },
     });
@@ -217,11 +234,11 @@ describe('OffsetCommits', () => {
 
   it('sends the other positions if only one partition is lost meanwhile', async () => {
     const { commits, store, infos } = parts();
-    const losing = to(store, () => Promise.resolve().then(() => commits.abandon(infos.slice(0, 1))));
+    const losing = to(store, () => Promise.resolve().then(() => lose(infos.slice(0, 1))));
     await expect(commits.commit(losing, wanted(infos, 11, 11, 11), ONCE)).rejects.toMatchObject({
       cause: { code: 'NOT_OWNED' },
     });
-    expect(infos.map(({ storedOffset }) => storedOffset)).toEqual([10, 11, 11]);
+    expect(infos.map((info) => info.commits.storedOffset)).toEqual([10, 11, 11]);
   });
 
   describe('for a topic that was created again', () => {
@@ -278,9 +295,9 @@ describe('OffsetCommits', () => {
     });
 
     it('ignores an unchanged position whose partition was released before the commit started', async () => {
-      const { commits, store, owned, infos } = parts();
+      const { commits, store, infos } = parts();
       store.forgets = true;
-      owned.clear();
+      release(infos);
       await commits.commit(to(store), wanted(infos, 10, 10, 10), ONCE);
       await expect(commits.commit(to(store), wanted(infos, 10, 11), ONCE)).rejects.toMatchObject({
         code: 'COMMIT_FAILED',

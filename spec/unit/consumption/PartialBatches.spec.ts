@@ -9,7 +9,7 @@ type Work = (
 ) => Promise<unknown>;
 
 const commit = (member: MemberUnderTest, partition: number, nextOffset: number): Promise<void> =>
-  member.consumption.commitExactly([{ ...member.at(partition), nextOffset }]);
+  member.positions.commitExactly([{ ...member.at(partition), nextOffset }]);
 
 /** Reads two partitions in batches of five, with an automatic commit at the start and the end of each. */
 async function warningsOf(work: Work): Promise<string[]> {
@@ -17,7 +17,7 @@ async function warningsOf(work: Work): Promise<string[]> {
   await using member = new MemberUnderTest(clusterOf([broker]));
   const { consumption } = member;
   const commitAutomatically = (): Promise<void> =>
-    consumption.commitProcessed(consumption.partitions, { retryOnFailure: false });
+    consumption.automaticCommits.storeProcessed(consumption.partitions, { retryOnFailure: false });
   await member.claim([0, 1]);
   for await (const { partition, nextOffset: end } of member.stream.batches({
     maxMessages: 5,
@@ -41,9 +41,9 @@ describe('the warning about a batch that was left early', () => {
 
   it.each<[string, Work]>([
     ['an exact commit of its end', (member, { partition, end }) => commit(member, partition, end)],
-    ['a commit of all delivered messages', ({ consumption }) => consumption.commitDelivered()],
+    ['a commit of all delivered messages', ({ positions }) => positions.commitAll()],
     ['a commit of the stream', ({ stream }) => stream.commitOffsets()],
-    ['a seek', (member, { partition, end }) => member.consumption.seek(member.at(partition), end)],
+    ['a seek', (member, { partition, end }) => member.positions.seek({ ...member.at(partition), nextOffset: end })],
   ])('does not come if the work ends with %s', async (_, finish) => {
     const warnings = await warningsOf(async (member, batch) => {
       await commit(member, batch.partition, batch.first + 3);
@@ -81,7 +81,7 @@ describe('the same warning with forEachBatch', () => {
         for (const message of messages.slice(0, count)) {
           if (marks) markProcessed(message);
           await commit(member, 0, message.offset + 1);
-          await consumption.commitProcessed(consumption.partitions, { retryOnFailure: false });
+          await consumption.automaticCommits.storeProcessed(consumption.partitions, { retryOnFailure: false });
         }
       },
       { maxMessages: 5, until: 'end', ...options },

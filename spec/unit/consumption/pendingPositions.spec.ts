@@ -1,14 +1,13 @@
 import { ConnectorError } from '../../../lib/common/errors';
 import { silentLogger } from '../../../lib/common/logger';
 import { readPendingPositions } from '../../../lib/consumption/pendingPositions';
-import { BlockingQueue } from '../../../lib/stream/BlockingQueue';
 import { waitFor } from '../../support/waitFor';
 import { pass, withFakeTimers } from '../cluster/support/parts';
 import { MemberUnderTest } from '../fetch/support/MemberUnderTest';
 import { clusterOf, takeAll } from '../fetch/support/parts';
 import { ScriptedBroker } from '../fetch/support/ScriptedBroker';
 import { MemoryOffsetStore } from '../offsets/support/MemoryOffsetStore';
-import { infoOf } from '../stream/support/parts';
+import { infoOf, queueOf } from '../stream/support/parts';
 
 const noRight = new ConnectorError('BROKER_ERROR', 'the client needs Read permission', { brokerCode: 29 });
 
@@ -42,20 +41,14 @@ describe.each([
   withFakeTimers();
 
   function waiting() {
-    const info = infoOf(new BlockingQueue(2), { stored: null });
+    const info = infoOf(queueOf(), { stored: null });
     const store = new MemoryOffsetStore();
-    info.failure = new ConnectorError('BROKER_UNREACHABLE', 'not yet', { brokerCode });
-    store.stored.set('orders/0', info.failure);
+    const error = new ConnectorError('BROKER_UNREACHABLE', 'not yet', { brokerCode });
+    info.startAt(error);
+    store.stored.set('orders/0', error);
     const [warn, onPosition, stopping] = [jest.fn(), jest.fn(), new AbortController()];
     const logger = { ...silentLogger, warn };
-    const done = readPendingPositions({
-      infos: [info],
-      store,
-      logger,
-      signal: stopping.signal,
-      isRunning: () => true,
-      onPosition,
-    });
+    const done = readPendingPositions({ logger, signal: stopping.signal }, [info], store, onPosition);
     return { info, store, warn, onPosition, stopping, done };
   }
 
@@ -69,7 +62,7 @@ describe.each([
     store.stored.set('orders/0', 7);
     await pass(1_000);
     await done;
-    expect([info.fetchOffset, info.failure, takeAll(info.queue)]).toEqual([7, null, []]);
+    expect([info.fetch.offset, info.failure, takeAll(info.queue)]).toEqual([7, null, []]);
     expect(onPosition).toHaveBeenCalledTimes(1);
   });
 
@@ -84,10 +77,10 @@ describe.each([
   it('does not undo a seek', async () => {
     const { info, store, done } = waiting();
     store.stored.set('orders/0', 7);
-    info.jump(2);
+    info.seek(2);
     await pass(1_000);
     await done;
-    expect(info.fetchOffset).toBe(2);
+    expect(info.fetch.offset).toBe(2);
   });
 
   it('is given up when the fetchers stop', async () => {

@@ -1,10 +1,12 @@
 import { silentLogger } from '../../../lib/common/logger';
-import type { Consumption } from '../../../lib/consumption/Consumption';
+import { Consumption } from '../../../lib/consumption/Consumption';
 import { startPeriodicTasks } from '../../../lib/consumption/periodicTasks';
+import { builtInCodecs } from '../../../lib/kafka/compression/codecs';
 import { configOf, contextOf } from '../fetch/support/parts';
+import { parts as streamParts } from '../stream/support/messageStreams';
 
 /** The periodic tasks, with a clock that the spec controls. */
-function parts(consumption: Partial<Consumption>): { warnings: string[]; end: () => void } {
+function parts(): { consumption: Consumption; warnings: string[]; end: () => void } {
   const warnings: string[] = [];
   const ending = new AbortController();
   const context = contextOf({
@@ -12,22 +14,24 @@ function parts(consumption: Partial<Consumption>): { warnings: string[]; end: ()
     logger: { ...silentLogger, warn: (text) => warnings.push(text) },
     signal: ending.signal,
   });
-  const idle: Partial<Consumption> = { unreadStreams: () => [], commitProcessed: () => Promise.resolve() };
-  startPeriodicTasks(context, { ...idle, ...consumption } as unknown as Consumption, () => undefined);
-  return { warnings, end: () => ending.abort() };
+  const consumption = new Consumption(context, builtInCodecs);
+  startPeriodicTasks(context, consumption, () => undefined);
+  return { consumption, warnings, end: () => ending.abort() };
 }
 
 beforeEach(() => void jest.useFakeTimers());
 afterEach(() => void jest.useRealTimers());
 
 it('logs a stream that nobody reads once, and again if it has been read in the meantime', async () => {
-  let unread = [{ threadId: 'g_a-0', topic: 'orders' }];
-  const { warnings, end } = parts({ unreadStreams: () => unread });
+  const { consumption, warnings, end } = parts();
+  const { stream } = streamParts();
+  consumption.streams.add(stream);
   await jest.advanceTimersByTimeAsync(60_000);
   expect(warnings).toEqual([expect.stringContaining('stream g_a-0 of topic "orders"')]);
-  unread = [];
+  const loop = stream.messages();
+  void loop.next();
   await jest.advanceTimersByTimeAsync(60_000);
-  unread = [{ threadId: 'g_a-0', topic: 'orders' }];
+  await loop.return?.();
   await jest.advanceTimersByTimeAsync(60_000);
   expect(warnings).toHaveLength(2);
   end();
@@ -35,11 +39,10 @@ it('logs a stream that nobody reads once, and again if it has been read in the m
 
 it('logs repeated commit failures once, and retries each time', async () => {
   let tries = 0;
-  const { warnings, end } = parts({
-    commitProcessed: () => {
-      tries += 1;
-      return Promise.reject(new Error('away'));
-    },
+  const { consumption, warnings, end } = parts();
+  jest.spyOn(consumption.automaticCommits, 'storeProcessed').mockImplementation(() => {
+    tries += 1;
+    return Promise.reject(new Error('away'));
   });
   await jest.advanceTimersByTimeAsync(5500);
   expect(tries).toBe(5);

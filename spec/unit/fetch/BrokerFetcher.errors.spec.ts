@@ -81,7 +81,7 @@ describe('BrokerFetcher, messages that do not fit', () => {
     ).toBeLessThan(10);
     // There may be more messages after it.
     broker.produce('orders', 0, 'behind');
-    info.jump(info.failure?.context.nextOffset ?? -1);
+    info.seek(info.failure?.context.nextOffset ?? -1);
     t.fetcher.wake();
     expect(await nextMessages(t, 1)).toEqual([`0@${last + 1}`]);
   });
@@ -127,7 +127,7 @@ describe('BrokerFetcher, messages that do not fit', () => {
     const startedMs = performance.now();
     await otherFetches(broker, 10);
     expect(performance.now() - startedMs).toBeGreaterThan(60);
-    expect([t.queue.size, info.fetchOffset, info.failure, info.fetchSizeBytes]).toEqual([0, 50, null, 6400]);
+    expect([t.queue.size, info.fetch.offset, info.failure, info.fetch.sizeBytes]).toEqual([0, 50, null, 6400]);
     log.records = () => Buffer.concat([old, entry({ offset: 60, value: Buffer.alloc(500) })]);
     expect(await nextMessages(t, 1)).toEqual(['0@60']);
   });
@@ -146,7 +146,7 @@ describe('BrokerFetcher, damaged messages', () => {
     expect(await isPending(t.running)).toBe(true);
     expect(broker.fetches).toHaveLength(1);
     expect(takeAll(t.queue)).toEqual(['0@0', '0!MESSAGE_CORRUPT']);
-    info.jump(2);
+    info.seek(2);
     t.fetcher.wake();
     expect(await nextMessages(t, 1)).toEqual(['0@2']);
   });
@@ -159,7 +159,7 @@ describe('BrokerFetcher, damaged messages', () => {
     const info = t.add(0);
     t.run();
     expect((await nextMessages(t, 1))[0]).toBe('0!MESSAGE_CORRUPT');
-    info.jump(1);
+    info.seek(1);
     t.fetcher.wake();
     expect(await nextMessages(t, 1)).toEqual(['0@1']);
   });
@@ -185,7 +185,7 @@ describe("BrokerFetcher, a partition's error", () => {
     expect(t.returned).toEqual([]);
     broker.log('orders', 0).errorCode = 0;
     broker.produce('orders', 0, 'a', 'b');
-    info.jump(1);
+    info.seek(1);
     t.fetcher.wake();
     expect(await nextMessages(t, 1)).toEqual(['0@1']);
   });
@@ -200,7 +200,7 @@ describe("BrokerFetcher, a partition's error", () => {
     t.run();
     expect(await nextMessages(t, 1)).toEqual(['1@0']);
     expect(t.returned).toEqual([info]);
-    expect(info.history.topic?.isSuspect).toBe(true);
+    expect(info.reader.history.topic?.isSuspect).toBe(true);
     expect(t.recorded).toHaveLength(1);
     expect(t.recorded[0]).toMatchObject([
       'fetch:failed',
@@ -271,15 +271,15 @@ describe('BrokerFetcher, missing positions', () => {
       broker.log('orders', 0).deleteBelow(3);
       const info = t.add(0, { stored: null });
       t.run();
-      await until('the position', () => info.fetchOffset !== null);
-      expect([info.deliveredOffset, info.processedOffset]).toEqual([to, to]);
+      await until('the position', () => info.fetch.offset !== null);
+      expect([info.reader.deliveredOffset, info.reader.processedOffset]).toEqual([to, to]);
       expect(t.recorded).toEqual([
         ['offset:reset', { topic: 'orders', partition: 0, from: null, to, why: 'none' }],
       ]);
       // After a rebalance now, reading would continue here, whatever has been produced in the meantime.
       broker.produce('orders', 0, 'f');
       info.discardFetched();
-      expect(info.fetchOffset).toBe(to);
+      expect(info.fetch.offset).toBe(to);
     },
   );
 
@@ -307,7 +307,7 @@ describe('BrokerFetcher, missing positions', () => {
     broker.log('orders', 0).deleteBelow(7);
     const info = t.add(0, { stored: 2 });
     t.run();
-    await until('the position', () => info.processedOffset === 7);
+    await until('the position', () => info.reader.processedOffset === 7);
     broker.produce('orders', 0, 'h');
     expect(await nextMessages(t, 1)).toEqual(['0@7']);
   });
@@ -345,7 +345,7 @@ describe('BrokerFetcher, missing positions', () => {
     broker.produce('orders', 0, ...values(5));
     const info = t.add(0, { stored: null });
     t.run();
-    info.jump(2); // there is not even a connection
+    info.seek(2); // there is not even a connection
     expect(await nextMessages(t, 3)).toEqual(['0@2', '0@3', '0@4']);
     expect([t.recorded, broker.listed]).toEqual([[], []]);
   });

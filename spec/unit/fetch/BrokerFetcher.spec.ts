@@ -3,7 +3,7 @@ import type { Cursor } from '../../../lib/stream/BlockingQueue';
 import { holdUp, TurnMeter } from '../../support/TurnMeter';
 import { waitFor } from '../../support/waitFor';
 import { isPending } from '../stream/support/parts';
-import { FetcherUnderTest, takeAll, values } from './support/parts';
+import { FetcherUnderTest, keptBytes, takeAll, values } from './support/parts';
 import { ScriptedBroker, type SeenFetch } from './support/ScriptedBroker';
 
 function until(description: string, condition: () => unknown): Promise<unknown> {
@@ -106,12 +106,12 @@ describe.each(['0.8', '0.10.1'] as const)('BrokerFetcher and a broker of Kafka %
     broker.produce('orders', 0, 'a');
     broker.produce('orders', 1, 'x');
     const info = t.add(0);
-    info.paused = true;
+    info.setPaused(true);
     t.add(1);
     t.run();
     await fetchesMore(broker, 3);
     expect(new Set(broker.fetches.map(askedIn))).toEqual(new Set(['1']));
-    info.paused = false;
+    info.setPaused(false);
     t.fetcher.wake();
     const got: string[] = [];
     await until('its message', () => got.push(...takeAll(t.queue)) && got.includes('0@0'));
@@ -126,7 +126,7 @@ describe.each(['0.8', '0.10.1'] as const)('BrokerFetcher and a broker of Kafka %
     const info = t.add(0);
     t.run();
     await until('a fetch under way', () => broker.fetches.length === 1);
-    info.jump(4);
+    info.seek(4);
     open();
     const got: string[] = [];
     await until('messages', () => got.push(...takeAll(t.queue)) && got.length >= 2);
@@ -138,19 +138,19 @@ describe.each(['0.8', '0.10.1'] as const)('BrokerFetcher and a broker of Kafka %
     await using t = new FetcherUnderTest(broker);
     broker.produce('orders', 0, 'a');
     broker.closesInResponse = true;
-    const infos = [t.add(0), t.add(1)];
+    const infos = [t.add(0), t.add(1)] as const;
     broker.log('orders', 1);
     t.run();
     await t.running;
     expect(t.returned).toEqual(infos);
-    expect([infos[0]?.fetchOffset, t.queue.size]).toEqual([0, 0]);
+    expect([infos[0]?.fetch.offset, t.queue.size]).toEqual([0, 0]);
     expect(t.recorded).toMatchObject([['fetch:failed', { error: { code: 'BROKER_UNREACHABLE' } }]]);
   });
 
   it('ends at once when it is stopped, during a fetch or while idle, and reports nothing', async () => {
     await using broker = await ScriptedBroker.start({ kafka });
     await using idle = new FetcherUnderTest(broker);
-    idle.add(0).paused = true;
+    idle.add(0).setPaused(true);
     idle.run();
     await using busy = new FetcherUnderTest(broker, { 'fetch.wait.max.ms': 25_000 });
     broker.log('orders', 0);
@@ -188,7 +188,7 @@ describe('BrokerFetcher, a response with many partitions', () => {
       t.add(partition);
     }
     using turns = new TurnMeter();
-    t.queue.onChunk = () => {
+    t.onWakeLoop = () => {
       turns.add();
       holdUp(1);
     };
@@ -254,26 +254,18 @@ describe('BrokerFetcher, the size of requests', () => {
     broker.produce('orders', 0, 'small', 'too');
     broker.produce('orders', 1, 'x'.repeat(100_000));
     broker.produce('orders', 2, 'small');
-    for (const partition of [0, 1, 2]) t.add(partition);
+    const [a, b, c] = [t.add(0), t.add(1), t.add(2)];
     t.run();
     await until('the first response', () => t.queue.size === 3);
-    const cursors = new Map<number, Cursor>();
-    for (let chunk = t.queue.take(); chunk?.kind === 'messages'; chunk = t.queue.take()) {
-      cursors.set(chunk.info.partition, chunk.cursor);
-    }
-    const keptBytes = (partition: number): number => {
-      const cursor = cursors.get(partition);
-      expect(cursor?.advance()).toBe(true);
-      return cursor?.value?.buffer.byteLength ?? 0;
-    };
-    const inResponseBytes = keptBytes(0);
+    for (const { reader } of [a, b, c]) reader.open();
+    const inResponseBytes = keptBytes(a);
     broker.produce('orders', 2, 'next');
     await until('the next response', () => t.queue.size === 1);
 
     expect(inResponseBytes).toBeGreaterThan(100_000);
-    expect(keptBytes(0)).toBeLessThanOrEqual(8192);
-    expect(keptBytes(1)).toBe(inResponseBytes);
-    expect(keptBytes(2)).toBeLessThanOrEqual(8192);
+    expect(keptBytes(a)).toBeLessThanOrEqual(8192);
+    expect(keptBytes(b)).toBe(inResponseBytes);
+    expect(keptBytes(c)).toBeLessThanOrEqual(8192);
   });
 
   it('also copies them when nothing else is fetched for a while, and when the connection is lost', async () => {
@@ -282,7 +274,7 @@ describe('BrokerFetcher, the size of requests', () => {
       await using t = new FetcherUnderTest(broker);
       broker.produce('orders', 0, 'small');
       broker.produce('orders', 1, 'x'.repeat(100_000));
-      const infos = [t.add(0), t.add(1)];
+      const infos = [t.add(0), t.add(1)] as const;
       if (ends === 'the broker') {
         broker.log('orders', 2);
         t.add(2, { queue: t.newQueue() });
@@ -290,18 +282,15 @@ describe('BrokerFetcher, the size of requests', () => {
       t.run();
       await until('the response', () => t.queue.size === 2);
       if (ends === 'a rest') {
-        for (const info of infos) info.paused = true;
+        for (const info of infos) info.setPaused(true);
         await new Promise((resolve) => setTimeout(resolve, LINGER_MS + 300));
-        for (const info of infos) info.paused = false;
+        for (const info of infos) info.setPaused(false);
       } else {
         broker.closesInResponse = true;
         broker.produce('orders', 2, 'lost');
         await t.running;
       }
-      const chunk = t.queue.take();
-
-      expect(chunk?.kind === 'messages' && chunk.cursor.advance()).toBe(true);
-      expect(chunk?.kind === 'messages' && chunk.cursor.value?.buffer.byteLength).toBeLessThanOrEqual(8192);
+      expect(keptBytes(infos[0])).toBeLessThanOrEqual(8192);
     }
   });
 });

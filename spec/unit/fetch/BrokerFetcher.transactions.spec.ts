@@ -59,7 +59,7 @@ describe.each(['0.11', '2.1'] as const)('BrokerFetcher and transactions of Kafka
     const info = t.add(0);
     t.run();
     expect(await received(t, '0@5')).toEqual(['0@2', '0@5']);
-    expect(info.fetchOffset).toBe(6);
+    expect(info.fetch.offset).toBe(6);
     expect(broker.fetches.slice(0, 5).map(({ partitions: [at] }) => at?.offset)).toEqual([0, 2, 3, 4, 5]);
   });
 });

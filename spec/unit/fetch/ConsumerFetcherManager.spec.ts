@@ -209,28 +209,6 @@ describe('ConsumerFetcherManager', () => {
       expect([t.queue.size, t.recorded]).toEqual([0, []]);
     }
   });
-
-  it('looks up many offsets at once, and rejects without a leader, after an error, and when it is stopped', async () => {
-    await using broker = await ScriptedBroker.start();
-    broker.produce('t12', 0, ...values(9));
-    broker.log('t12', 0).deleteBelow(4);
-    broker.log('t12', 1).listErrorCode = 6;
-    await using t = new ManagerUnderTest(clusterOf([broker]));
-    const { manager } = t;
-    const at = { topic: 't12', partition: 0 };
-    const many = Array.from({ length: 20 }, () => manager.lookUpOffset(at, 'smallest'));
-    expect(new Set(await Promise.all(many))).toEqual(new Set([4]));
-    expect(await manager.lookUpOffset(at, 'largest')).toBe(9);
-    const refused = { code: 'BROKER_UNREACHABLE', retriable: true };
-    await expect(manager.lookUpOffset({ topic: 't12', partition: 1 }, 'largest')).rejects.toMatchObject(
-      refused,
-    );
-    await expect(manager.lookUpOffset({ topic: 't12', partition: 5 }, 'largest')).rejects.toMatchObject(
-      refused,
-    );
-    await manager.stop();
-    await expect(manager.lookUpOffset(at, 'smallest')).rejects.toMatchObject({ name: 'AbortError' });
-  });
 });
 
 function ids(topic: string, numFetchers: number): string {

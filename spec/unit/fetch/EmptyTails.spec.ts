@@ -1,4 +1,4 @@
-import type { PartitionTopicInfo } from '../../../lib/stream/PartitionTopicInfo';
+import type { PartitionTopicInfo } from '../../../lib/stream/partition/PartitionTopicInfo';
 import { until } from './support/consumption';
 import { FetcherUnderTest, takeAll, values } from './support/parts';
 import { ScriptedBroker } from './support/ScriptedBroker';
@@ -15,7 +15,7 @@ class Loop extends FetcherUnderTest {
   constructor(broker: ScriptedBroker, onFetch: () => void = () => undefined) {
     super(broker, { 'fetch.wait.max.ms': 5, 'fetch.message.max.bytes': 100 });
     this.#broker = broker;
-    this.info.endOffset = END;
+    this.info.setEnd(END);
     broker.onFetch = () => {
       this.#clock.skip(1_000);
       onFetch();
@@ -41,7 +41,7 @@ describe("a loop with until: 'end' that gets empty responses", () => {
       broker.produce('orders', 0, 'a', 'b');
       broker.log('orders', 0).end = END;
       let fetchesAtEnd = 0;
-      t.queue.onChunk = () => (fetchesAtEnd ||= t.info.endOffset === 2 ? broker.fetches.length : 0);
+      t.onWakeLoop = () => (fetchesAtEnd ||= t.info.endOffset === 2 ? broker.fetches.length : 0);
       t.run();
       await until('the end', () => fetchesAtEnd > 0);
       expect(fetchesAtEnd).toBeGreaterThan(4);

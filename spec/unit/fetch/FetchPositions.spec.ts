@@ -73,8 +73,8 @@ describe('the validation of a position', () => {
     t.run();
     await until('the messages', () => t.queue.size === 1);
     expect([takeAll(t.queue), t.recorded]).toEqual([['0@2', '0@3', '0@4'], [truncation(4, 2)]]);
-    expect([info.processedOffset, info.isUnstored]).toEqual([2, true]);
-    expect([2, 3].map((offset) => info.history.epochBefore(offset))).toEqual([1, 2]);
+    expect([info.reader.processedOffset, info.commits.isUnstored]).toEqual([2, true]);
+    expect([2, 3].map((offset) => info.reader.history.epochBefore(offset))).toEqual([1, 2]);
   });
 
   it('goes back through all epochs that the leader lacks, and moves the position after the queued messages', async () => {
@@ -96,7 +96,7 @@ describe('the validation of a position', () => {
     t.fetcher.add(info, { ...t.leader, epoch: 6 });
     await until('the truncation', () => t.recorded.length > 0);
     expect([broker.validated, t.recorded]).toEqual([[5, 3, 1], [truncation(6, 1)]]);
-    expect([info.processedOffset, info.history.epochBefore(6)]).toEqual([0, 5]);
+    expect([info.reader.processedOffset, info.reader.history.epochBefore(6)]).toEqual([0, 5]);
     expect(takeAll(t.queue).slice(-2)).toEqual(['0@5', '0>1']);
   });
 
@@ -108,7 +108,7 @@ describe('the validation of a position', () => {
     const info = t.add(0, { stored: 2, epoch: 7 });
     t.run();
     await until('the message', () => t.queue.size === 1);
-    expect([takeAll(t.queue), t.recorded, info.history.epochBefore(2)]).toEqual([['0@2'], [], -1]);
+    expect([takeAll(t.queue), t.recorded, info.reader.history.epochBefore(2)]).toEqual([['0@2'], [], -1]);
     expect(t.warnings).toEqual([expect.stringMatching(/does not know the leader epochs .* orders\/0/)]);
   });
 
@@ -129,7 +129,7 @@ describe('the validation of a position', () => {
     produce(broker, 2, 2, 2);
     const info = t.add(0, { stored: 3, epoch: 1 });
     broker.log('orders', 0).endOfEpoch = () => {
-      info.jump(2);
+      info.seek(2);
       return { leaderEpoch: 1, endOffset: 0 };
     };
     t.run();
@@ -176,8 +176,8 @@ describe('a topic that is created again', () => {
     await until('the new messages', () => t.queue.size === 2);
     info.processed(3, revision);
     expect([takeAll(t.queue), t.doubted]).toEqual([['0@0', '0@1', '0@2'], [info]]);
-    expect([info.processedOffset, info.storedOffset, info.isUnstored]).toEqual([0, null, true]);
-    expect(info.history.topic).toBe(t.leader.topic);
+    expect([info.reader.processedOffset, info.commits.storedOffset, info.commits.isUnstored]).toEqual([0, null, true]);
+    expect(info.reader.history.topic).toBe(t.leader.topic);
   });
 
   it('is suspected when a broker does not know the topic', async () => {
@@ -206,7 +206,7 @@ describe('an offset above 2^53', () => {
     t.run();
     await until('both chunks', () => t.queue.size === 2);
     expect(takeAll(t.queue).sort()).toEqual(['0!OFFSET_INVALID', '1@0']);
-    expect([info.failure?.message, info.processedOffset]).toEqual([
+    expect([info.failure?.message, info.reader.processedOffset]).toEqual([
       expect.stringContaining('orders/0'),
       stored,
     ]);

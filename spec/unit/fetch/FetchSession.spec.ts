@@ -2,9 +2,8 @@ import type { ConnectorConfig } from '../../../lib/config/ConnectorConfig';
 import { BrokerLink } from '../../../lib/fetch/BrokerLink';
 import { FetchTiming } from '../../../lib/fetch/FetchTiming';
 import type { FetchArguments } from '../../../lib/kafka/protocol/fetch';
-import { BlockingQueue } from '../../../lib/stream/BlockingQueue';
 import { EmbeddedCluster, type EmbeddedClusterOptions } from '../../../lib/testing';
-import { infoOf } from '../stream/support/parts';
+import { infoOf, queueOf } from '../stream/support/parts';
 import { ManagerUnderTest } from './support/ManagerUnderTest';
 import { clusterOf, takeAll } from './support/parts';
 
@@ -92,12 +91,12 @@ describe('a fetch session', () => {
     await using t = s.manager();
     const paused = t.start(PARTITIONS).slice(2, 3);
     await s.next(t, 2);
-    for (const info of paused) info.paused = true;
+    for (const info of paused) info.setPaused(true);
     expect(changes(await s.next(t, 2))).toEqual(['-2']);
     s.produce(2);
     await s.next(t, 2);
     expect(t.queue.size).toBe(0);
-    for (const info of paused) info.paused = false;
+    for (const info of paused) info.setPaused(false);
     await t.until('its message', () => t.got.length > 0);
     expect(t.got).toEqual(['2@0']);
   });
@@ -105,7 +104,7 @@ describe('a fetch session', () => {
   it('keeps the idle partitions of a full stream until each has brought one chunk', async () => {
     await using s = await Sessions.start();
     await using t = s.manager();
-    const full = new BlockingQueue(1);
+    const full = queueOf({ maxChunks: 1 });
     t.start(1);
     t.manager.start([1, 2, 3].map((partition) => infoOf(full, { topic: 't12', partition })));
     await t.until('all partitions', () =>
@@ -131,7 +130,7 @@ describe('a fetch session', () => {
     const [info] = t.start(1);
     await s.next(t, 2);
     s.produce(0);
-    info?.jump(0); // the response to the pending fetch no longer counts
+    info?.seek(0); // the response to the pending fetch no longer counts
     await t.until('the message', () => t.got.length > 0);
     expect([t.got, info?.highWatermark]).toEqual([['0@0'], 1]);
   });

@@ -1,9 +1,8 @@
 import type { ConnectorConfig } from '../../../lib/config/ConnectorConfig';
 import { FetchSizes } from '../../../lib/fetch/FetchSizes';
-import { BlockingQueue } from '../../../lib/stream/BlockingQueue';
-import type { PartitionTopicInfo } from '../../../lib/stream/PartitionTopicInfo';
+import type { PartitionTopicInfo } from '../../../lib/stream/partition/PartitionTopicInfo';
 import { entry } from '../kafka/support/encodeMessageSet';
-import { feed, infoOf } from '../stream/support/parts';
+import { feed, infoOf, queueOf } from '../stream/support/parts';
 import { MemberUnderTest } from './support/MemberUnderTest';
 import { clusterOf, configOf } from './support/parts';
 import { ScriptedBroker } from './support/ScriptedBroker';
@@ -20,12 +19,12 @@ interface Scene {
 
 /** The next size in MiB of a partition that is behind, has requested 4 MiB, and has nothing left to read. */
 function nextSize({ settings, partitions = 1, throttleMs = 0, tookMs = 20, before }: Scene): number {
-  const info = infoOf(new BlockingQueue(2));
-  info.readableEnd = 1000;
-  info.fetchSizeBytes = 4 * MIB;
+  const info = infoOf(queueOf());
+  info.fetch.foundEnds(1000, 1000);
+  info.fetch.resize(4 * MIB);
   before?.(info);
   const infos = Array.from({ length: partitions }, () => info);
-  return new FetchSizes(configOf(settings), infos, { throttleMs, tookMs }).nextFor(info) / MIB;
+  return new FetchSizes(configOf(settings), infos, { throttleMs, tookMs }).nextFor(info, info.fetch.offset ?? 0) / MIB;
 }
 
 describe('the next fetch size', () => {
@@ -33,17 +32,21 @@ describe('the next fetch size', () => {
     ['doubles while the stream waits', {}, 8],
     [
       'doubles although a paused partition has chunks',
-      { before: ({ queue }) => feed(Object.assign(infoOf(queue), { paused: true }), 1) },
+      { before: ({ queue }) => {
+const paused = infoOf(queue);
+paused.setPaused(true);
+feed(paused, 1);
+} },
       8,
     ],
-    ['stays within 8 MiB', { before: (info) => (info.fetchSizeBytes = 8 * MIB) }, 8],
+    ['stays within 8 MiB', { before: (info) => (info.fetch.resize(8 * MIB)) }, 8],
     ['is a share of 16 MiB', { partitions: 8 }, 2],
     ['is never below the default', { partitions: 100 }, 1],
     ['halves while the stream has other chunks', { before: (info) => feed(info, 1) }, 2],
     ['halves while the partition is still being read', { before: ({ memory }) => memory.hold(1) }, 2],
     ['halves after a slow response', { tookMs: 501 }, 2],
     ['is the default while the broker throttles', { throttleMs: 1 }, 1],
-    ['is the default at the end of the partition', { before: (info) => (info.readableEnd = 0) }, 1],
+    ['is the default at the end of the partition', { before: (info) => info.fetch.foundEnds(0, 0) }, 1],
     ['stays within fetch.max.bytes', { settings: { 'fetch.max.bytes': 3 * MIB } }, 3],
     ['is what the user has set, even the default', { settings: { 'fetch.message.max.bytes': MIB } }, 1],
     ['is what the user has set by the Java name', { settings: { 'max.partition.fetch.bytes': 2 * MIB } }, 2],

@@ -76,7 +76,7 @@ describe('assign', () => {
     const assigned = member.handover.assign({ ...member.claimOf([0]), signal: ending.signal });
     ending.abort();
     expect(await assigned).toBe(false);
-    expect(member.consumption.isClaimed).toBe(false);
+    expect(member.consumption.claimed.claim !== null).toBe(false);
     expect(listener.beforeStartingFetchers).not.toHaveBeenCalled();
   });
 
@@ -89,7 +89,7 @@ describe('assign', () => {
     await expect(assigned).rejects.toMatchObject({ code: 'CONNECTOR_CLOSED' });
     expect(listener.beforeStartingFetchers).not.toHaveBeenCalled();
     expect(release).toHaveBeenCalledTimes(1);
-    expect(member.consumption.isClaimed).toBe(false);
+    expect(member.consumption.claimed.claim !== null).toBe(false);
   });
 
   it('releases only the new partitions if the listener throws', async () => {

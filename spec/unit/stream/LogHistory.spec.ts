@@ -1,5 +1,5 @@
 import { NO_EPOCH } from '../../../lib/kafka/protocol/leaderEpoch';
-import { LogHistory } from '../../../lib/stream/LogHistory';
+import { LogHistory } from '../../../lib/stream/partition/LogHistory';
 
 /** Starts at 10 after epoch 1. Epoch 2 has 10 to 19, and epoch 4 has 25 to 29. */
 function history(): LogHistory {

@@ -4,11 +4,11 @@ import { setImmediate as turn } from 'node:timers/promises';
 
 import type { Message } from '../../../lib/common/types';
 import type { MessageStream, MessageStreamSettings } from '../../../lib/stream/MessageStream';
-import type { PartitionTopicInfo } from '../../../lib/stream/PartitionTopicInfo';
+import type { PartitionTopicInfo } from '../../../lib/stream/partition/PartitionTopicInfo';
 import { connectorErrorOf } from '../../support/connectorErrorOf';
 import { waitFor, WAIT_LIMIT_MS, withDeadline } from '../../support/waitFor';
 import { CRC_AT, damaged, entry } from '../kafka/support/encodeMessageSet';
-import { chunkOf, feed, infoOf, isPending, streamOf } from './support/parts';
+import { feed, feedRecords, infoOf, isPending, streamOf } from './support/parts';
 
 const FAILED = new Error('the work has failed');
 
@@ -36,7 +36,7 @@ class Work {
 
   async on({ offset }: Message): Promise<void> {
     for (let turns = 0; turns < 5; turns += 1) await turn();
-    this.done.push([offset, this.#info.processedOffset]);
+    this.done.push([offset, this.#info.reader.processedOffset]);
     if (offset === this.#failsAt) throw FAILED;
   }
 
@@ -92,7 +92,7 @@ describe.each(Object.entries(READERS))('MessageReadable, read by %s', (_how, rea
     feed(a, 4);
     const work = new Work(a);
     const reading = read(stream, work);
-    await waitFor(() => a.processedOffset === 4, {
+    await waitFor(() => a.reader.processedOffset === 4, {
       timeoutMs: WAIT_LIMIT_MS,
       description: 'the last message',
     });
@@ -108,7 +108,7 @@ describe.each(Object.entries(READERS))('MessageReadable, read by %s', (_how, rea
     const work = new Work(a, 2);
     await expect(withDeadline(read(stream, work), WAIT_LIMIT_MS, 'the failure')).rejects.toBe(FAILED);
     await turn();
-    expect([a.deliveredOffset, a.processedOffset]).toEqual([3, 2]);
+    expect([a.reader.deliveredOffset, a.reader.processedOffset]).toEqual([3, 2]);
     expect(work.done.at(-1)).toEqual([2, 2]);
   });
 });
@@ -119,7 +119,7 @@ describe('MessageReadable', () => {
     feed(a, 4);
     for await (const { offset } of stream.toReadable() as AsyncIterable<Message>) if (offset === 1) break;
     await turn();
-    expect([a.deliveredOffset, a.processedOffset]).toEqual([2, 1]);
+    expect([a.reader.deliveredOffset, a.reader.processedOffset]).toEqual([2, 1]);
     expect(await stream.messages().next()).toMatchObject({ value: { offset: 2 } });
   });
 
@@ -138,7 +138,7 @@ describe('MessageReadable', () => {
       name: 'AbortError',
     });
     await turn();
-    expect([a.deliveredOffset, a.processedOffset]).toEqual([2, 1]);
+    expect([a.reader.deliveredOffset, a.reader.processedOffset]).toEqual([2, 1]);
   });
 
   it.each([undefined, 1, 16])(
@@ -148,7 +148,7 @@ describe('MessageReadable', () => {
       feed(a, 5);
       const readable = stream.toReadable({ ...(highWaterMark !== undefined && { highWaterMark }) });
       expect(await isPending(new Promise((resolve) => readable.once('close', resolve)))).toBe(true);
-      expect(a.deliveredOffset).toBe(0);
+      expect(a.reader.deliveredOffset).toBe(0);
       const callbacks: (() => void)[] = [];
       const slow = new Writable({
         objectMode: true,
@@ -162,7 +162,7 @@ describe('MessageReadable', () => {
           description: 'a message',
         });
         expect(await isPending(new Promise((resolve) => slow.once('drain', resolve)))).toBe(true);
-        expect([a.deliveredOffset, a.processedOffset]).toEqual([messages, messages - 1]);
+        expect([a.reader.deliveredOffset, a.reader.processedOffset]).toEqual([messages, messages - 1]);
         callbacks.at(-1)?.();
       }
       readable.destroy();
@@ -178,9 +178,9 @@ describe('MessageReadable', () => {
       const message = readable.read() as Message | null;
       if (message !== null) offsets.push(message.offset);
     });
-    await waitFor(() => a.processedOffset === 3, { description: 'all messages' });
+    await waitFor(() => a.reader.processedOffset === 3, { description: 'all messages' });
     feed(a, 1);
-    await waitFor(() => a.processedOffset === 4, { description: 'one more' });
+    await waitFor(() => a.reader.processedOffset === 4, { description: 'one more' });
     expect(offsets).toEqual([0, 1, 2, 3]);
     readable.destroy();
   });
@@ -238,7 +238,7 @@ describe('MessageReadable', () => {
       readable.resume();
       return withDeadline(error, WAIT_LIMIT_MS, 'an error');
     };
-    a.queue.put(chunkOf(a, damaged(entry({ offset: 0 }), CRC_AT), 1));
+    feedRecords(a, damaged(entry({ offset: 0 }), CRC_AT), 1);
     expect(await failed()).toMatchObject({ code: 'MESSAGE_CORRUPT' });
     expect(await failed()).toMatchObject({ code: 'CONSUMER_TIMEOUT' });
     feed(b, 1);

@@ -1,37 +1,39 @@
 import { EventLoopTurn } from '../../../lib/stream/EventLoopTurn';
+import { ALL } from '../../../lib/stream/partition/PartitionTopicInfo';
 import { holdUp, TurnMeter } from '../../support/TurnMeter';
 import { DONE, parts, read } from './support/messageStreams';
-import { FakeLease, feed, isPending, VALID_LEASE } from './support/parts';
+import { FakeLease, feed, halt, isPending, restart, startStream, VALID_LEASE } from './support/parts';
 
 describe('MessageStream, in a rebalance', () => {
   it('does not resolve a waiting next() between stop and start', async () => {
     const { stream, a } = parts();
     const reading = read(stream, 1);
-    stream.stop();
+    const partitions = halt(stream);
     feed(a, 1);
     expect(await isPending(reading)).toBe(true);
-    stream.start(VALID_LEASE);
+    restart(stream, partitions);
+    feed(a, 1);
     expect(await reading).toEqual(['0']);
   });
 
   it('does not resolve a waiting next() after the lease has expired, even if no timer has fired', async () => {
     const { stream, a } = parts();
     const lease = new FakeLease(Date.now() + 60_000);
-    stream.start(lease);
+    startStream(stream, lease);
     const reading = read(stream, 1);
     expect(await isPending(reading)).toBe(true);
     lease.endsAtMs = Date.now();
     feed(a, 1);
     expect(await isPending(reading)).toBe(true);
-    expect(a.deliveredOffset).toBe(0);
-    stream.start(VALID_LEASE);
+    expect(a.reader.deliveredOffset).toBe(0);
+    startStream(stream, VALID_LEASE);
     expect(await reading).toEqual(['0']);
   });
 
   it('continues when an expired lease is valid again, even without a new chunk', async () => {
     const { stream, a } = parts();
     const lease = new FakeLease(0);
-    stream.start(lease);
+    startStream(stream, lease);
     feed(a, 1);
     const reading = read(stream, 1);
     expect(await isPending(reading)).toBe(true);
@@ -42,7 +44,7 @@ describe('MessageStream, in a rebalance', () => {
   it('delivers nothing after a turn of the event loop if only the monotonic clock says that the lease has expired', async () => {
     const { stream, a } = parts();
     const lease = new FakeLease(Date.now() + 60_000);
-    stream.start(lease);
+    startStream(stream, lease);
     const reading = read(stream, 1);
     expect(await isPending(reading)).toBe(true);
     lease.isValid = false;
@@ -58,7 +60,7 @@ describe('MessageStream, in a rebalance', () => {
   ])('gives the event loop a turn if the clock jumps %s between two messages', async (_name, byMs) => {
     const { stream, a } = parts();
     const lease = new FakeLease(Number.POSITIVE_INFINITY);
-    stream.start(lease);
+    startStream(stream, lease);
     feed(a, 2);
     const loop = stream.messages();
     expect(await loop.next()).toMatchObject({ value: { offset: 0 } });
@@ -78,15 +80,15 @@ describe('MessageStream, in a rebalance', () => {
 
   it('is drained at once if no message is in progress, or no loop runs', async () => {
     const { stream, a } = parts();
-    await stream.drained();
+    await stream.drained(ALL);
     const waiting = stream.messages();
     const next = waiting.next();
-    await stream.drained();
+    await stream.drained(ALL);
     feed(a, 2);
     await next;
     await waiting.return?.();
-    await stream.drained();
-    expect([a.deliveredOffset, a.processedOffset]).toEqual([1, 0]);
+    await stream.drained(ALL);
+    expect([a.reader.deliveredOffset, a.reader.processedOffset]).toEqual([1, 0]);
   });
 
   it('is drained when the application requests the next message', async () => {
@@ -94,12 +96,12 @@ describe('MessageStream, in a rebalance', () => {
     feed(a, 2);
     const loop = stream.messages();
     await loop.next();
-    stream.stop();
-    const drained = stream.drained();
+    halt(stream);
+    const drained = stream.drained(ALL);
     expect(await isPending(drained)).toBe(true);
     const next = loop.next();
     await drained;
-    expect(a.processedOffset).toBe(1);
+    expect(a.reader.processedOffset).toBe(1);
     expect(await isPending(next)).toBe(true);
   });
 
@@ -108,13 +110,13 @@ describe('MessageStream, in a rebalance', () => {
     feed(a, 2);
     const loop = stream.messages();
     await loop.next();
-    stream.stop();
-    const drained = stream.drained();
+    halt(stream);
+    const drained = stream.drained(ALL);
     expect(await isPending(drained)).toBe(true);
     if (how === 'break') await loop.return?.();
     else stream.close();
     await drained;
-    expect(a.processedOffset).toBe(0);
+    expect(a.reader.processedOffset).toBe(0);
   });
 
   it('ends every loop when it is closed, now and later', async () => {
@@ -123,7 +125,7 @@ describe('MessageStream, in a rebalance', () => {
     stream.close();
     expect(await waiting).toEqual([]);
     feed(a, 1);
-    stream.start(VALID_LEASE);
+    startStream(stream, VALID_LEASE);
     expect(await read(stream, 1)).toEqual([]);
     const other = stream.batches();
     expect([await other.next(), await other.next()]).toEqual([DONE, DONE]);

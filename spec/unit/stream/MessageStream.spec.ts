@@ -6,7 +6,7 @@ import { connectorErrorOf } from '../../support/connectorErrorOf';
 import { holdUp } from '../../support/TurnMeter';
 import { messageSet, wrapper } from '../kafka/support/encodeMessageSet';
 import { DONE, feedCorrupt, parts, read } from './support/messageStreams';
-import { chunkOf, feed, infoOf, isPending, textOf } from './support/parts';
+import { feed, feedRecords, infoOf, isPending, textOf } from './support/parts';
 
 describe('MessageStream, its loops', () => {
   it('knows how long it has had none, except during a pause', async () => {
@@ -92,15 +92,15 @@ describe('MessageStream, its loops', () => {
     const { stream, a } = parts();
     feed(a, 4);
     await read(stream, 2);
-    expect([a.deliveredOffset, a.processedOffset]).toEqual([2, 1]);
+    expect([a.reader.deliveredOffset, a.reader.processedOffset]).toEqual([2, 1]);
     const thrown = new Error('thrown by the application');
     const loop = async (): Promise<void> => {
       for await (const { offset } of stream) if (offset === 2) throw thrown;
     };
     await expect(loop()).rejects.toBe(thrown);
-    expect([a.deliveredOffset, a.processedOffset]).toEqual([3, 2]);
+    expect([a.reader.deliveredOffset, a.reader.processedOffset]).toEqual([3, 2]);
     expect(await read(stream, 1)).toEqual(['3']);
-    expect(a.processedOffset).toBe(3);
+    expect(a.reader.processedOffset).toBe(3);
   });
 
   it('returns batches of at most maxMessages, and rejects an invalid number', async () => {
@@ -131,14 +131,14 @@ describe('MessageStream, its loops', () => {
     const { stream } = parts();
     const info = infoOf(stream.queue, { stored: 5 });
     const inside = Array.from({ length: 10 }, (_, offset) => ({ offset, value: Buffer.from(`${offset}`) }));
-    stream.queue.put(chunkOf(info, wrapper({ offset: 9 }, messageSet(inside)), 10));
+    feedRecords(info, wrapper({ offset: 9 }, messageSet(inside)), 10);
     expect(await read(stream, 5)).toEqual(['5', '6', '7', '8', '9']);
     const next = stream.messages().next();
     expect(await isPending(next)).toBe(true);
     expect(stream.queue.size).toBe(0);
     stream.close();
     expect(await next).toEqual(DONE);
-    expect(info.deliveredOffset).toBe(10);
+    expect(info.reader.deliveredOffset).toBe(10);
   });
 });
 
@@ -166,7 +166,7 @@ describe('MessageStream, signals', () => {
       values.push(textOf(message));
       controller.abort();
     }
-    expect([values, a.processedOffset]).toEqual([['0'], 1]);
+    expect([values, a.reader.processedOffset]).toEqual([['0'], 1]);
     expect(await read(stream, 1)).toEqual(['1']);
   });
 
@@ -245,7 +245,7 @@ describe('MessageStream, messages that cannot be delivered', () => {
     const { stream, a } = parts();
     feedCorrupt(a);
     await expect(read(stream, 1)).rejects.toMatchObject({ code: 'MESSAGE_CORRUPT' });
-    a.jump(1);
+    a.seek(1);
     feed(a, 1);
     expect(await read(stream, 1)).toEqual(['1']);
   });
@@ -256,13 +256,9 @@ describe('MessageStream, messages that cannot be delivered', () => {
     woken.stream = stream;
     const waiting = stream.messages().next();
     expect(await isPending(waiting)).toBe(true);
-    const { onChunk } = stream.queue;
-    stream.queue.onChunk = () => undefined;
     feedCorrupt(a);
     feed(b, 1);
-    onChunk();
     await expect(waiting).rejects.toMatchObject({ code: 'MESSAGE_CORRUPT' });
-    stream.queue.onChunk = onChunk;
     expect(await read(stream, 1)).toEqual(['0']);
   });
 });

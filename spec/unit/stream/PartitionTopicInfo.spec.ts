@@ -1,25 +1,25 @@
+import { ConnectorError } from '../../../lib/common/errors';
 import { keyOf } from '../../../lib/common/partitionNames';
-import { BlockingQueue } from '../../../lib/stream/BlockingQueue';
-import type { PartitionTopicInfo } from '../../../lib/stream/PartitionTopicInfo';
-import { infoOf } from './support/parts';
+import type { PartitionTopicInfo } from '../../../lib/stream/partition/PartitionTopicInfo';
+import { feed, infoOf, queueOf } from './support/parts';
 
 /** Stores a position if necessary, as a commit does. */
 function commit(info: PartitionTopicInfo, nextOffset: number): boolean {
-  if (!info.needsCommit(nextOffset)) return false;
-  info.stored(nextOffset, info.jumps);
+  if (!info.commits.needs(nextOffset)) return false;
+  info.commits.stored(nextOffset, info.reader.jumps);
   return true;
 }
 
 describe('PartitionTopicInfo', () => {
-  const queue = new BlockingQueue(2);
+  const queue = queueOf();
 
   it('starts at the stored position, if there is one', () => {
     const known = infoOf(queue, { stored: 7 });
-    expect([known.fetchOffset, known.deliveredOffset, known.processedOffset, known.storedOffset]).toEqual([
+    expect([known.fetch.offset, known.reader.deliveredOffset, known.reader.processedOffset, known.commits.storedOffset]).toEqual([
       7, 7, 7, 7,
     ]);
     const unknown = infoOf(queue, { stored: null });
-    expect([unknown.fetchOffset, unknown.deliveredOffset, unknown.processedOffset]).toEqual([
+    expect([unknown.fetch.offset, unknown.reader.deliveredOffset, unknown.reader.processedOffset]).toEqual([
       null,
       null,
       null,
@@ -27,15 +27,15 @@ describe('PartitionTopicInfo', () => {
     expect(keyOf(known)).toBe('orders/0');
   });
 
-  it('counts a message as processed only forwards, and only in the revision of its delivery', () => {
+  it('counts a message as processed only forwards, and not if a seek has followed its delivery', () => {
     const info = infoOf(queue, { stored: 7 });
-    info.processed(9, info.revision);
-    info.processed(8, info.revision);
-    expect(info.processedOffset).toBe(9);
-    const before = info.revision;
-    info.jump(3);
-    info.processed(10, before);
-    expect(info.processedOffset).toBe(3);
+    info.reader.markProcessed(9);
+    info.reader.markProcessed(8);
+    expect(info.reader.processedOffset).toBe(9);
+    info.reader.markDelivered(10);
+    info.seek(3);
+    info.reader.markProcessed();
+    expect(info.reader.processedOffset).toBe(3);
   });
 
   it('stores no position twice and none that goes back, except after a jump', () => {
@@ -43,7 +43,7 @@ describe('PartitionTopicInfo', () => {
     expect([commit(info, 7), commit(info, 6), commit(info, 9), commit(info, 8), commit(info, 9)]).toEqual([
       ...[false, false, true, false, false],
     ]);
-    info.jump(3);
+    info.seek(3);
     expect([commit(info, 9), commit(info, 3), commit(info, 2), commit(info, 4)]).toEqual([
       false,
       true,
@@ -54,51 +54,54 @@ describe('PartitionTopicInfo', () => {
 
   it('knows which positions may be stored after failed commits, until one succeeds', () => {
     const info = infoOf(queue, { stored: 7 });
-    info.notStored(9);
-    expect([7, 8, 9, null].map((offset) => info.mayHaveStored(offset))).toEqual([true, false, true, false]);
-    expect(info.isAhead).toBe(true);
-    info.jump(7);
-    expect(info.needsCommit(7)).toBe(true); // 9 may be stored
+    info.commits.notStored(9);
+    expect([7, 8, 9, null].map((offset) => info.commits.mayHaveStored(offset))).toEqual([true, false, true, false]);
+    expect(info.commits.isAhead).toBe(true);
+    info.seek(7);
+    expect(info.commits.needs(7)).toBe(true); // 9 may be stored
     expect(commit(info, 7)).toBe(true);
-    expect([info.mayHaveStored(9), info.isAhead]).toEqual([false, false]);
+    expect([info.commits.mayHaveStored(9), info.commits.isAhead]).toEqual([false, false]);
   });
 
   it('does not let a commit from before a jump limit the later ones', () => {
     const info = infoOf(queue, { stored: 7 });
-    const { jumps } = info;
-    info.jump(3);
-    info.stored(20, jumps);
-    expect([info.storedOffset, info.needsCommit(4), info.needsCommit(20)]).toEqual([20, true, false]);
+    const { jumps } = info.reader;
+    info.seek(3);
+    info.commits.stored(20, jumps);
+    expect([info.commits.storedOffset, info.commits.needs(4), info.commits.needs(20)]).toEqual([20, true, false]);
   });
 
   it('clears a failure and earlier resets with a jump', () => {
     const info = infoOf(queue);
-    info.outOfRangeOffset = 4;
-    info.resetsInARow = 1;
-    info.jump(9);
-    expect([info.failure, info.outOfRangeOffset, info.resetsInARow, info.fetchOffset]).toEqual([
-      null,
-      null,
-      0,
-      9,
-    ]);
+    info.fail(new ConnectorError('MESSAGE_TOO_LARGE', 'for a spec'));
+    info.fetch.refused();
+    info.fetch.refused();
+    expect(info.fetch.outOfRangeOffset).toBe(0);
+    info.seek(9);
+    expect([info.failure, info.fetch.outOfRangeOffset, info.fetch.offset]).toEqual([null, null, 9]);
+    const reset = infoOf(queue, { stored: null });
+    reset.reset(4, reset.reader.history);
+    expect(reset.fetch.status).toBe('reset');
+    reset.seek(9);
+    expect(reset.fetch.status).toBe('valid');
   });
 
   it('continues after the delivered messages when the fetched ones are discarded', () => {
     const info = infoOf(queue, { stored: 7 });
-    info.fetchOffset = 20;
-    info.deliveredOffset = 9;
-    info.discardFetched();
-    expect(info.fetchOffset).toBe(9);
+    feed(info, 13);
+    info.reader.markDelivered(9);
+    info.enter('draining');
+info.enter('stopped');
+    expect(info.fetch.offset).toBe(9);
   });
 
   it('continues after the processed or committed position of an earlier claim, and may go back if that one could', () => {
-    const positions = ({ fetchOffset, deliveredOffset, processedOffset }: PartitionTopicInfo): unknown[] => [
-      ...[fetchOffset, deliveredOffset, processedOffset],
+    const positions = ({ fetch, reader }: PartitionTopicInfo): unknown[] => [
+      fetch.offset, reader.deliveredOffset, reader.processedOffset,
     ];
     const before = infoOf(queue, { stored: 7 });
-    before.processed(9, before.revision);
-    before.deliveredOffset = 10;
+    before.reader.markProcessed(9);
+    before.reader.markDelivered(10);
     const after = infoOf(queue, { stored: 7 });
     after.continueFrom(before);
     expect(positions(after)).toEqual([9, 9, 9]);
@@ -107,13 +110,13 @@ describe('PartitionTopicInfo', () => {
     const committed = infoOf(queue, { stored: 10 });
     committed.continueFrom(before);
     expect(positions(committed)).toEqual([10, 10, 10]);
-    expect(committed.needsCommit(8)).toBe(false);
+    expect(committed.commits.needs(8)).toBe(false);
 
-    before.jump(3);
+    before.seek(3);
     const back = infoOf(queue, { stored: 10 });
     back.continueFrom(before);
     expect(positions(back)).toEqual([3, 3, 3]);
-    expect(back.needsCommit(4)).toBe(true);
+    expect(back.commits.needs(4)).toBe(true);
 
     const nowhere = infoOf(queue, { stored: null });
     nowhere.continueFrom(infoOf(queue, { stored: null }));

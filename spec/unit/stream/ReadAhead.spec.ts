@@ -1,5 +1,6 @@
-import { BlockingQueue } from '../../../lib/stream/BlockingQueue';
-import { chunkOf, infoOf } from './support/parts';
+import { MessageCursor } from '../../../lib/kafka/records/MessageCursor';
+import { MessageDecoder } from '../../../lib/stream/decoders';
+import { infoOf, queueOf } from './support/parts';
 
 const MIB = 1024 * 1024;
 
@@ -7,16 +8,20 @@ const MIB = 1024 * 1024;
 function leftAtFetch(msPerChunk: number, { chunkBytes = MIB, readsAhead = true } = {}): number {
   let nowMs = 0;
   jest.spyOn(performance, 'now').mockImplementation(() => nowMs);
-  const queue = new BlockingQueue(2, readsAhead);
+  const wakeFetchers = jest.fn();
+  const queue = queueOf({ readsAhead, wakeFetchers });
   const info = infoOf(queue);
-  const put = (): void =>
-    queue.put({ ...chunkOf(info, Buffer.alloc(0), 0), memory: info.memory.hold(chunkBytes) });
+  const noMessages = Buffer.alloc(0);
+  const put = (): void => {
+    const cursor = new MessageCursor(noMessages, 0, info.topic, info.partition);
+    info.reader.add({ kind: 'messages', cursor, memory: info.memory.hold(chunkBytes), nextOffset: 0 });
+  };
   for (let count = 0; count < 12; count++) put();
   const accepting: number[] = [];
-  queue.onSpace = () => {
+  wakeFetchers.mockImplementation(() => {
     if (queue.accepts(info)) accepting.push(queue.size);
-  };
-  for (; accepting.length === 0 && queue.take() !== undefined; nowMs += msPerChunk);
+  });
+  for (; accepting.length === 0 && info.reader.open(); nowMs += msPerChunk) info.reader.read(new MessageDecoder({}));
   put();
   expect(queue.accepts(info)).toBe(false); // one fetch, until the stream goes on
   return accepting[0] ?? NaN;

@@ -1,7 +1,7 @@
 import type { KafkaStream, Message } from '../../../lib/common/types';
 import { decoders } from '../../../lib/stream/decoders';
 import { feedKeys } from './support/ManualWork';
-import { FakeLease, feed, isPending } from './support/parts';
+import { FakeLease, feed, isPending, startStream } from './support/parts';
 import { nameOf, rebalance, recordingParts } from './support/recordingParts';
 import { pass, useStoppedClock } from './support/stoppedClock';
 
@@ -50,9 +50,9 @@ describe.each(Object.entries(LOOPS))('%s with an awaited decoder', (_, run) => {
     feed(a, 2);
     feed(a, 1);
     await pass(99);
-    expect([seen, a.deliveredOffset, a.processedOffset]).toEqual([[], 0, 0]);
+    expect([seen, a.reader.deliveredOffset, a.reader.processedOffset]).toEqual([[], 0, 0]);
     await pass(1);
-    expect([seen, a.processedOffset]).toEqual([['decoded 0', 'decoded 1', 'decoded 2'], 3]);
+    expect([seen, a.reader.processedOffset]).toEqual([['decoded 0', 'decoded 1', 'decoded 2'], 3]);
   });
 
   it('rejects with DECODE_FAILED after the messages before a rejection', async () => {
@@ -63,7 +63,7 @@ describe.each(Object.entries(LOOPS))('%s with an awaited decoder', (_, run) => {
       context: { offset: 2, nextOffset: 3 },
       cause: { message: 'unknown schema' },
     });
-    expect([seen, a.processedOffset]).toEqual([['decoded 0', 'decoded 1'], 2]);
+    expect([seen, a.reader.processedOffset]).toEqual([['decoded 0', 'decoded 1'], 2]);
   });
 
   it.each(['stream', 'partition', 'lease'])(
@@ -71,15 +71,15 @@ describe.each(Object.entries(LOOPS))('%s with an awaited decoder', (_, run) => {
     async (what) => {
       const { stream, a, seen } = start();
       const lease = new FakeLease(what === 'lease' ? Date.now() + 50 : Infinity);
-      stream.start(lease);
+      startStream(stream, lease);
       feed(a, 1);
       await pass();
       if (what === 'stream') stream.pause();
-      a.paused = what === 'partition';
+      a.setPaused(what === 'partition');
       await pass(100);
       await pass(100);
-      expect([seen, a.processedOffset]).toEqual([[], 0]);
-      a.paused = false;
+      expect([seen, a.reader.processedOffset]).toEqual([[], 0]);
+      a.setPaused(false);
       lease.extend(Infinity);
       stream.resume();
       await pass(100);
@@ -93,7 +93,7 @@ describe.each(Object.entries(LOOPS))('%s with an awaited decoder', (_, run) => {
     await pass();
     await rebalance(parts);
     await pass(100);
-    expect([parts.seen, parts.a.processedOffset, parts.warnings]).toEqual([[], 0, []]);
+    expect([parts.seen, parts.a.reader.processedOffset, parts.warnings]).toEqual([[], 0, []]);
     feed(parts.a, 1);
     await pass(100);
     expect(parts.seen).toEqual(['decoded 0']);
@@ -106,9 +106,9 @@ describe.each(Object.entries(LOOPS))('%s with an awaited decoder', (_, run) => {
     expect(warnings).toEqual([
       expect.stringMatching(/decoding orders\/0 has not finished after 10 s.* offset 0/),
     ]);
-    expect(stream.activity.oldestTasks).toEqual([{ topic: 'orders', partition: 0, offset: 0 }]);
+    expect(stream.oldestTasks).toEqual([{ topic: 'orders', partition: 0, offset: 0 }]);
     expect([stream.isWaiting, await isPending(loop)]).toEqual([false, true]);
-    a.jump(1);
+    a.seek(1);
     feed(a, 1);
     await pass();
     expect(seen).toEqual(['decoded 1']);
@@ -119,7 +119,7 @@ describe.each(Object.entries(LOOPS))('%s with an awaited decoder', (_, run) => {
     feed(a, 1);
     await pass();
     stream.close();
-    expect([await loop, a.processedOffset]).toEqual([undefined, 0]);
+    expect([await loop, a.reader.processedOffset]).toEqual([undefined, 0]);
   });
 
   it('ends with its signal, and leaves the message to the next loop', async () => {
@@ -144,7 +144,7 @@ describe('decoders.awaited', () => {
     });
     feed(a, 4);
     await pass();
-    expect([seen, a.processedOffset]).toEqual([['0@0', 'failed 1', '0@2,3'], 4]);
+    expect([seen, a.reader.processedOffset]).toEqual([['0@0', 'failed 1', '0@2,3'], 4]);
   });
 
   it('lets a message that was overtaken finish before a release', async () => {
@@ -156,7 +156,7 @@ describe('decoders.awaited', () => {
     const rebalanced = rebalance(parts);
     await pass(100);
     await rebalanced;
-    expect([seen, parts.a.processedOffset]).toEqual([[1, 0], 2]);
+    expect([seen, parts.a.reader.processedOffset]).toEqual([[1, 0], 2]);
   });
 
   it('decodes keys, and does not await the plain decoder beside it', async () => {

@@ -2,7 +2,7 @@ import type { BatchContext, MessageBatch } from '../../../lib/common/types';
 import { decoders } from '../../../lib/stream/decoders';
 import { randomOf } from '../../support/randomOf';
 import { messageSet } from '../kafka/support/encodeMessageSet';
-import { chunkOf } from './support/parts';
+import { feedRecords } from './support/parts';
 import { rebalance, recordingParts } from './support/recordingParts';
 import { pass, useStoppedClock } from './support/stoppedClock';
 
@@ -69,16 +69,16 @@ async function play(kind: 'batches' | 'partition' | 'none', seed: number): Promi
 
   const loop = run();
   let isRebalancing = false;
-  for (let step = 0; step < 3000 && [a, b].some((info) => info.processedOffset !== LAST); step += 1) {
+  for (let step = 0; step < 3000 && [a, b].some((info) => info.reader.processedOffset !== LAST); step += 1) {
     const info = below(2) === 0 ? a : b;
-    const from = info.fetchOffset ?? 0;
+    const from = info.fetch.offset ?? 0;
     if (!isRebalancing && from < LAST && stream.queue.accepts(info)) {
       const to = Math.min(LAST, from + 1 + below(5));
       const messages = OFFSETS.filter((one) => one >= from && one < to).map((offset) => ({
         offset,
         value: Buffer.of(1),
       }));
-      stream.queue.put(chunkOf(info, messageSet(messages), to));
+      feedRecords(info, messageSet(messages), to);
     }
     const event = below(30);
     if (event === 0 && !isRebalancing) {
@@ -86,7 +86,7 @@ async function play(kind: 'batches' | 'partition' | 'none', seed: number): Promi
       void rebalance(parts).then(() => (isRebalancing = false));
     } else if (event === 1 && !isRebalancing) stop.abort();
     else if (event < 10) {
-      info.paused = event === 2;
+      info.setPaused(event === 2);
       stream.wake();
     }
     await pass(below(60));
@@ -98,7 +98,7 @@ async function play(kind: 'batches' | 'partition' | 'none', seed: number): Promi
   stream.close();
   await pass(1000);
   await loop;
-  return a.processedOffset === LAST && b.processedOffset === LAST ? broken : [...broken, 'stalled'];
+  return a.reader.processedOffset === LAST && b.reader.processedOffset === LAST ? broken : [...broken, 'stalled'];
 }
 
 useStoppedClock();

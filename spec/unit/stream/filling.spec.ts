@@ -2,7 +2,7 @@ import type { BatchOptions, KafkaStream, LoopOptions, MessageBatch } from '../..
 import { messageSet } from '../kafka/support/encodeMessageSet';
 import { feedKeys } from './support/ManualWork';
 import { feedCorrupt } from './support/messageStreams';
-import { chunkOf, FakeLease, feed, isPending } from './support/parts';
+import { FakeLease, feed, feedRecords, isPending, startStream, VALID_LEASE } from './support/parts';
 import { nameOf, rebalance, recordingParts } from './support/recordingParts';
 import { pass, useStoppedClock } from './support/stoppedClock';
 
@@ -20,11 +20,11 @@ useStoppedClock();
 
 it('the loop after one with minMessages passes the offsets without messages that follow the last batch', async () => {
   const { stream, a } = recordingParts();
-  stream.queue.put(chunkOf(a, messageSet([{ offset: 0 }]), 3));
+  feedRecords(a, messageSet([{ offset: 0 }]), 3);
   const loop = stream.batches({ minMessages: 1 });
   await loop.next();
   await loop.return?.();
-  expect([await isPending(stream.messages().next()), a.processedOffset]).toEqual([true, 3]);
+  expect([await isPending(stream.messages().next()), a.reader.processedOffset]).toEqual([true, 3]);
 });
 
 describe.each(Object.entries(LOOPS))('%s with minMessages', (_, run) => {
@@ -43,7 +43,7 @@ describe.each(Object.entries(LOOPS))('%s with minMessages', (_, run) => {
     const { stream, a, after } = start({ minMessages: 6, maxMessages: 7 });
     for (let count = 0; count < 5; count += 1) {
       feed(a, 1);
-      expect([await after(), stream.queue.accepts(a), a.deliveredOffset, a.processedOffset]).toEqual([
+      expect([await after(), stream.queue.accepts(a), a.reader.deliveredOffset, a.reader.processedOffset]).toEqual([
         [],
         true,
         0,
@@ -51,7 +51,7 @@ describe.each(Object.entries(LOOPS))('%s with minMessages', (_, run) => {
       ]);
     }
     feed(a, 3);
-    expect([await after(), a.processedOffset]).toEqual([['0@0,1,2,3,4,5,6'], 7]);
+    expect([await after(), a.reader.processedOffset]).toEqual([['0@0,1,2,3,4,5,6'], 7]);
   });
 
   it('waits for maxWaitMs from the first message of each batch, and delays no other partition', async () => {
@@ -94,16 +94,17 @@ describe.each(Object.entries(LOOPS))('%s with minMessages', (_, run) => {
 
   it("does not wait at the end of until: 'end'", async () => {
     const parts = recordingParts();
-    parts.stream.assign({
-      infos: [parts.a],
-      isSettling: () => false,
-      findEnds: (_infos, onEnd) => Promise.resolve().then(() => onEnd(parts.a, 2)),
+    startStream(parts.stream, VALID_LEASE, {
+      lookUpOffsets: async (partitions, { onOffset }) => {
+        await Promise.resolve();
+        for (const at of partitions) onOffset(at, at.partition === 0 ? 2 : 0, -1);
+      },
     });
     const { a, after, loop } = start({ until: 'end' }, parts);
     feed(a, 1);
     expect(await after()).toEqual([]);
     feed(a, 2);
-    expect([await after(), await loop, a.processedOffset]).toEqual([['0@0,1'], undefined, 2]);
+    expect([await after(), await loop, a.reader.processedOffset]).toEqual([['0@0,1'], undefined, 2]);
   });
 
   it('delivers what comes before an error at once', async () => {
@@ -111,7 +112,7 @@ describe.each(Object.entries(LOOPS))('%s with minMessages', (_, run) => {
     feed(a, 2);
     await after();
     feedCorrupt(a);
-    expect([await after(), a.processedOffset]).toEqual([['0@0,1'], 2]);
+    expect([await after(), a.reader.processedOffset]).toEqual([['0@0,1'], 2]);
     expect([await loop]).toEqual(failures);
     expect(failures).toMatchObject([{ code: 'MESSAGE_CORRUPT' }]);
   });
@@ -122,14 +123,14 @@ describe.each(Object.entries(LOOPS))('%s with minMessages', (_, run) => {
     feed(a, 3);
     await after();
     await rebalance(parts);
-    expect([await after(500), a.fetchOffset]).toEqual([[], 0]);
+    expect([await after(500), a.fetch.offset]).toEqual([[], 0]);
     feed(a, 2);
     expect(await after(500)).toEqual(['0@0,1']);
     feed(a, 1);
     await after();
     stream.close();
     await loop;
-    expect([await after(), a.processedOffset, warnings, jest.getTimerCount()]).toEqual([[], 2, [], 0]);
+    expect([await after(), a.reader.processedOffset, warnings, jest.getTimerCount()]).toEqual([[], 2, [], 0]);
   });
 
   it('leaves them to the next loop if it ends', async () => {
@@ -147,7 +148,7 @@ describe.each(Object.entries(LOOPS))('%s with minMessages', (_, run) => {
     const { a, after } = start();
     feed(a, 3);
     await after();
-    a.jump(10);
+    a.seek(10);
     feed(a, 1);
     expect(await after(500)).toEqual(['0@10']);
   });
@@ -157,13 +158,13 @@ describe.each(Object.entries(LOOPS))('%s with minMessages', (_, run) => {
     async (what) => {
       const { stream, a, after } = start();
       const lease = new FakeLease(what === 'lease' ? Date.now() + 100 : Infinity);
-      stream.start(lease);
+      startStream(stream, lease);
       feed(a, 1);
       await after();
       if (what === 'stream') stream.pause();
-      a.paused = what === 'partition';
+      a.setPaused(what === 'partition');
       expect(await after(600)).toEqual([]);
-      a.paused = false;
+      a.setPaused(false);
       lease.extend(Infinity);
       stream.resume();
       expect(await after()).toEqual(['0@0']);

@@ -2,8 +2,8 @@ import { setImmediate as turn } from 'node:timers/promises';
 
 import type { Message } from '../../../lib/common/types';
 import type { MessageStream } from '../../../lib/stream/MessageStream';
-import type { PartitionTopicInfo } from '../../../lib/stream/PartitionTopicInfo';
-import { FakeLease, feed, infoOf, isPending, streamOf } from './support/parts';
+import type { PartitionTopicInfo } from '../../../lib/stream/partition/PartitionTopicInfo';
+import { FakeLease, feed, halt, infoOf, isPending, startStream, streamOf } from './support/parts';
 
 type Stream = MessageStream<Buffer, Buffer>;
 
@@ -26,7 +26,7 @@ const LOOPS = {
 function sceneOf(): Scene {
   const { stream } = streamOf();
   const lease = new FakeLease(NOW_MS + 60_000);
-  stream.start(lease);
+  startStream(stream, lease);
   const info = infoOf(stream.queue);
   feed(info, 10);
   return { stream, info, lease };
@@ -40,9 +40,9 @@ describe.each(['for await', 'forEach'] as const)('in the middle of a chunk, %s',
   it.each<[string, (scene: Scene) => void, number]>([
     ['the lease ends', ({ lease }) => (lease.endsAtMs = NOW_MS), 4],
     ['the stream is paused', ({ stream }) => stream.pause(), 4],
-    ['the partition is paused', ({ info }) => (info.paused = true), 4],
-    ['a rebalance begins', ({ stream }) => stream.stop(), 4],
-    ['the application seeks', ({ info }) => info.jump(100), 100],
+    ['the partition is paused', ({ info }) => (info.setPaused(true)), 4],
+    ['a rebalance begins', ({ stream }) => halt(stream), 4],
+    ['the application seeks', ({ info }) => info.seek(100), 100],
   ])('delivers nothing more when %s', async (_, interrupt, position) => {
     const scene = sceneOf();
     const offsets: number[] = [];
@@ -50,7 +50,7 @@ describe.each(['for await', 'forEach'] as const)('in the middle of a chunk, %s',
       if (offsets.push(offset) === 4) interrupt(scene);
     });
     expect(await isPending(loop)).toBe(true);
-    expect([offsets, scene.info.processedOffset]).toEqual([[0, 1, 2, 3], position]);
+    expect([offsets, scene.info.reader.processedOffset]).toEqual([[0, 1, 2, 3], position]);
     scene.stream.close();
     await loop;
   });
@@ -58,7 +58,7 @@ describe.each(['for await', 'forEach'] as const)('in the middle of a chunk, %s',
   it('moves the position and counts a poll for each message', async () => {
     const { stream, info } = sceneOf();
     const seen: unknown[] = [];
-    const loop = LOOPS[name](stream, () => seen.push([info.processedOffset, stream.pollCount]));
+    const loop = LOOPS[name](stream, () => seen.push([info.reader.processedOffset, stream.pollCount]));
     await isPending(loop);
     expect(seen).toEqual(Array.from({ length: 10 }, (_, offset) => [offset, offset + 1]));
     stream.close();

@@ -3,17 +3,17 @@ import { silentLogger } from '../../../../lib/common/logger';
 import type { ConnectorConfig } from '../../../../lib/config/ConnectorConfig';
 import { ConsumerFetcherManager } from '../../../../lib/fetch/ConsumerFetcherManager';
 import { builtInCodecs } from '../../../../lib/kafka/compression/codecs';
-import { BlockingQueue } from '../../../../lib/stream/BlockingQueue';
-import type { PartitionTopicInfo } from '../../../../lib/stream/PartitionTopicInfo';
+import type { BlockingQueue } from '../../../../lib/stream/BlockingQueue';
+import type { PartitionTopicInfo } from '../../../../lib/stream/partition/PartitionTopicInfo';
 import { waitFor } from '../../../support/waitFor';
-import { infoOf } from '../../stream/support/parts';
+import { infoOf, queueOf } from '../../stream/support/parts';
 import { configOf, contextOf, recordedEvents, takeAll, type RecordedEvent } from './parts';
 
 /** The fetchers of one claim, of partitions of the topic `t12`. */
 export class ManagerUnderTest implements AsyncDisposable {
   readonly manager: ConsumerFetcherManager;
   readonly recorded: RecordedEvent[];
-  readonly queue = new BlockingQueue(2);
+  readonly queue: BlockingQueue = queueOf({ wakeFetchers: () => this.manager.wake() });
   readonly got: string[] = [];
   readonly warnings: string[] = [];
   readonly #cluster: Cluster;
@@ -30,7 +30,6 @@ export class ManagerUnderTest implements AsyncDisposable {
       budget: this.queue.budget,
       onReset: () => undefined,
     });
-    this.queue.onSpace = () => this.manager.wake();
   }
 
   start(count: number): PartitionTopicInfo[] {

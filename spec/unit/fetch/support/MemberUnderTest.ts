@@ -8,16 +8,17 @@ import { keyOf } from '../../../../lib/common/partitionNames';
 import type { ConnectorConfig } from '../../../../lib/config/ConnectorConfig';
 import type { Tenure } from '../../../../lib/consumption/Claim';
 import { Consumption } from '../../../../lib/consumption/Consumption';
+import { ManualPositions } from '../../../../lib/consumption/ManualPositions';
 import { Handover, type NewClaim } from '../../../../lib/group/Handover';
 import { RebalanceCallbacks } from '../../../../lib/group/RebalanceCallbacks';
 import { RebalanceRuns } from '../../../../lib/group/RebalanceRuns';
 import { builtInCodecs } from '../../../../lib/kafka/compression/codecs';
 import { EventLoopTurn } from '../../../../lib/stream/EventLoopTurn';
 import { MessageStream } from '../../../../lib/stream/MessageStream';
-import { ALL } from '../../../../lib/stream/PartitionTopicInfo';
+import { ALL } from '../../../../lib/stream/partition/PartitionTopicInfo';
 import { waitFor } from '../../../support/waitFor';
 import { MemoryOffsetStore } from '../../offsets/support/MemoryOffsetStore';
-import { VALID_LEASE } from '../../stream/support/parts';
+import { halt, VALID_LEASE } from '../../stream/support/parts';
 import { configOf, contextOf, recordedEvents, type RecordedEvent } from './parts';
 
 export interface MemberOptions {
@@ -31,6 +32,7 @@ export interface MemberOptions {
 /** A member without a registration in ZooKeeper. The spec decides which partitions it claims. */
 export class MemberUnderTest implements AsyncDisposable {
   readonly consumption: Consumption;
+  readonly positions: ManualPositions;
   readonly runs: RebalanceRuns;
   readonly handover: Handover;
   readonly streams: readonly MessageStream<Buffer, Buffer>[];
@@ -39,6 +41,8 @@ export class MemberUnderTest implements AsyncDisposable {
   readonly warnings: string[] = [];
   readonly topic: string;
   lease: Lease = VALID_LEASE;
+  /** The rebalance that calls of the application wait for while nothing is claimed. */
+  attempt = Promise.resolve();
   /** The tenure of the next claim. While it is the same, nobody else has owned a partition. */
   tenure: Tenure = { watched: Symbol('first'), othersInTopic: null };
   readonly #cluster: Cluster;
@@ -62,6 +66,12 @@ export class MemberUnderTest implements AsyncDisposable {
     const context = contextOf({ config, events, logger });
     this.consumption = new Consumption(context, builtInCodecs);
     const callbacks = new RebalanceCallbacks(listener, 60_000, logger);
+    this.positions = new ManualPositions(context, {
+      consumption: this.consumption,
+      attempt: () => this.attempt,
+      hasStreams: () => true,
+      isListener: () => callbacks.isCaller,
+    });
     this.runs = new RebalanceRuns(context, {
       callbacks,
       rebalance: () => Promise.resolve(),
@@ -76,12 +86,16 @@ export class MemberUnderTest implements AsyncDisposable {
         topic,
         turn,
         logger,
-        commit: (queue) => this.consumption.commitStream(queue),
+        commit: (own) => this.positions.commitAll(own),
+readsAhead: false,
+budget: this.consumption.budget,
+wakeFetchers: this.consumption.wakeFetchers,
+isolationLevel: config['isolation.level'],
         maxChunks: config['queued.max.message.chunks'],
         timeoutMs: -1,
         onFailure: () => undefined,
       });
-      this.consumption.addStream(stream);
+      this.consumption.streams.add(stream);
       return stream;
     });
   }
@@ -128,7 +142,7 @@ export class MemberUnderTest implements AsyncDisposable {
   async [Symbol.asyncDispose](): Promise<void> {
     // After a failed assertion, work may be left that never ends.
     for (const stream of this.streams) {
-      stream.stop();
+      halt(stream);
       stream.interrupt(ALL, 'the spec has ended');
     }
     await this.consumption.stop(this.consumption.partitions);

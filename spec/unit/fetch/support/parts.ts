@@ -1,6 +1,6 @@
 import { Cluster, type Leader } from '../../../../lib/cluster/Cluster';
 import { TopicIdentity } from '../../../../lib/cluster/TopicIdentity';
-import { ConnectorError } from '../../../../lib/common/errors';
+import type { ConnectorError } from '../../../../lib/common/errors';
 import { Events, type ConnectorEvents } from '../../../../lib/common/events';
 import { silentLogger } from '../../../../lib/common/logger';
 import type { ConnectorConfig } from '../../../../lib/config/ConnectorConfig';
@@ -11,9 +11,10 @@ import { builtInCodecs } from '../../../../lib/kafka/compression/codecs';
 import { BrokerConnection } from '../../../../lib/kafka/connection/BrokerConnection';
 import { brokerAddress, type BrokerEndpoint } from '../../../../lib/kafka/connection/brokerVersions';
 import { NO_EPOCH } from '../../../../lib/kafka/protocol/leaderEpoch';
-import { BlockingQueue, type Chunk } from '../../../../lib/stream/BlockingQueue';
-import type { PartitionTopicInfo } from '../../../../lib/stream/PartitionTopicInfo';
-import { infoOf } from '../../stream/support/parts';
+import type { BlockingQueue } from '../../../../lib/stream/BlockingQueue';
+import { MessageDecoder } from '../../../../lib/stream/decoders';
+import type { PartitionTopicInfo } from '../../../../lib/stream/partition/PartitionTopicInfo';
+import { infoOf, queueOf } from '../../stream/support/parts';
 import type { ScriptedBroker } from './ScriptedBroker';
 
 export function configOf(settings: Partial<ConnectorConfig> = {}): ResolvedConfig {
@@ -67,25 +68,30 @@ export function clusterOf(
   });
 }
 
-/** "partition@offset" of each queued message; "partition!CODE" for failures, "partition>position" for resets. */
+const AS_FETCHED = new MessageDecoder<Buffer, Buffer>({});
+
+/**
+ * "partition@offset" of each queued message; "partition!CODE" for failures, "partition>position" for resets. No position
+ * moves.
+ */
 export function takeAll(queue: BlockingQueue): string[] {
   const taken: string[] = [];
-  for (let chunk = queue.take(); chunk !== undefined; chunk = queue.take()) taken.push(...shown(chunk));
+  for (let info = queue.nextTurn(); info !== undefined; info = queue.nextTurn()) {
+    if (info.isDeliveryPaused) continue;
+    const { partition, reader } = info;
+    reader.open();
+    for (const { offset } of reader.take(AS_FETCHED, Infinity, Infinity) ?? []) taken.push(`${partition}@${offset}`);
+    for (let notice = reader.takeNotice(false); notice !== undefined; notice = reader.takeNotice(false))
+      taken.push(notice.kind === 'reset' ? `${partition}>${notice.nextOffset}` : `${partition}!${notice.error.code}`);
+    if (reader.canOpen) queue.lineUp(info);
+  }
   return taken;
 }
 
-function shown(chunk: Chunk): string[] {
-  const { partition } = chunk.info;
-  if (chunk.kind === 'failure' || chunk.kind === 'unauthorized') return [`${partition}!${chunk.error.code}`];
-  if (chunk.kind === 'reset') return [`${partition}>${chunk.nextOffset}`];
-  const messages: string[] = [];
-  try {
-    while (chunk.cursor.advance()) messages.push(`${partition}@${chunk.cursor.offset}`);
-  } catch (error) {
-    if (!ConnectorError.is(error)) throw error;
-    messages.push(`${partition}!${error.code}`);
-  }
-  return messages;
+/** The size of the buffer that the value of the partition's next message keeps alive. */
+export function keptBytes({ reader }: PartitionTopicInfo): number {
+  reader.open();
+  return reader.read(AS_FETCHED)?.value?.buffer.byteLength ?? NaN;
 }
 
 /** A fetcher for one broker. Disposing ends it and waits for its end. */
@@ -101,6 +107,8 @@ export class FetcherUnderTest implements AsyncDisposable {
   readonly unauthorized: (readonly [PartitionTopicInfo, ConnectorError])[] = [];
   /** How often throttling was reported. */
   throttled = 0;
+  /** Called where a stream would be woken. */
+  onWakeLoop: () => void = () => undefined;
   readonly fetcher: BrokerFetcher;
   readonly queue: BlockingQueue;
   /** Resolves when the fetcher has ended. */
@@ -138,9 +146,7 @@ export class FetcherUnderTest implements AsyncDisposable {
   }
 
   newQueue(): BlockingQueue {
-    const queue = new BlockingQueue(this.config['queued.max.message.chunks']);
-    queue.onSpace = () => this.fetcher.wake();
-    return queue;
+    return queueOf({ maxChunks: this.config['queued.max.message.chunks'], wakeFetchers: () => this.fetcher.wake(), wakeLoop: () => this.onWakeLoop() });
   }
 
   /** A partition of `orders`, fetched from now on. */
@@ -150,7 +156,7 @@ export class FetcherUnderTest implements AsyncDisposable {
   ): PartitionTopicInfo {
     const { stored = 0, epoch = NO_EPOCH, queue = this.queue } = at;
     const info = infoOf(queue, { partition, stored, epoch });
-    info.fetchSizeBytes = this.config['fetch.message.max.bytes'];
+    info.fetch.resize(this.config['fetch.message.max.bytes']);
     this.fetcher.add(info, this.leader);
     return info;
   }

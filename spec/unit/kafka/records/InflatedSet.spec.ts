@@ -40,8 +40,7 @@ describe.each([0, 1, 2] as const)('a compressed set of format %d', (magic) => {
         fc.nat(400),
         fc.nat(20),
         fc.nat(40),
-        fc.nat(40),
-        (lengths, allowedBytes, from, unpinAt, backAt) => {
+        (lengths, allowedBytes, from, unpinAt) => {
           const values = lengths.map((length, n) => Buffer.alloc(length, n));
           const { cursor, response } = open(
             Buffer.concat([setOf(values), setOf(values, values.length)]),
@@ -50,8 +49,7 @@ describe.each([0, 1, 2] as const)('a compressed set of format %d', (magic) => {
           );
           const got: unknown[] = [];
           for (let step = 0; cursor.advance(); step += 1) {
-            if (step === backAt) cursor.stepBack();
-            else got.push([cursor.offset, cursor.value?.toString('hex')]);
+            got.push([cursor.offset, cursor.value?.toString('hex')]);
             if (step !== unpinAt) continue;
             cursor.unpin();
             response.fill(0);

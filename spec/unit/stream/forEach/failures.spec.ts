@@ -5,7 +5,7 @@ import { decoders } from '../../../../lib/stream/decoders';
 import { until } from '../../fetch/support/consumption';
 import { feedKeys, ManualWork } from '../support/ManualWork';
 import { feedCorrupt, parts, read } from '../support/messageStreams';
-import { FakeLease, feed, isPending } from '../support/parts';
+import { FakeLease, feed, isPending, startStream } from '../support/parts';
 
 const UNORDERED = { concurrency: 4, order: 'none' } as const;
 const fails = (): Promise<never> => Promise.reject(new Error('no database'));
@@ -43,15 +43,15 @@ describe('forEach with work that fails', () => {
     noJitter.mockRestore();
     const delays = times.slice(1).map((ms, index) => ms - (times[index] ?? 0));
     expect(delays).toEqual([100, 200, 400, 800, 1600, 3200, 6400, 12_800, 25_600, 30_000]);
-    expect(a.processedOffset).toBe(0);
+    expect(a.reader.processedOffset).toBe(0);
     await calls.finish('0@0');
-    expect(a.processedOffset).toBe(1);
+    expect(a.reader.processedOffset).toBe(1);
   });
 
   it('does not retry while the lease has expired', async () => {
     jest.useFakeTimers();
     const lease = new FakeLease(Date.now() + 50);
-    stream.start(lease);
+    startStream(stream, lease);
     feed(a, 1);
     const work = jest.fn().mockImplementationOnce(fails);
     void stream.forEach(work, { retries: 1 });
@@ -59,7 +59,7 @@ describe('forEach with work that fails', () => {
     expect(work).toHaveBeenCalledTimes(1);
     lease.extend(Infinity);
     await jest.advanceTimersByTimeAsync(200);
-    expect(a.processedOffset).toBe(1);
+    expect(a.reader.processedOffset).toBe(1);
   });
 
   it('passes neighbours that fail together to onFailure, each after all its attempts', async () => {
@@ -67,7 +67,7 @@ describe('forEach with work that fails', () => {
     const work = jest.fn(fails);
     const dead: number[] = [];
     void stream.forEach(work, { ...UNORDERED, retries: 2, onFailure: ({ offset }) => dead.push(offset) });
-    await until('both are done', () => a.processedOffset === 2);
+    await until('both are done', () => a.reader.processedOffset === 2);
     expect([dead.sort(), work.mock.calls.length]).toEqual([[0, 1], 6]);
   });
 
@@ -81,7 +81,7 @@ describe('forEach with work that fails', () => {
     expect(await calls.fail('0@1')).toEqual(['0@2', '1@0']);
     expect(await isPending(error)).toBe(true);
     await calls.finish('0@2', '1@0');
-    expect([await error, a.processedOffset]).toEqual([new Error('0@1 failed'), 1]);
+    expect([await error, a.reader.processedOffset]).toEqual([new Error('0@1 failed'), 1]);
     expect(await read(stream, 4)).toEqual(['1', '3', '4', '5']);
   });
 
@@ -90,14 +90,14 @@ describe('forEach with work that fails', () => {
     const error = errorOf(stream.forEach(calls.work, { concurrency: 4, order: 'key' }));
     await calls.fail('0@2');
     expect(await calls.finish('0@0', '0@1')).toEqual([]);
-    expect([await error, a.processedOffset]).toEqual([new Error('0@2 failed'), 2]);
+    expect([await error, a.reader.processedOffset]).toEqual([new Error('0@2 failed'), 2]);
   });
 
   it('rejects with the error of onFailure, and keeps the message', async () => {
     feed(a, 2);
     const onFailure = (): Promise<never> => Promise.reject(new Error('no dead letter'));
     await expect(stream.forEach(fails, { onFailure })).rejects.toThrow('no dead letter');
-    expect([a.processedOffset, await read(stream, 1)]).toEqual([0, ['0']]);
+    expect([a.reader.processedOffset, await read(stream, 1)]).toEqual([0, ['0']]);
   });
 
   it('stops retrying at an abort, without onFailure, and keeps the message', async () => {
@@ -109,7 +109,7 @@ describe('forEach with work that fails', () => {
     await until('an attempt', () => work.mock.calls.length);
     ending.abort();
     await loop;
-    expect([onFailure.mock.calls, a.processedOffset, await read(stream, 1)]).toEqual([[], 0, ['0']]);
+    expect([onFailure.mock.calls, a.reader.processedOffset, await read(stream, 1)]).toEqual([[], 0, ['0']]);
   });
 
   it('gives onFailure the original bytes, whether the work or the decoder has failed', async () => {
@@ -120,7 +120,7 @@ describe('forEach with work that fails', () => {
       onFailure: ({ value }, error, { raw }) =>
         dead.push([String(value), String(raw.value), ConnectorError.is(error) && error.code]),
     });
-    await until('both are done', () => a.processedOffset === 2);
+    await until('both are done', () => a.reader.processedOffset === 2);
     expect(dead).toEqual([
       ['decoded 0', '0', false],
       ['1', '1', 'DECODE_FAILED'],
@@ -133,7 +133,7 @@ describe('forEach with work that fails', () => {
     ({ stream, a } = parts({ valueDecoder: wrong, logger: { ...silentLogger, warn } }));
     feed(a, 1);
     await expect(stream.forEach(calls.work, { onFailure })).rejects.toMatchObject({ code: 'CONFIG_INVALID' });
-    expect([onFailure.mock.calls, a.processedOffset]).toEqual([[], 0]);
+    expect([onFailure.mock.calls, a.reader.processedOffset]).toEqual([[], 0]);
     expect(warn).toHaveBeenCalledWith(expect.stringContaining('orders/0 at offset 0'), expect.anything());
   });
 
@@ -146,13 +146,13 @@ describe('forEach with work that fails', () => {
         `${name} ${batch.messages.map(({ value }) => String(value)).join()} up to ${batch.nextOffset}`,
       );
     await expect(stream.forEachBatch(record('work'))).rejects.toMatchObject({ context: { offset: 1 } });
-    expect(a.processedOffset).toBe(1);
+    expect(a.reader.processedOffset).toBe(1);
     void stream.forEachBatch(record('work'), {
       maxMessages: 3,
       retries: Infinity,
       onFailure: record('dead'),
     });
-    await until('all are done', () => a.processedOffset === 5);
+    await until('all are done', () => a.reader.processedOffset === 5);
     expect(seen).toEqual([
       'work decoded 0 up to 1',
       'dead 1 up to 2',
@@ -167,14 +167,14 @@ describe('forEach with work that fails', () => {
     const onFailure = jest.fn();
     void stream.forEachBatch(() => stream.pause(), { onFailure });
     await calls.settled();
-    expect([onFailure.mock.calls, a.processedOffset]).toEqual([[], 1]);
+    expect([onFailure.mock.calls, a.reader.processedOffset]).toEqual([[], 1]);
     stream.resume();
-    await until('all are done', () => a.processedOffset === 5);
+    await until('all are done', () => a.reader.processedOffset === 5);
   });
 
   it('calls onFailure only with a valid lease, and with the bytes from before the work changed the message', async () => {
     const lease = new FakeLease(Infinity);
-    stream.start(lease);
+    startStream(stream, lease);
     feed(a, 1);
     const dead: string[] = [];
     void stream.forEach(
@@ -189,7 +189,7 @@ describe('forEach with work that fails', () => {
     await calls.fail('0@0');
     expect(dead).toEqual([]);
     lease.extend(Infinity);
-    await until('the dead letter', () => a.processedOffset === 1);
+    await until('the dead letter', () => a.reader.processedOffset === 1);
     expect(dead).toEqual(['0']);
   });
 
@@ -211,7 +211,7 @@ describe('forEach with work that fails', () => {
     feed(a, 1);
     void stream.forEach(calls.work);
     await calls.settled();
-    a.jump(5);
+    a.seek(5);
     feed(a, 1);
     expect(await calls.fail('0@0')).toEqual(['0@5']);
   });
@@ -223,7 +223,7 @@ describe('forEach with work that fails', () => {
     expect([await calls.settled(), failures]).toEqual([['0@0'], []]);
     await calls.finish('0@0');
     expect(await error).toMatchObject({ code: 'MESSAGE_CORRUPT', context: { nextOffset: 2 } });
-    expect([failures, a.processedOffset]).toEqual([[await error], 1]);
+    expect([failures, a.reader.processedOffset]).toEqual([[await error], 1]);
   });
 
   it('rejects with the error that has ended the connector', async () => {

@@ -1,5 +1,5 @@
 import type { BatchContext, ForEachBatchOptions, MessageBatch } from '../../../../lib/common/types';
-import { ALL } from '../../../../lib/stream/PartitionTopicInfo';
+import { ALL } from '../../../../lib/stream/partition/PartitionTopicInfo';
 import { feed, isPending } from '../support/parts';
 import { nameOf, rebalance, recordingParts } from '../support/recordingParts';
 import { pass, useStoppedClock } from '../support/stoppedClock';
@@ -46,15 +46,15 @@ describe('a mark in forEachBatch', () => {
     const first = await call('0@0,1,2,3');
     first.mark(1);
     first.mark(0);
-    expect([a.processedOffset, a.deliveredOffset]).toEqual([2, 2]);
+    expect([a.reader.processedOffset, a.reader.deliveredOffset]).toEqual([2, 2]);
     await first.end();
     const rest = await call('0@2,3,4,5');
     rest.mark(5);
     await rest.end();
-    expect(a.processedOffset).toBe(6);
+    expect(a.reader.processedOffset).toBe(6);
     const last = await call('0@6');
     last.mark(6);
-    expect(a.processedOffset).toBe(7);
+    expect(a.reader.processedOffset).toBe(7);
     await last.end();
     expect(started).toHaveLength(3);
   });
@@ -66,7 +66,7 @@ describe('a mark in forEachBatch', () => {
     first.mark(0);
     await first.end();
     await (await call('0@1')).end();
-    expect([a.processedOffset, stream.activity.oldestTasks]).toMatchObject([
+    expect([a.reader.processedOffset, stream.oldestTasks]).toMatchObject([
       1,
       [{ partition: 0, offset: 1 }],
     ]);
@@ -76,7 +76,7 @@ describe('a mark in forEachBatch', () => {
     await again.end();
     feed(a, 1);
     await (await call('0@2')).end();
-    expect(a.processedOffset).toBe(3);
+    expect(a.reader.processedOffset).toBe(3);
   });
 
   it('is refused for a message of another batch', async () => {
@@ -90,7 +90,7 @@ describe('a mark in forEachBatch', () => {
     expect(() => markProcessed(2 as never)).toThrow(
       expect.objectContaining({ code: 'CONFIG_INVALID' }) as Error,
     );
-    expect(a.processedOffset).toBe(2);
+    expect(a.reader.processedOffset).toBe(2);
   });
 
   it('is ignored with one warning after its call has ended', async () => {
@@ -101,7 +101,7 @@ describe('a mark in forEachBatch', () => {
     await first.end();
     first.mark(1);
     first.mark(2);
-    expect(a.processedOffset).toBe(1);
+    expect(a.reader.processedOffset).toBe(1);
     expect(warnings).toEqual([expect.stringContaining('markProcessed was ignored')]);
   });
 
@@ -111,18 +111,18 @@ describe('a mark in forEachBatch', () => {
     const first = await call('0@0,1,2');
     await first.end(new Error('broken'));
     first.mark(1);
-    expect(a.processedOffset).toBe(0);
+    expect(a.reader.processedOffset).toBe(0);
   });
 
   it.each(['seek', 'loss'])('is ignored after a %s', async (what) => {
     const { stream, a, call, started } = start();
     feed(a, 3);
     const first = await call('0@0,1,2');
-    if (what === 'seek') a.jump(0);
+    if (what === 'seek') a.seek(0);
     else stream.interrupt(ALL, 'the session was lost');
     first.mark(1);
     await first.end();
-    expect([a.processedOffset, started.length]).toEqual([0, 1]);
+    expect([a.reader.processedOffset, started.length]).toEqual([0, 1]);
   });
 
   it('lets retries and onFailure start after it, and counts the retries anew', async () => {
@@ -142,7 +142,7 @@ describe('a mark in forEachBatch', () => {
       await one.end(new Error('broken'));
       await pass(100);
     }
-    expect([started.length, failed, a.processedOffset]).toEqual([3, ['0@2,3', '0@2,3'], 4]);
+    expect([started.length, failed, a.reader.processedOffset]).toEqual([3, ['0@2,3', '0@2,3'], 4]);
   });
 
   it('keeps the marked messages from onFailure', async () => {
@@ -165,7 +165,7 @@ describe('a mark in forEachBatch', () => {
     const first = await call('0@0,1,2');
     first.mark(offset);
     await first.end(new Error('broken'));
-    expect([await loop, a.processedOffset]).toEqual([new Error('broken'), offset + 1]);
+    expect([await loop, a.reader.processedOffset]).toEqual([new Error('broken'), offset + 1]);
     void stream.forEachBatch(work);
     await pass();
     expect(started[1]).toBe(next);
@@ -178,7 +178,7 @@ describe('a mark in forEachBatch', () => {
     first.mark(1);
     await first.end(new Error('broken'));
     await pass(1000);
-    expect([started.length, a.processedOffset]).toEqual([1, 2]);
+    expect([started.length, a.reader.processedOffset]).toEqual([1, 2]);
     expect(warnings).toEqual([expect.stringContaining('failed after it had marked its whole batch')]);
   });
 
@@ -186,9 +186,9 @@ describe('a mark in forEachBatch', () => {
     const { a, call } = start({ order: 'none', concurrency: 2, maxMessages: 2 });
     feed(a, 4);
     (await call('0@2,3')).mark(2);
-    expect(a.processedOffset).toBe(0);
+    expect(a.reader.processedOffset).toBe(0);
     await (await call('0@0,1')).end();
-    expect(a.processedOffset).toBe(3);
+    expect(a.reader.processedOffset).toBe(3);
   });
 
   it('counts as progress', async () => {
@@ -221,7 +221,7 @@ describe('forEachBatch with autoMark: false', () => {
       await (await call('0@0,1')).end();
     }
     await pass(600);
-    expect([started.length, a.processedOffset, await isPending(loop)]).toEqual([5, 0, true]);
+    expect([started.length, a.reader.processedOffset, await isPending(loop)]).toEqual([5, 0, true]);
     expect(warnings).toEqual([
       expect.stringMatching(/orders\/0 stands still at offset 0.* 4 times without a mark/),
     ]);
@@ -244,7 +244,7 @@ describe('draining', () => {
       first.mark(0);
       await first.end();
       await rebalanced;
-      expect([a.processedOffset, started.length]).toEqual([1, count]);
+      expect([a.reader.processedOffset, started.length]).toEqual([1, count]);
       expect(parts.warnings.map((text) => text.includes('has not marked it'))).toEqual(
         order === 'none' ? [true] : [],
       );

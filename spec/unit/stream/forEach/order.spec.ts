@@ -3,7 +3,7 @@ import { waitFor } from '../../../support/waitFor';
 import { messageSet } from '../../kafka/support/encodeMessageSet';
 import { feedKeys, ManualWork } from '../support/ManualWork';
 import { parts, read } from '../support/messageStreams';
-import { chunkOf, FakeLease, feed, isPending } from '../support/parts';
+import { FakeLease, feed, feedRecords, isPending, startStream } from '../support/parts';
 
 describe('forEach', () => {
   const warnings: string[] = [];
@@ -31,23 +31,23 @@ describe('forEach', () => {
   });
 
   it('keeps the position at the oldest unfinished message, also at the end of a chunk', async () => {
-    a.queue.put(chunkOf(a, messageSet([{ offset: 0 }, { offset: 1 }, { offset: 4 }]), 9));
+    feedRecords(a, messageSet([{ offset: 0 }, { offset: 1 }, { offset: 4 }]), 9);
     void stream.forEach(calls.work, { concurrency: 10, order: 'none' });
     await calls.finish('0@4');
-    expect([a.processedOffset, a.deliveredOffset]).toEqual([0, 0]);
+    expect([a.reader.processedOffset, a.reader.deliveredOffset]).toEqual([0, 0]);
     await calls.finish('0@0');
-    expect([a.processedOffset, a.deliveredOffset]).toEqual([1, 1]);
+    expect([a.reader.processedOffset, a.reader.deliveredOffset]).toEqual([1, 1]);
     await calls.finish('0@1');
-    expect([a.processedOffset, a.deliveredOffset]).toEqual([9, 9]);
+    expect([a.reader.processedOffset, a.reader.deliveredOffset]).toEqual([9, 9]);
   });
 
   it('applies an offset reset only after the earlier messages are done', async () => {
     feed(a, 1);
-    a.reset(a.fetchOffset, 50, a.history);
+    a.reset(a.fetch.offset, 50, a.reader.history);
     feed(a, 1);
     void stream.forEach(calls.work, { concurrency: 10, order: 'none' });
-    expect([await calls.settled(), a.processedOffset]).toEqual([['0@0'], 0]);
-    expect([await calls.finish('0@0'), a.processedOffset]).toEqual([['0@50'], 50]);
+    expect([await calls.settled(), a.reader.processedOffset]).toEqual([['0@0'], 0]);
+    expect([await calls.finish('0@0'), a.reader.processedOffset]).toEqual([['0@50'], 50]);
   });
 
   it('pauses the partition of a message that hangs, names the message, and continues with other partitions', async () => {
@@ -60,12 +60,12 @@ describe('forEach', () => {
       },
       { concurrency: 2, order: 'none' },
     );
-    await waitFor(() => warnings.length > 0 && b.processedOffset === 10_000, { description: 'a warning' });
+    await waitFor(() => warnings.length > 0 && b.reader.processedOffset === 10_000, { description: 'a warning' });
     expect(warnings).toEqual([expect.stringMatching(/orders\/0 at offset 7 .* paused .*maxAhead/)]);
-    expect([later, a.processedOffset]).toEqual([1000, 7]);
+    expect([later, a.reader.processedOffset]).toEqual([1000, 7]);
     expect([a, b].map((info) => stream.queue.accepts(info))).toEqual([false, true]);
     await calls.finish('0@7');
-    await waitFor(() => a.processedOffset === 10_000, { description: 'the rest' });
+    await waitFor(() => a.reader.processedOffset === 10_000, { description: 'the rest' });
   });
 
   it.each([
@@ -90,10 +90,10 @@ describe('forEach', () => {
     feed(a, 5);
     void stream.forEach(calls.work, { concurrency: 10 });
     await calls.finish('0@0', '0@1');
-    a.jump(0);
+    a.seek(0);
     feed(a, 5);
     expect(await calls.settled()).toEqual(['0@2']);
-    expect([await calls.finish('0@2'), a.processedOffset]).toEqual([['0@0'], 0]);
+    expect([await calls.finish('0@2'), a.reader.processedOffset]).toEqual([['0@0'], 0]);
   });
 
   it('starts nothing for a paused partition or stream', async () => {
@@ -101,10 +101,10 @@ describe('forEach', () => {
     feed(b, 3);
     void stream.forEach(calls.work, { concurrency: 10, order: 'key' });
     await calls.settled();
-    a.paused = true;
+    a.setPaused(true);
     expect(await calls.finish('0@0', '1@0')).toEqual(['1@1']);
     stream.pause();
-    a.paused = false;
+    a.setPaused(false);
     expect(await calls.finish('1@1')).toEqual([]);
     stream.resume();
     expect(await calls.settled()).toEqual(['0@1', '1@2']);
@@ -112,7 +112,7 @@ describe('forEach', () => {
 
   it('starts nothing while the lease has expired', async () => {
     const lease = new FakeLease(Infinity);
-    stream.start(lease);
+    startStream(stream, lease);
     feed(a, 2);
     void stream.forEach(calls.work);
     await calls.settled();
@@ -124,7 +124,7 @@ describe('forEach', () => {
 
   it('lets the event loop turn while messages are ready', async () => {
     feed(a, 20);
-    const atFirstTurn = new Promise((resolve) => setImmediate(() => resolve(a.processedOffset)));
+    const atFirstTurn = new Promise((resolve) => setImmediate(() => resolve(a.reader.processedOffset)));
     void stream.forEach(() => Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 2));
     expect(await atFirstTurn).toBeLessThan(20);
   });
@@ -140,7 +140,7 @@ describe('forEach', () => {
     expect(await isPending(loop)).toBe(true);
     expect(await calls.finish('0@1')).toEqual([]);
     await loop;
-    expect([a.processedOffset, await read(stream, 3)]).toEqual([2, ['2', '3', '4']]);
+    expect([a.reader.processedOffset, await read(stream, 3)]).toEqual([2, ['2', '3', '4']]);
   });
 
   it('counts as asking for messages only while a call is free', async () => {
@@ -155,7 +155,7 @@ describe('forEach', () => {
     feed(a, 2);
     const slow = (): Promise<void> => new Promise((resolve) => setTimeout(resolve, 20));
     await expect(stream.forEach(slow)).rejects.toMatchObject({ code: 'CONSUMER_TIMEOUT' });
-    expect(a.processedOffset).toBe(2);
+    expect(a.reader.processedOffset).toBe(2);
   });
 
   it.each([

@@ -1,10 +1,10 @@
 import type { Message, WorkContext } from '../../../../lib/common/types';
 import { decoders } from '../../../../lib/stream/decoders';
-import { ALL } from '../../../../lib/stream/PartitionTopicInfo';
+import { ALL } from '../../../../lib/stream/partition/PartitionTopicInfo';
 import { randomOf } from '../../../support/randomOf';
 import { feedKeys, ManualWork } from '../support/ManualWork';
 import { parts } from '../support/messageStreams';
-import { isPending, VALID_LEASE } from '../support/parts';
+import { halt, isPending, restart } from '../support/parts';
 
 const LENGTH = 30;
 const SEEDS = Array.from({ length: 60 }, (_, seed) => seed);
@@ -47,23 +47,22 @@ async function play(order: 'partition' | 'key' | 'none', seed: number): Promise<
     await (fails ? calls.fail(name) : calls.finish(name));
   };
   const rebalance = async (): Promise<void> => {
-    stream.stop();
-    const drained = stream.drained();
+    halt(stream);
+    const drained = stream.drained(ALL);
     while (await isPending(drained)) await endOne();
     stream.interrupt(ALL, 'the rebalance continues');
-    for (const info of [a, b]) info.discardFetched();
-    stream.start(VALID_LEASE);
+    restart(stream, [a, b]);
   };
 
   const loop = run();
-  for (let step = 0; step < 5000 && [a, b].some((info) => info.processedOffset !== LENGTH); step += 1) {
+  for (let step = 0; step < 5000 && [a, b].some((info) => info.reader.processedOffset !== LENGTH); step += 1) {
     const info = below(2) === 0 ? a : b;
-    const from = info.fetchOffset ?? 0;
+    const from = info.fetch.offset ?? 0;
     if (from < LENGTH && stream.queue.accepts(info)) feedKeys(info, keys.slice(from, from + 1 + below(8)));
     await (below(12) === 0 ? rebalance() : endOne());
-    for (const { partition, processedOffset } of [a, b]) {
+    for (const { partition, reader } of [a, b]) {
       const lost = keys.findIndex(
-        (_, offset) => offset < (processedOffset ?? 0) && !done.has(`${partition}@${offset}`),
+        (_, offset) => offset < (reader.processedOffset ?? 0) && !done.has(`${partition}@${offset}`),
       );
       if (lost >= 0) broken.push(`${partition}@${lost} lost`);
     }

@@ -1,9 +1,9 @@
 import { setImmediate as turn } from 'node:timers/promises';
 
 import type { Message, WorkContext } from '../../../../lib/common/types';
-import type { PartitionTopicInfo } from '../../../../lib/stream/PartitionTopicInfo';
+import type { PartitionTopicInfo } from '../../../../lib/stream/partition/PartitionTopicInfo';
 import { messageSet } from '../../kafka/support/encodeMessageSet';
-import { chunkOf } from './parts';
+import { feedRecords } from './parts';
 
 /** On a busy machine a loop starts only one call per turn. */
 const QUIET_TURNS = 4;
@@ -59,11 +59,11 @@ export class ManualWork {
 
 /** Queues a chunk with one message for each of these keys. */
 export function feedKeys(info: PartitionTopicInfo, keys: Iterable<string>, valueBytes = 1): void {
-  const from = info.fetchOffset ?? 0;
+  const from = info.fetch.offset ?? 0;
   const messages = Array.from(keys, (key, index) => ({
     offset: from + index,
     key: Buffer.from(key),
     value: Buffer.alloc(valueBytes),
   }));
-  info.queue.put(chunkOf(info, messageSet(messages), from + messages.length));
+  feedRecords(info, messageSet(messages), from + messages.length);
 }

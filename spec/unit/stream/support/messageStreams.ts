@@ -1,7 +1,7 @@
 import type { MessageStreamSettings } from '../../../../lib/stream/MessageStream';
-import type { PartitionTopicInfo } from '../../../../lib/stream/PartitionTopicInfo';
+import type { PartitionTopicInfo } from '../../../../lib/stream/partition/PartitionTopicInfo';
 import { CRC_AT, damaged, entry } from '../../kafka/support/encodeMessageSet';
-import { chunkOf, infoOf, streamOf, textOf, type StreamUnderTest } from './parts';
+import { feedRecords, infoOf, streamOf, textOf, type StreamUnderTest } from './parts';
 
 export const DONE = { value: undefined, done: true };
 
@@ -18,8 +18,8 @@ export function parts(settings: Partial<MessageStreamSettings<Buffer, Buffer>> =
 
 /** A message that cannot be delivered. */
 export function feedCorrupt(info: PartitionTopicInfo): void {
-  const offset = info.fetchOffset ?? 0;
-  info.queue.put(chunkOf(info, damaged(entry({ offset }), CRC_AT), offset + 1));
+  const offset = info.fetch.offset ?? 0;
+  feedRecords(info, damaged(entry({ offset }), CRC_AT), offset + 1);
 }
 
 /** The values of the next `count` messages, read by a loop that ends with `break` after the last one. */

@@ -1,14 +1,16 @@
 import { setImmediate as turn } from 'node:timers/promises';
 
+import type { Cluster } from '../../../../lib/cluster/Cluster';
 import type { ConnectorError } from '../../../../lib/common/errors';
 import type { Lease } from '../../../../lib/common/lease';
 import { silentLogger } from '../../../../lib/common/logger';
 import { NO_EPOCH } from '../../../../lib/kafka/protocol/leaderEpoch';
 import { MessageCursor } from '../../../../lib/kafka/records/MessageCursor';
-import type { BlockingQueue, MessageChunk } from '../../../../lib/stream/BlockingQueue';
+import { BlockingQueue, type BlockingQueueSettings } from '../../../../lib/stream/BlockingQueue';
 import { EventLoopTurn } from '../../../../lib/stream/EventLoopTurn';
-import { MessageStream, type MessageStreamSettings } from '../../../../lib/stream/MessageStream';
-import { PartitionTopicInfo } from '../../../../lib/stream/PartitionTopicInfo';
+import { MemoryBudget } from '../../../../lib/stream/memory/MemoryBudget';
+import { MessageStream, type ConnectorStream, type MessageStreamSettings } from '../../../../lib/stream/MessageStream';
+import { PartitionTopicInfo } from '../../../../lib/stream/partition/PartitionTopicInfo';
 import { messageSet, type SpecMessage } from '../../kafka/support/encodeMessageSet';
 
 /** A lease that ends when the spec says. */
@@ -37,32 +39,43 @@ export class FakeLease implements Lease {
 /** A lease that is always valid. */
 export const VALID_LEASE: Lease = new FakeLease(Number.POSITIVE_INFINITY);
 
+function queueSettings(): Omit<BlockingQueueSettings, 'wakeLoop'> {
+  const budget = new MemoryBudget(Number.MAX_SAFE_INTEGER, silentLogger);
+  return { maxChunks: 2, readsAhead: false, budget, wakeFetchers: () => undefined };
+}
+
+/** A queue of two chunks, without a stream. */
+export function queueOf(settings: Partial<BlockingQueueSettings> = {}): BlockingQueue {
+  return new BlockingQueue({ ...queueSettings(), wakeLoop: () => undefined, ...settings });
+}
+
+/** A partition that is being read. */
 export function infoOf(
   queue: BlockingQueue,
   at: { topic?: string; partition?: number; threadId?: string; stored?: number | null; epoch?: number } = {},
 ): PartitionTopicInfo {
   const { topic = 'orders', partition = 0, threadId = 'g_a-0', stored = 0, epoch = NO_EPOCH } = at;
-  const position = stored === null ? null : { nextOffset: stored, leaderEpoch: epoch };
-  return new PartitionTopicInfo({ topic, partition }, threadId, queue, position, 1024);
+  const info = new PartitionTopicInfo({ topic, partition, threadId }, queue, 1024);
+  info.startAt(stored === null ? null : { nextOffset: stored, leaderEpoch: epoch });
+  info.start();
+  return info;
 }
 
 /** Queues a chunk like a fetcher, which then continues after it. */
-export function chunkOf(info: PartitionTopicInfo, records: Buffer, nextOffset: number): MessageChunk {
-  const from = info.fetchOffset ?? 0;
-  const { topic, partition, revision } = info;
-  info.fetchOffset = nextOffset;
-  const cursor = new MessageCursor(records, from, topic, partition);
-  return { kind: 'messages', info, revision, cursor, nextOffset };
+export function feedRecords(info: PartitionTopicInfo, records: Buffer, nextOffset: number): void {
+  const cursor = new MessageCursor(records, info.fetch.offset ?? 0, info.topic, info.partition);
+  info.fetch.advance(nextOffset, { epochs: [], damaged: false });
+  info.reader.add({ kind: 'messages', cursor, memory: info.memory.hold(records.length), nextOffset });
 }
 
 /** Queues a chunk of `count` messages at the current fetch position. Their values are their offsets. */
 export function feed(info: PartitionTopicInfo, count: number): void {
-  const from = info.fetchOffset ?? 0;
+  const from = info.fetch.offset ?? 0;
   const messages = Array.from({ length: count }, (_, index): SpecMessage => {
     const offset = from + index;
     return { offset, value: Buffer.from(String(offset)) };
   });
-  info.queue.put(chunkOf(info, messageSet(messages), from + count));
+  feedRecords(info, messageSet(messages), from + count);
 }
 
 export interface StreamUnderTest {
@@ -78,7 +91,8 @@ export function streamOf(settings: Partial<MessageStreamSettings<Buffer, Buffer>
     groupId: 'g',
     threadId: 'g_a-0',
     topic: 'orders',
-    maxChunks: 2,
+    isolationLevel: 'read_uncommitted',
+    ...queueSettings(),
     timeoutMs: -1,
     turn: new EventLoopTurn(),
     logger: silentLogger,
@@ -86,8 +100,37 @@ export function streamOf(settings: Partial<MessageStreamSettings<Buffer, Buffer>
     onFailure: (_, error) => failures.push(error),
     ...settings,
   });
-  stream.start(VALID_LEASE);
+  startStream(stream, VALID_LEASE);
   return { stream, failures };
+}
+
+const NO_BROKERS = { lookUpOffsets: () => Promise.resolve() };
+
+/** Lets the stream deliver, as at the end of a rebalance. */
+export function startStream(
+  stream: ConnectorStream,
+  lease = VALID_LEASE,
+  cluster: Pick<Cluster, 'lookUpOffsets'> = NO_BROKERS,
+): void {
+  stream.start({ lease, cluster });
+  stream.settle();
+}
+
+/** The beginning of a rebalance. Returns the partitions, which are draining now. */
+export function halt(stream: ConnectorStream): PartitionTopicInfo[] {
+  const { partitions } = stream.queue;
+  for (const partition of partitions) partition.enter('draining');
+  stream.stop();
+  return partitions;
+}
+
+/** The end of a rebalance that leaves the stream these draining partitions. */
+export function restart(stream: ConnectorStream, partitions: readonly PartitionTopicInfo[]): void {
+  for (const partition of partitions) {
+    partition.enter('stopped');
+    partition.start();
+  }
+  startStream(stream);
 }
 
 /** Whether a promise is still pending after everything that is ready has run. */

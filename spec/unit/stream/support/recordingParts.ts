@@ -1,8 +1,8 @@
 import { silentLogger } from '../../../../lib/common/logger';
 import type { MessageBatch } from '../../../../lib/common/types';
-import { ALL } from '../../../../lib/stream/PartitionTopicInfo';
+import { ALL } from '../../../../lib/stream/partition/PartitionTopicInfo';
 import { parts } from './messageStreams';
-import { VALID_LEASE } from './parts';
+import { halt, restart } from './parts';
 
 type Parts = ReturnType<typeof parts>;
 
@@ -22,9 +22,8 @@ export function nameOf({ partition, messages }: MessageBatch<unknown, unknown>):
 
 /** What the connector does in a rebalance that leaves the stream its partitions. It has no time limit. */
 export async function rebalance({ stream, a, b }: Parts): Promise<void> {
-  stream.stop();
-  await stream.drained();
+  halt(stream);
+  await stream.drained(ALL);
   stream.interrupt(ALL, 'the rebalance continues');
-  for (const info of [a, b]) info.discardFetched();
-  stream.start(VALID_LEASE);
+  restart(stream, [a, b]);
 }

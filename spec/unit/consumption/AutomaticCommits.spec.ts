@@ -1,12 +1,14 @@
 import type { ConnectorConfig, Logger } from '../../../lib';
 import { TopicIdentity } from '../../../lib/cluster/TopicIdentity';
 import { silentLogger } from '../../../lib/common/logger';
-import { FirstPositions } from '../../../lib/consumption/FirstPositions';
-import { BlockingQueue } from '../../../lib/stream/BlockingQueue';
+import { AutomaticCommits } from '../../../lib/consumption/AutomaticCommits';
+import { ClaimedPartitions } from '../../../lib/consumption/ClaimedPartitions';
+import { OffsetCommits } from '../../../lib/consumption/OffsetCommits';
 import { EmbeddedCluster } from '../../../lib/testing';
 import { LocalMember } from '../../support/members/LocalMember';
 import { waitFor } from '../../support/waitFor';
-import { infoOf } from '../stream/support/parts';
+import { contextOf } from '../fetch/support/parts';
+import { infoOf, queueOf } from '../stream/support/parts';
 
 const LIMIT_MS = 20_000;
 
@@ -73,10 +75,10 @@ it('a partition without a leader delays the start by only a few seconds, is logg
 });
 
 it('a first position that a commit drops, because its topic was created again, is not committed over and over', async () => {
-  const info = infoOf(new BlockingQueue(2), { stored: null });
+  const info = infoOf(queueOf(), { stored: null });
   const topic = new TopicIdentity();
   info.bind(topic);
-  info.jump(5);
+  info.seek(5);
   const ending = new AbortController();
   let commits = 0;
   const commit = (): Promise<void> => {
@@ -86,6 +88,10 @@ it('a first position that a commit drops, because its topic was created again, i
     return Promise.resolve();
   };
   setImmediate(() => ending.abort());
-  await new FirstPositions({ claimed: () => [info], commit, logger: silentLogger }).store(ending.signal);
+  const context = contextOf();
+  const [partitions, offsetCommits] = [new ClaimedPartitions(1024), new OffsetCommits(context)];
+  jest.spyOn(partitions, 'owned', 'get').mockReturnValue([info]);
+  jest.spyOn(offsetCommits, 'commit').mockImplementation(commit);
+  await new AutomaticCommits(context, partitions, offsetCommits).storeFirstPositions(ending.signal);
   expect(commits).toBe(1);
 });

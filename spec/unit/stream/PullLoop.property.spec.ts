@@ -1,11 +1,10 @@
 import fc from 'fast-check';
 
 import { ConnectorError } from '../../../lib/common/errors';
-import { BlockingQueue } from '../../../lib/stream/BlockingQueue';
-import { Delivery } from '../../../lib/stream/Delivery';
-import type { PartitionTopicInfo } from '../../../lib/stream/PartitionTopicInfo';
+import type { PartitionTopicInfo } from '../../../lib/stream/partition/PartitionTopicInfo';
 import { messageSet } from '../kafka/support/encodeMessageSet';
-import { chunkOf, infoOf, VALID_LEASE } from './support/parts';
+import { feedRecords, halt, infoOf, restart, streamOf } from './support/parts';
+import { Puller } from './support/Puller';
 
 const PARTITIONS = 3;
 const LAST = 40;
@@ -39,11 +38,17 @@ interface Asked {
   readonly from: number;
 }
 
+function valueDecoder(bytes: Buffer): Buffer {
+  if (isBad(Number(bytes.toString()))) throw new Error('bad');
+  return bytes;
+}
+
 /** A stream with its fetcher, and what the application must receive from it. */
 class Model {
-  readonly queue = new BlockingQueue(2);
+  readonly stream = streamOf({ valueDecoder }).stream;
+  readonly queue = this.stream.queue;
   readonly infos = Array.from({ length: PARTITIONS }, (_, index) => infoOf(this.queue, { partition: index }));
-  readonly delivery: Delivery<Buffer, Buffer>;
+  readonly puller = new Puller(this.stream);
   asked: Asked[] = [];
   count = 0;
   /** The position after the delivered messages, as the application would count it. */
@@ -52,23 +57,14 @@ class Model {
   readonly processed = this.infos.map(() => 0);
   inProgress: number | null = null;
 
-  constructor() {
-    const valueDecoder = (bytes: Buffer): Buffer => {
-      if (isBad(Number(bytes.toString()))) throw new Error('bad');
-      return bytes;
-    };
-    this.delivery = new Delivery(this.queue, { valueDecoder }, () => undefined);
-    this.delivery.start(VALID_LEASE);
-  }
-
-  do(one: Step): void {
+  async do(one: Step): Promise<void> {
     switch (one.kind) {
       case 'fetch':
         if (this.asked.length > 0) return;
         this.count = one.count;
         for (const info of this.infos) {
-          if (info.paused || info.failure !== null || !this.queue.accepts(info)) continue;
-          this.asked.push({ info, revision: info.revision, from: info.fetchOffset ?? 0 });
+          if (info.isPaused || info.failure !== null || !this.queue.accepts(info)) continue;
+          this.asked.push({ info, revision: info.fetch.revision, from: info.fetch.offset ?? 0 });
         }
         return;
       case 'response':
@@ -76,35 +72,33 @@ class Model {
         return;
       case 'message':
       case 'batch':
-        this.#request(one.kind === 'batch' ? one.most : null);
+        await this.#request(one.kind === 'batch' ? one.most : null);
         return;
       case 'pause':
       case 'resume':
-        (this.infos[one.partition] as PartitionTopicInfo).paused = one.kind === 'pause';
+        (this.infos[one.partition] as PartitionTopicInfo).setPaused(one.kind === 'pause');
         return;
       case 'seek':
-        this.infos[one.partition]?.jump(one.to);
+        this.infos[one.partition]?.seek(one.to);
         this.positions[one.partition] = this.processed[one.partition] = one.to;
         if (this.inProgress === one.partition) this.inProgress = null;
         return;
       case 'rebalance':
         this.asked = [];
-        this.delivery.stop();
-        for (const info of this.infos) info.discardFetched();
-        this.delivery.start(VALID_LEASE);
+        restart(this.stream, halt(this.stream));
     }
   }
 
   /** Runs until there are no more messages, and skips those that cannot be decoded. */
-  finish(): void {
-    for (const info of this.infos) info.paused = false;
+  async finish(): Promise<void> {
+    for (const info of this.infos) info.setPaused(false);
     for (let idle = 0; idle < 3;) {
-      this.do({ kind: 'fetch', count: 6 });
-      this.do({ kind: 'response' });
-      idle = this.#request(null) ? 0 : idle + 1;
+      await this.do({ kind: 'fetch', count: 6 });
+      await this.do({ kind: 'response' });
+      idle = await this.#request(null) ? 0 : idle + 1;
       for (const { failure, partition: failed } of this.infos) {
         if (failure === null) continue;
-        this.do({ kind: 'seek', partition: failed, to: failure.context.nextOffset ?? -1 });
+        await this.do({ kind: 'seek', partition: failed, to: failure.context.nextOffset ?? -1 });
         idle = 0;
       }
     }
@@ -112,23 +106,22 @@ class Model {
 
   #respond(): void {
     for (const { info, revision, from } of this.asked) {
-      if (revision !== info.revision) continue;
+      if (revision !== info.fetch.revision) continue;
       const offsets = OFFSETS.filter((offset) => offset >= from).slice(0, this.count);
       if (offsets.length === 0) continue;
       const records = messageSet(offsets.map((offset) => ({ offset, value: Buffer.from(String(offset)) })));
-      this.queue.put(chunkOf(info, records, (offsets.at(-1) ?? 0) + 1));
+      feedRecords(info, records, (offsets.at(-1) ?? 0) + 1);
     }
     this.asked = [];
   }
 
   /** Requests the next message or batch. Returns true if there was anything. */
-  #request(most: number | null): boolean {
+  async #request(most: number | null): Promise<boolean> {
     if (this.inProgress !== null) this.processed[this.inProgress] = this.positions[this.inProgress] ?? -1;
     this.inProgress = null;
-    this.delivery.markProcessed();
     try {
-      const batch = most === null ? undefined : this.delivery.takeBatch(0, most);
-      const single = most === null ? this.delivery.takeMessage(0) : undefined;
+      const batch = most === null ? undefined : await this.puller.batch(most);
+      const single = most === null ? await this.puller.message() : undefined;
       const messages = batch?.messages ?? (single === undefined ? [] : [single]);
       for (const message of messages) this.#saw(message.partition, message.offset);
       if (batch !== undefined) expect(batch.nextOffset).toBe(this.positions[batch.partition]);
@@ -143,7 +136,7 @@ class Model {
   }
 
   #saw(from: number, offset: number): void {
-    expect([from, offset, this.infos[from]?.paused]).toEqual([from, this.#next(from), false]);
+    expect([from, offset, this.infos[from]?.isPaused]).toEqual([from, this.#next(from), false]);
     this.positions[from] = offset + 1;
     this.inProgress = from;
   }
@@ -160,22 +153,22 @@ function same(a: number | null, b: number | undefined): boolean {
   return next(a ?? -1) === next(b ?? -1);
 }
 
-describe('Delivery, with random events', () => {
-  it('delivers each message once and in order, from each position on, and counts it as processed only after the next request', () => {
-    fc.assert(
-      fc.property(fc.array(step, { maxLength: 120 }), (steps) => {
+describe('PullLoop, with random events', () => {
+  it('delivers each message once and in order, from each position on, and counts it as processed only after the next request', async () => {
+    await fc.assert(
+      fc.asyncProperty(fc.array(step, { maxLength: 120 }), async (steps) => {
         const model = new Model();
         for (const one of steps) {
-          model.do(one);
+          await model.do(one);
           for (const [index, info] of model.infos.entries()) {
-            expect([index, same(info.deliveredOffset, model.positions[index])]).toEqual([index, true]);
-            expect([index, same(info.processedOffset, model.processed[index])]).toEqual([index, true]);
+            expect([index, same(info.reader.deliveredOffset, model.positions[index])]).toEqual([index, true]);
+            expect([index, same(info.reader.processedOffset, model.processed[index])]).toEqual([index, true]);
           }
           expect(model.queue.size).toBeLessThanOrEqual(2 + 2 * PARTITIONS);
         }
-        model.finish();
+        await model.finish();
         for (const [index, info] of model.infos.entries())
-          expect([index, same(info.processedOffset, LAST)]).toEqual([index, true]);
+          expect([index, same(info.reader.processedOffset, LAST)]).toEqual([index, true]);
       }),
       { numRuns: 150 },
     );
