@@ -56,6 +56,7 @@ export class AddedPartitions {
     // For some of them the stored offset is not known yet.
     const unread = plan.mine.filter((at) => !isPosition(offsets.get(keyOf(at))));
     if (unread.length === 0) return NONE;
+    const topics = new Set(unread.map(({ topic }) => topic));
     const createdBy = await member.cluster.partitionsCreatedBy(unread);
     const isAdded =
       createdBy === null
@@ -63,7 +64,7 @@ export class AddedPartitions {
         : this.#isNewer(
             plan,
             createdBy,
-            await member.storesSince(new Set(unread.map(({ topic }) => topic))),
+            await member.storesSince(plan.topics.filter(({ topic }) => topics.has(topic))),
             startOf,
           );
     return new Set(unread.filter(isAdded).map(keyOf));

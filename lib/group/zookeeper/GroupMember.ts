@@ -7,6 +7,7 @@ import { inParallel } from '../../common/inParallel';
 import type { SessionState } from '../../common/lease';
 import type { TopicPartition } from '../../common/types';
 import type { Context } from '../../config/Context';
+import { isPosition } from '../../offsets/OffsetStore';
 import { sessionOffsets, type SessionOffsets } from '../../offsets/sessionOffsets';
 import { BROKER_TOPICS_PATH, GroupPaths } from '../../zookeeper/paths';
 import type { ZookeeperSession } from '../../zookeeper/ZookeeperSession';
@@ -220,12 +221,19 @@ export class GroupMember {
   }
 
   /**
-   * The ids of the transactions that first stored an offset of each topic in ZooKeeper; null if there has never been
-   * one.
+   * The ids of the transactions that first stored an offset of each topic; null if there has never been one. Offsets that
+   * are only in Kafka count from the group's first claim of the topic.
    */
-  async storesSince(topics: Iterable<string>): Promise<ReadonlyMap<string, bigint | null>> {
-    const entries = await inParallel(topics, async (topic) => {
-      const folder = await this.session.exists(this.#paths.offsetsOf(topic));
+  async storesSince(topics: readonly TopicToAssign[]): Promise<ReadonlyMap<string, bigint | null>> {
+    const { config, signal } = this.#context;
+    const entries = await inParallel(topics, async ({ topic, partitions }) => {
+      let folder = await this.session.exists(this.#paths.offsetsOf(topic));
+      if (folder === null && config['offsets.storage'] === 'kafka') {
+        const all = partitions.map((partition) => ({ topic, partition }));
+        const offsets = await this.offsets.store.read(all, signal);
+        if ([...offsets.values()].some(isPosition))
+          folder = await this.session.exists(this.#paths.ownersOf(topic));
+      }
       return [topic, folder?.createdBy ?? null] as const;
     });
     return new Map(entries);

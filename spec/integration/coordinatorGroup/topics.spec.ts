@@ -72,19 +72,23 @@ describe('a coordinated group', () => {
     expect(valuesOf([first, second])).toHaveLength(11);
   });
 
-  it('with auto.offset.reset=largest, reads a partition from its first message that was added while nobody was there', async () => {
-    await using group = await embeddedGroup({ kafka: '3.9', topics: { t: 1 } });
-    const { cluster } = group;
-    cluster.produce('t', ['too early']);
-    const largest = { 'auto.offset.reset': 'largest' } as const;
-    const first = await group.join({ name: 'first', properties: largest });
-    await first.stop();
-    await group.addPartitions(2);
-    cluster.produce('t', [{ value: 'a', partition: 1 }]);
-    const second = await group.join({ name: 'second', properties: largest });
-    await untilReceived([second], ['a']);
-    expect(valuesOf([first, second])).toEqual(['a']);
-  });
+  it.each([true, false])(
+    'with auto.offset.reset=largest, reads a partition from its first message that was added while nobody was there (automatic commits: %s)',
+    async (isAutomatic) => {
+      await using group = await embeddedGroup({ kafka: '3.9', topics: { t: 1 } });
+      const { cluster } = group;
+      cluster.produce('t', ['too early']);
+      const largest = { 'auto.offset.reset': 'largest', 'auto.commit.enable': isAutomatic } as const;
+      const first = await group.join({ name: 'first', properties: largest });
+      if (!isAutomatic) await first.connector.commitOffsets();
+      await first.stop();
+      await group.addPartitions(2);
+      cluster.produce('t', [{ value: 'a', partition: 1 }]);
+      const second = await group.join({ name: 'second', properties: largest });
+      await untilReceived([second], ['a']);
+      expect(valuesOf([first, second])).toEqual(['a']);
+    },
+  );
 
   it('with auto.offset.reset=largest, also reads one so that was added while its static leader restarted', async () => {
     await using group = await embeddedGroup({ kafka: '3.9', topics: { t: 1 } });

@@ -152,9 +152,9 @@ export class NewPartitions {
 
   /** What all members together know. */
   async #merge(reports: readonly PartitionReport[]): Promise<PartitionReport> {
-    const { config, logger } = this.#context;
+    const { logger } = this.#context;
     const merged = mergeReports(reports);
-    if (merged.hasJoinedBefore || !config['auto.commit.enable']) return merged;
+    if (merged.hasJoinedBefore) return merged;
     try {
       return { ...merged, known: await this.#knownBefore(merged.known) };
     } catch (error) {
