@@ -109,11 +109,13 @@ export class ClaimedPartitions {
     const stored = offsets.get(key) ?? (isNew ? null : storedBy(last?.info));
     // If this member has stored it, it knows which topic it was meant for.
     const isOwn = isPosition(stored) && last?.info.commits.mayHaveStored(stored.nextOffset) === true;
-    const info = claimedPartition(at, queue, {
-      stored: isOwn ? { ...stored, topic: last.info.reader.history.topic } : stored,
-      before: isUnbroken(last?.tenure, tenure) ? last?.info : undefined,
-      fetchSizeBytes: this.#fetchSizeBytes,
-    });
+    const before = isUnbroken(last?.tenure, tenure) ? last?.info : undefined;
+    const info = this.#partitionFor(
+      at,
+      queue,
+      isOwn ? { ...stored, topic: last.info.reader.history.topic } : stored,
+      before,
+    );
     // The store may lack the position because the topic was created again, and this member is about to notice.
     if (isOwn && offsets.get(key) == null) info.reader.history.topic ??= last.topic;
     if (entry?.isForgotten) info.commits.replaces(entry.info.commits);
@@ -122,44 +124,35 @@ export class ClaimedPartitions {
     info.claim(added.has(key));
     return { info, tenure, topic };
   }
+
+  /**
+   * If nobody else has owned the partition since our last claim, it continues at its last position, unless somebody has
+   * stored another one, for example with a tool. If its stream has changed, or it had failed, it continues after the last
+   * processed message, because the old stream may still have a message in progress.
+   *
+   * @param stored - null if there is no position, or the error if it could not be read
+   * @param before - from our last claim; undefined if others may have owned the partition since
+   */
+  #partitionFor(
+    at: Assigned,
+    queue: BlockingQueue,
+    stored: StoredPosition | null | ConnectorError,
+    before: PartitionTopicInfo | undefined,
+  ): PartitionTopicInfo {
+    const offset = isPosition(stored) ? stored.nextOffset : null;
+    const untouched =
+      !ConnectorError.is(stored) && before?.commits.mayHaveStored(offset) === true ? before : undefined;
+    untouched?.commits.found(offset);
+    if (untouched?.queue === queue && untouched.failure === null) return untouched;
+    const info = new PartitionTopicInfo(at, queue, this.#fetchSizeBytes);
+    info.startAt(stored);
+    if (untouched !== undefined) info.continueFrom(untouched);
+    return info;
+  }
 }
 
 function storedBy(info: PartitionTopicInfo | undefined): StoredPosition | null {
   const nextOffset = info?.commits.storedOffset;
   if (info === undefined || nextOffset == null) return null;
   return { nextOffset, leaderEpoch: info.reader.history.epochBefore(nextOffset) };
-}
-
-/**
- * Creates or reuses the state of a partition that has just been claimed.
- *
- * If nobody else has owned it since our last claim, it continues at its last position, unless somebody has stored
- * another position, for example with a tool. If its stream has changed, or it had failed, it continues after the last
- * processed message, because the old stream may still have a message in progress.
- */
-function claimedPartition(
-  at: TopicPartition & { readonly threadId: string },
-  queue: BlockingQueue,
-  {
-    stored,
-    before,
-    fetchSizeBytes,
-  }: {
-    /** The stored position, null if there is none, or the error if it could not be read. */
-    readonly stored: StoredPosition | null | ConnectorError;
-    /** The state after our last claim; undefined if others may have owned the partition since. */
-    readonly before: PartitionTopicInfo | undefined;
-    readonly fetchSizeBytes: number;
-  },
-): PartitionTopicInfo {
-  const position = ConnectorError.is(stored) ? null : stored;
-  const offset = position?.nextOffset ?? null;
-  const untouched =
-    position === stored && before?.commits.mayHaveStored(offset) === true ? before : undefined;
-  untouched?.commits.found(offset);
-  if (untouched?.queue === queue && untouched.failure === null) return untouched;
-  const info = new PartitionTopicInfo(at, queue, fetchSizeBytes);
-  info.startAt(stored);
-  if (untouched !== undefined) info.continueFrom(untouched);
-  return info;
 }

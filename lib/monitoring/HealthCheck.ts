@@ -149,12 +149,14 @@ export class HealthCheck {
         };
         return;
       case 'suspended': {
-        // The member has left by itself, so the servers are not to blame unless it fails to come back.
-        if (consumption.streams.areAllLeftOut && this.#rebalanceError === null) break;
+        // After max.poll.interval.ms the member has left by itself. The servers matter only once it tries to come back.
+        const hasLeft = consumption.streams.areAllLeftOut;
+        if (hasLeft && ![...consumption.streams].some(({ isWaiting }) => isWaiting)) break;
         const server =
           currentKind(config, membership) === 'coordinator' ? 'the group coordinator' : 'ZooKeeper';
         yield {
           code: 'NO_SESSION',
+          ...(hasLeft && { thresholdMs: PROBLEMS.NO_OWNER.thresholdMs }),
           message: withCause(
             `this member has no confirmed session with ${server}`,
             this.#rebalanceError ?? this.#sessionError,

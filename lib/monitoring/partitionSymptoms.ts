@@ -76,7 +76,7 @@ export function* streamSymptoms(
   for (const stream of streams) {
     const { name, queue, pollCount, isWaiting, hasLoop, isPaused, oldestTasks } = stream;
     const what = hasLoop ? 'has not finished its current message' : 'has no loop that reads its messages';
-    if (stream.isLeftOut && !isWaiting) {
+    if (stream.isLeftOut && !isWaiting && queue.partitions.length === 0) {
       const message = `${name} ${what}, and has lost its partitions after max.poll.interval.ms`;
       yield { code, subject: name, message, thresholdMs: 0, advice: SLOW_HANDLER_ADVICE };
       continue;

@@ -121,6 +121,16 @@ export abstract class Loop<K, V> {
     return reader.take(decoder, maxMessages, maxBytes);
   }
 
+  /** See `PartitionTopicInfo.catchUp`. Also tells the connector of an error. */
+  catchUp(partition: PartitionTopicInfo): void {
+    try {
+      partition.catchUp();
+    } catch (error) {
+      this.source.settings.onFailure(partition, error as ConnectorError);
+      throw error;
+    }
+  }
+
   protected get isAborted(): boolean {
     // Runs for each message, so it avoids a closure.
     for (const signal of this.#signals) if (signal.aborted) return true;

@@ -1,4 +1,3 @@
-import type { ConnectorError } from '../common/errors';
 import type { BatchOptions, LoopOptions, Message, MessageBatch } from '../common/types';
 import { Decoding } from './Decoding';
 import { placeOf, type TaskPlace } from './forEach/SlowTasks';
@@ -151,7 +150,7 @@ export class PullLoop<K, V, Item extends Message<K, V> | MessageBatch<K, V>>
     ) {
       const item = this.#takeFrom(partition);
       if (item !== undefined || this.#awaited !== null) return item;
-      this.#catchUp(partition);
+      this.catchUp(partition);
       if (!partition.isDeliveryPaused && partition.reader.canOpen) queue.lineUp(partition);
     }
     return undefined;
@@ -225,14 +224,5 @@ export class PullLoop<K, V, Item extends Message<K, V> | MessageBatch<K, V>>
     if (partition.reader.jumps === jumps) partition.reader.markDelivered(nextOffset);
     this.source.delivered(partition, nextOffset);
     this.delivering();
-  }
-
-  #catchUp(partition: PartitionTopicInfo): void {
-    try {
-      partition.catchUp();
-    } catch (error) {
-      this.source.settings.onFailure(partition, error as ConnectorError);
-      throw error;
-    }
   }
 }

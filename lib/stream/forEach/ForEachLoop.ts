@@ -249,7 +249,6 @@ export class ForEachLoop<K, V, Item, Raw> extends Loop<K, V> implements TaskOwne
       return work.startNext(this.#state === 'failing');
     } catch (error) {
       this.#fail({ error });
-      this.source.settings.onFailure(work.partition, error as ConnectorError);
       return undefined;
     }
   }

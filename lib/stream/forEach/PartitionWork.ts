@@ -23,7 +23,7 @@ const STATE_AFTER = {
 /** What the partitions of one loop share. */
 export interface WorkSource {
   readonly schedule: Schedule;
-  readonly loop: Pick<Loop<unknown, unknown>, 'take'>;
+  readonly loop: Pick<Loop<unknown, unknown>, 'take' | 'catchUp'>;
   readonly raw: MessageDecoder<Buffer, Buffer>;
   readonly alarm: Alarm;
 }
@@ -288,7 +288,7 @@ export class PartitionWork {
     while (!this.isFull) {
       const messages = this.#take();
       if (messages === undefined) {
-        if (this.#oldest === null) partition.catchUp();
+        if (this.#oldest === null) this.#source.loop.catchUp(partition);
         this.followSeek();
         if (partition.isDeliveryPaused || !partition.reader.open()) break;
         continue;

@@ -117,13 +117,13 @@ export class PartitionTopicInfo implements TopicPartition {
   /** Changes the state. Does nothing if `next` cannot follow: a partition may be lost at any step of a rebalance. */
   enter(next: PartitionState): void {
     if (!this.#isIn(ENTERED_FROM[next])) return;
-    const wasDraining = this.isDraining;
     this.#state = next;
-    // The position is final only after the drain.
-    if (wasDraining && !this.isDraining) {
+    if (this.isDraining) this.reader.discard();
+    else if (!this.isRunning) {
+      // The position is final only after the drain.
       this.#applyRewind();
       this.#fetchAgain();
-    } else if (!this.isRunning) this.reader.discard();
+    }
     this.queue.changed(this);
   }
 

@@ -83,6 +83,8 @@ export class ActiveStreams {
       }
       if (hasChanged) onChange();
     }
+    // A migrating member may go on in ZooKeeper, which has no such limit.
+    for (const stream of streams()) stream.setLeftOut(false);
   }
 
   #silenceOf(stream: PolledStream): Silence {
