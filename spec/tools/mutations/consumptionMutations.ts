@@ -35,7 +35,11 @@ export const CONSUMPTION_MUTATIONS: readonly Mutation[] = [
     fault: 'streams deliver queued messages during a rebalance',
     edits: [
       { file: PARTITION, find: '} else if (!this.isRunning) this.reader.discard();', replace: '}' },
-      { file: PARTITION, find: "return this.#state !== 'reading' || this.#isPaused;", replace: "return (this.#state !== 'reading' && this.#state !== 'draining') || this.#isPaused;" },
+      {
+        file: PARTITION,
+        find: "return this.#state !== 'reading' || this.#isPaused;",
+        replace: "return (this.#state !== 'reading' && this.#state !== 'draining') || this.#isPaused;",
+      },
       { file: 'lib/stream/MessageStream.ts', find: 'this.queue.prune();', replace: '' },
     ],
     spec: SPECS.inFlight,
@@ -45,8 +49,8 @@ export const CONSUMPTION_MUTATIONS: readonly Mutation[] = [
     edits: [
       {
         file: PARTITION,
-find: 'this.#applyRewind();\n      this.#fetchAgain();',
-replace: 'this.#applyRewind();',
+        find: 'this.#applyRewind();\n      this.#fetchAgain();',
+        replace: 'this.#applyRewind();',
       },
     ],
     spec: SPECS.inFlight,
@@ -57,7 +61,7 @@ replace: 'this.#applyRewind();',
       {
         file: FILE,
         find: "for (const partition of releasing) partition.enter('releasing');",
-replace: '',
+        replace: '',
       },
     ],
     spec: SPECS.commitDuringRebalance,
@@ -105,7 +109,7 @@ replace: '',
     edits: [
       {
         file: PARTITION,
-find: 'this.#jump(to, history);',
+        find: 'this.#jump(to, history);',
         replace: '',
       },
     ],

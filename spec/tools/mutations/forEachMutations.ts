@@ -24,7 +24,13 @@ export const FOR_EACH_MUTATIONS: readonly Mutation[] = [
   },
   {
     fault: 'forEach counts the results of interrupted work',
-    edits: [{ file: WORK, find: 'this.#reset();\n    for (const task of this.#running) task.abort(reason);', replace: 'for (const task of this.#running) task.abort(reason);' }],
+    edits: [
+      {
+        file: WORK,
+        find: 'this.#reset();\n    for (const task of this.#running) task.abort(reason);',
+        replace: 'for (const task of this.#running) task.abort(reason);',
+      },
+    ],
     spec: inRebalance('aborts and names work that takes too long, and never commits its result'),
   },
   {

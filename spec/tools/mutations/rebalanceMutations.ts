@@ -39,13 +39,21 @@ export const REBALANCE_MUTATIONS: readonly Mutation[] = [
     fault: 'a rebalance does not wait for the responses to its commits',
     edits: [
       inHandover(COMMIT, COMMIT.replace('await', 'void')),
-      editIn('consumption/Consumption')('await Promise.all([storing, this.commits.finished()]);', 'void storing;'),
+      editIn('consumption/Consumption')(
+        'await Promise.all([storing, this.commits.finished()]);',
+        'void storing;',
+      ),
     ],
     spec: SPECS.lateCommit,
   },
   {
     fault: 'a rebalance commits delivered messages that were not processed',
-    edits: [editIn('consumption/AutomaticCommits')('({ reader }) => reader.processedOffset', '({ reader }) => reader.deliveredOffset')],
+    edits: [
+      editIn('consumption/AutomaticCommits')(
+        '({ reader }) => reader.processedOffset',
+        '({ reader }) => reader.deliveredOffset',
+      ),
+    ],
     spec: SPECS.drainTimeout,
   },
   {

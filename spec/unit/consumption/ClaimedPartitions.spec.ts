@@ -33,7 +33,7 @@ function released({ hasFetched = true } = {}) {
   if (hasFetched) {
     info.bind(topic);
     feed(info, 3);
-info.reader.markProcessed(8);
+    info.reader.markProcessed(8);
   }
   for (const state of ['draining', 'stopped', 'releasing', 'released'] as const) info.enter(state);
   return { partitions, topic, claim, cluster };
@@ -42,7 +42,10 @@ info.reader.markProcessed(8);
 describe.each([UNBROKEN, BROKEN])('a partition that is claimed again (%s)', (tenure) => {
   it.each([5, null])('keeps its position with its epoch if the store has %s', (stored) => {
     const { claim, topic } = released();
-    const { fetch, reader: { history } } = claim(stored, tenure);
+    const {
+      fetch,
+      reader: { history },
+    } = claim(stored, tenure);
     expect([fetch.offset, history.epochBefore(5)]).toEqual([tenure === UNBROKEN ? 8 : 5, 3]);
     expect(history.topic).toBe(topic);
   });
@@ -50,7 +53,10 @@ describe.each([UNBROKEN, BROKEN])('a partition that is claimed again (%s)', (ten
   it.each([5, null])('has no position in a topic that was created again if the store has %s', (stored) => {
     const { claim, topic } = released();
     topic.isGone = true;
-    expect(claim(stored, tenure)).toMatchObject({ fetch: { offset: null }, reader: { processedOffset: null } });
+    expect(claim(stored, tenure)).toMatchObject({
+      fetch: { offset: null },
+      reader: { processedOffset: null },
+    });
   });
 
   it('has none either if that topic was deleted before its first fetch', () => {

@@ -221,7 +221,9 @@ describe('Consumption, pause and seek', () => {
     const released = member.release();
     await member.positions.seek({ ...member.at(0), nextOffset: 7 });
     await released;
-    await expect(member.positions.seek({ ...member.at(0), nextOffset: 3 })).rejects.toMatchObject({ code: 'NOT_OWNED' });
+    await expect(member.positions.seek({ ...member.at(0), nextOffset: 3 })).rejects.toMatchObject({
+      code: 'NOT_OWNED',
+    });
     expect(member.store.stored.get('orders/0')).toBe(7);
     const next = loop.next();
     await member.claim([0]);
@@ -259,7 +261,9 @@ describe('Consumption, pause and seek', () => {
         ) as string,
       });
     }
-    await expect(member.positions.seek({ ...member.at(1), nextOffset: 0 })).rejects.toMatchObject({ code: 'NOT_OWNED' });
+    await expect(member.positions.seek({ ...member.at(1), nextOffset: 0 })).rejects.toMatchObject({
+      code: 'NOT_OWNED',
+    });
     expect(() => member.positions.pause([member.at(0), member.at(1)])).toThrow(ConnectorError);
     expect(member.consumption.ownedPartitions()).toMatchObject([{ paused: false }]);
   });
@@ -329,7 +333,9 @@ describe('Consumption, stopped partitions', () => {
     await member.positions.seek({ ...member.at(0), nextOffset: 1 });
     await reader.until(5);
     expect(reader.seen).toEqual([...range(1, 0, 2), ...range(0, 1, 2)]);
-    await member.consumption.automaticCommits.storeProcessed(member.consumption.partitions, { retryOnFailure: false });
+    await member.consumption.automaticCommits.storeProcessed(member.consumption.partitions, {
+      retryOnFailure: false,
+    });
     await member.rebalance([0, 1]);
     expect(store.stored.get('orders/0')).toBe(3);
     expect(reader.errors).toHaveLength(2);

@@ -160,19 +160,19 @@ describe('Consumption, between two claims', () => {
       false,
     ]);
     await member.claim([0]);
-    expect([consumption.isConsuming(assigned), consumption.isRunning, consumption.claimed.claim !== null]).toEqual([
-      true,
-      true,
-      true,
-    ]);
+    expect([
+      consumption.isConsuming(assigned),
+      consumption.isRunning,
+      consumption.claimed.claim !== null,
+    ]).toEqual([true, true, true]);
     expect(consumption.isConsuming([{ ...member.at(0), threadId: 'g_a-1' }])).toBe(false);
     expect(consumption.isConsuming([{ ...member.at(1), threadId: 'g_a-0' }])).toBe(false);
     await consumption.stop(consumption.partitions);
-    expect([consumption.isConsuming(assigned), consumption.isRunning, consumption.claimed.claim !== null]).toEqual([
-      false,
-      false,
-      true,
-    ]);
+    expect([
+      consumption.isConsuming(assigned),
+      consumption.isRunning,
+      consumption.claimed.claim !== null,
+    ]).toEqual([false, false, true]);
     await consumption.release(consumption.partitions);
     await consumption.release(consumption.partitions);
     expect(member.recorded.filter(([event]) => event === 'partitions:released')).toHaveLength(1);
@@ -231,7 +231,9 @@ describe('Consumption, stopping', () => {
     await member.claim([1]);
     work.open();
     await reader.until(8);
-    await member.consumption.automaticCommits.storeProcessed(member.consumption.partitions, { retryOnFailure: false });
+    await member.consumption.automaticCommits.storeProcessed(member.consumption.partitions, {
+      retryOnFailure: false,
+    });
     await member.positions.commitAll();
     expect(member.store.stored).toEqual(
       new Map([
@@ -239,9 +241,7 @@ describe('Consumption, stopping', () => {
         ['orders/1', 5],
       ]),
     );
-    await expect(
-      member.positions.commitExactly([{ ...member.at(0), nextOffset: 3 }]),
-    ).rejects.toMatchObject({
+    await expect(member.positions.commitExactly([{ ...member.at(0), nextOffset: 3 }])).rejects.toMatchObject({
       code: 'NOT_OWNED',
     });
   });
@@ -268,7 +268,9 @@ describe('Consumption, stopping', () => {
     member.consumption.abandon();
     broker.produce('orders', 0, 'f');
     expect(await isPending(reader.done)).toBe(true);
-    await member.consumption.automaticCommits.storeProcessed(member.consumption.partitions, { retryOnFailure: false });
+    await member.consumption.automaticCommits.storeProcessed(member.consumption.partitions, {
+      retryOnFailure: false,
+    });
     await expect(member.positions.commitAll()).rejects.toMatchObject({ code: 'COMMIT_FAILED' });
     expect([member.store.writes, member.consumption.ownedPartitions()]).toEqual([[], []]);
     expect(member.recorded.map(([event]) => event)).toEqual(['partitions:lost']);

@@ -138,16 +138,21 @@ describe('OffsetCommits', () => {
   it.each([
     ['succeeds', 'fulfilled', ['orders/0=20', 'orders/0=30']],
     ['fails', 'rejected', ['orders/0=20']],
-  ])('decides on a commit from before the release by the one before it, which %s', async (how, status, writes) => {
-    const { commits, store, infos } = parts();
-    if (how === 'fails') store.failing.set('orders/0', new ConnectorError('BROKER_UNREACHABLE', 'away'));
-    const open = store.block();
-    const all = Promise.allSettled([20, 30].map((offset) => commits.commit(to(store), wanted(infos, offset), ONCE)));
-    expect(await isPending(all)).toBe(true);
-    infos[0]?.enter('releasing');
-    open();
-    expect([(await all)[1]?.status, store.writes]).toEqual([status, writes]);
-  });
+  ])(
+    'decides on a commit from before the release by the one before it, which %s',
+    async (how, status, writes) => {
+      const { commits, store, infos } = parts();
+      if (how === 'fails') store.failing.set('orders/0', new ConnectorError('BROKER_UNREACHABLE', 'away'));
+      const open = store.block();
+      const all = Promise.allSettled(
+        [20, 30].map((offset) => commits.commit(to(store), wanted(infos, offset), ONCE)),
+      );
+      expect(await isPending(all)).toBe(true);
+      infos[0]?.enter('releasing');
+      open();
+      expect([(await all)[1]?.status, store.writes]).toEqual([status, writes]);
+    },
+  );
 
   it('goes back only after a seek, and an earlier commit does not limit the later ones', async () => {
     const { commits, store, infos } = parts();

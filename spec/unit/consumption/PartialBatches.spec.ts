@@ -43,7 +43,10 @@ describe('the warning about a batch that was left early', () => {
     ['an exact commit of its end', (member, { partition, end }) => commit(member, partition, end)],
     ['a commit of all delivered messages', ({ positions }) => positions.commitAll()],
     ['a commit of the stream', ({ stream }) => stream.commitOffsets()],
-    ['a seek', (member, { partition, end }) => member.positions.seek({ ...member.at(partition), nextOffset: end })],
+    [
+      'a seek',
+      (member, { partition, end }) => member.positions.seek({ ...member.at(partition), nextOffset: end }),
+    ],
   ])('does not come if the work ends with %s', async (_, finish) => {
     const warnings = await warningsOf(async (member, batch) => {
       await commit(member, batch.partition, batch.first + 3);
@@ -81,7 +84,9 @@ describe('the same warning with forEachBatch', () => {
         for (const message of messages.slice(0, count)) {
           if (marks) markProcessed(message);
           await commit(member, 0, message.offset + 1);
-          await consumption.automaticCommits.storeProcessed(consumption.partitions, { retryOnFailure: false });
+          await consumption.automaticCommits.storeProcessed(consumption.partitions, {
+            retryOnFailure: false,
+          });
         }
       },
       { maxMessages: 5, until: 'end', ...options },

@@ -127,7 +127,12 @@ describe('BrokerFetcher, messages that do not fit', () => {
     const startedMs = performance.now();
     await otherFetches(broker, 10);
     expect(performance.now() - startedMs).toBeGreaterThan(60);
-    expect([t.queue.size, info.fetch.offset, info.failure, info.fetch.sizeBytes]).toEqual([0, 50, null, 6400]);
+    expect([t.queue.size, info.fetch.offset, info.failure, info.fetch.sizeBytes]).toEqual([
+      0,
+      50,
+      null,
+      6400,
+    ]);
     log.records = () => Buffer.concat([old, entry({ offset: 60, value: Buffer.alloc(500) })]);
     expect(await nextMessages(t, 1)).toEqual(['0@60']);
   });
@@ -278,7 +283,8 @@ describe('BrokerFetcher, missing positions', () => {
       ]);
       // After a rebalance now, reading would continue here, whatever has been produced in the meantime.
       broker.produce('orders', 0, 'f');
-      info.discardFetched();
+      info.enter('draining');
+      info.enter('stopped');
       expect(info.fetch.offset).toBe(to);
     },
   );
@@ -335,7 +341,8 @@ describe('BrokerFetcher, missing positions', () => {
     const info = t.add(0, { stored: 5 });
     t.run();
     await until('it to be returned', () => t.returned.length > 0);
-    expect([t.returned, info.resetsInARow]).toEqual([[info], 0]);
+    info.bind(t.leader.topic); // its next leader may reset it again
+    expect([t.returned, info.fetch.status]).toEqual([[info], 'valid']);
     expect(broker.listed).toHaveLength(1);
   });
 

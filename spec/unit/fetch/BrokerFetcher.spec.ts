@@ -1,5 +1,4 @@
 import { LINGER_MS } from '../../../lib/fetch/ResponseBuffers';
-import type { Cursor } from '../../../lib/stream/BlockingQueue';
 import { holdUp, TurnMeter } from '../../support/TurnMeter';
 import { waitFor } from '../../support/waitFor';
 import { isPending } from '../stream/support/parts';

@@ -170,13 +170,17 @@ describe('a topic that is created again', () => {
     const info = t.add(0, { stored: 2 });
     t.run();
     await until('the old message', () => t.queue.size === 1);
-    const { revision } = info;
+    info.reader.markDelivered(3);
     t.leader.topic.isGone = true;
     t.leader = { ...t.leader, topic: new TopicIdentity(true) };
-    await until('the new messages', () => t.queue.size === 2);
-    info.processed(3, revision);
+    await until('the new messages', () => info.reader.history.topic === t.leader.topic && t.queue.size === 1);
+    info.reader.markProcessed();
     expect([takeAll(t.queue), t.doubted]).toEqual([['0@0', '0@1', '0@2'], [info]]);
-    expect([info.reader.processedOffset, info.commits.storedOffset, info.commits.isUnstored]).toEqual([0, null, true]);
+    expect([info.reader.processedOffset, info.commits.storedOffset, info.commits.isUnstored]).toEqual([
+      0,
+      null,
+      true,
+    ]);
     expect(info.reader.history.topic).toBe(t.leader.topic);
   });
 

@@ -79,7 +79,7 @@ describe('a fetch session', () => {
     await using t = s.manager();
     const [info] = t.start(1);
     await s.next(t, 2);
-    const topic = info?.history.topic;
+    const topic = info?.reader.history.topic;
     expect([...(s.fetches[1]?.topicNames ?? [])]).toEqual([[topic?.id, 't12']]);
     const confirm = topic && jest.spyOn(topic, 'confirm');
     await s.next(t, 2);

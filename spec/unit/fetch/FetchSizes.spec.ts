@@ -24,7 +24,10 @@ function nextSize({ settings, partitions = 1, throttleMs = 0, tookMs = 20, befor
   info.fetch.resize(4 * MIB);
   before?.(info);
   const infos = Array.from({ length: partitions }, () => info);
-  return new FetchSizes(configOf(settings), infos, { throttleMs, tookMs }).nextFor(info, info.fetch.offset ?? 0) / MIB;
+  return (
+    new FetchSizes(configOf(settings), infos, { throttleMs, tookMs }).nextFor(info, info.fetch.offset ?? 0) /
+    MIB
+  );
 }
 
 describe('the next fetch size', () => {
@@ -32,14 +35,16 @@ describe('the next fetch size', () => {
     ['doubles while the stream waits', {}, 8],
     [
       'doubles although a paused partition has chunks',
-      { before: ({ queue }) => {
-const paused = infoOf(queue);
-paused.setPaused(true);
-feed(paused, 1);
-} },
+      {
+        before: ({ queue }) => {
+          const paused = infoOf(queue);
+          paused.setPaused(true);
+          feed(paused, 1);
+        },
+      },
       8,
     ],
-    ['stays within 8 MiB', { before: (info) => (info.fetch.resize(8 * MIB)) }, 8],
+    ['stays within 8 MiB', { before: (info) => info.fetch.resize(8 * MIB) }, 8],
     ['is a share of 16 MiB', { partitions: 8 }, 2],
     ['is never below the default', { partitions: 100 }, 1],
     ['halves while the stream has other chunks', { before: (info) => feed(info, 1) }, 2],

@@ -60,7 +60,10 @@ describe('lookUpOffset, in a cluster', () => {
       expect(many).toMatchObject(many.map(() => ({ offset: 4 })));
       expect(await lookUpOffset(AT, 'largest', source)).toMatchObject({ offset: 9 });
       for (const partition of [1, 5])
-        expect(await lookUpOffset({ ...AT, partition }, 'largest', source)).toMatchObject({ code: 'BROKER_UNREACHABLE', retriable: true });
+        expect(await lookUpOffset({ ...AT, partition }, 'largest', source)).toMatchObject({
+          code: 'BROKER_UNREACHABLE',
+          retriable: true,
+        });
       stopping.abort();
       await expect(lookUpOffset(AT, 'smallest', source)).rejects.toMatchObject({ name: 'AbortError' });
     } finally {

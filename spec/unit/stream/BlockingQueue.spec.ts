@@ -142,8 +142,11 @@ describe('BlockingQueue', () => {
               feed(info, 1);
               put[info.partition] = (put[info.partition] ?? 0) + 1;
             }
-            const waiting = infos.filter(({ isPaused }) => !isPaused).map(({ reader }) => reader.waitingChunks);
-            if (asked.length > 0) expect(waiting.reduce((sum, count) => sum + count)).toBeLessThan(capacity + infos.length);
+            const waiting = infos
+              .filter(({ isPaused }) => !isPaused)
+              .map(({ reader }) => reader.waitingChunks);
+            if (asked.length > 0)
+              expect(waiting.reduce((sum, count) => sum + count)).toBeLessThan(capacity + infos.length);
           } else {
             const info = infos['pause' in one ? one.pause : one.resume];
             if (info !== undefined) info.setPaused('pause' in one);

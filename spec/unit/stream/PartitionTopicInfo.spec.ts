@@ -15,9 +15,12 @@ describe('PartitionTopicInfo', () => {
 
   it('starts at the stored position, if there is one', () => {
     const known = infoOf(queue, { stored: 7 });
-    expect([known.fetch.offset, known.reader.deliveredOffset, known.reader.processedOffset, known.commits.storedOffset]).toEqual([
-      7, 7, 7, 7,
-    ]);
+    expect([
+      known.fetch.offset,
+      known.reader.deliveredOffset,
+      known.reader.processedOffset,
+      known.commits.storedOffset,
+    ]).toEqual([7, 7, 7, 7]);
     const unknown = infoOf(queue, { stored: null });
     expect([unknown.fetch.offset, unknown.reader.deliveredOffset, unknown.reader.processedOffset]).toEqual([
       null,
@@ -55,7 +58,12 @@ describe('PartitionTopicInfo', () => {
   it('knows which positions may be stored after failed commits, until one succeeds', () => {
     const info = infoOf(queue, { stored: 7 });
     info.commits.notStored(9);
-    expect([7, 8, 9, null].map((offset) => info.commits.mayHaveStored(offset))).toEqual([true, false, true, false]);
+    expect([7, 8, 9, null].map((offset) => info.commits.mayHaveStored(offset))).toEqual([
+      true,
+      false,
+      true,
+      false,
+    ]);
     expect(info.commits.isAhead).toBe(true);
     info.seek(7);
     expect(info.commits.needs(7)).toBe(true); // 9 may be stored
@@ -68,7 +76,11 @@ describe('PartitionTopicInfo', () => {
     const { jumps } = info.reader;
     info.seek(3);
     info.commits.stored(20, jumps);
-    expect([info.commits.storedOffset, info.commits.needs(4), info.commits.needs(20)]).toEqual([20, true, false]);
+    expect([info.commits.storedOffset, info.commits.needs(4), info.commits.needs(20)]).toEqual([
+      20,
+      true,
+      false,
+    ]);
   });
 
   it('clears a failure and earlier resets with a jump', () => {
@@ -91,13 +103,15 @@ describe('PartitionTopicInfo', () => {
     feed(info, 13);
     info.reader.markDelivered(9);
     info.enter('draining');
-info.enter('stopped');
+    info.enter('stopped');
     expect(info.fetch.offset).toBe(9);
   });
 
   it('continues after the processed or committed position of an earlier claim, and may go back if that one could', () => {
     const positions = ({ fetch, reader }: PartitionTopicInfo): unknown[] => [
-      fetch.offset, reader.deliveredOffset, reader.processedOffset,
+      fetch.offset,
+      reader.deliveredOffset,
+      reader.processedOffset,
     ];
     const before = infoOf(queue, { stored: 7 });
     before.reader.markProcessed(9);

@@ -95,7 +95,7 @@ class Model {
     for (let idle = 0; idle < 3;) {
       await this.do({ kind: 'fetch', count: 6 });
       await this.do({ kind: 'response' });
-      idle = await this.#request(null) ? 0 : idle + 1;
+      idle = (await this.#request(null)) ? 0 : idle + 1;
       for (const { failure, partition: failed } of this.infos) {
         if (failure === null) continue;
         await this.do({ kind: 'seek', partition: failed, to: failure.context.nextOffset ?? -1 });

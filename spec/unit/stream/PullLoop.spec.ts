@@ -3,7 +3,17 @@ import type { StreamOptions } from '../../../lib/common/types';
 import { MessageStream } from '../../../lib/stream/MessageStream';
 import type { PartitionTopicInfo } from '../../../lib/stream/partition/PartitionTopicInfo';
 import { CRC_AT, damaged, entry, messageSet } from '../kafka/support/encodeMessageSet';
-import { FakeLease, feed, feedRecords, halt, infoOf, restart, startStream, streamOf, textOf } from './support/parts';
+import {
+  FakeLease,
+  feed,
+  feedRecords,
+  halt,
+  infoOf,
+  restart,
+  startStream,
+  streamOf,
+  textOf,
+} from './support/parts';
 import { Puller } from './support/Puller';
 
 interface Parts {
@@ -16,7 +26,11 @@ interface Parts {
 
 function parts(decoders: StreamOptions<Buffer, Buffer> = {}): Parts {
   const failed: Parts['failed'] = [];
-  const { stream } = streamOf({ ...decoders, maxChunks: 4, onFailure: ({ partition }, error) => failed.push({ partition, error }) });
+  const { stream } = streamOf({
+    ...decoders,
+    maxChunks: 4,
+    onFailure: ({ partition }, error) => failed.push({ partition, error }),
+  });
   const { queue } = stream;
   return { stream, puller: new Puller(stream), failed, a: infoOf(queue), b: infoOf(queue, { partition: 1 }) };
 }
@@ -65,7 +79,9 @@ describe('PullLoop, message by message', () => {
     expect(await next(p)).toBe('0@1');
     expect([p.a.reader.deliveredOffset, p.a.reader.processedOffset]).toEqual([2, 1]);
     expect(await next(p)).toBe('1@0');
-    expect([p.a.reader.processedOffset, p.b.reader.deliveredOffset, p.b.reader.processedOffset]).toEqual([2, 1, 0]);
+    expect([p.a.reader.processedOffset, p.b.reader.deliveredOffset, p.b.reader.processedOffset]).toEqual([
+      2, 1, 0,
+    ]);
     expect(await next(p)).toBeNull();
     expect([p.b.reader.processedOffset, p.stream.inProgress !== null]).toEqual([1, false]);
   });
@@ -228,7 +244,7 @@ describe('PullLoop, messages that cannot be delivered', () => {
     feed(p.a, 1);
     feed(p.b, 2);
     expect(await next(p)).toBe('0@0');
-    const error = (await errorOf(next(p)));
+    const error = await errorOf(next(p));
     expect(error).toMatchObject({
       code: 'MESSAGE_CORRUPT',
       context: { topic: 'orders', partition: 0, nextOffset: 2 },
@@ -243,7 +259,7 @@ describe('PullLoop, messages that cannot be delivered', () => {
     const p = parts(refuses('1'));
     feed(p.a, 3);
     expect(await next(p)).toBe('0@0');
-    expect((await errorOf(next(p)))).toMatchObject({
+    expect(await errorOf(next(p))).toMatchObject({
       code: 'DECODE_FAILED',
       context: { topic: 'orders', partition: 0, offset: 1, nextOffset: 2 },
     });
@@ -264,7 +280,7 @@ describe('PullLoop, messages that cannot be delivered', () => {
       },
     });
     feed(p.a, 1);
-    const error = (await errorOf(next(p)));
+    const error = await errorOf(next(p));
     expect(error.code).toBe('DECODE_FAILED');
     expect(error.message).toContain(`offset 0: ${text};`);
   });
@@ -274,7 +290,7 @@ describe('PullLoop, messages that cannot be delivered', () => {
     feed(p.a, 1);
     p.a.fail(FETCH_FAILURE);
     expect(await next(p)).toBe('0@0');
-    expect((await errorOf(next(p)))).toBe(FETCH_FAILURE);
+    expect(await errorOf(next(p))).toBe(FETCH_FAILURE);
     expect([await next(p), p.a.reader.processedOffset]).toEqual([null, 1]);
   });
 
@@ -349,7 +365,11 @@ describe('PullLoop, in batches', () => {
   it('can switch to single messages in the middle of a chunk', async () => {
     const p = parts();
     feed(p.a, 5);
-    expect([await nextBatch(p, 2), await next(p), await nextBatch(p, 9)]).toEqual(['0@0,1 then 2', '0@2', '0@3,4 then 5']);
+    expect([await nextBatch(p, 2), await next(p), await nextBatch(p, 9)]).toEqual([
+      '0@0,1 then 2',
+      '0@2',
+      '0@3,4 then 5',
+    ]);
   });
 
   it('returns views of the fetched bytes by default', async () => {

@@ -21,7 +21,8 @@ function leftAtFetch(msPerChunk: number, { chunkBytes = MIB, readsAhead = true }
   wakeFetchers.mockImplementation(() => {
     if (queue.accepts(info)) accepting.push(queue.size);
   });
-  for (; accepting.length === 0 && info.reader.open(); nowMs += msPerChunk) info.reader.read(new MessageDecoder({}));
+  for (; accepting.length === 0 && info.reader.open(); nowMs += msPerChunk)
+    info.reader.read(new MessageDecoder({}));
   put();
   expect(queue.accepts(info)).toBe(false); // one fetch, until the stream goes on
   return accepting[0] ?? NaN;

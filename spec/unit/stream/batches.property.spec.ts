@@ -90,15 +90,17 @@ async function play(kind: 'batches' | 'partition' | 'none', seed: number): Promi
       stream.wake();
     }
     await pass(below(60));
-    for (const { partition, processedOffset } of [a, b])
-      if ((processedOffset ?? 0) > firstOpen(partition))
+    for (const { partition, reader } of [a, b])
+      if ((reader.processedOffset ?? 0) > firstOpen(partition))
         broken.push(`${partition}@${firstOpen(partition)} lost`);
   }
   isOver = true;
   stream.close();
   await pass(1000);
   await loop;
-  return a.reader.processedOffset === LAST && b.reader.processedOffset === LAST ? broken : [...broken, 'stalled'];
+  return a.reader.processedOffset === LAST && b.reader.processedOffset === LAST
+    ? broken
+    : [...broken, 'stalled'];
 }
 
 useStoppedClock();

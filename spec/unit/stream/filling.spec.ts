@@ -43,12 +43,12 @@ describe.each(Object.entries(LOOPS))('%s with minMessages', (_, run) => {
     const { stream, a, after } = start({ minMessages: 6, maxMessages: 7 });
     for (let count = 0; count < 5; count += 1) {
       feed(a, 1);
-      expect([await after(), stream.queue.accepts(a), a.reader.deliveredOffset, a.reader.processedOffset]).toEqual([
-        [],
-        true,
-        0,
-        0,
-      ]);
+      expect([
+        await after(),
+        stream.queue.accepts(a),
+        a.reader.deliveredOffset,
+        a.reader.processedOffset,
+      ]).toEqual([[], true, 0, 0]);
     }
     feed(a, 3);
     expect([await after(), a.reader.processedOffset]).toEqual([['0@0,1,2,3,4,5,6'], 7]);

@@ -40,7 +40,7 @@ describe.each(['for await', 'forEach'] as const)('in the middle of a chunk, %s',
   it.each<[string, (scene: Scene) => void, number]>([
     ['the lease ends', ({ lease }) => (lease.endsAtMs = NOW_MS), 4],
     ['the stream is paused', ({ stream }) => stream.pause(), 4],
-    ['the partition is paused', ({ info }) => (info.setPaused(true)), 4],
+    ['the partition is paused', ({ info }) => info.setPaused(true), 4],
     ['a rebalance begins', ({ stream }) => halt(stream), 4],
     ['the application seeks', ({ info }) => info.seek(100), 100],
   ])('delivers nothing more when %s', async (_, interrupt, position) => {

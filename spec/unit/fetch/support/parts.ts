@@ -80,9 +80,12 @@ export function takeAll(queue: BlockingQueue): string[] {
     if (info.isDeliveryPaused) continue;
     const { partition, reader } = info;
     reader.open();
-    for (const { offset } of reader.take(AS_FETCHED, Infinity, Infinity) ?? []) taken.push(`${partition}@${offset}`);
+    for (const { offset } of reader.take(AS_FETCHED, Infinity, Infinity) ?? [])
+      taken.push(`${partition}@${offset}`);
     for (let notice = reader.takeNotice(false); notice !== undefined; notice = reader.takeNotice(false))
-      taken.push(notice.kind === 'reset' ? `${partition}>${notice.nextOffset}` : `${partition}!${notice.error.code}`);
+      taken.push(
+        notice.kind === 'reset' ? `${partition}>${notice.nextOffset}` : `${partition}!${notice.error.code}`,
+      );
     if (reader.canOpen) queue.lineUp(info);
   }
   return taken;
@@ -146,7 +149,11 @@ export class FetcherUnderTest implements AsyncDisposable {
   }
 
   newQueue(): BlockingQueue {
-    return queueOf({ maxChunks: this.config['queued.max.message.chunks'], wakeFetchers: () => this.fetcher.wake(), wakeLoop: () => this.onWakeLoop() });
+    return queueOf({
+      maxChunks: this.config['queued.max.message.chunks'],
+      wakeFetchers: () => this.fetcher.wake(),
+      wakeLoop: () => this.onWakeLoop(),
+    });
   }
 
   /** A partition of `orders`, fetched from now on. */

@@ -35,30 +35,22 @@ describe.each([0, 1, 2] as const)('a compressed set of format %d', (magic) => {
   it('gives the same messages in parts of any size, from any offset, with steps back and without its response', () => {
     const sizes = fc.array(fc.nat(200), { minLength: 1, maxLength: 40, size: 'max' });
     fc.assert(
-      fc.property(
-        sizes,
-        fc.nat(400),
-        fc.nat(20),
-        fc.nat(40),
-        (lengths, allowedBytes, from, unpinAt) => {
-          const values = lengths.map((length, n) => Buffer.alloc(length, n));
-          const { cursor, response } = open(
-            Buffer.concat([setOf(values), setOf(values, values.length)]),
-            from,
-            allowedBytes,
-          );
-          const got: unknown[] = [];
-          for (let step = 0; cursor.advance(); step += 1) {
-            got.push([cursor.offset, cursor.value?.toString('hex')]);
-            if (step !== unpinAt) continue;
-            cursor.unpin();
-            response.fill(0);
-          }
-          expect(got).toEqual(
-            [...values, ...values].map((value, n) => [n, value.toString('hex')]).slice(from),
-          );
-        },
-      ),
+      fc.property(sizes, fc.nat(400), fc.nat(20), fc.nat(40), (lengths, allowedBytes, from, unpinAt) => {
+        const values = lengths.map((length, n) => Buffer.alloc(length, n));
+        const { cursor, response } = open(
+          Buffer.concat([setOf(values), setOf(values, values.length)]),
+          from,
+          allowedBytes,
+        );
+        const got: unknown[] = [];
+        for (let step = 0; cursor.advance(); step += 1) {
+          got.push([cursor.offset, cursor.value?.toString('hex')]);
+          if (step !== unpinAt) continue;
+          cursor.unpin();
+          response.fill(0);
+        }
+        expect(got).toEqual([...values, ...values].map((value, n) => [n, value.toString('hex')]).slice(from));
+      }),
     );
   });
 

@@ -66,10 +66,7 @@ describe('a mark in forEachBatch', () => {
     first.mark(0);
     await first.end();
     await (await call('0@1')).end();
-    expect([a.reader.processedOffset, stream.oldestTasks]).toMatchObject([
-      1,
-      [{ partition: 0, offset: 1 }],
-    ]);
+    expect([a.reader.processedOffset, stream.oldestTasks]).toMatchObject([1, [{ partition: 0, offset: 1 }]]);
     await pass(100);
     const again = await call('0@1');
     again.mark(1);
@@ -119,7 +116,11 @@ describe('a mark in forEachBatch', () => {
     feed(a, 3);
     const first = await call('0@0,1,2');
     if (what === 'seek') a.seek(0);
-    else stream.interrupt(ALL, 'the session was lost');
+    else {
+      a.enter('lost');
+      stream.stop();
+      stream.interrupt(ALL, 'the session was lost');
+    }
     first.mark(1);
     await first.end();
     expect([a.reader.processedOffset, started.length]).toEqual([0, 1]);

@@ -43,7 +43,7 @@ describe('forEach', () => {
 
   it('applies an offset reset only after the earlier messages are done', async () => {
     feed(a, 1);
-    a.reset(a.fetch.offset, 50, a.reader.history);
+    a.reset(50, a.reader.history);
     feed(a, 1);
     void stream.forEach(calls.work, { concurrency: 10, order: 'none' });
     expect([await calls.settled(), a.reader.processedOffset]).toEqual([['0@0'], 0]);
@@ -60,7 +60,9 @@ describe('forEach', () => {
       },
       { concurrency: 2, order: 'none' },
     );
-    await waitFor(() => warnings.length > 0 && b.reader.processedOffset === 10_000, { description: 'a warning' });
+    await waitFor(() => warnings.length > 0 && b.reader.processedOffset === 10_000, {
+      description: 'a warning',
+    });
     expect(warnings).toEqual([expect.stringMatching(/orders\/0 at offset 7 .* paused .*maxAhead/)]);
     expect([later, a.reader.processedOffset]).toEqual([1000, 7]);
     expect([a, b].map((info) => stream.queue.accepts(info))).toEqual([false, true]);

@@ -55,7 +55,11 @@ async function play(order: 'partition' | 'key' | 'none', seed: number): Promise<
   };
 
   const loop = run();
-  for (let step = 0; step < 5000 && [a, b].some((info) => info.reader.processedOffset !== LENGTH); step += 1) {
+  for (
+    let step = 0;
+    step < 5000 && [a, b].some((info) => info.reader.processedOffset !== LENGTH);
+    step += 1
+  ) {
     const info = below(2) === 0 ? a : b;
     const from = info.fetch.offset ?? 0;
     if (from < LENGTH && stream.queue.accepts(info)) feedKeys(info, keys.slice(from, from + 1 + below(8)));

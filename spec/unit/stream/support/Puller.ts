@@ -25,7 +25,7 @@ export class Puller {
 
   async #pull<Item>(loop: AsyncIterator<Item>): Promise<Item | undefined> {
     const next = loop.next();
-    if (await isPending(next)) await this.#leave();
+    if (await Promise.race([next.then(() => false), isPending(next)])) await this.#leave();
     const result = await next;
     return result.done === true ? undefined : result.value;
   }

@@ -9,7 +9,11 @@ import { MessageCursor } from '../../../../lib/kafka/records/MessageCursor';
 import { BlockingQueue, type BlockingQueueSettings } from '../../../../lib/stream/BlockingQueue';
 import { EventLoopTurn } from '../../../../lib/stream/EventLoopTurn';
 import { MemoryBudget } from '../../../../lib/stream/memory/MemoryBudget';
-import { MessageStream, type ConnectorStream, type MessageStreamSettings } from '../../../../lib/stream/MessageStream';
+import {
+  MessageStream,
+  type ConnectorStream,
+  type MessageStreamSettings,
+} from '../../../../lib/stream/MessageStream';
 import { PartitionTopicInfo } from '../../../../lib/stream/partition/PartitionTopicInfo';
 import { messageSet, type SpecMessage } from '../../kafka/support/encodeMessageSet';
 

@@ -1,0 +1,102 @@
+import { OffsetCommits, wantedCommit } from '../../../lib/consumption/OffsetCommits';
+import type { BlockingQueue } from '../../../lib/stream/BlockingQueue';
+import { PartitionTopicInfo, type PartitionState } from '../../../lib/stream/partition/PartitionTopicInfo';
+import { contextOf } from '../fetch/support/parts';
+import { MemoryOffsetStore } from '../offsets/support/MemoryOffsetStore';
+import { feed, queueOf, streamOf } from './support/parts';
+import { Puller } from './support/Puller';
+
+/** How a new partition gets to each state. */
+const PATHS: Record<PartitionState, readonly PartitionState[]> = {
+  claimed: [],
+  awaitingListener: ['awaitingListener'],
+  listenerFailed: ['awaitingListener', 'listenerFailed'],
+  reading: ['reading'],
+  draining: ['reading', 'draining'],
+  stopped: ['reading', 'draining', 'stopped'],
+  releasing: ['reading', 'draining', 'stopped', 'releasing'],
+  lost: ['reading', 'lost'],
+  released: ['reading', 'lost', 'released'],
+};
+const STATES = Object.keys(PATHS) as PartitionState[];
+
+function partitionIn(state: PartitionState, queue: BlockingQueue = queueOf()): PartitionTopicInfo {
+  const partition = new PartitionTopicInfo({ topic: 'orders', partition: 0, threadId: 'g_a-0' }, queue, 1024);
+  partition.startAt({ nextOffset: 0, leaderEpoch: 0 });
+  for (const next of PATHS[state]) partition.enter(next);
+  expect(partition.state).toBe(state);
+  return partition;
+}
+
+async function statesWhere(holds: (state: PartitionState) => boolean | Promise<boolean>): Promise<string> {
+  const found: PartitionState[] = [];
+  for (const state of STATES) if (await holds(state)) found.push(state);
+  return found.join(' ');
+}
+
+describe('the states of a partition', () => {
+  it.each<[PartitionState, string]>([
+    ['claimed', 'awaitingListener reading draining releasing lost'],
+    ['awaitingListener', 'listenerFailed reading draining releasing lost'],
+    ['listenerFailed', 'draining releasing lost'],
+    ['reading', 'draining releasing lost'],
+    ['draining', 'stopped releasing lost'],
+    ['stopped', 'awaitingListener reading releasing lost'],
+    ['releasing', 'released'],
+    ['lost', 'released'],
+    ['released', 'claimed'],
+  ])('go from %s only to: %s', async (from, expected) => {
+    const follows = (next: PartitionState): boolean => {
+      const partition = partitionIn(from);
+      partition.enter(next);
+      return partition.state !== from;
+    };
+    expect(await statesWhere(follows)).toBe(expected);
+  });
+
+  it('allow a delivery only while it is reading', async () => {
+    const delivers = async (state: PartitionState): Promise<boolean> => {
+      const { stream } = streamOf();
+      feed(partitionIn(state, stream.queue), 1);
+      return (await new Puller(stream).message()) !== undefined;
+    };
+    expect(await statesWhere(delivers)).toBe('reading');
+  });
+
+  it('give it to the fetchers while the listener runs, but let them fetch only while it is reading', async () => {
+    expect(await statesWhere((state) => partitionIn(state).isRunning)).toBe(
+      'awaitingListener listenerFailed reading',
+    );
+    expect(await statesWhere((state) => !partitionIn(state).isFetchPaused)).toBe('reading');
+  });
+
+  it('accept new commits until it is releasing, and send them until it is released or lost', async () => {
+    const isSent = async (state: PartitionState): Promise<boolean> => {
+      const store = new MemoryOffsetStore();
+      const target = { store, cluster: { confirmTopics: () => Promise.resolve() } };
+      const wanted = [wantedCommit(partitionIn(state), 1)];
+      await Promise.allSettled([
+        new OffsetCommits(contextOf()).commit(target, wanted, { retryOnFailure: false }),
+      ]);
+      return store.writes.length > 0;
+    };
+    const owned = 'claimed awaitingListener listenerFailed reading draining stopped';
+    expect(await statesWhere((state) => partitionIn(state).isOwned)).toBe(owned);
+    expect(await statesWhere(isSent)).toBe(`${owned} releasing`);
+  });
+
+  it.each([
+    [true, 'reading'],
+    [false, 'listenerFailed'],
+  ])('follow the result (%s) of the latest listener only', async (hasSucceeded, expected) => {
+    const partition = partitionIn('claimed');
+    partition.start(Promise.resolve(!hasSucceeded));
+    partition.enter('draining');
+    partition.enter('stopped');
+    const listener = Promise.resolve(hasSucceeded);
+    partition.start(listener);
+    expect(partition.state).toBe('awaitingListener');
+    await listener;
+    expect(partition.state).toBe(expected);
+  });
+});
