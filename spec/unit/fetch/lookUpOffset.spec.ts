@@ -1,3 +1,5 @@
+import { setMaxListeners } from 'node:events';
+
 import { ConnectorError } from '../../../lib/common/errors';
 import type { LogPlace } from '../../../lib/common/partitionArguments';
 import { lookUpOffset, offsetsOf } from '../../../lib/fetch/lookUpOffset';
@@ -54,6 +56,7 @@ describe('lookUpOffset, in a cluster', () => {
     broker.log('orders', 1).listErrorCode = 6;
     const cluster = clusterOf([broker]);
     const stopping = new AbortController();
+    setMaxListeners(Infinity, stopping.signal); // as a connector does
     const source = offsetsOf(contextOf({ signal: stopping.signal }), cluster);
     try {
       const many = await Promise.all(Array.from({ length: 20 }, () => lookUpOffset(AT, 'smallest', source)));
