@@ -34,7 +34,11 @@ export const CONSUMPTION_MUTATIONS: readonly Mutation[] = [
   {
     fault: 'streams deliver queued messages during a rebalance',
     edits: [
-      { file: PARTITION, find: '} else if (!this.isRunning) this.reader.discard();', replace: '}' },
+      {
+        file: PARTITION,
+        find: 'if (this.isDraining) this.reader.discard();',
+        replace: 'if (this.isDraining) void 0;',
+      },
       {
         file: PARTITION,
         find: "return this.#state !== 'reading' || this.#isPaused;",
