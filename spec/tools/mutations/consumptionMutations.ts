@@ -36,13 +36,13 @@ export const CONSUMPTION_MUTATIONS: readonly Mutation[] = [
     edits: [
       {
         file: PARTITION,
-        find: 'if (this.isDraining) this.reader.discard();',
-        replace: 'if (this.isDraining) void 0;',
+        find: 'if (this.isDraining) this.reader.discard();\n    else if (!this.isRunning) {',
+        replace: "if (next === 'claimed') {",
       },
       {
         file: PARTITION,
         find: "return this.#state !== 'reading' || this.#isPaused;",
-        replace: "return (this.#state !== 'reading' && this.#state !== 'draining') || this.#isPaused;",
+        replace: "return (this.isRunning && this.#state !== 'reading') || this.#isPaused;",
       },
       { file: 'lib/stream/MessageStream.ts', find: 'this.queue.prune();', replace: '' },
     ],
@@ -58,6 +58,14 @@ export const CONSUMPTION_MUTATIONS: readonly Mutation[] = [
       },
     ],
     spec: SPECS.inFlight,
+  },
+  {
+    fault: "a loop with until: 'end' ends when a rebalance stops its partitions",
+    edits: [{ file: 'lib/stream/MessageStream.ts', find: 'this.#isSettled = false;', replace: '' }],
+    spec: {
+      file: 'unit/stream/MessageStream.rebalance.spec.ts',
+      test: "MessageStream, in a rebalance does not end a loop with until: 'end' before the rebalance has ended",
+    },
   },
   {
     fault: 'released partitions can still be committed',

@@ -81,7 +81,13 @@ export const COOPERATIVE_MUTATIONS: readonly Mutation[] = [
   },
   {
     fault: "a loop with until: 'end' ends in the middle of a cooperative rebalance",
-    edits: [edit('stream/MessageStream', 'this.#isSettled = false;', '')],
+    edits: [
+      edit(
+        'stream/MessageStream',
+        'this.#lease = lease;',
+        'this.#lease = lease;\n    this.#isSettled = true;',
+      ),
+    ],
     spec: inZookeeper(
       "while one of its new partitions still has another owner, a cooperative member does not end a loop with until: 'end'",
     ),

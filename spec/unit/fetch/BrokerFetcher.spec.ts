@@ -142,7 +142,7 @@ describe.each(['0.8', '0.10.1'] as const)('BrokerFetcher and a broker of Kafka %
     t.run();
     await t.running;
     expect(t.returned).toEqual(infos);
-    expect([infos[0]?.fetch.offset, t.queue.size]).toEqual([0, 0]);
+    expect([infos[0].fetch.offset, t.queue.size]).toEqual([0, 0]);
     expect(t.recorded).toMatchObject([['fetch:failed', { error: { code: 'BROKER_UNREACHABLE' } }]]);
   });
 

@@ -135,6 +135,7 @@ describe('BlockingQueue', () => {
           return true;
         };
         for (const one of steps) {
+          const sizeBefore = queue.size;
           if (one === 'take') take();
           else if (one === 'fetch') {
             const asked = infos.filter((info) => !info.isPaused && queue.accepts(info));
@@ -142,15 +143,16 @@ describe('BlockingQueue', () => {
               feed(info, 1);
               put[info.partition] = (put[info.partition] ?? 0) + 1;
             }
-            const waiting = infos
-              .filter(({ isPaused }) => !isPaused)
-              .map(({ reader }) => reader.waitingChunks);
-            if (asked.length > 0)
-              expect(waiting.reduce((sum, count) => sum + count)).toBeLessThan(capacity + infos.length);
           } else {
             const info = infos['pause' in one ? one.pause : one.resume];
             if (info !== undefined) info.setPaused('pause' in one);
           }
+          // A resume may add more, but then nothing is fetched.
+          const waiting = infos.reduce(
+            (sum, { isPaused, reader }) => sum + (isPaused ? 0 : reader.waitingChunks),
+            0,
+          );
+          expect(queue.size > sizeBefore ? waiting : 0).toBeLessThan(capacity + infos.length);
           for (const { reader } of infos) expect(reader.waitingChunks).toBeLessThanOrEqual(capacity);
           // A partition that is not accepted waits for a chunk that can be taken.
           const isQueued = ({ partition }: PartitionTopicInfo): boolean =>

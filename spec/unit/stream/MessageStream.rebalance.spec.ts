@@ -78,6 +78,15 @@ describe('MessageStream, in a rebalance', () => {
     }
   });
 
+  it("does not end a loop with until: 'end' before the rebalance has ended", async () => {
+    const { stream } = parts();
+    const reading = read(stream.messages({ until: 'end' }), 1);
+    halt(stream);
+    expect(await isPending(reading)).toBe(true);
+    stream.settle();
+    expect(await reading).toEqual([]);
+  });
+
   it('is drained at once if no message is in progress, or no loop runs', async () => {
     const { stream, a } = parts();
     await stream.drained(ALL);
