@@ -80,6 +80,7 @@ describe('MessageStream, in a rebalance', () => {
 
   it("does not end a loop with until: 'end' before the rebalance has ended", async () => {
     const { stream } = parts();
+    startStream(stream); // now with its partitions, whose ends never arrive
     const reading = read(stream.messages({ until: 'end' }), 1);
     halt(stream);
     expect(await isPending(reading)).toBe(true);
