@@ -195,17 +195,12 @@ export class PartitionReader {
     maxMessages: number,
     maxBytes: number,
   ): Message<K, V>[] | undefined {
-    const first = this.read(decoder);
-    if (first === undefined) return undefined;
-    const messages = [first];
-    for (
-      let bytes = this.#lastBytes;
-      messages.length < maxMessages && bytes < maxBytes;
-      bytes += this.#lastBytes
-    ) {
+    let messages: Message<K, V>[] | undefined;
+    for (let bytes = 0; bytes < maxBytes && messages?.length !== maxMessages; bytes += this.#lastBytes) {
       const message = this.read(decoder);
       if (message === undefined) break;
-      messages.push(message);
+      if (messages === undefined) messages = [message];
+      else messages.push(message);
     }
     return messages;
   }

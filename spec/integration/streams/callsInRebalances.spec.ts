@@ -3,6 +3,7 @@ import { silentLogger } from '../../../lib/common/logger';
 import { EmbeddedCluster } from '../../../lib/testing';
 import { numbered, tappedGroup } from '../../support/group/embeddedGroup';
 import { waitFor } from '../../support/waitFor';
+import { COOPERATIVE } from '../support/CoordinatedScene';
 
 const CLASSIC = { 'group.membership': 'coordinator', 'heartbeat.interval.ms': 100 } as const;
 const ZOOKEEPER = { 'group.membership': 'zookeeper', 'zookeeper.session.timeout.ms': 30_000 } as const;
@@ -10,7 +11,7 @@ const KINDS = {
   'an eager ZooKeeper group': ZOOKEEPER,
   'a cooperative ZooKeeper group': { ...ZOOKEEPER, 'rebalance.protocol': 'cooperative' },
   'an eager coordinator group': CLASSIC,
-  'a cooperative coordinator group': { ...CLASSIC, 'partition.assignment.strategy': 'cooperative-sticky' },
+  'a cooperative coordinator group': { ...CLASSIC, ...COOPERATIVE },
   "a group with Kafka 4's protocol": {
     ...CLASSIC,
     'group.protocol': 'consumer',
