@@ -69,7 +69,10 @@ export function askedTogether<P extends TopicPartition>(
   return (at, place) =>
     new Promise((resolve, reject) => {
       // Brokers refuse a request that names a partition twice.
-      if (open === null || open.has(keyOf(at))) void sendSoon((open = new Map()));
+      if (open === null || open.has(keyOf(at))) {
+        open = new Map();
+        void sendSoon(open);
+      }
       open.set(keyOf(at), { at, place, resolve, reject });
     });
 }

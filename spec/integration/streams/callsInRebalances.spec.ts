@@ -84,7 +84,14 @@ async function inBody(connector: ZookeeperConsumerConnector) {
   const stream = await streamOf(connector);
   const loop = stream.messages();
   const message = (await loop.next()).value as Message;
-  return { stream, loop, message, [Symbol.asyncDispose]: async () => void (await loop.return?.()) };
+  return {
+    stream,
+    loop,
+    message,
+    [Symbol.asyncDispose]: async () => {
+      await loop.return?.();
+    },
+  };
 }
 
 /** The outcome of a call: 'resolved' or its error. Fails if the call still waits after the usual limit. */
