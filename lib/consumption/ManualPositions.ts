@@ -86,16 +86,15 @@ export class ManualPositions {
     if (this.#consumption.claimed.claim === null) await this.#untilClaimed();
     const positions = new Map(given.map((at) => [this.#owned(at), at.nextOffset]));
     const wanted = [...positions].flatMap(([partition, nextOffset]) => {
-      const onIgnored = (why: string): void => this.#warnOfIgnored(partition, nextOffset, why);
       if (partition.commits.isLost(nextOffset)) {
-        onIgnored(
-          'the log has lost the message before it, and the one that is there now has not been delivered',
-        );
+        const why =
+          'the log has lost the message before it, and the one that is there now has not been delivered';
+        this.#warnOfIgnored(partition, nextOffset, why);
         return [];
       }
       if (partition.overridesAutoReset(nextOffset)) partition.seek(nextOffset);
       this.#consumption.automaticCommits.partialBatches.onExactCommit(partition, nextOffset);
-      return { ...wantedCommit(partition, nextOffset), onIgnored };
+      return wantedCommit(partition, nextOffset);
     });
     await this.#commit(wanted);
   }
@@ -161,7 +160,7 @@ export class ManualPositions {
     if (stream === undefined || !this.#consumption.streams.areAllLeftOut) return null;
     return (
       `this member has left its group: ${stream.name} has not asked for its next message within max.poll.interval.ms ` +
-      `(${this.#context.config['max.poll.interval.ms']}). Process messages faster, or raise that setting`
+      `(${this.#context.config['max.poll.interval.ms']}). ${stream.hasLoop ? 'Process messages faster, or raise that setting' : 'Read it with a loop'}`
     );
   }
 
@@ -181,7 +180,11 @@ export class ManualPositions {
 
   #commit(wanted: readonly WantedCommit[]): Promise<void> {
     const { commits, claimed } = this.#consumption;
-    return commits.commit(claimed.claim, wanted, { retryOnFailure: true, isManual: true });
+    const told = wanted.map((one) => ({
+      ...one,
+      onIgnored: (why: string) => this.#warnOfIgnored(one.info, one.nextOffset, why),
+    }));
+    return commits.commit(claimed.claim, told, { retryOnFailure: true });
   }
 
   #warnOfMistakes(to: SeekTarget): void {

@@ -24,7 +24,7 @@ export interface WantedCommit extends NewPosition {
   /** Those of the partition at the time of the request. */
   readonly claims: number;
   readonly jumps: number;
-  /** For a position that the application has named: called if it is not stored, although nothing has failed. */
+  /** For a commit of the application: called if it is not stored, although nothing has failed. */
   readonly onIgnored?: (why: string) => void;
 }
 
@@ -92,7 +92,7 @@ export class OffsetCommits {
   async commit(
     target: CommitTarget | null,
     wanted: readonly WantedCommit[],
-    options: WriteOptions & { readonly isManual?: boolean },
+    options: WriteOptions,
   ): Promise<void> {
     if (target === null) return;
     const { store, cluster } = target;
@@ -102,7 +102,7 @@ export class OffsetCommits {
     batch.retryOnFailure ||= options.retryOnFailure;
     for (const one of wanted) {
       const other = batch.wanted.get(one.info);
-      one.info.commits.requested(options.isManual === true);
+      one.info.commits.requested(one.onIgnored !== undefined);
       if (other?.jumps !== one.jumps || other.claims !== one.claims || other.nextOffset < one.nextOffset)
         batch.wanted.set(one.info, one);
       else if (other.nextOffset > one.nextOffset) one.onIgnored?.(behind(other.nextOffset));

@@ -195,6 +195,18 @@ it('a loop body is warned if its commit is not stored, because its partition has
   );
 });
 
+it('a commit without arguments warns if it lies before the stored offset', async () => {
+  await using scene = await Scene.start(ZOOKEEPER);
+  const connector = scene.member();
+  await using body = await inBody(connector);
+  const { topic, partition } = body.message;
+  await connector.commitOffsets([{ topic, partition, nextOffset: 9 }]);
+  await body.stream.commitOffsets();
+  expect(scene.warnings).toEqual([
+    expect.stringContaining(`has ignored offset 1 of t/${partition}: 9 was committed before it`),
+  ]);
+});
+
 it('a member that has left because of max.poll.interval.ms names the slow stream', async () => {
   await using scene = await Scene.start(CLASSIC);
   const connector = scene.member({ 'max.poll.interval.ms': 1000, 'rebalance.drain.timeout.ms': 100 });
