@@ -50,7 +50,7 @@ export class AutomaticCommits {
   async storeLateSeeks(partitions: readonly PartitionTopicInfo[]): Promise<void> {
     const sought = partitions.filter(({ commits }) => this.#isEnabled && commits.hasNewJump);
     if (sought.length === 0) return;
-    await this.storeProcessed(sought, ONCE).catch((error: unknown) => {
+    await this.storeProcessed(sought, { retryOnFailure: true }).catch((error: unknown) => {
       const text = `the new positions of ${namesOf(sought)} could not be committed, so the next owner starts at the old ones`;
       this.#context.logger.error(text, { error });
     });

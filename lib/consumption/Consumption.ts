@@ -46,6 +46,7 @@ export class Consumption {
   #claimEnds = new AbortController();
   /** Calls of the application that wait for partitions. */
   readonly #onClaimed = new Set<() => void>();
+  #awaited = new AbortController();
   /** The partitions at the end of the last rebalance, and those of them that have not stopped since. */
   #settled: readonly PartitionTopicInfo[] = [];
   #kept = new Set<PartitionTopicInfo>();
@@ -113,7 +114,8 @@ export class Consumption {
       void this.automaticCommits.storeFirstPositions(this.#claimEnds.signal);
     }
     this.automaticCommits.positionsChanged();
-    if (claim.partitions.length > 0) for (const resolve of this.#onClaimed) resolve();
+    // A cooperative member may get its partitions in a later round, and calls no listener for none.
+    if (claim.partitions.length > 0 || !this.isCooperative) for (const resolve of this.#onClaimed) resolve();
   }
 
   /**
@@ -227,16 +229,26 @@ export class Consumption {
   }
 
   /**
-   * For a call of the application while nothing is owned. Resolves at the next claim of partitions, or at the end of this
-   * attempt. The call may come from a loop body or be awaited by the listener, so the rebalance must wait for neither
-   * until then: it gives up on the messages of lost partitions, and calls `beforeStartingFetchers` only after the claim.
+   * For a call of the application while nothing is owned. Resolves at the next claim, or at the end of this attempt. A loop
+   * body or the listener may be waiting for the call, so until then the rebalance waits for neither.
    */
   async untilClaimed(attempt: Promise<void>): Promise<void> {
     this.claimed.releaseLost();
     for (const stream of this.streams) stream.checkDrain();
+    this.#awaited.abort();
     let onClaimed = (): void => undefined;
     const claimed = new Promise<void>((resolve) => this.#onClaimed.add((onClaimed = resolve)));
-    await Promise.race([attempt, claimed]).finally(() => this.#onClaimed.delete(onClaimed));
+    try {
+      await Promise.race([attempt, claimed]);
+    } finally {
+      this.#onClaimed.delete(onClaimed);
+      if (this.#onClaimed.size === 0) this.#awaited = new AbortController();
+    }
+  }
+
+  /** Aborted while a call waits in `untilClaimed`. */
+  get awaited(): AbortSignal {
+    return this.#awaited.signal;
   }
 
   /** Removes all streams, because the group could not be joined. */

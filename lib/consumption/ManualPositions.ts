@@ -63,7 +63,9 @@ export class ManualPositions {
     if (claimed.claim === null) await this.#untilClaimed();
     // In the rebalance listener it is no error if there is nothing to store.
     if (claimed.claim === null && this.#options.hasStreams() && !this.#options.isListener()) {
-      const why = this.#whyLeft() ?? 'the last rebalance failed';
+      const why =
+        this.#whyLeft() ??
+        (this.#context.signal.aborted ? 'the connector is shutting down' : 'the last rebalance failed');
       throw new ConnectorError('COMMIT_FAILED', `no partition is claimed at the moment, because ${why}`);
     }
     for (const { info, nextOffset } of wantedOf(gone, positionOf)) {
@@ -141,8 +143,9 @@ export class ManualPositions {
     this.#consumption.claimed.setPaused(pauseTargetsGiven('resume', partitions), false);
   }
 
-  #untilClaimed(): Promise<void> {
-    return this.#consumption.untilClaimed(this.#options.attempt());
+  /** The rebalance waits for its listener, which therefore cannot wait for the rebalance. */
+  async #untilClaimed(): Promise<void> {
+    if (!this.#options.isListener()) await this.#consumption.untilClaimed(this.#options.attempt());
   }
 
   /** @throws ConnectorError NOT_OWNED */

@@ -102,7 +102,10 @@ export class OffsetCommits {
     batch.retryOnFailure ||= options.retryOnFailure;
     for (const one of wanted) {
       const other = batch.wanted.get(one.info);
-      one.info.commits.requested(one.onIgnored !== undefined);
+      one.info.commits.requested({
+        isManual: one.onIgnored !== undefined,
+        isRetried: options.retryOnFailure,
+      });
       if (other?.jumps !== one.jumps || other.claims !== one.claims || other.nextOffset < one.nextOffset)
         batch.wanted.set(one.info, one);
       else if (other.nextOffset > one.nextOffset) one.onIgnored?.(behind(other.nextOffset));

@@ -58,22 +58,24 @@ export async function lookUpOffset<P extends TopicPartition>(
 export function askedTogether<P extends TopicPartition>(
   send: (questions: ReadonlyMap<string, OffsetQuestion<P>>) => Promise<void>,
 ): OffsetSource<P>['list'] {
-  let open: Map<string, OffsetQuestion<P>> | null = null;
-  const sendSoon = async (questions: Map<string, OffsetQuestion<P>>): Promise<void> => {
-    await nextTurn();
-    if (open === questions) open = null;
-    await send(questions).catch((error: unknown) => {
-      for (const { reject } of questions.values()) reject(error);
-    });
+  /** Brokers refuse a request that names a partition twice, so there may be several. */
+  const open = new Set<Map<string, OffsetQuestion<P>>>();
+  const openAnother = (): Map<string, OffsetQuestion<P>> => {
+    const questions = new Map<string, OffsetQuestion<P>>();
+    open.add(questions);
+    nextTurn()
+      .then(() => {
+        open.delete(questions);
+        return send(questions);
+      })
+      .catch((error: unknown) => questions.forEach(({ reject }) => reject(error)));
+    return questions;
   };
   return (at, place) =>
     new Promise((resolve, reject) => {
-      // Brokers refuse a request that names a partition twice.
-      if (open === null || open.has(keyOf(at))) {
-        open = new Map();
-        void sendSoon(open);
-      }
-      open.set(keyOf(at), { at, place, resolve, reject });
+      const key = keyOf(at);
+      const questions = [...open].find((one) => !one.has(key)) ?? openAnother();
+      questions.set(key, { at, place, resolve, reject });
     });
 }
 

@@ -44,7 +44,7 @@ export interface GroupMembership {
   readonly absentPartitions?: readonly TopicPartition[];
   /** Only with `group.membership=migrating`. */
   readonly migration?: MigrationProgress;
-  /** Resolves when no rebalance attempt runs; immediately for the application's rebalance listener. */
+  /** Resolves when no rebalance attempt runs. */
   readonly attempt: Promise<void>;
   /** Joins the group. Resolves after the first successful rebalance, or after `rebalance.max.retries` attempts while more follow. */
   join(): Promise<void>;

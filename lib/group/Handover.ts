@@ -191,7 +191,7 @@ export class Handover {
 
   async #beforeReleasing(owned: readonly TopicPartition[]): Promise<void> {
     if (this.#isCooperative && owned.length === 0) return;
-    await this.#listener().beforeReleasingPartitions(owned);
+    await this.#listener().beforeReleasingPartitions(owned, this.#consumption.awaited);
   }
 
   async #beforeStarting(owners: Assignment, signal: AbortSignal): Promise<UnfinishedCall | null> {

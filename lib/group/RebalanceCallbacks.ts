@@ -67,8 +67,12 @@ export class RebalanceCallbacks {
     this.#failingSinceMs = null;
   }
 
-  /** @throws ConnectorError REBALANCE_FAILED if the listener throws */
-  async beforeReleasingPartitions(owned: readonly TopicPartition[]): Promise<void> {
+  /**
+   * Waits until the time is over or the signal is aborted.
+   *
+   * @throws ConnectorError REBALANCE_FAILED if the listener throws in time
+   */
+  async beforeReleasingPartitions(owned: readonly TopicPartition[], signal: AbortSignal): Promise<void> {
     const name = 'beforeReleasingPartitions';
     if (this.#listener[name] === undefined) return;
     const partitions = new Map<string, Set<number>>();
@@ -76,7 +80,7 @@ export class RebalanceCallbacks {
       partitions.set(topic, (partitions.get(topic) ?? new Set()).add(partition));
     }
     const call = this.#call(() => this.#listener[name]?.(partitions));
-    if ((await this.#waitFor(name, call, [])) === null) return;
+    if ((await this.#waitFor(name, call, [signal])) === null || signal.aborted) return;
     this.#logger.warn(
       `${name} of the rebalance listener has not finished within rebalance.drain.timeout.ms (${this.#limitMs}), ` +
         'so the rebalance continues without it',

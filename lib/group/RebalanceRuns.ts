@@ -8,11 +8,8 @@ import { tracers } from '../common/tracing';
 import { Wakeup } from '../common/Wakeup';
 import type { Context } from '../config/Context';
 import { asRebalanceError, kindOfFailure, logFailure, pauseAfter } from './attemptFailures';
-import type { RebalanceCallbacks } from './RebalanceCallbacks';
 
 export interface RebalanceRunsOptions {
-  /** The application's rebalance listener. */
-  readonly callbacks: RebalanceCallbacks;
   /** One attempt. Rejects if it failed. */
   readonly rebalance: (trigger: RebalanceTrigger) => Promise<void>;
   /** Called before the pause after a failed attempt; may shorten it. */
@@ -60,9 +57,9 @@ export class RebalanceRuns {
     this.context = { ...context, logger: this.#warnings.logger, signal: this.#closing.signal };
   }
 
-  /** Resolves when no attempt runs; immediately for the application's rebalance listener, which an attempt waits for. */
+  /** Resolves when no attempt runs. */
   get attempt(): Promise<void> {
-    return this.#options.callbacks.isCaller ? Promise.resolve() : this.#attempt;
+    return this.#attempt;
   }
 
   /**

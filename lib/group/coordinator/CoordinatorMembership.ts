@@ -38,7 +38,6 @@ export class CoordinatorMembership implements GroupMembership {
     this.#context = context;
     this.#migration = options.migration;
     const runs = new RebalanceRuns(context, {
-      callbacks,
       rebalance: (trigger) => this.#parts.streams.include(() => this.#rebalance(trigger)),
       pauseFor: (ms) => Promise.resolve(ms),
     });

@@ -125,7 +125,6 @@ export class MigratingMembership implements GroupMembership {
 
   /** A pause of the group is one long rebalance. */
   get attempt(): Promise<void> {
-    if (this.#options.callbacks.isCaller) return Promise.resolve();
     return this.#afterPause().then((membership) => membership?.attempt);
   }
 

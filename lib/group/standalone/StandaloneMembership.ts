@@ -42,11 +42,10 @@ export class StandaloneMembership implements GroupMembership {
 
   constructor(context: Context, options: GroupMembershipOptions) {
     const { config } = context;
-    const { callbacks, connect, openSession } = options;
+    const { connect, openSession } = options;
     this.#options = options;
     this.#consumption = options.consumption;
     this.#runs = new RebalanceRuns(context, {
-      callbacks,
       rebalance: (trigger) => this.#rebalance(trigger),
       pauseFor: (ms) => Promise.resolve(ms),
     });

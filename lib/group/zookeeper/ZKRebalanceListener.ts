@@ -63,12 +63,11 @@ export class ZKRebalanceListener implements GroupMembership {
 
   constructor(context: Context, options: ZKRebalanceListenerOptions) {
     const { config } = context;
-    const { consumerId, subscription, connect, openSession, callbacks, migration } = options;
+    const { consumerId, subscription, connect, openSession, migration } = options;
     this.#migration = migration;
     this.#consumption = options.consumption;
     this.#isCooperative = isCooperative(config);
     this.#runs = new RebalanceRuns(context, {
-      callbacks,
       rebalance: (trigger) => this.#rebalance(trigger),
       pauseFor: (ms) => this.#pauseFor(ms),
     });

@@ -40,12 +40,12 @@ export class CommitState {
     return this.#isManual;
   }
 
-  /** Whether the position has jumped (by a reset or seek) since the last commit was requested. */
+  /** Whether the position has jumped, and no commit has stored it or used up its retries for it. */
   get hasNewJump(): boolean {
-    return this.#hasNewJump;
+    return this.#hasNewJump && this.isUnstored;
   }
 
-  /** Whether the position has jumped and not been stored since. */
+  /** Whether the position has jumped (by a reset or seek) and not been stored since. */
   get isUnstored(): boolean {
     const { processedOffset } = this.#reader;
     return processedOffset !== null && this.#committedOffset === null && this.needs(processedOffset);
@@ -83,8 +83,8 @@ export class CommitState {
     return stored !== null && this.#reader.pastGap(stored) > stored ? this.#reader.pastGap(stored) : null;
   }
 
-  requested(isManual: boolean): void {
-    this.#hasNewJump = false;
+  requested({ isManual, isRetried }: { readonly isManual: boolean; readonly isRetried: boolean }): void {
+    this.#hasNewJump &&= !isRetried;
     this.#isManual ||= isManual;
   }
 

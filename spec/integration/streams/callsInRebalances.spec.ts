@@ -180,6 +180,50 @@ it.each(['commit', 'seek'] as const)(
   },
 );
 
+it.each(['beforeReleasingPartitions', 'beforeStartingFetchers'] as const)(
+  '%s can wait for a commit from elsewhere, in a member without partitions',
+  async (method) => {
+    await using scene = await Scene.start(ZOOKEEPER);
+    for (const id of ['a', 'b']) await streamOf(scene.member({ 'consumer.id': id }));
+    const connector = scene.member({ 'consumer.id': 'z' });
+    let committing = Promise.resolve();
+    connector.setConsumerRebalanceListener({ [method]: () => committing });
+    const sessions: string[] = [];
+    connector.on('session:connected', ({ sessionId }) => sessions.push(sessionId));
+    await streamOf(connector);
+    const stop = connector.on('rebalance:started', () => {
+      stop();
+      committing = Promise.resolve().then(() => connector.commitOffsets());
+    });
+    scene.cluster.expireSession(sessions[0] ?? '');
+    await waitFor(() => sessions.length === 2, { description: 'the next session' });
+    expect(await outcomeOf(committing)).toBe('resolved');
+  },
+);
+
+it('a seek after the last commit is stored although an automatic commit fails before the release', async () => {
+  await using scene = await Scene.start({ ...CLASSIC, 'auto.commit.interval.ms': 50 });
+  const connector = scene.member();
+  const failedCommits = (): number => connector.metrics()['failed-commit-total'];
+  connector.setConsumerRebalanceListener({
+    async beforeReleasingPartitions(owned) {
+      if (owned.size === 0) return;
+      scene.cluster.failNextRequest({
+        api: 'OffsetCommit',
+        errorCode: 'COORDINATOR_LOAD_IN_PROGRESS',
+        times: 1000,
+      });
+      await connector.seek({ topic: 't', partition: 0, nextOffset: 5 });
+      const before = failedCommits();
+      await waitFor(() => failedCommits() > before + 1, { description: 'a failed commit' });
+      scene.cluster.clearFailures();
+    },
+  });
+  await streamOf(connector);
+  await connector.removeMessageStreams(['t']);
+  expect(scene.cluster.committedOffsets('g').get('t')?.get(0)?.offset).toBe(5);
+});
+
 it('a loop body is warned if its commit is not stored, because its partition has moved', async () => {
   await using scene = await Scene.start({ ...ZOOKEEPER, 'rebalance.drain.timeout.ms': 100 });
   await using body = await inBody(scene.member({ 'consumer.id': 'm' }));

@@ -2,7 +2,8 @@ import { setMaxListeners } from 'node:events';
 
 import { ConnectorError } from '../../../lib/common/errors';
 import type { LogPlace } from '../../../lib/common/partitionArguments';
-import { lookUpOffset, offsetsOf } from '../../../lib/fetch/lookUpOffset';
+import type { TopicPartition } from '../../../lib/common/types';
+import { askedTogether, lookUpOffset, offsetsOf } from '../../../lib/fetch/lookUpOffset';
 import { clusterOf, contextOf, values } from './support/parts';
 import { ScriptedBroker } from './support/ScriptedBroker';
 
@@ -46,6 +47,22 @@ describe('lookUpOffset, for a time', () => {
     const lost = new ConnectorError('BROKER_UNREACHABLE', 'no leader', { brokerCode: 0 });
     expect(await lookUp([], (request) => (request === failing ? lost : undefined))).toBe(lost);
   });
+});
+
+it('questions of one turn share a request, and a partition that is asked for again goes into a second one', async () => {
+  const requests: string[][] = [];
+  const list = askedTogether<TopicPartition>((questions) => {
+    requests.push(Array.from(questions, ([key, { place }]) => `${key} ${place}`));
+    for (const { resolve } of questions.values()) resolve({ offset: 0, leaderEpoch: 0 });
+    return Promise.resolve();
+  });
+  await Promise.all(
+    [0, 1].flatMap((partition) => [10, 20].map((time) => list({ topic: 't', partition }, time))),
+  );
+  expect(requests).toEqual([
+    ['t/0 10', 't/1 10'],
+    ['t/0 20', 't/1 20'],
+  ]);
 });
 
 describe('lookUpOffset, in a cluster', () => {

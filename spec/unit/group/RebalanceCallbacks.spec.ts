@@ -3,6 +3,7 @@ import { assertRebalanceListener } from '../../../lib/common/ConsumerRebalanceLi
 import { RebalanceCallbacks } from '../../../lib/group/RebalanceCallbacks';
 import { connectorErrorOf } from '../../support/connectorErrorOf';
 
+const NEVER = new AbortController().signal;
 const PARTITIONS = [
   { topic: 'a', partition: 1 },
   { topic: 'b', partition: 0 },
@@ -24,7 +25,7 @@ describe('the calls of a rebalance listener', () => {
       beforeReleasingPartitions: (owned) => void calls.push(owned),
       beforeStartingFetchers: (consumerId, all) => void calls.push(consumerId, all),
     });
-    await callbacks.beforeReleasingPartitions(PARTITIONS);
+    await callbacks.beforeReleasingPartitions(PARTITIONS, NEVER);
     await callbacks.beforeStartingFetchers('g_me', new Map([['a', new Map([[0, 'g_me-0']])]]), []);
     expect(calls).toEqual([
       new Map([
@@ -47,7 +48,7 @@ describe('the calls of a rebalance listener', () => {
     }
     const listener = new Listener();
     const { callbacks } = callbacksTo(listener);
-    await callbacks.beforeReleasingPartitions([]);
+    await callbacks.beforeReleasingPartitions([], NEVER);
     expect(listener.told).toBe(1);
     await expect(callbacks.beforeStartingFetchers('g_me', new Map(), [])).resolves.toBeNull();
   });
@@ -57,7 +58,7 @@ describe('the calls of a rebalance listener', () => {
     ['rejects', () => Promise.reject(new Error('disk full'))],
   ])('reject with REBALANCE_FAILED when it %s', async (_, method) => {
     const { callbacks } = callbacksTo({ beforeReleasingPartitions: method });
-    await expect(callbacks.beforeReleasingPartitions([])).rejects.toMatchObject({
+    await expect(callbacks.beforeReleasingPartitions([], NEVER)).rejects.toMatchObject({
       code: 'REBALANCE_FAILED',
       retriable: true,
       message: expect.stringMatching(/beforeReleasingPartitions.*disk full/) as string,
@@ -67,7 +68,7 @@ describe('the calls of a rebalance listener', () => {
   it('continue with a warning if it takes too long', async () => {
     const never = new Promise<void>(() => undefined);
     const { callbacks, warnings } = callbacksTo({ beforeReleasingPartitions: () => never }, 20);
-    await callbacks.beforeReleasingPartitions([]);
+    await callbacks.beforeReleasingPartitions([], NEVER);
     expect(warnings).toHaveLength(1);
     expect(warnings[0]).toMatch(/^beforeReleasingPartitions .* rebalance\.drain\.timeout\.ms \(20\)/);
   });
@@ -89,7 +90,7 @@ describe('the caller', () => {
       },
     });
     look();
-    const calling = callbacks.beforeReleasingPartitions([]);
+    const calling = callbacks.beforeReleasingPartitions([], NEVER);
     look();
     await calling;
     look();
@@ -109,7 +110,7 @@ describe('the caller', () => {
       },
       10,
     );
-    await callbacks.beforeReleasingPartitions([]);
+    await callbacks.beforeReleasingPartitions([], NEVER);
     end();
     await nextTurn();
     expect(late).toEqual([false]);

@@ -73,7 +73,6 @@ export class MemberUnderTest implements AsyncDisposable {
       isListener: () => callbacks.isCaller,
     });
     this.runs = new RebalanceRuns(context, {
-      callbacks,
       rebalance: () => Promise.resolve(),
       pauseFor: (ms) => Promise.resolve(ms),
     });
