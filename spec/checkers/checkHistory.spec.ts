@@ -1,7 +1,17 @@
 import type { MigrationPhase } from '../../lib';
 import { checkHistory } from '../tools/schedules/check/checkHistory';
 import { isLockedOut } from '../tools/schedules/check/exceptions';
-import { History, type Entry, type EntryOf, type Rules, type Survey } from '../tools/schedules/check/History';
+import {
+  History,
+  type Entry,
+  type EntryOf,
+  type Rules,
+  type Origin,
+  type Request,
+  type Scope,
+  type SeekGoal,
+  type Survey,
+} from '../tools/schedules/check/History';
 import type { Rule } from '../tools/schedules/check/Violation';
 import type { Action, CommandPlan } from '../tools/schedules/plan/Schedule';
 
@@ -13,6 +23,8 @@ const RULES: Rules = {
   sessionMs: 6000,
   drainMs: 500,
   slackMs: 0,
+  reset: 'smallest',
+  commits: 'automatic',
 };
 const IN_KAFKA = { store: 'kafka' } as const;
 
@@ -30,6 +42,12 @@ const started = (member: string, more: Partial<EntryOf<'started'>>): Entry => ({
   type: 'started',
   order: 'partition',
   isCooperative: false,
+  loop: 'for await',
+  topics: ['a'],
+  latency: { frameMs: 0, writeMs: 0 },
+  marks: false,
+  fillMs: 0,
+  decodeMs: 0,
   ...more,
 });
 const attempt = (atMs: number, member: string): Entry => ({
@@ -287,6 +305,67 @@ const SWITCHED: Lines = {
   finalCommit: commit(20_010, 'B', 4, MARKED),
 };
 
+const call = (
+  atMs: number,
+  endMs: number,
+  request: Request,
+  origin: Origin = { place: 'timer' },
+  end = {},
+): Entry[] => [
+  { atMs, member: 'A', type: 'call', id: atMs, origin, request },
+  { atMs: endMs, member: 'A', type: 'call ended', id: atMs, error: null, ...end },
+];
+const seek = (atMs: number, goal: SeekGoal, position?: number): Entry[] =>
+  call(atMs, atMs + 1, { kind: 'seek', partition, goal }, { place: 'timer' }, { position });
+const commitCall = (atMs: number, position: number, isExact = false): Entry[] =>
+  call(atMs, atMs + 5, { kind: 'commit', positions: { [partition]: position }, isExact });
+const pause = (atMs: number, toMs: number, scope: Scope, member = 'A'): Entry[] => [
+  { atMs, member, type: 'pause', scope },
+  { atMs: toMs, member, type: 'resume', scope },
+];
+const produced = (atMs: number, ...offsets: number[]): Entry[] =>
+  offsets.map((offset) => ({ atMs, type: 'produced', partition, offset, value: `v${offset}` }));
+
+/** A goes back by one message just before the handover, and B starts there. */
+const SOUGHT: Lines = {
+  seek: seek(800, { offset: 1 }),
+  lastCommit: commit(920, 'A', 1),
+  assignedB: assigned(1000, 'B', 1),
+  again: read(1050, 'B', 1),
+};
+/** A's loop body makes a call during the drain, which ends only after the drain has. */
+const HELD_UP: Lines = {
+  second: read(200, 'A', 1, 921),
+  lastCommit: [],
+  again: read(1050, 'B', 1),
+  drained: { atMs: 910, member: 'A', type: 'drained', sinceMs: 400 },
+  call: call(
+    450,
+    920,
+    { kind: 'seek', partition, goal: 'latest' },
+    { place: 'work', partition },
+    { error: 'NOT_OWNED' },
+  ),
+};
+/** A finds no offset, and starts after the first message. */
+const RESET: Lines = {
+  produced: produced(-100, 0),
+  assignedA: assigned(0, 'A', -1),
+  first: { atMs: 10, member: 'A', type: 'reset', partition, from: null, to: 1 },
+};
+const LARGEST = { reset: 'largest' } as const;
+const ADDED: Lines = { ...RESET, creating: { atMs: -200, type: 'creating', partitions: [partition] } };
+const WITH_OFFSETS: Lines = {
+  ...ADDED,
+  other: [
+    { ...assigned(-500, 'C'), partitions: [{ partition: 'a/1', position: 0, thread: 'C-0' }] },
+    commit(-400, 'C', 0, { partition: 'a/1' }),
+  ],
+};
+const MANUAL = { commits: 'manual' } as const;
+/** Only the application commits. */
+const BY_HAND: Lines = { ...REPEATED, call: commitCall(149, 1), finalCommit: [] };
+
 function brokenRules(changes: Lines, rules: Partial<Rules> = {}): Rule[] {
   const entries = Object.values({ ...CORRECT, ...changes })
     .flat()
@@ -507,6 +586,60 @@ const WRONG: Record<Rule, Cases> = {
     'a commit of an unfinished message': [{ first: read(100, 'A', 0, 180) }],
   },
   'no old offset is written back': { 'a position in the deleted topic': [WRITTEN_BACK] },
+  'seeks take effect': {
+    'a seek that its owner does not follow': [{ seek: seek(160, { offset: 0 }) }],
+    'a seek between the last commit and the release': [{ seek: seek(925, { offset: 1 }) }],
+    'a seek of a partition that was released': [{ seek: seek(950, { offset: 1 }) }],
+    'a seek to the end that stays before it': [{ produced: produced(0, 0, 1), seek: seek(160, 'latest', 1) }],
+    'a seek to a time that passes a newer message': [
+      { produced: produced(50, 0, 1), seek: seek(160, { agoMs: 150 }, 1) },
+    ],
+  },
+  'commits are stored': {
+    'a commit that resolves without a write': [{ call: commitCall(300, 2) }],
+    'a commit that resolves after a refusal': [
+      { call: commitCall(300, 2), sent: commit(301, 'A', 2, { outcome: 'refused' }) },
+    ],
+    'an earlier position that is ignored without a warning': [{ call: commitCall(600, 0, true) }],
+    'a commit that nobody has asked for': [{ ...BY_HAND, call: [] }, MANUAL],
+  },
+  'no call holds up a rebalance': {
+    'a seek from a loop body that outlasts the drain': [HELD_UP],
+    'a commit from a listener that outlasts its limit': [
+      {
+        call: call(
+          300,
+          810,
+          { kind: 'commit', positions: {}, isExact: false },
+          { place: 'listener', sinceMs: 300 },
+        ),
+      },
+    ],
+  },
+  'pauses hold': {
+    'a message of a paused partition': [{ pause: pause(150, 300, { partition }) }],
+    'a message of a paused stream': [{ pause: pause(150, 300, { thread: 'A-0', topic: null }) }],
+    'a message of a topic that was paused before the rebalance': [
+      { pause: pause(500, 1200, { topic: 'a' }, 'B') },
+    ],
+  },
+  'nothing is skipped': {
+    'a start at the end with `smallest`': [RESET],
+    'a start after a message that is new enough': [RESET, { reset: 'by_duration' }],
+    'a start at the end of a partition that was added while the group ran': [
+      { ...ADDED, reading: { atMs: -300, member: 'B', type: 'reading', topic: 'a' } },
+      LARGEST,
+    ],
+    'the same for a topic with stored offsets': [WITH_OFFSETS, LARGEST],
+    'a start at the end although an offset is stored': [
+      {
+        produced: produced(0, 0, 1, 2),
+        attempt: attempt(990, 'B'),
+        third: { atMs: 1010, member: 'B', type: 'reset', partition, from: null, to: 3 },
+      },
+      LARGEST,
+    ],
+  },
   'no crash': {
     'an unhandled rejection': [{ crash: { atMs: 5, member: 'A', type: 'crash', text: 'Error' } }],
   },
@@ -521,6 +654,40 @@ const WRONG: Record<Rule, Cases> = {
 
 const ALLOWED: Cases = {
   'an orderly handover': [{}],
+  'a repeat after a seek, by the next owner': [SOUGHT],
+  'a smaller offset after a seek': [{ ...SOUGHT, newer: commit(300, 'A', 2) }],
+  'a message that a seek has passed': [{ second: seek(200, { offset: 2 }) }],
+  'a seek that is lost with its owner': [
+    { seek: seek(925, { offset: 1 }), endOfA: event(930, 'A', 'killed') },
+  ],
+  'a commit of the position that is stored already': [{ call: commitCall(160, 1) }],
+  'an earlier position that is ignored with a warning': [
+    {
+      call: commitCall(600, 0, true),
+      warning: { atMs: 601, member: 'A', type: 'commit ignored', partition },
+    },
+  ],
+  'a commit from a loop body that includes its message': [
+    { started: started('A', {}), first: read(100, 'A', 0, 180), call: commitCall(149, 1) },
+  ],
+  'a repeat of what the application has not committed': [BY_HAND, MANUAL],
+  'a call that outlasts the drain because of a broker': [{ ...HELD_UP, BROKER_RESTART }],
+  'a message of a partition that was resumed in a paused topic': [
+    { pause: [...pause(50, 800, { topic: 'a' }), ...pause(60, 70, { partition })] },
+  ],
+  'a message that waits during a pause': [{ ...PAUSED, pause: pause(11_000, 12_990, { partition }, 'B') }],
+  'a new group that starts at the end': [RESET, LARGEST],
+  'a ZooKeeper group that misses an added partition on KRaft brokers': [
+    WITH_OFFSETS,
+    { ...LARGEST, kafka: '4' },
+  ],
+  'a release after the listener has thrown': [
+    { ...RESTARTED, threw: { atMs: 4000, member: 'B', type: 'listener threw' } },
+  ],
+  'a loss in a rebalance that outlasts max.poll.interval.ms': [
+    LONG_JOIN,
+    { ...COORDINATED, maxPollMs: 3000 },
+  ],
   'one more heartbeat to settle after an abandoned join': [
     { join: join(1900, 'C', [], true), survey: [survey(14_000, []), survey(17_000)] },
   ],

@@ -1,6 +1,6 @@
 import type { MigrationPhase } from '../../../../lib';
 import type { Generation } from '../../../../lib/testing/kafka/protocol/Generation';
-import type { Fault, GroupPlan, MemberPlan, Side } from '../plan/Schedule';
+import type { Fault, GroupPlan, Habits, MemberPlan, Side } from '../plan/Schedule';
 
 export interface Owned {
   readonly partition: string;
@@ -16,12 +16,41 @@ export interface MigrationState {
   readonly calledOff: string | null;
 }
 
+/** What a pause or a loop is about: a partition, a topic, or a stream. That of a filter has no topic. */
+export type Scope =
+  | { readonly partition: string }
+  | { readonly topic: string }
+  | { readonly thread: string; readonly topic: string | null };
+
+/** The code that makes a call, and waits for it. */
+export type Origin =
+  /** A loop body, or work of `forEach`, with a message of this partition. */
+  | { readonly place: 'work'; readonly partition: string }
+  | { readonly place: 'listener'; readonly sinceMs: number }
+  | { readonly place: 'timer' | 'elsewhere' };
+
+/** `earliest` is offset 0, since no message expires. */
+export type SeekGoal = { readonly offset: number } | { readonly agoMs: number } | 'latest';
+
+export type Request =
+  | { readonly kind: 'seek'; readonly partition: string; readonly goal: SeekGoal }
+  /** Unless they are exact, the positions are those of `ownedPartitions()` that the call covers. */
+  | {
+      readonly kind: 'commit';
+      readonly positions: Readonly<Record<string, number>>;
+      readonly isExact: boolean;
+    };
+
+/** What the rules need to know about an application. */
+export type Traits = Pick<MemberPlan, 'loop' | 'order' | 'isCooperative' | 'latency' | 'topics'> &
+  Pick<Habits, 'marks' | 'fillMs' | 'decodeMs'>;
+
 /** What a member's application sees. Partitions are named "topic/number". */
 export type MemberFact =
-  | ({ readonly type: 'started' } & Pick<MemberPlan, 'order' | 'isCooperative'>)
+  | ({ readonly type: 'started' } & Traits)
   | { readonly type: 'session'; readonly id: string }
   | { readonly type: 'attempt'; readonly trigger: string }
-  /** A rebalance has started partitions. The list also has those that the member has kept. */
+  /** A rebalance has started partitions, or called the listener for them. The list also has those that the member has kept. */
   | { readonly type: 'assigned'; readonly partitions: readonly Owned[]; readonly side: Side }
   | { readonly type: 'rebalanced' }
   /** The application has got the streams of a topic, or of its filter (null), and starts their loops. */
@@ -39,6 +68,24 @@ export type MemberFact =
       readonly offset: number;
       readonly deliveredMs: number;
     }
+  | { readonly type: 'call'; readonly id: number; readonly origin: Origin; readonly request: Request }
+  /** After a seek, `position` is what `ownedPartitions()` shows, if it still has the partition. */
+  | {
+      readonly type: 'call ended';
+      readonly id: number;
+      readonly error: string | null;
+      readonly position?: number | undefined;
+    }
+  /** The member has warned that `commitOffsets` has ignored an offset. */
+  | { readonly type: 'commit ignored'; readonly partition: string }
+  | { readonly type: 'pause'; readonly scope: Scope }
+  | { readonly type: 'resume'; readonly scope: Scope }
+  /** The application wants a loop to end. Until the next one is `starting`, the stream has at most one with `until: 'end'`. */
+  | { readonly type: 'loop ending'; readonly scope: Scope }
+  | { readonly type: 'loop starting'; readonly scope: Scope }
+  | { readonly type: 'listener threw' }
+  /** The event `offset:reset`. `from` is null if no offset was stored. */
+  | { readonly type: 'reset'; readonly partition: string; readonly from: number | null; readonly to: number }
   /** A rebalance has stopped the partitions that go, and waited for their work. */
   | { readonly type: 'drained'; readonly sinceMs: number }
   | { readonly type: 'released'; readonly partitions: readonly string[] }
@@ -135,6 +182,7 @@ export type Fact =
   | ((MemberFact | WireFact | { readonly type: 'killed' }) & { readonly member: string })
   /** The schedule has deleted an owner node of this member. */
   | { readonly type: 'ousted'; readonly member: string; readonly partition: string }
+  | { readonly type: 'creating'; readonly partitions: readonly string[] }
   | { readonly type: 'produced'; readonly partition: string; readonly offset: number; readonly value: string }
   /** The messages from `endOffset` on are gone, and new ones get their offsets. */
   | {
@@ -187,8 +235,22 @@ export class History {
     return found as EntryOf<Type>[];
   }
 
+  /** The entries of two types together. */
+  inOrder<Type extends Entry['type']>(one: Type, other: Type): EntryOf<Type>[] {
+    return [...this.all(one), ...this.all(other)].sort((a: Entry, b: Entry) => a.atMs - b.atMs);
+  }
+
+  /** When the schedule began to create this partition. */
+  createdMs(partition: string): number {
+    return this.all('creating').find(({ partitions }) => partitions.includes(partition))?.atMs ?? 0;
+  }
+
+  traitsOf(member: string): Traits | undefined {
+    return this.all('started').find((one) => one.member === member);
+  }
+
   isCooperative(member: string): boolean {
-    return this.all('started').some((one) => one.member === member && one.isCooperative);
+    return this.traitsOf(member)?.isCooperative === true;
   }
 
   /** When the member began its last attempt to rebalance before that time. */

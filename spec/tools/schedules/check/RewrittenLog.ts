@@ -3,13 +3,14 @@
  * about offsets apply to the log that remains. A schedule rewrites each log at most once.
  */
 import { isSince } from '../../../../lib/testing/kafka/protocol/Generation';
-import type { Fault } from '../plan/Schedule';
+import { usesZookeeper, type Fault } from '../plan/Schedule';
 import type { EntryOf, History } from './History';
 import {
   firstUnprocessed,
   type Commit,
   type Delivery,
   type PartitionHistory,
+  type Skip,
   type Tenure,
 } from './partitionHistories';
 import type { Violation } from './Violation';
@@ -26,6 +27,8 @@ export class RewrittenLog {
   readonly #removed: ReadonlyMap<string, number>;
   readonly #oldDeliveries: readonly Delivery[];
   readonly #deliveries: readonly Delivery[];
+  readonly #oldSkips: readonly Skip[];
+  readonly #skips: readonly Skip[];
 
   constructor(history: History, partition: PartitionHistory, rewrite: EntryOf<'rewritten'>) {
     this.#history = history;
@@ -41,6 +44,14 @@ export class RewrittenLog {
     const isRemoved = ({ value, offset }: Delivery): boolean => this.#removed.get(value) === offset;
     this.#oldDeliveries = partition.deliveries.filter(isRemoved);
     this.#deliveries = partition.deliveries.filter((one) => !isRemoved(one));
+    const isOld = ({ cause, from, atMs }: Skip): boolean =>
+      cause === 'early commit'
+        ? !this.#deliveries.some((one) => one.offset === from && one.atMs <= atMs)
+        : atMs < rewrite.atMs;
+    this.#oldSkips = partition.skips.filter(isOld);
+    this.#skips = partition.skips.map((one) =>
+      isOld(one) ? { ...one, to: Math.min(one.to, rewrite.endOffset) } : one,
+    );
   }
 
   /** The partition without the removed messages. A position among them counts as the end of what was kept. */
@@ -52,6 +63,8 @@ export class RewrittenLog {
     const movedTenures = new Map<Tenure | undefined, Tenure>(tenures.map((one) => [one, moved(one)]));
     return {
       name,
+      seeks: [],
+      skips: [...this.#skips],
       tenures: [...movedTenures.values()],
       deliveries: this.#deliveries.map((one) => ({ ...one, tenure: movedTenures.get(one.tenure) })),
       commits: commits.map((one) =>
@@ -64,9 +77,10 @@ export class RewrittenLog {
   /** Whether the members could tell the old log from the new one. If not, they may skip or repeat messages. */
   get isDetectable(): boolean {
     const { kafka, membership } = this.#history.rules;
+    const watchesTopics = membership !== 'migrating' && usesZookeeper(this.#history.rules);
     const { cause, atMs } = this.#rewrite;
     // Without topic ids, a fetch at the old position can be faster than the news from ZooKeeper.
-    const isAnnounced = cause === 'recreation' && membership === 'zookeeper' && !this.#wasFetchedEarly;
+    const isAnnounced = cause === 'recreation' && watchesTopics && !this.#wasFetchedEarly;
     const isSeenByOwner = isSince(kafka, '3.9') || isAnnounced;
     if (!isSeenByOwner || this.#writtenBack.some((commit) => this.#hasRaced(commit))) return false;
     return (
@@ -75,15 +89,19 @@ export class RewrittenLog {
     );
   }
 
+  hasBegunBy(atMs: number): boolean {
+    return this.#rewrite.atMs <= atMs;
+  }
+
   /** Even an undetectable rewrite hides only the messages that took the offsets of removed ones. */
   *nothingElseIsLost(): Iterable<Violation> {
     const { name, produced } = this.#partition;
     const { endOffset } = this.#rewrite;
     const survey = this.#history.all('survey').at(-1);
     const probe = survey?.partitions.find(({ partition }) => partition === name)?.probe ?? -1;
-    const kept = firstUnprocessed(this.#deliveries, Infinity);
-    const offset =
-      kept < endOffset ? kept : firstUnprocessed(this.#deliveries, Infinity, endOffset + this.#removed.size);
+    const log = { deliveries: this.#deliveries, skips: this.#skips };
+    const kept = firstUnprocessed(log, Infinity);
+    const offset = kept < endOffset ? kept : firstUnprocessed(log, Infinity, endOffset + this.#removed.size);
     const wrong = this.#deliveries.find((one) => (produced.get(one.offset) ?? one.value) !== one.value);
     const atMs = survey?.atMs ?? 0;
     if (offset <= probe)
@@ -147,9 +165,12 @@ export class RewrittenLog {
   /** Whether only removed messages can explain this position at this time. */
   #isOld(nextOffset: number, atMs: number): boolean {
     const { endOffset } = this.#rewrite;
-    const reachedBy = (deliveries: readonly Delivery[]): number =>
-      firstUnprocessed(deliveries, atMs, endOffset);
-    return nextOffset > reachedBy(this.#deliveries) && nextOffset <= reachedBy(this.#oldDeliveries);
+    const reachedBy = (deliveries: readonly Delivery[], skips: readonly Skip[]): number =>
+      firstUnprocessed({ deliveries, skips }, atMs, endOffset);
+    return (
+      nextOffset > reachedBy(this.#deliveries, this.#skips) &&
+      nextOffset <= reachedBy(this.#oldDeliveries, this.#oldSkips)
+    );
   }
 }
 

@@ -14,6 +14,11 @@ export type Rule =
   | 'offsets never go back'
   | 'only processed messages are committed'
   | 'no old offset is written back'
+  | 'seeks take effect'
+  | 'commits are stored'
+  | 'no call holds up a rebalance'
+  | 'pauses hold'
+  | 'nothing is skipped'
   | 'no crash'
   | 'shutdown in time'
   | 'nothing is left';

@@ -1,3 +1,4 @@
+import { commitsAreStored, noCallHoldsUpARebalance, nothingElseIsCommitted, pausesHold } from './callRules';
 import { failedClaims, heartbeatsTellWhatIsOwned, joinsTellWhatIsOwned } from './claimRules';
 import {
   lastOwnerCommits,
@@ -12,7 +13,9 @@ import { endsAtTheLastGoal, nothingIsCalledOff } from './migrationRules';
 import { partitionHistories, type PartitionHistory } from './partitionHistories';
 import { loopsEndAfterTheirCommit, removalsEnd } from './removalRules';
 import { RewrittenLog } from './RewrittenLog';
+import { seeksTakeEffect } from './seekRules';
 import { settles } from './settles';
+import { nothingIsSkipped } from './skipRules';
 import { nothingStayingIsGivenUp, nothingStayingPauses } from './stayRules';
 import type { Violation } from './Violation';
 
@@ -23,6 +26,8 @@ const GROUP_RULES = [
   failedClaims,
   nothingStayingPauses,
   removalsEnd,
+  commitsAreStored,
+  noCallHoldsUpARebalance,
   shutdownInTime,
   cleanProcesses,
 ];
@@ -32,6 +37,9 @@ const OWNER_RULES = [
   joinsTellWhatIsOwned,
   heartbeatsTellWhatIsOwned,
   nothingStayingIsGivenUp,
+  nothingElseIsCommitted,
+  pausesHold,
+  seeksTakeEffect,
 ];
 const OFFSET_RULES = [
   inOrder,
@@ -56,6 +64,7 @@ function* checkPartition(history: History, partition: PartitionHistory): Iterabl
   for (const check of OWNER_RULES) yield* check(history, partition);
   const rewrite = history.all('rewritten').find((one) => one.partition === partition.name);
   const log = rewrite && new RewrittenLog(history, partition, rewrite);
+  yield* nothingIsSkipped(history, partition, log);
   if (log?.isDetectable === false) {
     yield* log.nothingElseIsLost();
     return;

@@ -1,6 +1,13 @@
 import { isLate, isLostOwner, oustedBefore, wasEvicted } from './exceptions';
 import { TRANSIT_MS, type EntryOf, type History } from './History';
-import { firstUnprocessed, positionOf, type PartitionHistory, type Tenure } from './partitionHistories';
+import {
+  firstUnprocessed,
+  positionOf,
+  reachOf,
+  type Commit,
+  type PartitionHistory,
+  type Tenure,
+} from './partitionHistories';
 import type { Rule, Violation } from './Violation';
 
 function violation(
@@ -44,13 +51,10 @@ function isFirstMark(history: History, commit: EntryOf<'commit'>, last: Tenure |
   );
 }
 
-export function* onlyProcessedIsCommitted(
-  _: History,
-  { commits, deliveries }: PartitionHistory,
-): Iterable<Violation> {
+export function* onlyProcessedIsCommitted(_: History, partition: PartitionHistory): Iterable<Violation> {
   let processed = 0;
-  for (const commit of commits.toSorted((a, b) => a.sentMs - b.sentMs)) {
-    if (commit.offset > processed) processed = firstUnprocessed(deliveries, commit.sentMs, processed);
+  for (const commit of partition.commits.toSorted((a, b) => a.sentMs - b.sentMs)) {
+    if (commit.offset > processed) processed = firstUnprocessed(partition, commit.sentMs, processed);
     if (commit.offset > processed) {
       yield violation(
         'only processed messages are committed',
@@ -77,23 +81,40 @@ export function* offsetsNeverGoBack(history: History, partition: PartitionHistor
         atMs > before.arrivedMs &&
         arrivedMs < commit.sentMs,
     );
-    if (!isAfterLate)
+    if (!isAfterLate && !followsSeek(partition, before, commit))
       yield violation('offsets never go back', commit, `after ${before.member} had stored ${before.offset}`);
   }
+}
+
+/** Whether a seek lies between the positions of these commits. The earlier one may have been waiting during the seek. */
+function followsSeek(partition: PartitionHistory, before: Commit, commit: Commit): boolean {
+  return partition.seeks.some((seek) => {
+    if (seek.calledMs > commit.sentMs) return false;
+    if (before.sentMs <= seek.atMs + TRANSIT_MS) return true;
+    const mayHaveWaited = before.isCopy || before.sentMs <= (seek.tenure?.toMs ?? 0);
+    return mayHaveWaited && before.offset > reachOf(partition, seek, before.sentMs);
+  });
 }
 
 /** The last owner has no successor whose repeats would show that its last commit is missing. */
 export function* lastOwnerCommits(history: History, partition: PartitionHistory): Iterable<Violation> {
   const last = partition.tenures.at(-1);
-  if (last?.end !== 'released' || isLostOwner(history, last)) return;
+  if (last?.end !== 'released' || !mustCommit(history, last)) return;
   const next = uncommitted(partition, last, Infinity);
   if (next === null) return;
   const text = `${last.member} released ${partition.name} without committing offset ${next}, so the next run would repeat messages`;
   yield { rule: 'nothing is repeated', atMs: last.toMs, text };
 }
 
+/** Whether this owner stores its position when it releases the partition. */
+export function mustCommit(history: History, owner: Tenure): boolean {
+  return history.rules.commits === 'automatic' && !isLostOwner(history, owner);
+}
+
 /** The position at which this owner was stopped, if no server had taken it by that time. */
 export function uncommitted(partition: PartitionHistory, owner: Tenure, byMs: number): number | null {
+  // The rule about seeks knows better what must be stored after one.
+  if (partition.seeks.some(({ tenure }) => tenure === owner)) return null;
   const first = positionOf(partition, owner, owner.fromMs);
   const next = positionOf(partition, owner, Math.min(owner.stopMs, owner.toMs, byMs));
   const isCommitted = partition.commits.some(

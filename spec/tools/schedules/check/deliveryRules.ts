@@ -1,14 +1,18 @@
 import { groupBy } from '../../../../lib/common/groupBy';
 import { compareDeliveries, type Excuse } from '../../../support/checker/deliveries';
-import { isLate, isLostOwner, oustedBefore, wasEvicted, wasInProgress } from './exceptions';
+import { mustCommit } from './commitRules';
+import { isLate, oustedBefore, wasEvicted, wasInProgress } from './exceptions';
 import type { History } from './History';
 import {
   firstUnprocessed,
+  isSkipped,
   positionOf,
   type Delivery,
   type PartitionHistory,
+  type Seek,
   type Tenure,
 } from './partitionHistories';
+import { restsOf } from './rests';
 import type { Rule, Violation } from './Violation';
 
 /** Timers may fire a little early. */
@@ -42,9 +46,11 @@ function isOfDeletedTopic(history: History, { partition, value }: Delivery): boo
 }
 
 export function* inOrder(history: History, { deliveries }: PartitionHistory): Iterable<Violation> {
-  for (const [tenure, own] of groupBy(deliveries, (one) => one.tenure)) {
-    if (tenure === undefined) continue;
-    const order = history.all('started').find(({ member }) => member === tenure.member)?.order;
+  for (const [start, own] of groupBy(deliveries, (one) => one.seek ?? one.tenure)) {
+    if (start === undefined) continue;
+    const { order, marks = false, decodeMs = 0 } = history.traitsOf(start.member) ?? {};
+    // Later messages then wait neither for the rest of a batch, nor for a decoder.
+    if (order === 'none' && (marks || decodeMs > 0)) continue;
     for (const line of groupBy(own, ({ key }) => (order === 'key' ? key : '')).values()) {
       for (const [index, delivery] of line.entries()) {
         const before = line[index - 1];
@@ -62,13 +68,15 @@ export function* inOrder(history: History, { deliveries }: PartitionHistory): It
 
 /** Applies the checker of all group specs. The history supplies the excuses, and the times of the findings. */
 export function* nothingIsLostOrRepeated(history: History, partition: PartitionHistory): Iterable<Violation> {
-  const { name, deliveries, produced } = partition;
+  const { name, deliveries, produced, skips } = partition;
   const [topic = '', number] = name.split('/');
   const at = { topic, partition: Number(number) };
   const survey = history.all('survey').at(-1);
   const probe = survey?.partitions.find((one) => one.partition === name)?.probe ?? -1;
   const byOffset = groupBy(deliveries, ({ offset }) => offset);
-  const due = [...produced].filter(([offset]) => offset <= probe || byOffset.has(offset));
+  const due = [...produced].filter(
+    ([offset]) => (offset <= probe && !isSkipped(skips, offset)) || byOffset.has(offset),
+  );
   const excuse: Excuse = ({ offset }) => excusedRepeats(history, partition, byOffset.get(offset) ?? []);
 
   const { missing, wrong, repeated } = compareDeliveries(
@@ -82,7 +90,7 @@ export function* nothingIsLostOrRepeated(history: History, partition: PartitionH
   );
   const atMs = survey?.atMs ?? deliveries.at(-1)?.atMs ?? 0;
   const lost = [...missing.map((message) => `${message} was not delivered with its value`), ...wrong];
-  const unprocessed = firstUnprocessed(deliveries, Infinity);
+  const unprocessed = firstUnprocessed(partition, Infinity);
   if (unprocessed <= probe) lost.push(`nobody has processed ${name} at offset ${unprocessed}`);
   for (const text of lost) yield { rule: 'nothing is lost', atMs, text };
   for (const { offset } of repeated) {
@@ -103,11 +111,17 @@ function excusedRepeats(
 ): number {
   let excused = deliveries.length - 1;
   let before: Tenure | undefined;
-  for (const { offset, tenure } of deliveries) {
+  let beforeMs = 0;
+  let lastSeek: Seek | undefined;
+  for (const { offset, tenure, seek, atMs } of deliveries) {
     // If a member delivers without owning, or after a newer owner, the rule about readers decides.
     if (tenure === undefined || (before !== undefined && before.fromMs > tenure.fromMs)) continue;
-    if (before !== undefined && offset < firstRepeatable(history, partition, before, tenure)) excused -= 1;
-    before = tenure;
+    const isSought = partition.seeks.some(
+      (one) => one !== lastSeek && one.position <= offset && one.atMs >= beforeMs && one.atMs <= atMs,
+    );
+    if (before !== undefined && !isSought && offset < firstRepeatable(history, partition, before, tenure))
+      excused -= 1;
+    [before, beforeMs, lastSeek] = [tenure, atMs, seek];
   }
   return excused;
 }
@@ -134,7 +148,7 @@ function firstRepeatable(
   const overwritten =
     store === 'dual' && !isMigrating ? Infinity : Math.min(...late.map(({ offset }) => offset));
 
-  if ((isStale && before.toMs > readMs) || isLostOwner(history, before)) {
+  if ((isStale && before.toMs > readMs) || !mustCommit(history, before)) {
     const confirmed = commits.findLast(
       (one) =>
         one.outcome === 'stored' &&
@@ -142,9 +156,35 @@ function firstRepeatable(
         one.atMs < Math.min(before.toMs, readMs) &&
         !isLate(history, partition, one),
     );
-    return Math.min(overwritten, confirmed?.offset ?? 0);
+    // After a seek, one that got no response may have stored a smaller offset.
+    const later = commits.filter(
+      (one) => one.sentMs >= (confirmed?.sentMs ?? 0) && one.sentMs <= next.fromMs,
+    );
+    const hasSought = partition.seeks.some(({ atMs }) => atMs <= next.fromMs);
+    return Math.min(
+      overwritten,
+      confirmed?.offset ?? 0,
+      ...(hasSought ? later.map(({ offset }) => offset) : []),
+    );
   }
   const drainedMs = before.stopMs + drainMs - TIMER_MS;
+  if (mayLeaveWorkOpen(history, before))
+    return Math.min(overwritten, positionOf(partition, before, Math.min(before.stopMs, before.toMs)));
   if (before.toMs < drainedMs) return overwritten;
   return Math.min(overwritten, positionOf(partition, before, drainedMs));
+}
+
+/**
+ * A release does not wait for the message at which a loop was left, nor for overtaken messages during a pause or without a
+ * loop, nor for the rest of a batch that later batches have overtaken.
+ */
+function mayLeaveWorkOpen(history: History, owner: Tenure): boolean {
+  const { order, marks = false } = history.traitsOf(owner.member) ?? {};
+  if (order === 'none' && marks) return true;
+  return restsOf(history, owner).some(
+    ({ cause, fromMs, toMs }) =>
+      (cause === 'no loop' || order !== 'partition') &&
+      fromMs <= owner.toMs &&
+      toMs >= Math.min(owner.stopMs, owner.toMs),
+  );
 }

@@ -155,16 +155,33 @@ function wasBlockedByStray(history: History, { side, toMs }: Tenure): boolean {
 
 /**
  * Kafka 0.9 has no rebalance timeout: it removes a member that has not joined within the session timeout. So if a
- * rebalance waits that long for a dead member, a cooperative one must stop. It cannot know that its join has arrived.
+ * rebalance waits that long for a dead member, a cooperative one must stop. It cannot know that its join has arrived. Later
+ * brokers do the same after `max.poll.interval.ms`.
  */
 function hasOutwaitedItsSession(history: History, { member, toMs }: Tenure): boolean {
-  const { kafka, sessionMs } = history.rules;
-  if (kafka !== '0.9') return false;
+  const { kafka, sessionMs, maxPollMs = Infinity } = history.rules;
+  const limitMs = Math.min(kafka === '0.9' ? sessionMs : Infinity, maxPollMs);
   const assignedMs =
     history.all('assignment').findLast((one) => one.member === member && one.atMs < toMs)?.atMs ?? 0;
   const join = history.all('join request').find((one) => one.member === member && one.sentMs > assignedMs);
   // The rebalance may have begun right after the last heartbeat that did not announce it.
-  return join !== undefined && join.sentMs < toMs - sessionMs + NEXT_HEARTBEAT_MS;
+  return join !== undefined && join.sentMs < toMs - limitMs + Math.min(NEXT_HEARTBEAT_MS, limitMs / 2);
+}
+
+/** Whether a stream of the member had not asked for a message within `max.poll.interval.ms`, shortly before this tenure ended. */
+export function wasTooSlow(history: History, { member, side, stopMs, toMs }: Tenure): boolean {
+  const { maxPollMs, sessionMs } = history.rules;
+  if (maxPollMs === undefined || side !== 'coordinator') return false;
+  const endMs = Math.min(stopMs, toMs);
+  // The stream gets partitions again when it asks, so these move a second time.
+  return history
+    .all('processed')
+    .some(
+      (one) =>
+        one.member === member &&
+        Math.min(one.atMs, endMs) - one.deliveredMs >= maxPollMs &&
+        one.atMs > endMs - sessionMs,
+    );
 }
 
 /** Older brokers renew no session between JoinGroup and SyncGroup. If the leader fails there, a cooperative member must stop. */

@@ -21,7 +21,8 @@ export function shutdownLimitMs({ membership, drainMs, slackMs }: Rules): number
 export function* shutdownInTime(history: History): Iterable<Violation> {
   const limitMs = shutdownLimitMs(history.rules);
   for (const { member, atMs } of history.all('leaving')) {
-    const toMs = history.all('left').find((left) => left.member === member)?.atMs ?? Infinity;
+    const ends = [...history.all('left'), ...history.all('killed')];
+    const toMs = ends.find((end) => end.member === member)?.atMs ?? Infinity;
     const stalls = history.faultsOf(member, { fromMs: atMs, toMs }).filter(({ kind }) => kind === 'stall');
     const tookMs = Math.round(toMs - Math.max(atMs, ...stalls.map((stall) => stall.toMs)));
     if (tookMs <= limitMs) continue;

@@ -1,6 +1,7 @@
 import type { MigrationPhase } from '../../../../lib';
 import { isCommand, type Side } from '../plan/Schedule';
-import type { EntryOf, History, Owned } from './History';
+import { callsOf, type Call } from './calls';
+import type { EntryOf, History, Owned, SeekGoal } from './History';
 
 /** The time in which a member owns a partition without a break. */
 export interface Tenure extends Owned {
@@ -14,9 +15,31 @@ export interface Tenure extends Owned {
   hasFailedCommit: boolean;
 }
 
+/** A seek that has resolved. */
+export interface Seek {
+  readonly member: string;
+  /** Undefined if the member did not own the partition at any time of the call. */
+  readonly tenure: Tenure | undefined;
+  readonly goal: SeekGoal;
+  readonly position: number;
+  readonly calledMs: number;
+  readonly atMs: number;
+}
+
+/** From this time on, the offsets from `from` to before `to` need not be processed. */
+export interface Skip {
+  readonly cause: 'reset' | 'seek' | 'early commit';
+  readonly member: string;
+  readonly from: number;
+  readonly to: number;
+  readonly atMs: number;
+}
+
 export interface Delivery extends EntryOf<'delivered'> {
   /** Undefined if the member did not own the partition. */
   readonly tenure: Tenure | undefined;
+  /** The last one of that owner. */
+  readonly seek: Seek | undefined;
   processedMs: number;
 }
 
@@ -31,6 +54,8 @@ export interface PartitionHistory {
   readonly tenures: Tenure[];
   readonly deliveries: Delivery[];
   readonly commits: Commit[];
+  readonly seeks: Seek[];
+  readonly skips: Skip[];
   /** Values by offset. */
   readonly produced: Map<number, string>;
 }
@@ -59,12 +84,15 @@ export function partitionHistories(history: History): PartitionHistory[] {
       tenures: [],
       deliveries: [],
       commits: [],
+      seeks: [],
+      skips: [],
       produced: new Map(),
     };
     partitions.set(name, found);
     return found;
   };
   const owners = new Map<string, Owner>();
+  const calls = callsOf(history);
   for (const entry of history.entries) {
     if (entry.type === 'produced') of(entry.partition).produced.set(entry.offset, entry.value);
     if (!('member' in entry)) continue;
@@ -107,7 +135,23 @@ export function partitionHistories(history: History): PartitionHistory[] {
         break;
       case 'delivered': {
         const tenure = open.get(entry.partition);
-        of(entry.partition).deliveries.push({ ...entry, tenure, processedMs: Infinity });
+        const { deliveries, seeks } = of(entry.partition);
+        const seek = seeks.findLast((one) => one.tenure === tenure);
+        deliveries.push({ ...entry, tenure, seek, processedMs: Infinity });
+        break;
+      }
+      case 'reset':
+        of(entry.partition).skips.push({ cause: 'reset', member, from: entry.from ?? 0, to: entry.to, atMs });
+        break;
+      case 'call ended': {
+        const call = calls.findLast((one) => one.member === member && one.id === entry.id);
+        if (call?.request.kind !== 'seek' || entry.error !== null) break;
+        const { partition, goal } = call.request;
+        const tenure = of(partition).tenures.findLast(
+          (one) => one.member === member && one.toMs >= call.atMs,
+        );
+        const position = typeof goal === 'object' && 'offset' in goal ? goal.offset : (entry.position ?? -1);
+        addSeek(of(partition), { member, tenure, goal, position, calledMs: call.atMs, atMs });
         break;
       }
       case 'processed': {
@@ -127,7 +171,31 @@ export function partitionHistories(history: History): PartitionHistory[] {
       default:
     }
   }
+  for (const partition of partitions.values())
+    partition.skips.push(...calls.flatMap((call) => committedEarly(history, partition, call)));
   return [...partitions.values()];
+}
+
+function addSeek(partition: PartitionHistory, seek: Seek): void {
+  const { member, tenure, position: to, calledMs, atMs } = seek;
+  // Work that ends during the call may no longer count.
+  const from = tenure === undefined ? to : positionOf(partition, tenure, calledMs);
+  if (from < to) partition.skips.push({ cause: 'seek', member, from, to, atMs });
+  partition.seeks.push(seek);
+}
+
+/** A commit includes the messages that `for await` loops are working on, but never unfinished work of `forEach`. */
+function committedEarly(history: History, { name, deliveries }: PartitionHistory, call: Call): Skip[] {
+  const { member, request, atMs, endMs } = call;
+  if (request.kind !== 'commit' || history.traitsOf(member)?.loop.startsWith('forEach') !== false) return [];
+  // Without partitions, it may wait for the end of a rebalance.
+  const mayWait = Object.keys(request.positions).length === 0;
+  const limit = mayWait ? Infinity : request.positions[name];
+  if (limit === undefined) return [];
+  return deliveries
+    .filter((one) => one.member === member && one.offset < limit)
+    .filter((one) => one.atMs <= (mayWait ? endMs : atMs) && one.processedMs > atMs)
+    .map(({ offset }) => ({ cause: 'early commit', member, from: offset, to: offset + 1, atMs }));
 }
 
 function isCopy(history: History, tenures: readonly Tenure[], commit: EntryOf<'commit'>): boolean {
@@ -143,17 +211,47 @@ function isCopy(history: History, tenures: readonly Tenure[], commit: EntryOf<'c
   );
 }
 
-/** The first offset, from this one on, that none of these deliveries had processed by that time. */
-export function firstUnprocessed(deliveries: readonly Delivery[], byMs: number, from = 0): number {
-  const processed = new Set<number>();
-  for (const { offset, processedMs } of deliveries) if (processedMs < byMs) processed.add(offset);
+/** The first offset, from this one on, that was neither processed nor skipped by that time. */
+export function firstUnprocessed(
+  { deliveries, skips }: { readonly deliveries: readonly Delivery[]; readonly skips: readonly Skip[] },
+  byMs: number,
+  from = 0,
+): number {
+  const done = new Set<number>();
+  for (const { offset, processedMs } of deliveries) if (processedMs < byMs) done.add(offset);
+  const skipped = skips.filter(({ atMs }) => atMs < byMs);
   let offset = from;
-  while (processed.has(offset)) offset += 1;
+  while (done.has(offset) || isSkipped(skipped, offset)) offset += 1;
   return offset;
 }
 
-/** The offset up to which this owner had processed the partition by that time. */
-export function positionOf({ deliveries }: PartitionHistory, owner: Tenure, byMs: number): number {
-  const own = deliveries.filter(({ tenure }) => tenure === owner);
-  return firstUnprocessed(own, byMs, Math.max(0, owner.position));
+export function isSkipped(skips: readonly Skip[], offset: number): boolean {
+  return skips.some(({ from, to }) => from <= offset && offset < to);
+}
+
+/** The last seek of this owner by that time. */
+export function seekOf({ seeks }: PartitionHistory, owner: Tenure, byMs: number): Seek | undefined {
+  return seeks.findLast(({ tenure, atMs }) => tenure === owner && atMs <= byMs);
+}
+
+/** The offset up to which this owner had processed the partition by that time, since its start or that seek. */
+export function positionOf(
+  partition: PartitionHistory,
+  owner: Tenure,
+  byMs: number,
+  seek = seekOf(partition, owner, byMs),
+): number {
+  const deliveries = partition.deliveries.filter((one) => one.tenure === owner && one.seek === seek);
+  const sinceMs = seek?.atMs ?? owner.fromMs;
+  const skips = partition.skips.filter(
+    ({ cause, member, atMs }) =>
+      cause === 'reset' && member === owner.member && atMs >= sinceMs && atMs <= owner.toMs,
+  );
+  return firstUnprocessed({ deliveries, skips }, byMs, Math.max(0, (seek ?? owner).position));
+}
+
+/** The offset after the last message that was delivered from that seek on, by that time. */
+export function reachOf({ deliveries }: PartitionHistory, seek: Seek, byMs: number): number {
+  const own = deliveries.filter((one) => one.seek === seek && one.atMs <= byMs);
+  return Math.max(seek.position, ...own.map(({ offset }) => offset + 1));
 }

@@ -1,6 +1,5 @@
 /** The rules for `removeMessageStreams`. */
-import { uncommitted } from './commitRules';
-import { isLostOwner } from './exceptions';
+import { mustCommit, uncommitted } from './commitRules';
 import type { History } from './History';
 import type { PartitionHistory } from './partitionHistories';
 import type { Violation } from './Violation';
@@ -33,7 +32,7 @@ export function* loopsEndAfterTheirCommit(
     if (owner === undefined || isLeaving) continue;
     if (deliveries.some((one) => one.tenure === owner && one.atMs > atMs))
       yield { rule, atMs, text: `${member} delivered from ${name} after its streams had begun to end` };
-    const next = isLostOwner(history, owner) ? null : uncommitted(partition, owner, atMs);
+    const next = mustCommit(history, owner) ? uncommitted(partition, owner, atMs) : null;
     if (next !== null)
       yield {
         rule,

@@ -1,10 +1,11 @@
 /** A cooperative member reads the partitions that stay with it through every rebalance. */
 import { groupBy } from '../../../../lib/common/groupBy';
 import type { MigrationPhase } from '../../../../lib';
-import type { Fault, Side } from '../plan/Schedule';
-import { isLostOwner } from './exceptions';
+import { LARGEST_BATCH, type Fault, type Side } from '../plan/Schedule';
+import { isLostOwner, wasTooSlow } from './exceptions';
 import type { History, Period } from './History';
-import type { Delivery, PartitionHistory, Tenure } from './partitionHistories';
+import type { Delivery, PartitionHistory, Seek, Tenure } from './partitionHistories';
+import { restsOf } from './rests';
 import type { Violation } from './Violation';
 
 const rule = 'what stays goes on';
@@ -45,14 +46,19 @@ export function* nothingStayingPauses(
   for (const [thread, work] of groupBy(all, ({ tenure }) => tenure?.thread)) {
     if (thread === undefined || !history.isCooperative(work[0].member)) continue;
     const idle = idlePeriods(work);
-    // The first message of an owner also waits for its leader and its position.
-    const lastMs = new Map<Tenure | undefined, number>();
-    for (const { tenure, member, partition, offset, value, atMs } of work) {
-      const dueMs = Math.max(lastMs.get(tenure) ?? atMs, producedMs.get(value) ?? atMs);
-      lastMs.set(tenure, atMs);
+    const { fillMs = 0, decodeMs = 0 } = history.traitsOf(work[0].member) ?? {};
+    const limitMs = PAUSE_LIMIT_MS + fillMs + LARGEST_BATCH * decodeMs + slackMs;
+    // The first message of an owner, or after a seek, also waits for its leader and its position.
+    const lastMs = new Map<Seek | Tenure | undefined, number>();
+    for (const { tenure, seek, member, partition, offset, value, atMs } of work) {
+      const dueMs = Math.max(lastMs.get(seek ?? tenure) ?? atMs, producedMs.get(value) ?? atMs);
+      lastMs.set(seek ?? tenure, atMs);
       const fromMs = Math.max(dueMs, firstFetchedMs(history, tenure));
       const pauseMs = Math.max(...idle.map((one) => Math.min(one.toMs, atMs) - Math.max(one.fromMs, fromMs)));
-      if (pauseMs <= PAUSE_LIMIT_MS + slackMs) continue;
+      if (pauseMs <= limitMs || tenure === undefined) continue;
+      // The fetch that has left out a resting partition may go on after the rest.
+      if (restsOf(history, tenure).some((one) => one.fromMs <= atMs && one.toMs + LONGEST_FETCH_MS >= dueMs))
+        continue;
       const faults = history.faultsOf(member, { fromMs: dueMs - sessionMs, toMs: atMs });
       if (faults.some(({ kind }) => !HARMLESS_TO_FETCHES.includes(kind))) continue;
       const text = `${partition} at offset ${offset} waited for ${Math.round(pauseMs)} ms while its stream in ${member} was idle`;
@@ -113,7 +119,8 @@ export function* nothingStayingIsGivenUp(
     if (end === 'lost' && !isLostOwner(history, tenure))
       yield { rule, atMs: toMs, text: `${member} lost ${name} without a fault` };
     if (end !== 'released' || isUnwanted(history, tenure) || wasDeleted(history, tenure)) continue;
-    if (hasPaused(history, tenure)) continue;
+    if (hasPaused(history, tenure) || hasFailedListener(history, tenure) || wasTooSlow(history, tenure))
+      continue;
     const hadToStay =
       tenure.side === 'coordinator'
         ? isStillAssigned(history, tenure)
@@ -136,6 +143,13 @@ function hasPaused(history: History, { member, side, fromMs, toMs }: Tenure): bo
         one.atMs <= toMs &&
         !READING[side].includes(one.phase),
     );
+}
+
+/** The attempt has failed then, and the next one starts anew with the partitions of that call. */
+function hasFailedListener(history: History, { member, fromMs, toMs }: Tenure): boolean {
+  return history
+    .all('listener threw')
+    .some((one) => one.member === member && one.atMs >= fromMs && one.atMs <= toMs);
 }
 
 /** Whether the application has asked for the end. */

@@ -12,10 +12,10 @@ const PROGRESS_MS = 15_000;
 function describe(result: Result, { cluster, defect }: Run): string {
   const { seed, error, violations, traceFile } = result;
   const { kafka, group } = scheduleOf(seed, cluster);
-  const kind = `${group.membership} group${group.hasConsumerProtocol === true ? ' with group.protocol=consumer' : ''}`;
+  const kind = `${group.membership === 'none' ? 'no' : group.membership} group${group.hasConsumerProtocol === true ? ' with group.protocol=consumer' : ''}`;
   const options = `--seed ${seed}${cluster === 'real' ? ' --real' : ''}${defect ? ` --defect "${defect.name}"` : ''}`;
   return [
-    `seed ${seed} ${hasFailed(result) ? 'FAILED' : 'passed'} (${kind}, offsets: ${group.store}, Kafka ${kafka})`,
+    `seed ${seed} ${hasFailed(result) ? 'FAILED' : 'passed'} (${kind}, offsets: ${group.store}, reset: ${group.reset}, commits: ${group.commits}, Kafka ${kafka})`,
     ...(error === null ? [] : [`could not be played: ${error}`]),
     ...violations.map(({ rule, atMs, text }) => `breaks "${rule}" at ${Math.floor(atMs)} ms: ${text}`),
     ...(traceFile === null ? [] : [`trace: ${path.relative(process.cwd(), traceFile)}`]),

@@ -1,7 +1,7 @@
 import { availableParallelism } from 'node:os';
 import { parseArgs } from 'node:util';
 
-import { ALL_SEEDS, CONSUMER_PROTOCOL, MIGRATIONS } from '../plan/scheduleOf';
+import { ALL_SEEDS, CONSUMER_PROTOCOL, MIGRATIONS, WITHOUT_GROUP } from '../plan/scheduleOf';
 import { DEFECTS } from './defects';
 import type { Run } from './runSeeds';
 
@@ -9,16 +9,18 @@ import type { Run } from './runSeeds';
 export const DEFAULT_SEEDS = { embedded: 60, real: 5 };
 const LARGEST_SEED = 1_000_000_000;
 const MAX_PARALLEL = 256;
+const SERIES = { migrations: MIGRATIONS, consumer: CONSUMER_PROTOCOL, alone: WITHOUT_GROUP };
 
 export const HELP = `Plays random faults against a consumer group, and checks what its members delivered and committed.
 
-  npm run schedules -- [--seeds N] [--seed N] [--migrations | --consumer] [--real] [--parallel N] [--trace] [--defect NAME]
+  npm run schedules -- [--seeds N] [--seed N] [--migrations | --consumer | --alone] [--real] [--parallel N] [--trace] [--defect NAME]
 
   --seeds N      how many seeds to play (default ${DEFAULT_SEEDS.embedded}; ${DEFAULT_SEEDS.real} with --real; 1 with --seed)
   --seed N       the first seed (default 1). Multiples of ${MIGRATIONS.step} have a group that migrates. Otherwise odd seeds have a
-                 ZooKeeper group, and even ones a coordinator group
+                 ZooKeeper group or none, and even ones a coordinator group
   --migrations   plays only the seeds with a group that migrates
   --consumer     plays only the seeds with members that have group.protocol=consumer: those that end in ${CONSUMER_PROTOCOL.first}
+  --alone        plays only the seeds with members that have no group: ${WITHOUT_GROUP.first} and every ${WITHOUT_GROUP.step}th after it
   --real         real servers and a process for each member; needs a JDK and Maven
   --parallel N   how many seeds to play at once (default: the number of cores)
   --trace        also saves the traces of seeds that pass
@@ -38,6 +40,7 @@ export function readOptions(args: string[]): Run | 'help' {
       seed: { type: 'string' },
       migrations: { type: 'boolean', default: false },
       consumer: { type: 'boolean', default: false },
+      alone: { type: 'boolean', default: false },
       real: { type: 'boolean', default: false },
       parallel: { type: 'string' },
       trace: { type: 'boolean', default: false },
@@ -56,8 +59,9 @@ export function readOptions(args: string[]): Run | 'help' {
   if (values.defect !== undefined && defect === undefined)
     throw new Error(`Unknown defect "${values.defect}"`);
   const cluster = values.real ? 'real' : 'embedded';
-  if (values.migrations && values.consumer) throw new Error('No seed has both --migrations and --consumer');
-  const { first, step } = values.migrations ? MIGRATIONS : values.consumer ? CONSUMER_PROTOCOL : ALL_SEEDS;
+  const [series, other] = (['migrations', 'consumer', 'alone'] as const).filter((name) => values[name]);
+  if (series && other) throw new Error(`No seed has both --${series} and --${other}`);
+  const { first, step } = series ? SERIES[series] : ALL_SEEDS;
   return {
     cluster,
     from: first + Math.ceil(((numberOf('seed', LARGEST_SEED) ?? 1) - first) / step) * step,

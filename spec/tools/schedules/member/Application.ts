@@ -8,19 +8,18 @@ import {
   Whitelist,
   ZookeeperConsumerConnector,
   type ConnectorSettings,
-  type KafkaStream,
-  type Message,
 } from '../../../../lib';
-import { keyOf } from '../../../../lib/common/partitionNames';
 import { Draw } from '../../../support/Draw';
-import { nowMs } from '../check/History';
 import { TOPICS, type MemberPlan, type StreamChange } from '../plan/Schedule';
+import { Calls, type Stream } from './Calls';
+import { listenerOf } from './listenerOf';
+import { Loops } from './Loops';
 import { recordEvents, recordingLogger, type Recorder } from './recordEvents';
+import { Tasks } from './Tasks';
 
-/** `hold`: the next work does not finish before `continue`. `hurry`: from now on, work takes no time. */
+/** `hold`: the next work does not finish before `continue`. `hurry`: from now on, work takes no time, and the habits end. */
 export type Command = 'hold' | 'continue' | 'hurry' | 'leave' | StreamChange;
 
-type Stream = KafkaStream<string, string>;
 /** Those of a filter have no topic. */
 type StreamsByTopic = ReadonlyMap<string | null, readonly Stream[]>;
 
@@ -34,12 +33,11 @@ export class Application {
   /** Never aborted, and outlives the connector, as the signal of a long-running program does. */
   readonly #signal = new AbortController().signal;
   /** Null once the program has ended, so that the connector can be collected. */
-  #connector: ZookeeperConsumerConnector | null = null;
+  #running: { readonly connector: ZookeeperConsumerConnector; readonly calls: Calls } | null = null;
   #workMs: number;
   #mustHold = false;
   readonly #held: (() => void)[] = [];
-  /** `forEach` does not wait for work that it has interrupted. */
-  readonly #working = new Set<Promise<void>>();
+  readonly #tasks = new Tasks();
   #isLeaving = false;
   /** Resolves when the first streams exist, and all changes that were asked for so far are made. */
   #changes = Promise.resolve();
@@ -60,22 +58,32 @@ export class Application {
     const record = this.#record;
     const options = { logger: recordingLogger(record), signal: this.#signal };
     const connector = new ZookeeperConsumerConnector(this.#plan.settings as ConnectorSettings, options);
-    this.#connector = connector;
+    const [draw, tasks] = [this.#draw, this.#tasks];
+    const calls = new Calls(connector, this.#plan, record, draw, tasks);
+    this.#running = { connector, calls };
     this.#remains.push(new WeakRef(connector));
-    record({ type: 'started', order: this.#plan.order, isCooperative: this.#plan.isCooperative });
-    recordEvents(connector, record);
-    this.#changes = this.#join(connector);
+    const { loop, order, isCooperative, latency, topics, habits } = this.#plan;
+    const { marks, fillMs, decodeMs, listener } = habits;
+    record({ type: 'started', loop, order, isCooperative, latency, topics, marks, fillMs, decodeMs });
+    const recordOwned = recordEvents(connector, record);
+    if (listener !== null)
+      connector.setConsumerRebalanceListener(
+        listenerOf(listener, { calls, tasks, draw, record, recordOwned }),
+      );
+    calls.startTimers();
+    this.#changes = this.#join(connector, calls);
     await connector.closed;
     await this.#changes;
+    tasks.calmDown();
     await Promise.all(this.#loops);
-    await Promise.all(this.#working);
+    await tasks.finish();
 
     if (getEventListeners(this.#signal, 'abort').length > 0)
       record({ type: 'leftover', what: 'a listener on the signal' });
     const metrics = connector.metrics();
     if (metrics['fetch-queue-size'] > 0 || metrics['bytes-queued'] !== 0)
       record({ type: 'leftover', what: `${metrics['bytes-queued']} bytes in its queues` });
-    this.#connector = null;
+    this.#running = null;
     return this.#remains;
   }
 
@@ -83,23 +91,28 @@ export class Application {
     if (typeof command === 'object') this.#changes = this.#changes.then(() => this.#change(command));
     if (command === 'hold' || command === 'continue') this.#mustHold = command === 'hold';
     if (command === 'continue') for (const finish of this.#held.splice(0)) finish();
-    if (command === 'hurry') this.#workMs = 0;
+    if (command === 'hurry') {
+      this.#workMs = 0;
+      this.#tasks.calmDown();
+    }
     if (command === 'leave') {
       this.#isLeaving = true;
       this.#record({ type: 'leaving' });
-      void this.#connector?.shutdown().then(() => this.#record({ type: 'left' }));
+      void this.#running?.connector.shutdown().then(() => this.#record({ type: 'left' }));
     }
   }
 
   get #options() {
-    return { keyDecoder: decoders.utf8, valueDecoder: decoders.utf8, signal: this.#signal };
+    const valueDecoder =
+      this.#plan.habits.decodeMs > 0 ? decoders.awaited((bytes) => this.#decodeSlowly(bytes)) : decoders.utf8;
+    return { keyDecoder: decoders.utf8, valueDecoder, signal: this.#signal };
   }
 
   /** During an outage the first join may reject, and can then be repeated. */
-  async #join(connector: ZookeeperConsumerConnector): Promise<void> {
+  async #join(connector: ZookeeperConsumerConnector, calls: Calls): Promise<void> {
     while (!this.#isLeaving) {
       try {
-        this.#start(await this.#subscribe(connector));
+        this.#start(await this.#subscribe(connector), calls);
         return;
       } catch (error) {
         if (!ConnectorError.is(error)) throw error;
@@ -120,11 +133,12 @@ export class Application {
   }
 
   async #change({ kind, topic }: StreamChange): Promise<void> {
-    const connector = this.#connector;
-    if (connector === null || this.#isLeaving) return;
+    if (this.#running === null || this.#isLeaving) return;
+    const { connector, calls } = this.#running;
     try {
       if (kind === 'remove streams') await this.#remove(connector, topic);
-      else this.#start(await connector.addMessageStreams({ [topic]: this.#plan.threads }, this.#options));
+      else
+        this.#start(await connector.addMessageStreams({ [topic]: this.#plan.threads }, this.#options), calls);
     } catch (error) {
       if (!ConnectorError.is(error) || error.code !== 'CONNECTOR_CLOSED') throw error;
     }
@@ -142,12 +156,19 @@ export class Application {
     void Promise.all(loops).then(() => this.#record({ type: 'removed', topic }));
   }
 
-  #start(streamsByTopic: StreamsByTopic): void {
+  #start(streamsByTopic: StreamsByTopic, calls: Calls): void {
+    const around = {
+      calls,
+      tasks: this.#tasks,
+      draw: this.#draw,
+      record: this.#record,
+      spendTime: this.#spendTime,
+    };
     for (const [topic, streams] of streamsByTopic) {
       this.#record({ type: 'reading', topic });
       const loops = streams.map(async (stream) => {
         this.#remains.push(new WeakRef(stream));
-        await this.#read(stream);
+        await new Loops(stream, this.#plan, around).run();
         if (!this.#isLeaving && this.#wanted.get(topic) === loops)
           this.#record({ type: 'crash', text: 'a loop has ended by itself' });
       });
@@ -156,51 +177,16 @@ export class Application {
     }
   }
 
-  async #read(stream: Stream): Promise<void> {
-    const { loop, concurrency, order, commits } = this.#plan;
-    const work = async (messages: readonly Message<string, string>[]): Promise<void> => {
-      const working = this.#process(messages);
-      this.#working.add(working);
-      await working;
-      this.#working.delete(working);
-      if (commits && this.#draw.chance(0.1)) void this.#commit(stream);
-    };
-    const maxMessages = 4;
-    if (loop === 'for await') for await (const message of stream) await work([message]);
-    if (loop === 'batches')
-      for await (const { messages } of stream.batches({ maxMessages })) await work(messages);
-    if (loop === 'forEach') await stream.forEach((message) => work([message]), { concurrency, order });
-    if (loop === 'forEachBatch')
-      await stream.forEachBatch(({ messages }) => work(messages), { concurrency, order, maxMessages });
-  }
-
-  async #process(messages: readonly Message<string, string>[]): Promise<void> {
-    const deliveredMs = nowMs();
-    for (const message of messages) {
-      const { offset, key, timestampType } = message;
-      const isStripped = this.#plan.expectsTimestamps && timestampType === null;
-      const value = `${message.value ?? ''}${isStripped ? ' without a timestamp' : ''}`;
-      this.#record(
-        { type: 'delivered', partition: keyOf(message), offset, key: key ?? '', value },
-        deliveredMs,
-      );
-    }
+  readonly #spendTime = async (): Promise<void> => {
     if (this.#mustHold) {
       this.#mustHold = false;
       await new Promise<void>((resolve) => this.#held.push(resolve));
     } else if (this.#workMs > 0) await delay(this.#draw.number(this.#workMs));
-    for (const message of messages) {
-      this.#record({ type: 'processed', partition: keyOf(message), offset: message.offset, deliveredMs });
-    }
-  }
+  };
 
-  async #commit(stream: Stream): Promise<void> {
-    try {
-      await stream.commitOffsets();
-    } catch (error) {
-      if (!ConnectorError.is(error) || !['COMMIT_FAILED', 'CONNECTOR_CLOSED'].includes(error.code))
-        throw error;
-      this.#record({ type: 'log', text: `commitOffsets: ${error.message}` });
-    }
+  async #decodeSlowly(bytes: Buffer): Promise<string> {
+    if (!this.#tasks.calm.aborted)
+      await this.#tasks.add(delay(this.#draw.number(this.#plan.habits.decodeMs)));
+    return bytes.toString();
   }
 }

@@ -5,20 +5,24 @@ import { nowMs, type MemberFact } from '../check/History';
 /** @param atMs - default: now */
 export type Recorder = (fact: MemberFact, atMs?: number) => void;
 
-export function recordEvents(connector: ZookeeperConsumerConnector, record: Recorder): void {
+/** Returns a function that records what the member owns, for the moments that have no event. */
+export function recordEvents(connector: ZookeeperConsumerConnector, record: Recorder): () => void {
   connector.on('session:connected', ({ sessionId }) => record({ type: 'session', id: sessionId }));
   connector.on('rebalance:started', ({ trigger }) => record({ type: 'attempt', trigger }));
   connector.on('migration:changed', ({ phase }) => record({ type: 'phase', phase }));
   /** Only in ZooKeeper does a member claim partitions before it reads their offsets. */
   let hasClaimed = false;
-  connector.on('rebalance:step', ({ step, durationMs }) => {
-    if (step === 'claim') hasClaimed = true;
-    if (step === 'stop-fetchers') record({ type: 'drained', sinceMs: nowMs() - durationMs });
-    if (step !== 'start-fetchers') return;
+  const recordOwned = (): void => {
     const partitions = connector
       .ownedPartitions()
       .map((at) => ({ partition: keyOf(at), position: at.nextOffset, thread: at.threadId }));
     record({ type: 'assigned', partitions, side: hasClaimed ? 'zookeeper' : 'coordinator' });
+  };
+  connector.on('rebalance:step', ({ step, durationMs }) => {
+    if (step === 'claim') hasClaimed = true;
+    if (step === 'stop-fetchers') record({ type: 'drained', sinceMs: nowMs() - durationMs });
+    if (step !== 'start-fetchers') return;
+    recordOwned();
     hasClaimed = false;
   });
   connector.on('rebalance:failed', ({ error }) => {
@@ -30,6 +34,10 @@ export function recordEvents(connector: ZookeeperConsumerConnector, record: Reco
     connector.on(`partitions:${type}`, ({ partitions }) =>
       record({ type, partitions: partitions.map(keyOf) }),
     );
+  connector.on('offset:reset', (at) =>
+    record({ type: 'reset', partition: keyOf(at), from: at.from, to: at.to }),
+  );
+  return recordOwned;
 }
 
 export function recordingLogger(record: Recorder): Logger {
@@ -40,6 +48,8 @@ export function recordingLogger(record: Recorder): Logger {
   const log = (message: string, fields: object = {}): void => {
     const cause = 'error' in fields && fields.error instanceof Error ? `: ${fields.error.message}` : '';
     record({ type: 'log', text: message + cause });
+    const ignored = /^commitOffsets has ignored offset \d+ of (\S+):/.exec(message)?.[1];
+    if (ignored !== undefined) record({ type: 'commit ignored', partition: ignored });
     debug(message);
   };
   return { debug, info: log, warn: log, error: log };

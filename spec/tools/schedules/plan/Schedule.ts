@@ -4,19 +4,46 @@ import type { Direction } from '../../../support/proxy/Link';
 
 export const GROUP = 'scheduled';
 export const BROKERS = [1, 2, 3];
+export const LARGEST_BATCH = 4;
+export const RESET_DURATION_MS = 2_000;
 
 export type Side = 'zookeeper' | 'coordinator';
 export type Settings = Readonly<Record<string, string | number | boolean>>;
 
 /** What all members of a group have in common, and what the checker needs to know about it. */
 export interface GroupPlan {
-  readonly membership: Side | 'migrating';
-  /** For a migrating group, the store while it is in ZooKeeper, and the longer of its two session timeouts. */
+  readonly membership: Side | 'migrating' | 'none';
+  /**
+   * For a migrating group, the store while it is in ZooKeeper, and the longer of its two session timeouts. Members without a
+   * group use ZooKeeper unless the store is `kafka`.
+   */
   readonly store: 'zookeeper' | 'kafka' | 'dual';
   readonly sessionMs: number;
   readonly drainMs: number;
   /** Whether some or all members of a coordinator group have `group.protocol=consumer`. */
   readonly hasConsumerProtocol?: boolean;
+  /** `by_duration` goes back by `RESET_DURATION_MS`. */
+  readonly reset: 'largest' | 'smallest' | 'by_duration' | 'none';
+  /** `never`: there is no `group.id`. */
+  readonly commits: 'automatic' | 'manual' | 'never';
+  /** A short `max.poll.interval.ms`. */
+  readonly maxPollMs?: number;
+}
+
+/** What an application does beyond reading, until all is healed. */
+export interface Habits {
+  /** It makes these from its work, its timers and its listener. */
+  readonly calls: readonly ('seek' | 'pause' | 'commit')[];
+  readonly seeksByTime: boolean;
+  readonly listener: { readonly slowMs: number; readonly throwShare: number } | null;
+  /** Whether it finishes only a part of each batch, with `markProcessed`. */
+  readonly marks: boolean;
+  /** How long a batch waits for `minMessages`; 0 without that option. */
+  readonly fillMs: number;
+  /** The longest wait of its decoder; 0 if that is not awaited. */
+  readonly decodeMs: number;
+  /** Whether its loops end and start again, some with `until: 'end'`. */
+  readonly endsLoops: boolean;
 }
 
 /** The longest delays of a member without a fault. They widen the gaps between its steps, until all is healed. */
@@ -42,8 +69,11 @@ export interface MemberPlan {
   readonly order: 'partition' | 'key' | 'none';
   /** The longest ordinary work for a message or batch. */
   readonly workMs: number;
-  /** Whether its loops sometimes call `commitOffsets`, in addition to the automatic commits. */
+  /** Whether its loops sometimes call `commitOffsets` after their work, without waiting for it. */
   readonly commits: boolean;
+  readonly habits: Habits;
+  /** It does not seek in these, because an offset can mean two messages there. */
+  readonly rewrittenTopics: readonly string[];
   readonly latency: Latency;
   /** Whether its brokers store timestamps. They remove them for clients that use old requests. */
   readonly expectsTimestamps: boolean;
@@ -100,7 +130,8 @@ export interface StreamChange {
 
 export type Action =
   | NetworkFault
-  | { readonly kind: 'join'; readonly member: string; readonly plan: MemberPlan }
+  /** The process of the member that it `replaces` is killed first, if it still runs. */
+  | { readonly kind: 'join'; readonly member: string; readonly plan: MemberPlan; readonly replaces?: string }
   | { readonly kind: 'leave' | 'kill' | 'stall' | 'slow work'; readonly member: string }
   /** A migrating member has several sessions. `pick` selects one of them, or all; `side` leaves out the others. */
   | { readonly kind: 'expire'; readonly member: string; readonly pick?: number; readonly side?: Side }
@@ -156,6 +187,10 @@ export const TOPICS = ['a', 'b', 'c', 'd', 'e', 'f'];
 /** The processes are named m1, m2 and so on for members, and c1, c2 and so on for commands. */
 export function isCommand(name: string): boolean {
   return name.startsWith('c');
+}
+
+export function usesZookeeper({ membership, store }: Pick<GroupPlan, 'membership' | 'store'>): boolean {
+  return membership === 'none' ? store !== 'kafka' : membership !== 'coordinator';
 }
 
 export function topicsAfter({ kind, topic }: StreamChange, topics: readonly string[]): string[] {

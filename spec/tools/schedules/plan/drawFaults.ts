@@ -4,12 +4,12 @@ import {
   BROKERS,
   TOPICS,
   topicsAfter,
+  usesZookeeper,
   type Action,
   type CommandPlan,
   type Fault,
   type MemberPlan,
   type Schedule,
-  type Settings,
   type Target,
 } from './Schedule';
 
@@ -52,22 +52,60 @@ const ONLY_EMBEDDED: readonly Kind[] = [
   'recreate topic',
 ];
 
+interface Start extends Pick<Schedule, 'group' | 'zookeepers' | 'topics' | 'members'> {
+  /** After how many faults the whole group stops for a while; null if it does not. */
+  readonly stopsAfter: number | null;
+}
+
 /** Draws 10 to 30 faults, in the order of their start. */
 export function drawFaults(
   draw: Draw,
-  start: Pick<Schedule, 'group' | 'zookeepers' | 'topics' | 'members'>,
+  start: Start,
   nextMember: () => MemberPlan,
   cluster: ClusterKind,
 ): Fault[] {
-  const { membership, store, sessionMs, drainMs, hasConsumerProtocol } = start.group;
+  const { membership, store, sessionMs, drainMs, hasConsumerProtocol, reset } = start.group;
+  const isAlone = membership === 'none';
   const live = new Map(start.members.map((plan) => [plan.name, plan]));
   const topics = new Map(Object.entries(start.topics));
   const rewritten = new Set<string>();
-  /** The `group.instance.id` of each static member that has gone, and has no successor yet. */
-  const vacant: Settings[] = [];
+  /** The static members that have gone, and have no successor yet. */
+  let vacant: MemberPlan[] = [];
   const faults: Fault[] = [];
   const targets: Target[] = ['all', 'all', ...BROKERS];
-  if (membership !== 'coordinator') targets.push('zookeeper', 'zookeeper', 'zookeeper', 'brokers');
+  if (usesZookeeper(start.group)) targets.push('zookeeper', 'zookeeper', 'zookeeper', 'brokers');
+
+  const join = (): Extract<Action, { kind: 'join' }> => {
+    const drawn = nextMember();
+    const before = vacant.findLast((one) => isClassic(one) === isClassic(drawn));
+    vacant = vacant.filter((one) => one !== before);
+    const id = before?.settings['group.instance.id'];
+    const plan = {
+      ...drawn,
+      settings: { ...drawn.settings, ...(id !== undefined && { 'group.instance.id': id }) },
+    };
+    live.set(plan.name, plan);
+    // With Kafka 4's protocol, the coordinator lets the successor wait instead.
+    return {
+      kind: 'join',
+      member: plan.name,
+      plan,
+      ...(before && isClassic(before) && { replaces: before.name }),
+    };
+  };
+
+  const end = (kind: 'leave' | 'kill', member: string): Action => {
+    const plan = live.get(member);
+    live.delete(member);
+    if (plan !== undefined && (isAlone || 'group.instance.id' in plan.settings)) vacant.push(plan);
+    return { kind, member };
+  };
+
+  const grow = (kind: 'add partitions' | 'add topic', topic: string): Action => {
+    const partitions = (topics.get(topic) ?? 0) + draw.between(1, 3);
+    topics.set(topic, partitions);
+    return { kind, topic, partitions };
+  };
 
   /** Null if this kind is not possible at the moment. */
   const actionOf = (kind: Kind): Action | null => {
@@ -79,24 +117,13 @@ export function drawFaults(
         : draw.one([...live.keys()]);
     const plan = live.get(member);
     const target = draw.one(targets);
-    const [topic, count] = draw.one([...topics]);
+    const [topic] = draw.one([...topics]);
     switch (kind) {
-      case 'join': {
-        if (live.size === MAX_MEMBERS) return null;
-        const drawn = nextMember();
-        const inherited = 'group.protocol' in drawn.settings ? vacant.pop() : undefined;
-        const next = { ...drawn, settings: { ...drawn.settings, ...inherited } };
-        live.set(next.name, next);
-        return { kind, member: next.name, plan: next };
-      }
+      case 'join':
+        return isAlone || live.size === MAX_MEMBERS ? null : join();
       case 'leave':
-      case 'kill': {
-        if (live.size === MIN_MEMBERS) return null;
-        live.delete(member);
-        const id = plan?.settings['group.instance.id'];
-        if (id !== undefined) vacant.push({ 'group.instance.id': id });
-        return { kind, member };
-      }
+      case 'kill':
+        return live.size <= MIN_MEMBERS ? null : end(kind, member);
       case 'stall':
       case 'slow work':
         return { kind, member };
@@ -116,7 +143,7 @@ export function drawFaults(
         return change;
       }
       case 'delete owner node':
-        if (membership === 'coordinator' || plan?.isCooperative !== true) return null;
+        if (membership === 'coordinator' || isAlone || plan?.isCooperative !== true) return null;
         return { kind, member, pick: draw.number(100) };
       case 'silence':
         return {
@@ -143,7 +170,8 @@ export function drawFaults(
         };
       case 'unclean election':
       case 'recreate topic': {
-        if (rewritten.has(topic)) return null;
+        // With `none`, the application would have to seek in the new log.
+        if (rewritten.has(topic) || reset === 'none') return null;
         rewritten.add(topic);
         const rewrite = {
           topic,
@@ -159,14 +187,11 @@ export function drawFaults(
       case 'move leaders':
         return { kind, topic };
       case 'move coordinator':
-        return membership === 'zookeeper' && store === 'zookeeper' ? null : { kind };
+        return membership !== 'migrating' && store === 'zookeeper' ? null : { kind };
       case 'add partitions':
       case 'add topic': {
         const name = kind === 'add topic' ? TOPICS[topics.size] : topic;
-        if (name === undefined) return null;
-        const partitions = (kind === 'add topic' ? 0 : count) + draw.between(1, 3);
-        topics.set(name, partitions);
-        return { kind, topic: name, partitions };
+        return name === undefined ? null : grow(kind, name);
       }
     }
   };
@@ -179,8 +204,24 @@ export function drawFaults(
     .flatMap((kind) => Array<Kind>(WEIGHTS[kind]).fill(kind));
   const total = draw.between(10, 30);
   let startMs = draw.number(sessionMs);
+
+  /** All members end, a topic gets partitions, and new members start. */
+  const stopAWhile = (): void => {
+    const add = (action: Action, gapMs: number): void => {
+      startMs += draw.number(gapMs);
+      faults.push({ ...action, startMs, forMs: 0 });
+    };
+    for (const member of [...live.keys()]) add(end(draw.chance(0.2) ? 'kill' : 'leave', member), 300);
+    add(grow('add partitions', draw.one([...topics.keys()])), sessionMs / 2);
+    startMs += draw.between(1000, sessionMs / 2);
+    while (live.size < (isAlone ? 1 : MIN_MEMBERS)) add(join(), 300);
+  };
+
   while (faults.length < total) {
-    const action = actionOf(draw.one(kinds));
+    if (faults.length === start.stopsAfter) stopAWhile();
+    const kind = draw.one(kinds);
+    if (isAlone && kind === 'leave') stopAWhile();
+    const action = actionOf(kind);
     if (action === null) continue;
     // After a short gap, a fault hits the rebalance that the previous one has caused.
     startMs += draw.number(draw.one([30, 300, sessionMs / 3, sessionMs / 3, sessionMs]));
@@ -191,4 +232,8 @@ export function drawFaults(
     faults.push({ ...action, startMs, forMs: draw.between(longestMs / 4, longestMs) });
   }
   return faults;
+}
+
+function isClassic({ settings }: MemberPlan): boolean {
+  return !('group.protocol' in settings);
 }

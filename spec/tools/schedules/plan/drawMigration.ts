@@ -133,11 +133,15 @@ function silenceOf(member: string, target: Target): Action {
   return { kind: 'silence', member, target, directions: ['requests', 'responses'], sparesNew: false };
 }
 
+/** While the whole group is stopped, the member that has ended last. */
 function liveAt({ members, faults }: Start, atMs: number): string[] {
   const live = new Set(members.map(({ name }) => name));
+  let last = '';
   for (const fault of faults.filter(({ startMs }) => startMs < atMs)) {
     if (fault.kind === 'join') live.add(fault.member);
-    if (fault.kind === 'leave' || fault.kind === 'kill') live.delete(fault.member);
+    if (fault.kind !== 'leave' && fault.kind !== 'kill') continue;
+    live.delete(fault.member);
+    last = fault.member;
   }
-  return [...live];
+  return live.size > 0 ? [...live] : [last];
 }

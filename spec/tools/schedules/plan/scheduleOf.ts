@@ -2,8 +2,17 @@ import { isSince, type Generation } from '../../../../lib/testing/kafka/protocol
 import type { ClusterKind } from '../../../support/cluster/clusterKinds';
 import { Draw } from '../../../support/Draw';
 import { drawFaults } from './drawFaults';
+import { habitsOf } from './drawHabits';
 import { drawMigration } from './drawMigration';
-import { GROUP, TOPICS, type GroupPlan, type MemberPlan, type Schedule } from './Schedule';
+import {
+  GROUP,
+  RESET_DURATION_MS,
+  TOPICS,
+  usesZookeeper,
+  type GroupPlan,
+  type MemberPlan,
+  type Schedule,
+} from './Schedule';
 
 const RELEASES: Readonly<Record<ClusterKind, readonly Generation[]>> = {
   embedded: ['0.8', '0.9', '0.10.2', '1.1', '3.9', '4'],
@@ -31,6 +40,7 @@ export interface Series {
 export const ALL_SEEDS: Series = { first: 1, step: 1 };
 export const MIGRATIONS: Series = { first: 5, step: 5 };
 export const CONSUMER_PROTOCOL: Series = { first: 6, step: 10 };
+export const WITHOUT_GROUP: Series = { first: 9, step: 20 };
 
 export function isIn({ first, step }: Series, seed: number): boolean {
   return (seed - first) % step === 0;
@@ -43,32 +53,54 @@ const OLDEST: Readonly<Record<GroupPlan['membership'], Generation>> = {
   zookeeper: '0.8',
   coordinator: '0.9',
   migrating: '0.10.2',
+  none: '0.9',
 };
+
+/** In turn. Their number has no factor in common with the steps of the series, so each kind of group gets all. */
+const RESETS = ['largest', 'smallest', 'largest', 'by_duration', 'largest', 'none', 'largest'] as const;
+
+type KindOfGroup = Omit<GroupPlan, 'reset' | 'commits'>;
 
 /** The same seed gives the same schedule. */
 export function scheduleOf(seed: number, cluster: ClusterKind): Schedule {
   const draw = new Draw(seed);
-  const group = drawGroup(draw, seed);
-  const releases = RELEASES[cluster].filter((one) => isSince(one, OLDEST[group.membership]));
-  const kafka = group.hasConsumerProtocol === true ? '4' : draw.one(releases);
-  const zookeepers = group.membership === 'coordinator' ? 1 : draw.one([1, 3]);
+  // The applications have their own random numbers, so that a new habit leaves the faults of a seed as they are.
+  const forApplications = new Draw(~seed);
+  const kind = drawGroup(draw, seed);
+  const releases = RELEASES[cluster].filter((one) => isSince(one, OLDEST[kind.membership]));
+  const kafka = kind.hasConsumerProtocol === true ? '4' : draw.one(releases);
+  const group = { ...kind, ...drawPolicies(forApplications, seed, kind, kafka) };
+  const zookeepers = usesZookeeper(group) ? draw.one([1, 3]) : 1;
   const names = TOPICS.slice(0, draw.between(2, 4));
   const topics = Object.fromEntries(names.map((name) => [name, draw.between(1, 5)]));
   const settings = settingsOf(group, kafka);
   const nextProtocol =
     group.hasConsumerProtocol === true ? bothProtocolsOf(draw, group) : protocolsOf(draw, group);
+  const nextHabits = habitsOf(forApplications, group, kafka);
+  const hasStatic = group.membership === 'coordinator' && isSince(kafka, '3.9');
+  const classicStaticShare = hasStatic ? forApplications.one([0, 0.5, 1]) : 0;
+  /** Known once the faults are drawn. */
+  const rewrittenTopics: string[] = [];
   let count = 0;
   const nextMember = (): MemberPlan => {
     const name = `m${(count += 1)}`;
     const protocol = nextProtocol(name);
+    const isStatic = !('group.protocol' in protocol.settings) && forApplications.chance(classicStaticShare);
+    const instance = isStatic && { 'group.instance.id': `static-${name}` };
+    const member = drawMember(draw, name, names, { ...settings, ...protocol.settings, ...instance });
     return {
-      ...drawMember(draw, name, names, { ...settings, ...protocol.settings }),
+      ...member,
+      commits: group.commits === 'manual' || (group.commits === 'automatic' && member.commits),
+      habits: nextHabits(member.loop),
+      rewrittenTopics,
       isCooperative: protocol.isCooperative,
       expectsTimestamps: kafka !== '0.8' && kafka !== '0.9',
     };
   };
-  const members = Array.from({ length: draw.between(3, 8) }, nextMember);
-  const faults = drawFaults(draw, { group, zookeepers, topics, members }, nextMember, cluster);
+  const members = Array.from({ length: group.membership === 'none' ? 1 : draw.between(3, 8) }, nextMember);
+  const stopsAfter = forApplications.chance(0.2) ? forApplications.number(10) : null;
+  const faults = drawFaults(draw, { group, zookeepers, topics, members, stopsAfter }, nextMember, cluster);
+  rewrittenTopics.push(...faults.flatMap((fault) => ('refill' in fault ? fault.topic : [])));
   const lastMs = (faults.at(-1)?.startMs ?? 0) + draw.one([100, 2000, group.sessionMs]);
   const healMs = group.membership === 'migrating' ? Math.max(lastMs, ROUND_TRIP_MS) : lastMs;
   const schedule = {
@@ -90,8 +122,8 @@ export function scheduleOf(seed: number, cluster: ClusterKind): Schedule {
   };
 }
 
-/** Unless they migrate, odd seeds have a ZooKeeper group, and even ones a coordinator group. */
-function drawGroup(draw: Draw, seed: number): GroupPlan {
+/** Unless they are in another series, odd seeds have a ZooKeeper group, and even ones a coordinator group. */
+function drawGroup(draw: Draw, seed: number): KindOfGroup {
   const drainMs = draw.one([500, 2000]);
   // The session timeouts are the defaults of the client.
   if (isIn(MIGRATIONS, seed)) {
@@ -104,19 +136,39 @@ function drawGroup(draw: Draw, seed: number): GroupPlan {
     return { membership: 'coordinator', store: 'kafka', sessionMs: 10_000, drainMs, hasConsumerProtocol };
   }
   const store = draw.one(['zookeeper', 'zookeeper', 'kafka', 'dual']);
-  return { membership: 'zookeeper', store, sessionMs: 6000, drainMs };
+  return { membership: isIn(WITHOUT_GROUP, seed) ? 'none' : 'zookeeper', store, sessionMs: 6000, drainMs };
+}
+
+function drawPolicies(
+  draw: Draw,
+  seed: number,
+  { membership, drainMs }: KindOfGroup,
+  kafka: Generation,
+): Pick<GroupPlan, 'reset' | 'commits' | 'maxPollMs'> {
+  const reset = RESETS[seed % RESETS.length] ?? 'largest';
+  const commits = draw.chance(0.2) ? 'manual' : 'automatic';
+  const hasCoordinator = membership === 'coordinator' || membership === 'migrating';
+  return {
+    reset: reset === 'by_duration' && !isSince(kafka, '0.10.2') ? 'smallest' : reset,
+    commits: membership === 'none' && draw.chance(0.3) ? 'never' : commits,
+    // Longer than a drain and a listener together, and shorter than most slow work.
+    ...(hasCoordinator && draw.chance(0.25) && { maxPollMs: 2000 + 2 * drainMs }),
+  };
 }
 
 function settingsOf(group: GroupPlan, kafka: Generation): MemberPlan['settings'] {
-  const hasTopicWatches = group.membership === 'zookeeper' && kafka !== '4';
+  const hasTopicWatches = usesZookeeper(group) && group.membership !== 'migrating' && kafka !== '4';
   return {
-    'group.id': GROUP,
+    ...(group.commits !== 'never' && { 'group.id': GROUP }),
     'group.membership': group.membership,
-    'auto.offset.reset': 'smallest',
+    'auto.offset.reset':
+      group.reset === 'by_duration' ? `by_duration:PT${RESET_DURATION_MS / 1000}S` : group.reset,
+    'auto.commit.enable': group.commits === 'automatic',
+    ...(group.maxPollMs !== undefined && { 'max.poll.interval.ms': group.maxPollMs }),
     'rebalance.drain.timeout.ms': group.drainMs,
     // By default, new partitions are found after 30 s, which is more than two session timeouts.
     ...(!hasTopicWatches && { 'metadata.max.age.ms': 5000 }),
-    ...(group.membership !== 'coordinator' && {
+    ...(usesZookeeper(group) && {
       'offsets.storage': group.store === 'zookeeper' ? 'zookeeper' : 'kafka',
       'dual.commit.enabled': group.store === 'dual',
     }),
@@ -124,6 +176,7 @@ function settingsOf(group: GroupPlan, kafka: Generation): MemberPlan['settings']
 }
 
 function protocolsOf(draw: Draw, { membership }: GroupPlan): NextProtocol {
+  if (membership === 'none') return () => ({ isCooperative: true, settings: {} });
   const protocols = draw.one(['eager', 'mixed', 'mixed', 'cooperative']);
   const common = draw.one(
     membership === 'coordinator' ? ['range', 'roundrobin', 'sticky'] : ['range', 'roundrobin'],
@@ -155,6 +208,8 @@ function bothProtocolsOf(draw: Draw, group: GroupPlan): NextProtocol {
     const settings = {
       'group.protocol': 'consumer',
       'group.remote.assignor': assignor,
+      // Otherwise a member with a listener falls back to the classic protocol.
+      'rebalance.protocol': 'cooperative',
       ...(draw.chance(staticShare) && { 'group.instance.id': `static-${name}` }),
     };
     return { isCooperative: true, settings };
@@ -166,7 +221,7 @@ function drawMember(
   name: string,
   existing: readonly string[],
   settings: MemberPlan['settings'],
-): Omit<MemberPlan, 'isCooperative' | 'expectsTimestamps'> {
+): Omit<MemberPlan, 'isCooperative' | 'expectsTimestamps' | 'habits' | 'rewrittenTopics'> {
   const favourite = draw.one(existing);
   const loop = draw.one(['for await', 'for await', 'batches', 'forEach', 'forEach', 'forEachBatch'] as const);
   const seed = draw.number(2 ** 31);

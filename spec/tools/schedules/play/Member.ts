@@ -17,24 +17,28 @@ export class Member {
   #sessionId: string | null = null;
   #stalls = 0;
 
-  constructor(plan: MemberPlan, world: World, record: (fact: Fact, atMs?: number) => void) {
+  /** @param before - a member that must have ended before this one starts */
+  constructor(plan: MemberPlan, world: World, record: (fact: Fact, atMs?: number) => void, before?: Member) {
     const { name: member } = plan;
     const { zookeeperServers, brokers } = world.servers.cluster;
     this.plan = plan;
     this.topics = plan.topics;
     this.#record = record;
     this.gateway = new Gateway(plan, (fact) => record({ member, ...fact }));
-    this.process = this.gateway.open([...zookeeperServers, ...brokers]).then((routes) =>
-      world.startMember(plan, routes, (fact, atMs) => {
+    this.process = this.gateway.open([...zookeeperServers, ...brokers]).then(async (routes) => {
+      if (before !== undefined && !(await before.process).hasEnded) await before.kill();
+      return world.startMember(plan, routes, (fact, atMs) => {
         if (fact.type === 'session') this.#sessionId = fact.id;
         record({ member, ...fact }, atMs);
-      }),
-    );
+      });
+    });
   }
 
   sessions(membership: GroupPlan['membership']): { side: Side; id: string }[] {
-    if (membership !== 'migrating')
-      return this.#sessionId === null ? [] : [{ side: membership, id: this.#sessionId }];
+    if (membership !== 'migrating') {
+      const side = membership === 'none' ? 'zookeeper' : membership;
+      return this.#sessionId === null ? [] : [{ side, id: this.#sessionId }];
+    }
     // A migrating member reports only the session through which it reads.
     const sides = ['zookeeper', 'coordinator'] as const;
     return sides.flatMap((side) => this.gateway.sessions(side).map((id) => ({ side, id })));

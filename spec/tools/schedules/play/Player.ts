@@ -12,7 +12,15 @@ import { nowMs, type EntryOf, type Rules } from '../check/History';
 import { shutdownLimitMs } from '../check/memberRules';
 import { partitionHistories } from '../check/partitionHistories';
 import { flawsOf } from '../check/settles';
-import { BROKERS, GROUP, type Fault, type MemberPlan, type Schedule, type Settings } from '../plan/Schedule';
+import {
+  BROKERS,
+  GROUP,
+  usesZookeeper,
+  type Fault,
+  type MemberPlan,
+  type Schedule,
+  type Settings,
+} from '../plan/Schedule';
 import { EmbeddedFaults } from './EmbeddedFaults';
 import { deleteOwnerNode, groupOnServers, removeMember, storeStaleOffsets } from './groupOnServers';
 import type { Journal } from './Journal';
@@ -27,6 +35,8 @@ const PROBE_MS = 1_000;
 /** A group that has not settled in time gets this much more, so that the trace shows whether it ever does. */
 const OVERTIME_MS = 40_000;
 const POLL_MS = 50;
+/** What each partition has from its start, so that it matters where a member begins. */
+const FIRST_MESSAGES = 2;
 
 /** Plays a schedule and records what happens. */
 export class Player {
@@ -37,6 +47,8 @@ export class Player {
   /** Servers have one fault at a time, so that they lose only the messages that the schedule names. */
   readonly #serverFaults = new PQueue({ concurrency: 1 });
   readonly #members = new Map<string, Member>();
+  /** By the name of the member that each has replaced. */
+  readonly #successors = new Map<string, string>();
   readonly #load: Load;
   readonly #embeddedFaults: EmbeddedFaults;
   readonly #healing = new AbortController();
@@ -115,7 +127,7 @@ export class Player {
     const { servers } = this.#world;
     switch (fault.kind) {
       case 'join':
-        this.#join(fault.plan);
+        this.#join(fault.plan, fault.replaces);
         break;
       case 'leave':
         await this.#member(fault).tell('leave');
@@ -192,24 +204,35 @@ export class Player {
   get #addresses(): Settings {
     const { zookeeperConnect, brokers } = this.#world.servers.cluster;
     const { membership, kafka } = this.#rules;
+    const hasZookeeper = usesZookeeper(this.#rules);
     return {
-      ...(membership !== 'coordinator' && { 'zookeeper.connect': zookeeperConnect }),
-      ...((membership !== 'zookeeper' || kafka === '4') && {
+      ...(hasZookeeper && { 'zookeeper.connect': zookeeperConnect }),
+      ...((!hasZookeeper || membership === 'migrating' || kafka === '4') && {
         'bootstrap.servers': brokers.map(({ host, port }) => `${host}:${port}`).join(),
       }),
     };
   }
 
-  #join(plan: MemberPlan): void {
+  #join(plan: MemberPlan, replaces?: string): void {
     const settings = { ...plan.settings, ...this.#addresses };
-    this.#members.set(plan.name, new Member({ ...plan, settings }, this.#world, this.#journal.record));
+    const before = replaces === undefined ? undefined : this.#member({ member: replaces });
+    if (replaces !== undefined) this.#successors.set(replaces, plan.name);
+    this.#members.set(
+      plan.name,
+      new Member({ ...plan, settings }, this.#world, this.#journal.record, before),
+    );
   }
 
   async #grow(topic: string, partitions: number): Promise<void> {
     const { cluster } = this.#world.servers;
-    if (this.#load.topics.has(topic)) await cluster.addPartitions(topic, partitions);
+    const known = this.#load.topics.get(topic) ?? 0;
+    const added = Array.from({ length: partitions - known }, (_, n) => known + n);
+    this.#journal.record({ type: 'creating', partitions: added.map((n) => `${topic}/${n}`) });
+    if (known > 0) await cluster.addPartitions(topic, partitions);
     else await cluster.createTopic(topic, { partitions, replicas: BROKERS.length });
     this.#load.topics.set(topic, partitions);
+    // As any other write, this may fail while a real partition has no leader.
+    for (const n of added) await this.#load.write(topic, n, FIRST_MESSAGES).catch(() => undefined);
   }
 
   async #expire(fault: Extract<Fault, { kind: 'expire' }>): Promise<void> {
@@ -248,12 +271,32 @@ export class Player {
     );
     await sleep(PROBE_MS);
     const atMs = nowMs();
-    const { owned, ...group } = await groupOnServers(this.#world.servers, this.#rules);
+    const names = live.map(({ plan }) => plan.name);
+    // No server knows a member without a group. It owns all that it subscribes to.
+    const { owned, registered, ...group } =
+      this.#rules.membership === 'none'
+        ? { registered: names, owned: names.flatMap((member) => probes.map((at) => ({ ...at, member }))) }
+        : await groupOnServers(this.#world.servers, this.#rules);
     const partitions = probes.map((at) => ({
       ...at,
-      owners: owned.filter(({ partition }) => partition === at.partition).map(({ member }) => member),
+      owners: owned
+        .filter(({ partition }) => partition === at.partition)
+        .map(({ member }) => this.#nameNow(member)),
     }));
-    return { atMs, type: 'survey', live: live.map(({ plan }) => plan.name), ...group, partitions };
+    return {
+      atMs,
+      type: 'survey',
+      live: names,
+      registered: registered.map((name) => this.#nameNow(name)),
+      ...group,
+      partitions,
+    };
+  }
+
+  /** A coordinator may keep the client id of the static member that another has replaced. */
+  #nameNow(name: string): string {
+    const successor = this.#successors.get(name);
+    return successor === undefined ? name : this.#nameNow(successor);
   }
 
   /** Gives up long after the limit, which the checker then reports. */

@@ -1,0 +1,16 @@
+import type { EntryOf, History } from './History';
+
+/** A seek or commit of an application. */
+export interface Call extends EntryOf<'call'> {
+  /** Infinite if it has not ended. */
+  readonly endMs: number;
+  readonly hasResolved: boolean;
+}
+
+export function callsOf(history: History): Call[] {
+  const ends = new Map(history.all('call ended').map((end) => [`${end.member} ${end.id}`, end]));
+  return history.all('call').map((call) => {
+    const end = ends.get(`${call.member} ${call.id}`);
+    return { ...call, endMs: end?.atMs ?? Infinity, hasResolved: end?.error === null };
+  });
+}

@@ -1,0 +1,236 @@
+import {
+  ConnectorError,
+  type ConnectorErrorCode,
+  type KafkaStream,
+  type Message,
+  type OwnedPartition,
+  type SeekTarget,
+  type TopicPartition,
+  type ZookeeperConsumerConnector,
+} from '../../../../lib';
+import { delay } from '../../../../lib/common/delay';
+import { keyOf } from '../../../../lib/common/partitionNames';
+import type { Draw } from '../../../support/Draw';
+import type { Origin, Request, Scope, SeekGoal } from '../check/History';
+import type { MemberPlan } from '../plan/Schedule';
+import type { Recorder } from './recordEvents';
+import type { Tasks } from './Tasks';
+
+export type Stream = KafkaStream<string, string>;
+
+/** The errors that the API documents for each call, if its arguments are right. */
+const ERRORS: Readonly<Record<Request['kind'], readonly ConnectorErrorCode[]>> = {
+  seek: ['NOT_OWNED', 'BROKER_UNREACHABLE', 'BROKER_ERROR', 'SESSION_LOST', 'CONNECTOR_CLOSED'],
+  commit: ['COMMIT_FAILED', 'NOT_OWNED', 'CONNECTOR_CLOSED'],
+};
+
+const LONGEST_PAUSE_MS = 4_000;
+const LONGEST_TIMER_MS = 8_000;
+
+/** The seeks, pauses and commits of an application. */
+export class Calls {
+  /** The streams that have a loop at the moment. */
+  readonly reading = new Set<Stream>();
+  readonly #connector: ZookeeperConsumerConnector;
+  readonly #plan: MemberPlan;
+  readonly #record: Recorder;
+  readonly #draw: Draw;
+  readonly #tasks: Tasks;
+  /** Of two seeks of a partition that overlap, the history would not show which one has won. */
+  readonly #seeking = new Set<string>();
+  #isRebalancing = false;
+  #count = 0;
+
+  constructor(
+    connector: ZookeeperConsumerConnector,
+    plan: MemberPlan,
+    record: Recorder,
+    draw: Draw,
+    tasks: Tasks,
+  ) {
+    this.#connector = connector;
+    this.#plan = plan;
+    this.#record = record;
+    this.#draw = draw;
+    this.#tasks = tasks;
+  }
+
+  /** Most steps of a rebalance are short, so calls at random times alone would miss them. */
+  startTimers(): void {
+    if (this.#plan.habits.calls.length === 0) return;
+    const draw = this.#draw;
+    const soon = (): void => {
+      if (draw.chance(0.15)) void this.#tasks.add(this.#fromTimer(draw.number(draw.one([3, 30, 500]))));
+    };
+    this.#connector.on('rebalance:started', () => {
+      this.#isRebalancing = true;
+      soon();
+    });
+    this.#connector.on('rebalance:step', soon);
+    this.#connector.on('partitions:lost', () => (this.#isRebalancing = true));
+    this.#connector.on('rebalance:finished', () => (this.#isRebalancing = false));
+    void this.#tasks.add(this.#tick());
+  }
+
+  /** Sometimes makes a call about the partition of this message, and often during a rebalance. */
+  async fromWork(stream: Stream, message: Message<string, string>): Promise<void> {
+    if (!this.#mayCall || !this.#draw.chance(this.#isRebalancing ? 0.4 : 0.02)) return;
+    await this.#call({ place: 'work', partition: keyOf(message) }, message, stream, message.offset);
+  }
+
+  /** Makes a call about some of these partitions. */
+  async fromListener(partitions: readonly TopicPartition[], sinceMs: number): Promise<void> {
+    if (!this.#mayCall) return;
+    const chosen = partitions.filter(() => this.#draw.chance(0.25));
+    await Promise.all(chosen.map((at) => this.#call({ place: 'listener', sinceMs }, at, this.#streamOf(at))));
+  }
+
+  /** Does not wait for the commit. */
+  commitAfterWork(stream: Stream): void {
+    void this.#tasks.add(this.#commitAll({ place: 'elsewhere' }, stream));
+  }
+
+  /** Starts a partition that `auto.offset.reset=none` has stopped. */
+  startFromFirst(at: TopicPartition): Promise<void> {
+    return this.#seekTo({ place: 'elsewhere' }, at, { offset: 0 }, 0);
+  }
+
+  get #mayCall(): boolean {
+    return this.#plan.habits.calls.length > 0 && !this.#tasks.calm.aborted;
+  }
+
+  async #tick(): Promise<void> {
+    while (this.#mayCall) await this.#fromTimer(this.#draw.number(LONGEST_TIMER_MS));
+  }
+
+  async #fromTimer(ms: number): Promise<void> {
+    await delay(ms, this.#tasks.calm);
+    if (!this.#mayCall) return;
+    const owned = this.#connector.ownedPartitions();
+    const origin = { place: 'timer' } as const;
+    if (owned.length > 0) {
+      const at = this.#draw.one(owned);
+      await this.#call(origin, at, this.#streamOf(at));
+    } else if (this.#plan.habits.calls.includes('commit')) await this.#commitAll(origin, undefined);
+  }
+
+  /** @param upTo - limits an exact commit, which then may lie before the stored position */
+  async #call(
+    origin: Origin,
+    at: TopicPartition,
+    stream: Stream | undefined,
+    upTo = Infinity,
+  ): Promise<void> {
+    const draw = this.#draw;
+    const kind = draw.one(this.#plan.habits.calls);
+    const nextOffset = Math.min(upTo, this.#owned(at)?.nextOffset ?? -1);
+    if (kind === 'seek') await this.#seek(origin, at);
+    else if (kind === 'pause') this.#pause(origin, at, stream);
+    else if (nextOffset >= 0 && draw.chance(0.4)) await this.#commitExactly(origin, at, nextOffset);
+    else await this.#commitAll(origin, draw.chance(0.6) ? stream : undefined);
+  }
+
+  async #seek(origin: Origin, at: TopicPartition): Promise<void> {
+    if (this.#seeking.has(keyOf(at)) || this.#plan.rewrittenTopics.includes(at.topic)) return;
+    const draw = this.#draw;
+    const { nextOffset = 0, highWatermark = 0 } = this.#owned(at) ?? {};
+    const near = Math.min(nextOffset + draw.between(-8, 4), Math.max(nextOffset, highWatermark));
+    const offset = Math.max(0, near);
+    const agoMs = draw.number(8000);
+    const kind = draw.one(['offset', 'offset', 'offset', 'time', 'time', 'latest', 'latest', 'earliest']);
+    if (kind === 'earliest') await this.#seekTo(origin, at, { offset: 0 }, kind);
+    else if (kind === 'latest') await this.#seekTo(origin, at, 'latest', kind);
+    else if (kind === 'time' && this.#plan.habits.seeksByTime)
+      await this.#seekTo(origin, at, { agoMs }, new Date(Date.now() - agoMs));
+    else await this.#seekTo(origin, at, { offset }, offset);
+  }
+
+  async #seekTo(
+    origin: Origin,
+    at: TopicPartition,
+    goal: SeekGoal,
+    nextOffset: SeekTarget['nextOffset'],
+  ): Promise<void> {
+    const name = keyOf(at);
+    this.#seeking.add(name);
+    await this.#make(
+      origin,
+      { kind: 'seek', partition: name, goal },
+      () => this.#connector.seek({ topic: at.topic, partition: at.partition, nextOffset }),
+      () => this.#owned(at)?.nextOffset,
+    );
+    this.#seeking.delete(name);
+  }
+
+  #commitExactly(origin: Origin, at: TopicPartition, nextOffset: number): Promise<void> {
+    const positions = { [keyOf(at)]: nextOffset };
+    return this.#make(origin, { kind: 'commit', positions, isExact: true }, () =>
+      this.#connector.commitOffsets([{ topic: at.topic, partition: at.partition, nextOffset }]),
+    );
+  }
+
+  /** Commits for this stream, or for all. */
+  #commitAll(origin: Origin, stream: Stream | undefined): Promise<void> {
+    const covered = this.#connector.ownedPartitions().filter((at) => !stream || reads(stream, at));
+    const positions = Object.fromEntries(covered.map((at) => [keyOf(at), at.nextOffset]));
+    return this.#make(origin, { kind: 'commit', positions, isExact: false }, () =>
+      (stream ?? this.#connector).commitOffsets(),
+    );
+  }
+
+  async #make(
+    origin: Origin,
+    request: Request,
+    call: () => Promise<void>,
+    position?: () => number | undefined,
+  ): Promise<void> {
+    const id = (this.#count += 1);
+    this.#record({ type: 'call', id, origin, request });
+    try {
+      await call();
+      this.#record({ type: 'call ended', id, error: null, position: position?.() });
+    } catch (error) {
+      if (!ConnectorError.is(error) || !ERRORS[request.kind].includes(error.code)) throw error;
+      this.#record({ type: 'call ended', id, error: `${error.code}: ${error.message}` });
+    }
+  }
+
+  /** Only a timer pauses more than one partition. Other code may run just when another loop is handed its next message. */
+  #pause(origin: Origin, at: TopicPartition, stream: Stream | undefined): void {
+    const connector = this.#connector;
+    const { topic, partition } = at;
+    const width = origin.place === 'timer' ? this.#draw.one(['partition', 'topic', 'stream']) : 'partition';
+    if (this.#owned(at) === undefined) return;
+    if (width === 'stream' && stream !== undefined) {
+      this.#pauseAWhile(scopeOf(stream), (step) => stream[step]());
+    } else if (width === 'topic') this.#pauseAWhile({ topic }, (step) => connector[step]([{ topic }]));
+    else this.#pauseAWhile({ partition: keyOf(at) }, (step) => connector[step]([{ topic, partition }]));
+  }
+
+  #pauseAWhile(scope: Scope, take: (step: 'pause' | 'resume') => void): void {
+    take('pause');
+    this.#record({ type: 'pause', scope });
+    const resume = (): void => {
+      this.#record({ type: 'resume', scope });
+      take('resume');
+    };
+    void this.#tasks.add(delay(this.#draw.number(LONGEST_PAUSE_MS), this.#tasks.calm).then(resume));
+  }
+
+  #owned(at: TopicPartition): OwnedPartition | undefined {
+    return this.#connector.ownedPartitions().find((one) => keyOf(one) === keyOf(at));
+  }
+
+  #streamOf(at: TopicPartition): Stream | undefined {
+    const owned = this.#owned(at);
+    return owned && [...this.reading].find((stream) => reads(stream, owned));
+  }
+}
+
+export function scopeOf({ threadId, topic }: Stream): Scope {
+  return { thread: threadId, topic };
+}
+
+function reads({ threadId, topic }: Stream, at: OwnedPartition): boolean {
+  return at.threadId === threadId && at.topic === (topic ?? at.topic);
+}

@@ -1,0 +1,147 @@
+import { ConnectorError, type BatchContext, type LoopOptions, type Message } from '../../../../lib';
+import { delay } from '../../../../lib/common/delay';
+import { keyOf } from '../../../../lib/common/partitionNames';
+import type { Draw } from '../../../support/Draw';
+import { nowMs } from '../check/History';
+import { LARGEST_BATCH, type MemberPlan } from '../plan/Schedule';
+import { scopeOf, type Calls, type Stream } from './Calls';
+import type { Recorder } from './recordEvents';
+import type { Tasks } from './Tasks';
+
+type Messages = readonly Message<string, string>[];
+/** Records that some messages count as processed. */
+type Finish = () => void;
+
+const LONGEST_LOOP_MS = 15_000;
+const LONGEST_GAP_MS = 1_000;
+
+export interface Surroundings {
+  readonly calls: Calls;
+  readonly tasks: Tasks;
+  readonly draw: Draw;
+  readonly record: Recorder;
+  /** Takes as long as the work for a message or batch. */
+  readonly spendTime: () => Promise<void>;
+}
+
+/** The loops that read one stream, one after the other. */
+export class Loops {
+  readonly #stream: Stream;
+  readonly #plan: MemberPlan;
+  readonly #around: Surroundings;
+  /** For the messages at which the last loop was left. They count as processed when the next one starts. */
+  #leftAt: Finish | null = null;
+
+  constructor(stream: Stream, plan: MemberPlan, around: Surroundings) {
+    this.#stream = stream;
+    this.#plan = plan;
+    this.#around = around;
+  }
+
+  /** Resolves when a loop has ended although the application has not asked for that. */
+  async run(): Promise<void> {
+    const { draw, tasks } = this.#around;
+    while (this.#plan.habits.endsLoops && !tasks.calm.aborted) {
+      if (!(await this.#loopAWhile())) return;
+      await delay(draw.number(LONGEST_GAP_MS), tasks.calm);
+      if (draw.chance(0.4)) await this.#loop({ until: 'end', signal: tasks.calm });
+      this.#around.record({ type: 'loop starting', scope: scopeOf(this.#stream) });
+    }
+    await this.#loop({});
+  }
+
+  /** Ends the loop with its signal, or with `break`. Resolves with false if it ends by itself. */
+  async #loopAWhile(): Promise<boolean> {
+    const { draw, tasks, record } = this.#around;
+    const ending = new AbortController();
+    const breaks = !this.#plan.loop.startsWith('forEach') && draw.chance(0.5);
+    const timer = setTimeout(() => {
+      if (tasks.calm.aborted) return;
+      record({ type: 'loop ending', scope: scopeOf(this.#stream) });
+      ending.abort();
+    }, draw.number(LONGEST_LOOP_MS));
+    if (breaks) await this.#loop({}, () => ending.signal.aborted && !tasks.calm.aborted);
+    else await this.#loop({ signal: ending.signal });
+    clearTimeout(timer);
+    return breaks ? this.#leftAt !== null : ending.signal.aborted;
+  }
+
+  /** Starts the partitions that have no offset, as docs/positions.md shows. */
+  async #loop(options: LoopOptions, mustBreak = (): boolean => false): Promise<void> {
+    const { calls } = this.#around;
+    for (;;) {
+      this.#leftAt?.();
+      this.#leftAt = null;
+      calls.reading.add(this.#stream);
+      try {
+        await this.#read(options, mustBreak).finally(() => calls.reading.delete(this.#stream));
+        return;
+      } catch (error) {
+        if (!ConnectorError.is(error) || error.code !== 'OFFSET_MISSING') throw error;
+        const { topic = '', partition = 0 } = error.context;
+        await calls.startFromFirst({ topic, partition });
+      }
+    }
+  }
+
+  async #read(options: LoopOptions, mustBreak: () => boolean): Promise<void> {
+    const stream = this.#stream;
+    const { loop, concurrency, order, habits } = this.#plan;
+    const filling = habits.fillMs > 0 && { minMessages: LARGEST_BATCH, maxWaitMs: habits.fillMs };
+    const batches = { ...options, maxMessages: LARGEST_BATCH, ...filling };
+    const work = async (messages: Messages): Promise<void> => this.#end(await this.#work(messages));
+    if (loop === 'forEach') {
+      await stream.forEach((message) => work([message]), { ...options, concurrency, order });
+    } else if (loop === 'forEachBatch') {
+      await stream.forEachBatch(
+        ({ messages }, context) => (habits.marks ? this.#workAndMark(messages, context) : work(messages)),
+        { ...batches, concurrency, order, autoMark: !habits.marks },
+      );
+    } else {
+      for await (const one of loop === 'batches' ? stream.batches(batches) : stream.messages(options)) {
+        const finish = await this.#work('messages' in one ? one.messages : [one]);
+        if (mustBreak()) {
+          this.#leftAt = finish;
+          break;
+        }
+        this.#end(finish);
+      }
+    }
+  }
+
+  /** Takes on only the first messages of a batch. The history leaves out the rest, which must come again. */
+  async #workAndMark(messages: Messages, { markProcessed }: BatchContext): Promise<void> {
+    const part = messages.slice(0, this.#around.draw.between(1, LARGEST_BATCH));
+    const finish = await this.#work(part);
+    for (const message of part) markProcessed(message);
+    this.#end(finish);
+  }
+
+  /** `forEach` does not wait for work that it has interrupted, so the application does. */
+  #work(messages: Messages): Promise<Finish> {
+    return this.#around.tasks.add(this.#process(messages));
+  }
+
+  async #process(messages: Messages): Promise<Finish> {
+    const { record, calls, spendTime } = this.#around;
+    const deliveredMs = nowMs();
+    for (const message of messages) {
+      const { offset, key, timestampType } = message;
+      const isStripped = this.#plan.expectsTimestamps && timestampType === null;
+      const value = `${message.value ?? ''}${isStripped ? ' without a timestamp' : ''}`;
+      record({ type: 'delivered', partition: keyOf(message), offset, key: key ?? '', value }, deliveredMs);
+    }
+    await spendTime();
+    const [first] = messages;
+    if (first !== undefined) await calls.fromWork(this.#stream, first);
+    return () => {
+      for (const message of messages)
+        record({ type: 'processed', partition: keyOf(message), offset: message.offset, deliveredMs });
+    };
+  }
+
+  #end(finish: Finish): void {
+    finish();
+    if (this.#plan.commits && this.#around.draw.chance(0.1)) this.#around.calls.commitAfterWork(this.#stream);
+  }
+}

@@ -1,0 +1,47 @@
+import type { ConsumerRebalanceListener, TopicPartition } from '../../../../lib';
+import { delay } from '../../../../lib/common/delay';
+import type { Draw } from '../../../support/Draw';
+import { nowMs } from '../check/History';
+import type { Habits } from '../plan/Schedule';
+import type { Calls } from './Calls';
+import type { Recorder } from './recordEvents';
+import type { Tasks } from './Tasks';
+
+interface Surroundings {
+  readonly calls: Calls;
+  readonly tasks: Tasks;
+  readonly draw: Draw;
+  readonly record: Recorder;
+  /** New partitions are owned from the call of the listener on. */
+  readonly recordOwned: () => void;
+}
+
+/** A rebalance listener that may be slow, make calls, and throw. */
+export function listenerOf(
+  { slowMs, throwShare }: NonNullable<Habits['listener']>,
+  { calls, tasks, draw, record, recordOwned }: Surroundings,
+): ConsumerRebalanceListener {
+  const listen = async (partitions: readonly TopicPartition[]): Promise<void> => {
+    const sinceMs = nowMs();
+    if (slowMs > 0 && draw.chance(0.5)) await delay(draw.number(slowMs), tasks.calm);
+    await calls.fromListener(partitions, sinceMs);
+    if (tasks.calm.aborted || !draw.chance(throwShare)) return;
+    record({ type: 'listener threw' });
+    throw new Error('a planned failure');
+  };
+  return {
+    beforeReleasingPartitions: (owned) =>
+      tasks.add(
+        listen([...owned].flatMap(([topic, all]) => Array.from(all, (partition) => ({ topic, partition })))),
+      ),
+    beforeStartingFetchers(consumerId, all) {
+      recordOwned();
+      const own = [...all].flatMap(([topic, owners]) =>
+        [...owners].flatMap(([partition, { consumer }]) =>
+          consumer === consumerId ? { topic, partition } : [],
+        ),
+      );
+      return tasks.add(listen(own));
+    },
+  };
+}
