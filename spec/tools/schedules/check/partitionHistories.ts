@@ -178,8 +178,12 @@ export function partitionHistories(history: History): PartitionHistory[] {
 
 function addSeek(partition: PartitionHistory, seek: Seek): void {
   const { member, tenure, position: to, calledMs, atMs } = seek;
-  // Work that ends during the call may no longer count.
-  const from = tenure === undefined ? to : positionOf(partition, tenure, calledMs);
+  // Work that ends during the call may no longer count. It may be from before a rebalance.
+  const open = partition.deliveries.filter((one) => one.member === member && one.processedMs >= calledMs);
+  const from = Math.min(
+    tenure ? positionOf(partition, tenure, calledMs) : to,
+    ...open.map(({ offset }) => offset),
+  );
   if (from < to) partition.skips.push({ cause: 'seek', member, from, to, atMs });
   partition.seeks.push(seek);
 }

@@ -54,7 +54,10 @@ function brokenPromise(history: History, partition: PartitionHistory, skip: Skip
 
   if (missesAddedPartition(history, name, skip)) return null;
   const createdMs = history.createdMs(name);
-  if (wasWatched(history, name, createdMs, atMs)) return 'it was created while the group was running';
+  // With Kafka 4's protocol, members cannot tell each other what they know.
+  const watchers = watchersOf(history, name, createdMs, atMs);
+  if (history.rules.hasConsumerProtocol === true ? watchers.includes(member) : watchers.length > 0)
+    return 'it was created while the group was running';
   // Without a group, docs/without-a-group.md leaves these to `auto.offset.reset`.
   return membership !== 'none' && hadOffsets(history, name, createdMs)
     ? 'it was added to a topic with stored offsets'
@@ -81,11 +84,11 @@ function brokenAfterRewrite(
   return hasRead && isOwner ? 'its topic was created again while it read' : null;
 }
 
-/** Whether a member has had streams for the topic during this whole time. */
-function wasWatched(history: History, partition: string, fromMs: number, toMs: number): boolean {
+/** The members that have had streams for the topic during this whole time. */
+function watchersOf(history: History, partition: string, fromMs: number, toMs: number): string[] {
   const [topic = ''] = partition.split('/');
   const ends = [...history.all('leaving'), ...history.all('killed')];
-  return history.all('reading').some(({ member, topic: read, atMs }) => {
+  const reading = history.all('reading').filter(({ member, topic: read, atMs }) => {
     const isSelected =
       read === topic || (read === null && history.traitsOf(member)?.topics.includes(topic) === true);
     const removals = history.all('removing').filter((one) => one.topic === topic && one.atMs >= atMs);
@@ -95,6 +98,7 @@ function wasWatched(history: History, partition: string, fromMs: number, toMs: n
       ![...ends, ...removals].some((one) => one.member === member && one.atMs <= toMs)
     );
   });
+  return reading.map(({ member }) => member);
 }
 
 function hadOffsets(history: History, partition: string, byMs: number): boolean {

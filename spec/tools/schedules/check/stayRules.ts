@@ -159,8 +159,11 @@ function isUnwanted(history: History, { member, partition, toMs }: Tenure): bool
       .all(type)
       .filter((one) => one.member === member && partition.startsWith(`${one.topic}/`) && one.atMs <= byMs)
       .length;
+  // The streams may end, and the next attempt may begin, at the same moment as the release.
+  const attemptMs =
+    history.all('attempt').findLast((one) => one.member === member && one.atMs < toMs)?.atMs ?? 0;
   return (
-    count('removing', toMs) > count('streams ending', history.attemptBefore(member, toMs)) ||
+    count('removing', toMs) > count('streams ending', attemptMs) ||
     history.all('leaving').some((one) => one.member === member && one.atMs <= toMs)
   );
 }

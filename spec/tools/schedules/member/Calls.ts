@@ -37,7 +37,7 @@ export class Calls {
   readonly #draw: Draw;
   readonly #tasks: Tasks;
   /** Of two seeks of a partition that overlap, the history would not show which one has won. */
-  readonly #seeking = new Set<string>();
+  readonly #seeking = new Map<string, Promise<void>>();
   #isRebalancing = false;
   #count = 0;
 
@@ -91,8 +91,9 @@ export class Calls {
   }
 
   /** Starts a partition that `auto.offset.reset=none` has stopped. */
-  startFromFirst(at: TopicPartition): Promise<void> {
-    return this.#seekTo({ place: 'elsewhere' }, at, { offset: 0 }, 0);
+  async startFromFirst(at: TopicPartition): Promise<void> {
+    while (this.#seeking.has(keyOf(at))) await this.#seeking.get(keyOf(at));
+    await this.#seekTo({ place: 'elsewhere' }, at, { offset: 0 }, 0);
   }
 
   get #mayCall(): boolean {
@@ -152,14 +153,14 @@ export class Calls {
     nextOffset: SeekTarget['nextOffset'],
   ): Promise<void> {
     const name = keyOf(at);
-    this.#seeking.add(name);
-    await this.#make(
+    const seeking = this.#make(
       origin,
       { kind: 'seek', partition: name, goal },
       () => this.#connector.seek({ topic: at.topic, partition: at.partition, nextOffset }),
       () => this.#owned(at)?.nextOffset,
-    );
-    this.#seeking.delete(name);
+    ).finally(() => this.#seeking.delete(name));
+    this.#seeking.set(name, seeking);
+    await seeking;
   }
 
   #commitExactly(origin: Origin, at: TopicPartition, nextOffset: number): Promise<void> {
