@@ -1,6 +1,5 @@
 import type { Logger } from '../../common/logger';
 import type {
-  BatchOptions,
   ForEachBatchOptions,
   ForEachOptions,
   Message,
@@ -37,8 +36,8 @@ export interface TaskOwner {
   /** Called for a failed attempt and for a mark. Both show that the application is not stuck. */
   countAsPoll(): void;
   /** Called when the task is done. Returns true if it has been given the next messages, and runs on. */
-  renew(task: Task, partition: PartitionWork): boolean;
-  taskEnded(task: Task, partition: PartitionWork, outcome: Outcome): void;
+  renew(task: Task, work: PartitionWork): boolean;
+  taskEnded(task: Task, work: PartitionWork, outcome: Outcome): void;
 }
 
 /** Calls the application's function once. */
@@ -46,14 +45,13 @@ export type Call<Item> = (
   item: Item,
   context: WorkContext,
   task: Task,
-  partition: PartitionWork,
+  work: PartitionWork,
   owner: TaskOwner,
 ) => unknown;
 
 /** What a loop does with its items: messages or batches. */
 export interface Plan<Item, Raw> extends Schedule {
-  readonly work: Call<Item>;
-  readonly fill: BatchOptions;
+  readonly call: Call<Item>;
   readonly retries: number;
   readonly onFailure: ForEachOptions<Item, Raw>['onFailure'];
   /**
@@ -71,16 +69,15 @@ export interface Plan<Item, Raw> extends Schedule {
 }
 
 export function messagePlan<K, V>(
-  work: Call<Message<K, V>>,
+  call: Call<Message<K, V>>,
   options: ForEachOptions<Message<K, V>>,
   decoder: MessageDecoder<K, V>,
 ): Plan<Message<K, V>, Message> {
   return {
     ...withDefaults(options),
-    work,
+    call,
     maxAhead: options.maxAhead ?? DEFAULT_MESSAGES_AHEAD,
     maxMessages: 1,
-    fill: {},
     autoMark: true,
     decode: (messages) => decoder.decode(firstOf(messages)),
     decodeAwaited: awaitedDecodeOf(decoder, firstOf),
@@ -91,17 +88,16 @@ export function messagePlan<K, V>(
 }
 
 export function batchPlan<K, V>(
-  work: Call<MessageBatch<K, V>>,
+  call: Call<MessageBatch<K, V>>,
   options: ForEachBatchOptions<K, V>,
   decoder: MessageDecoder<K, V>,
 ): Plan<MessageBatch<K, V>, MessageBatch> {
   return {
     ...withDefaults(options),
-    work,
+    call,
     order: options.order === 'none' ? 'none' : 'partition', // a batch has many keys
     maxAhead: options.maxAhead ?? DEFAULT_BATCHES_AHEAD,
     maxMessages: maxMessagesOf(options),
-    fill: options,
     autoMark: options.autoMark ?? true,
     decode: (messages) => batchOf(messagesOf(decoder.decodeAll(messages))),
     decodeAwaited: awaitedDecodeOf(decoder, batchOf),
