@@ -250,7 +250,11 @@ export class History {
   }
 
   isCooperative(member: string): boolean {
-    return this.traitsOf(member)?.isCooperative === true;
+    // One that has fallen back from Kafka 4's protocol may have an eager strategy.
+    const hasFallenBack = (['heartbeat', 'join request'] as const).every((type) =>
+      this.all(type).some((one) => one.member === member),
+    );
+    return this.traitsOf(member)?.isCooperative === true && !hasFallenBack;
   }
 
   /** When the member began its last attempt to rebalance before that time. */

@@ -84,6 +84,7 @@ function isStored(
   if (during.some(({ offset }) => offset === position)) return true;
   // The position of a seek replaces that of a commit which is still waiting.
   if (seek !== undefined && seek.atMs >= atMs && during.length > 0) return true;
+  if (sent.findLast(({ outcome }) => outcome === 'stored')?.offset === position) return true;
   const hasReadIt = sent.some(({ offset }) => offset === owner?.position);
   const last = stored.at(-1) ?? (hasReadIt && owner ? { offset: owner.position, sentMs: 0 } : undefined);
   if (last === undefined) return false;

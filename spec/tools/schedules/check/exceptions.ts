@@ -168,20 +168,22 @@ function hasOutwaitedItsSession(history: History, { member, toMs }: Tenure): boo
   return join !== undefined && join.sentMs < toMs - limitMs + Math.min(NEXT_HEARTBEAT_MS, limitMs / 2);
 }
 
+/** A stream is busy from before its message is decoded. */
+const DECODING_MS = 200;
+
 /** Whether a stream of the member had not asked for a message within `max.poll.interval.ms`, shortly before this tenure ended. */
 export function wasTooSlow(history: History, { member, side, stopMs, toMs }: Tenure): boolean {
   const { maxPollMs, sessionMs } = history.rules;
   if (maxPollMs === undefined || side !== 'coordinator') return false;
   const endMs = Math.min(stopMs, toMs);
-  // The stream gets partitions again when it asks, so these move a second time.
-  return history
-    .all('processed')
-    .some(
-      (one) =>
-        one.member === member &&
-        Math.min(one.atMs, endMs) - one.deliveredMs >= maxPollMs &&
-        one.atMs > endMs - sessionMs,
-    );
+  const limitMs = maxPollMs - DECODING_MS;
+  const processed = history.all('processed').filter((one) => one.member === member);
+  return history.all('delivered').some(({ member: reader, atMs }) => {
+    if (reader !== member || atMs > endMs - limitMs) return false;
+    const doneMs = processed.find(({ deliveredMs }) => deliveredMs === atMs)?.atMs ?? Infinity;
+    // The stream gets partitions again when it asks, so these move a second time.
+    return doneMs - atMs >= limitMs && doneMs > endMs - sessionMs;
+  });
 }
 
 /** Older brokers renew no session between JoinGroup and SyncGroup. If the leader fails there, a cooperative member must stop. */

@@ -29,7 +29,7 @@ export function* nothingIsSkipped(
 function brokenPromise(history: History, partition: PartitionHistory, skip: Skip): string | null {
   const { member, to, atMs } = skip;
   const { name, tenures, commits } = partition;
-  const { reset, membership } = history.rules;
+  const { reset, membership, hasConsumerProtocol = false } = history.rules;
   if (reset === 'smallest' || reset === 'none') return `auto.offset.reset is ${reset}`;
   const toMs = atMs - (reset === 'by_duration' ? RESET_DURATION_MS : 0);
   if (to > endAt(history, name, { fromMs: toMs, toMs }).most) return 'these messages are too new';
@@ -56,12 +56,11 @@ function brokenPromise(history: History, partition: PartitionHistory, skip: Skip
   const createdMs = history.createdMs(name);
   // With Kafka 4's protocol, members cannot tell each other what they know.
   const watchers = watchersOf(history, name, createdMs, atMs);
-  if (history.rules.hasConsumerProtocol === true ? watchers.includes(member) : watchers.length > 0)
+  if (hasConsumerProtocol ? watchers.includes(member) : watchers.length > 0)
     return 'it was created while the group was running';
-  // Without a group, docs/without-a-group.md leaves these to `auto.offset.reset`.
-  return membership !== 'none' && hadOffsets(history, name, createdMs)
-    ? 'it was added to a topic with stored offsets'
-    : null;
+  // docs/without-a-group.md and docs/consumer-protocol.md leave these to `auto.offset.reset`.
+  if (membership === 'none' || (hasConsumerProtocol && history.rules.commits !== 'automatic')) return null;
+  return hadOffsets(history, name, createdMs) ? 'it was added to a topic with stored offsets' : null;
 }
 
 /** Without evidence, `auto.offset.reset` decides. A group that was stopped has lost its offsets with the topic. */

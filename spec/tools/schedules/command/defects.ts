@@ -14,6 +14,8 @@ export interface Defect {
 
 const LISTENER = 'lib/group/zookeeper/ZKRebalanceListener.ts';
 const CONSUMPTION = 'lib/consumption/Consumption.ts';
+const PARTITION = 'lib/stream/partition/PartitionTopicInfo.ts';
+const MANUAL = 'lib/consumption/ManualPositions.ts';
 const OWNERSHIP = 'lib/group/zookeeper/PartitionOwnership.ts';
 const MEMBERSHIP = 'lib/group/coordinator/classic/ClassicDriver.ts';
 const SESSION = 'lib/group/coordinator/classic/GroupSession.ts';
@@ -46,9 +48,9 @@ export const DEFECTS: readonly Defect[] = [
     rule: 'one reader at a time',
     edits: [
       {
-        file: 'lib/stream/Delivery.ts',
-        find: 'if (nowMs < this.#lease.endsAtMs) return true;',
-        replace: 'return true;',
+        file: 'lib/stream/Loop.ts',
+        find: 'if (this.#wasValid && nowMs < lease.endsAtMs) return !isPaused;',
+        replace: 'return !isPaused;',
       },
     ],
   },
@@ -98,10 +100,12 @@ export const DEFECTS: readonly Defect[] = [
     searchFrom: 2,
     rule: 'one reader at a time',
     edits: [
+      { file: PARTITION, find: '} else if (!this.isRunning) this.reader.discard();', replace: '}' },
+      { file: PARTITION, find: 'this.#applyRewind();\n      this.#fetchAgain();', replace: '' },
       {
-        file: 'lib/stream/Delivery.ts',
-        find: 'this.putBack();\n    this.#queue.clear(which);',
-        replace: 'this.#queue.clear(which);',
+        file: PARTITION,
+        find: 'return this.isFetchPaused || (end',
+        replace: 'return (this.isOwned && this.isFetchPaused) || (end',
       },
     ],
   },
@@ -128,7 +132,7 @@ export const DEFECTS: readonly Defect[] = [
     edits: [
       {
         file: 'lib/fetch/FetchPositions.ts',
-        find: 'if (info.fetchHistory.validatedEpoch === leader.epoch) return false;',
+        find: 'if (info.fetch.history.validatedEpoch === leader.epoch) return false;',
         replace: 'return false;',
       },
     ],
@@ -199,13 +203,13 @@ export const DEFECTS: readonly Defect[] = [
     edits: [
       {
         file: CONSUMPTION,
-        find: 'if (stopping.size === 0) return isStopped;',
-        replace: 'this.#fetchers?.remove(this.#partitions.owned);',
+        find: 'this.#fetchers?.remove(stopping);',
+        replace: 'this.#fetchers?.remove([...stopping, ...staying]);',
       },
       {
         file: CONSUMPTION,
-        find: 'fetchers.start(infos);',
-        replace: 'fetchers.remove(this.#running); fetchers.start([...this.#running]);',
+        find: 'fetchers.start(starting);',
+        replace: 'fetchers.remove(owned); fetchers.start(owned);',
       },
     ],
   },
@@ -336,5 +340,48 @@ export const DEFECTS: readonly Defect[] = [
         replace: 'handover.allBut([])',
       },
     ],
+  },
+  {
+    name: 'late seek not stored',
+    rule: 'seeks take effect',
+    edits: [{ file: CONSUMPTION, find: 'this.automaticCommits.storeLateSeeks(releasing)', replace: 'null' }],
+  },
+  {
+    name: 'commit not awaited',
+    rule: 'commits are stored',
+    edits: [
+      {
+        file: MANUAL,
+        find: 'await this.#commit(wantedOf(owned, positionOf));',
+        replace: 'this.#commit(wantedOf(owned, positionOf)).catch(() => {});',
+      },
+    ],
+  },
+  {
+    name: 'seek waits for the rebalance',
+    rule: 'no call holds up a rebalance',
+    edits: [
+      {
+        file: MANUAL,
+        find: 'const number = (this.#seekCount += 1);',
+        replace: 'const number = (this.#seekCount += 1); await this.#options.attempt();',
+      },
+    ],
+  },
+  {
+    name: 'pause forgotten in a rebalance',
+    rule: 'pauses hold',
+    edits: [
+      {
+        file: PARTITION,
+        find: 'this.#state = next;',
+        replace: "this.#state = next; if (next === 'reading') this.#isPaused = false;",
+      },
+    ],
+  },
+  {
+    name: 'added partition starts at its end',
+    rule: 'nothing is skipped',
+    edits: [{ file: PARTITION, find: 'this.#isAdded = isAdded;', replace: '' }],
   },
 ];

@@ -48,6 +48,7 @@ export function recordingLogger(record: Recorder): Logger {
   const log = (message: string, fields: object = {}): void => {
     const cause = 'error' in fields && fields.error instanceof Error ? `: ${fields.error.message}` : '';
     record({ type: 'log', text: message + cause });
+    if (/^the new positions of .* could not be committed/.test(message)) record({ type: 'not committed' });
     const ignored = /^commitOffsets has ignored offset \d+ of (\S+):/.exec(message)?.[1];
     if (ignored !== undefined) record({ type: 'commit ignored', partition: ignored });
     debug(message);

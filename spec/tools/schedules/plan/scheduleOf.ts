@@ -206,6 +206,8 @@ function bothProtocolsOf(draw: Draw, group: GroupPlan): NextProtocol {
     const classic = nextClassic(name);
     if (name !== 'm1' && !draw.chance(share)) return classic;
     const settings = {
+      // For the case that the brokers refuse to convert the group.
+      ...classic.settings,
       'group.protocol': 'consumer',
       'group.remote.assignor': assignor,
       // Otherwise a member with a listener falls back to the classic protocol.
