@@ -38,13 +38,13 @@ export const DEFECTS: readonly Defect[] = [
   },
   {
     name: 'offsets read before the claim',
-    searchFrom: 21,
+    searchFrom: 23,
     rule: 'nothing is repeated',
     edits: editsOf('a rebalance reads the offsets before it claims'),
   },
   {
     name: 'delivery after a lost session',
-    searchFrom: 58,
+    searchFrom: 2,
     rule: 'one reader at a time',
     edits: [
       {
@@ -69,17 +69,18 @@ export const DEFECTS: readonly Defect[] = [
     name: 'commit after release',
     rule: 'only owners commit',
     edits: [
-      { file: LISTENER, find: '// 1. Stop', replace: 'const last = consumption.view.owned; //' },
+      { file: LISTENER, find: '// 1. Stop', replace: 'const last = consumption.ownedPartitions(); //' },
       {
         file: LISTENER,
         find: '// 3. Assign',
         replace:
-          'await member.offsets.store.write(last.map((at) => ({ ...at, nextOffset: at.processedOffset ?? 0 })), {}); //',
+          'await member.offsets.store.write(last.map((at) => ({ ...at, nextOffset: Math.max(0, at.nextOffset) })), {}); //',
       },
     ],
   },
   {
     name: 'no drain',
+    searchFrom: 3,
     rule: 'nothing is repeated',
     edits: editsOf('a rebalance does not wait for the message being processed'),
   },
@@ -97,7 +98,7 @@ export const DEFECTS: readonly Defect[] = [
   },
   {
     name: 'stale chunk',
-    searchFrom: 2,
+    searchFrom: 10,
     rule: 'one reader at a time',
     edits: [
       { file: PARTITION, find: '} else if (!this.isRunning) this.reader.discard();', replace: '}' },
@@ -139,7 +140,7 @@ export const DEFECTS: readonly Defect[] = [
   },
   {
     name: 'recreated topic not noticed',
-    searchFrom: 18,
+    searchFrom: 25,
     rule: 'nothing is lost',
     edits: [{ file: 'lib/cluster/KnownTopic.ts', find: 'this.identity.isGone = true;', replace: '' }],
   },
@@ -215,6 +216,7 @@ export const DEFECTS: readonly Defect[] = [
   },
   {
     name: 'kept partitions released',
+    searchFrom: 3,
     rule: 'what stays goes on',
     edits: [{ file: LISTENER, find: 'allBut(staying)', replace: 'allBut([])' }],
   },
@@ -232,7 +234,7 @@ export const DEFECTS: readonly Defect[] = [
   },
   {
     name: 'deleted owner node not noticed',
-    searchFrom: 5,
+    searchFrom: 31,
     rule: 'one reader at a time',
     edits: [{ file: OWNERSHIP, find: '{ watch: node.isGuarded }', replace: '{ watch: false }' }],
   },
@@ -261,7 +263,7 @@ export const DEFECTS: readonly Defect[] = [
   },
   {
     name: 'no locks before the copy',
-    searchFrom: 10,
+    searchFrom: 15,
     rule: 'nothing is repeated',
     edits: [
       {
@@ -343,6 +345,7 @@ export const DEFECTS: readonly Defect[] = [
   },
   {
     name: 'late seek not stored',
+    searchFrom: 11,
     rule: 'seeks take effect',
     edits: [{ file: CONSUMPTION, find: 'this.automaticCommits.storeLateSeeks(releasing)', replace: 'null' }],
   },
@@ -359,6 +362,7 @@ export const DEFECTS: readonly Defect[] = [
   },
   {
     name: 'seek waits for the rebalance',
+    searchFrom: 40,
     rule: 'no call holds up a rebalance',
     edits: [
       {
@@ -381,6 +385,7 @@ export const DEFECTS: readonly Defect[] = [
   },
   {
     name: 'added partition starts at its end',
+    searchFrom: 2,
     rule: 'nothing is skipped',
     edits: [{ file: PARTITION, find: 'this.#isAdded = isAdded;', replace: '' }],
   },
