@@ -101,7 +101,11 @@ export const DEFECTS: readonly Defect[] = [
     searchFrom: 10,
     rule: 'one reader at a time',
     edits: [
-      { file: PARTITION, find: '} else if (!this.isRunning) this.reader.discard();', replace: '}' },
+      {
+        file: PARTITION,
+        find: 'if (this.isDraining) this.reader.discard();',
+        replace: 'if (this.isDraining);',
+      },
       { file: PARTITION, find: 'this.#applyRewind();\n      this.#fetchAgain();', replace: '' },
       {
         file: PARTITION,

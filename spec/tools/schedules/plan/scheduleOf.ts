@@ -152,7 +152,7 @@ function drawPolicies(
     reset: reset === 'by_duration' && !isSince(kafka, '0.10.2') ? 'smallest' : reset,
     commits: membership === 'none' && draw.chance(0.3) ? 'never' : commits,
     // Longer than a drain and a listener together, and shorter than most slow work.
-    ...(hasCoordinator && draw.chance(0.25) && { maxPollMs: 2000 + 2 * drainMs }),
+    ...(hasCoordinator && draw.chance(0.15) && { maxPollMs: 2000 + 2 * drainMs }),
   };
 }
 
