@@ -605,6 +605,20 @@ const WRONG: Record<Rule, Cases> = {
   },
   'no call holds up a rebalance': {
     'a seek from a loop body that outlasts the drain': [HELD_UP],
+    'a commit from a loop body that outlasts the drain after a lost session': [
+      {
+        ...REPEATED,
+        CUT_OFF,
+        drained: { atMs: 1500, member: 'A', type: 'drained', sinceMs: 1000 },
+        endOfA: event(930, 'A', 'lost'),
+        call: call(
+          940,
+          1600,
+          { kind: 'commit', positions: {}, isExact: false },
+          { place: 'work', partition },
+        ),
+      },
+    ],
     'a commit from a listener that outlasts its limit': [
       {
         call: call(
@@ -656,6 +670,15 @@ const ALLOWED: Cases = {
   'an orderly handover': [{}],
   'a repeat after a seek, by the next owner': [SOUGHT],
   'a smaller offset after a seek': [{ ...SOUGHT, newer: commit(300, 'A', 2) }],
+  'a call of a lost owner that the next rebalance does not wait for': [
+    {
+      ...REPEATED,
+      CUT_OFF,
+      drained: { atMs: 1000, member: 'A', type: 'drained', sinceMs: 1000 },
+      endOfA: event(930, 'A', 'lost'),
+      call: call(940, 1600, { kind: 'commit', positions: {}, isExact: false }, { place: 'work', partition }),
+    },
+  ],
   'a message that a seek has passed': [{ second: seek(200, { offset: 2 }) }],
   'a seek that is lost with its owner': [
     { seek: seek(925, { offset: 1 }), endOfA: event(930, 'A', 'killed') },

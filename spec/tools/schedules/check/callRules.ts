@@ -103,8 +103,8 @@ function hasWarned(history: History, { name }: PartitionHistory, { member, reque
 /** The positions of messages that the log has lost are not committed. The warning is about the log then. */
 function mayBeOfOldLog(
   history: History,
-  { name }: PartitionHistory,
-  { member, endMs }: Call,
+  { name, tenures, skips }: PartitionHistory,
+  { member, atMs, endMs }: Call,
   position: number,
 ): boolean {
   const rewrite = history.all('rewritten').find(({ partition }) => partition === name);
@@ -114,7 +114,12 @@ function mayBeOfOldLog(
     .faultsOf(member, { fromMs: 0, toMs: endMs })
     .some((fault) => 'refill' in fault && name.startsWith(`${fault.topic}/`));
   const last = history.all('produced').findLast((one) => one.partition === name && one.atMs < rewrite.atMs);
-  return hasBegun && position <= (last?.offset ?? -1) + 1;
+  // Without topic ids, an owner may read on in the new topic until it notices, and starts over.
+  const isUnaware =
+    rewrite.cause === 'recreation' &&
+    tenures.some((one) => one.member === member && one.fromMs < rewrite.atMs && one.toMs >= atMs) &&
+    !skips.some((one) => one.cause === 'reset' && one.atMs >= rewrite.atMs && one.atMs <= atMs);
+  return hasBegun && (isUnaware || position <= (last?.offset ?? -1) + 1);
 }
 
 /** Such a call ends only when the rebalance gives up on its caller, although it has nothing else to wait for. */
@@ -152,9 +157,9 @@ function awaitedSinceMs(
   if (owner?.end !== 'lost' || owner.stopMs < owner.toMs) return owner?.stopMs ?? Infinity;
   // A loss interrupts the work of `forEach`. A loop body is left to the next rebalance.
   if (history.traitsOf(member)?.loop.startsWith('forEach') === true) return Infinity;
-  return (
-    history.all('drained').find((one) => one.member === member && one.atMs >= owner.toMs)?.sinceMs ?? Infinity
-  );
+  const drain = history.all('drained').find((one) => one.member === member && one.atMs >= owner.toMs);
+  const hasWaited = drain !== undefined && drain.atMs - drain.sinceMs > CALL_LIMIT_MS;
+  return hasWaited ? drain.sinceMs : Infinity;
 }
 
 function mayWaitForServers(history: History, tenures: readonly Tenure[], call: Call, toMs: number): boolean {

@@ -91,8 +91,12 @@ function followsSeek(partition: PartitionHistory, before: Commit, commit: Commit
   return partition.seeks.some((seek) => {
     if (seek.calledMs > commit.sentMs) return false;
     if (before.sentMs <= seek.atMs + TRANSIT_MS) return true;
+    // One commit may have been running, and another one waiting.
+    const later = partition.commits.filter(({ sentMs }) => sentMs > seek.atMs).map(({ offset }) => offset);
+    const isQueued =
+      [...new Set(later)].slice(0, 2).includes(before.offset) && commit.offset >= seek.position;
     const mayHaveWaited = before.isCopy || before.sentMs <= (seek.tenure?.toMs ?? 0);
-    return mayHaveWaited && before.offset > reachOf(partition, seek, before.sentMs);
+    return mayHaveWaited && (isQueued || before.offset > reachOf(partition, seek, before.sentMs));
   });
 }
 
