@@ -3,6 +3,7 @@ import { silentLogger } from '../../../lib/common/logger';
 import { EmbeddedCluster } from '../../../lib/testing';
 import { numbered, tappedGroup } from '../../support/group/embeddedGroup';
 import { waitFor } from '../../support/waitFor';
+import { COOPERATIVE } from '../support/CoordinatedScene';
 
 const CLASSIC = { 'group.membership': 'coordinator', 'heartbeat.interval.ms': 100 } as const;
 const ZOOKEEPER = { 'group.membership': 'zookeeper', 'zookeeper.session.timeout.ms': 30_000 } as const;
@@ -10,7 +11,7 @@ const KINDS = {
   'an eager ZooKeeper group': ZOOKEEPER,
   'a cooperative ZooKeeper group': { ...ZOOKEEPER, 'rebalance.protocol': 'cooperative' },
   'an eager coordinator group': CLASSIC,
-  'a cooperative coordinator group': { ...CLASSIC, 'partition.assignment.strategy': 'cooperative-sticky' },
+  'a cooperative coordinator group': { ...CLASSIC, ...COOPERATIVE },
   "a group with Kafka 4's protocol": {
     ...CLASSIC,
     'group.protocol': 'consumer',
@@ -83,7 +84,14 @@ async function inBody(connector: ZookeeperConsumerConnector) {
   const stream = await streamOf(connector);
   const loop = stream.messages();
   const message = (await loop.next()).value as Message;
-  return { stream, loop, message, [Symbol.asyncDispose]: async () => void (await loop.return?.()) };
+  return {
+    stream,
+    loop,
+    message,
+    [Symbol.asyncDispose]: async () => {
+      await loop.return?.();
+    },
+  };
 }
 
 /** The outcome of a call: 'resolved' or its error. Fails if the call still waits after the usual limit. */
@@ -185,6 +193,18 @@ it('a loop body is warned if its commit is not stored, because its partition has
   expect(scene.warnings).toContainEqual(
     expect.stringContaining(`commitOffsets has ignored offset 1 of t/${partition}: this member has given up`),
   );
+});
+
+it('a commit without arguments warns if it lies before the stored offset', async () => {
+  await using scene = await Scene.start(ZOOKEEPER);
+  const connector = scene.member();
+  await using body = await inBody(connector);
+  const { topic, partition } = body.message;
+  await connector.commitOffsets([{ topic, partition, nextOffset: 9 }]);
+  await body.stream.commitOffsets();
+  expect(scene.warnings).toEqual([
+    expect.stringContaining(`has ignored offset 1 of t/${partition}: 9 was committed before it`),
+  ]);
 });
 
 it('a member that has left because of max.poll.interval.ms names the slow stream', async () => {
