@@ -14,6 +14,8 @@ export interface Defect {
 
 const LISTENER = 'lib/group/zookeeper/ZKRebalanceListener.ts';
 const CONSUMPTION = 'lib/consumption/Consumption.ts';
+const PARTITION = 'lib/stream/partition/PartitionTopicInfo.ts';
+const MANUAL = 'lib/consumption/ManualPositions.ts';
 const OWNERSHIP = 'lib/group/zookeeper/PartitionOwnership.ts';
 const MEMBERSHIP = 'lib/group/coordinator/classic/ClassicDriver.ts';
 const SESSION = 'lib/group/coordinator/classic/GroupSession.ts';
@@ -36,19 +38,19 @@ export const DEFECTS: readonly Defect[] = [
   },
   {
     name: 'offsets read before the claim',
-    searchFrom: 21,
+    searchFrom: 23,
     rule: 'nothing is repeated',
     edits: editsOf('a rebalance reads the offsets before it claims'),
   },
   {
     name: 'delivery after a lost session',
-    searchFrom: 58,
+    searchFrom: 2,
     rule: 'one reader at a time',
     edits: [
       {
-        file: 'lib/stream/Delivery.ts',
-        find: 'if (nowMs < this.#lease.endsAtMs) return true;',
-        replace: 'return true;',
+        file: 'lib/stream/Loop.ts',
+        find: 'if (this.#wasValid && nowMs < lease.endsAtMs) return !isPaused;',
+        replace: 'return !isPaused;',
       },
     ],
   },
@@ -67,17 +69,18 @@ export const DEFECTS: readonly Defect[] = [
     name: 'commit after release',
     rule: 'only owners commit',
     edits: [
-      { file: LISTENER, find: '// 1. Stop', replace: 'const last = consumption.view.owned; //' },
+      { file: LISTENER, find: '// 1. Stop', replace: 'const last = consumption.ownedPartitions(); //' },
       {
         file: LISTENER,
         find: '// 3. Assign',
         replace:
-          'await member.offsets.store.write(last.map((at) => ({ ...at, nextOffset: at.processedOffset ?? 0 })), {}); //',
+          'await member.offsets.store.write(last.map((at) => ({ ...at, nextOffset: Math.max(0, at.nextOffset) })), {}); //',
       },
     ],
   },
   {
     name: 'no drain',
+    searchFrom: 3,
     rule: 'nothing is repeated',
     edits: editsOf('a rebalance does not wait for the message being processed'),
   },
@@ -95,13 +98,19 @@ export const DEFECTS: readonly Defect[] = [
   },
   {
     name: 'stale chunk',
-    searchFrom: 2,
+    searchFrom: 10,
     rule: 'one reader at a time',
     edits: [
       {
-        file: 'lib/stream/Delivery.ts',
-        find: 'this.putBack();\n    this.#queue.clear(which);',
-        replace: 'this.#queue.clear(which);',
+        file: PARTITION,
+        find: 'if (this.isDraining) this.reader.discard();',
+        replace: 'if (this.isDraining);',
+      },
+      { file: PARTITION, find: 'this.#applyRewind();\n      this.#fetchAgain();', replace: '' },
+      {
+        file: PARTITION,
+        find: 'return this.isFetchPaused || (end',
+        replace: 'return (this.isOwned && this.isFetchPaused) || (end',
       },
     ],
   },
@@ -128,14 +137,14 @@ export const DEFECTS: readonly Defect[] = [
     edits: [
       {
         file: 'lib/fetch/FetchPositions.ts',
-        find: 'if (info.fetchHistory.validatedEpoch === leader.epoch) return false;',
+        find: 'if (info.fetch.history.validatedEpoch === leader.epoch) return false;',
         replace: 'return false;',
       },
     ],
   },
   {
     name: 'recreated topic not noticed',
-    searchFrom: 18,
+    searchFrom: 25,
     rule: 'nothing is lost',
     edits: [{ file: 'lib/cluster/KnownTopic.ts', find: 'this.identity.isGone = true;', replace: '' }],
   },
@@ -199,18 +208,19 @@ export const DEFECTS: readonly Defect[] = [
     edits: [
       {
         file: CONSUMPTION,
-        find: 'if (stopping.size === 0) return isStopped;',
-        replace: 'this.#fetchers?.remove(this.#partitions.owned);',
+        find: 'this.#fetchers?.remove(stopping);',
+        replace: 'this.#fetchers?.remove([...stopping, ...staying]);',
       },
       {
         file: CONSUMPTION,
-        find: 'fetchers.start(infos);',
-        replace: 'fetchers.remove(this.#running); fetchers.start([...this.#running]);',
+        find: 'fetchers.start(starting);',
+        replace: 'fetchers.remove(owned); fetchers.start(owned);',
       },
     ],
   },
   {
     name: 'kept partitions released',
+    searchFrom: 3,
     rule: 'what stays goes on',
     edits: [{ file: LISTENER, find: 'allBut(staying)', replace: 'allBut([])' }],
   },
@@ -228,7 +238,7 @@ export const DEFECTS: readonly Defect[] = [
   },
   {
     name: 'deleted owner node not noticed',
-    searchFrom: 5,
+    searchFrom: 31,
     rule: 'one reader at a time',
     edits: [{ file: OWNERSHIP, find: '{ watch: node.isGuarded }', replace: '{ watch: false }' }],
   },
@@ -257,7 +267,7 @@ export const DEFECTS: readonly Defect[] = [
   },
   {
     name: 'no locks before the copy',
-    searchFrom: 10,
+    searchFrom: 15,
     rule: 'nothing is repeated',
     edits: [
       {
@@ -336,5 +346,51 @@ export const DEFECTS: readonly Defect[] = [
         replace: 'handover.allBut([])',
       },
     ],
+  },
+  {
+    name: 'late seek not stored',
+    searchFrom: 11,
+    rule: 'seeks take effect',
+    edits: [{ file: CONSUMPTION, find: 'this.automaticCommits.storeLateSeeks(releasing)', replace: 'null' }],
+  },
+  {
+    name: 'commit not awaited',
+    rule: 'commits are stored',
+    edits: [
+      {
+        file: MANUAL,
+        find: 'await this.#commit(wantedOf(owned, positionOf));',
+        replace: 'this.#commit(wantedOf(owned, positionOf)).catch(() => {});',
+      },
+    ],
+  },
+  {
+    name: 'seek waits for the rebalance',
+    searchFrom: 40,
+    rule: 'no call holds up a rebalance',
+    edits: [
+      {
+        file: MANUAL,
+        find: 'const number = (this.#seekCount += 1);',
+        replace: 'const number = (this.#seekCount += 1); await this.#options.attempt();',
+      },
+    ],
+  },
+  {
+    name: 'pause forgotten in a rebalance',
+    rule: 'pauses hold',
+    edits: [
+      {
+        file: PARTITION,
+        find: 'this.#state = next;',
+        replace: "this.#state = next; if (next === 'reading') this.#isPaused = false;",
+      },
+    ],
+  },
+  {
+    name: 'added partition starts at its end',
+    searchFrom: 2,
+    rule: 'nothing is skipped',
+    edits: [{ file: PARTITION, find: 'this.#isAdded = isAdded;', replace: '' }],
   },
 ];
