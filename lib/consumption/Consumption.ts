@@ -280,7 +280,8 @@ export class Consumption {
     for (const partition of stopping) {
       partition.enter(state);
       staying.delete(partition);
-      this.#kept.delete(partition);
+      // An attempt that ends during the shutdown has not moved them.
+      if (this.#shutdownMs === null || state === 'lost') this.#kept.delete(partition);
     }
     for (const stream of this.streams) stream.stop();
     if (staying.size > 0) {

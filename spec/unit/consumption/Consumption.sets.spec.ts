@@ -34,6 +34,14 @@ describe('Consumption, with some of its partitions', () => {
     expect(reader.seen.sort()).toEqual([...range(0, 0, 4), ...range(1, 0, 3)]);
   });
 
+  it('counts them as kept in a rebalance that ends after the shutdown has begun', async () => {
+    await using broker = await brokerWith(0);
+    await using member = new MemberUnderTest(clusterOf([broker]));
+    await member.claim([0]);
+    member.consumption.beginShutdown();
+    expect(member.consumption.settle()).toEqual({ added: [], removed: [], kept: [member.at(0)] });
+  });
+
   it('waits only for their messages, and keeps what was fetched for the others', async () => {
     await using broker = await brokerWith(3, 3);
     await using member = new MemberUnderTest(clusterOf([broker]), { settings: PATIENT, threads: 2 });
