@@ -43,7 +43,7 @@ export type Request =
 
 /** What the rules need to know about an application. */
 export type Traits = Pick<MemberPlan, 'loop' | 'order' | 'isCooperative' | 'latency' | 'topics'> &
-  Pick<Habits, 'marks' | 'fillMs' | 'decodeMs'> & { readonly isStatic?: boolean };
+  Pick<Habits, 'marks' | 'fillMs' | 'decodeMs'>;
 
 /** What a member's application sees. Partitions are named "topic/number". */
 export type MemberFact =

@@ -3,17 +3,12 @@ import type { History } from './History';
 import type { Skip } from './partitionHistories';
 
 /**
- * A member that has not seen a partition appear may take it for an old one.
- *
- * @param hadOffsets - whether the group had stored offsets of the topic by then
+ * With brokers in KRaft mode, ZooKeeper does not show which partitions are new. So a member of a ZooKeeper group takes all that
+ * exist at its first rebalance for old ones.
  */
-export function missesAddedPartition(
-  history: History,
-  partition: string,
-  { member, atMs }: Skip,
-  hadOffsets: boolean,
-): boolean {
+export function missesAddedPartition(history: History, partition: string, { member, atMs }: Skip): boolean {
   const { kafka, membership } = history.rules;
+  if (kafka !== '4' || (membership !== 'zookeeper' && membership !== 'migrating')) return false;
   const createdMs = history.createdMs(partition);
   const reading = history
     .all('reading')
@@ -25,9 +20,5 @@ export function missesAddedPartition(
     );
   const phases = history.all('phase').filter((one) => one.member === member);
   const hasChangedSides = phases.some((one) => one.atMs > createdMs && one.atMs <= atMs);
-  if (hasChangedSides) return true;
-  if ((reading?.atMs ?? Infinity) <= createdMs) return false;
-  // With brokers in KRaft mode, ZooKeeper does not show which partitions are new.
-  const isKraftInZookeeper = kafka === '4' && (membership === 'zookeeper' || membership === 'migrating');
-  return isKraftInZookeeper || !hadOffsets || history.traitsOf(member)?.isStatic === true;
+  return (reading?.atMs ?? Infinity) > createdMs || hasChangedSides;
 }

@@ -52,16 +52,15 @@ function brokenPromise(history: History, partition: PartitionHistory, skip: Skip
   const before = knewPosition.find((one) => one.toMs <= ownedMs && mustCommit(history, one));
   if (before !== undefined) return `${before.member} had to store its position`;
 
+  if (missesAddedPartition(history, name, skip)) return null;
   const createdMs = history.createdMs(name);
-  const isOfReadTopic = hadOffsets(history, name, createdMs);
-  if (missesAddedPartition(history, name, skip, isOfReadTopic)) return null;
   // With Kafka 4's protocol, members cannot tell each other what they know.
   const watchers = watchersOf(history, name, createdMs, atMs);
   if (hasConsumerProtocol ? watchers.includes(member) : watchers.length > 0)
     return 'it was created while the group was running';
   // docs/without-a-group.md and docs/consumer-protocol.md leave these to `auto.offset.reset`.
   if (membership === 'none' || (hasConsumerProtocol && history.rules.commits !== 'automatic')) return null;
-  return isOfReadTopic ? 'it was added to a topic with stored offsets' : null;
+  return hadOffsets(history, name, createdMs) ? 'it was added to a topic with stored offsets' : null;
 }
 
 /** Without evidence, `auto.offset.reset` decides. A group that was stopped has lost its offsets with the topic. */

@@ -62,21 +62,9 @@ export class Application {
     const calls = new Calls(connector, this.#plan, record, draw, tasks);
     this.#running = { connector, calls };
     this.#remains.push(new WeakRef(connector));
-    const { loop, order, isCooperative, latency, topics, habits, settings } = this.#plan;
+    const { loop, order, isCooperative, latency, topics, habits } = this.#plan;
     const { marks, fillMs, decodeMs, listener } = habits;
-    const isStatic = 'group.instance.id' in settings;
-    record({
-      type: 'started',
-      loop,
-      order,
-      isCooperative,
-      isStatic,
-      latency,
-      topics,
-      marks,
-      fillMs,
-      decodeMs,
-    });
+    record({ type: 'started', loop, order, isCooperative, latency, topics, marks, fillMs, decodeMs });
     const recordOwned = recordEvents(connector, record);
     if (listener !== null)
       connector.setConsumerRebalanceListener(
