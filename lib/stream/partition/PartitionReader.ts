@@ -255,7 +255,9 @@ export class PartitionReader {
   /** Moves the cursor of the open chunk to its next message; null if the loop gets none. */
   #advance(decoder: MessageDecoder<unknown, unknown>): MessageCursor | null {
     const chunk = this.#chunk;
-    if (chunk === null || this.#partition.isBeyondEnd(this.#readOffset)) return null;
+    if (chunk === null) return null;
+    // A finished chunk is closed even beyond the end: the log may have become shorter, and its error waits behind the chunk.
+    if (this.#partition.isBeyondEnd(this.#readOffset) && this.#readOffset < chunk.nextOffset) return null;
     const { cursor } = chunk;
     try {
       if (!cursor.advance()) return this.#close(chunk);

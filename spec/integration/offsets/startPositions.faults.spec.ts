@@ -1,3 +1,4 @@
+import type { KafkaStream, LoopOptions } from '../../../lib';
 import { numbered } from '../../support/group/embeddedGroup';
 import { BOTH_MEMBERSHIPS, EVERY_KIND, joinAs, WITH_OFFSETS_IN_KAFKA } from '../../support/group/everyKind';
 import type { LocalMember } from '../../support/members/LocalMember';
@@ -7,6 +8,14 @@ import { untilError } from '../support/streams';
 
 const T0 = { topic: 't', partition: 0 };
 const NONE = resetting('none', { 'metadata.max.age.ms': 200 });
+
+const ignore = (): void => undefined;
+const LOOPS: [string, (stream: KafkaStream, options: LoopOptions) => Promise<unknown>][] = [
+  ['messages', (stream, options) => stream.messages(options).next()],
+  ['batches', (stream, options) => stream.batches({ ...options, minMessages: 2 }).next()],
+  ['forEach', (stream, options) => stream.forEach(ignore, options)],
+  ['forEachBatch', (stream, options) => stream.forEachBatch(ignore, options)],
+];
 
 /** Reads partition 0 from its start to its end. */
 async function readAll(member: LocalMember): Promise<string[]> {
@@ -56,7 +65,7 @@ describe('with auto.offset.reset=none', () => {
     },
   );
 
-  it.concurrent('a loop to the end of a log that has become shorter receives the error', async () => {
+  it.concurrent.each(LOOPS)('%s to the end of a shorter log receives the error', async (_, loop) => {
     await using scene = await startScene({ brokers: 2, topics: { t: { assignment: [[1, 2]] } } });
     const { cluster, group } = scene;
     for (const count of [3, 2]) cluster.produce('t', numbered(count));
@@ -66,7 +75,8 @@ describe('with auto.offset.reset=none', () => {
     await group.until('a problem', () =>
       member.connector.health().problems.some(({ code }) => code === 'PARTITION_FAILED'),
     );
-    expect(await readToEnd(member.stream())).toMatchObject({ error: { code: 'OFFSET_OUT_OF_RANGE' } });
+    const options = { until: 'end', signal: AbortSignal.timeout(60_000) } as const;
+    await expect(loop(member.stream(), options)).rejects.toMatchObject({ code: 'OFFSET_OUT_OF_RANGE' });
   });
 
   it.concurrent.each(EVERY_KIND)(
