@@ -71,7 +71,16 @@ function lostInHandover(
   const next = tenures[tenures.indexOf(owner) + 1];
   if (next !== undefined && (next.position < 0 || wasEvicted(history, next, next.fromMs))) return null;
   const stored = commits.filter(({ outcome }) => outcome !== 'refused');
-  const start = next?.position ?? stored.at(-1)?.offset ?? -1;
+  // A seek that has waited for the rebalance may have moved the next owner already. Then only the store can tell.
+  const hasMoved = partition.seeks.some(
+    (one) =>
+      next !== undefined &&
+      one.tenure === next &&
+      one.calledMs < next.fromMs &&
+      one.position === next.position,
+  );
+  const lastStored = stored.findLast(({ atMs }) => atMs <= (next?.fromMs ?? Infinity));
+  const start = (hasMoved ? undefined : next?.position) ?? lastStored?.offset ?? -1;
   if (stored.some((one) => one.offset === start && one.atMs > seek.atMs && isLate(history, partition, one)))
     return null;
   const least = positionOf(partition, owner, Math.min(owner.stopMs, owner.toMs), seek);
