@@ -5,6 +5,11 @@ export function keyOf(at: TopicPartition): string {
   return `${at.topic}/${at.partition}`;
 }
 
+/** A copy with only the topic and the number, so that the application sees no internal state. */
+export function barePartition({ topic, partition }: TopicPartition): TopicPartition {
+  return { topic, partition };
+}
+
 /** The partitions of the first list that are not in the second. */
 export function without<P extends TopicPartition>(all: Iterable<P>, some: readonly TopicPartition[]): P[] {
   const keys = new Set(some.map(keyOf));

@@ -1,6 +1,6 @@
 import { ConnectorError } from '../common/errors';
 import type { MovedPartitions } from '../common/events';
-import { namesOf } from '../common/partitionNames';
+import { barePartition, namesOf } from '../common/partitionNames';
 import type { OwnedPartition, TopicPartition } from '../common/types';
 import { isCooperative } from '../config/configTable';
 import type { Context } from '../config/Context';
@@ -152,9 +152,9 @@ export class Consumption {
   settle(): MovedPartitions {
     const { owned } = this.claimed;
     const moved = {
-      added: owned.filter((one) => !this.#kept.has(one)).map(placeOf),
-      removed: this.#settled.filter((one) => !this.#kept.has(one)).map(placeOf),
-      kept: Array.from(this.#kept, placeOf),
+      added: owned.filter((one) => !this.#kept.has(one)).map(barePartition),
+      removed: this.#settled.filter((one) => !this.#kept.has(one)).map(barePartition),
+      kept: Array.from(this.#kept, barePartition),
     };
     this.#settled = owned;
     this.#kept = new Set(owned);
@@ -199,7 +199,7 @@ export class Consumption {
     if (releasing.length === 0 && this.isCooperative) return;
     await Promise.all([storing, this.commits.finished()]);
     for (const partition of releasing) partition.enter('released');
-    this.#context.events.emit('partitions:released', { partitions: releasing.map(placeOf) });
+    this.#context.events.emit('partitions:released', { partitions: releasing.map(barePartition) });
   }
 
   /**
@@ -219,7 +219,7 @@ export class Consumption {
     this.#halt(lost, 'lost');
     this.#endEmptyClaim();
     for (const stream of this.streams) stream.interrupt(({ state }) => state === 'lost', why);
-    this.#context.events.emit('partitions:lost', { partitions: lost.map(placeOf) });
+    this.#context.events.emit('partitions:lost', { partitions: lost.map(barePartition) });
   }
 
   /** Like `abandon`, because the cluster was replaced. Its positions mean nothing in the new one. */
@@ -298,8 +298,4 @@ export class Consumption {
     this.claimed.endClaim();
     this.#claimEnds.abort();
   }
-}
-
-function placeOf({ topic, partition }: TopicPartition): TopicPartition {
-  return { topic, partition };
 }

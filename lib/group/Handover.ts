@@ -1,6 +1,6 @@
 import { ConnectorError } from '../common/errors';
 import type { RebalanceStep, RebalanceTrigger } from '../common/events';
-import { keyOf, without } from '../common/partitionNames';
+import { barePartition, keyOf, without } from '../common/partitionNames';
 import type { OwnedPartition, TopicPartition } from '../common/types';
 import { untilAnyAborted, withinTime } from '../common/withinTime';
 import type { Context } from '../config/Context';
@@ -172,7 +172,7 @@ export class Handover {
     this.#context.events.emit('rebalance:finished', {
       trigger,
       durationMs: performance.now() - startedMs,
-      owned: this.#consumption.ownedPartitions().map(({ topic, partition }) => ({ topic, partition })),
+      owned: this.#consumption.ownedPartitions().map(barePartition),
       // A failed attempt may have done the work.
       changed: changed || moved.added.length + moved.removed.length > 0,
       ...moved,

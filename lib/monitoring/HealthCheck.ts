@@ -1,5 +1,5 @@
 import type { ConnectorError } from '../common/errors';
-import { namesOf } from '../common/partitionNames';
+import { barePartition, namesOf } from '../common/partitionNames';
 import type { TopicPartition } from '../common/types';
 import type { Context } from '../config/Context';
 import { currentKind } from '../group/GroupMembership';
@@ -96,7 +96,7 @@ export class HealthCheck {
         message,
         since,
         advice,
-        partitions: partitions.map(({ topic, partition }) => ({ topic, partition })),
+        partitions: partitions.map(barePartition),
       }));
     const migrationPhase = this.#source.membership()?.migration?.phase;
     return { ok: problems.length === 0, problems, ...(migrationPhase != null && { migrationPhase }) };
