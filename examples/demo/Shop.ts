@@ -10,6 +10,8 @@ import { waitFor } from '../../spec/support/waitFor';
 const TOPICS = { orders: 12, payments: 6, clicks: 8 };
 const TICK_MS = 100;
 const MESSAGES_PER_TICK = 5;
+/** With a timer for each message, a busy machine would slow the members down more than the producer. */
+const MESSAGES_PER_BATCH = 10;
 
 type Topic = keyof typeof TOPICS;
 
@@ -79,7 +81,9 @@ export class Shop {
     );
     this.#members.add(connector);
     const [stream] = (await connector.createMessageStreams({ [topic]: 1 })).get(topic) ?? [];
-    stream?.forEach(() => (workMs > 0 ? sleep(workMs) : undefined)).catch(this.#fail);
+    stream
+      ?.forEachBatch(({ messages }) => sleep(workMs * messages.length), { maxMessages: MESSAGES_PER_BATCH })
+      .catch(this.#fail);
     return async () => {
       await connector.shutdown();
       this.#members.delete(connector);
