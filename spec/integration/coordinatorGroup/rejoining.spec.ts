@@ -11,6 +11,7 @@ import {
 } from '../../support/group/embeddedGroup';
 import { withKeywords } from '../../support/keywords';
 import { waitFor } from '../../support/waitFor';
+import { COOPERATIVE } from '../support/CoordinatedScene';
 
 const ILLEGAL_GENERATION = 22;
 
@@ -50,6 +51,23 @@ describe('a static member that restarts', () => {
     const generation = generationOf(group);
     expect((await group.join(two)).owned).toEqual(['a/1']);
     expect(generationOf(group)).toBe(generation);
+  });
+});
+
+describe('a static member that is gone', () => {
+  it('costs the cooperative members one rebalance, even if that outlasts their leases', async () => {
+    await using group = await embeddedGroup({ kafka: '3.9', topics: { a: 6 } });
+    const properties = { ...COOPERATIVE, 'max.poll.interval.ms': 2_000, 'session.timeout.ms': 300_000 };
+    const member = await group.join({ properties });
+    await group.leave(await group.join({ properties: { ...properties, 'group.instance.id': 'gone' } }));
+    await waitFor(() => member.owned.length === 3, { description: 'its share' });
+    const generation = generationOf(group);
+    let isLost = false;
+    member.connector.on('partitions:lost', () => (isLost = true));
+
+    // The brokers wait for the static member until the rebalance timeout.
+    await member.connector.addMessageStreams({ b: 1 });
+    expect([isLost, member.owned.length, generationOf(group)]).toEqual([true, 3, generation + 1]);
   });
 });
 

@@ -106,9 +106,12 @@ export class ClassicDriver implements Driver {
     this.session = new GroupSession(this.#context, {
       cluster: this.#cluster,
       onRebalance: () => this.#rejoin('members-changed'),
-      onLost: () => {
+      onLost: (isRejoining) => {
         this.#handover.abandon();
-        this.#rejoin('session-lost');
+        // The pending join still brings a valid assignment. Another one could start rebalances without end: each waits for
+        // a static member that is gone, outlasts the leases of the others, and renews the session of that member.
+        if (isRejoining) this.#runs.trigger('session-lost');
+        else this.#rejoin('session-lost');
       },
       onFenced: parts.onFenced,
     });

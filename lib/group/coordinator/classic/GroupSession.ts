@@ -37,8 +37,11 @@ export interface GroupSessionOptions {
   readonly cluster: Cluster;
   /** The coordinator has started a rebalance: this member must join the next generation. */
   readonly onRebalance: () => void;
-  /** Other members may own the partitions by now. */
-  readonly onLost: () => void;
+  /**
+   * Other members may own the partitions by now.
+   * @param isRejoining - whether this member has asked to join the next generation, and not entered it yet
+   */
+  readonly onLost: (isRejoining: boolean) => void;
   /** Another process has taken the place of this static member. */
   readonly onFenced: (error: ConnectorError) => void;
 }
@@ -400,9 +403,10 @@ export class GroupSession implements CommittingMember {
   #lose(why: string): void {
     this.lastGenerationId = -1;
     if (this.#generation === null) return;
+    const { phase } = this.#generation;
     this.#end();
     this.#report.lost(this.#memberId, why);
-    this.#options.onLost();
+    this.#options.onLost(phase === 'rejoining');
   }
 
   #connected(): void {
