@@ -26,6 +26,8 @@ const MAX_INTERVAL_MS = 1_000;
 
 interface Silence {
   pollCount: number;
+  /** If so, it may have received its message only just now. */
+  wasWaiting: boolean;
   ms: number;
 }
 
@@ -75,9 +77,10 @@ export class ActiveStreams {
       let hasChanged = false;
       for (const [stream, silence] of watched) {
         const wasSilent = this.#isSilent(stream);
-        const hasRequested = stream.isWaiting || stream.pollCount !== silence.pollCount;
+        const hasRequested = stream.isWaiting || silence.wasWaiting || stream.pollCount !== silence.pollCount;
         silence.ms = hasRequested ? 0 : silence.ms + passedMs;
         silence.pollCount = stream.pollCount;
+        silence.wasWaiting = stream.isWaiting;
         if (this.#isSilent(stream)) stream.setLeftOut(true);
         if (this.#isSilent(stream) !== wasSilent) hasChanged = true;
       }
@@ -88,7 +91,8 @@ export class ActiveStreams {
   }
 
   #silenceOf(stream: PolledStream): Silence {
-    const silence = this.#silences.get(stream) ?? { pollCount: stream.pollCount, ms: 0 };
+    const { pollCount, isWaiting } = stream;
+    const silence = this.#silences.get(stream) ?? { pollCount, wasWaiting: isWaiting, ms: 0 };
     this.#silences.set(stream, silence);
     return silence;
   }

@@ -34,4 +34,27 @@ describe('a stream', () => {
     ending.abort();
     await watching;
   });
+
+  it('has all of max.poll.interval.ms for a message that it has waited for', async () => {
+    jest.useFakeTimers();
+    const stream = streamOf('a-0', true);
+    const ending = new AbortController();
+    try {
+      const streams = new ActiveStreams({
+        streams: () => [stream],
+        limitMs: 1000,
+        onChange: () => undefined,
+      });
+      void streams.watch(ending.signal);
+      await jest.advanceTimersByTimeAsync(190);
+      stream.isWaiting = false;
+      await jest.advanceTimersByTimeAsync(999);
+      expect(streams.areAllSilent).toBe(false);
+      await jest.advanceTimersByTimeAsync(101);
+      expect(streams.areAllSilent).toBe(true);
+    } finally {
+      ending.abort();
+      jest.useRealTimers();
+    }
+  });
 });
