@@ -40,9 +40,12 @@ export class CommitState {
     return this.#isManual;
   }
 
-  /** Whether the position has jumped, and no commit has stored it or used up its retries for it. */
+  /**
+   * Whether the position has jumped, and no commit has stored it or used up its retries for it. That includes a jump to
+   * the stored position, which a pending commit may be about to replace.
+   */
   get hasNewJump(): boolean {
-    return this.#hasNewJump && this.isUnstored;
+    return this.#hasNewJump;
   }
 
   /** Whether the position has jumped (by a reset or seek) and not been stored since. */
@@ -93,6 +96,7 @@ export class CommitState {
     this.found(nextOffset === NO_OFFSET ? null : nextOffset);
     if (jumps !== this.#reader.jumps) return;
     this.#committedOffset = nextOffset;
+    this.#hasNewJump = false;
     if (this.#lost !== null) this.#lost.isStored = false;
   }
 

@@ -159,6 +159,29 @@ it('a seek that comes while the listener runs is stored if the member shuts down
   expect(scene.cluster.znodes().get('/consumers/g/offsets/t/1')).toBe('4');
 });
 
+it('a late seek to the stored position holds, although a commit of a later one is on its way', async () => {
+  await using group = await tappedGroup({ topics: { t: 1 } });
+  group.cluster.produce('t', numbered(10));
+  const member = group.prepare({ consume: false });
+  const { connector } = member;
+  const at = { topic: 't', partition: 0 };
+  let committing: Promise<void> | undefined;
+  connector.setConsumerRebalanceListener({
+    async beforeReleasingPartitions(owned) {
+      if (owned.size === 0) return;
+      const response = group.tap.hold('OffsetCommit');
+      committing = connector.commitOffsets([{ ...at, nextOffset: 5 }]);
+      await response.arrived;
+      await connector.seek({ ...at, nextOffset: 0 });
+      setImmediate(() => response.release());
+    },
+  });
+  await member.start();
+  await connector.removeMessageStreams(['t']);
+  await committing;
+  expect(group.cluster.committedOffsets(group.name).get('t')?.get(0)?.offset).toBe(0);
+});
+
 it.each(['commit', 'seek'] as const)(
   'a loop body can %s after a lost session, without holding up the rebalance',
   async (call) => {
