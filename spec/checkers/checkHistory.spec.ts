@@ -669,6 +669,41 @@ const WRONG: Record<Rule, Cases> = {
 const ALLOWED: Cases = {
   'an orderly handover': [{}],
   'a repeat after a seek, by the next owner': [SOUGHT],
+  'a seek that has waited for the claim, and moves the next owner at once': [
+    {
+      ...SOUGHT,
+      waited: call(990, 1000, { kind: 'seek', partition, goal: { offset: 2 } }).map((one) => ({
+        ...one,
+        member: 'B',
+      })),
+      assignedB: assigned(1000, 'B', 2),
+      again: [],
+    },
+  ],
+  'a claim of a member without a session between a seek and the next owner': [
+    {
+      ...SOUGHT,
+      stalled: fault(-7000, 927, { kind: 'stall', member: 'C' }),
+      stale: [assigned(927, 'C', 0), event(927, 'C', 'lost')],
+    },
+  ],
+  'a join with a partition that is claimed again after a failed listener': [
+    { again: [assigned(949, 'A', 2), join(950, 'A', [partition]), event(990, 'A', 'released')] },
+    COORDINATED,
+  ],
+  'a repeat of interrupted work before the last manual commit, after a seek': [
+    {
+      call: commitCall(300, 2),
+      earlyCommit: commit(301, 'A', 2),
+      lastCommit: [],
+      finalCommit: [],
+      seek: seek(350, { offset: 1 }),
+      interrupted: read(360, 'A', 1, 935),
+      drained: { atMs: 910, member: 'A', type: 'drained', sinceMs: 400 },
+      back: [assigned(940, 'A', 1), ...read(950, 'A', 1), event(960, 'A', 'released')],
+    },
+    MANUAL,
+  ],
   'a smaller offset after a seek': [{ ...SOUGHT, newer: commit(300, 'A', 2) }],
   'a call of a lost owner that the next rebalance does not wait for': [
     {

@@ -68,7 +68,9 @@ export class RewrittenLog {
       tenures: [...movedTenures.values()],
       deliveries: this.#deliveries.map((one) => ({ ...one, tenure: movedTenures.get(one.tenure) })),
       commits: commits.map((one) =>
-        this.#isOld(one.offset, firstTryOf(one, commits).sentMs) ? { ...one, offset: endOffset } : one,
+        this.#isOld(one.offset, firstTryOf(one, this.#partition).sentMs)
+          ? { ...one, offset: endOffset }
+          : one,
       ),
       produced: new Map([...produced].filter(([, value]) => !this.#removed.has(value))),
     };
@@ -175,12 +177,18 @@ export class RewrittenLog {
 }
 
 /** A commit that has failed is repeated with the same position, whatever its member has read since. */
-function firstTryOf(commit: Commit, commits: readonly Commit[]): Commit {
-  const before = commits.findLast(
+function firstTryOf(commit: Commit, partition: PartitionHistory): Commit {
+  const owner = partition.tenures.findLast(
+    (one) => one.member === commit.member && one.fromMs <= commit.sentMs,
+  );
+  const before = partition.commits.findLast(
     ({ member, store, sentMs }) =>
-      member === commit.member && store === commit.store && sentMs < commit.sentMs,
+      member === commit.member &&
+      store === commit.store &&
+      sentMs < commit.sentMs &&
+      sentMs >= (owner?.fromMs ?? 0),
   );
   return before?.offset === commit.offset && before.outcome !== 'stored'
-    ? firstTryOf(before, commits)
+    ? firstTryOf(before, partition)
     : commit;
 }

@@ -65,10 +65,14 @@ export function* joinsTellWhatIsOwned(
             one.atMs < sentMs &&
             one.partitions.includes(name),
         );
+    // After a failed listener, the next attempt claims the partitions of the same assignment.
+    const isClaimedAgain = tenures.some(
+      (one) => one.member === member && one.fromMs > tenure.fromMs && one.fromMs <= sentMs,
+    );
     const wrong = (text: string): Violation => ({ rule: 'joins tell what is owned', atMs: sentMs, text });
     if (!owned.includes(name)) {
       if (tenure.toMs > sentMs) yield wrong(`${member} joined without listing ${name}, which it still had`);
-    } else if (tenure.toMs < sentMs - marginMs && !isAssignedAgain()) {
+    } else if (tenure.toMs < sentMs - marginMs && !isClaimedAgain && !isAssignedAgain()) {
       yield wrong(`${member} joined as the owner of ${name}, which it had ${String(tenure.end)}`);
     }
   }

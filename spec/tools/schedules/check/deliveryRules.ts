@@ -136,7 +136,7 @@ function firstRepeatable(
   if (before === next) return Infinity;
   // It may have read its offset when another member already owned the partition.
   const isStale = wasEvicted(history, next, next.fromMs);
-  const { membership, store, drainMs, sessionMs } = history.rules;
+  const { membership, store, sessionMs } = history.rules;
   // Whichever store it went to, an offset that a migrating member has stored was valid.
   const isMigrating = membership === 'migrating';
   const readMs = next.fromMs - (isStale ? sessionMs : 0);
@@ -164,14 +164,20 @@ function firstRepeatable(
     return Math.min(
       overwritten,
       confirmed?.offset ?? 0,
+      // A member that gets a partition straight back reads on, which may be before the commit after a seek.
+      next.member === before.member && hasSought ? firstUnfinished(history, partition, before) : Infinity,
       ...(hasSought ? later.map(({ offset }) => offset) : []),
     );
   }
-  const drainedMs = before.stopMs + drainMs - TIMER_MS;
-  if (mayLeaveWorkOpen(history, before))
-    return Math.min(overwritten, positionOf(partition, before, Math.min(before.stopMs, before.toMs)));
-  if (before.toMs < drainedMs) return overwritten;
-  return Math.min(overwritten, positionOf(partition, before, drainedMs));
+  return Math.min(overwritten, firstUnfinished(history, partition, before));
+}
+
+/** The first offset that the release has not waited for; Infinity if it had to wait for all. */
+function firstUnfinished(history: History, partition: PartitionHistory, owner: Tenure): number {
+  if (mayLeaveWorkOpen(history, owner))
+    return positionOf(partition, owner, Math.min(owner.stopMs, owner.toMs));
+  const drainedMs = owner.stopMs + history.rules.drainMs - TIMER_MS;
+  return owner.toMs < drainedMs ? Infinity : positionOf(partition, owner, drainedMs);
 }
 
 /**

@@ -68,7 +68,8 @@ function lostInHandover(
   const { tenures, commits } = partition;
   if (owner.end !== 'released' || seekOf(partition, owner, Infinity) !== seek || !mustCommit(history, owner))
     return null;
-  const next = tenures[tenures.indexOf(owner) + 1];
+  // A member that has lost its session may report a claim in between.
+  const next = tenures.slice(tenures.indexOf(owner) + 1).find(({ fromMs }) => fromMs >= owner.toMs);
   if (next !== undefined && (next.position < 0 || wasEvicted(history, next, next.fromMs))) return null;
   const stored = commits.filter(({ outcome }) => outcome !== 'refused');
   // A seek that has waited for the rebalance may have moved the next owner already. Then only the store can tell.
