@@ -117,7 +117,8 @@ export class ClaimedPartitions {
       before,
     );
     // The store may lack the position because the topic was created again, and this member is about to notice.
-    if (isOwn && offsets.get(key) == null) info.reader.history.topic ??= last.topic;
+    if (isOwn && offsets.get(key) == null && info.reader.history.topic === null)
+      info.reader.history.bind(last.topic);
     if (entry?.isForgotten) info.commits.replaces(entry.info.commits);
     info.forgetIfGone();
     info.setPaused(this.#pauses.has(at));

@@ -37,11 +37,11 @@ export class FetchPositions {
     return partitions.filter(({ info, leader }) => {
       if (info.failure !== null) return false;
       if (info.fetch.offset === null) return true;
-      if (info.fetch.history.validatedEpoch === leader.epoch) return false;
+      if (info.fetch.validatedEpoch === leader.epoch) return false;
       const hasEpochs = leader.epoch !== NO_EPOCH && info.knownEpoch !== NO_EPOCH;
       if (hasEpochs && connection.versions.of(OFFSET_FOR_LEADER_EPOCH) !== null) return true;
       // There is nothing to compare, and all that is fetched from now on comes from this leader.
-      info.fetch.history.validatedEpoch = leader.epoch;
+      info.fetch.validated(leader.epoch);
       return false;
     });
   }
@@ -78,9 +78,8 @@ export class FetchPositions {
       const { topic, partition } = info;
       const from = info.fetch.outOfRangeOffset;
       const { offset: to, leaderEpoch } = reset;
-      const history = new LogHistory(leader.topic, { nextOffset: to, leaderEpoch });
-      history.validatedEpoch = leader.epoch;
-      info.reset(to, history);
+      info.reset(to, new LogHistory(leader.topic, { nextOffset: to, leaderEpoch }));
+      info.fetch.validated(leader.epoch);
       const why = from === null ? 'none' : 'out-of-range';
       this.#context.events.emit('offset:reset', { topic, partition, from, to, why });
     }
@@ -149,9 +148,9 @@ export class FetchPositions {
       info.fail(logTruncated(info, from, to));
       return;
     }
-    history.validatedEpoch = leader.epoch;
+    if (to !== from) info.reset(to, history);
+    info.fetch.validated(leader.epoch);
     if (to === from) return;
-    info.reset(to, history);
     this.#context.events.emit('partition:truncated', {
       topic: info.topic,
       partition: info.partition,

@@ -18,6 +18,7 @@ export class FetchCursor {
   #offset: number | null = null;
   #history: LogHistory;
   #status: FetchStatus = 'valid';
+  #validatedEpoch = NO_EPOCH;
   #revision = 0;
   #sizeBytes: number;
   #neededBytes = 0;
@@ -47,6 +48,11 @@ export class FetchCursor {
 
   get status(): FetchStatus {
     return this.#status;
+  }
+
+  /** The epoch of the leader whose log is known to contain that history. */
+  get validatedEpoch(): number {
+    return this.#validatedEpoch;
   }
 
   /** Increased when fetching restarts or stops. Responses to earlier requests no longer count. */
@@ -86,9 +92,13 @@ export class FetchCursor {
 
   /** The partition has a new leader, which may have the offset that the last one lacked. */
   bind(topic: TopicIdentity): void {
-    this.#history.topic = topic;
+    this.#history.bind(topic);
     if (this.#status === 'outOfRange') this.#status = 'doubted';
     else if (this.#status === 'reset') this.#status = 'valid';
+  }
+
+  validated(leaderEpoch: number): void {
+    this.#validatedEpoch = leaderEpoch;
   }
 
   /** The leader has accepted the offset. */
@@ -99,7 +109,7 @@ export class FetchCursor {
   /** The leader has called the offset out of range. The first time, it is validated again before that is believed. */
   refused(): void {
     this.#status = this.#status === 'doubted' ? 'outOfRange' : 'doubted';
-    if (this.#status === 'doubted') this.#history.validatedEpoch = NO_EPOCH;
+    if (this.#status === 'doubted') this.#validatedEpoch = NO_EPOCH;
   }
 
   /** A fetch has brought not even one complete message. */
@@ -126,6 +136,7 @@ export class FetchCursor {
   restartAt(offset: number | null, history: LogHistory): void {
     this.#revision += 1;
     this.#offset = offset;
+    if (history !== this.#history) this.#validatedEpoch = NO_EPOCH;
     this.#history = history;
     this.#status = 'valid';
     this.#neededBytes = 0;

@@ -10,18 +10,24 @@ const MAX_RANGES = 64;
  * (KIP-320). After an unclean election, the same offsets may hold other messages.
  */
 export class LogHistory {
-  /** Null until the first leader has been found. */
-  topic: TopicIdentity | null;
-  /** The epoch of the leader whose log is known to contain this history. */
-  validatedEpoch = NO_EPOCH;
+  #topic: TopicIdentity | null;
   /** Where reading began. Its epoch may have begun anywhere before. */
   #start: StoredPosition | null;
   /** Oldest first. */
   #ranges: EpochRange[] = [];
 
   constructor(topic: TopicIdentity | null, start: StoredPosition | null = null) {
-    this.topic = topic;
+    this.#topic = topic;
     this.#start = start;
+  }
+
+  /** Null until the first leader has been found. */
+  get topic(): TopicIdentity | null {
+    return this.#topic;
+  }
+
+  bind(topic: TopicIdentity): void {
+    this.#topic = topic;
   }
 
   /** The epoch of the message before this position; `NO_EPOCH` if that is unknown. */

@@ -245,7 +245,7 @@ export class PartitionTopicInfo implements TopicPartition {
   /** Called for each new leader, with its topic. If that has replaced another one, the positions are forgotten. */
   bind(topic: TopicIdentity): void {
     this.forgetIfGone();
-    this.reader.history.topic = topic;
+    this.reader.history.bind(topic);
     this.fetch.bind(topic);
   }
 
