@@ -28,6 +28,8 @@ export class PullLoop<K, V, Item extends Message<K, V> | MessageBatch<K, V>>
   /** It is `idle` before the first call of next(), so that an unused iterator does not block other loops, and after an error. */
   #state: 'idle' | 'running' | 'waiting' | 'done' = 'idle';
   #awaited: Awaited<K, V> | null = null;
+  /** The partition of the last single message, as long as nothing else has happened. */
+  #following: PartitionTopicInfo | null = null;
 
   constructor(source: LoopSource<K, V>, items: 'messages' | 'batches', options: LoopOptions & BatchOptions) {
     super(source, options);
@@ -47,7 +49,7 @@ export class PullLoop<K, V, Item extends Message<K, V> | MessageBatch<K, V>>
     if (this.#state !== 'running') return this.#nextAfterBegin();
     this.source.poll();
     try {
-      const value = this.#take();
+      const value = this.#takeFollowing() ?? this.#take();
       return value === undefined ? this.#untilItem() : Promise.resolve({ value, done: false });
     } catch (error) {
       this.#leave('idle');
@@ -68,6 +70,7 @@ export class PullLoop<K, V, Item extends Message<K, V> | MessageBatch<K, V>>
   /** A loop that waits ends at once, so that the next one can start right after an abort. */
   override wake(): void {
     super.wake();
+    this.#following = null;
     if (this.#state === 'waiting' && this.isAborted) this.#leave('done');
   }
 
@@ -128,9 +131,15 @@ export class PullLoop<K, V, Item extends Message<K, V> | MessageBatch<K, V>>
     const hasBegun = this.#hasBegun;
     if (this.#state !== 'done') this.#state = state;
     if (!hasBegun) return;
+    this.#following = null;
     this.#cancelDecoding();
     this.end();
     this.resume();
+  }
+
+  /** The short way to the next message of a chunk. */
+  #takeFollowing(): Item | undefined {
+    return this.#following !== null && this.mayDeliver() ? this.#takeMessage(this.#following) : undefined;
   }
 
   /** The next item, if there is one that may be delivered now. Throws if a partition cannot be read. */
@@ -158,18 +167,19 @@ export class PullLoop<K, V, Item extends Message<K, V> | MessageBatch<K, V>>
 
   #nextTurn(): PartitionTopicInfo | undefined {
     const partition = this.source.queue.nextTurn();
+    this.#following = null;
     if (partition?.isDeliveryPaused === false) partition.reader.open();
     return partition;
   }
 
   #takeFrom(partition: PartitionTopicInfo): Item | undefined {
     const { decoder } = this.source;
-    const { jumps } = partition.reader;
     if (this.#maxMessages === null && !decoder.awaits) {
-      const message = partition.isDeliveryPaused ? undefined : partition.reader.read(decoder);
-      if (message !== undefined) this.#deliver(partition, jumps, message.offset + 1);
-      return message as Item | undefined;
+      if (partition.isDeliveryPaused) return undefined;
+      this.#following = partition;
+      return this.#takeMessage(partition);
     }
+    const { jumps } = partition.reader;
     const messages = decoder.awaits
       ? this.#takeAwaited(partition)
       : this.take(partition, decoder, this.#maxMessages ?? 1);
@@ -192,6 +202,13 @@ export class PullLoop<K, V, Item extends Message<K, V> | MessageBatch<K, V>>
       highWatermark,
     };
     return batch as Item;
+  }
+
+  #takeMessage(partition: PartitionTopicInfo): Item | undefined {
+    const { jumps } = partition.reader;
+    const message = partition.reader.read(this.source.decoder);
+    if (message !== undefined) this.#deliver(partition, jumps, message.offset + 1);
+    return message as Item | undefined;
   }
 
   /** Starts the decoders, or returns their results. Whether a delivery is allowed has just been checked again. */
