@@ -225,8 +225,9 @@ export class Cluster {
     const withId = unconfirmed.filter(([, { id }]) => id !== null).map(([name]) => name);
     if (unconfirmed.length === 0) return;
     const ofZookeeper = this.#confirmInZookeeper(new Map(unconfirmed).keys());
-    // This wait ends with the session, and then nothing is committed anyway.
-    if (unconfirmed.some(([, { isSuspect }]) => isSuspect)) await ofZookeeper.catch(() => undefined);
+    const suspects = unconfirmed.flatMap(([, identity]) => (identity.isSuspect ? identity : []));
+    // A session can outlast its requests, if its connections keep breaking.
+    if (suspects.length > 0) await ofZookeeper.catch(() => suspects.forEach((one) => one.contest()));
     await withinTime({ limitMs: CONFIRM_LIMIT_MS, late: () => new Error('no response') }, async (signal) => {
       if (!(await ofZookeeper) && withId.length > 0) await this.refresh(assumed(withId), { signal });
     }).catch(() => undefined);

@@ -21,7 +21,10 @@ export class TopicIdentity {
   isRecreated: boolean;
   /** Whether another topic has taken its name, or its cluster was replaced. Its positions are never committed. */
   isGone = false;
-  /** Whether the only broker that describes it reports an id that is new to us. Until that is settled, nothing is committed. */
+  /**
+   * Whether the only broker that describes it reports an id that is new to us, or it is suspect and ZooKeeper cannot be
+   * asked. Until that is settled, nothing is committed.
+   */
   isContested = false;
   /** Whether it has shown a sign of a deletion since it was last confirmed. */
   isSuspect = false;
@@ -49,6 +52,11 @@ export class TopicIdentity {
   suspect(): void {
     this.doubt();
     this.isSuspect = true;
+  }
+
+  /** ZooKeeper could not be asked about it. */
+  contest(): void {
+    this.isContested ||= this.isSuspect;
   }
 
   /** The next commit must ask. */

@@ -75,8 +75,8 @@ export function isPosition(
 /** Why nothing can be committed while a topic's identity is contested. */
 export function contested({ topic, partition }: TopicPartition): ConnectorError {
   const text =
-    `nothing is committed for ${topic}/${partition} at the moment: one broker says that the topic was created again, ` +
-    'and no other has confirmed or denied that yet';
+    `nothing is committed for ${topic}/${partition} at the moment: the topic may have been created again, ` +
+    'and neither another broker nor ZooKeeper has confirmed or denied that yet';
   return new ConnectorError('BROKER_UNREACHABLE', text, { topic, partition });
 }
 
