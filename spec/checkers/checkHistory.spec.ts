@@ -632,6 +632,9 @@ const WRONG: Record<Rule, Cases> = {
   },
   'pauses hold': {
     'a message of a paused partition': [{ pause: pause(150, 300, { partition }) }],
+    'a message of a partition that is paused again at the moment of its resume': [
+      { pause: [...pause(120, 150, { partition }), ...pause(150, 300, { partition })] },
+    ],
     'a message of a paused stream': [{ pause: pause(150, 300, { thread: 'A-0', topic: null }) }],
     'a message of a topic that was paused before the rebalance': [
       { pause: pause(500, 1200, { topic: 'a' }, 'B') },

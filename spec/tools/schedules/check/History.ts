@@ -222,7 +222,7 @@ export function nowMs(): number {
 export class History {
   readonly entries: readonly Entry[];
   readonly rules: Rules;
-  readonly #byType = new Map<Entry['type'], Entry[]>();
+  readonly #byType = new Map<string, Entry[]>();
 
   constructor(entries: readonly Entry[], rules: Rules) {
     this.entries = entries.toSorted((a, b) => a.atMs - b.atMs);
@@ -235,9 +235,12 @@ export class History {
     return found as EntryOf<Type>[];
   }
 
-  /** The entries of two types together. */
-  inOrder<Type extends Entry['type']>(one: Type, other: Type): EntryOf<Type>[] {
-    return [...this.all(one), ...this.all(other)].sort((a: Entry, b: Entry) => a.atMs - b.atMs);
+  /** The entries of two types together. Those of the same moment keep their order. */
+  inOrder<Type extends Entry['type']>(one: Type, other: Type): readonly EntryOf<Type>[] {
+    const key = `${one}, ${other}`;
+    const found = this.#byType.get(key) ?? this.entries.filter(({ type }) => type === one || type === other);
+    this.#byType.set(key, found);
+    return found as EntryOf<Type>[];
   }
 
   /** When the schedule began to create this partition. */

@@ -85,6 +85,7 @@ export class RewrittenLog {
     const isAnnounced = cause === 'recreation' && watchesTopics && !this.#wasFetchedEarly;
     const isSeenByOwner = isSince(kafka, '3.9') || isAnnounced;
     if (!isSeenByOwner || this.#writtenBack.some((commit) => this.#hasRaced(commit))) return false;
+    if (this.#hasEqualOffsets) return false;
     return (
       this.#isSeenByNextOwner ||
       !this.#partition.tenures.some((one) => one.toMs > atMs && this.#startsInOldLog(one))
@@ -129,6 +130,20 @@ export class RewrittenLog {
     if (first?.tenure === undefined || first.tenure.fromMs >= this.#rewrite.atMs) return false;
     const hasStartedOver = this.#deliveries.filter(({ offset }) => offset === 0).length > 1;
     return first.offset > 0 || (this.#oldDeliveries.length === 0 && hasStartedOver);
+  }
+
+  /** Whether an owner has discarded an offset of the new topic that equals its own last one in the old topic. Offsets have no topic id. */
+  get #hasEqualOffsets(): boolean {
+    const { tenures, commits } = this.#partition;
+    const { cause, atMs } = this.#rewrite;
+    const stored = commits.filter(({ outcome }) => outcome === 'stored');
+    return tenures.some(({ member, position, fromMs }) => {
+      if (cause !== 'recreation' || position >= 0 || fromMs < atMs) return false;
+      const before = stored.filter((one) => one.atMs < fromMs);
+      const own = before.findLast((one) => one.member === member);
+      const last = before.at(-1);
+      return own !== undefined && own.atMs < atMs && last !== own && last?.offset === own.offset;
+    });
   }
 
   /** Whether the stored offset cannot mislead a member that has never read the old log. */
