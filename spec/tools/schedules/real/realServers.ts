@@ -1,3 +1,4 @@
+import { isSince } from '../../../../lib/testing/kafka/protocol/Generation';
 import { RealCluster } from '../../../support/cluster/RealCluster';
 import { whatTopicLacks } from '../../../support/cluster/topics';
 import type { ZookeeperAdmin } from '../../../support/cluster/ZookeeperAdmin';
@@ -27,7 +28,9 @@ export async function realServers({ kafka, zookeepers }: Schedule): Promise<Serv
     brokers: BROKERS.length,
     brokerProperties: OFFSETS_TOPIC_SIZE,
   });
-  const producer = new Producer({ brokers: cluster.brokers });
+  // Seeks to a time and `by_duration` need timestamps.
+  const magic = isSince(kafka, '1.1') ? 2 : isSince(kafka, '0.10.2') ? 1 : 0;
+  const producer = new Producer({ brokers: cluster.brokers, magic });
   return {
     cluster,
     async untilRecovered() {
