@@ -309,7 +309,7 @@ export class ZookeeperConsumerConnector implements AsyncDisposable {
    * `error.context.nextOffset`.
    *
    * @throws ConnectorError NOT_OWNED, OFFSET_INVALID, BROKER_UNREACHABLE, BROKER_ERROR (no timestamps), SESSION_LOST,
-   *   CONFIG_INVALID (wrong arguments)
+   *   ZOOKEEPER_UNREACHABLE (if leaders are looked up there), CONFIG_INVALID (wrong arguments)
    */
   seek(to: SeekTarget): Promise<void> {
     return this.#positions.seek(to);

@@ -20,7 +20,14 @@ export type Stream = KafkaStream<string, string>;
 
 /** The errors that the API documents for each call, if its arguments are right. */
 const ERRORS: Readonly<Record<Request['kind'], readonly ConnectorErrorCode[]>> = {
-  seek: ['NOT_OWNED', 'BROKER_UNREACHABLE', 'BROKER_ERROR', 'SESSION_LOST', 'CONNECTOR_CLOSED'],
+  seek: [
+    'NOT_OWNED',
+    'BROKER_UNREACHABLE',
+    'BROKER_ERROR',
+    'SESSION_LOST',
+    'ZOOKEEPER_UNREACHABLE',
+    'CONNECTOR_CLOSED',
+  ],
   commit: ['COMMIT_FAILED', 'NOT_OWNED', 'CONNECTOR_CLOSED'],
 };
 
