@@ -24,8 +24,8 @@ export const COOPERATIVE_MUTATIONS: readonly Mutation[] = [
   {
     fault: 'the fetchers go on with a partition that has stopped',
     edits: [edit('consumption/Consumption', 'this.#fetchers?.remove(stopping);', '')],
-    spec: cooperative(
-      'partitions that stay with a cooperative member go on while the last commit of the others is slow, and those deliver nothing after it',
+    spec: spec('unit/consumption/Consumption.sets')(
+      'Consumption, with some of its partitions no longer looks for the leader of one that has stopped',
     ),
   },
   {

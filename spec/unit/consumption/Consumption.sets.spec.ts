@@ -34,6 +34,16 @@ describe('Consumption, with some of its partitions', () => {
     expect(reader.seen.sort()).toEqual([...range(0, 0, 4), ...range(1, 0, 3)]);
   });
 
+  it('no longer looks for the leader of one that has stopped', async () => {
+    await using broker = await brokerWith(1);
+    await using member = new MemberUnderTest(clusterOf([broker]));
+    const { consumption } = member;
+    await member.claim([0, 1]);
+    await until('the missing partition is stalled', () => consumption.stalls.length > 0);
+    await consumption.stop([member.at(1)]);
+    expect(consumption.stalls).toEqual([]);
+  });
+
   it('counts them as kept in a rebalance that ends after the shutdown has begun', async () => {
     await using broker = await brokerWith(0);
     await using member = new MemberUnderTest(clusterOf([broker]));
