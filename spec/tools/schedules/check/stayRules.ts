@@ -45,8 +45,8 @@ export function* nothingStayingPauses(
   const all = partitions.flatMap(({ deliveries }) => deliveries).sort((a, b) => a.atMs - b.atMs);
   for (const [thread, work] of groupBy(all, ({ tenure }) => tenure?.thread)) {
     if (thread === undefined || !history.isCooperative(work[0].member)) continue;
-    const idle = idlePeriods(work);
     const { fillMs = 0, decodeMs = 0 } = history.traitsOf(work[0].member) ?? {};
+    const idle = idlePeriods(work, decodeMs);
     const limitMs = PAUSE_LIMIT_MS + fillMs + LARGEST_BATCH * decodeMs + slackMs;
     // The first message of an owner, or after a seek, also waits for its leader and its position.
     const lastMs = new Map<Seek | Tenure | undefined, number>();
@@ -72,8 +72,9 @@ export function* nothingStayingPauses(
  * and longer for other partitions. So the last of them may go on for as long again.
  *
  * @param work - in the order of delivery
+ * @param decodeMs - how long an awaited decoder may keep the stream busy before a delivery
  */
-function idlePeriods(work: readonly Delivery[]): Period[] {
+function idlePeriods(work: readonly Delivery[], decodeMs: number): Period[] {
   const busy: Period[] = [];
   const idle: Period[] = [];
   for (const { atMs, processedMs } of work) {
@@ -84,7 +85,7 @@ function idlePeriods(work: readonly Delivery[]): Period[] {
       );
       idle.push({ fromMs: recent.reduce((sum, ms) => sum + ms, endMs), toMs: atMs });
     }
-    if (processedMs > endMs) busy.push({ fromMs: Math.max(atMs, endMs), toMs: processedMs });
+    if (processedMs > endMs) busy.push({ fromMs: Math.max(atMs - decodeMs, endMs), toMs: processedMs });
   }
   return idle;
 }
