@@ -1,5 +1,5 @@
 /** The cases in which a rule does not apply. docs/schedules.md lists them. */
-import { hitsOnlyBrokers, type EntryOf, type History, type Rules } from './History';
+import { hitsOnlyBrokers, TRANSIT_MS, type EntryOf, type History, type Rules } from './History';
 import type { Commit, Delivery, PartitionHistory, Tenure } from './partitionHistories';
 
 /** A partition of a member. */
@@ -161,8 +161,10 @@ function wasBlockedByStray(history: History, { side, toMs }: Tenure): boolean {
 function hasOutwaitedItsSession(history: History, { member, toMs }: Tenure): boolean {
   const { kafka, sessionMs, maxPollMs = Infinity } = history.rules;
   const limitMs = Math.min(kafka === '0.9' ? sessionMs : Infinity, maxPollMs);
+  // The lease may end while the assignment is on its way.
   const assignedMs =
-    history.all('assignment').findLast((one) => one.member === member && one.atMs < toMs)?.atMs ?? 0;
+    history.all('assignment').findLast((one) => one.member === member && one.atMs < toMs - TRANSIT_MS)
+      ?.atMs ?? 0;
   const join = history.all('join request').find((one) => one.member === member && one.sentMs > assignedMs);
   // The rebalance may have begun right after the last heartbeat that did not announce it.
   return join !== undefined && join.sentMs < toMs - limitMs + Math.min(NEXT_HEARTBEAT_MS, limitMs / 2);

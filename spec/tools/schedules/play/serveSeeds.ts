@@ -49,9 +49,12 @@ async function resultOf(
     kafka: schedule.kafka,
     slackMs: cluster === 'real' ? WAIT_LIMIT_MS : 0,
   });
-  const error = await play(schedule, journal).then(() => null, String);
+  let violations: readonly Violation[] = [];
+  // If the checker throws, that must end the seed, too.
+  const error = await play(schedule, journal)
+    .then(() => (violations = checkHistory(journal.history)))
+    .then(() => null, String);
   const { history } = journal;
-  const violations = error === null ? checkHistory(history) : [];
   const hasTrace = keepsTrace || error !== null || violations.length > 0;
   if (hasTrace) {
     const lines = [{ error, violations }, schedule, ...history.entries].map(
