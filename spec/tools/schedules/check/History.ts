@@ -229,16 +229,10 @@ export class History {
     this.rules = rules;
   }
 
-  all<Type extends Entry['type']>(type: Type): readonly EntryOf<Type>[] {
-    const found = this.#byType.get(type) ?? this.entries.filter((entry) => entry.type === type);
-    this.#byType.set(type, found);
-    return found as EntryOf<Type>[];
-  }
-
-  /** The entries of two types together. Those of the same moment keep their order. */
-  inOrder<Type extends Entry['type']>(one: Type, other: Type): readonly EntryOf<Type>[] {
-    const key = `${one}, ${other}`;
-    const found = this.#byType.get(key) ?? this.entries.filter(({ type }) => type === one || type === other);
+  /** The entries of these types. Those of the same moment keep their order. */
+  all<Type extends Entry['type']>(...types: [Type, ...Type[]]): readonly EntryOf<Type>[] {
+    const key = types.length === 1 ? types[0] : types.join();
+    const found = this.#byType.get(key) ?? this.entries.filter(({ type }) => types.includes(type as Type));
     this.#byType.set(key, found);
     return found as EntryOf<Type>[];
   }

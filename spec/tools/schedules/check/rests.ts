@@ -20,7 +20,7 @@ export function restsOf(history: History, owner: Tenure): Rest[] {
     ofStream: boolean,
   ): Switch[] =>
     history
-      .inOrder(on, off)
+      .all(on, off)
       .flatMap(({ type, scope, atMs, member: caller }) =>
         caller === member && 'thread' in scope === ofStream && covers(scope, owner)
           ? { atMs, isOn: type === on }
