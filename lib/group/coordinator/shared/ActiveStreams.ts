@@ -26,7 +26,7 @@ const MAX_INTERVAL_MS = 1_000;
 
 interface Silence {
   pollCount: number;
-  /** If so, it may have received its message only just now. */
+  /** A stream that was waiting at the last check may have received its message only just now. */
   wasWaiting: boolean;
   ms: number;
 }
