@@ -1,3 +1,4 @@
+import { REBALANCE_IN_PROGRESS } from '../../../lib/kafka/protocol/errorCodes';
 import { KAFKA_4, startKafka4 } from '../../support/cluster/startKafka4';
 import { FLAWLESS, TestGroup } from '../../support/group/TestGroup';
 import { GroupOffsets } from '../../support/GroupOffsets';
@@ -23,6 +24,28 @@ describe.each(KAFKA_4)('on Kafka %s with default settings, members with the cons
     await group.settle();
     expect(await group.end()).toEqual(FLAWLESS);
     expect([...first.logged.warnings, ...second.logged.warnings]).toEqual([]);
+  });
+});
+
+describe.each(KAFKA_4)('on Kafka %s, a member with the consumer protocol', (kafka) => {
+  const newScene = useKafka4(kafka, { ...QUICK_HEARTBEATS, 'group.initial.rebalance.delay.ms': '3000' });
+
+  it('lets a classic member finish the first rebalance of their group, and then converts it', async () => {
+    await using scene = await newScene({ load: false });
+    const { group, tap } = scene;
+    const classic = scene.prepare({ properties: { 'group.protocol': 'classic' } });
+    const member = scene.prepare();
+    const joinErrors: number[] = [];
+    scene.rewrite(classic, 'JoinGroup', ({ errorCode }) => void joinErrors.push(errorCode));
+    const starting = classic.start();
+    await group.until('a join with a member id', () =>
+      tap.requests('JoinGroup', classic.consumerId).some(({ memberId }) => memberId !== ''),
+    );
+    await Promise.all([starting, member.start()]);
+    expect(joinErrors.filter((code) => code === REBALANCE_IN_PROGRESS).length).toBeLessThanOrEqual(1);
+    await group.settle();
+    expect([classic.owned.length, member.owned.length]).toEqual([2, 2]);
+    expect([...classic.logged.warnings, ...member.logged.warnings]).toEqual([]);
   });
 });
 

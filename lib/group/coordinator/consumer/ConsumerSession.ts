@@ -17,7 +17,7 @@ import {
   type ConsumerGroupHeartbeatResult,
 } from '../../../kafka/protocol/consumerGroupHeartbeat';
 import * as codes from '../../../kafka/protocol/errorCodes';
-import { errorName } from '../../../kafka/protocol/errorNames';
+import { errorName, UNKNOWN_SERVER_ERROR } from '../../../kafka/protocol/errorNames';
 import type { GenerationIdentity } from '../../../kafka/protocol/groupRequests';
 import type { KafkaRequest } from '../../../kafka/protocol/wire';
 import type { CommittingMember } from '../../../offsets/KafkaOffsetStore';
@@ -31,6 +31,7 @@ import { SessionTimeout } from './SessionTimeout';
  * What a member does with the response to a heartbeat.
  *
  * - `retry`: send the next one after a pause.
+ * - `wait`: like `retry`, but give the classic members of the group time for their first rebalance.
  * - `check topics`: leave out the topics that it may not read, because one of them fails the whole heartbeat.
  * - `lose`: its partitions are lost. Join again.
  * - `leave first`: the coordinator may still know it from before. Leave, then join again.
@@ -39,7 +40,7 @@ import { SessionTimeout } from './SessionTimeout';
  * - `fail`: a person must change something. A member goes on until its lease expires.
  */
 type Reaction =
-  'accept' | 'retry' | 'check topics' | 'lose' | 'leave first' | 'use classic' | 'stop' | 'fail';
+  'accept' | 'retry' | 'wait' | 'check topics' | 'lose' | 'leave first' | 'use classic' | 'stop' | 'fail';
 
 interface Rule {
   readonly joining: Reaction;
@@ -58,6 +59,8 @@ const UNIQUE = 'another process uses the same group.instance.id, which must be u
 /** All other errors, such as those of a coordinator that is loading or has moved, may be temporary. */
 const RULES: Readonly<Record<number, Rule>> = {
   [codes.NONE]: always('accept'),
+  // Kafka cannot convert a classic group before its first generation. Each attempt cancels the joins of its members.
+  [UNKNOWN_SERVER_ERROR]: { joining: 'wait', member: 'retry' },
   [codes.UNKNOWN_MEMBER_ID]: { joining: 'retry', member: 'lose' },
   // Before Kafka 4.2, a member that the coordinator knows cannot join again.
   [codes.FENCED_MEMBER_EPOCH]: { joining: 'leave first', member: 'lose' },
@@ -89,6 +92,8 @@ const TEMPORARY = always('retry');
 /** In a member id, which each heartbeat and commit carries. */
 const MAX_NAME_CHARS = 200;
 const RETRY_BACKOFF = { firstMs: 50, maxMs: 1_000 };
+/** A first rebalance of several members takes twice `group.initial.rebalance.delay.ms`, whose default is 3 s. */
+const FIRST_REBALANCE_MS = 7_000;
 /** How long a join is repeated after temporary errors, before that is reported as a failed attempt. */
 const RETRY_LIMIT_MS = 10_000;
 /** A lost response costs this much. Each one in a row adds as much, so that a slow coordinator gets its time. */
@@ -212,18 +217,14 @@ export class ConsumerSession implements CommittingMember {
     this.#topics = topics;
     for (let retries = 0; ; retries += 1) {
       if (this.#state.name === 'leaving') await this.#sendLeave(this.#state.epoch, signal);
-      const result = await whileTemporary(
-        () => this.#heartbeat(null),
-        (one) => ruleFor(one).joining === 'retry',
-        signal,
-      );
+      const result = await whileTemporary(() => this.#heartbeat(null), 'joining', signal);
       const reaction = ruleFor(result).joining;
       if (reaction === 'accept') {
         this.#enter(result);
         return;
       }
-      const isTemporary = reaction === 'retry' || reaction === 'check topics';
-      const error = this.#failure(result, isTemporary ? 'BROKER_UNREACHABLE' : 'BROKER_ERROR');
+      const mayPass = isTemporary(reaction) || reaction === 'check topics';
+      const error = this.#failure(result, mayPass ? 'BROKER_UNREACHABLE' : 'BROKER_ERROR');
       if (reaction === 'use classic') throw new ProtocolRefusal(error.message);
       if (reaction === 'stop') this.#options.onFenced(error);
       if (reaction !== 'leave first' || performance.now() - startedMs > this.#timeout.ms + MARGIN_MS)
@@ -438,9 +439,8 @@ export class ConsumerSession implements CommittingMember {
     const request = this.#request({ memberEpoch, topics: [], assignor: null });
     const send = (): Promise<Response> =>
       this.#options.channel.send(() => request, { limitMs: this.limitMs, signal });
-    const isTemporary = (result: Response): boolean => ruleFor(result).member === 'retry';
-    const result = await whileTemporary(send, isTemporary, signal);
-    if (isTemporary(result)) throw this.#failure(result, 'BROKER_UNREACHABLE');
+    const result = await whileTemporary(send, 'member', signal);
+    if (isTemporary(ruleFor(result).member)) throw this.#failure(result, 'BROKER_UNREACHABLE');
     this.#memberId = newMemberId(this.#context.config);
     this.#state = { name: 'outside' };
   }
@@ -527,17 +527,22 @@ function ruleFor({ response }: Response): Rule {
   return RULES[response.errorCode] ?? TEMPORARY;
 }
 
+function isTemporary(reaction: Reaction): boolean {
+  return reaction === 'retry' || reaction === 'wait';
+}
+
 /** Repeats a request for a while, as long as its error is temporary. Returns the last response. */
 async function whileTemporary(
   send: () => Promise<Response>,
-  isTemporary: (result: Response) => boolean,
+  role: 'joining' | 'member',
   signal: AbortSignal,
 ): Promise<Response> {
   const untilMs = performance.now() + RETRY_LIMIT_MS;
   for (let retries = 0; ; retries += 1) {
     const result = await send();
-    if (!isTemporary(result) || performance.now() >= untilMs) return result;
-    await delay(backoff(retries, RETRY_BACKOFF), signal);
+    const reaction = ruleFor(result)[role];
+    if (!isTemporary(reaction) || performance.now() >= untilMs) return result;
+    await delay(reaction === 'wait' ? FIRST_REBALANCE_MS : backoff(retries, RETRY_BACKOFF), signal);
     signal.throwIfAborted();
   }
 }
