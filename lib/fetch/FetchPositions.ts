@@ -144,19 +144,14 @@ export class FetchPositions {
   }
 
   #complete({ assigned: { info, leader }, from, offset: to, history }: Validation): void {
-    if (to !== from && this.#context.config['auto.offset.reset'] === 'none') {
-      info.fail(logTruncated(info, from, to));
-      return;
+    if (to === from) info.fetch.validated(leader.epoch);
+    else if (this.#context.config['auto.offset.reset'] === 'none') info.fail(logTruncated(info, from, to));
+    else {
+      info.reset(to, history);
+      info.fetch.validated(leader.epoch);
+      const { topic, partition } = info;
+      this.#context.events.emit('partition:truncated', { topic, partition, from, to });
     }
-    if (to !== from) info.reset(to, history);
-    info.fetch.validated(leader.epoch);
-    if (to === from) return;
-    this.#context.events.emit('partition:truncated', {
-      topic: info.topic,
-      partition: info.partition,
-      from,
-      to,
-    });
   }
 
   /** False if a seek has set the position, the partition has moved, or its topic is gone. */

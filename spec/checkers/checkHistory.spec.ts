@@ -255,6 +255,25 @@ const WRITTEN_BACK: Lines = {
   old: [0, 1].map((offset) => ({ atMs: -2000, type: 'produced', partition, offset, value: `v${offset}` })),
 };
 
+/** A, a classic member, delivers a message of the recreated topic that B has got already. */
+const UNCONVERTED: Lines = {
+  ...rewritten('recreation', 0),
+  join: join(-5, 'A', []),
+  zombie: read(1200, 'A', 0).map((one) => ({ ...one, value: 'new0' })),
+  endOfA: event(1300, 'A', 'released'),
+};
+const MIXED = { ...COORDINATED, kafka: '4', hasConsumerProtocol: true } as const;
+/** B commits offset 2 of the new topic. A, whose last commit in the old one was 2 as well, starts over. */
+const EQUAL_OFFSETS: Lines = {
+  ...rewritten('recreation', 0),
+  third: [],
+  handover: [commit(3100, 'B', 2), event(3110, 'B', 'released'), assigned(3200, 'A', -1)],
+  again: [0, 1].flatMap((offset) =>
+    read(3210 + 2 * offset, 'A', offset).map((one) => ({ ...one, value: `new${offset}` })),
+  ),
+  back: [...read(3220, 'A', 2), commit(3230, 'A', 3), event(3240, 'A', 'released'), assigned(3300, 'B', 3)],
+};
+
 const MIGRATING = { membership: 'migrating' } as const;
 const phase = (atMs: number, name: MigrationPhase, members = ['A', 'B']): Entry[] =>
   members.map((member) => ({ atMs, member, type: 'phase', phase: name }));
@@ -507,6 +526,9 @@ const WRONG: Record<Rule, Cases> = {
     ],
     'a message of a recreated topic': [
       { ...rewritten('recreation', 0), anew: [], finalCommit: [], endOfB: event(20_050, 'B', 'killed') },
+    ],
+    'a message of a recreated topic, although an equal offset allows repeats': [
+      { ...EQUAL_OFFSETS, anew: [], again: [] },
     ],
     'a wrong payload': [{ produced: { atMs: 0, type: 'produced', partition, offset: 1, value: 'other' } }],
   },
@@ -800,6 +822,11 @@ const ALLOWED: Cases = {
     { ...OVERLOOKED, conversion: heartbeat(900, 'B', [], 0) },
     COORDINATED,
   ],
+  'a classic member that reads a recreated topic before it has heard of the conversion': [
+    { ...UNCONVERTED, conversion: heartbeat(900, 'B', [], 0) },
+    MIXED,
+  ],
+  'a repeat after an offset of a recreated topic that equals an old one': [EQUAL_OFFSETS],
   'a repeat after a refused generation in a group that was converted back': [
     OUTDATED,
     { ...COORDINATED, hasConsumerProtocol: true },
@@ -876,6 +903,11 @@ describe('the checker of schedules', () => {
 
   it.each(Object.entries(ALLOWED))('accepts %s', (_, [changes, rules]) => {
     expect(brokenRules(changes, rules)).toEqual([]);
+  });
+
+  it('reports a classic member that reads a recreated topic although it knows of the conversion', () => {
+    const conversion = [heartbeat(-100, 'B', [], 0), heartbeat(-50, 'B', [])];
+    expect(brokenRules({ ...UNCONVERTED, conversion }, MIXED)).toContain('one reader at a time');
   });
 
   it('excuses a member that is refused for its strategies only if the coordinator may have moved', () => {

@@ -85,18 +85,21 @@ export class RewrittenLog {
     const isAnnounced = cause === 'recreation' && watchesTopics && !this.#wasFetchedEarly;
     const isSeenByOwner = isSince(kafka, '3.9') || isAnnounced;
     if (!isSeenByOwner || this.#writtenBack.some((commit) => this.#hasRaced(commit))) return false;
-    if (this.#hasEqualOffsets) return false;
     return (
       this.#isSeenByNextOwner ||
       !this.#partition.tenures.some((one) => one.toMs > atMs && this.#startsInOldLog(one))
     );
   }
 
+  get mayRepeat(): boolean {
+    return !this.isDetectable || this.#hasEqualOffsets;
+  }
+
   hasBegunBy(atMs: number): boolean {
     return this.#rewrite.atMs <= atMs;
   }
 
-  /** Even an undetectable rewrite hides only the messages that took the offsets of removed ones. */
+  /** Only an undetectable rewrite hides messages, and only those that took the offsets of removed ones. */
   *nothingElseIsLost(): Iterable<Violation> {
     const { name, produced } = this.#partition;
     const { endOffset } = this.#rewrite;
@@ -104,7 +107,8 @@ export class RewrittenLog {
     const probe = survey?.partitions.find(({ partition }) => partition === name)?.probe ?? -1;
     const log = { deliveries: this.#deliveries, skips: this.#skips };
     const kept = firstUnprocessed(log, Infinity);
-    const offset = kept < endOffset ? kept : firstUnprocessed(log, Infinity, endOffset + this.#removed.size);
+    const hidesNothing = this.isDetectable || kept < endOffset;
+    const offset = hidesNothing ? kept : firstUnprocessed(log, Infinity, endOffset + this.#removed.size);
     const wrong = this.#deliveries.find((one) => (produced.get(one.offset) ?? one.value) !== one.value);
     const atMs = survey?.atMs ?? 0;
     if (offset <= probe)

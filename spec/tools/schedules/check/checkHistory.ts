@@ -65,7 +65,7 @@ function* checkPartition(history: History, partition: PartitionHistory): Iterabl
   const rewrite = history.all('rewritten').find((one) => one.partition === partition.name);
   const log = rewrite && new RewrittenLog(history, partition, rewrite);
   yield* nothingIsSkipped(history, partition, log);
-  if (log?.isDetectable === false) {
+  if (log?.mayRepeat === true) {
     yield* log.nothingElseIsLost();
     return;
   }

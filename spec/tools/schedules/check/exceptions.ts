@@ -28,11 +28,33 @@ export function wasEvicted(history: History, claim: Claim, atMs: number): boolea
   return history.faultsOf(member, period).some(({ kind, toMs }) => kind === 'expire' && !knowsSince(toMs));
 }
 
+/** Whether the conversion of the group to Kafka 4's protocol has taken the partition from a classic member without its knowledge. */
+function wasOverlooked(history: History, claim: Claim, atMs: number): boolean {
+  return wasStillReleasing(history, claim, atMs) || hasMissedConversion(history, claim, atMs);
+}
+
+/**
+ * In a converted group, the coordinator assigns the partitions of a recreated topic at once. A classic member learns of the
+ * conversion only when it joins again, so until then it takes them for its own.
+ */
+function hasMissedConversion(history: History, { member, partition }: Claim, atMs: number): boolean {
+  const rewrite = history.all('rewritten').find((one) => one.partition === partition);
+  if (rewrite?.cause !== 'recreation' || atMs < rewrite.atMs || atMs > rewrite.atMs + history.rules.sessionMs)
+    return false;
+  const join = history
+    .all('join request')
+    .findLast((one) => one.member === member && one.atMs < rewrite.atMs);
+  const conversion = history.all('heartbeat').findLast((one) => one.epoch === 0 && one.atMs < rewrite.atMs);
+  if (join === undefined || conversion === undefined || conversion.atMs < join.atMs) return false;
+  // Otherwise the group may have been converted already when this member joined.
+  return !history.all('heartbeat').some((one) => one.epoch > 0 && one.atMs < join.atMs);
+}
+
 /**
  * When the first member of Kafka 4's protocol joins, the coordinator takes each classic member to own just its last assignment.
  * If a cooperative one has not yet released what that has revoked, another member may get it at once.
  */
-function wasOverlooked(history: History, { member, partition }: Claim, atMs: number): boolean {
+function wasStillReleasing(history: History, { member, partition }: Claim, atMs: number): boolean {
   if (!history.isCooperative(member)) return false;
   const join = history.all('join request').findLast((one) => one.member === member && one.sentMs < atMs);
   if (join?.owned.includes(partition) !== true) return false;
