@@ -227,7 +227,10 @@ export class Cluster {
     const ofZookeeper = this.#confirmInZookeeper(new Map(unconfirmed).keys());
     const suspects = unconfirmed.flatMap(([, identity]) => (identity.isSuspect ? identity : []));
     // A session can outlast its requests, if its connections keep breaking.
-    if (suspects.length > 0) await ofZookeeper.catch(() => suspects.forEach((one) => one.contest()));
+    if (suspects.length > 0) {
+      const [{ status }] = await Promise.allSettled([ofZookeeper]);
+      for (const suspect of suspects) suspect.askedZookeeper(status === 'fulfilled');
+    }
     await withinTime({ limitMs: CONFIRM_LIMIT_MS, late: () => new Error('no response') }, async (signal) => {
       if (!(await ofZookeeper) && withId.length > 0) await this.refresh(assumed(withId), { signal });
     }).catch(() => undefined);
@@ -299,7 +302,7 @@ export class Cluster {
       }
       topic.createdBy ??= createdBy;
       topic.hasNewId = false;
-      topic.identity.isContested = false;
+      topic.identity.hasUnconfirmedId = false;
     }
     return nodes;
   }

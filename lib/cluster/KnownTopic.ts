@@ -98,7 +98,7 @@ export class KnownTopic {
       if (next === undefined) {
         this.errorCode = UNKNOWN_TOPIC_OR_PARTITION;
         this.identity.doubt();
-        this.identity.isContested = this.#otherIdSinceMs !== null && !hasSameNode;
+        this.identity.hasUnconfirmedId = this.#otherIdSinceMs !== null && !hasSameNode;
         return null;
       }
       change = hasSameNode || (!isKraft && this.#continuesIn(next)) ? 'new id' : 'recreated';
@@ -110,7 +110,7 @@ export class KnownTopic {
       }
     }
     this.#otherIdSinceMs = null;
-    this.identity.isContested = false;
+    this.identity.hasUnconfirmedId = false;
     const ours = described.filter((report) => !this.#hasOtherId(report));
     this.identity.id ??= ours.find(({ id }) => id !== null)?.id ?? null;
     this.errorCode = NONE;

@@ -21,15 +21,14 @@ export class TopicIdentity {
   isRecreated: boolean;
   /** Whether another topic has taken its name, or its cluster was replaced. Its positions are never committed. */
   isGone = false;
-  /**
-   * Whether the only broker that describes it reports an id that is new to us, or it is suspect and ZooKeeper cannot be
-   * asked. Until that is settled, nothing is committed.
-   */
-  isContested = false;
+  /** Whether the only broker that describes it reports an id that is new to us. */
+  hasUnconfirmedId = false;
   /** Whether it has shown a sign of a deletion since it was last confirmed. */
   isSuspect = false;
   /** Whether nobody has listed it for so long that it counts as deleted. It may still come back. */
   isDeleted = false;
+  /** Whether it is suspect, and ZooKeeper could not be asked about it. */
+  #isUnchecked = false;
   /** By performance.now(). */
   #confirmedMs = Number.NEGATIVE_INFINITY;
 
@@ -42,10 +41,15 @@ export class TopicIdentity {
     return performance.now() - this.#confirmedMs < CONFIRMED_MS;
   }
 
+  /** Whether it may have been replaced. Until that is settled, nothing is committed. */
+  get isContested(): boolean {
+    return this.hasUnconfirmedId || this.#isUnchecked;
+  }
+
   /** A broker has just accepted its id. */
   confirm(): void {
     this.#confirmedMs = performance.now();
-    this.isSuspect = this.isContested = false;
+    this.isSuspect = this.hasUnconfirmedId = this.#isUnchecked = false;
   }
 
   /** A broker has stopped serving one of its partitions, or nobody lists it. */
@@ -54,9 +58,8 @@ export class TopicIdentity {
     this.isSuspect = true;
   }
 
-  /** ZooKeeper could not be asked about it. */
-  contest(): void {
-    this.isContested ||= this.isSuspect;
+  askedZookeeper(hasResponded: boolean): void {
+    this.#isUnchecked = this.isSuspect && !hasResponded;
   }
 
   /** The next commit must ask. */

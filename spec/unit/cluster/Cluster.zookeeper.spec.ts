@@ -162,18 +162,22 @@ describe('a topic in ZooKeeper', () => {
     expect(identity.isGone).toBe(isSuspect);
   });
 
-  it('gets no commits while it is suspect and ZooKeeper cannot be asked', async () => {
-    const { cluster, zookeeper, identity } = await reading(null);
-    const exists = zookeeper.exists.bind(zookeeper);
-    const confirm = (): Promise<void> => settled(cluster.confirmTopics(new Map([['t', identity]])));
-    identity.suspect();
-    zookeeper.exists = () => Promise.reject(new Error('no connection'));
-    await confirm();
-    expect(identity.isContested).toBe(true);
-    zookeeper.exists = exists;
-    await confirm();
-    expect(identity.isContested).toBe(false);
-  });
+  it.each(['kept', 'deleted'])(
+    'gets no commits while it is suspect and ZooKeeper cannot be asked (%s)',
+    async (fate) => {
+      const { cluster, zookeeper, identity } = await reading(null);
+      const exists = zookeeper.exists.bind(zookeeper);
+      const confirm = (): Promise<void> => settled(cluster.confirmTopics(new Map([['t', identity]])));
+      identity.suspect();
+      zookeeper.exists = () => Promise.reject(new Error('no connection'));
+      await confirm();
+      expect(identity.isContested).toBe(true);
+      zookeeper.exists = exists;
+      if (fate === 'deleted') zookeeper.delete(NODE);
+      await confirm();
+      expect(identity.isContested).toBe(false);
+    },
+  );
 
   it('is the same if its new node has its id', async () => {
     const { leader, identity, recreate } = await reading('A');
