@@ -15,7 +15,7 @@ import { BrokerLink } from './BrokerLink';
 import { EmptyTails } from './EmptyTails';
 import { fetchFailure, isUnauthorized, mayBeDeleted, type Failures } from './fetchErrors';
 import { FetchOrder, type AssignedPartition, type FetchChoice, type RequestedPartition } from './FetchOrder';
-import { paceFor, type FetchPace } from './FetchPace';
+import { FetchPace } from './FetchPace';
 import { FetchPositions } from './FetchPositions';
 import { FetchSession, withoutSession, type FetchContent } from './FetchSession';
 import { FetchTiming, SHORT_WAIT_MS } from './FetchTiming';
@@ -212,7 +212,7 @@ export class BrokerFetcher {
       return;
     }
     const version = link.fetchVersion(this.#maxVersion(all));
-    const pace = (this.#pace ??= paceFor(version, this.#context.config));
+    const pace = (this.#pace ??= new FetchPace(version, this.#context.config));
     const limits = {
       brokerLimits: version >= 3,
       limitBytes: pace.limitBytes,
