@@ -1,3 +1,4 @@
+import type { Cluster } from '../cluster/Cluster';
 import { ConnectorError } from '../common/errors';
 import type { MovedPartitions } from '../common/events';
 import { barePartition, namesOf } from '../common/partitionNames';
@@ -5,6 +6,7 @@ import type { OwnedPartition, TopicPartition } from '../common/types';
 import { isCooperative } from '../config/configTable';
 import type { Context } from '../config/Context';
 import { ConsumerFetcherManager } from '../fetch/ConsumerFetcherManager';
+import { closeAbandonedSessions } from '../fetch/FetchSession';
 import type { Stall } from '../fetch/StalledPartitions';
 import type { Codecs } from '../kafka/compression/codecs';
 import { MemoryBudget } from '../stream/memory/MemoryBudget';
@@ -166,6 +168,12 @@ export class Consumption {
   beginShutdown(): void {
     this.#shutdownMs ??= performance.now();
     this.#halt(this.claimed.all, 'draining');
+  }
+
+  /** Must follow `beginShutdown`. Never rejects. */
+  async closeFetchSessions(cluster: Cluster): Promise<void> {
+    await this.#fetchersEnded;
+    await closeAbandonedSessions(cluster);
   }
 
   /**

@@ -155,7 +155,7 @@ export class ConsumerFetcherManager {
       budget,
       onReset,
       pool: cluster.pool,
-      abandonedSessions: abandonedSessionsAt(cluster, brokerAddress(broker)),
+      abandonedSessions: abandonedSessionsAt(cluster, broker),
       onWait: (infos, error) => this.#addStalled(infos, error),
       onRead: (info) => this.#read(info),
       onThrottled: (by) => this.#warnOfQuota(by),
@@ -232,7 +232,7 @@ export class ConsumerFetcherManager {
     this.#isQuotaLogged = true;
     const { config, logger } = this.#context;
     logger.warn(
-      `broker ${broker} throttles this member because it exceeds its quota: raise consumer_byte_rate for its user or ` +
+      `broker ${broker} throttles this member because it exceeds its quota: raise consumer_byte_rate or request_percentage for its user or ` +
         `for the client id "${config['client.id']}" (kafka-configs.sh, or quota.consumer.default), or messages will continue to arrive slowly`,
     );
   }

@@ -1,17 +1,28 @@
 import type { Cluster } from '../cluster/Cluster';
 import { MAX_INT } from '../common/delay';
+import { withinTime } from '../common/withinTime';
+import { brokerAddress, type BrokerEndpoint } from '../kafka/connection/brokerVersions';
 import {
   FETCH_SESSION_ID_NOT_FOUND,
   FETCH_SESSION_TOPIC_ID_ERROR,
   INVALID_FETCH_SESSION_EPOCH,
   NONE,
 } from '../kafka/protocol/errorCodes';
-import type { FetchArguments, FetchPosition, FetchResponse } from '../kafka/protocol/fetch';
+import {
+  fetchRequest,
+  type FetchArguments,
+  type FetchPosition,
+  type FetchResponse,
+} from '../kafka/protocol/fetch';
 import type { RequestedPartition } from './FetchOrder';
 
 const NO_SESSION = 0;
 /** A fetch with this epoch has all partitions. It closes the session that it names, and asks for a new one. */
 const FULL = 0;
+/** A fetch with this epoch only closes its session. */
+const FINAL = -1;
+/** A shutdown waits this long for brokers to close sessions. */
+const CLOSE_LIMIT_MS = 1_000;
 const FIRST_WITH_SESSIONS = 7;
 const FIRST_WITH_TOPIC_IDS = 13;
 const SESSION_ERRORS = [
@@ -21,14 +32,36 @@ const SESSION_ERRORS = [
 ];
 
 /** By cluster, because they outlive the fetchers of a claim, and then by the address of the broker. */
-const ABANDONED = new WeakMap<Cluster, Map<string, number[]>>();
+const ABANDONED = new WeakMap<Cluster, Map<string, LeftSessions>>();
+
+interface LeftSessions {
+  readonly broker: BrokerEndpoint;
+  readonly ids: number[];
+}
 
 /** The ids of the sessions that fetchers have left at a broker. */
-export function abandonedSessionsAt(cluster: Cluster, broker: string): number[] {
-  const byBroker = ABANDONED.get(cluster) ?? new Map<string, number[]>();
-  const ids = byBroker.get(broker) ?? [];
-  ABANDONED.set(cluster, byBroker.set(broker, ids));
-  return ids;
+export function abandonedSessionsAt(cluster: Cluster, broker: BrokerEndpoint): number[] {
+  const byBroker = ABANDONED.get(cluster) ?? new Map<string, LeftSessions>();
+  const left = byBroker.get(brokerAddress(broker)) ?? { broker, ids: [] };
+  ABANDONED.set(cluster, byBroker.set(brokerAddress(broker), left));
+  return left.ids;
+}
+
+/** Frees their slots for other clients. A broker reuses the slot of an idle session only after two minutes. Never rejects. */
+export async function closeAbandonedSessions(cluster: Cluster): Promise<void> {
+  const left = [...(ABANDONED.get(cluster)?.values() ?? [])];
+  const nothing = { maxWaitMs: 0, minBytes: 0, maxBytes: 0, partitions: [] };
+  const close = (broker: BrokerEndpoint, id: number, signal: AbortSignal): Promise<unknown> => {
+    const session = { id, epoch: FINAL, forgotten: [] };
+    const request = fetchRequest({ ...nothing, isolationLevel: 'read_uncommitted', session });
+    return cluster.pool.request(broker, request, { signal });
+  };
+  const limit = { limitMs: CLOSE_LIMIT_MS, late: () => new Error('no response') };
+  await Promise.allSettled(
+    left.flatMap(({ broker, ids }) =>
+      ids.splice(0).map((id) => withinTime(limit, (signal) => close(broker, id, signal))),
+    ),
+  );
 }
 
 /** How a fetch names its partitions. */
@@ -94,7 +127,7 @@ export class FetchSession {
   }
 
   /**
-   * Leaves the session for the next fetcher of this broker to close with its first fetch. A fetcher that is stopped
+   * Leaves the session for the next fetcher of this broker, or the shutdown, to close. A fetcher that is stopped
    * cannot close it: its connection is waiting for a response.
    */
   abandon(): void {

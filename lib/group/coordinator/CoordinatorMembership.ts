@@ -141,8 +141,9 @@ export class CoordinatorMembership implements GroupMembership {
 
   async #leave(): Promise<void> {
     const { handover, consumption, cluster } = this.#parts;
+    const closing = consumption.closeFetchSessions(cluster);
     await handover.revoke(consumption.partitions, { reason: 'shutdown' });
-    await this.#driver.leave();
+    await Promise.all([this.#driver.leave(), closing]);
     cluster.close();
   }
 }

@@ -167,8 +167,9 @@ export class StandaloneMembership implements GroupMembership {
   }
 
   async #leave(): Promise<void> {
+    const closing = this.#consumption.closeFetchSessions(this.#cluster);
     await this.#handover.revoke(this.#consumption.partitions, { reason: 'shutdown' });
-    await this.#access.close();
+    await Promise.all([this.#access.close(), closing]);
     this.#cluster.close();
   }
 }

@@ -262,8 +262,9 @@ export class ZKRebalanceListener implements GroupMembership {
   async #leave(): Promise<void> {
     this.#move.cancel();
     const release = (): Promise<void> => this.#releaseAll();
+    const closing = this.#consumption.closeFetchSessions(this.#cluster);
     await this.#handover.revoke(this.#consumption.partitions, { reason: 'shutdown', release });
-    await this.#sessions.close();
+    await Promise.all([this.#sessions.close(), closing]);
     this.#cluster.close();
   }
 

@@ -4,6 +4,7 @@ import {
   joinAs,
   joinEach,
   outcomesOf,
+  stopEach,
   untilValue,
 } from '../../support/group/everyKind';
 import { idleFetchBytes } from '../support/idleFetchBytes';
@@ -53,6 +54,17 @@ describe('a fetch session', () => {
     cluster.produce('t', [{ value: 'after', partition: 2 }]);
     expect(await outcomesOf(members, 'after')).toEqual(alike(members, { values: ['before', 'after'] }));
     expect(members.flatMap(({ logged }) => logged.warnings)).toEqual([]);
+  });
+
+  it.concurrent('is closed at shutdown', async () => {
+    await using scene = await startScene({ properties: QUICK });
+    const members = await joinEach(scene.group, BOTH_MEMBERSHIPS, 'g');
+    await untilIdle(scene);
+    await stopEach(members);
+    const fetches = scene.taps.of(1).requests('Fetch');
+    const idsOf = (some: typeof fetches) => new Set(some.flatMap(({ sessionId }) => sessionId || []));
+    expect(idsOf(fetches).size).toBe(2);
+    expect(idsOf(fetches.filter(({ sessionEpoch }) => sessionEpoch === -1))).toEqual(idsOf(fetches));
   });
 
   it.concurrent('is replaced when a response is lost', async () => {
