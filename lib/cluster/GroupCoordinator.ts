@@ -22,6 +22,8 @@ export interface RequestLimits {
   readonly checkAfterMs?: number;
 }
 
+export type RequestFor<T> = (versions: BrokerVersions, coordinator: BrokerEndpoint) => KafkaRequest<T>;
+
 export interface CoordinatorResponse<T> {
   readonly response: T;
   /** `host:port` of the coordinator. */
@@ -60,12 +62,9 @@ export class GroupCoordinator {
    * not respond) or BROKER_ERROR, with the error that `request` throws, with the error of reading the brokers, or with
    * the reason of the signal.
    *
-   * @param request - called with the coordinator's versions, right before the request is sent
+   * @param request - called right before the request is sent
    */
-  async request<T>(
-    request: (versions: BrokerVersions) => KafkaRequest<T>,
-    limits: RequestLimits,
-  ): Promise<CoordinatorResponse<T>> {
+  async request<T>(request: RequestFor<T>, limits: RequestLimits): Promise<CoordinatorResponse<T>> {
     const kept = this.#connection;
     if (kept !== null && !kept.closed) {
       try {
@@ -108,12 +107,12 @@ export class GroupCoordinator {
 
   async #send<T>(
     connection: BrokerConnection,
-    request: (versions: BrokerVersions) => KafkaRequest<T>,
+    request: RequestFor<T>,
     limits: RequestLimits,
   ): Promise<CoordinatorResponse<T>> {
     const timeoutMs = remainingMs(limits);
     const broker = brokerAddress(connection.broker);
-    const message = request(connection.versions);
+    const message = request(connection.versions, connection.broker);
     const late = `group coordinator ${broker} has not responded to ${message.api.name}`;
     const { checkAfterMs } = limits;
     const response = await within(late, limits, (signal) =>

@@ -115,6 +115,12 @@ export function coordinatorFailure(
   );
 }
 
+/** For a request that a member can do without: servers may lack it, or deny it. Temporary errors are thrown. */
+export function nullIfRefused(error: unknown): null {
+  if (ConnectorError.is(error) && error.code === 'BROKER_ERROR') return null;
+  throw error;
+}
+
 /** The error of a refused commit as a member of a managed group should read it. */
 export function memberFailure(error: ConnectorError, group: string): ConnectorError {
   const { broker, brokerCode } = error.context;

@@ -60,8 +60,8 @@ export interface ConnectorConfig {
    * How long the coordinator waits for a heartbeat before it gives the partitions of this member to others.
    * Brokers limit the value with `group.min.session.timeout.ms` (6 s) and `group.max.session.timeout.ms`. The
    * default is less than that of the Java consumer (45 s), because brokers before 0.10.1 refuse more than 30
-   * s. With `group.protocol=consumer`, the brokers decide instead. A value that you set then counts only if
-   * they do not tell theirs, and if it is less than 45 s.
+   * s. With `group.protocol=consumer`, the brokers decide instead. If you set a lower value than theirs, this
+   * member stops delivering after that time.
    * - Allowed: a whole number from 3 to 2147483647 (ms)
    * - Default: 10000
    * - Only for coordinator groups

@@ -8,7 +8,7 @@ import {
 } from '../../lib/kafka/protocol/consumerGroupHeartbeat';
 import { encodeAssignment, encodeSubscription } from '../../lib/kafka/protocol/consumerProtocol';
 import { deleteGroupRequest } from '../../lib/kafka/protocol/deleteGroups';
-import { groupConfigsRequest } from '../../lib/kafka/protocol/describeConfigs';
+import { describeConfigRequest } from '../../lib/kafka/protocol/describeConfigs';
 import { describeGroupRequest } from '../../lib/kafka/protocol/describeGroups';
 import {
   GROUP_ID_NOT_FOUND,
@@ -193,9 +193,10 @@ describe.each(['0.8.2.2', '0.9.0.1', '0.10.2.2', '1.1.1', '2.8.2', '3.9.1', '4.4
         heartbeatIntervalMs: 5000,
         assignment: [{ topicId, partitions: [0] }],
       });
-      expect(await send(groupConfigsRequest('g', ['consumer.session.timeout.ms']), 4)).toEqual({
+      expect(await send(describeConfigRequest({ group: 'g' }, 'consumer.session.timeout.ms'), 4)).toEqual({
         errorCode: NONE,
-        values: new Map([['consumer.session.timeout.ms', '45000']]),
+        value: '45000',
+        isOfGroup: false,
       });
       expect(await send(heartbeat(LEAVE_EPOCH), 1)).toMatchObject({ errorCode: NONE, assignment: null });
     });

@@ -64,7 +64,7 @@ export const GROUP_SETTINGS = {
     // A third of it is the default interval of heartbeats.
     min: 3,
     only: 'coordinator',
-    doc: 'How long the coordinator waits for a heartbeat before it gives the partitions of this member to others. Brokers limit the value with `group.min.session.timeout.ms` (6 s) and `group.max.session.timeout.ms`. The default is less than that of the Java consumer (45 s), because brokers before 0.10.1 refuse more than 30 s. With `group.protocol=consumer`, the brokers decide instead. A value that you set then counts only if they do not tell theirs, and if it is less than 45 s.',
+    doc: 'How long the coordinator waits for a heartbeat before it gives the partitions of this member to others. Brokers limit the value with `group.min.session.timeout.ms` (6 s) and `group.max.session.timeout.ms`. The default is less than that of the Java consumer (45 s), because brokers before 0.10.1 refuse more than 30 s. With `group.protocol=consumer`, the brokers decide instead. If you set a lower value than theirs, this member stops delivering after that time.',
     source: 'org.apache.kafka.clients.consumer.ConsumerConfig',
   },
   'heartbeat.interval.ms': {

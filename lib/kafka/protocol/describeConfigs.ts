@@ -5,6 +5,9 @@ import { type Api, declaredRequest, type KafkaRequest } from './wire';
 
 /** The type of resource that stands for a group. */
 export const GROUP_RESOURCE = 32;
+const BROKER_RESOURCE = 4;
+/** The source of a value that was set for a group. */
+const DYNAMIC_GROUP_CONFIG = 8;
 
 /** From version 1 on. Null keys ask for all settings. */
 export const DESCRIBE_CONFIGS = {
@@ -57,17 +60,30 @@ export const DESCRIBE_CONFIGS = {
   }),
 } satisfies Api;
 
-export interface GroupConfigs {
+export interface DescribedConfig {
   readonly errorCode: number;
-  /** By name. Names that the broker does not know are missing. */
-  readonly values: ReadonlyMap<string, string | null>;
+  /** Null if the broker does not know the setting. */
+  readonly value: string | null;
+  /** Whether a group has this value of its own, instead of that of the brokers. */
+  readonly isOfGroup: boolean;
 }
 
-/** Reads settings of a group, such as `consumer.session.timeout.ms`, from any broker (Kafka 4 and later). */
-export function groupConfigsRequest(group: string, names: readonly string[]): KafkaRequest<GroupConfigs> {
-  const resources = [{ resourceType: GROUP_RESOURCE, resourceName: group, configurationKeys: names }];
-  return declaredRequest(DESCRIBE_CONFIGS, { resources }, ({ results: [result] }) => ({
-    errorCode: result?.errorCode ?? UNKNOWN_SERVER_ERROR,
-    values: new Map(result?.configs.map(({ name, value }) => [name, value])),
-  }));
+/** Reads a setting of a group (Kafka 4 and later), or of the broker that gets the request. */
+export function describeConfigRequest(
+  of: { readonly group: string } | { readonly brokerId: number },
+  name: string,
+): KafkaRequest<DescribedConfig> {
+  const resource =
+    'group' in of
+      ? { resourceType: GROUP_RESOURCE, resourceName: of.group }
+      : { resourceType: BROKER_RESOURCE, resourceName: String(of.brokerId) };
+  const resources = [{ ...resource, configurationKeys: [name] }];
+  return declaredRequest(DESCRIBE_CONFIGS, { resources }, ({ results: [result] }) => {
+    const config = result?.configs.find((one) => one.name === name);
+    return {
+      errorCode: result?.errorCode ?? UNKNOWN_SERVER_ERROR,
+      value: config?.value ?? null,
+      isOfGroup: config?.configSource === DYNAMIC_GROUP_CONFIG,
+    };
+  });
 }

@@ -1,9 +1,11 @@
 // Members with group.protocol=consumer that lack a permission, beside Java. Embedded brokers have no ACLs.
+import { appendFileSync } from 'node:fs';
+
 import { joinJava } from '../../support/clients/joinJava';
 import { KraftCluster } from '../../support/cluster/KraftCluster';
 import { FLAWLESS, TestGroup } from '../../support/group/TestGroup';
 import { containing } from '../../support/zkconsumer';
-import { allow, WITH_ACLS } from '../support/acls';
+import { allow, setGroupConfig, WITH_ACLS } from '../support/adminRequests';
 import { CONSUMER, CONSUMER_RELEASES, fallbacksIn } from '../support/consumerProtocol';
 
 /** Not the default, which a member assumes if it is not told. */
@@ -78,4 +80,17 @@ describe.each(CONSUMER_RELEASES)('with ACLs on Kafka %s, a member with group.pro
     );
     expect(fallbacksIn(group)).toEqual([]);
   });
+});
+
+it("a member counts on the brokers' maximum for sessions, if that was lowered below the value of its group", async () => {
+  await using cluster = await KraftCluster.start({ kafka: '4.4.0' });
+  await using group = await TestGroup.on(cluster, { membership: 'coordinator', properties: CONSUMER });
+  await setGroupConfig(cluster, group.name, 'consumer.session.timeout.ms', String(SESSION_MS));
+  await cluster.stopBroker(1);
+  const lowered = ['min.', '', 'max.'].map((kind) => `group.consumer.${kind}session.timeout.ms=15000\n`);
+  appendFileSync(`${cluster.directory}/broker-1.properties`, lowered.join(''));
+  await cluster.startBroker(1);
+  const member = await group.join();
+  await group.settle();
+  expect(member.eventsOf('session:connected').at(-1)).toMatchObject({ timeoutMs: 15_000 });
 });

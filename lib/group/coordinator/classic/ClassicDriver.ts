@@ -9,7 +9,6 @@ import type { Context } from '../../../config/Context';
 import type { Tenure } from '../../../consumption/Claim';
 import type { Consumption } from '../../../consumption/Consumption';
 import { decodeAssignment, NO_CLAIMS } from '../../../kafka/protocol/consumerProtocol';
-import { describeGroupRequest } from '../../../kafka/protocol/describeGroups';
 import { KafkaOffsetStore } from '../../../offsets/KafkaOffsetStore';
 import type { OffsetStore } from '../../../offsets/OffsetStore';
 import type { Handover } from '../../Handover';
@@ -263,10 +262,7 @@ export class ClassicDriver implements Driver {
     const { config, signal } = this.#context;
     const wanted = await this.#subscription.wanted(trigger === 'members-changed');
     if (this.#lastAssigned !== null || this.#cluster.metadata.topics.length > 0) return wanted;
-    await this.session.request('DescribeGroups', () => describeGroupRequest(config['group.id']), {
-      limitMs: rebalanceTimeoutOf(config),
-      signal,
-    });
+    await this.session.describe({ limitMs: rebalanceTimeoutOf(config), signal });
     return this.#subscription.wanted();
   }
 

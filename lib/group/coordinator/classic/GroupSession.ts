@@ -1,11 +1,12 @@
 import type { Cluster } from '../../../cluster/Cluster';
+import { nullIfRefused } from '../../../cluster/coordinatorErrors';
 import type { ConnectorError } from '../../../common/errors';
 import { thisMoment, type Moment, type SessionState } from '../../../common/lease';
 import { SessionLease } from '../../../common/SessionLease';
 import { Wakeup } from '../../../common/Wakeup';
 import { isCooperative } from '../../../config/configTable';
 import type { Context } from '../../../config/Context';
-import { describeGroupRequest } from '../../../kafka/protocol/describeGroups';
+import { describeGroupRequest, type DescribedGroup } from '../../../kafka/protocol/describeGroups';
 import {
   heartbeatRequest,
   leaveGroupRequest,
@@ -147,6 +148,12 @@ export class GroupSession implements CommittingMember {
     limits: { readonly limitMs: number; readonly signal: AbortSignal },
   ): Promise<MemberResponse<R>> {
     return this.#requests.send(name, request, limits);
+  }
+
+  /** Null if the coordinator does not describe groups. */
+  describe(limits: Limits): Promise<MemberResponse<DescribedGroup> | null> {
+    const request = describeGroupRequest(this.#context.config['group.id']);
+    return this.#requests.send('DescribeGroups', () => request, limits).catch(nullIfRefused);
   }
 
   /** Must precede each JoinGroup. */
@@ -354,9 +361,8 @@ export class GroupSession implements CommittingMember {
     const leftMs = this.lease.validUntilMs - performance.now();
     const isDue = leftMs < config['session.timeout.ms'] * (1 - CONFIRM_AFTER);
     if (phase !== 'rejoining' || !isDue || this.#requests.renewsInEveryRebalance) return null;
-    const request = describeGroupRequest(config['group.id']);
-    const { response, sentAt } = await this.#requests.send('DescribeGroups', () => request, limits);
-    return response.state === 'PreparingRebalance' ? sentAt : null;
+    const described = await this.describe(limits);
+    return described?.response.state === 'PreparingRebalance' ? described.sentAt : null;
   }
 
   /**

@@ -2,7 +2,7 @@ import type { MetadataCache } from '../../../cluster/MetadataCache';
 import type { TopicPartition } from '../../../common/types';
 import type { Context } from '../../../config/Context';
 import { decodeAssignment, decodeSubscription } from '../../../kafka/protocol/consumerProtocol';
-import { describeGroupRequest, type DescribedGroup } from '../../../kafka/protocol/describeGroups';
+import type { DescribedGroup } from '../../../kafka/protocol/describeGroups';
 import type { GroupSession } from './GroupSession';
 import { isOfInstance } from './joinGroup';
 
@@ -30,12 +30,11 @@ export class InheritedAssignment {
   /** Must precede a join, which replaces the predecessor's subscription. An assignment does not show that a topic is missing. */
   async compareWithPredecessor(topics: readonly string[]): Promise<void> {
     const { config, signal } = this.#context;
-    const { group, instanceId, memberId } = this.#session.identity;
+    const { instanceId, memberId } = this.#session.identity;
     if (instanceId === null || memberId !== '' || this.#hasOtherTopics) return;
-    const { response } = await this.#session.request('DescribeGroups', () => describeGroupRequest(group), {
-      limitMs: config['socket.timeout.ms'],
-      signal,
-    });
+    const described = await this.#session.describe({ limitMs: config['socket.timeout.ms'], signal });
+    if (described === null) return;
+    const { response } = described;
     const predecessor = response.members.find((member) => isOfInstance(member.memberId, instanceId));
     if (response.state !== 'Stable' || predecessor === undefined) return;
     try {

@@ -2,7 +2,6 @@ import { backoff } from '../../../common/backoff';
 import { MAX_INT, delay } from '../../../common/delay';
 import { ConnectorError } from '../../../common/errors';
 import { withGracePeriod } from '../../../common/withinTime';
-import { describeGroupRequest } from '../../../kafka/protocol/describeGroups';
 import {
   joinGroupRequest,
   syncGroupRequest,
@@ -148,13 +147,15 @@ async function groupToLead(
   limits: { readonly limitMs: number; readonly signal: AbortSignal },
 ): Promise<LedGroup | null> {
   const { leaderId, memberId, protocolName, skipAssignment } = joined;
-  const { group, instanceId } = session.identity;
+  const { instanceId } = session.identity;
   const { signal } = limits;
   if (leaderId === memberId && !skipAssignment) return { ...joined, signal };
   // Brokers before Kafka 3.2 name the id that the leader had before its restart.
   if (leaderId !== memberId && !isOfInstance(leaderId, instanceId)) return null;
 
-  const { response } = await session.request('DescribeGroups', () => describeGroupRequest(group), limits);
+  const response = (await session.describe(limits))?.response;
+  // It takes nothing to be assigned, so its next check starts a rebalance.
+  if (response === undefined) return { ...joined, inherited: [], signal };
   // The next rebalance has begun, which SyncGroup will report.
   if (response.state !== 'Stable') return null;
   // The id only looked like that of this member.

@@ -3,10 +3,9 @@ import { ConnectorError } from '../../../common/errors';
 import { keyOf } from '../../../common/partitionNames';
 import type { Context } from '../../../config/Context';
 import { decodeAssignment } from '../../../kafka/protocol/consumerProtocol';
-import { describeGroupRequest } from '../../../kafka/protocol/describeGroups';
 import type { GroupSession } from './GroupSession';
 
-/** The answer only saves the application from starting without its partitions. */
+/** Short, because this check is optional. */
 const LIMIT_MS = 3_000;
 
 /**
@@ -14,17 +13,14 @@ const LIMIT_MS = 3_000;
  * coordinator shows those of all members. Never rejects.
  */
 export async function seemsToWithhold(
-  { config, logger, signal }: Context,
+  { logger, signal }: Context,
   { session, cluster }: { readonly session: GroupSession; readonly cluster: Cluster },
   topics: readonly string[],
 ): Promise<boolean> {
   if (topics.length === 0) return false;
   try {
-    const request = describeGroupRequest(config['group.id']);
-    const { response } = await session.request('DescribeGroups', () => request, {
-      limitMs: LIMIT_MS,
-      signal,
-    });
+    const response = (await session.describe({ limitMs: LIMIT_MS, signal }))?.response;
+    if (response === undefined) return false;
     // The next round has begun.
     if (response.state !== 'Stable') return true;
     const assigned = new Set(

@@ -1,4 +1,4 @@
-import { coordinatorFailure } from '../../../cluster/coordinatorErrors';
+import { coordinatorFailure, nullIfRefused } from '../../../cluster/coordinatorErrors';
 import { backoff } from '../../../common/backoff';
 import type { Context } from '../../../config/Context';
 import {
@@ -13,20 +13,21 @@ import type { CoordinatorChannel } from './CoordinatorChannel';
 /** The description of a large group is large. */
 const BACKOFF = { firstMs: 100, maxMs: 5_000 };
 
-/** The group as its coordinator describes it. Any error in the result is one that lasts. */
+/** The group as its coordinator describes it; null if that refuses to. */
 export async function describeGroup(
   { config, signal }: Context,
   channel: CoordinatorChannel,
   limitMs: number,
-): Promise<DescribedConsumerGroup> {
+): Promise<DescribedConsumerGroup | null> {
   const group = config['group.id'];
-  const { response, broker } = await channel.send(() => describeConsumerGroupRequest(group), {
-    limitMs,
-    signal,
-  });
+  const result = await channel
+    .send(() => describeConsumerGroupRequest(group), { limitMs, signal })
+    .catch(nullIfRefused);
+  if (result === null) return null;
+  const { response, broker } = result;
   const error = coordinatorFailure(response.errorCode, 'ConsumerGroupDescribe', group, broker);
   if (isElection(error)) throw error;
-  return response;
+  return response.errorCode === NONE ? response : null;
 }
 
 /**
@@ -53,12 +54,13 @@ export class AwaitedShare {
     this.sinceMs = sinceMs;
   }
 
-  update(
-    { errorCode, members, groupEpoch, assignmentEpoch }: DescribedConsumerGroup,
-    memberId: string,
-  ): void {
+  async update(describe: () => Promise<DescribedConsumerGroup | null>, memberId: string): Promise<void> {
+    // Brokers log each denial.
+    const group = this.isHidden ? null : await describe();
     this.dueMs = performance.now() + backoff(this.#looks++, BACKOFF);
-    this.isHidden = errorCode !== NONE;
+    this.isHidden = group === null;
+    if (group === null) return;
+    const { members, groupEpoch, assignmentEpoch } = group;
     // If it is missing, the next heartbeat will show that it was removed.
     const member = members.find((one) => one.memberId === memberId);
     if (member?.topics.filter((topic) => this.topics.has(topic)).length === this.topics.size) {

@@ -265,7 +265,7 @@ export class ConsumerDriver implements Driver {
     const memberId = this.session.generation?.memberId;
     if (share === null || memberId === undefined) return null;
     if (this.#missing(share)?.length !== 0 && performance.now() >= share.dueMs)
-      share.update(await describeGroup(this.#context, this.#channel, this.session.limitMs), memberId);
+      await share.update(() => describeGroup(this.#context, this.#channel, this.session.limitMs), memberId);
     if (this.#share !== share || this.#missing(share)?.length !== 0) return this.#share;
     this.session.hurry(false);
     return (this.#share = null);

@@ -4,6 +4,7 @@ import type { Cluster } from '../../../cluster/Cluster';
 import { GroupCoordinator, type CoordinatorResponse } from '../../../cluster/GroupCoordinator';
 import { thisMoment, type Moment } from '../../../common/lease';
 import { untilAborted, withGracePeriod } from '../../../common/withinTime';
+import type { BrokerEndpoint } from '../../../kafka/connection/brokerVersions';
 import { CONSUMER_GROUP_HEARTBEAT } from '../../../kafka/protocol/consumerGroupHeartbeat';
 import { COORDINATOR_NOT_AVAILABLE, NOT_COORDINATOR } from '../../../kafka/protocol/errorCodes';
 import type { KafkaRequest } from '../../../kafka/protocol/wire';
@@ -41,19 +42,19 @@ export class CoordinatorChannel {
    * @param request - called right before the request is sent
    */
   send<R extends { readonly errorCode: number }>(
-    request: () => KafkaRequest<R>,
+    request: (coordinator: BrokerEndpoint) => KafkaRequest<R>,
     { limitMs, signal }: Limits,
   ): Promise<TimedResponse<R>> {
     const send = async (abandoned: AbortSignal): Promise<TimedResponse<R>> => {
       signal.throwIfAborted();
       let sentAt = thisMoment();
       const { response, broker } = await this.#coordinator.request(
-        (versions) => {
+        (versions, coordinator) => {
           signal.throwIfAborted();
           if (versions.of(CONSUMER_GROUP_HEARTBEAT) === null)
             throw new ProtocolRefusal('the group coordinator does not support it, which requires Kafka 4.0');
           sentAt = thisMoment();
-          return request();
+          return request(coordinator);
         },
         { signal: abandoned, untilMs: performance.now() + limitMs },
       );

@@ -1,27 +1,45 @@
+import { nullIfRefused } from '../../../cluster/coordinatorErrors';
 import type { Context } from '../../../config/Context';
-import { groupConfigsRequest } from '../../../kafka/protocol/describeConfigs';
-import { NONE } from '../../../kafka/protocol/errorCodes';
+import { describeConfigRequest, type DescribedConfig } from '../../../kafka/protocol/describeConfigs';
+import {
+  CLUSTER_AUTHORIZATION_FAILED,
+  GROUP_AUTHORIZATION_FAILED,
+  NONE,
+} from '../../../kafka/protocol/errorCodes';
 import { errorName } from '../../../kafka/protocol/errorNames';
 import type { CoordinatorChannel, Limits } from './CoordinatorChannel';
 
-const GROUP_SETTING = 'consumer.session.timeout.ms';
+const OF_GROUP = 'consumer.session.timeout.ms';
+/** Kafka 4.4 applies this limit to the value of a group, but still reports that value. */
+const OF_BROKER = 'group.consumer.max.session.timeout.ms';
+const OF_MEMBER = 'session.timeout.ms';
 /** The default of the brokers, and by default also the least that a group may have. */
 const USUAL_MS = 45_000;
 /** Likewise for the interval of heartbeats. A shorter one is a sign of shorter sessions. */
 const USUAL_INTERVAL_MS = 5_000;
-/** Operators can change it while the group runs. */
+/** Operators can change the settings while the group runs. */
 const MAX_AGE_MS = 30_000;
+/** Brokers write each denial to their audit log. */
+const DENIED_PAUSE_MS = 3_600_000;
 
-/** After how long without a heartbeat the coordinator removes a member. Responses to heartbeats do not contain it. */
+type ServerSetting = typeof OF_GROUP | typeof OF_BROKER;
+
+/**
+ * After how long without a heartbeat the coordinator removes a member. Responses to heartbeats do not contain it, so this is
+ * the smallest value that is known.
+ */
 export class SessionTimeout {
-  /** The name of the setting that it comes from. */
-  setting: string;
-  ms: number;
   readonly #context: Pick<Context, 'config' | 'logger'>;
   readonly #channel: CoordinatorChannel;
-  /** The coordinator that was asked last, and when by performance.now(). */
-  #asked: { readonly broker: string; readonly atMs: number } | null = null;
-  /** Why it is only assumed; null if it is not, or the user knows. */
+  /** By the name of their setting. */
+  readonly #values = new Map<ServerSetting | typeof OF_MEMBER, number>([[OF_GROUP, USUAL_MS]]);
+  /** When the settings were last denied, by performance.now(). */
+  readonly #deniedMs = new Map<ServerSetting, number>();
+  /** When they were last read; null before the first time. */
+  #askedMs: number | null = null;
+  /** The coordinator that has responded last. */
+  #broker: string | null = null;
+  /** Why the value of the group is only assumed; null if it is not, or the user knows. */
   #doubt: string | null = null;
   #hasWarned = false;
 
@@ -29,48 +47,78 @@ export class SessionTimeout {
     const { config } = context;
     this.#context = context;
     this.#channel = channel;
-    const isLowered = config.given.has('session.timeout.ms') && config['session.timeout.ms'] < USUAL_MS;
-    this.setting = isLowered ? 'session.timeout.ms' : GROUP_SETTING;
-    this.ms = isLowered ? config['session.timeout.ms'] : USUAL_MS;
+    if (config.given.has(OF_MEMBER)) this.#values.set(OF_MEMBER, config[OF_MEMBER]);
+  }
+
+  get ms(): number {
+    return Math.min(...this.#values.values());
+  }
+
+  /** The name of the setting that it comes from. */
+  get setting(): string {
+    return [...this.#values].find(([, ms]) => ms === this.ms)?.[0] ?? OF_GROUP;
   }
 
   get isDue(): boolean {
-    return this.#asked === null || performance.now() - this.#asked.atMs >= MAX_AGE_MS;
+    return this.#askedMs === null || performance.now() - this.#askedMs >= MAX_AGE_MS;
   }
 
-  /** Asks the coordinator. If that refuses to tell, the last value stays. Rejects if there is no response. */
+  /** Asks the coordinator. If that refuses to tell, the last values stay. Rejects if there is no response. */
   async update(limits: Limits): Promise<void> {
     const { config, logger } = this.#context;
-    const request = groupConfigsRequest(config['group.id'], [GROUP_SETTING]);
-    const { response, broker } = await this.#channel.send(() => request, limits);
-    const { errorCode, values } = response;
-    const ms = Number(values.get(GROUP_SETTING));
-    if (errorCode === NONE && ms > 0) {
-      if (
-        this.#asked === null &&
-        config.given.has('session.timeout.ms') &&
-        config['session.timeout.ms'] !== ms
-      ) {
-        logger.warn(
-          `session.timeout.ms has no effect with group.protocol=consumer: the brokers' ${GROUP_SETTING} for this group is ${ms}.`,
-        );
-      }
-      this.setting = GROUP_SETTING;
-      this.ms = ms;
+    const ofGroup = await this.#read(OF_GROUP, limits);
+    // The default of the brokers never exceeds their maximum.
+    if (ofGroup?.isOfGroup === true) await this.#read(OF_BROKER, limits);
+    else if (isTold(ofGroup)) this.#values.delete(OF_BROKER);
+    const isFirst = this.#askedMs === null;
+    this.#askedMs = performance.now();
+    const givenMs = this.#values.get(OF_MEMBER);
+    if (isTold(ofGroup)) {
       this.#doubt = null;
-    } else if (this.#asked === null && !config.given.has('session.timeout.ms'))
-      this.#doubt = errorCode === NONE ? 'no value' : errorName(errorCode);
-    this.#asked = { broker, atMs: performance.now() };
+      if (isFirst && givenMs !== undefined && givenMs > this.ms)
+        logger.warn(
+          `${OF_MEMBER} has no effect with group.protocol=consumer: the brokers' ${this.setting} for this group is ${this.ms}.`,
+        );
+    } else if (isFirst && !config.given.has(OF_MEMBER)) this.#doubt = whyUntold(ofGroup);
   }
 
   /** This broker has accepted a heartbeat. A new coordinator may have other settings. */
   confirmedBy(broker: string, intervalMs: number): void {
-    if (this.#asked !== null && broker !== this.#asked.broker) this.#asked = { broker, atMs: -Infinity };
+    if (broker !== (this.#broker ?? broker)) this.#askedMs = -Infinity;
+    this.#broker = broker;
     if (this.#doubt === null || this.#hasWarned) return;
     this.#hasWarned = true;
     this.#context.logger[intervalMs < USUAL_INTERVAL_MS ? 'warn' : 'info'](
-      `the coordinator does not tell the group's ${GROUP_SETTING} (${this.#doubt}), so this member assumes ${this.ms}. If it ` +
-        'is lower, two members may read a partition during an outage: grant DescribeConfigs for the group, or set session.timeout.ms to that value',
+      `the coordinator does not tell the group's ${OF_GROUP} (${this.#doubt}), so this member assumes ${this.ms}. If it ` +
+        `is lower, two members may read a partition during an outage: grant DescribeConfigs for the group, or set ${OF_MEMBER} to that value`,
     );
   }
+
+  /** Null if the coordinator lacks the request, or has denied it recently. */
+  async #read(setting: ServerSetting, limits: Limits): Promise<DescribedConfig | null> {
+    if (performance.now() - (this.#deniedMs.get(setting) ?? -Infinity) < DENIED_PAUSE_MS) return null;
+    const group = this.#context.config['group.id'];
+    const result = await this.#channel
+      .send(
+        ({ id = -1 }) => describeConfigRequest(setting === OF_GROUP ? { group } : { brokerId: id }, setting),
+        limits,
+      )
+      .catch(nullIfRefused);
+    if (result === null) return null;
+    const { response, broker } = result;
+    this.#broker = broker;
+    if (isTold(response)) this.#values.set(setting, Number(response.value));
+    if ([GROUP_AUTHORIZATION_FAILED, CLUSTER_AUTHORIZATION_FAILED].includes(response.errorCode))
+      this.#deniedMs.set(setting, performance.now());
+    return response;
+  }
+}
+
+function isTold(config: DescribedConfig | null): boolean {
+  return config?.errorCode === NONE && Number(config.value) > 0;
+}
+
+function whyUntold(config: DescribedConfig | null): string {
+  if (config === null) return 'it does not support DescribeConfigs';
+  return config.errorCode === NONE ? 'no value' : errorName(config.errorCode);
 }

@@ -6,7 +6,7 @@ import {
   CONSUMER_GROUP_HEARTBEAT,
   consumerGroupHeartbeatRequest,
 } from '../../../../lib/kafka/protocol/consumerGroupHeartbeat';
-import { DESCRIBE_CONFIGS, groupConfigsRequest } from '../../../../lib/kafka/protocol/describeConfigs';
+import { DESCRIBE_CONFIGS, describeConfigRequest } from '../../../../lib/kafka/protocol/describeConfigs';
 import { DESCRIBE_GROUPS, describeGroupRequest } from '../../../../lib/kafka/protocol/describeGroups';
 import {
   LEAVE_GROUP,
@@ -316,15 +316,17 @@ describe('ConsumerGroupHeartbeat', () => {
 
 describe('DescribeConfigs', () => {
   it.each([
-    [[{ configs: [{ name: 'a', value: '1' }] }], 0, [['a', '1']]],
-    [[{ errorCode: 30 }], 30, []],
-    [[], -1, []],
-  ] as const)('reads the results %j', (results, errorCode, values) => {
+    [[{ configs: [{ name: 'a', value: '1', configSource: 5 }] }], 0, '1', false],
+    [[{ configs: [{ name: 'a', value: '1', configSource: 8 }] }], 0, '1', true],
+    [[{ errorCode: 30 }], 30, null, false],
+    [[], -1, null, false],
+  ] as const)('reads the results %j', (results, errorCode, value, isOfGroup) => {
     expect(
-      resultOf(groupConfigsRequest('g', ['a']), 4, responseBytes(DESCRIBE_CONFIGS, 4, { results })),
-    ).toEqual({
-      errorCode,
-      values: new Map<string, string>(values),
-    });
+      resultOf(
+        describeConfigRequest({ group: 'g' }, 'a'),
+        4,
+        responseBytes(DESCRIBE_CONFIGS, 4, { results }),
+      ),
+    ).toEqual({ errorCode, value, isOfGroup });
   });
 });

@@ -2,7 +2,7 @@ import { apiVersionsRequest } from '../../../../lib/kafka/protocol/apiVersions';
 import { consumerGroupDescribeRequest } from '../../../../lib/kafka/protocol/consumerGroupDescribe';
 import { consumerGroupHeartbeatRequest } from '../../../../lib/kafka/protocol/consumerGroupHeartbeat';
 import { deleteGroupRequest } from '../../../../lib/kafka/protocol/deleteGroups';
-import { groupConfigsRequest } from '../../../../lib/kafka/protocol/describeConfigs';
+import { describeConfigRequest } from '../../../../lib/kafka/protocol/describeConfigs';
 import { describeGroupsRequest } from '../../../../lib/kafka/protocol/describeGroups';
 import { fetchRequest, type FetchArguments } from '../../../../lib/kafka/protocol/fetch';
 import { findCoordinatorRequest } from '../../../../lib/kafka/protocol/findCoordinator';
@@ -42,7 +42,7 @@ export const CLIENT_REQUESTS: readonly KafkaRequest<unknown>[] = [
     ...{ topics: ['t'], assignor: 'range', owned: [] },
   }),
   deleteGroupRequest('g'),
-  groupConfigsRequest('g', ['n']),
+  describeConfigRequest({ group: 'g' }, 'n'),
   describeGroupsRequest(['g']),
   fetchRequest(FETCH_ARGUMENTS),
   findCoordinatorRequest('g'),
