@@ -14,13 +14,14 @@ import { Consumption } from './consumption/Consumption';
 import { ManualPositions } from './consumption/ManualPositions';
 import { startPeriodicTasks } from './consumption/periodicTasks';
 import { consumerIdString, threadId } from './group/consumerId';
-import { CoordinatorMembership } from './group/coordinator/CoordinatorMembership';
+import { driverForProtocol } from './group/coordinator/driverForProtocol';
 import { currentKind, type GroupMembership } from './group/GroupMembership';
+import { Member, type CreateDriver } from './group/Member';
 import { MigratingMembership } from './group/migration/MigratingMembership';
 import { OwnSubscription } from './group/OwnSubscription';
 import { RebalanceCallbacks } from './group/RebalanceCallbacks';
 import { selectedPartitions } from './group/standalone/selectedPartitions';
-import { StandaloneMembership } from './group/standalone/StandaloneMembership';
+import { StandaloneDriver } from './group/standalone/StandaloneDriver';
 import { noGroupId } from './group/standalone/UnstoredPositions';
 import { type Subscription, filterSubscriptionOf, subscriptionOf, topicsGiven } from './group/subscription';
 import { ZKRebalanceListener } from './group/zookeeper/ZKRebalanceListener';
@@ -36,12 +37,11 @@ import { MessageStream, type ConnectorStream } from './stream/MessageStream';
 import { assertStreamOptions } from './stream/streamOptions';
 import type { TopicFilter } from './topicFilter/TopicFilter';
 
-const MEMBERSHIPS = {
-  zookeeper: ZKRebalanceListener,
-  coordinator: CoordinatorMembership,
-  migrating: MigratingMembership,
-  none: StandaloneMembership,
-};
+const DRIVERS = {
+  zookeeper: (context, parts) => new ZKRebalanceListener(context, parts),
+  coordinator: driverForProtocol,
+  none: (context, parts) => new StandaloneDriver(context, parts),
+} satisfies Record<string, CreateDriver>;
 
 /**
  * The high-level consumer of Apache Kafka (kafka.consumer.ZookeeperConsumerConnector, Kafka 0.8 to 1.1). It joins a
@@ -445,15 +445,19 @@ export class ZookeeperConsumerConnector implements AsyncDisposable {
     this.#phase = 'connecting';
     this.#subscription = subscription;
     for (const stream of streams) this.#consumption.streams.add(stream);
-    const Membership = MEMBERSHIPS[this.#context.config['group.membership']];
-    this.#membership = new Membership(this.#context, {
+    const options = {
       ...this.#client,
       subscription,
       consumerId: this.consumerId,
       consumption: this.#consumption,
       callbacks: this.#callbacks,
-      onFenced: (error) => void (this.#shutdown ??= this.#close(error)),
-    });
+      onFenced: (error: ConnectorError) => void (this.#shutdown ??= this.#close(error)),
+    };
+    const kind = this.#context.config['group.membership'];
+    this.#membership =
+      kind === 'migrating'
+        ? new MigratingMembership(this.#context, options)
+        : new Member(this.#context, options, DRIVERS[kind]);
     try {
       await this.#membership.join();
       await this.#consumption.automaticCommits.untilPositioned(this.#closing.signal);

@@ -3,7 +3,6 @@ import { ConnectorError } from '../common/errors';
 import type { MovedPartitions } from '../common/events';
 import { barePartition, namesOf } from '../common/partitionNames';
 import type { OwnedPartition, TopicPartition } from '../common/types';
-import { isCooperative } from '../config/configTable';
 import type { Context } from '../config/Context';
 import { ConsumerFetcherManager } from '../fetch/ConsumerFetcherManager';
 import { closeAbandonedSessions } from '../fetch/FetchSession';
@@ -18,7 +17,7 @@ import { OffsetCommits } from './OffsetCommits';
 import { readPendingPositions } from './pendingPositions';
 import { Streams } from './Streams';
 
-interface Loss {
+export interface Loss {
   readonly partitions?: Iterable<TopicPartition>;
   /** For the log, and for work that is interrupted. */
   readonly why?: string;
@@ -35,8 +34,8 @@ export class Consumption {
   readonly claimed: ClaimedPartitions;
   readonly commits: OffsetCommits;
   readonly automaticCommits: AutomaticCommits;
-  /** Whether partitions that stay go on during a rebalance. In a coordinator group, that also depends on the brokers. */
-  isCooperative: boolean;
+  /** Whether partitions that stay go on during a rebalance. `Member` sets it for its driver. */
+  isCooperative = false;
   readonly #context: Context;
   /** Decompresses messages. */
   readonly #codecs: Codecs;
@@ -64,7 +63,6 @@ export class Consumption {
     this.claimed = new ClaimedPartitions(config['fetch.message.max.bytes']);
     this.commits = new OffsetCommits(context);
     this.automaticCommits = new AutomaticCommits(context, this.claimed, this.commits);
-    this.isCooperative = isCooperative(config);
   }
 
   /** All claimed partitions. Released and lost ones count until the next claim: they may still have to be stopped. */
@@ -80,18 +78,6 @@ export class Consumption {
   /** The partitions that cannot be fetched at the moment. */
   get stalls(): Stall[] {
     return this.#fetchers?.stalls ?? [];
-  }
-
-  /** Whether exactly these partitions are owned and being consumed. */
-  isConsuming(partitions: Claim['partitions']): boolean {
-    if (!this.isRunning || partitions.length !== this.claimed.owned.length) return false;
-    return partitions.every((at) => this.keeps(at));
-  }
-
-  /** Whether this partition is being consumed by this thread, and the application's listener has not failed for it. */
-  keeps(at: Claim['partitions'][number]): boolean {
-    const partition = this.claimed.get(at);
-    return partition?.threadId === at.threadId && partition.isRunning && partition.state !== 'listenerFailed';
   }
 
   ownedPartitions(): OwnedPartition[] {
@@ -228,12 +214,6 @@ export class Consumption {
     this.#endEmptyClaim();
     for (const stream of this.streams) stream.interrupt(({ state }) => state === 'lost', why);
     this.#context.events.emit('partitions:lost', { partitions: lost.map(barePartition) });
-  }
-
-  /** Like `abandon`, because the cluster was replaced. Its positions mean nothing in the new one. */
-  forget(): void {
-    this.abandon();
-    this.claimed.forgetPositions();
   }
 
   /**

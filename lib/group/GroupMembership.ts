@@ -8,7 +8,6 @@ import type { ResolvedConfig } from '../config/configTable';
 import type { Consumption } from '../consumption/Consumption';
 import type { OwnSubscription } from './OwnSubscription';
 import type { RebalanceCallbacks } from './RebalanceCallbacks';
-import type { Turn } from './Turn';
 
 export interface GroupMembershipOptions {
   readonly consumerId: string;
@@ -18,8 +17,8 @@ export interface GroupMembershipOptions {
   readonly consumption: Consumption;
   readonly connect: Connect;
   readonly openSession: OpenSession;
-  /** For a membership that shares `consumption` with another one. */
-  readonly turn?: Turn;
+  /** Another process has taken the place of this static member, which must stop. */
+  readonly onFenced: (error: ConnectorError) => void;
 }
 
 /** Where the migration of a group stands, as far as this member knows. */
@@ -48,8 +47,8 @@ export interface GroupMembership {
   readonly attempt: Promise<void>;
   /** Joins the group. Resolves after the first successful rebalance, or after `rebalance.max.retries` attempts while more follow. */
   join(): Promise<void>;
-  /** The partitions that other members have failed to claim. A coordinator removes such members itself. */
-  findUnowned?(): Promise<TopicPartition[]>;
+  /** The partitions that other members have failed to claim. */
+  findUnowned(): Promise<TopicPartition[]>;
   /** Requests a rebalance. */
   trigger(trigger: RebalanceTrigger): void;
   /** Requests a rebalance, and waits for it; see `RebalanceRuns.request`. */

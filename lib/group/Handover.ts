@@ -5,12 +5,11 @@ import type { OwnedPartition, TopicPartition } from '../common/types';
 import { untilAnyAborted, withinTime } from '../common/withinTime';
 import type { Context } from '../config/Context';
 import type { Claim } from '../consumption/Claim';
-import type { Consumption } from '../consumption/Consumption';
+import type { Consumption, Loss } from '../consumption/Consumption';
 import { ownersOf, type Assignment } from './Assignor';
 import type { GroupMembershipOptions } from './GroupMembership';
 import type { RebalanceCallbacks, UnfinishedCall } from './RebalanceCallbacks';
 import type { RebalanceRuns } from './RebalanceRuns';
-import { Turn } from './Turn';
 
 /** Tells the group that the partitions are free, if it has to be told. */
 type Release = () => Promise<void>;
@@ -41,7 +40,7 @@ export interface FinishedAttempt {
 }
 
 /**
- * The two halves of a rebalance, for every kind of group. A membership decides which partitions go and which come.
+ * The two halves of a rebalance, for every kind of group. A driver decides which partitions go and which come.
  * Partitions that a call does not name keep running.
  *
  * Why this order: positions are committed before the release, and the next owner reads them after its claim. So nothing
@@ -53,7 +52,6 @@ export class Handover {
   readonly #consumption: Consumption;
   readonly #callbacks: RebalanceCallbacks;
   readonly #consumerId: string;
-  readonly #turn: Turn;
 
   constructor(
     runs: RebalanceRuns,
@@ -61,61 +59,57 @@ export class Handover {
       consumption,
       callbacks,
       consumerId,
-      turn = new Turn('reading'),
-    }: Pick<GroupMembershipOptions, 'consumption' | 'callbacks' | 'consumerId' | 'turn'>,
+    }: Pick<GroupMembershipOptions, 'consumption' | 'callbacks' | 'consumerId'>,
   ) {
     this.#context = runs.context;
     this.#runs = runs;
     this.#consumption = consumption;
     this.#callbacks = callbacks;
     this.#consumerId = consumerId;
-    this.#turn = turn;
   }
 
-  /** Whether the membership may claim partitions. */
+  /** While this is false, the driver stays in its group, but starts no partitions. */
   get mayClaim(): boolean {
-    return this.#turn.state === 'reading';
+    return true;
   }
 
-  /** The partitions that are read through this membership. */
+  /** The partitions that are read through this member. */
   get owned(): OwnedPartition[] {
-    return this.#own?.ownedPartitions() ?? [];
+    return this.#consumption.ownedPartitions();
+  }
+
+  /** Whether exactly these partitions are being read, by these threads. */
+  isReading(partitions: Claim['partitions']): boolean {
+    const { isRunning, claimed } = this.#consumption;
+    return (
+      isRunning && partitions.length === claimed.owned.length && partitions.every((at) => this.#keeps(at))
+    );
   }
 
   /** See `Consumption.abandon`. */
-  abandon(): void {
-    this.#own?.abandon();
+  abandon(loss?: Loss): void {
+    this.#consumption.abandon(loss);
   }
 
-  /** See `Consumption.forget`. */
+  /** Like `abandon`, because the cluster was replaced. Its positions mean nothing in the new one. */
   forget(): void {
-    this.#own?.forget();
+    this.#consumption.abandon();
+    this.#consumption.claimed.forgetPositions();
   }
 
   /** See `Consumption.beginShutdown`. */
   beginShutdown(): void {
-    this.#own?.beginShutdown();
-  }
-
-  /** The first step of each attempt: if the membership's turn is ending, revokes all partitions. */
-  async endTurn(release?: Release): Promise<void> {
-    if (this.#turn.state !== 'ending') return;
-    // The offsets are about to be copied, and an application that commits itself may have been idle for days.
-    if (!this.#context.config['auto.commit.enable'])
-      await this.#runs.try('commit', () => this.#consumption.automaticCommits.renewStored());
-    await this.revoke(this.#consumption.partitions, { reason: 'rebalance', ...(release && { release }) });
-    this.#turn.ended();
+    this.#consumption.beginShutdown();
   }
 
   /** What must be revoked so that only these stay. A partition can stay only if it is being read, by the same thread. */
   allBut(staying: Claim['partitions']): ReadonlySet<TopicPartition> {
-    const kept = staying.filter((at) => this.#consumption.keeps(at));
+    const kept = staying.filter((at) => this.#keeps(at));
     return new Set(without(this.#consumption.partitions, kept));
   }
 
   /** Stops and drains the partitions, commits, calls the application's listener, and releases them. */
   async revoke(partitions: ReadonlySet<TopicPartition>, { reason, release }: RevokeOptions): Promise<void> {
-    if (this.#own === null) return;
     const step = (name: RebalanceStep, work: () => Promise<void>): Promise<void> =>
       reason === 'shutdown' ? this.#runs.try(name, work) : this.#runs.step(name, work);
 
@@ -127,7 +121,7 @@ export class Handover {
     }
     await step('stop-fetchers', () => this.#consumption.stop(partitions));
     if (this.#context.config['auto.commit.enable']) await step('commit', () => this.#commit(partitions));
-    // It fails for a partition that the new topic does not have.
+    // May fail if the topic was recreated with fewer partitions.
     await this.#consumption.automaticCommits.correctStored(partitions).catch((error: unknown) => {
       this.#context.logger.info('stored offsets could not be corrected', { error });
     });
@@ -167,7 +161,6 @@ export class Handover {
 
   /** Reports a successful attempt. */
   finished({ trigger, startedMs, changed }: FinishedAttempt): void {
-    if (!this.mayClaim) return;
     const moved = this.#consumption.settle();
     this.#context.events.emit('rebalance:finished', {
       trigger,
@@ -179,12 +172,13 @@ export class Handover {
     });
   }
 
-  /** Null while the partitions, if any, are those of another membership. */
-  get #own(): Consumption | null {
-    return this.#turn.state === 'waiting' ? null : this.#consumption;
+  /** Whether this partition is being read by this thread, and the application's listener has not failed for it. */
+  #keeps(at: Claim['partitions'][number]): boolean {
+    const partition = this.#consumption.claimed.get(at);
+    return partition?.threadId === at.threadId && partition.isRunning && partition.state !== 'listenerFailed';
   }
 
-  /** Then nobody is told about an empty set of partitions. */
+  /** Cooperative members skip the listener if nothing moves. */
   get #isCooperative(): boolean {
     return this.#consumption.isCooperative;
   }

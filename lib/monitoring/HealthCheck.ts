@@ -77,7 +77,7 @@ export class HealthCheck {
     this.#unowned =
       (await this.#source
         .membership()
-        ?.findUnowned?.()
+        ?.findUnowned()
         .catch(() => [])) ?? [];
     this.sample();
   }

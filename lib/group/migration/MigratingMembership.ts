@@ -12,11 +12,8 @@ import type { Context } from '../../config/Context';
 import { configAtCoordinator } from '../../config/resolveConfig';
 import { kindOfFailure } from '../attemptFailures';
 import type { CoordinatorMigration } from '../coordinator/classic/ClassicDriver';
-import {
-  CoordinatorMembership,
-  type CoordinatorMembershipOptions,
-} from '../coordinator/CoordinatorMembership';
-import type { GroupMembership, MigrationProgress } from '../GroupMembership';
+import { driverForProtocol } from '../coordinator/driverForProtocol';
+import type { GroupMembership, GroupMembershipOptions, MigrationProgress } from '../GroupMembership';
 import { ZKRebalanceListener, type ZookeeperMigration } from '../zookeeper/ZKRebalanceListener';
 import { KafkaGroup } from './KafkaGroup';
 import { MarkedOffsets } from './MarkedOffsets';
@@ -39,7 +36,7 @@ const LAST_COPY_MS = 2_000;
  */
 export class MigratingMembership implements GroupMembership {
   readonly #context: Context;
-  readonly #options: CoordinatorMembershipOptions;
+  readonly #options: GroupMembershipOptions;
   readonly #closing = new AbortController();
   /** Aborted after the last commit. */
   readonly #closed = new AbortController();
@@ -48,16 +45,13 @@ export class MigratingMembership implements GroupMembership {
   readonly #kafka: KafkaGroup;
   readonly #watch: PhaseWatch;
   readonly #readiness: OwnReadiness;
-  readonly #sides: {
-    readonly zookeeper: Side<ZKRebalanceListener>;
-    readonly coordinator: Side<CoordinatorMembership>;
-  };
+  readonly #sides: Readonly<Record<GroupSide, Side>>;
   /** Aborted, and replaced, whenever the phase or a side changes. */
   #changes = new AbortController();
   /** Why the side that should read could not join, until `join` has ended. */
   #refusal: ConnectorError | null = null;
 
-  constructor(given: Context, options: CoordinatorMembershipOptions) {
+  constructor(given: Context, options: GroupMembershipOptions) {
     const context = (this.#context = { ...given, signal: this.#closing.signal });
     const { config, logger } = context;
     const atCoordinator = { ...context, config: configAtCoordinator(config) };
@@ -90,14 +84,14 @@ export class MigratingMembership implements GroupMembership {
     });
     this.#sides = {
       zookeeper: new Side(context, {
-        create: (own, turn) =>
-          new ZKRebalanceListener(own, { ...options, turn, migration: this.#inZookeeper() }),
+        member: options,
+        createDriver: (own, parts) => new ZKRebalanceListener(own, parts, this.#inZookeeper()),
         onChange,
         onRefused: (error) => this.#refused('zookeeper', error),
       }),
       coordinator: new Side(atCoordinator, {
-        create: (own, turn) =>
-          new CoordinatorMembership(own, { ...options, turn, migration: this.#atCoordinator() }),
+        member: options,
+        createDriver: (own, parts) => driverForProtocol(own, parts, this.#atCoordinator()),
         onChange,
         onRefused: (error) => this.#refused('coordinator', error),
       }),
@@ -178,11 +172,11 @@ export class MigratingMembership implements GroupMembership {
   }
 
   /** The side whose partitions the connector has. */
-  get #holder(): Side<GroupMembership> | undefined {
+  get #holder(): Side | undefined {
     return Object.values(this.#sides).find(({ turn }) => turn !== 'waiting');
   }
 
-  get #reader(): Side<GroupMembership> | undefined {
+  get #reader(): Side | undefined {
     return this.#holder?.turn === 'reading' ? this.#holder : undefined;
   }
 

@@ -4,21 +4,23 @@ import type { ConnectorError } from '../../common/errors';
 import { EVENT_NAMES, Events } from '../../common/events';
 import type { Context } from '../../config/Context';
 import { asRebalanceError } from '../attemptFailures';
-import type { GroupMembership } from '../GroupMembership';
-import { Turn } from '../Turn';
+import type { GroupMembershipOptions } from '../GroupMembership';
+import type { CreateDriver } from '../Member';
+import { MemberInTurn, Turn } from './Turn';
 
 const AFTER_FAILURE = { firstMs: 100, maxMs: 5_000 };
 
-export interface SideOptions<M> {
-  readonly create: (context: Context, turn: Turn) => M;
+export interface SideOptions {
+  readonly member: GroupMembershipOptions;
+  readonly createDriver: CreateDriver;
   /** Called when a turn has ended or begun, or a membership can be created. */
   readonly onChange: () => void;
   /** Called when a membership could not join. Another one is tried. */
   readonly onRefused: (error: ConnectorError) => void;
 }
 
-interface Current<M> {
-  readonly membership: M;
+interface Current {
+  readonly membership: MemberInTurn;
   readonly turn: Turn;
   /** Resolves with whether it has joined. */
   readonly joined: Promise<boolean>;
@@ -27,20 +29,20 @@ interface Current<M> {
 }
 
 /** The membership of a migrating connector in one kind of group. It comes and goes with the phases. */
-export class Side<M extends GroupMembership> {
+export class Side {
   readonly #context: Context;
-  readonly #options: SideOptions<M>;
-  #current: Current<M> | null = null;
+  readonly #options: SideOptions;
+  #current: Current | null = null;
   /** Resolves when the last membership has left its group; null after that. */
   #leaving: Promise<void> | null = null;
   #failures = 0;
 
-  constructor(context: Context, options: SideOptions<M>) {
+  constructor(context: Context, options: SideOptions) {
     this.#context = context;
     this.#options = options;
   }
 
-  get membership(): M | null {
+  get membership(): MemberInTurn | null {
     return this.#current?.membership ?? null;
   }
 
@@ -76,9 +78,10 @@ export class Side<M extends GroupMembership> {
   }
 
   #join(state: Turn['state']): void {
-    const { create, onChange, onRefused } = this.#options;
+    const { member, createDriver, onChange, onRefused } = this.#options;
     const turn = new Turn(state, onChange);
-    const membership = create({ ...this.#context, events: this.#eventsDuring(turn) }, turn);
+    const context = { ...this.#context, events: this.#eventsDuring(turn) };
+    const membership = new MemberInTurn(context, member, createDriver, turn);
     const joined = membership.join().then(
       () => {
         this.#failures = 0;
@@ -93,10 +96,10 @@ export class Side<M extends GroupMembership> {
         return false;
       },
     );
-    const current: Current<M> = (this.#current = { membership, turn, joined, started: joined });
+    const current: Current = (this.#current = { membership, turn, joined, started: joined });
   }
 
-  #leave({ membership }: Current<M>, pauseMs: number): void {
+  #leave({ membership }: Current, pauseMs: number): void {
     this.#current = null;
     this.#leaving = Promise.all([membership.close(), delay(pauseMs, this.#context.signal)]).then(() => {
       this.#leaving = null;

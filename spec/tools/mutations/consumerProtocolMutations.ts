@@ -20,7 +20,7 @@ const [DRIVER, SESSION] = ['consumer/ConsumerDriver', 'consumer/ConsumerSession'
 export const CONSUMER_PROTOCOL_MUTATIONS: readonly Mutation[] = [
   {
     fault: 'with the consumer protocol, a listener for eager members gets only the partitions that move',
-    edits: [edit('CoordinatorMembership', 'callbacks.hasListener && ', 'false && ')],
+    edits: [edit('driverForProtocol', 'callbacks.hasListener && ', 'false && ')],
     spec: rebalances('uses classic if it has a listener that may expect all partitions, and warns'),
   },
   {
@@ -64,7 +64,13 @@ export const CONSUMER_PROTOCOL_MUTATIONS: readonly Mutation[] = [
   },
   {
     fault: "with the consumer protocol, the lease ignores the brokers' session timeout",
-    edits: [edit('consumer/SessionTimeout', 'this.ms = ms;', '')],
+    edits: [
+      edit(
+        'consumer/SessionTimeout',
+        'if (isTold(response)) this.#values.set(setting, Number(response.value));',
+        '',
+      ),
+    ],
     spec: fencing(
       "delivers and commits nothing once the brokers' session timeout has passed without a heartbeat",
     ),

@@ -2,7 +2,7 @@ import type { Edit, Mutation, NamedSpec } from './mutation';
 import { NO_COMMIT, NO_STOP } from './rebalanceMutations';
 
 const inMembership = (find: string, replace: string): Edit => ({
-  file: 'lib/group/coordinator/CoordinatorMembership.ts',
+  file: 'lib/group/coordinator/driverForProtocol.ts',
   find,
   replace,
 });
@@ -87,14 +87,14 @@ export const COORDINATOR_MUTATIONS: readonly Mutation[] = [
   },
   {
     fault: 'a member of a coordinated group keeps partitions that nobody reads',
-    edits: [inMembership("onChange: () => this.trigger('streams-changed')", 'onChange: () => undefined')],
+    edits: [inMembership("onChange: () => trigger('streams-changed')", 'onChange: () => undefined')],
     spec: members(
       'a stream that asks for no message within max.poll.interval.ms makes the member leave the group until it asks again, if no stream is read',
     ),
   },
   {
     fault: 'a fenced static member goes on',
-    edits: [inMembership('options.onFenced(error);', '')],
+    edits: [inMembership('given.onFenced(error);', '')],
     spec: members(
       'static members stop for good, with a clear error, when another process takes their group.instance.id',
     ),

@@ -7,15 +7,16 @@ const BEFORE_RELEASE = "if (reason === 'rebalance') await this.#beforeReleasing(
 const RELEASE = "await step('release', () => this.#release(partitions, release));";
 const BEFORE_START = 'const unfinished = await this.#beforeStarting(';
 const START = "await this.#runs.step('start-fetchers', () => this.#consumption.start(unfinished?.succeeds));";
-const ASSIGN = "const plan = await this.#runs.step('assign', () => fresh ?? member.plan());";
-const CLAIM =
-  "const { tenures, conflict } = await this.#runs.step('claim', () => this.#claim(member, plan));";
-const LEAVE = "await this.#handover.revoke(this.#consumption.partitions, { reason: 'shutdown', release });";
+const ASSIGN = "const plan = await runs.step('assign', () => fresh ?? member.plan());";
+const CLAIM = "const { tenures, conflict } = await runs.step('claim', () => this.#claim(member, plan));";
+const LEAVE =
+  "await this.handover.revoke(this.#consumption.partitions, {\n      reason: 'shutdown',\n      release: this.releaseAll,\n    });";
 
 const editIn =
   (file: string) =>
   (find: string, replace: string): Edit => ({ file: `lib/${file}.ts`, find, replace });
 const inListener = editIn('group/zookeeper/ZKRebalanceListener');
+const inMember = editIn('group/Member');
 const inHandover = editIn('group/Handover');
 const inRuns = editIn('group/RebalanceRuns');
 
@@ -76,14 +77,14 @@ export const REBALANCE_MUTATIONS: readonly Mutation[] = [
   },
   {
     fault: 'a rebalance assigns from what it read before it stopped the fetchers',
-    edits: [inListener(ASSIGN, "const plan = await this.#runs.step('assign', () => before);")],
+    edits: [inListener(ASSIGN, "const plan = await runs.step('assign', () => before);")],
     spec: SPECS.staleAssignment,
   },
   {
     fault: 'a rebalance reads the offsets before it claims',
     edits: [
       inListener(CLAIM, `const early = await member.offsets.store.read(plan.mine, signal);\n    ${CLAIM}`),
-      inListener('cluster: this.#cluster,\n      lease:', 'early, cluster: this.#cluster,\n      lease:'),
+      inListener('cluster,\n      lease:', 'early, cluster,\n      lease:'),
       inHandover(
         'store.read(partitions, ended)',
         'Promise.resolve(claim.early ?? store.read(partitions, ended))',
@@ -188,7 +189,9 @@ export const REBALANCE_MUTATIONS: readonly Mutation[] = [
   },
   {
     fault: 'only the next attempt notices the loss of the session',
-    edits: [inListener('this.#handover.abandon();\n    this.#claimEnds.abort(', 'this.#claimEnds.abort(')],
+    edits: [
+      inListener('this.#parts.handover.abandon();\n    this.#claimEnds.abort(', 'this.#claimEnds.abort('),
+    ],
     spec: SPECS.inFlightOfLostSession,
   },
   {
@@ -198,22 +201,17 @@ export const REBALANCE_MUTATIONS: readonly Mutation[] = [
   },
   {
     fault: 'a shutdown releases before it commits',
-    edits: [inListener(LEAVE, `await release();\n    ${LEAVE}`)],
+    edits: [inMember(LEAVE, `await this.releaseAll();\n    ${LEAVE}`)],
     spec: SPECS.shutdown,
   },
   {
     fault: 'a shutdown does not delete the owner nodes before the session ends',
-    edits: [inListener(LEAVE, LEAVE.replace(', release', ''))],
+    edits: [inMember(LEAVE, LEAVE.replace('release: this.releaseAll,', ''))],
     spec: SPECS.shutdown,
   },
   {
     fault: 'a shutdown ends the session before it commits',
-    edits: [
-      inListener(
-        `${LEAVE}\n    await this.#sessions.close();`,
-        `await this.#sessions.close();\n    ${LEAVE}`,
-      ),
-    ],
+    edits: [inMember(LEAVE, `await this.driver.leave();\n    ${LEAVE}`)],
     spec: SPECS.shutdown,
   },
 ];

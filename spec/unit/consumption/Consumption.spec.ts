@@ -154,22 +154,22 @@ describe('Consumption, between two claims', () => {
     await using member = new MemberUnderTest(clusterOf([broker]), { threads: 2 });
     const { consumption } = member;
     const assigned = [{ ...member.at(0), threadId: 'g_a-0' }];
-    expect([consumption.isConsuming([]), consumption.isRunning, consumption.claimed.claim !== null]).toEqual([
-      false,
-      false,
-      false,
-    ]);
+    expect([
+      member.handover.isReading([]),
+      consumption.isRunning,
+      consumption.claimed.claim !== null,
+    ]).toEqual([false, false, false]);
     await member.claim([0]);
     expect([
-      consumption.isConsuming(assigned),
+      member.handover.isReading(assigned),
       consumption.isRunning,
       consumption.claimed.claim !== null,
     ]).toEqual([true, true, true]);
-    expect(consumption.isConsuming([{ ...member.at(0), threadId: 'g_a-1' }])).toBe(false);
-    expect(consumption.isConsuming([{ ...member.at(1), threadId: 'g_a-0' }])).toBe(false);
+    expect(member.handover.isReading([{ ...member.at(0), threadId: 'g_a-1' }])).toBe(false);
+    expect(member.handover.isReading([{ ...member.at(1), threadId: 'g_a-0' }])).toBe(false);
     await consumption.stop(consumption.partitions);
     expect([
-      consumption.isConsuming(assigned),
+      member.handover.isReading(assigned),
       consumption.isRunning,
       consumption.claimed.claim !== null,
     ]).toEqual([false, false, true]);

@@ -7,15 +7,12 @@ import { untilAborted, untilAnyAborted } from '../../../common/withinTime';
 import { isCooperative } from '../../../config/configTable';
 import type { Context } from '../../../config/Context';
 import type { Tenure } from '../../../consumption/Claim';
-import type { Consumption } from '../../../consumption/Consumption';
 import { decodeAssignment, NO_CLAIMS } from '../../../kafka/protocol/consumerProtocol';
 import { KafkaOffsetStore } from '../../../offsets/KafkaOffsetStore';
 import type { OffsetStore } from '../../../offsets/OffsetStore';
-import type { Handover } from '../../Handover';
-import type { RebalanceRuns } from '../../RebalanceRuns';
-import type { ActiveStreams } from '../shared/ActiveStreams';
-import type { Driver, MemberParts } from '../shared/Driver';
-import type { MemberSubscription, WantedTopics } from '../shared/MemberSubscription';
+import type { AttemptResult } from '../../Driver';
+import { CoordinatorDriver, type CoordinatorParts } from '../shared/CoordinatorDriver';
+import type { WantedTopics } from '../shared/MemberSubscription';
 import { NewPartitions } from '../shared/NewPartitions';
 import { rebalanceTimeoutOf } from '../shared/rebalanceTimeout';
 import { StreamAssignor } from '../shared/StreamAssignor';
@@ -60,19 +57,12 @@ interface Assigned extends Pick<
  * The driver for `group.protocol=classic` (JoinGroup, SyncGroup). The coordinator collects all members, and one of them,
  * the leader, assigns the partitions.
  */
-export class ClassicDriver implements Driver {
+export class ClassicDriver extends CoordinatorDriver {
   readonly isCooperative: boolean;
-  readonly session: GroupSession;
-  readonly store: KafkaOffsetStore;
-  readonly #context: Context;
-  readonly #consumption: Consumption;
-  readonly #runs: RebalanceRuns;
-  readonly #handover: Handover;
-  readonly #cluster: Cluster;
+  protected readonly session: GroupSession;
+  protected readonly store: KafkaOffsetStore;
   readonly #ownStore: OffsetStore;
   readonly #migration: CoordinatorMigration | undefined;
-  readonly #streams: ActiveStreams;
-  readonly #subscription: MemberSubscription;
   readonly #leader: GroupLeader;
   readonly #newPartitions: NewPartitions;
   readonly #inherited: InheritedAssignment;
@@ -90,49 +80,45 @@ export class ClassicDriver implements Driver {
   /** Resolves when the last join has ended, which may be after its attempt. */
   #joinEnded: Promise<unknown> = Promise.resolve();
 
-  constructor(context: Context, parts: MemberParts, migration: CoordinatorMigration | undefined) {
+  constructor(context: Context, parts: CoordinatorParts, migration: CoordinatorMigration | undefined) {
+    super(parts);
     const { config, logger } = context;
-    this.#context = parts.runs.context;
-    this.#consumption = parts.consumption;
-    this.#runs = parts.runs;
-    this.#handover = parts.handover;
-    this.#cluster = parts.cluster;
-    this.#streams = parts.streams;
-    this.#subscription = parts.subscription;
+    const { cluster, handover, runs } = parts;
     this.#migration = migration;
     this.isCooperative = isCooperative(config);
     this.#streamAssignor = new StreamAssignor(this.isCooperative);
-    this.session = new GroupSession(this.#context, {
-      cluster: this.#cluster,
+    this.session = new GroupSession(this.context, {
+      cluster,
       onRebalance: () => this.#rejoin('members-changed'),
       onLost: (isRejoining) => {
-        this.#handover.abandon();
+        handover.abandon();
         // The pending join still brings a valid assignment. Another one could start rebalances without end: each waits for
         // a static member that is gone, outlasts the leases of the others, and renews the session of that member.
-        if (isRejoining) this.#runs.trigger('session-lost');
+        if (isRejoining) runs.trigger('session-lost');
         else this.#rejoin('session-lost');
       },
       onFenced: parts.onFenced,
     });
     this.store = new KafkaOffsetStore(context, {
       group: config['group.id'],
-      cluster: this.#cluster,
+      cluster,
       isValid: () => this.session.lease.isValid,
       member: this.session,
       metadata: migration?.metadata,
     });
-    this.#ownStore = migration?.ownStore(this.store, this.#cluster) ?? this.store;
-    this.#newPartitions = new NewPartitions({ ...this.#context, logger }, this.#cluster, this.store);
-    this.#leader = new GroupLeader(this.#context, this.#cluster, this.#newPartitions);
-    this.#inherited = new InheritedAssignment(this.#context, this.session, this.#cluster.metadata);
+    this.#ownStore = migration?.ownStore(this.store, cluster) ?? this.store;
+    this.#newPartitions = new NewPartitions({ ...this.context, logger }, cluster, this.store);
+    this.#leader = new GroupLeader(this.context, cluster, this.#newPartitions);
+    this.#inherited = new InheritedAssignment(this.context, this.session, cluster.metadata);
   }
 
   /** Brokers that assign go by topic ids, so they may have given the partitions of the new topic to others already. */
   topicRecreated(topic: string): void {
     const last = this.#lastAssigned;
     if (last?.isConverted !== true || !last.partitions.some((at) => at.topic === topic)) return;
-    const partitions = this.#handover.owned.filter((at) => at.topic === topic);
-    if (partitions.length > 0) this.#consumption.abandon({ partitions, why: 'its topic was created again' });
+    const partitions = this.parts.handover.owned.filter((at) => at.topic === topic);
+    if (partitions.length > 0)
+      this.parts.handover.abandon({ partitions, why: 'its topic was created again' });
     this.#assignmentEnds.abort();
     this.#rejoin('topic-changed');
   }
@@ -146,25 +132,20 @@ export class ClassicDriver implements Driver {
   }
 
   /** One attempt: all steps in this order. With `cooperative-sticky`, partitions that change their owner take two rounds. */
-  async rebalance(trigger: RebalanceTrigger): Promise<void> {
-    const handover = this.#handover;
-    const startedMs = performance.now();
-    await handover.endTurn();
+  protected async attempt(trigger: RebalanceTrigger): Promise<AttemptResult> {
+    const { handover, runs, streams } = this.parts;
     if (handover.mayClaim && this.session.generation === null) await this.#migration?.beforeJoining();
     const wanted = await this.#wanted(trigger);
-    if (await this.#isUpToDate(wanted)) {
-      handover.finished({ trigger, startedMs, changed: false });
-      return;
-    }
+    if (await this.#isUpToDate(wanted)) return 'unchanged';
 
-    const topics = new Set(this.isCooperative && !this.#streams.areAllSilent ? wanted.topics : []);
+    const topics = new Set(this.isCooperative && !streams.areAllSilent ? wanted.topics : []);
     const known = new Set(this.#lastAssigned?.topics);
     let awaited = wanted.topics.filter((topic) => !known.has(topic));
     for (let round = 1; ; round += 1) {
       // 1. Stop, drain, commit and release: all partitions, or in a cooperative member those of other topics.
       const staying = handover.owned.filter(({ topic }) => topics.has(topic));
       await handover.revoke(handover.allBut(staying), { reason: 'rebalance' });
-      if (this.#streams.areAllSilent && handover.owned.length === 0) {
+      if (streams.areAllSilent && handover.owned.length === 0) {
         // Other members get the partitions until the application reads a stream again.
         await this.session.leave();
         this.#assigned = null;
@@ -177,7 +158,7 @@ export class ClassicDriver implements Driver {
       // If the assignment ends before the offsets are read, others may still change them. Then join again.
       do {
         // 2. Join the next generation.
-        assigned = this.#assigned ?? (await this.#runs.step('assign', () => this.#join(wanted.topics)));
+        assigned = this.#assigned ?? (await runs.step('assign', () => this.#join(wanted.topics)));
         if (!this.#generationEnds.signal.aborted) this.#assigned = assigned;
         // 3. Give up what is no longer assigned, and start what is new.
       } while (!(await this.#follow(assigned, wanted)));
@@ -188,10 +169,10 @@ export class ClassicDriver implements Driver {
       awaited = awaited.filter((topic) => !received.has(topic));
       this.#assigned = null;
       if (round < MAX_ROUNDS) continue;
-      this.#runs.trigger('members-changed');
+      runs.trigger('members-changed');
       break;
     }
-    handover.finished({ trigger, startedMs, changed: true });
+    return 'changed';
   }
 
   async leave(): Promise<void> {
@@ -206,24 +187,25 @@ export class ClassicDriver implements Driver {
     this.#assigned = null;
     this.#generationEnds.abort();
     if (!this.isCooperative || trigger === 'session-lost') this.#assignmentEnds.abort();
-    this.#runs.trigger(trigger);
+    this.parts.runs.trigger(trigger);
   }
 
   /** Returns false if the assignment has ended before its partitions could start. */
   async #follow(assigned: Assigned, wanted: WantedTopics): Promise<boolean> {
+    const { handover, cluster } = this.parts;
     const { signal } = this.#assignmentEnds;
     if (signal.aborted) return false;
-    if (!this.#handover.mayClaim) return true;
+    if (!handover.mayClaim) return true;
     await this.#migration?.assertMoved(assigned.memberId);
     const mine = this.#streamAssignor.assign(assigned.partitions, wanted);
-    if (this.isCooperative) await this.#handover.revoke(this.#handover.allBut(mine), { reason: 'rebalance' });
+    if (this.isCooperative) await handover.revoke(handover.allBut(mine), { reason: 'rebalance' });
     // What is new follows from what is being read, not from the last assignment.
-    const partitions = without(mine, this.#handover.owned);
-    return this.#handover.assign({
+    const partitions = without(mine, handover.owned);
+    return handover.assign({
       partitions,
       tenures: assigned.tenures,
       store: this.#ownStore,
-      cluster: this.#cluster,
+      cluster,
       lease: this.session.lease,
       signal,
       findAdded: (offsets) => this.#newPartitions.among(partitions, offsets),
@@ -242,10 +224,10 @@ export class ClassicDriver implements Driver {
   ): Promise<boolean> {
     if (mustRelease) return true;
     if (hasRounds) this.session.hurry();
-    const { config, signal } = this.#context;
-    const access = { session: this.session, cluster: this.#cluster };
+    const { config, signal } = this.context;
+    const access = { session: this.session, cluster: this.parts.cluster };
     const isWithheld = mayBePartial
-      ? await seemsToWithhold(this.#context, access, awaited)
+      ? await seemsToWithhold(this.context, access, awaited)
       : this.#leader.hasWithheld;
     if (!isWithheld) return false;
     await untilAnyAborted([signal, this.#generationEnds.signal], (ended) =>
@@ -259,38 +241,38 @@ export class ClassicDriver implements Driver {
    * finds the group's coordinator.
    */
   async #wanted(trigger: RebalanceTrigger): Promise<WantedTopics> {
-    const { config, signal } = this.#context;
-    const wanted = await this.#subscription.wanted(trigger === 'members-changed');
-    if (this.#lastAssigned !== null || this.#cluster.metadata.topics.length > 0) return wanted;
+    const { config, signal } = this.context;
+    const wanted = await this.parts.subscription.wanted(trigger === 'members-changed');
+    if (this.#lastAssigned !== null || this.parts.cluster.metadata.topics.length > 0) return wanted;
     await this.session.describe({ limitMs: rebalanceTimeoutOf(config), signal });
-    return this.#subscription.wanted();
+    return this.parts.subscription.wanted();
   }
 
   /** Whether there is nothing to do. If this member has to join again, nothing is assigned to it afterwards. */
   async #isUpToDate(wanted: WantedTopics): Promise<boolean> {
-    if (this.#assigned === null) return this.#streams.areAllSilent && this.session.generation === null;
+    if (this.#assigned === null) return this.parts.streams.areAllSilent && this.session.generation === null;
     const { topics, mustRelease, partitions } = this.#assigned;
     const isOutdated = wanted.topics.join() !== topics.join() || (await this.#leader.mustAssignAgain());
     if (isOutdated) this.#assigned = null;
     if (this.#assigned === null || mustRelease || this.#leader.hasWithheld) return false;
-    return this.#consumption.isConsuming(this.#streamAssignor.assign(partitions, wanted));
+    return this.parts.handover.isReading(this.#streamAssignor.assign(partitions, wanted));
   }
 
   /** The coordinator waits until all members have joined. */
   async #join(topics: readonly string[]): Promise<Assigned> {
-    const { config, logger, signal } = this.#context;
+    const { config, logger, signal } = this.context;
     await this.#inherited.compareWithPredecessor(topics);
     this.#leader.resign();
     this.#generationEnds = new AbortController();
     this.#assignmentEnds = new AbortController();
     const last = this.#lastAssigned;
     let owned: readonly TopicPartition[] = [];
-    const hasPartitions = (): boolean => this.#handover.owned.length > 0;
+    const hasPartitions = (): boolean => this.parts.handover.owned.length > 0;
     // The last commit needs a generation, so during a shutdown, a join with partitions goes on in the background.
     const goesOn = hasPartitions();
     const joining = joinGroup(this.session, {
       protocols: () => {
-        owned = this.#handover.owned;
+        owned = this.parts.handover.owned;
         const report = this.#newPartitions.report(topics);
         return protocolsOf(config, {
           topics,
@@ -330,7 +312,7 @@ export class ClassicDriver implements Driver {
     return (this.#lastAssigned = {
       ...joined,
       topics,
-      tenures: tenuresOf(joined, this.#lastAssigned, this.#handover.owned),
+      tenures: tenuresOf(joined, this.#lastAssigned, this.parts.handover.owned),
       mustRelease: without(owned, joined.partitions).length > 0,
       hasRounds,
       mayBePartial,

@@ -6,13 +6,14 @@ import { Wakeup } from '../../../common/Wakeup';
 import type { Context } from '../../../config/Context';
 import { TOPIC_AUTHORIZATION_FAILED } from '../../../kafka/protocol/errorCodes';
 import { KafkaOffsetStore } from '../../../offsets/KafkaOffsetStore';
-import type { Driver, MemberParts } from '../shared/Driver';
+import type { AttemptResult, Driver } from '../../Driver';
+import { CoordinatorDriver, type CoordinatorParts } from '../shared/CoordinatorDriver';
 import type { WantedTopics } from '../shared/MemberSubscription';
 import { NewPartitions } from '../shared/NewPartitions';
 import { StreamAssignor } from '../shared/StreamAssignor';
 import { AwaitedShare, describeGroup } from './AwaitedShare';
 import { ConsumerSession, type SessionAssignment } from './ConsumerSession';
-import { CoordinatorChannel } from './CoordinatorChannel';
+import { CoordinatorChannel, ProtocolRefusal } from './CoordinatorChannel';
 import type { Grant } from './Grants';
 import { TopicNames } from './TopicNames';
 
@@ -23,12 +24,11 @@ const NAME_BACKOFF = { firstMs: 100, maxMs: 1_000 };
  * The driver for `group.protocol=consumer` (KIP-848). The coordinator assigns the partitions, and tells each member in the
  * responses to its heartbeats. Members do not wait for each other, and only partitions that move are stopped.
  */
-export class ConsumerDriver implements Driver {
+export class ConsumerDriver extends CoordinatorDriver {
   readonly isCooperative = true;
-  readonly session: ConsumerSession;
-  readonly store: KafkaOffsetStore;
-  readonly #context: Context;
-  readonly #parts: MemberParts;
+  protected readonly session: ConsumerSession;
+  protected readonly store: KafkaOffsetStore;
+  readonly #classicBecause: (why: string) => Driver;
   readonly #channel: CoordinatorChannel;
   readonly #names: TopicNames;
   readonly #newPartitions: NewPartitions;
@@ -43,15 +43,15 @@ export class ConsumerDriver implements Driver {
   /** Null between attempts. `news` wakes it. */
   #attempt: { readonly news: Wakeup; isRunWaiting: boolean } | null = null;
 
-  constructor(context: Context, parts: MemberParts) {
+  constructor(context: Context, parts: CoordinatorParts, classicBecause: (why: string) => Driver) {
+    super(parts);
     const { config, logger } = context;
     const { cluster, handover } = parts;
-    this.#context = parts.runs.context;
-    this.#parts = parts;
+    this.#classicBecause = classicBecause;
     this.#channel = new CoordinatorChannel(cluster, config['group.id']);
-    this.#names = new TopicNames(this.#context, cluster);
+    this.#names = new TopicNames(this.context, cluster);
     this.session = new ConsumerSession(
-      { ...this.#context, logger },
+      { ...this.context, logger },
       {
         channel: this.#channel,
         onAssignment: () => {
@@ -75,12 +75,25 @@ export class ConsumerDriver implements Driver {
       isValid: () => this.session.lease.isValid,
       member: this.session,
     });
-    this.#newPartitions = new NewPartitions({ ...this.#context, logger }, cluster, this.store);
+    this.#newPartitions = new NewPartitions({ ...this.context, logger }, cluster, this.store);
   }
 
-  /** One attempt. It lasts until the member reads what it is assigned, and expects nothing more. */
-  async rebalance(trigger: RebalanceTrigger): Promise<void> {
-    const { handover, runs, streams } = this.#parts;
+  /** The brokers may refuse this protocol at any join. A member that joins has no partitions. */
+  override async rebalance(trigger: RebalanceTrigger): Promise<AttemptResult> {
+    try {
+      return await super.rebalance(trigger);
+    } catch (error) {
+      if (!(error instanceof ProtocolRefusal)) throw error;
+      await this.leave();
+      const classic = this.#classicBecause(error.message);
+      this.parts.replaceDriver(classic);
+      return classic.rebalance(trigger);
+    }
+  }
+
+  /** It lasts until the member reads what it is assigned, and expects nothing more. */
+  protected async attempt(): Promise<AttemptResult> {
+    const { handover, runs, streams } = this.parts;
     const startedMs = performance.now();
     this.#attempt = { news: new Wakeup(), isRunWaiting: false };
     const attempt = this.#attempt;
@@ -117,7 +130,7 @@ export class ConsumerDriver implements Driver {
         if (share === null && unnamed.length === 0) break;
         const leftMs = (share?.sinceMs ?? startedMs) + this.session.noticeMs - performance.now();
         if (this.#mayProceed(unnamed, leftMs <= 0)) {
-          if (attempt.isRunWaiting) return; // that run goes on waiting, and reports the end
+          if (attempt.isRunWaiting) return 'unfinished'; // that run goes on waiting
           runs.releaseCallers();
         }
         const pauseMs = Math.min(
@@ -125,7 +138,7 @@ export class ConsumerDriver implements Driver {
           (share?.dueMs ?? Infinity) - performance.now(),
           unnamed.length === 0 ? Infinity : backoff(looks++, NAME_BACKOFF),
         );
-        await attempt.news.wait(this.#context.signal, Math.max(0, pauseMs));
+        await attempt.news.wait(this.context.signal, Math.max(0, pauseMs));
       }
     } catch (error) {
       this.#wanted = null;
@@ -133,7 +146,7 @@ export class ConsumerDriver implements Driver {
     } finally {
       this.#attempt = null;
     }
-    handover.finished({ trigger, startedMs, changed });
+    return changed ? 'changed' : 'unchanged';
   }
 
   triggered(): void {
@@ -145,13 +158,13 @@ export class ConsumerDriver implements Driver {
 
   /** The coordinator goes by topic ids, so it may have given the partitions of the new topic to others already. */
   topicRecreated(topic: string): void {
-    const { handover, consumption, cluster } = this.#parts;
+    const { handover, cluster } = this.parts;
     const { id } = cluster.metadata.topic(topic).identity;
     const partitions = handover.owned.filter(
       (at) => at.topic === topic && this.#claimed.get(keyOf(at))?.topicId !== id,
     );
     if (partitions.length === 0) return;
-    consumption.abandon({ partitions, why: 'its topic was created again' });
+    handover.abandon({ partitions, why: 'its topic was created again' });
     this.#await([topic]);
     this.#notify('topic-changed');
   }
@@ -169,7 +182,7 @@ export class ConsumerDriver implements Driver {
   }
 
   #notify(trigger: RebalanceTrigger): void {
-    if (this.#attempt === null) this.#parts.runs.trigger(trigger);
+    if (this.#attempt === null) this.parts.runs.trigger(trigger);
     else this.#attempt.news.wake();
   }
 
@@ -179,12 +192,12 @@ export class ConsumerDriver implements Driver {
 
   /** Without the topics that the client may not describe: one of them would fail all heartbeats. */
   async #evaluate(): Promise<WantedTopics> {
-    const { cluster, subscription } = this.#parts;
+    const { cluster, subscription } = this.parts;
     const wanted = await subscription.wanted();
     const topics = wanted.topics.filter((topic) => {
       const error = cluster.metadata.errorOf(topic);
       if (error?.context.brokerCode !== TOPIC_AUTHORIZATION_FAILED) return true;
-      this.#context.logger.warn(`${error.message}. This member does not read it until that is corrected`);
+      this.context.logger.warn(`${error.message}. This member does not read it until that is corrected`);
       return false;
     });
     return { ...wanted, topics };
@@ -195,8 +208,8 @@ export class ConsumerDriver implements Driver {
     this.store.prepare(); // after the join, nobody reads our new partitions until the offsets are known
     if (this.#newPartitions.isUnrecorded) {
       // A broker that has just started lists no topics, so old ones would count as new. It knows them once it coordinates.
-      await describeGroup(this.#context, this.#channel, this.session.limitMs);
-      if (this.#parts.cluster.metadata.topics.length === 0) wanted = await (this.#wanted = this.#evaluate());
+      await describeGroup(this.context, this.#channel, this.session.limitMs);
+      if (this.parts.cluster.metadata.topics.length === 0) wanted = await (this.#wanted = this.#evaluate());
       await this.#newPartitions.recordExisting(wanted);
       // Members cannot tell each other which partitions are new, so only the stored offsets show it.
       await this.#newPartitions.recallAdded();
@@ -228,12 +241,12 @@ export class ConsumerDriver implements Driver {
 
   /** Returns the ids of the assigned topics that cannot start, because their names are unknown. */
   async #follow({ grants, signal }: SessionAssignment, wanted: WantedTopics): Promise<string[]> {
-    const { handover, consumption, cluster } = this.#parts;
+    const { handover, cluster } = this.parts;
     const { named, unnamed } = this.#names.of(grants, wanted.topics);
     const granted = new Map(named.map(({ grant, ...at }) => [keyOf(at), grant]));
     const mine = this.#streamAssignor.assign(named, wanted);
     const staying = mine.filter((at) => this.#claimed.get(keyOf(at)) === granted.get(keyOf(at)));
-    const isUpToDate = staying.length === mine.length && consumption.isConsuming(mine);
+    const isUpToDate = staying.length === mine.length && handover.isReading(mine);
     if (!isUpToDate) await handover.revoke(handover.allBut(staying), { reason: 'rebalance' });
     // Only now may others have the revoked ones.
     if (!signal.aborted) this.session.keepOnly(grants);
@@ -265,7 +278,7 @@ export class ConsumerDriver implements Driver {
     const memberId = this.session.generation?.memberId;
     if (share === null || memberId === undefined) return null;
     if (this.#missing(share)?.length !== 0 && performance.now() >= share.dueMs)
-      await share.update(() => describeGroup(this.#context, this.#channel, this.session.limitMs), memberId);
+      await share.update(() => describeGroup(this.context, this.#channel, this.session.limitMs), memberId);
     if (this.#share !== share || this.#missing(share)?.length !== 0) return this.#share;
     this.session.hurry(false);
     return (this.#share = null);
@@ -274,7 +287,7 @@ export class ConsumerDriver implements Driver {
   /** Null while the share is unknown. */
   #missing({ target, isHidden, topics, sinceMs }: AwaitedShare): TopicPartition[] | null {
     if (isHidden) {
-      const started = new Set(this.#parts.handover.owned.map(({ topic }) => topic));
+      const started = new Set(this.parts.handover.owned.map(({ topic }) => topic));
       const isOver = performance.now() - sinceMs >= this.session.noticeMs;
       return isOver || [...topics].every((topic) => started.has(topic)) ? [] : null;
     }
@@ -288,11 +301,11 @@ export class ConsumerDriver implements Driver {
    * which their owners still read. Explains a long wait.
    */
   #mayProceed(unnamed: readonly string[], isOverdue: boolean): boolean {
-    const { logger } = this.#context;
+    const { logger } = this.context;
     const share = this.#share;
     const missing = share === null ? [] : this.#missing(share);
     if (!isOverdue) {
-      const hasFirst = this.#parts.handover.owned.some(({ topic }) => share?.topics.has(topic) ?? true);
+      const hasFirst = this.parts.handover.owned.some(({ topic }) => share?.topics.has(topic) ?? true);
       return missing !== null && unnamed.length === 0 && hasFirst;
     }
     if (unnamed.length > 0) {

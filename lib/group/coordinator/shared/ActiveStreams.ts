@@ -58,10 +58,11 @@ export class ActiveStreams {
   }
 
   /** Runs a rebalance. The streams that are active before and after it then have their partitions. */
-  async include(rebalance: () => Promise<void>): Promise<void> {
+  async include<T>(rebalance: () => Promise<T>): Promise<T> {
     const active = [...this.#options.streams()].filter((stream) => !this.#isSilent(stream));
-    await rebalance();
+    const result = await rebalance();
     for (const stream of active) stream.setLeftOut(this.#isSilent(stream));
+    return result;
   }
 
   /** Watches the streams until the signal is aborted. Called once the application has them. */

@@ -173,9 +173,9 @@ export const DEFECTS: readonly Defect[] = [
     edits: [
       {
         file: MEMBERSHIP,
-        find: 'owned = this.#handover.owned;',
+        find: 'owned = this.parts.handover.owned;',
         replace:
-          'owned = this.isCooperative && this.session.generation === null ? (last?.partitions ?? []) : this.#handover.owned;',
+          'owned = this.isCooperative && this.session.generation === null ? (last?.partitions ?? []) : this.parts.handover.owned;',
       },
     ],
   },
@@ -333,7 +333,13 @@ export const DEFECTS: readonly Defect[] = [
     name: 'session timeout of the brokers ignored',
     searchFrom: 16,
     rule: 'one reader at a time',
-    edits: [{ file: `${CONSUMER}/SessionTimeout.ts`, find: 'this.ms = ms;', replace: '' }],
+    edits: [
+      {
+        file: `${CONSUMER}/SessionTimeout.ts`,
+        find: 'if (isTold(response)) this.#values.set(setting, Number(response.value));',
+        replace: '',
+      },
+    ],
   },
   {
     name: 'a new assignment stops all partitions',

@@ -1,0 +1,130 @@
+import { Cluster } from '../cluster/Cluster';
+import type { ConnectorError } from '../common/errors';
+import type { RebalanceTrigger } from '../common/events';
+import type { SessionState } from '../common/lease';
+import type { TopicPartition } from '../common/types';
+import type { Context } from '../config/Context';
+import type { Consumption } from '../consumption/Consumption';
+import type { Driver, DriverParts } from './Driver';
+import type { GroupMembership, GroupMembershipOptions } from './GroupMembership';
+import { Handover } from './Handover';
+import { RebalanceRuns } from './RebalanceRuns';
+
+export type CreateDriver = (context: Context, parts: DriverParts) => Driver;
+
+/** Runs a driver: when it rebalances, which cluster it sees, and in which order the member joins and leaves. */
+export class Member implements GroupMembership {
+  protected readonly runs: RebalanceRuns;
+  protected readonly handover: Handover;
+  protected driver: Driver;
+  readonly #consumption: Consumption;
+  readonly #cluster: Cluster;
+
+  constructor(
+    context: Context,
+    options: GroupMembershipOptions,
+    createDriver: CreateDriver,
+    createHandover = (runs: RebalanceRuns): Handover => new Handover(runs, options),
+  ) {
+    this.#consumption = options.consumption;
+    this.runs = new RebalanceRuns(context, {
+      rebalance: (trigger) => this.rebalance(trigger),
+      pauseFor: (ms) => this.driver.pauseFor?.(ms) ?? Promise.resolve(ms),
+    });
+    this.handover = createHandover(this.runs);
+    this.#cluster = new Cluster(context, {
+      connect: options.connect,
+      onRecreated: (topic) => this.driver.topicRecreated(topic),
+      onReplaced: () => {
+        this.handover.forget();
+        this.driver.startOver();
+      },
+    });
+    const driver = createDriver(context, {
+      ...options,
+      runs: this.runs,
+      handover: this.handover,
+      cluster: this.#cluster,
+      trigger: (trigger) => this.trigger(trigger),
+      replaceDriver: (next) => (this.driver = this.#adopt(next)),
+    });
+    this.driver = this.#adopt(driver);
+  }
+
+  get sessionState(): SessionState | null {
+    return this.driver.sessionState;
+  }
+
+  get lastHeartbeatMs(): number | null {
+    return this.driver.lastHeartbeatMs;
+  }
+
+  get absentTopics(): readonly string[] {
+    return this.driver.absentTopics;
+  }
+
+  get absentPartitions(): readonly TopicPartition[] {
+    return this.driver.absentPartitions ?? [];
+  }
+
+  get attempt(): Promise<void> {
+    return this.runs.attempt;
+  }
+
+  async join(): Promise<void> {
+    await this.runs.join(() => this.driver.connect(), this.driver.connectLimitMs);
+    this.driver.joined?.();
+  }
+
+  async findUnowned(): Promise<TopicPartition[]> {
+    return (await this.driver.findUnowned?.()) ?? [];
+  }
+
+  trigger(trigger: RebalanceTrigger): void {
+    this.driver.triggered?.();
+    this.runs.trigger(trigger);
+  }
+
+  request(trigger: RebalanceTrigger, isEnough?: () => boolean): Promise<ConnectorError | null> {
+    this.driver.triggered?.();
+    return this.runs.request(trigger, isEnough);
+  }
+
+  close(): Promise<void> {
+    const { config } = this.runs.context;
+    this.handover.beginShutdown();
+    return this.runs.close(() => this.#leave(), {
+      limitMs:
+        config['rebalance.drain.timeout.ms'] +
+        config['offsets.channel.socket.timeout.ms'] +
+        this.driver.leaveLimitMs,
+      giveUp: () => this.driver.giveUp(),
+    });
+  }
+
+  /** One attempt. */
+  protected async rebalance(trigger: RebalanceTrigger): Promise<void> {
+    const startedMs = performance.now();
+    const result = await this.driver.rebalance(trigger);
+    if (result !== 'unfinished')
+      this.handover.finished({ trigger, startedMs, changed: result === 'changed' });
+  }
+
+  protected readonly releaseAll = async (): Promise<void> => this.driver.releaseAll?.();
+
+  #adopt(driver: Driver): Driver {
+    this.#consumption.isCooperative = driver.isCooperative;
+    return driver;
+  }
+
+  /** The reverse of joining. Leaves no handle in this process. */
+  async #leave(): Promise<void> {
+    const closing = this.#consumption.closeFetchSessions(this.#cluster);
+    await this.handover.revoke(this.#consumption.partitions, {
+      reason: 'shutdown',
+      release: this.releaseAll,
+    });
+    await Promise.all([this.driver.leave(), closing]);
+    this.#cluster.close();
+  }
+}

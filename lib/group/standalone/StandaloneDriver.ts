@@ -1,0 +1,131 @@
+import { ConnectorError } from '../../common/errors';
+import type { Lease, SessionState } from '../../common/lease';
+import { keyOf, without } from '../../common/partitionNames';
+import type { TopicPartition } from '../../common/types';
+import { usesZookeeper } from '../../config/configTable';
+import type { Context } from '../../config/Context';
+import type { Tenure } from '../../consumption/Claim';
+import type { AttemptResult, Driver, DriverParts } from '../Driver';
+import { spreadOverStreams, streamsOf } from '../spreadOverStreams';
+import { BrokerAccess, type ClusterAccess } from './ClusterAccess';
+import { UnstoredPositions } from './UnstoredPositions';
+import { WantedPartitions } from './WantedPartitions';
+import { ZookeeperAccess } from './ZookeeperAccess';
+
+/** Nobody can take the partitions away. */
+const ENDLESS_LEASE: Lease = { endsAtMs: Infinity, isValid: true, whenValid: () => undefined };
+const ENDLESS_TENURE: Tenure = { watched: Symbol('standalone'), othersInTopic: null };
+
+/**
+ * Reads partitions without joining a group (`group.membership=none`). A rebalance starts the partitions that have
+ * appeared, and releases those that are gone. The others keep running, in the same streams.
+ */
+export class StandaloneDriver implements Driver {
+  /** Its rebalance listener is called as in an eager member. */
+  readonly isCooperative = false;
+  readonly leaveLimitMs = 0;
+  readonly #parts: DriverParts;
+  readonly #access: ClusterAccess;
+  readonly #wanted: WantedPartitions;
+  /** Null if there is a `group.id` to store positions under. */
+  readonly #unstored: UnstoredPositions | null;
+  /** Aborted when the cluster of the current attempt is replaced. */
+  #clusterEnds = new AbortController();
+
+  constructor({ config }: Context, parts: DriverParts) {
+    const { context } = parts.runs;
+    this.#parts = parts;
+    this.#access = usesZookeeper(config)
+      ? new ZookeeperAccess(context, parts)
+      : new BrokerAccess(context, parts.cluster);
+    this.#wanted = new WantedPartitions(context, parts);
+    this.#unstored = config['group.id'] === '' ? new UnstoredPositions() : null;
+  }
+
+  get sessionState(): SessionState | null {
+    return this.#access.sessionState;
+  }
+
+  get lastHeartbeatMs(): number | null {
+    return this.#access.lastHeartbeatMs;
+  }
+
+  get absentTopics(): readonly string[] {
+    return this.#wanted.absentTopics;
+  }
+
+  get absentPartitions(): readonly TopicPartition[] {
+    return this.#wanted.absentPartitions;
+  }
+
+  get connectLimitMs(): number {
+    return this.#access.connectLimitMs;
+  }
+
+  connect(): Promise<void> {
+    return this.#access.connect();
+  }
+
+  async rebalance(): Promise<AttemptResult> {
+    const { handover, runs, cluster, consumption, consumerId, subscription } = this.#parts;
+    await this.#access.connect();
+    const { signal } = (this.#clusterEnds = new AbortController());
+    const streams = streamsOf(consumerId, subscription.current);
+    const wanted = await this.#wanted.find(handover.owned);
+
+    const leaving = this.#leaving(wanted);
+    const held = handover.owned;
+    if (leaving.size === 0 && held.length === wanted.length && handover.isReading(held)) return 'unchanged';
+    if (leaving.size > 0) {
+      const owned = consumption.claimed.owned;
+      await handover.revoke(leaving, { reason: 'rebalance' });
+      this.#unstored?.keep(without(owned, wanted));
+    }
+
+    const kept = handover.owned;
+    const partitions = await runs.step('assign', () =>
+      spreadOverStreams(without(wanted, kept), kept, streams),
+    );
+    const hasStarted = await handover.assign({
+      partitions,
+      tenures: new Map(partitions.map((at) => [keyOf(at), ENDLESS_TENURE])),
+      store: this.#unstored ?? this.#access.offsets,
+      cluster,
+      lease: ENDLESS_LEASE,
+      signal,
+      findAdded: () => this.#wanted.addedAmong(partitions),
+    });
+    if (!hasStarted) throw new ConnectorError('REBALANCE_FAILED', 'the cluster was replaced meanwhile');
+    this.#unstored?.forget(partitions);
+    return 'changed';
+  }
+
+  topicRecreated(topic: string): void {
+    this.#access.topicRecreated?.(topic);
+  }
+
+  startOver(): void {
+    this.#wanted.forget();
+    this.#clusterEnds.abort();
+    this.#parts.trigger('topic-changed');
+  }
+
+  leave(): Promise<void> {
+    return this.#access.close();
+  }
+
+  giveUp(): void {
+    void this.#access.close();
+  }
+
+  /** Those that are gone, and those for which the application's listener has failed. */
+  #leaving(wanted: readonly TopicPartition[]): ReadonlySet<TopicPartition> {
+    const { isRunning, partitions, claimed } = this.#parts.consumption;
+    // The fetchers of a replaced cluster must end before new ones start.
+    if (!isRunning) return partitions;
+    const unpositioned = claimed.owned.filter(
+      ({ state }) => state !== 'reading' && state !== 'awaitingListener',
+    );
+    return new Set([...without(claimed.owned, wanted), ...unpositioned]);
+  }
+}
