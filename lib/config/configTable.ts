@@ -1,3 +1,4 @@
+import { hasJavaRules, hasNoGroup, type MemberKind } from './memberKinds';
 import { FETCH_SETTINGS } from './settings/fetchSettings';
 import { GROUP_SETTINGS } from './settings/groupSettings';
 import { OFFSET_SETTINGS } from './settings/offsetSettings';
@@ -5,7 +6,7 @@ import { REBALANCE_SETTINGS } from './settings/rebalanceSettings';
 import { SASL_SETTINGS } from './settings/saslSettings';
 import { TLS_SETTINGS } from './settings/tlsSettings';
 import { ZOOKEEPER_SETTINGS } from './settings/zookeeperSettings';
-import type { GroupKind, Setting, Settings, ValueOf } from './settingTypes';
+import type { Setting, Settings, ValueOf } from './settingTypes';
 
 /** The settings by subject, in the order of the documentation. */
 export const CONFIG_SUBJECTS: readonly { readonly title: string; readonly settings: Settings }[] = [
@@ -39,11 +40,38 @@ export type ResolvedConfig = { readonly [K in ConfigKey]: ValueOf<Table[K]> } & 
   readonly given: ReadonlySet<ConfigKey>;
 };
 
-/** A setting with the rules of one kind of group. */
-export function settingIn(membership: GroupKind | undefined, setting: Setting): Setting {
-  if (membership !== 'coordinator') return setting;
-  // The type of a setting and the type of its rules belong together.
-  return { ...setting, ...setting.inCoordinatorGroups } as Setting;
+/** With a wider type than the table has, so that one loop can handle all types of settings. */
+export type SettingsByName = ReadonlyMap<string, Setting>;
+
+/** The settings that have no effect with `group.membership=none`. */
+export const ONLY_FOR_MEMBERS: readonly string[] = Object.entries<Setting>(CONFIG_TABLE)
+  .filter(([, { kinds }]) => kinds?.some(hasNoGroup) === false)
+  .map(([name]) => name);
+
+/** The defaults of a connector that has neither a group nor a `group.id`. */
+const DEFAULTS_WITHOUT_ID: ReadonlyMap<string, Setting['default']> = new Map<ConfigKey, Setting['default']>([
+  ['group.id', { text: '' }],
+  ['client.id', { text: 'zookeeper-consumer-connector' }],
+  ['auto.commit.enable', false],
+]);
+
+/** @param kind - undefined if `group.membership` is wrong */
+export function appliesTo(kind: MemberKind | undefined, { kinds }: Setting): boolean {
+  return kinds?.some((one) => one === kind) ?? true;
+}
+
+/** The table, with the rules and defaults for this kind of member. */
+export function settingsFor(kind: MemberKind | undefined, hasGroupId = true): SettingsByName {
+  return new Map(
+    Object.entries<Setting>(CONFIG_TABLE).map(([name, general]) => {
+      // A migrating member keeps the rules that it had in ZooKeeper, but also needs the addresses of the brokers.
+      const isLikeJava = hasJavaRules(kind) || (kind === 'migrating' && name === 'bootstrap.servers');
+      const setting = { ...general, ...(isLikeJava && general.inCoordinatorGroups) };
+      const withoutId = hasNoGroup(kind) && !hasGroupId ? DEFAULTS_WITHOUT_ID.get(name) : undefined;
+      // These rules and defaults have the type of their setting.
+      return [name, { ...setting, default: withoutId ?? setting.default } as Setting];
+    }),
+  );
 }
 
 /** Whether the client finds its cluster through ZooKeeper. Otherwise `zookeeper.connect` is ignored. */

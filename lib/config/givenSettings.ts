@@ -1,77 +1,61 @@
-import { CONFIG_TABLE, settingIn, type ResolvedConfig } from './configTable';
+import { appliesTo, CONFIG_TABLE, settingsFor, type SettingsByName } from './configTable';
+import { hasJavaRules, type MemberKind } from './memberKinds';
 import { noEffectText } from './settingText';
-import type { GroupKind, Setting } from './settingTypes';
+import type { Setting } from './settingTypes';
 import { readSettingValue } from './settingValue';
-import { ONLY_FOR_MEMBERS } from './withoutGroup';
 
-/** A static member would stay in the coordinator's group when it goes back to ZooKeeper. The steps rely on `classic`. */
-const NOT_FOR_MIGRATING = ['group.instance.id', 'group.protocol', 'group.remote.assignor'];
-
-/** The application's settings, sorted for one kind of group. */
+/** The application's settings, sorted for its kind of member. */
 export interface GivenSettings {
+  /** Undefined if `group.membership` is wrong. */
+  readonly kind: MemberKind | undefined;
+  /** With the rules and defaults of that kind. */
+  readonly settings: SettingsByName;
   /** Settings under their names in the table, whichever of their names was used, and all properties that are not settings. */
   readonly given: ReadonlyMap<string, unknown>;
-  /** Settings of the other kind of group. They have no effect. */
+  /** Settings for other kinds of member. They have no effect. */
   readonly ignored: ReadonlyMap<string, unknown>;
   /** The name for messages: the one that was used, or the usual one in this kind of group. */
   readonly nameOf: (name: string) => string;
   readonly warnings: readonly string[];
 }
 
-/**
- * The kind of group whose rules and defaults apply; undefined if `group.membership` is wrong. Without a group, it is the
- * kind that reaches the cluster in the same way. A migrating member keeps those that it had in ZooKeeper.
- */
-export function kindIn(properties: ReadonlyMap<string, unknown>): GroupKind | undefined {
-  const membership = membershipIn(properties);
-  if (membership === 'migrating') return 'zookeeper';
-  if (membership !== 'none') return membership;
-  return properties.has('zookeeper.connect') ? 'zookeeper' : 'coordinator';
-}
-
-/** Undefined if the value is wrong. */
-export function membershipIn(
-  properties: ReadonlyMap<string, unknown>,
-): ResolvedConfig['group.membership'] | undefined {
-  const setting = CONFIG_TABLE['group.membership'];
-  if (!properties.has('group.membership')) return setting.default;
-  const read = readSettingValue(setting, properties.get('group.membership'));
-  return setting.choices.find((choice) => 'value' in read && read.value === choice);
-}
-
-/** Recognises settings by both of their names, and sets aside those of the other kind of group. */
+/** Recognises settings by both of their names, and sets aside those for other kinds of member. */
 export function givenSettings(properties: ReadonlyMap<string, unknown>): GivenSettings {
   const kind = kindIn(properties);
-  const membership = membershipIn(properties);
+  const settings = settingsFor(kind, properties.has('group.id'));
   const given = new Map(properties);
   const ignored = new Map<string, unknown>();
   const names = new Map<string, string>();
   const warnings: string[] = [];
-  for (const [name, setting] of Object.entries<Setting>(CONFIG_TABLE)) {
-    const { javaName, only } = setting;
+  for (const [name, setting] of settings) {
+    const { javaName } = setting;
     if (javaName !== undefined) {
-      const [own, other] = kind === 'coordinator' ? [javaName, name] : [name, javaName];
+      const [own, other] = hasJavaRules(kind) ? [javaName, name] : [name, javaName];
       const used = properties.has(own) || !properties.has(other) ? own : other;
       names.set(name, used);
       given.delete(javaName);
       if (properties.has(used)) given.set(name, properties.get(used));
-      if (used === own && differ(settingIn(kind, setting), properties, own, other)) {
+      if (used === own && differ(setting, properties, own, other)) {
         warnings.push(`${other} has no effect: ${own} has another value, and is used instead.`);
       }
     }
     if (setting.needs !== undefined && given.get(name) === null) given.delete(name);
     if (setting.emptyIsUnset && isBlank(given.get(name))) given.delete(name);
-    const applies =
-      membership === 'migrating'
-        ? !NOT_FOR_MIGRATING.includes(name)
-        : (only ?? kind) === kind && (membership !== 'none' || !ONLY_FOR_MEMBERS.includes(name));
-    if (!applies && given.has(name)) {
+    if (!appliesTo(kind, setting) && given.has(name)) {
       ignored.set(name, given.get(name));
       given.delete(name);
     }
   }
   warnings.push(...dropSwitchedOff(given));
-  return { given, ignored, nameOf: (name) => names.get(name) ?? name, warnings };
+  return { kind, settings, given, ignored, nameOf: (name) => names.get(name) ?? name, warnings };
+}
+
+function kindIn(properties: ReadonlyMap<string, unknown>): MemberKind | undefined {
+  const setting = CONFIG_TABLE['group.membership'];
+  if (!properties.has('group.membership')) return setting.default;
+  const read = readSettingValue(setting, properties.get('group.membership'));
+  const membership = setting.choices.find((choice) => 'value' in read && read.value === choice);
+  return membership === 'none' && properties.has('zookeeper.connect') ? 'none with ZooKeeper' : membership;
 }
 
 function isBlank(value: unknown): boolean {

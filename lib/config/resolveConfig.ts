@@ -7,15 +7,19 @@ import { hiddenValue, shownValue } from '../common/shownValue';
 import type { BrokerSecurity } from '../security/connectionSecurity';
 import { namesEncryption } from './bootstrapServers';
 import {
+  appliesTo,
   CONFIG_TABLE,
-  settingIn,
   isCooperative,
+  ONLY_FOR_MEMBERS,
+  settingsFor,
   usesZookeeper,
   type ConfigKey,
   type ResolvedConfig,
+  type SettingsByName,
 } from './configTable';
-import { givenSettings, kindIn, membershipIn, type GivenSettings } from './givenSettings';
+import { givenSettings, type GivenSettings } from './givenSettings';
 import { readingWarnings, strayNames, unescapedNames } from './loadConsumerProperties';
+import { hasNoGroup } from './memberKinds';
 import { mayBeSecret } from './misplacedSecrets';
 import { PLACEHOLDER_ADVICE, replacePlaceholders, type PlaceholderOutcome } from './placeholders';
 import { isExternalName, similarName, unknownNameWarnings } from './propertyNames';
@@ -27,7 +31,6 @@ import { zookeeperSecurity, type ZookeeperSecurity } from './security/zookeeperS
 import { BACKSLASH_ADVICE, expectedText, noEffectText } from './settingText';
 import type { Setting, IntSetting } from './settingTypes';
 import { readSettingValue, type ConfigValue } from './settingValue';
-import { ONLY_FOR_MEMBERS, settingWithoutGroup } from './withoutGroup';
 
 export type { ResolvedConfig } from './configTable';
 
@@ -40,9 +43,6 @@ export interface ConfigResult {
   /** Sentences for the log, mostly about settings that have no effect. */
   readonly warnings: string[];
 }
-
-/** With a wider type than the table has, so that one loop can handle all kinds of settings. */
-type SettingsByName = ReadonlyMap<string, Setting>;
 
 /** Checked values and defaults. Refused values are missing. */
 type Values = Map<string, ConfigValue | undefined>;
@@ -60,10 +60,8 @@ export function resolveConfig(
 ): ConfigResult {
   const original = givenProperties(input);
   const { properties, outcomes } = replacePlaceholders(original);
-  const kind = kindIn(properties);
-  const settings = settingsFor(properties);
   const givenParts = givenSettings(properties);
-  const { given } = givenParts;
+  const { kind, settings, given } = givenParts;
   const unknown = [...given.keys()].filter((name) => !settings.has(name) && !isExternalName(name));
   const hintFor = misspellingHints(unknown);
 
@@ -73,16 +71,14 @@ export function resolveConfig(
     ...unknownNameWarnings(unknown, given, strayNames(input as object)),
     ...givenParts.warnings,
   ];
-  const values = readValues({ settings, givenParts, outcomes, problems, warnings }, (name, setting) => {
-    if (setting.default !== 'required' || (setting.only ?? kind) !== kind) return;
+  const values = readValues({ givenParts, outcomes, problems, warnings }, (name, setting) => {
+    if (setting.default !== 'required' || !appliesTo(kind, setting)) return;
     problems.push(missingProblem(name, setting, givenParts, hintFor));
   });
   fillDefaults(settings, given, values);
   lowerOthers(settings, values);
-  problems.push(...combinationProblems(settings, givenParts, values));
-  // For the security settings, the kind tells whether there are connections to ZooKeeper.
-  const ofKind = new Map(values).set('group.membership', kind);
-  const checked = securityInput({ original, given, values: ofKind, hintFor, warnLater, problems, warnings });
+  problems.push(...combinationProblems(givenParts, values));
+  const checked = securityInput({ kind, original, given, values, hintFor, warnLater, problems, warnings });
   const security = brokerSecurity(checked, logins);
   const zookeeper = zookeeperSecurity(checked);
   const unknownValues = new Map(unknown.map((name) => [name, given.get(name)]));
@@ -99,8 +95,8 @@ export function resolveConfig(
 
 /** The settings with which a migrating member joins the coordinator's group. */
 export function configAtCoordinator(config: ResolvedConfig): ResolvedConfig {
-  const settings = settingsFor(new Map([['group.membership', 'coordinator']]));
-  const kept = [...config.given].filter((name) => settings.get(name)?.only !== 'zookeeper');
+  const settings = settingsFor('coordinator');
+  const kept = [...config.given].filter((name) => appliesTo('coordinator', CONFIG_TABLE[name]));
   const values: Values = new Map(kept.map((name) => [name, config[name]]));
   fillDefaults(settings, new Map(values), values);
   // Eager and cooperative members can share a ZooKeeper group, so they need a common strategy.
@@ -113,24 +109,9 @@ export function configAtCoordinator(config: ResolvedConfig): ResolvedConfig {
   });
 }
 
-/** The table, with the rules for this `group.membership`. */
-function settingsFor(properties: ReadonlyMap<string, unknown>): SettingsByName {
-  const kind = kindIn(properties);
-  const membership = membershipIn(properties);
-  const isMember = membership !== 'none';
-  return new Map(
-    Object.entries<Setting>(CONFIG_TABLE).map(([name, general]) => {
-      const isNeeded = membership === 'migrating' && name === 'bootstrap.servers';
-      const setting = settingIn(isNeeded ? 'coordinator' : kind, general);
-      return [name, isMember ? setting : settingWithoutGroup(name, setting, properties.has('group.id'))];
-    }),
-  );
-}
-
 /** Checks the given settings, and reports the others to `onMissing`. */
 function readValues(
   parts: {
-    readonly settings: SettingsByName;
     readonly givenParts: GivenSettings;
     readonly outcomes: ReadonlyMap<string, PlaceholderOutcome>;
     readonly problems: string[];
@@ -138,8 +119,8 @@ function readValues(
   },
   onMissing: (name: string, setting: Setting) => void,
 ): Values {
-  const { settings, givenParts, outcomes, problems, warnings } = parts;
-  const { given, nameOf } = givenParts;
+  const { givenParts, outcomes, problems, warnings } = parts;
+  const { settings, given, nameOf } = givenParts;
   const values: Values = new Map();
   const unused = unusedSettings(given.get('security.protocol'));
   for (const [name, setting] of settings) {
@@ -169,7 +150,7 @@ function readValues(
 }
 
 function securityInput(
-  parts: Pick<SecurityInput, 'warnLater' | 'problems' | 'warnings'> & {
+  parts: Pick<SecurityInput, 'kind' | 'warnLater' | 'problems' | 'warnings'> & {
     readonly original: ReadonlyMap<string, unknown>;
     readonly given: ReadonlyMap<string, unknown>;
     readonly values: Values;
@@ -235,15 +216,15 @@ function isPlainObject(value: unknown): value is Readonly<Record<string, unknown
 function missingProblem(
   name: string,
   setting: Setting,
-  { given }: GivenSettings,
+  givenParts: GivenSettings,
   hintFor: (name: string) => string,
 ): string {
-  return `${name}: is missing${hintFor(name)}; expected ${expectedText(setting)}${alternativeTo(name, given, hintFor('bootstrap.servers'))}`;
+  return `${name}: is missing${hintFor(name)}; expected ${expectedText(setting)}${alternativeTo(name, givenParts, hintFor('bootstrap.servers'))}`;
 }
 
-function alternativeTo(missing: string, given: ReadonlyMap<string, unknown>, serversHint: string): string {
-  if (missing === 'bootstrap.servers' && membershipIn(given) === 'none') return '; or zookeeper.connect';
-  if (membershipIn(given) === 'migrating' && missing !== 'group.id')
+function alternativeTo(missing: string, { kind, given }: GivenSettings, serversHint: string): string {
+  if (missing === 'bootstrap.servers' && hasNoGroup(kind)) return '; or zookeeper.connect';
+  if (kind === 'migrating' && missing !== 'group.id')
     return '; group.membership=migrating needs both zookeeper.connect and bootstrap.servers';
   if (missing === 'zookeeper.connect' && !given.has('bootstrap.servers') && serversHint !== '')
     return `; or group.membership=coordinator with bootstrap.servers${serversHint}`;
@@ -307,8 +288,7 @@ function misspellingHints(unknown: readonly string[]): (name: string) => string 
 
 /** Problems with values that are valid by themselves, but not together. */
 function combinationProblems(
-  settings: ReadonlyMap<string, Setting>,
-  { given, nameOf }: GivenSettings,
+  { kind, settings, given, nameOf }: GivenSettings,
   values: ReadonlyMap<string, ConfigValue | undefined>,
 ): string[] {
   const problems: string[] = [];
@@ -316,7 +296,7 @@ function combinationProblems(
     const value = values.get(name);
     if (setting.type !== 'int' || typeof value !== 'number') continue;
     const limit = violatedLimit(setting, value, values);
-    if (limit === undefined) continue;
+    if (limit === undefined || !appliesTo(kind, settings.get(limit.from) ?? setting)) continue;
     const got = given.has(name) ? `got ${shownValue(given.get(name))}` : `the default is ${value}`;
     problems.push(`${nameOf(name)}: ${got}; expected ${limit.text}, the value of ${nameOf(limit.from)}`);
   }

@@ -1,5 +1,4 @@
-/** Who manages a group: its members in ZooKeeper, or the coordinator, which is one of the brokers (`group.membership`). */
-export type GroupKind = 'zookeeper' | 'coordinator';
+import type { MemberKind } from './memberKinds';
 
 interface SettingBase {
   /** Markdown for the documentation: what the setting does, and when to change it. */
@@ -17,8 +16,8 @@ interface SettingBase {
     | 'this package';
   /** The name of the same setting in the Java consumer. Both names work in all groups. */
   readonly javaName?: string;
-  /** The setting has an effect only in groups of this kind. In others, its value is not even checked. */
-  readonly only?: GroupKind;
+  /** The kinds of member that it applies to. In others, its value is not even checked. Default: all. */
+  readonly kinds?: readonly MemberKind[];
   /** A boolean setting. Unless it is true, this one has no effect and is not checked. Null counts as not given. */
   readonly needs?: string;
   /** A blank text or null counts as not given. */

@@ -1,7 +1,7 @@
 import { assertTopicsExist } from '../../admin/assertTopicsExist';
 import type { KafkaStream, Message } from '../../common/types';
+import { ONLY_FOR_MEMBERS } from '../../config/configTable';
 import type { ConnectorSettings } from '../../config/ConnectorConfig';
-import { ONLY_FOR_MEMBERS } from '../../config/withoutGroup';
 import { ZookeeperConsumerConnector } from '../../ZookeeperConsumerConnector';
 import { EXIT, type Command, type Invocation } from '../Command';
 import { messageFormatter } from '../messageFormatter';

@@ -1,6 +1,7 @@
 import { excerpt } from '../../common/excerpt';
 import type { BrokerSecurity } from '../../security/connectionSecurity';
 import type { ConfigKey } from '../configTable';
+import { hasJavaRules } from '../memberKinds';
 import { similarName } from '../propertyNames';
 import type { SecurityInput } from './securityInput';
 import type { ZookeeperSecurity } from './zookeeperSecurity';
@@ -191,7 +192,7 @@ function situationsOf(
     protocol.endsWith('SSL') ? 'brokers with TLS' : 'brokers without TLS',
     protocol.startsWith('SASL') ? 'brokers with SASL' : 'brokers without SASL',
   ];
-  if (input.valueOf('group.membership') === 'coordinator') return situations;
+  if (hasJavaRules(input.kind)) return situations;
   situations.push(
     'zookeeper',
     input.valueOf('zookeeper.ssl.client.enable') ? 'zookeeper with TLS' : 'zookeeper without TLS',

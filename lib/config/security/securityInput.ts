@@ -1,8 +1,11 @@
 import type { ConfigKey, ResolvedConfig } from '../configTable';
+import type { MemberKind } from '../memberKinds';
 import { noEffectText } from '../settingText';
 
 /** The settings, each of them checked, and what is found to be wrong with the security settings together. */
 export interface SecurityInput {
+  /** Undefined if `group.membership` is wrong. */
+  readonly kind: MemberKind | undefined;
   /** Also true if the value was refused, which has been reported then. */
   isGiven(name: ConfigKey): boolean;
   /** The value or the default; undefined if there is neither, or if the given value was refused. */

@@ -2,6 +2,7 @@ import { digestMd5Login } from '../../security/sasl/digestMd5Login';
 import { kerberosLogin } from '../../security/sasl/kerberosLogin';
 import type { SaslLogin } from '../../security/sasl/SaslExchange';
 import type { ZookeeperSecurity } from '../../zookeeper/sessionTypes';
+import { hasJavaRules } from '../memberKinds';
 import { ZOOKEEPER_SETTINGS } from '../settings/zookeeperSettings';
 import { expectedText } from '../settingText';
 import { JAAS_FILE, jaasSection } from './jaasFile';
@@ -19,7 +20,7 @@ const PASSWORD_MODULE = /^org\.apache\.[\w.]+\.(Digest|Plain|Scram)LoginModule$/
 
 /** How to connect to ZooKeeper. If it reports problems, its result must not be used. */
 export function zookeeperSecurity(input: SecurityInput): ZookeeperSecurity {
-  if (input.valueOf('group.membership') !== 'zookeeper') return {};
+  if (input.kind === undefined || hasJavaRules(input.kind)) return {};
   const tls = input.valueOf('zookeeper.ssl.client.enable')
     ? tlsSettings(zookeeperTlsInput(input))
     : undefined;

@@ -1,5 +1,6 @@
 import { problemOf } from '../../common/parseProblem';
 import { parseBootstrapServers } from '../bootstrapServers';
+import { WITHOUT_ZOOKEEPER } from '../memberKinds';
 import type { Settings } from '../settingTypes';
 
 /** How messages are fetched from the brokers. */
@@ -115,7 +116,7 @@ export const FETCH_SETTINGS = {
     default: 100,
     min: 0,
     raisedTo: 1,
-    only: 'coordinator',
+    kinds: WITHOUT_ZOOKEEPER,
     doc: 'How long to wait before retrying a failed operation. It is the default of `refresh.leader.backoff.ms`, `offsets.channel.backoff.ms` and `rebalance.backoff.ms`.',
     source: 'org.apache.kafka.clients.CommonClientConfigs',
   },

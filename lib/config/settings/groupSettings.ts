@@ -1,4 +1,5 @@
 import { illegalPathCharacter } from '../../zookeeper/paths';
+import { IN_COORDINATOR_GROUP, ONLY_COORDINATOR } from '../memberKinds';
 import type { Settings } from '../settingTypes';
 
 /** The group, and this member's names. */
@@ -34,7 +35,7 @@ export const GROUP_SETTINGS = {
       cooperative:
         'consumer is cooperative; with classic, set partition.assignment.strategy=cooperative-sticky',
     },
-    only: 'coordinator',
+    kinds: ONLY_COORDINATOR,
     doc: 'How the member talks to its coordinator. With `consumer` (KIP-848, Kafka 4.0 and later), the coordinator assigns the partitions, members do not wait for each other, and only partitions that move are stopped. Members with both values can share a group. If the brokers do not offer `consumer`, the member uses `classic` and logs a warning. So does a member with a rebalance listener, unless it sets `rebalance.protocol=cooperative`. See docs/consumer-protocol.md.',
     source: 'org.apache.kafka.clients.consumer.ConsumerConfig',
   },
@@ -44,7 +45,7 @@ export const GROUP_SETTINGS = {
     expected: "the name of one of the brokers' group.consumer.assignors, such as uniform or range",
     problem: textProblem,
     emptyIsUnset: true,
-    only: 'coordinator',
+    kinds: ONLY_COORDINATOR,
     doc: 'With `group.protocol=consumer`, the assignor that this member asks the coordinator to use. The group gets the one that most members ask for. If none does, it gets the first of the brokers, usually `uniform`.',
     source: 'org.apache.kafka.clients.consumer.ConsumerConfig',
   },
@@ -53,7 +54,7 @@ export const GROUP_SETTINGS = {
     default: 'none',
     expected: 'one or more of the characters a-z A-Z 0-9 . _ -, but not "." or ".."',
     problem: (text) => nameProblem(text, { mayBeEmpty: false }),
-    only: 'coordinator',
+    kinds: ONLY_COORDINATOR,
     doc: 'Makes this a static member with this name, which must be unique in the group (Kafka 2.3 and later). If it restarts within `session.timeout.ms`, it gets the same partitions again without a rebalance.',
     source: 'org.apache.kafka.clients.consumer.ConsumerConfig',
   },
@@ -63,7 +64,7 @@ export const GROUP_SETTINGS = {
     default: 10_000,
     // A third of it is the default interval of heartbeats.
     min: 3,
-    only: 'coordinator',
+    kinds: IN_COORDINATOR_GROUP,
     doc: 'How long the coordinator waits for a heartbeat before it gives the partitions of this member to others. Brokers limit the value with `group.min.session.timeout.ms` (6 s) and `group.max.session.timeout.ms`. The default is less than that of the Java consumer (45 s), because brokers before 0.10.1 refuse more than 30 s. With `group.protocol=consumer`, the brokers decide instead. If you set a lower value than theirs, this member stops delivering after that time.',
     source: 'org.apache.kafka.clients.consumer.ConsumerConfig',
   },
@@ -73,7 +74,7 @@ export const GROUP_SETTINGS = {
     default: { from: 'session.timeout.ms', dividedBy: 3, atMost: 3000 },
     min: 1,
     below: 'session.timeout.ms',
-    only: 'coordinator',
+    kinds: IN_COORDINATOR_GROUP,
     doc: 'How often to send heartbeats to the coordinator. Their responses announce rebalances. Use at most a third of `session.timeout.ms`, so that a lost heartbeat does not cost this member its partitions. With `group.protocol=consumer`, the brokers decide instead.',
     source: 'org.apache.kafka.clients.consumer.ConsumerConfig',
   },
@@ -82,7 +83,7 @@ export const GROUP_SETTINGS = {
     unit: 'ms',
     default: 300_000,
     min: 1,
-    only: 'coordinator',
+    kinds: IN_COORDINATOR_GROUP,
     doc: 'How long the application may take between two messages of a stream before the partitions of the stream go to others. It is also how long a rebalance waits for this member to finish its messages and join again.',
     source: 'org.apache.kafka.clients.consumer.ConsumerConfig',
   },

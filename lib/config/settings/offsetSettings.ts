@@ -1,5 +1,6 @@
 import { MAX_INT } from '../../common/delay';
 import { isoDurationMs } from '../isoDuration';
+import { WITH_ZOOKEEPER } from '../memberKinds';
 import type { Settings } from '../settingTypes';
 
 /** A value of `auto.offset.reset` that starts with this continues with a duration. */
@@ -48,7 +49,7 @@ export const OFFSET_SETTINGS = {
     choices: ['zookeeper', 'kafka'],
     default: 'zookeeper',
     ignoreCase: true,
-    only: 'zookeeper',
+    kinds: WITH_ZOOKEEPER,
     inCoordinatorGroups: { default: 'kafka' },
     doc: 'Where to commit offsets: in ZooKeeper, or in Kafka with the group coordinator (brokers from 0.8.2 on). All members of a group must use the same value. Coordinator groups always commit to Kafka.',
     source: 'kafka.consumer.ConsumerConfig',
@@ -56,7 +57,7 @@ export const OFFSET_SETTINGS = {
   'dual.commit.enabled': {
     type: 'boolean',
     default: { trueIf: 'offsets.storage', is: 'kafka' },
-    only: 'zookeeper',
+    kinds: WITH_ZOOKEEPER,
     inCoordinatorGroups: { default: false },
     doc: 'Whether to commit offsets to ZooKeeper as well if `offsets.storage` is `kafka`. A partition then starts at the larger of the two offsets. This is for groups that are moving from one storage to the other. To set a group back to an earlier offset, change both.',
     source: 'kafka.consumer.ConsumerConfig',

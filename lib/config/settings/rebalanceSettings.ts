@@ -1,3 +1,4 @@
+import { IN_ANY_GROUP, IN_ZOOKEEPER_GROUP } from '../memberKinds';
 import type { Settings } from '../settingTypes';
 
 const COOPERATIVE =
@@ -42,6 +43,7 @@ export const REBALANCE_SETTINGS = {
     choices: ['range', 'roundrobin'],
     default: 'range',
     isSingle: true,
+    kinds: IN_ANY_GROUP,
     inCoordinatorGroups: {
       isSingle: false,
       choices: ['range', 'roundrobin', 'sticky', 'cooperative-sticky'],
@@ -67,6 +69,7 @@ export const REBALANCE_SETTINGS = {
     type: 'choice',
     choices: ['eager', 'cooperative'],
     default: 'eager',
+    kinds: IN_ANY_GROUP,
     ignoreCase: true,
     hints: { 'cooperative-sticky': 'that is a value of partition.assignment.strategy' },
     doc: 'What a member of a ZooKeeper group does in a rebalance. `eager` stops and releases all its partitions, as the Scala connector does. `cooperative` releases only those that move, and goes on reading the others. Members of both kinds can share a group. The rebalance listener of a cooperative member gets only the partitions that go or come. In a coordinator group, `partition.assignment.strategy` decides instead. With `group.protocol=consumer`, `cooperative` says that the listener expects this.',
@@ -76,7 +79,7 @@ export const REBALANCE_SETTINGS = {
     type: 'choice',
     choices: ['0.8', '1.0'],
     default: '0.8',
-    only: 'zookeeper',
+    kinds: IN_ZOOKEEPER_GROUP,
     inCoordinatorGroups: { default: '1.0' },
     doc: 'The order in which `roundrobin` assigns partitions, which changed in Kafka 1.0: `0.8` is the order of JVM members from 0.8.2 to 0.11, `1.0` that of later ones. All members of a group must use the same order, so JVM members from before and after the change cannot share a group that uses `roundrobin`.',
     source: 'this package',

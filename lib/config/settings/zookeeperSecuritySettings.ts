@@ -1,11 +1,12 @@
+import { WITH_ZOOKEEPER } from '../memberKinds';
 import type { Settings } from '../settingTypes';
 import { TLS_SETTINGS } from './tlsSettings';
 
-const KAFKA_SETTING = { only: 'zookeeper', source: 'kafka.server.KafkaConfig' } as const;
+const KAFKA_SETTING = { kinds: WITH_ZOOKEEPER, source: 'kafka.server.KafkaConfig' } as const;
 const WITH_TLS = { ...KAFKA_SETTING, needs: 'zookeeper.ssl.client.enable' } as const;
 /** System properties in the JVM. */
 const ZOOKEEPER_PROPERTY = {
-  only: 'zookeeper',
+  kinds: WITH_ZOOKEEPER,
   emptyIsUnset: true,
   source: 'org.apache.zookeeper.client.ZKClientConfig',
 } as const;

@@ -1,11 +1,12 @@
-import { settingIn } from '../../../lib/config/configTable';
+import { appliesTo } from '../../../lib/config/configTable';
 import { allowedText, defaultText } from '../../../lib/config/settingText';
 import type { Setting } from '../../../lib/config/settingTypes';
 
 /** What a page and a comment say about a setting after its description, one fact a line. */
 export function settingFacts(setting: Setting): string[] {
-  const { only, javaName } = setting;
-  const there = only === undefined ? settingIn('coordinator', setting) : setting;
+  const { javaName } = setting;
+  const only = onlyGroupOf(setting);
+  const there = only === undefined ? ({ ...setting, ...setting.inCoordinatorGroups } as Setting) : setting;
   const given = defaultText(setting);
   const givenThere = defaultText(there);
   return [
@@ -16,6 +17,12 @@ export function settingFacts(setting: Setting): string[] {
     ...(only === undefined ? [] : [`Only for ${only === 'zookeeper' ? 'ZooKeeper' : 'coordinator'} groups`]),
     ...(javaName === undefined ? [] : [`Name in the Java consumer: \`${javaName}\``]),
   ];
+}
+
+/** The one kind of group that a setting applies to; undefined if it applies to both. */
+function onlyGroupOf(setting: Setting): 'zookeeper' | 'coordinator' | undefined {
+  if (!appliesTo('coordinator', setting)) return 'zookeeper';
+  return appliesTo('zookeeper', setting) ? undefined : 'coordinator';
 }
 
 /** Numbers differ only in that coordinator groups also accept 0, as Java does. */

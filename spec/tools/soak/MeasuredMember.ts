@@ -1,7 +1,7 @@
 import path from 'node:path';
 
 import type { ConnectorSettings } from '../../../lib';
-import type { GroupKind } from '../../../lib/config/settingTypes';
+import type { GroupKind } from '../../support/group/Member';
 import type { EmbeddedCluster } from '../../../lib/testing';
 import { LineProcess } from '../../support/LineProcess';
 import { waitFor, withDeadline } from '../../support/waitFor';

@@ -34,8 +34,12 @@ function saidAbout(settings: object): string {
 const TABLE = Object.entries<Setting>(CONFIG_TABLE);
 
 function settingsThatShow(value: unknown, others: object = {}): string[] {
-  return TABLE.filter(([name, { only }]) =>
-    saidAbout({ 'group.membership': only, ...others, [name]: value }).includes(WORD),
+  return TABLE.filter(([name, { kinds }]) =>
+    saidAbout({
+      'group.membership': kinds?.find((kind) => kind !== 'migrating'),
+      ...others,
+      [name]: value,
+    }).includes(WORD),
   ).map(([name]) => name);
 }
 

@@ -10,7 +10,9 @@ const TABLE = Object.entries<Setting>(CONFIG_TABLE);
 
 /** Settings for coordinator groups are not checked in others. */
 function requiredFor(name: string): object {
-  const isForCoordinator = TABLE.some(([other, { only }]) => other === name && only === 'coordinator');
+  const isForCoordinator = TABLE.some(
+    ([other, { kinds }]) => other === name && kinds?.includes('zookeeper') === false,
+  );
   const needs = TABLE.find(([other]) => other === name)?.[1].needs;
   if (needs !== undefined) return { ...REQUIRED, [needs]: true };
   return isForCoordinator
