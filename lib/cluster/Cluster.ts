@@ -218,14 +218,14 @@ export class Cluster {
   /**
    * Finds out whether these topics were created again, unless a broker has just shown that they were not. Their
    * identities are then gone. Never rejects: commits must also work while brokers are down. For ZooKeeper it waits
-   * longer if a topic is suspect.
+   * longer if a topic may be deleted.
    */
   async confirmTopics(topics: ReadonlyMap<string, TopicIdentity>): Promise<void> {
     const unconfirmed = [...topics].filter(([, { isGone, isConfirmed }]) => !isGone && !isConfirmed);
     const withId = unconfirmed.filter(([, { id }]) => id !== null).map(([name]) => name);
     if (unconfirmed.length === 0) return;
     const ofZookeeper = this.#confirmInZookeeper(new Map(unconfirmed).keys());
-    const suspects = unconfirmed.flatMap(([, identity]) => (identity.isSuspect ? identity : []));
+    const suspects = unconfirmed.flatMap(([, identity]) => (identity.mayBeDeleted ? identity : []));
     // A session can outlast its requests, if its connections keep breaking.
     if (suspects.length > 0) {
       const [{ status }] = await Promise.allSettled([ofZookeeper]);

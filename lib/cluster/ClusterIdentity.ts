@@ -1,14 +1,15 @@
+import type { MonotonicMs } from '../common/delay';
 import { ConnectorError } from '../common/errors';
 import { brokerAddress, type BrokerEndpoint } from '../kafka/connection/brokerVersions';
 
 /** If only some addresses lead to another cluster, ours gets this long to come back. */
 const ABSENT_MS = 10_000;
 
-/** A broker of another cluster. The times are by performance.now(). */
+/** A broker of another cluster. */
 interface Sighting {
   readonly id: string;
-  readonly firstMs: number;
-  readonly lastMs: number;
+  readonly firstMs: MonotonicMs;
+  readonly lastMs: MonotonicMs;
 }
 
 /**
@@ -19,8 +20,8 @@ export class ClusterIdentity {
   #id: string | null = null;
   /** The addresses that have shown another id since one of our brokers last responded. */
   readonly #foreign = new Map<string, Sighting>();
-  /** When one of our brokers last responded, by performance.now(). */
-  #seenMs = Number.NEGATIVE_INFINITY;
+  /** When one of our brokers last responded. */
+  #seenMs: MonotonicMs = Number.NEGATIVE_INFINITY;
 
   get id(): string | null {
     return this.#id;

@@ -1,5 +1,6 @@
 import { setMaxListeners } from 'node:events';
 
+import type { MonotonicMs } from '../common/delay';
 import { ConnectorError } from '../common/errors';
 import { untilAnyAborted, withGracePeriod, withinTime } from '../common/withinTime';
 import type { BrokerConnection } from '../kafka/connection/BrokerConnection';
@@ -13,8 +14,8 @@ import { HEAD_START_MS } from './KnownBrokers';
 /** What limits a request. */
 export interface RequestLimits {
   readonly signal: AbortSignal;
-  /** By performance.now(). Includes looking up the coordinator, the connection and the request. */
-  readonly untilMs: number;
+  /** Includes looking up the coordinator, the connection and the request. */
+  readonly untilMs: MonotonicMs;
   /**
    * For requests that the coordinator holds back: after this long without a response, check that the broker is alive and still
    * the coordinator. Otherwise the connection is lost.

@@ -1,3 +1,4 @@
+import type { MonotonicMs } from '../common/delay';
 import { NONE, UNKNOWN_TOPIC_OR_PARTITION } from '../kafka/protocol/errorCodes';
 import { NO_EPOCH } from '../kafka/protocol/leaderEpoch';
 import type { PartitionMetadata, TopicMetadata } from '../kafka/protocol/metadata';
@@ -47,12 +48,12 @@ export class KnownTopic {
   readonly #epochs = new Map<number, number>();
   /** The ids that this name had before. A lagging broker may still report them. */
   #formerIds: readonly string[] = [];
-  /** Since when the brokers have reported only other ids than ours, by performance.now(). */
-  #otherIdSinceMs: number | null = null;
-  /** Since when the brokers have not known it, by performance.now(). */
-  #missingSinceMs: number | null = null;
-  /** Since when all brokers have reported an older state than ours, by performance.now(). */
-  #contradictedSinceMs: number | null = null;
+  /** Since when the brokers have reported only other ids than ours. */
+  #otherIdSinceMs: MonotonicMs | null = null;
+  /** Since when the brokers have not known it. */
+  #missingSinceMs: MonotonicMs | null = null;
+  /** Since when all brokers have reported an older state than ours. */
+  #contradictedSinceMs: MonotonicMs | null = null;
 
   /** For how long the brokers have not known it. */
   get missingMs(): number {
@@ -84,7 +85,7 @@ export class KnownTopic {
     // 1. No broker describes it.
     if (first === undefined) {
       this.errorCode = present[0]?.errorCode ?? UNKNOWN_TOPIC_OR_PARTITION;
-      if (isStarting) this.identity.doubt();
+      if (isStarting) this.identity.expireConfirmation();
       else if (present.length === 0) this.markMissing();
       return null;
     }
@@ -97,7 +98,7 @@ export class KnownTopic {
       const next = this.#successorIn(described, isComplete);
       if (next === undefined) {
         this.errorCode = UNKNOWN_TOPIC_OR_PARTITION;
-        this.identity.doubt();
+        this.identity.expireConfirmation();
         this.identity.hasUnconfirmedId = this.#otherIdSinceMs !== null && !hasSameNode;
         return null;
       }
@@ -142,7 +143,7 @@ export class KnownTopic {
 
   /** Nobody lists it. */
   markMissing(): void {
-    this.identity.suspect();
+    this.identity.markMaybeDeleted();
     this.#missingSinceMs ??= performance.now();
     // Without an id we cannot tell whether it comes back as a new topic, whose epochs start at 0.
     if (this.identity.id === null) this.#epochs.clear();

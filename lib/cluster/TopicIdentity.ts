@@ -1,3 +1,5 @@
+import type { MonotonicMs } from '../common/delay';
+
 /** A stored position, with what is known about the log that it belongs to. */
 export interface StoredPosition {
   readonly nextOffset: number;
@@ -24,13 +26,12 @@ export class TopicIdentity {
   /** Whether the only broker that describes it reports an id that is new to us. */
   hasUnconfirmedId = false;
   /** Whether it has shown a sign of a deletion since it was last confirmed. */
-  isSuspect = false;
+  mayBeDeleted = false;
   /** Whether nobody has listed it for so long that it counts as deleted. It may still come back. */
   isDeleted = false;
-  /** Whether it is suspect, and ZooKeeper could not be asked about it. */
+  /** Whether it may be deleted, and ZooKeeper could not be asked about it. */
   #isUnchecked = false;
-  /** By performance.now(). */
-  #confirmedMs = Number.NEGATIVE_INFINITY;
+  #confirmedMs: MonotonicMs = Number.NEGATIVE_INFINITY;
 
   constructor(isRecreated = false) {
     this.isRecreated = isRecreated;
@@ -49,21 +50,21 @@ export class TopicIdentity {
   /** A broker has just accepted its id. */
   confirm(): void {
     this.#confirmedMs = performance.now();
-    this.isSuspect = this.hasUnconfirmedId = this.#isUnchecked = false;
+    this.mayBeDeleted = this.hasUnconfirmedId = this.#isUnchecked = false;
   }
 
   /** A broker has stopped serving one of its partitions, or nobody lists it. */
-  suspect(): void {
-    this.doubt();
-    this.isSuspect = true;
+  markMaybeDeleted(): void {
+    this.expireConfirmation();
+    this.mayBeDeleted = true;
   }
 
   askedZookeeper(hasResponded: boolean): void {
-    this.#isUnchecked = this.isSuspect && !hasResponded;
+    this.#isUnchecked = this.mayBeDeleted && !hasResponded;
   }
 
   /** The next commit must ask. */
-  doubt(): void {
+  expireConfirmation(): void {
     this.#confirmedMs = Number.NEGATIVE_INFINITY;
   }
 }

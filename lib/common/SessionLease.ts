@@ -1,3 +1,4 @@
+import type { MonotonicMs } from './delay';
 import type { Lease, Moment } from './lease';
 
 /** The two clocks may differ by less than this at the end of a lease without a clock change. */
@@ -22,12 +23,12 @@ export interface SessionLeaseEvents {
  * would prolong the session.
  */
 export class SessionLease implements Lease {
-  /** When it ends, by performance.now(); 0 if it is over. */
-  validUntilMs = 0;
+  /** When it ends; 0 if it is over. */
+  validUntilMs: MonotonicMs = 0;
   /** When it ends, by Date.now(); 0 if it is over. */
   endsAtMs = 0;
-  /** When the last request that renewed it was sent, by performance.now(); null before the first. */
-  renewedAtMs: number | null = null;
+  /** When the last request that renewed it was sent; null before the first. */
+  renewedAtMs: MonotonicMs | null = null;
   readonly #events: SessionLeaseEvents;
   /** Since the last renewal. */
   #blocks = new EventLoopBlocks();

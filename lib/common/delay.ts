@@ -1,3 +1,6 @@
+/** A time from performance.now(), which does not jump when the system clock is set. */
+export type MonotonicMs = number;
+
 /** Resolves after `ms`, or at once when the signal is aborted. Never rejects, and leaves no timer behind. */
 export function delay(ms: number, signal: AbortSignal): Promise<void> {
   if (signal.aborted) return Promise.resolve();

@@ -10,7 +10,7 @@ import type { OffsetStore, StoredPositions } from '../offsets/OffsetStore';
 export interface Claim {
   readonly partitions: readonly (TopicPartition & { readonly threadId: string })[];
   /** Tells whether another member has owned them since the last claim, by {@link keyOf}. */
-  readonly tenures: ReadonlyMap<string, Tenure>;
+  readonly tokens: ReadonlyMap<string, OwnershipToken>;
   /** Read after the claim. */
   readonly offsets: StoredPositions;
   /**
@@ -23,11 +23,11 @@ export interface Claim {
 }
 
 /**
- * Identifies who has owned a partition. Each claim returns one. Comparing the tenures of two claims shows whether
+ * Identifies who has owned a partition. Each claim returns one. Comparing the tokens of two claims shows whether
  * another member has owned the partition in between; one equal field is enough. The stored offset does not show it,
  * because the other owner may not have committed.
  */
-export interface Tenure {
+export interface OwnershipToken {
   /** Equal for two claims if a watch shows that the partition had no owner between them. */
   readonly watched: symbol;
   /**
@@ -36,7 +36,7 @@ export interface Tenure {
   readonly othersInTopic: string | null;
 }
 
-export function isUnbroken(before: Tenure | undefined, now: Tenure | undefined): boolean {
+export function isUnbroken(before: OwnershipToken | undefined, now: OwnershipToken | undefined): boolean {
   if (before === undefined || now === undefined) return false;
   if (before.watched === now.watched) return true;
   return before.othersInTopic !== null && before.othersInTopic === now.othersInTopic;

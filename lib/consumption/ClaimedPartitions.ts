@@ -6,14 +6,13 @@ import type { TopicPartition } from '../common/types';
 import { isPosition } from '../offsets/OffsetStore';
 import type { BlockingQueue } from '../stream/BlockingQueue';
 import { PartitionTopicInfo } from '../stream/partition/PartitionTopicInfo';
-import { type Claim, isUnbroken, type Tenure } from './Claim';
-import { Pauses } from './Pauses';
+import { isUnbroken, type Claim, type OwnershipToken } from './Claim';
 
 type Assigned = Claim['partitions'][number];
 
 interface Entry {
-  readonly info: PartitionTopicInfo;
-  readonly tenure: Tenure | undefined;
+  readonly partition: PartitionTopicInfo;
+  readonly token: OwnershipToken | undefined;
   /** As known at the claim. The partition itself learns its topic only when it gets a leader. */
   readonly topic: TopicIdentity;
   /** Whether its positions belong to a cluster that was replaced. */
@@ -43,7 +42,7 @@ export class ClaimedPartitions {
 
   /** Owned and released ones. */
   get all(): PartitionTopicInfo[] {
-    return Array.from(this.#entries.values(), ({ info }) => info);
+    return Array.from(this.#entries.values(), ({ partition }) => partition);
   }
 
   get owned(): PartitionTopicInfo[] {
@@ -51,7 +50,7 @@ export class ClaimedPartitions {
   }
 
   get(at: TopicPartition): PartitionTopicInfo | undefined {
-    return this.#entries.get(keyOf(at))?.info;
+    return this.#entries.get(keyOf(at))?.partition;
   }
 
   /** Those of these partitions that are owned or remembered. */
@@ -66,7 +65,7 @@ export class ClaimedPartitions {
   /** Adds the partitions of a claim, and forgets the released ones that are not part of it. */
   add(claim: Claim, queueOf: (at: Assigned) => BlockingQueue): void {
     this.releaseLost();
-    const entries = new Map([...this.#entries].filter(([, { info }]) => info.isOwned));
+    const entries = new Map([...this.#entries].filter(([, { partition }]) => partition.isOwned));
     for (const at of claim.partitions) entries.set(keyOf(at), this.#entryFor(at, queueOf(at), claim));
     this.#entries = entries;
     this.#claim = claim;
@@ -89,41 +88,41 @@ export class ClaimedPartitions {
   setPaused(targets: readonly PauseTarget[], isPaused: boolean): void {
     for (const at of targets) {
       this.#pauses.set(at, isPaused);
-      const infos =
+      const partitions =
         at.partition === undefined ? this.all.filter(({ topic }) => topic === at.topic) : this.among([at]);
-      for (const info of infos) info.setPaused(isPaused);
+      for (const partition of partitions) partition.setPaused(isPaused);
     }
   }
 
-  #entryFor(at: Assigned, queue: BlockingQueue, { tenures, offsets, added, cluster }: Claim): Entry {
+  #entryFor(at: Assigned, queue: BlockingQueue, { tokens, offsets, added, cluster }: Claim): Entry {
     const key = keyOf(at);
     const entry = this.#entries.get(key);
     const topic = cluster.metadata.topic(at.topic).identity;
     // Each membership of a migrating connector has its own view of the cluster. A former one no longer sees topics go.
     const isUnwatched = entry !== undefined && entry.topic !== topic && !entry.topic.isGone;
     const last = entry?.isForgotten === true || isUnwatched ? undefined : entry;
-    const tenure = tenures.get(key);
+    const token = tokens.get(key);
     // If the store has lost its data (a new ZooKeeper, for example), this member still knows the position. A topic that
     // was created again has other messages there.
-    const isNew = added.has(key) || (last?.info.reader.history.topic === null && last.topic.isGone);
-    const stored = offsets.get(key) ?? (isNew ? null : storedBy(last?.info));
+    const isNew = added.has(key) || (last?.partition.reader.history.topic === null && last.topic.isGone);
+    const stored = offsets.get(key) ?? (isNew ? null : storedBy(last?.partition));
     // If this member has stored it, it knows which topic it was meant for.
-    const isOwn = isPosition(stored) && last?.info.commits.mayHaveStored(stored.nextOffset) === true;
-    const before = isUnbroken(last?.tenure, tenure) ? last?.info : undefined;
-    const info = this.#partitionFor(
+    const isOwn = isPosition(stored) && last?.partition.commits.mayHaveStored(stored.nextOffset) === true;
+    const before = isUnbroken(last?.token, token) ? last?.partition : undefined;
+    const partition = this.#partitionFor(
       at,
       queue,
-      isOwn ? { ...stored, topic: last.info.reader.history.topic } : stored,
+      isOwn ? { ...stored, topic: last.partition.reader.history.topic } : stored,
       before,
     );
     // The store may lack the position because the topic was created again, and this member is about to notice.
-    if (isOwn && offsets.get(key) == null && info.reader.history.topic === null)
-      info.reader.history.bind(last.topic);
-    if (entry?.isForgotten) info.commits.replaces(entry.info.commits);
-    info.forgetIfGone();
-    info.setPaused(this.#pauses.has(at));
-    info.claim(added.has(key));
-    return { info, tenure, topic };
+    if (isOwn && offsets.get(key) == null && partition.reader.history.topic === null)
+      partition.reader.history.bind(last.topic);
+    if (entry?.isForgotten) partition.commits.replaces(entry.partition.commits);
+    partition.forgetIfGone();
+    partition.setPaused(this.#pauses.has(at));
+    partition.claim(added.has(key));
+    return { partition, token, topic };
   }
 
   /**
@@ -145,15 +144,41 @@ export class ClaimedPartitions {
       !ConnectorError.is(stored) && before?.commits.mayHaveStored(offset) === true ? before : undefined;
     untouched?.commits.found(offset);
     if (untouched?.queue === queue && untouched.failure === null) return untouched;
-    const info = new PartitionTopicInfo(at, queue, this.#fetchSizeBytes);
-    info.startAt(stored);
-    if (untouched !== undefined) info.continueFrom(untouched);
-    return info;
+    const partition = new PartitionTopicInfo(at, queue, this.#fetchSizeBytes);
+    partition.startAt(stored);
+    if (untouched !== undefined) partition.continueFrom(untouched);
+    return partition;
   }
 }
 
-function storedBy(info: PartitionTopicInfo | undefined): StoredPosition | null {
-  const nextOffset = info?.commits.storedOffset;
-  if (info === undefined || nextOffset == null) return null;
-  return { nextOffset, leaderEpoch: info.reader.history.epochBefore(nextOffset) };
+function storedBy(partition: PartitionTopicInfo | undefined): StoredPosition | null {
+  const nextOffset = partition?.commits.storedOffset;
+  if (partition === undefined || nextOffset == null) return null;
+  return { nextOffset, leaderEpoch: partition.reader.history.epochBefore(nextOffset) };
+}
+
+interface TopicPauses {
+  /** Applies to partitions that the application has not named since. */
+  readonly isPaused: boolean;
+  readonly named: Map<number, boolean>;
+}
+
+/** What the application has paused, whether or not this member owns it. The last call that covers a partition counts. */
+class Pauses {
+  readonly #topics = new Map<string, TopicPauses>();
+
+  set({ topic, partition }: PauseTarget, isPaused: boolean): void {
+    if (partition === undefined) {
+      this.#topics.set(topic, { isPaused, named: new Map() });
+      return;
+    }
+    const pauses = this.#topics.get(topic) ?? { isPaused: false, named: new Map<number, boolean>() };
+    pauses.named.set(partition, isPaused);
+    this.#topics.set(topic, pauses);
+  }
+
+  has({ topic, partition }: TopicPartition): boolean {
+    const pauses = this.#topics.get(topic);
+    return pauses?.named.get(partition) ?? pauses?.isPaused ?? false;
+  }
 }

@@ -1,4 +1,5 @@
 import type { Cluster } from '../cluster/Cluster';
+import type { MonotonicMs } from '../common/delay';
 import { ConnectorError } from '../common/errors';
 import type { MovedPartitions } from '../common/events';
 import { barePartition, namesOf } from '../common/partitionNames';
@@ -51,8 +52,8 @@ export class Consumption {
   /** The partitions at the end of the last rebalance, and those of them that have not stopped since. */
   #settled: readonly PartitionTopicInfo[] = [];
   #kept = new Set<PartitionTopicInfo>();
-  /** When the shutdown began, by performance.now(). */
-  #shutdownMs: number | null = null;
+  /** When the shutdown began. */
+  #shutdownMs: MonotonicMs | null = null;
 
   constructor(context: Context, codecs: Codecs) {
     const { config, logger } = context;
@@ -175,7 +176,7 @@ export class Consumption {
     else await this.streams.drain((partition) => stopping.has(partition) && partition.isDraining, 0);
     for (const partition of stopping) {
       partition.enter(partition.state === 'lost' ? 'released' : 'stopped');
-      partition.reader.history.topic?.doubt(); // nobody would correct a last commit to a topic that was just created again
+      partition.reader.history.topic?.expireConfirmation(); // nobody would correct a last commit to a topic that was just created again
     }
   }
 

@@ -68,10 +68,10 @@ export class ManualPositions {
         (this.#context.signal.aborted ? 'the connector is shutting down' : 'the last rebalance failed');
       throw new ConnectorError('COMMIT_FAILED', `no partition is claimed at the moment, because ${why}`);
     }
-    for (const { info, nextOffset } of wantedOf(gone, positionOf)) {
-      if (!info.isOwned && info.commits.needs(nextOffset))
+    for (const { source, nextOffset } of wantedOf(gone, positionOf)) {
+      if (!source.isOwned && source.commits.needs(nextOffset))
         this.#warnOfIgnored(
-          info,
+          source,
           nextOffset,
           'this member has given up the partition, and its next owner continues from the stored offset',
         );
@@ -185,7 +185,7 @@ export class ManualPositions {
     const { commits, claimed } = this.#consumption;
     const told = wanted.map((one) => ({
       ...one,
-      onIgnored: (why: string) => this.#warnOfIgnored(one.info, one.nextOffset, why),
+      onIgnored: (why: string) => this.#warnOfIgnored(one.source, one.nextOffset, why),
     }));
     return commits.commit(claimed.claim, told, { retryOnFailure: true });
   }

@@ -20,7 +20,7 @@ import type { PartitionTopicInfo } from '../stream/partition/PartitionTopicInfo'
 
 /** A position to store. */
 export interface WantedCommit extends NewPosition {
-  readonly info: PartitionTopicInfo;
+  readonly source: PartitionTopicInfo;
   /** Those of the partition at the time of the request. */
   readonly claims: number;
   readonly jumps: number;
@@ -28,12 +28,12 @@ export interface WantedCommit extends NewPosition {
   readonly onIgnored?: (why: string) => void;
 }
 
-export function wantedCommit(info: PartitionTopicInfo, position: number): WantedCommit {
-  const { topic, partition, claims, reader } = info;
+export function wantedCommit(source: PartitionTopicInfo, position: number): WantedCommit {
+  const { topic, partition, claims, reader } = source;
   const { jumps, history } = reader;
   const nextOffset = reader.pastGap(position);
   const leaderEpoch = history.epochBefore(nextOffset);
-  return { topic, partition, nextOffset, leaderEpoch, identity: history.topic, info, claims, jumps };
+  return { topic, partition, nextOffset, leaderEpoch, identity: history.topic, source, claims, jumps };
 }
 
 /** For those of these partitions that have such a position. */
@@ -101,19 +101,19 @@ export class OffsetCommits {
     const batch = this.#waiting;
     batch.retryOnFailure ||= options.retryOnFailure;
     for (const one of wanted) {
-      const other = batch.wanted.get(one.info);
-      one.info.commits.requested({
+      const other = batch.wanted.get(one.source);
+      one.source.commits.requested({
         isManual: one.onIgnored !== undefined,
         isRetried: options.retryOnFailure,
       });
       if (other?.jumps !== one.jumps || other.claims !== one.claims || other.nextOffset < one.nextOffset)
-        batch.wanted.set(one.info, one);
+        batch.wanted.set(one.source, one);
       else if (other.nextOffset > one.nextOffset) one.onIgnored?.(behind(other.nextOffset));
     }
     const outcomes = await (batch.outcomes ??= this.#queue.add(() => this.#write(batch)));
 
-    const written = wanted.filter(({ info }) => outcomes.has(info));
-    const failures = written.map(({ info }) => outcomes.get(info)).filter((error) => error !== null);
+    const written = wanted.filter(({ source }) => outcomes.has(source));
+    const failures = written.map(({ source }) => outcomes.get(source)).filter((error) => error !== null);
     if (failures.length === 0) return;
     const [cause] = failures;
     const context = ConnectorError.is(cause) ? cause.context : {};
@@ -133,33 +133,33 @@ export class OffsetCommits {
     if (this.#waiting === batch) this.#waiting = null;
     const { store, cluster, wanted, retryOnFailure } = batch;
     const needed = [...wanted.values()].filter(
-      ({ info, nextOffset }) =>
-        info.commits.needs(nextOffset) || (store.forgets && nextOffset === info.commits.storedOffset),
+      ({ source, nextOffset }) =>
+        source.commits.needs(nextOffset) || (store.forgets && nextOffset === source.commits.storedOffset),
     );
     const outcomes = new Map<PartitionTopicInfo, unknown>();
     // A release waits for its commits, but an unavailable store must not hold up the group twice.
     const claimed = needed.filter(
-      (one) => !isLost(one) && (one.info.isOwned || batch.followsFailure !== true),
+      (one) => !isLost(one) && (one.source.isOwned || batch.followsFailure !== true),
     );
     // No fetch would have reported the deletion of these.
-    for (const { info, identity } of claimed) if (info.isPaused) identity?.doubt();
+    for (const { source, identity } of claimed) if (source.isPaused) identity?.expireConfirmation();
     await cluster.confirmTopics(identitiesOf(claimed));
     const owned = new Set(claimed.filter((one) => !isLost(one)));
     for (const one of needed) {
-      if (!owned.has(one) && one.info.commits.needs(one.nextOffset))
-        outcomes.set(one.info, noLongerOwned(one.info));
+      if (!owned.has(one) && one.source.commits.needs(one.nextOffset))
+        outcomes.set(one.source, noLongerOwned(one.source));
     }
     for (const one of wanted.values()) {
-      const { info, nextOffset, onIgnored } = one;
+      const { source, nextOffset, onIgnored } = one;
       if (!isCurrent(one)) onIgnored?.('its topic was deleted and created again');
-      else if (nextOffset !== info.commits.storedOffset && !info.commits.needs(nextOffset))
-        onIgnored?.(behind(info.commits.storedOffset));
+      else if (nextOffset !== source.commits.storedOffset && !source.commits.needs(nextOffset))
+        onIgnored?.(behind(source.commits.storedOffset));
     }
     for (const one of owned) {
-      const { info, identity, nextOffset } = one;
+      const { source, identity, nextOffset } = one;
       if (!isCurrent(one) || identity?.isContested !== true) continue;
       owned.delete(one);
-      if (info.commits.needs(nextOffset)) outcomes.set(info, contested(info));
+      if (source.commits.needs(nextOffset)) outcomes.set(source, contested(source));
     }
     const due = [...owned].filter(isCurrent).map((one) => ({ ...one, isLost: () => isLost(one) }));
     const startedMs = performance.now();
@@ -173,16 +173,16 @@ export class OffsetCommits {
       });
     const stored: NextOffset[] = [];
     for (const one of due) {
-      const { info, nextOffset, jumps } = one;
-      const key = keyOf(info);
-      if (!isCurrent(one)) info.commits.notStored(nextOffset);
+      const { source, nextOffset, jumps } = one;
+      const key = keyOf(source);
+      if (!isCurrent(one)) source.commits.notStored(nextOffset);
       else if (errors.has(key)) {
-        info.commits.notStored(nextOffset, errors.get(key));
-        outcomes.set(info, errors.get(key));
+        source.commits.notStored(nextOffset, errors.get(key));
+        outcomes.set(source, errors.get(key));
       } else {
-        info.commits.stored(nextOffset, jumps);
-        outcomes.set(info, null);
-        stored.push({ topic: info.topic, partition: info.partition, nextOffset });
+        source.commits.stored(nextOffset, jumps);
+        outcomes.set(source, null);
+        stored.push({ topic: source.topic, partition: source.partition, nextOffset });
       }
     }
     if (stored.length > 0) this.#events.emit('offsets:committed', { offsets: stored });
@@ -239,8 +239,8 @@ function behind(offset: number | null): string {
 }
 
 /** A commit that has not been sent yet must not go out after the next claim of its partition either. */
-function isLost({ info, claims }: WantedCommit): boolean {
-  return claims !== info.claims || !(info.isOwned || info.state === 'releasing');
+function isLost({ source, claims }: WantedCommit): boolean {
+  return claims !== source.claims || !(source.isOwned || source.state === 'releasing');
 }
 
 function isCurrent({ identity }: WantedCommit): boolean {

@@ -24,9 +24,9 @@ export class PartialBatches {
     this.#logger = logger;
   }
 
-  onExactCommit(info: PartitionTopicInfo, nextOffset: number): void {
-    const { jumps, processedOffset, receivedOffset } = info.reader;
-    const last = this.#commits.get(info);
+  onExactCommit(partition: PartitionTopicInfo, nextOffset: number): void {
+    const { jumps, processedOffset, receivedOffset } = partition.reader;
+    const last = this.#commits.get(partition);
     // Batches that run at the same time may end in any order.
     if (last?.jumps === jumps && last.nextOffset >= nextOffset) return;
     // A later batch must not hide that this one was left.
@@ -34,23 +34,23 @@ export class PartialBatches {
     if ((processedOffset ?? 0) >= leftEnd && nextOffset > leftEnd) return;
     const end = receivedOffset ?? 0;
     const isInside = nextOffset > (processedOffset ?? end) && nextOffset < end;
-    this.#commits.set(info, { nextOffset, jumps, batchEnd: isInside ? end : null });
+    this.#commits.set(partition, { nextOffset, jumps, batchEnd: isInside ? end : null });
   }
 
   /** The application itself commits all that it has received. */
-  onFullCommit(info: PartitionTopicInfo): void {
-    const last = this.#commits.get(info);
+  onFullCommit(partition: PartitionTopicInfo): void {
+    const last = this.#commits.get(partition);
     if (last !== undefined) last.batchEnd = null;
   }
 
-  onAutomaticCommit(info: PartitionTopicInfo): void {
-    const last = this.#commits.get(info);
-    if (last?.jumps !== info.reader.jumps) return;
+  onAutomaticCommit(partition: PartitionTopicInfo): void {
+    const last = this.#commits.get(partition);
+    if (last?.jumps !== partition.reader.jumps) return;
     const { nextOffset, batchEnd } = last;
-    if (batchEnd === null || (info.reader.processedOffset ?? 0) < batchEnd) return;
+    if (batchEnd === null || (partition.reader.processedOffset ?? 0) < batchEnd) return;
     last.batchEnd = null;
     this.#logger[this.#hasWarned ? 'debug' : 'warn'](
-      `an automatic commit passes offset ${nextOffset} of ${keyOf(info)}, which was committed in the middle of a batch: ` +
+      `an automatic commit passes offset ${nextOffset} of ${keyOf(partition)}, which was committed in the middle of a batch: ` +
         `the whole batch, up to ${batchEnd}, counts as processed. If the work has left it early, the rest is skipped. ` +
         'To finish only a part of a batch, call markProcessed(message) in the work of forEachBatch',
     );

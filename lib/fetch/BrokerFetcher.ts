@@ -1,6 +1,6 @@
 import type { Cluster, Leader } from '../cluster/Cluster';
 import type { TopicIdentity } from '../cluster/TopicIdentity';
-import { delay } from '../common/delay';
+import { delay, type MonotonicMs } from '../common/delay';
 import { ConnectorError } from '../common/errors';
 import { Wakeup } from '../common/Wakeup';
 import type { Context } from '../config/Context';
@@ -12,13 +12,17 @@ import { NO_EPOCH } from '../kafka/protocol/leaderEpoch';
 import type { MemoryBudget } from '../stream/memory/MemoryBudget';
 import type { PartitionTopicInfo } from '../stream/partition/PartitionTopicInfo';
 import { BrokerLink } from './BrokerLink';
-import { EmptyTails } from './EmptyTails';
+import { EndOfLogProbe } from './EndOfLogProbe';
 import { fetchFailure, isUnauthorized, mayBeDeleted, type Failures } from './fetchErrors';
-import { FetchOrder, type AssignedPartition, type FetchChoice, type RequestedPartition } from './FetchOrder';
-import { FetchPace } from './FetchPace';
+import {
+  FetcherPartitions,
+  type AssignedPartition,
+  type FetchChoice,
+  type RequestedPartition,
+} from './FetcherPartitions';
 import { FetchPositions } from './FetchPositions';
 import { FetchSession, withoutSession, type FetchContent } from './FetchSession';
-import { FetchTiming, SHORT_WAIT_MS } from './FetchTiming';
+import { FetchPace, FetchTiming, SHORT_WAIT_MS } from './pacing';
 import { LINGER_MS, ResponseBuffers } from './ResponseBuffers';
 import { ResponseReader } from './ResponseReader';
 import type { Stall } from './StalledPartitions';
@@ -54,22 +58,26 @@ export interface BrokerFetcherSettings {
   /** Called when positions may have been set by `auto.offset.reset` or a truncation. */
   readonly onReset: () => void;
   /** Called when these partitions have to wait for the broker. */
-  readonly onWait: (infos: readonly PartitionTopicInfo[], error: ConnectorError) => void;
+  readonly onWait: (partitions: readonly PartitionTopicInfo[], error: ConnectorError) => void;
   /** Called when the broker has responded for a partition. */
-  readonly onRead: (info: PartitionTopicInfo) => void;
+  readonly onRead: (partition: PartitionTopicInfo) => void;
   /** Called when the broker throttles this client because of a quota. */
   readonly onThrottled: (broker: string) => void;
   /** Called when the client is not authorized to read a partition. It is no longer fetched here. */
-  readonly onUnauthorized: (info: PartitionTopicInfo, error: ConnectorError) => void;
+  readonly onUnauthorized: (partition: PartitionTopicInfo, error: ConnectorError) => void;
   /** Called when a partition must be read from this replica; null: from its leader. It is no longer fetched here. */
-  readonly onReferred: (info: PartitionTopicInfo, leader: Leader, brokerId: number | null) => void;
+  readonly onReferred: (partition: PartitionTopicInfo, leader: Leader, brokerId: number | null) => void;
   /** Called when these partitions may have other leaders, though nothing has failed. They are no longer fetched here. */
-  readonly onDoubt: (infos: readonly PartitionTopicInfo[]) => void;
+  readonly onDoubt: (partitions: readonly PartitionTopicInfo[]) => void;
   /**
    * Called when this broker no longer serves these partitions. Their leaders must be looked up again.
    * @param dueMs - when the response was due, if a fetch has received none
    */
-  readonly giveBack: (infos: readonly PartitionTopicInfo[], error: ConnectorError, dueMs?: number) => void;
+  readonly giveBack: (
+    partitions: readonly PartitionTopicInfo[],
+    error: ConnectorError,
+    dueMs?: number,
+  ) => void;
   /** Called when the fetcher takes no more partitions. */
   readonly onEnd: () => void;
 }
@@ -85,19 +93,19 @@ export class BrokerFetcher {
   readonly #settings: BrokerFetcherSettings;
   /** `host:port`, for log and error messages. */
   readonly #broker: string;
-  readonly #partitions = new FetchOrder();
+  readonly #partitions = new FetcherPartitions();
   readonly #positions: FetchPositions;
   readonly #session: FetchSession;
   readonly #buffers: ResponseBuffers;
   readonly #reader: ResponseReader;
-  readonly #tails: EmptyTails;
+  readonly #endProbe: EndOfLogProbe;
   readonly #timing: FetchTiming;
   /** Decides how many bytes a fetch requests. */
   #pace: FetchPace | null = null;
   /** Wakes the loop when there is work: a new partition, space in a queue, or a resumed partition. */
   readonly #wakeup = new Wakeup();
-  /** The fetch that has no response yet, and when the broker stops waiting for messages, by performance.now(). */
-  #pending: { readonly requested: readonly RequestedPartition[]; readonly dueMs: number } | null = null;
+  /** The fetch that has no response yet, and when the broker stops waiting for messages. */
+  #pending: { readonly requested: readonly RequestedPartition[]; readonly dueMs: MonotonicMs } | null = null;
   #hasConnected = false;
 
   constructor(context: Context, settings: BrokerFetcherSettings) {
@@ -116,22 +124,22 @@ export class BrokerFetcher {
       buffers,
       onRead,
     });
-    this.#tails = new EmptyTails(this.#context, this.#partitions);
+    this.#endProbe = new EndOfLogProbe(this.#context, this.#partitions);
     this.#timing = new FetchTiming(context.config['fetch.wait.max.ms']);
   }
 
   /** The partitions whose response is overdue, or stays empty. A silent broker counts long before its connection times out. */
   get stalls(): Stall[] {
     const broker = this.#broker;
-    if (this.#pending === null || this.#pending.dueMs > performance.now()) return this.#tails.stalls;
+    if (this.#pending === null || this.#pending.dueMs > performance.now()) return this.#endProbe.stalls;
     const { requested, dueMs } = this.#pending;
     const error = new ConnectorError('BROKER_UNREACHABLE', `broker ${broker} has not responded to a fetch`, {
       broker,
     });
     const overdue = requested.filter(({ assigned }) => this.#partitions.has(assigned));
     return [
-      ...overdue.map(({ assigned: { info } }) => ({ info, error, sinceMs: dueMs })),
-      ...this.#tails.stalls,
+      ...overdue.map(({ assigned: { partition } }) => ({ partition, error, sinceMs: dueMs })),
+      ...this.#endProbe.stalls,
     ];
   }
 
@@ -139,15 +147,15 @@ export class BrokerFetcher {
     return this.#hasConnected;
   }
 
-  add(info: PartitionTopicInfo, leader: Leader): void {
-    info.bind(leader.topic);
-    this.#partitions.add(info, leader);
+  add(partition: PartitionTopicInfo, leader: Leader): void {
+    partition.bind(leader.topic);
+    this.#partitions.add(partition, leader);
     this.#wakeup.wake();
   }
 
   /** A pending fetch no longer counts for this partition. */
-  remove(info: PartitionTopicInfo): void {
-    this.#partitions.remove(info);
+  remove(partition: PartitionTopicInfo): void {
+    this.#partitions.remove(partition);
     this.#wakeup.wake();
   }
 
@@ -186,7 +194,7 @@ export class BrokerFetcher {
     const { pool, onWait } = this.#settings;
     const broker = this.#broker;
     const slow = new ConnectorError('BROKER_UNREACHABLE', `broker ${broker} does not respond`, { broker });
-    const timer = setTimeout(() => onWait(infosOf(this.#partitions.all), slow), SLOW_MS);
+    const timer = setTimeout(() => onWait(partitionsOf(this.#partitions.all), slow), SLOW_MS);
     try {
       const connection = await pool.take(this.#settings.broker, this.#stopping.signal);
       this.#hasConnected = true;
@@ -201,7 +209,7 @@ export class BrokerFetcher {
     const { all } = this.#partitions;
     const gone = all.filter(({ leader }) => leader.topic.isGone);
     if (gone.length > 0) {
-      for (const { info } of gone) info.forgetIfGone();
+      for (const { partition } of gone) partition.forgetIfGone();
       this.#settings.onDoubt(this.#release(gone));
       return;
     }
@@ -218,7 +226,7 @@ export class BrokerFetcher {
       limitBytes: pace.limitBytes,
       isInSession: this.#session.isOpen,
     };
-    const probe = this.#partitions.choose(this.#tails.dueAmong(all), limits);
+    const probe = this.#partitions.choose(this.#endProbe.dueAmong(all), limits);
     const choice = probe ?? this.#partitions.choose(all, limits);
     if (choice === null) return this.#waitForWork();
 
@@ -238,10 +246,12 @@ export class BrokerFetcher {
     const throttledMs = this.#measure(response, pace, tookMs);
     if (content.topicNames !== undefined) confirmTopics(requested, response);
     const hasMoved = await this.#accept(response, tookMs);
-    if (probe !== null) await this.#endEmpty(this.#tails.count(response), link);
+    if (probe !== null) await this.#endEmpty(this.#endProbe.count(response), link);
     const hasBacklog =
       hasMoved &&
-      requested.some(({ assigned: { info } }) => info.fetch.readableEnd > (info.fetch.offset ?? 0));
+      requested.some(
+        ({ assigned: { partition } }) => partition.fetch.readableEnd > (partition.fetch.offset ?? 0),
+      );
     const visited = this.#session.isOpen && !hasBacklog ? requested.length : 0;
     const pauseMs = Math.max(
       throttledMs,
@@ -294,9 +304,9 @@ export class BrokerFetcher {
     this.#partitions.settle();
     if (this.#stopping.signal.aborted) return hasMoved;
     for (const [assigned, brokerId] of referred) this.#refer(assigned, brokerId);
-    for (const { leader } of doubted) leader.topic.suspect();
-    const infos = this.#release(doubted);
-    if (infos.length > 0) this.#settings.onDoubt(infos);
+    for (const { leader } of doubted) leader.topic.markMaybeDeleted();
+    const partitions = this.#release(doubted);
+    if (partitions.length > 0) this.#settings.onDoubt(partitions);
     this.#handleErrors(failures);
     return hasMoved;
   }
@@ -304,7 +314,7 @@ export class BrokerFetcher {
   /** Only a leader can tell whether messages are left. */
   async #endEmpty(empty: readonly AssignedPartition[], link: BrokerLink): Promise<void> {
     if (this.#settings.source === 'replica') for (const assigned of empty) this.#refer(assigned, null);
-    else await this.#tails.endAtPositions(empty, link);
+    else await this.#endProbe.endAtPositions(empty, link);
   }
 
   async #waitForWork(): Promise<void> {
@@ -320,41 +330,42 @@ export class BrokerFetcher {
     const givenBack: AssignedPartition[] = [];
     let last: ConnectorError | undefined;
     for (const [assigned, error] of failures) {
-      const { info, leader } = assigned;
-      if (mayBeDeleted(error)) leader.topic.suspect();
+      const { partition, leader } = assigned;
+      if (mayBeDeleted(error)) leader.topic.markMaybeDeleted();
       if (!this.#partitions.has(assigned)) continue;
       if (error.retriable || this.#settings.source === 'replica') {
         givenBack.push(assigned);
         last = error;
       } else if (isUnauthorized(error)) {
-        this.#partitions.remove(info);
-        this.#settings.onUnauthorized(info, error);
-      } else info.fail(error);
+        this.#partitions.remove(partition);
+        this.#settings.onUnauthorized(partition, error);
+      } else partition.fail(error);
     }
     if (last !== undefined) this.#giveBack(givenBack, last);
   }
 
   #refer(assigned: AssignedPartition, brokerId: number | null): void {
-    for (const info of this.#release([assigned])) this.#settings.onReferred(info, assigned.leader, brokerId);
+    for (const partition of this.#release([assigned]))
+      this.#settings.onReferred(partition, assigned.leader, brokerId);
   }
 
   #giveBack(partitions: readonly AssignedPartition[], error: ConnectorError): void {
     const { config, events } = this.#context;
-    const infos = this.#release(partitions);
-    if (infos.length === 0) return;
+    const released = this.#release(partitions);
+    if (released.length === 0) return;
     events.emit('fetch:failed', {
       broker: this.#broker,
       error,
       retryInMs: config['refresh.leader.backoff.ms'],
     });
-    this.#settings.giveBack(infos, error, this.#pending?.dueMs);
+    this.#settings.giveBack(released, error, this.#pending?.dueMs);
   }
 
   /** Removes and returns those of these partitions that are still here. */
   #release(partitions: readonly AssignedPartition[]): PartitionTopicInfo[] {
-    const infos = infosOf(partitions.filter((assigned) => this.#partitions.has(assigned)));
-    for (const info of infos) this.#partitions.remove(info);
-    return infos;
+    const released = partitionsOf(partitions.filter((assigned) => this.#partitions.has(assigned)));
+    for (const partition of released) this.#partitions.remove(partition);
+    return released;
   }
 
   #lostBroker(cause: unknown): void {
@@ -367,8 +378,8 @@ export class BrokerFetcher {
   }
 }
 
-function infosOf(partitions: readonly AssignedPartition[]): PartitionTopicInfo[] {
-  return partitions.map(({ info }) => info);
+function partitionsOf(partitions: readonly AssignedPartition[]): PartitionTopicInfo[] {
+  return partitions.map(({ partition }) => partition);
 }
 
 /** After a fetch by id. Even in a session, a response has all partitions with errors, unless it is throttled or cut. */
@@ -378,6 +389,6 @@ function confirmTopics(requested: readonly RequestedPartition[], response: Fetch
   const failed = new Set(partitions.filter((one) => one.errorCode !== NONE).map(({ topic }) => topic));
   const topics = new Set<TopicIdentity>();
   for (const { assigned } of requested)
-    if (!failed.has(assigned.info.topic)) topics.add(assigned.leader.topic);
+    if (!failed.has(assigned.partition.topic)) topics.add(assigned.leader.topic);
   for (const topic of topics) topic.confirm();
 }

@@ -13,8 +13,8 @@ import {
   type EpochQuery,
 } from '../kafka/protocol/offsetForLeaderEpoch';
 import type { KafkaRequest } from '../kafka/protocol/wire';
-import type { AssignedPartition } from './FetchOrder';
-import { holdsBack } from './FetchPace';
+import type { AssignedPartition } from './FetcherPartitions';
+import { holdsBack } from './pacing';
 
 /**
  * Brokers may delay a response for any time to enforce a quota. The Java consumer waits this long (request.timeout.ms).
@@ -70,7 +70,7 @@ export class BrokerLink {
     timeOf: (assigned: AssignedPartition) => OffsetQuery['time'],
   ): Promise<ReadonlyMap<string, ListedOffset>> {
     const queries = partitions.map((assigned) => {
-      const { topic, partition } = assigned.info;
+      const { topic, partition } = assigned.partition;
       return { topic, partition, time: timeOf(assigned), currentLeaderEpoch: assigned.leader.epoch };
     });
     return this.#byKey(listOffsetsRequest(queries, this.#context.config['isolation.level']));

@@ -67,27 +67,27 @@ export class ConsumerFetcherManager {
     setMaxListeners(Infinity, this.#stopping.signal); // one per partition that waits for a permission, which is not a leak
     this.#stalled = new StalledPartitions(
       this.#context,
-      (info) => this.#assignments.get(info)?.fetcher.hasConnected === true,
+      (partition) => this.#assignments.get(partition)?.fetcher.hasConnected === true,
     );
     this.#leaderFinder = new LeaderFinder(this.#context, {
       cluster: settings.cluster,
       stalled: this.#stalled,
       assignments: this.#assignments,
-      onLeader: (info, leader) =>
-        this.#assign(info, leader, this.#replicaFailed.has(info) ? 'fallback' : 'leader'),
-      onReview: (info, leader) => this.#review(info, leader),
-      onUnauthorized: (info, error) => this.#reportUnauthorized(info, error),
+      onLeader: (partition, leader) =>
+        this.#assign(partition, leader, this.#replicaFailed.has(partition) ? 'fallback' : 'leader'),
+      onReview: (partition, leader) => this.#review(partition, leader),
+      onUnauthorized: (partition, error) => this.#reportUnauthorized(partition, error),
     });
   }
 
   /** Starts to fetch these partitions, in addition to those of earlier calls. */
-  start(infos: Iterable<PartitionTopicInfo>): void {
+  start(partitions: Iterable<PartitionTopicInfo>): void {
     const isRunning = this.#running.size > 0;
-    for (const info of infos) {
+    for (const partition of partitions) {
       // Otherwise all members of a cooperative group would request the metadata of whole topics at the same moment.
-      const leader = isRunning ? this.#settings.cluster.knownLeader(info) : null;
-      if (leader === null) this.#leaderFinder.add([info]);
-      else this.#assign(info, leader, 'leader');
+      const leader = isRunning ? this.#settings.cluster.knownLeader(partition) : null;
+      if (leader === null) this.#leaderFinder.add([partition]);
+      else this.#assign(partition, leader, 'leader');
     }
     if (isRunning) return;
     this.#track(this.#leaderFinder.run());
@@ -96,15 +96,16 @@ export class ConsumerFetcherManager {
   }
 
   /** From now on, nothing is fetched or queued for these partitions. A fetcher ends with its last one. */
-  remove(infos: Iterable<PartitionTopicInfo>): void {
-    for (const info of infos) {
-      this.#assignments.get(info)?.fetcher.remove(info);
-      this.#assignments.delete(info);
-      this.#leaderFinder.remove(info);
-      this.#stalled.remove(info);
-      this.#replicaFailed.delete(info);
-      this.#refused.delete(info);
-      if (this.#unauthorized.get(streamOf(info))?.info === info) this.#unauthorized.delete(streamOf(info));
+  remove(partitions: Iterable<PartitionTopicInfo>): void {
+    for (const partition of partitions) {
+      this.#assignments.get(partition)?.fetcher.remove(partition);
+      this.#assignments.delete(partition);
+      this.#leaderFinder.remove(partition);
+      this.#stalled.remove(partition);
+      this.#replicaFailed.delete(partition);
+      this.#refused.delete(partition);
+      if (this.#unauthorized.get(streamOf(partition))?.partition === partition)
+        this.#unauthorized.delete(streamOf(partition));
     }
   }
 
@@ -122,8 +123,8 @@ export class ConsumerFetcherManager {
   get stalls(): Stall[] {
     const ofFetchers = [...this.#fetchers.values()].flatMap(({ stalls }) => stalls);
     const all = [...ofFetchers, ...this.#stalled.all, ...this.#unauthorized.values()];
-    return [...new Map(all.map((stall) => [stall.info, stall])).values()].filter(
-      ({ info }) => info.failure === null,
+    return [...new Map(all.map((stall) => [stall.partition, stall])).values()].filter(
+      ({ partition }) => partition.failure === null,
     );
   }
 
@@ -134,15 +135,19 @@ export class ConsumerFetcherManager {
     await Promise.all(this.#running);
   }
 
-  #assign(info: PartitionTopicInfo, leader: Leader, source: ReadSource, broker = leader.broker): void {
+  #assign(partition: PartitionTopicInfo, leader: Leader, source: ReadSource, broker = leader.broker): void {
     if (this.#stopping.signal.aborted) return;
-    const fetcherId = fetcherIdOf(info.topic, info.partition, this.#context.config['num.consumer.fetchers']);
+    const fetcherId = fetcherIdOf(
+      partition.topic,
+      partition.partition,
+      this.#context.config['num.consumer.fetchers'],
+    );
     const key = `${fetcherId}-${source}-${nameOf(broker)}`;
     const running = this.#fetchers.get(key);
     const fetcher = running ?? this.#newFetcher(key, broker, source);
     this.#fetchers.set(key, fetcher);
-    this.#assignments.set(info, { fetcher, source, leader });
-    fetcher.add(info, leader);
+    this.#assignments.set(partition, { fetcher, source, leader });
+    fetcher.add(partition, leader);
     if (running === undefined) this.#track(fetcher.run());
   }
 
@@ -156,74 +161,74 @@ export class ConsumerFetcherManager {
       onReset,
       pool: cluster.pool,
       abandonedSessions: abandonedSessionsAt(cluster, broker),
-      onWait: (infos, error) => this.#addStalled(infos, error),
-      onRead: (info) => this.#read(info),
+      onWait: (partitions, error) => this.#addStalled(partitions, error),
+      onRead: (partition) => this.#read(partition),
       onThrottled: (by) => this.#warnOfQuota(by),
-      onUnauthorized: (info, error) => this.#reportUnauthorized(info, error),
-      onReferred: (info, leader, id) => {
+      onUnauthorized: (partition, error) => this.#reportUnauthorized(partition, error),
+      onReferred: (partition, leader, id) => {
         // Two replicas could name each other forever.
         const replica = source === 'leader' && id !== null ? cluster.broker(id) : undefined;
         if (replica === undefined) {
-          this.#replicaFailed.add(info);
-          this.#lookUpLeaders([info]);
-        } else this.#assign(info, leader, 'replica', replica);
+          this.#replicaFailed.add(partition);
+          this.#lookUpLeaders([partition]);
+        } else this.#assign(partition, leader, 'replica', replica);
       },
-      onDoubt: (infos) => this.#lookUpLeaders(infos, { thorough: true }),
-      giveBack: (infos, error, dueMs) => {
-        if (source === 'replica') for (const info of infos) this.#replicaFailed.add(info);
-        this.#addStalled(infos, error, dueMs);
-        this.#lookUpLeaders(infos);
+      onDoubt: (partitions) => this.#lookUpLeaders(partitions, { thorough: true }),
+      giveBack: (partitions, error, dueMs) => {
+        if (source === 'replica') for (const partition of partitions) this.#replicaFailed.add(partition);
+        this.#addStalled(partitions, error, dueMs);
+        this.#lookUpLeaders(partitions);
       },
       onEnd: () => this.#fetchers.delete(key),
     });
   }
 
   /** Moves a partition if anything about its leader has changed, or if the leader must be asked for a replica again. */
-  #review(info: PartitionTopicInfo, leader: Leader): void {
-    const current = this.#assignments.get(info);
+  #review(partition: PartitionTopicInfo, leader: Leader): void {
+    const current = this.#assignments.get(partition);
     if (current?.source === 'leader' && isSame(current.leader, leader)) return;
-    current?.fetcher.remove(info);
-    this.#replicaFailed.delete(info);
-    this.#assign(info, leader, 'leader');
+    current?.fetcher.remove(partition);
+    this.#replicaFailed.delete(partition);
+    this.#assign(partition, leader, 'leader');
   }
 
   /** Their fetcher has released these partitions. */
-  #lookUpLeaders(infos: readonly PartitionTopicInfo[], options?: { thorough: boolean }): void {
-    for (const info of infos) this.#assignments.delete(info);
-    this.#leaderFinder.add(infos, options);
+  #lookUpLeaders(partitions: readonly PartitionTopicInfo[], options?: { thorough: boolean }): void {
+    for (const partition of partitions) this.#assignments.delete(partition);
+    this.#leaderFinder.add(partitions, options);
   }
 
-  #addStalled(infos: readonly PartitionTopicInfo[], error: ConnectorError, dueMs?: number): void {
-    for (const info of infos) this.#stalled.add(info, error, dueMs);
+  #addStalled(partitions: readonly PartitionTopicInfo[], error: ConnectorError, dueMs?: number): void {
+    for (const partition of partitions) this.#stalled.add(partition, error, dueMs);
   }
 
-  #read(info: PartitionTopicInfo): void {
-    this.#stalled.remove(info);
-    this.#unauthorized.delete(streamOf(info));
+  #read(partition: PartitionTopicInfo): void {
+    this.#stalled.remove(partition);
+    this.#unauthorized.delete(streamOf(partition));
   }
 
   /**
    * Reports the error to the stream, once for all partitions of the topic, and checks regularly whether the permission has
    * been granted.
    */
-  #reportUnauthorized(info: PartitionTopicInfo, error: ConnectorError): void {
-    this.#assignments.delete(info);
-    this.#stalled.remove(info);
-    const key = streamOf(info);
+  #reportUnauthorized(partition: PartitionTopicInfo, error: ConnectorError): void {
+    this.#assignments.delete(partition);
+    this.#stalled.remove(partition);
+    const key = streamOf(partition);
     const reported = this.#unauthorized.get(key);
     // A seek discards an error that was not delivered yet, so it must be reported again. If the stored position cannot
     // be read either, the stream receives that error instead.
     if (
-      info.failure === null &&
-      (reported === undefined || reported.revision !== reported.info.fetch.revision)
+      partition.failure === null &&
+      (reported === undefined || reported.revision !== reported.partition.fetch.revision)
     ) {
-      const { revision } = info.fetch;
-      this.#unauthorized.set(key, { info, revision, error, sinceMs: performance.now() });
-      info.reader.add({ kind: 'unauthorized', error });
+      const { revision } = partition.fetch;
+      this.#unauthorized.set(key, { partition, revision, error, sinceMs: performance.now() });
+      partition.reader.add({ kind: 'unauthorized', error });
     }
-    this.#refused.add(info);
+    this.#refused.add(partition);
     void delay(REFUSED_PAUSE_MS, this.#stopping.signal).then(() => {
-      if (this.#refused.delete(info)) this.#leaderFinder.add([info]);
+      if (this.#refused.delete(partition)) this.#leaderFinder.add([partition]);
     });
   }
 

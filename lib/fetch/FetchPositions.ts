@@ -1,5 +1,5 @@
 import { ConnectorError } from '../common/errors';
-import { namesOf } from '../common/partitionNames';
+import { barePartition, namesOf } from '../common/partitionNames';
 import type { Context } from '../config/Context';
 import { NONE } from '../kafka/protocol/errorCodes';
 import { NO_EPOCH } from '../kafka/protocol/leaderEpoch';
@@ -7,7 +7,7 @@ import { OFFSET_FOR_LEADER_EPOCH } from '../kafka/protocol/offsetForLeaderEpoch'
 import { LogHistory } from '../stream/partition/LogHistory';
 import type { BrokerLink } from './BrokerLink';
 import { validationFailure, type Failures } from './fetchErrors';
-import type { AssignedPartition, FetchOrder } from './FetchOrder';
+import type { AssignedPartition, FetcherPartitions } from './FetcherPartitions';
 import { lookUpResets } from './lookUpResets';
 import { logTruncated } from './positionErrors';
 
@@ -25,23 +25,23 @@ interface Validation {
 /** Makes sure that the partitions of a fetcher have positions, and that these lie in the leader's log. */
 export class FetchPositions {
   readonly #context: Context;
-  readonly #partitions: FetchOrder;
+  readonly #partitions: FetcherPartitions;
 
-  constructor(context: Context, partitions: FetchOrder) {
+  constructor(context: Context, partitions: FetcherPartitions) {
     this.#context = context;
     this.#partitions = partitions;
   }
 
   /** Those of these partitions that cannot be fetched before `establish`. */
   pendingAmong(partitions: readonly AssignedPartition[], { connection }: BrokerLink): AssignedPartition[] {
-    return partitions.filter(({ info, leader }) => {
-      if (info.failure !== null) return false;
-      if (info.fetch.offset === null) return true;
-      if (info.fetch.validatedEpoch === leader.epoch) return false;
-      const hasEpochs = leader.epoch !== NO_EPOCH && info.knownEpoch !== NO_EPOCH;
+    return partitions.filter(({ partition, leader }) => {
+      if (partition.failure !== null) return false;
+      if (partition.fetch.offset === null) return true;
+      if (partition.fetch.validatedEpoch === leader.epoch) return false;
+      const hasEpochs = leader.epoch !== NO_EPOCH && partition.knownEpoch !== NO_EPOCH;
       if (hasEpochs && connection.versions.of(OFFSET_FOR_LEADER_EPOCH) !== null) return true;
       // There is nothing to compare, and all that is fetched from now on comes from this leader.
-      info.fetch.validated(leader.epoch);
+      partition.fetch.validated(leader.epoch);
       return false;
     });
   }
@@ -49,9 +49,9 @@ export class FetchPositions {
   /** Looks up unknown positions and validates the others. Returns the errors of those for which that has failed. */
   async establish(pending: readonly AssignedPartition[], link: BrokerLink): Promise<Failures> {
     const failures: Failures = new Map();
-    const unknown = pending.filter(({ info }) => info.fetch.offset === null);
+    const unknown = pending.filter(({ partition }) => partition.fetch.offset === null);
     let validations = pending.flatMap((assigned): Validation | [] => {
-      const { revision, offset: from, history } = assigned.info.fetch;
+      const { revision, offset: from, history } = assigned.partition.fetch;
       return from === null ? [] : { assigned, revision, from, offset: from, history };
     });
     if (unknown.length > 0) await this.#reset(unknown, link, failures);
@@ -65,7 +65,10 @@ export class FetchPositions {
     link: BrokerLink,
     failures: Failures,
   ): Promise<void> {
-    const requested = partitions.map((assigned) => ({ assigned, revision: assigned.info.fetch.revision }));
+    const requested = partitions.map((assigned) => ({
+      assigned,
+      revision: assigned.partition.fetch.revision,
+    }));
     const resets = await lookUpResets(this.#context, partitions, link);
     for (const [index, { assigned, revision }] of requested.entries()) {
       const reset = resets[index];
@@ -74,14 +77,13 @@ export class FetchPositions {
         failures.set(assigned, reset);
         continue;
       }
-      const { info, leader } = assigned;
-      const { topic, partition } = info;
-      const from = info.fetch.outOfRangeOffset;
+      const { partition, leader } = assigned;
+      const from = partition.fetch.outOfRangeOffset;
       const { offset: to, leaderEpoch } = reset;
-      info.reset(to, new LogHistory(leader.topic, { nextOffset: to, leaderEpoch }));
-      info.fetch.validated(leader.epoch);
+      partition.reset(to, new LogHistory(leader.topic, { nextOffset: to, leaderEpoch }));
+      partition.fetch.validated(leader.epoch);
       const why = from === null ? 'none' : 'out-of-range';
-      this.#context.events.emit('offset:reset', { topic, partition, from, to, why });
+      this.#context.events.emit('offset:reset', { ...barePartition(partition), from, to, why });
     }
   }
 
@@ -95,9 +97,9 @@ export class FetchPositions {
     failures: Failures,
   ): Promise<Validation[]> {
     const ends = await link.epochEnds(
-      validations.map(({ assigned: { info, leader }, offset, history }) => ({
-        topic: info.topic,
-        partition: info.partition,
+      validations.map(({ assigned: { partition, leader }, offset, history }) => ({
+        topic: partition.topic,
+        partition: partition.partition,
         currentLeaderEpoch: leader.epoch,
         leaderEpoch: history.epochBefore(offset),
       })),
@@ -109,7 +111,10 @@ export class FetchPositions {
       if (!this.#isCurrent(assigned, revision)) continue;
       const end = ends.get(assigned.key);
       if (end?.errorCode !== NONE) {
-        failures.set(assigned, validationFailure(assigned.info, offset, end?.errorCode ?? NONE, link.broker));
+        failures.set(
+          assigned,
+          validationFailure(assigned.partition, offset, end?.errorCode ?? NONE, link.broker),
+        );
         continue;
       }
       const { leaderEpoch, endOffset } = end;
@@ -136,28 +141,28 @@ export class FetchPositions {
     }
     if (doubtful.length > 0) {
       this.#context.logger.warn(
-        `broker ${link.broker} does not know the leader epochs of the positions of ${namesOf(doubtful.map(({ assigned }) => assigned.info))}, ` +
+        `broker ${link.broker} does not know the leader epochs of the positions of ${namesOf(doubtful.map(({ assigned }) => assigned.partition))}, ` +
           'so reading continues at their offsets. If the logs were truncated or replaced, messages may be skipped',
       );
     }
     return unfinished;
   }
 
-  #complete({ assigned: { info, leader }, from, offset: to, history }: Validation): void {
-    if (to === from) info.fetch.validated(leader.epoch);
-    else if (this.#context.config['auto.offset.reset'] === 'none') info.fail(logTruncated(info, from, to));
+  #complete({ assigned: { partition, leader }, from, offset: to, history }: Validation): void {
+    if (to === from) partition.fetch.validated(leader.epoch);
+    else if (this.#context.config['auto.offset.reset'] === 'none')
+      partition.fail(logTruncated(partition, from, to));
     else {
-      info.reset(to, history);
-      info.fetch.validated(leader.epoch);
-      const { topic, partition } = info;
-      this.#context.events.emit('partition:truncated', { topic, partition, from, to });
+      partition.reset(to, history);
+      partition.fetch.validated(leader.epoch);
+      this.#context.events.emit('partition:truncated', { ...barePartition(partition), from, to });
     }
   }
 
   /** False if a seek has set the position, the partition has moved, or its topic is gone. */
   #isCurrent(assigned: AssignedPartition, revision: number): boolean {
     return (
-      assigned.info.fetch.revision === revision &&
+      assigned.partition.fetch.revision === revision &&
       this.#partitions.has(assigned) &&
       !assigned.leader.topic.isGone
     );

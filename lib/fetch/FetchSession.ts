@@ -14,7 +14,7 @@ import {
   type FetchPosition,
   type FetchResponse,
 } from '../kafka/protocol/fetch';
-import type { RequestedPartition } from './FetchOrder';
+import type { RequestedPartition } from './FetcherPartitions';
 
 const NO_SESSION = 0;
 /** A fetch with this epoch has all partitions. It closes the session that it names, and asks for a new one. */
@@ -156,11 +156,8 @@ export function withoutSession(
   return { partitions, maxVersion: version, topicNames };
 }
 
-function positionOf({
-  assigned: { info, leader },
-  offset,
-  maxBytes,
-}: RequestedPartition): Required<FetchPosition> {
-  const { topic, partition } = info;
+function positionOf({ assigned, offset, maxBytes }: RequestedPartition): Required<FetchPosition> {
+  const { topic, partition } = assigned.partition;
+  const { leader } = assigned;
   return { topic, partition, offset, maxBytes, currentLeaderEpoch: leader.epoch, topicId: leader.topic.id };
 }

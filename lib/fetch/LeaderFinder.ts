@@ -18,11 +18,11 @@ export interface LeaderFinderSettings {
   /** The partitions that fetchers have. Each assignment is a new object. */
   readonly assignments: ReadonlyMap<PartitionTopicInfo, object>;
   /** Called for each leader that was found. */
-  readonly onLeader: (info: PartitionTopicInfo, leader: Leader) => void;
+  readonly onLeader: (partition: PartitionTopicInfo, leader: Leader) => void;
   /** Called with the current leader of a partition that a fetcher has. */
-  readonly onReview: (info: PartitionTopicInfo, leader: Leader) => void;
+  readonly onReview: (partition: PartitionTopicInfo, leader: Leader) => void;
   /** Called for a partition that the client is not authorized to read. Its leader is no longer looked up here. */
-  readonly onUnauthorized: (info: PartitionTopicInfo, error: ConnectorError) => void;
+  readonly onUnauthorized: (partition: PartitionTopicInfo, error: ConnectorError) => void;
 }
 
 /**
@@ -44,15 +44,15 @@ export class LeaderFinder {
     this.#settings = settings;
   }
 
-  add(infos: Iterable<PartitionTopicInfo>, { thorough = false } = {}): void {
-    for (const info of infos) this.#leaderless.set(info, thorough);
+  add(partitions: Iterable<PartitionTopicInfo>, { thorough = false } = {}): void {
+    for (const partition of partitions) this.#leaderless.set(partition, thorough);
     this.#retries = 0;
     this.#wakeup.wake();
   }
 
   /** A running look-up no longer counts for this partition. */
-  remove(info: PartitionTopicInfo): void {
-    this.#leaderless.delete(info);
+  remove(partition: PartitionTopicInfo): void {
+    this.#leaderless.delete(partition);
   }
 
   /** Runs until the context's signal is aborted. Never rejects. */
@@ -91,13 +91,13 @@ export class LeaderFinder {
       const before = new Map(assignments);
       if (before.size === 0) continue;
       try {
-        for (const [info, leader] of await cluster.findLeaders([...before.keys()], {
+        for (const [partition, leader] of await cluster.findLeaders([...before.keys()], {
           signal,
           thorough: true,
         })) {
           // A partition that has moved in the meantime may have a newer leader.
-          if (!ConnectorError.is(leader) && assignments.get(info) === before.get(info))
-            onReview(info, leader);
+          if (!ConnectorError.is(leader) && assignments.get(partition) === before.get(partition))
+            onReview(partition, leader);
         }
       } catch (error) {
         logger.debug('the leaders could not be reviewed', { error });
@@ -108,25 +108,25 @@ export class LeaderFinder {
   #failed(cause: unknown, retryInMs: number): void {
     const text = `looking up the leaders failed: ${String(cause)}`;
     const error = ConnectorError.is(cause) ? cause : new ConnectorError('BROKER_ERROR', text, { cause });
-    for (const info of this.#leaderless.keys()) this.#settings.stalled.add(info, error);
+    for (const partition of this.#leaderless.keys()) this.#settings.stalled.add(partition, error);
     this.#context.events.emit('fetch:failed', { broker: error.context.broker ?? null, error, retryInMs });
   }
 
   async #lookUp(signal: AbortSignal): Promise<void> {
     const { cluster, stalled, onLeader, onUnauthorized } = this.#settings;
     const thorough = [...this.#leaderless.values()].includes(true);
-    for (const [info, leader] of await cluster.findLeaders([...this.#leaderless.keys()], {
+    for (const [partition, leader] of await cluster.findLeaders([...this.#leaderless.keys()], {
       signal,
       thorough,
     })) {
-      if (!this.#leaderless.has(info)) continue;
+      if (!this.#leaderless.has(partition)) continue;
       if (ConnectorError.is(leader) && !isUnauthorized(leader)) {
-        stalled.add(info, leader);
+        stalled.add(partition, leader);
         continue;
       }
-      this.#leaderless.delete(info);
-      if (ConnectorError.is(leader)) onUnauthorized(info, leader);
-      else onLeader(info, leader);
+      this.#leaderless.delete(partition);
+      if (ConnectorError.is(leader)) onUnauthorized(partition, leader);
+      else onLeader(partition, leader);
     }
   }
 }

@@ -1,3 +1,4 @@
+import type { MonotonicMs } from '../common/delay';
 import { WorkSlice } from '../common/WorkSlice';
 import type { MessageCursor } from '../kafka/records/MessageCursor';
 import type { MemoryBudget } from '../stream/memory/MemoryBudget';
@@ -12,8 +13,8 @@ export const LINGER_MS = 1_000;
 interface Response {
   /** Of its chunks. */
   cursors: MessageCursor[];
-  /** When it arrived, by performance.now(). */
-  sinceMs: number;
+  /** When it arrived. */
+  sinceMs: MonotonicMs;
 }
 
 interface Pooled extends Response {

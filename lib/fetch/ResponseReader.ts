@@ -8,8 +8,13 @@ import { MessageCursor } from '../kafka/records/MessageCursor';
 import { scanMessageSet } from '../kafka/records/messageSet';
 import { NO_END, type PartitionTopicInfo } from '../stream/partition/PartitionTopicInfo';
 import { offsetTooLarge, partitionFailure, tooLarge, type Failures } from './fetchErrors';
-import { isOutdated, type AssignedPartition, type FetchOrder, type RequestedPartition } from './FetchOrder';
-import { FetchSizes } from './FetchSizes';
+import {
+  isOutdated,
+  type AssignedPartition,
+  type FetcherPartitions,
+  type RequestedPartition,
+} from './FetcherPartitions';
+import { FetchSizes } from './pacing';
 import type { ResponseBuffers } from './ResponseBuffers';
 
 export interface ResponseReaderSettings {
@@ -21,7 +26,7 @@ export interface ResponseReaderSettings {
   readonly codecs: Codecs;
   readonly buffers: ResponseBuffers;
   /** Called when the broker has responded for a partition. */
-  readonly onRead: (info: PartitionTopicInfo) => void;
+  readonly onRead: (partition: PartitionTopicInfo) => void;
 }
 
 /** What a response asks of its fetcher. */
@@ -38,10 +43,10 @@ export interface ResponseOutcome {
 /** Turns the responses of one fetcher into chunks and new positions. */
 export class ResponseReader {
   readonly #context: Context;
-  readonly #partitions: FetchOrder;
+  readonly #partitions: FetcherPartitions;
   readonly #settings: ResponseReaderSettings;
 
-  constructor(context: Context, partitions: FetchOrder, settings: ResponseReaderSettings) {
+  constructor(context: Context, partitions: FetcherPartitions, settings: ResponseReaderSettings) {
     this.#context = context;
     this.#partitions = partitions;
     this.#settings = settings;
@@ -57,7 +62,7 @@ export class ResponseReader {
       referred: new Map(),
     };
     const withMessages = partitions.flatMap((one) =>
-      one.records.length === 0 ? [] : (this.#partitions.get(one)?.info ?? []),
+      one.records.length === 0 ? [] : (this.#partitions.get(one)?.partition ?? []),
     );
     const sizes = new FetchSizes(this.#context.config, withMessages, { throttleMs, tookMs });
     await this.#settings.buffers.release();
@@ -81,41 +86,41 @@ export class ResponseReader {
     outcome: ResponseOutcome,
   ): void {
     const { assigned } = requested;
-    const { info } = assigned;
+    const { partition } = assigned;
     const { highWatermark, lastStableOffset, preferredReplica } = fetched;
     if (highWatermark === Infinity || lastStableOffset === Infinity) {
-      outcome.failures.set(assigned, offsetTooLarge(info, this.#settings.broker));
+      outcome.failures.set(assigned, offsetTooLarge(partition, this.#settings.broker));
       return;
     }
     // Also after a seek, because a session does not repeat the watermarks.
-    this.#settings.onRead(info);
+    this.#settings.onRead(partition);
     const isCommitted = this.#context.config['isolation.level'] === 'read_committed';
-    info.fetch.foundEnds(highWatermark, isCommitted ? lastStableOffset : highWatermark);
+    partition.fetch.foundEnds(highWatermark, isCommitted ? lastStableOffset : highWatermark);
     if (isOutdated(requested)) return;
     if (preferredReplica >= 0) {
       outcome.hasMoved = true;
       outcome.referred.set(assigned, preferredReplica);
       return;
     }
-    info.fetch.accepted();
+    partition.fetch.accepted();
     if (this.#enqueue(requested, fetched, isCut, sizes, outcome.failures)) {
       outcome.hasMoved = true;
       this.#partitions.moveToEnd(assigned);
-    } else if (info.endOffset !== NO_END) info.queue.added(info); // the watermark may show that a loop is at its end
+    } else if (partition.endOffset !== NO_END) partition.queue.added(partition); // the watermark may show that a loop is at its end
   }
 
   #readError(requested: RequestedPartition, errorCode: number, outcome: ResponseOutcome): void {
     if (isOutdated(requested)) return;
     const { broker, isLeader } = this.#settings;
     const { assigned, offset } = requested;
-    const { info } = assigned;
-    if (errorCode !== OFFSET_OUT_OF_RANGE || !isLeader || info.fetch.status === 'reset') {
-      outcome.failures.set(assigned, partitionFailure(info, offset, errorCode, broker));
+    const { partition } = assigned;
+    if (errorCode !== OFFSET_OUT_OF_RANGE || !isLeader || partition.fetch.status === 'reset') {
+      outcome.failures.set(assigned, partitionFailure(partition, offset, errorCode, broker));
       return;
     }
     outcome.hasMoved = true;
-    info.fetch.refused();
-    if (info.fetch.status === 'doubted') outcome.doubted.push(assigned);
+    partition.fetch.refused();
+    if (partition.fetch.status === 'doubted') outcome.doubted.push(assigned);
   }
 
   /** Queues the fetched messages. Returns true if there were any. */
@@ -129,8 +134,8 @@ export class ResponseReader {
     const { config } = this.#context;
     const { codecs, buffers } = this.#settings;
     const { assigned, offset, maxBytes } = requested;
-    const { info } = assigned;
-    const { fetch } = info;
+    const { partition } = assigned;
+    const { fetch } = partition;
     const { records, abortedTransactions } = fetched;
     if (records.length === 0) return false;
     const scan = scanMessageSet(records, fetched.highWatermark);
@@ -145,7 +150,7 @@ export class ResponseReader {
       if (scan.partial && (isCut || fetch.sizeBytes >= limitBytes)) {
         failures.set(
           assigned,
-          tooLarge(info, offset, records.subarray(scan.validBytes), scan.needsBytes, limitBytes),
+          tooLarge(partition, offset, records.subarray(scan.validBytes), scan.needsBytes, limitBytes),
         );
       }
       fetch.resize(Math.min(limitBytes, Math.max(scan.needsBytes, fetch.sizeBytes * 2)));
@@ -155,12 +160,12 @@ export class ResponseReader {
       return scan.partial;
     }
     fetch.advance(nextOffset, scan);
-    fetch.resize(sizes.nextFor(info, nextOffset));
-    const memory = info.memory.hold(records.length);
+    fetch.resize(sizes.nextFor(partition, nextOffset));
+    const memory = partition.memory.hold(records.length);
     const options = { codecs, abortedTransactions, memory, isBorrowed: buffers.isBorrowed };
-    const cursor = new MessageCursor(records, offset, info.topic, info.partition, options);
+    const cursor = new MessageCursor(records, offset, partition.topic, partition.partition, options);
     buffers.add(cursor);
-    info.reader.add({ kind: 'messages', cursor, memory, nextOffset });
+    partition.reader.add({ kind: 'messages', cursor, memory, nextOffset });
     return true;
   }
 }

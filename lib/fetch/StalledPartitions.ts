@@ -1,4 +1,4 @@
-import { delay } from '../common/delay';
+import { delay, type MonotonicMs } from '../common/delay';
 import type { ConnectorError } from '../common/errors';
 import { namesOf } from '../common/partitionNames';
 import { Wakeup } from '../common/Wakeup';
@@ -11,9 +11,8 @@ const CHECK_MS = 500;
 
 /** Why a partition cannot be fetched. */
 export interface Stall {
-  readonly info: PartitionTopicInfo;
-  /** By performance.now(). */
-  readonly sinceMs: number;
+  readonly partition: PartitionTopicInfo;
+  readonly sinceMs: MonotonicMs;
   error: ConnectorError;
   /** Set if the broker responds, but without the messages that it has. */
   readonly isEmpty?: true;
@@ -50,19 +49,19 @@ export class StalledPartitions {
    * Adds a partition, or replaces its error.
    * @param dueMs - when the response was due, if a fetch has received none
    */
-  add(info: PartitionTopicInfo, error: ConnectorError, dueMs = Infinity): void {
+  add(partition: PartitionTopicInfo, error: ConnectorError, dueMs = Infinity): void {
     const nowMs = performance.now();
-    const known = this.#partitions.get(info);
+    const known = this.#partitions.get(partition);
     const sinceMs = Math.min(nowMs, dueMs);
     if (known === undefined)
-      this.#partitions.set(info, { info, sinceMs, wantedSinceMs: nowMs, error, isLogged: false });
+      this.#partitions.set(partition, { partition, sinceMs, wantedSinceMs: nowMs, error, isLogged: false });
     else known.error = error;
     this.#wakeup.wake();
   }
 
   /** The partition is read again, or no longer wanted. */
-  remove(info: PartitionTopicInfo): void {
-    this.#partitions.delete(info);
+  remove(partition: PartitionTopicInfo): void {
+    this.#partitions.delete(partition);
   }
 
   /** Runs until the context's signal is aborted. Never rejects. */
@@ -78,25 +77,25 @@ export class StalledPartitions {
 
   #log(nowMs: number): void {
     /** By cause, because one unavailable broker stalls many partitions. */
-    const due = new Map<string, { infos: PartitionTopicInfo[]; error: ConnectorError }>();
-    for (const [info, stall] of this.#partitions) {
+    const due = new Map<string, { partitions: PartitionTopicInfo[]; error: ConnectorError }>();
+    for (const [partition, stall] of this.#partitions) {
       // It would not be fetched now anyway, so nobody is waiting for it.
-      if (info.isFetchPaused || !info.hasSpace) {
+      if (partition.isFetchPaused || !partition.hasSpace) {
         stall.wantedSinceMs = nowMs;
         // No fetch will show that it has recovered.
-        if (this.#isServed(info)) this.remove(info);
+        if (this.#isServed(partition)) this.remove(partition);
       }
       const { wantedSinceMs, error, isLogged } = stall;
       if (isLogged || nowMs - wantedSinceMs < WARN_AFTER_MS) continue;
       stall.isLogged = true;
       const cause = `${error.code} ${error.context.broker} ${error.context.brokerCode}`;
-      const alike = due.get(cause) ?? { infos: [], error };
-      alike.infos.push(info);
+      const alike = due.get(cause) ?? { partitions: [], error };
+      alike.partitions.push(partition);
       due.set(cause, alike);
     }
-    for (const { infos, error } of due.values()) {
+    for (const { partitions, error } of due.values()) {
       this.#context.logger.warn(
-        `${namesOf(infos)} cannot be read at the moment: ${error.message}${adviceFor(error)}`,
+        `${namesOf(partitions)} cannot be read at the moment: ${error.message}${adviceFor(error)}`,
         {
           error,
         },

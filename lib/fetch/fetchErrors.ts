@@ -12,7 +12,7 @@ import {
 } from '../kafka/protocol/errorCodes';
 import { errorName } from '../kafka/protocol/errorNames';
 import { lastOffsetOfCut } from '../kafka/records/messageSet';
-import type { AssignedPartition } from './FetchOrder';
+import type { AssignedPartition } from './FetcherPartitions';
 
 /** The partitions that a broker did not serve. */
 export type Failures = Map<AssignedPartition, ConnectorError>;

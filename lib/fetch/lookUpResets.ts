@@ -10,7 +10,7 @@ import { LIST_OFFSETS } from '../kafka/protocol/listOffsets';
 import type { PartitionTopicInfo } from '../stream/partition/PartitionTopicInfo';
 import type { BrokerLink } from './BrokerLink';
 import { offsetTooLarge, partitionFailure } from './fetchErrors';
-import type { AssignedPartition } from './FetchOrder';
+import type { AssignedPartition } from './FetcherPartitions';
 import { askedTogether, lookUpOffset, type FoundOffset, type OffsetSource } from './lookUpOffset';
 import { offsetMissing, offsetOutOfRange } from './positionErrors';
 
@@ -32,13 +32,15 @@ export function lookUpResets(
       ? reset
       : Math.floor(Date.now() - (isoDurationMs(reset.slice(BY_DURATION.length)) ?? 0));
   return Promise.all(
-    partitions.map((assigned) => lookUpOffset(assigned.info, isNew(assigned) ? 'smallest' : place, source)),
+    partitions.map((assigned) =>
+      lookUpOffset(assigned.partition, isNew(assigned) ? 'smallest' : place, source),
+    ),
   );
 }
 
 /** Whether all its messages were written while the group was running. */
-function isNew({ info, leader }: AssignedPartition): boolean {
-  return (info.isAdded || leader.topic.isRecreated) && info.fetch.outOfRangeOffset === null;
+function isNew({ partition, leader }: AssignedPartition): boolean {
+  return (partition.isAdded || leader.topic.isRecreated) && partition.fetch.outOfRangeOffset === null;
 }
 
 function offsetsAt(
@@ -63,17 +65,17 @@ function offsetsAt(
 
 /** The bounds of the log tell the application where it can continue. They must also confirm that the position is outside. */
 async function refusal(
-  { info, leader }: AssignedPartition,
+  { partition, leader }: AssignedPartition,
   { list }: OffsetSource<PartitionTopicInfo>,
   broker: string,
 ): Promise<ConnectorError> {
-  const offset = info.fetch.outOfRangeOffset;
-  if (offset === null) return offsetMissing(info, leader.topic.isRecreated);
-  const start = await list(info, 'smallest');
+  const offset = partition.fetch.outOfRangeOffset;
+  if (offset === null) return offsetMissing(partition, leader.topic.isRecreated);
+  const start = await list(partition, 'smallest');
   if (ConnectorError.is(start)) return start;
-  const end = await list(info, 'largest');
+  const end = await list(partition, 'largest');
   if (ConnectorError.is(end)) return end;
   return offset >= start.offset && offset <= end.offset
-    ? partitionFailure(info, offset, OFFSET_OUT_OF_RANGE, broker)
-    : offsetOutOfRange(info, offset, { start: start.offset, end: end.offset });
+    ? partitionFailure(partition, offset, OFFSET_OUT_OF_RANGE, broker)
+    : offsetOutOfRange(partition, offset, { start: start.offset, end: end.offset });
 }

@@ -1,5 +1,6 @@
 import type { Connect } from '../cluster/connectWith';
 import type { OpenSession } from '../cluster/openSessionWith';
+import type { MonotonicMs } from '../common/delay';
 import type { ConnectorError } from '../common/errors';
 import type { MigrationPhase, RebalanceTrigger } from '../common/events';
 import type { SessionState } from '../common/lease';
@@ -35,8 +36,8 @@ export interface MigrationProgress {
 export interface GroupMembership {
   /** Null while there is no session. */
   readonly sessionState: SessionState | null;
-  /** When the last confirmed heartbeat was sent, by performance.now(). */
-  readonly lastHeartbeatMs: number | null;
+  /** When the last confirmed heartbeat was sent. */
+  readonly lastHeartbeatMs: MonotonicMs | null;
   /** The topics that this member subscribes to by name, but that did not exist at the last check. */
   readonly absentTopics: readonly string[];
   /** Likewise, the partitions in the option `partitions` that their topics do not have. */

@@ -1,3 +1,4 @@
+import type { MonotonicMs } from '../common/delay';
 import { ConnectorError } from '../common/errors';
 import type { RebalanceStep, RebalanceTrigger } from '../common/events';
 import { barePartition, keyOf, without } from '../common/partitionNames';
@@ -33,8 +34,7 @@ export interface NewClaim extends Omit<Claim, 'offsets' | 'added'> {
 
 export interface FinishedAttempt {
   readonly trigger: RebalanceTrigger;
-  /** By performance.now(). */
-  readonly startedMs: number;
+  readonly startedMs: MonotonicMs;
   /** False if it has found nothing to do. */
   readonly changed: boolean;
 }

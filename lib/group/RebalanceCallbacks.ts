@@ -1,7 +1,7 @@
 import { AsyncLocalStorage } from 'node:async_hooks';
 
 import type { ConsumerRebalanceListener, PartitionOwner } from '../common/ConsumerRebalanceListener';
-import { delay } from '../common/delay';
+import { delay, type MonotonicMs } from '../common/delay';
 import { ConnectorError } from '../common/errors';
 import type { Logger } from '../common/logger';
 import type { TopicPartition } from '../common/types';
@@ -32,8 +32,8 @@ export class RebalanceCallbacks {
    * promise.
    */
   readonly #caller = new AsyncLocalStorage<true>();
-  /** The running calls of `beforeStartingFetchers`, with their starts by performance.now(). Oldest first. */
-  readonly #starting = new Map<Promise<void>, number>();
+  /** The running calls of `beforeStartingFetchers`, with their starts. Oldest first. */
+  readonly #starting = new Map<Promise<void>, MonotonicMs>();
   #lastCall: Promise<void> | null = null;
   /** The start of the first one of the last calls that have all failed; null if the last one has succeeded. */
   #failingSinceMs: number | null = null;
@@ -57,8 +57,8 @@ export class RebalanceCallbacks {
     return listener.beforeReleasingPartitions !== undefined || listener.beforeStartingFetchers !== undefined;
   }
 
-  /** Since when `beforeStartingFetchers` has been running or failing, by performance.now(); null if it is not. */
-  get startingSinceMs(): number | null {
+  /** Since when `beforeStartingFetchers` has been running or failing; null if it is not. */
+  get startingSinceMs(): MonotonicMs | null {
     return this.#failingSinceMs ?? this.#starting.values().next().value ?? null;
   }
 

@@ -1,3 +1,4 @@
+import type { MonotonicMs } from '../common/delay';
 import type { ConnectorError } from '../common/errors';
 import { barePartition, namesOf } from '../common/partitionNames';
 import type { TopicPartition } from '../common/types';
@@ -9,8 +10,7 @@ import { PROBLEMS, type Health, type Symptom } from './problems';
 
 interface Sighting {
   readonly symptom: Symptom;
-  /** By performance.now(). */
-  readonly sinceMs: number;
+  readonly sinceMs: MonotonicMs;
   readonly since: Date;
 }
 

@@ -1,3 +1,4 @@
+import type { MonotonicMs } from '../common/delay';
 import type { Context } from '../config/Context';
 import type { PartitionTopicInfo } from '../stream/partition/PartitionTopicInfo';
 import { Meter } from './Meter';
@@ -18,8 +19,7 @@ export class Metrics {
   readonly #moved = { added: 0, removed: 0, kept: 0 };
   #failedCommits = 0;
   #failedRebalances = 0;
-  /** Both by performance.now(). */
-  #rebalanceStartedMs = 0;
+  #rebalanceStartedMs: MonotonicMs = 0;
   #rebalancedMs: number | null = null;
 
   constructor(context: Context, source: Monitored) {
@@ -61,9 +61,13 @@ export class Metrics {
     const { config, signal } = this.#context;
     const { consumption } = this.#source;
     const { owned, claim } = consumption.claimed;
-    const stalled = new Set(consumption.stalls.map(({ info }) => info));
+    const stalled = new Set(consumption.stalls.map(({ partition }) => partition));
     const resting = owned.filter(
-      (info) => info.isDeliveryPaused || stalled.has(info) || info.failure !== null || !info.hasSpace,
+      (partition) =>
+        partition.isDeliveryPaused ||
+        stalled.has(partition) ||
+        partition.failure !== null ||
+        !partition.hasSpace,
     );
     if (claim === null || resting.length === 0) return;
     await claim.cluster.lookUpOffsets(resting, {

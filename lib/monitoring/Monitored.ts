@@ -1,3 +1,4 @@
+import type { MonotonicMs } from '../common/delay';
 import type { ConnectorState } from '../common/types';
 import type { Consumption } from '../consumption/Consumption';
 import type { GroupMembership } from '../group/GroupMembership';
@@ -10,6 +11,6 @@ export interface Monitored {
     'lastHeartbeatMs' | 'absentTopics' | 'absentPartitions' | 'findUnowned' | 'migration'
   > | null;
   readonly state: () => ConnectorState;
-  /** Since when `beforeStartingFetchers` has been running, by performance.now(); null if it is not. */
-  readonly listenerSinceMs: () => number | null;
+  /** Since when `beforeStartingFetchers` has been running; null if it is not. */
+  readonly listenerSinceMs: () => MonotonicMs | null;
 }

@@ -18,7 +18,7 @@ export function* fetchSymptoms(stalls: readonly Stall[]): Generator<Symptom> {
     stalls,
     (stall) => `${codeOf(stall)} ${stall.error.context.broker ?? ''}`,
   )) {
-    const partitions = alike.map(({ info }) => info);
+    const partitions = alike.map(({ partition }) => partition);
     const sinceMs = alike.reduce((first, stall) => Math.min(first, stall.sinceMs), Infinity);
     yield {
       code: codeOf(alike[0]),
@@ -70,7 +70,7 @@ export function* streamSymptoms(
 ): Generator<Symptom> {
   const code = 'STREAM_STALLED';
   const waiting = groupBy(
-    owned.filter((info) => !info.isPaused && info.failure === null && queuedIn(info) > 0),
+    owned.filter((partition) => !partition.isPaused && partition.failure === null && queuedIn(partition) > 0),
     ({ queue }) => queue,
   );
   for (const stream of streams) {

@@ -1,3 +1,4 @@
+import type { MonotonicMs } from '../common/delay';
 import type { MigrationPhase } from '../common/events';
 import type { TopicPartition } from '../common/types';
 
@@ -45,8 +46,8 @@ export interface Health {
 export interface Symptom extends Pick<HealthProblem, 'code' | 'message'> {
   /** Tells symptoms with the same code apart. The time starts again when it changes. */
   readonly subject?: string;
-  /** By performance.now(). Default: when it was first seen. */
-  readonly sinceMs?: number;
+  /** Default: when it was first seen. */
+  readonly sinceMs?: MonotonicMs;
   readonly partitions?: readonly TopicPartition[];
   /** These two replace the ones of its code. */
   readonly thresholdMs?: number;

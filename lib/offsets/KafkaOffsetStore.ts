@@ -284,7 +284,7 @@ export class KafkaOffsetStore implements OffsetStore {
   ): Promise<readonly P[]> {
     const unknown = pending.filter((at) => isUnknown(results.get(keyOf(at))));
     if (unknown.length === 0) return pending;
-    for (const { identity } of unknown) identity?.doubt();
+    for (const { identity } of unknown) identity?.expireConfirmation();
     const topics = new Set(unknown.map(({ topic }) => topic));
     const existing = await this.#options.cluster.existingTopics(topics);
     const isThere = ({ topic, identity }: Wanted): boolean =>

@@ -1,3 +1,5 @@
+import type { MonotonicMs } from '../common/delay';
+
 /** One timer for several deadlines. It rings at the earliest; whoever still waits then must set it again. */
 export class Alarm {
   readonly #ring: () => void;
@@ -8,8 +10,7 @@ export class Alarm {
     this.#ring = ring;
   }
 
-  /** @param atMs - by performance.now() */
-  set(atMs: number): void {
+  set(atMs: MonotonicMs): void {
     if (atMs >= this.#atMs) return;
     this.clear();
     this.#atMs = atMs;

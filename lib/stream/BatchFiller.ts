@@ -1,3 +1,4 @@
+import type { MonotonicMs } from '../common/delay';
 import type { BatchOptions, Message } from '../common/types';
 import type { Alarm } from './Alarm';
 import type { PartitionTopicInfo } from './partition/PartitionTopicInfo';
@@ -7,8 +8,7 @@ const DEFAULT_MAX_WAIT_MS = 1000;
 interface Wait {
   /** Identifies the batch. If the reader has another first message, it has dropped the batch. */
   readonly first: Message;
-  /** By performance.now(). */
-  endsMs: number;
+  endsMs: MonotonicMs;
   /** The size of the batch when it was last seen. */
   bytes: number;
 }

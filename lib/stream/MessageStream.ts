@@ -1,8 +1,10 @@
 import type { Readable } from 'node:stream';
 
 import type { Cluster } from '../cluster/Cluster';
+import type { MonotonicMs } from '../common/delay';
 import type { ConnectorError } from '../common/errors';
 import type { Lease } from '../common/lease';
+import { tracers, type WorkTrace } from '../common/tracing';
 import type {
   BatchOptions,
   BatchWork,
@@ -24,7 +26,6 @@ import { InterruptedWork } from './forEach/InterruptedWork';
 import { markingWork } from './forEach/markingWork';
 import { batchPlan, messagePlan } from './forEach/plans';
 import type { TaskPlace } from './forEach/SlowTasks';
-import { tracedWork } from './forEach/tracedWork';
 import { streamBusy, type Loop, type LoopSettings, type LoopSource } from './Loop';
 import { MessageReadable } from './MessageReadable';
 import type { PartitionTopicInfo, Selection } from './partition/PartitionTopicInfo';
@@ -60,8 +61,8 @@ export class MessageStream<K, V> implements KafkaStream<K, V>, LoopSource<K, V> 
   readonly interrupted = new InterruptedWork(() => this.queue.lineUpAll());
 
   #loop: Loop<K, V> | null = null;
-  /** When the last loop ended, or the stream was created, by performance.now(). */
-  #leftMs = performance.now();
+  /** When the last loop ended, or the stream was created. */
+  #leftMs: MonotonicMs = performance.now();
   #pollCount = 0;
   /** The partition of the message or batch that `for await` has delivered last, until the next one is requested. */
   #inProgress: PartitionTopicInfo | null = null;
@@ -283,4 +284,14 @@ export class MessageStream<K, V> implements KafkaStream<K, V>, LoopSource<K, V> 
     this.wake();
     this.checkDrain();
   }
+}
+
+/** The work, published on its diagnostics channel. A subscriber may come and go while a loop runs. */
+function tracedWork<Item extends WorkTrace['item'], Context>(
+  work: (item: Item, context: Context) => unknown,
+  { groupId, threadId }: Omit<WorkTrace, 'item'>,
+): (item: Item, context: Context) => unknown {
+  const traced = (item: Item, context: Context): unknown =>
+    tracers.work.trace({ groupId, threadId, item }, () => work(item, context));
+  return (item, context) => (tracers.work.isActive ? traced(item, context) : work(item, context));
 }

@@ -1,5 +1,5 @@
 import { backoff } from '../../common/backoff';
-import { delay } from '../../common/delay';
+import { delay, type MonotonicMs } from '../../common/delay';
 import { ConnectorError } from '../../common/errors';
 import { LogDeduplicator } from '../../common/LogDeduplicator';
 import { isElection, kindOfFailure } from '../../group/attemptFailures';
@@ -13,12 +13,10 @@ type Round<T> = (access: ClusterAccess, isOver: () => boolean) => Promise<T | st
 /**
  * Repeats a round until it has a result. Each one has its own connections and its own time limit, so the wait outlasts any
  * outage. An error ends it only if a person has to act, or the time is over.
- *
- * @param untilMs - by performance.now()
  */
 export async function inRounds<T extends object>(
   setup: AdminSetup,
-  untilMs: number,
+  untilMs: MonotonicMs,
   round: Round<T>,
 ): Promise<T> {
   const repeated = new LogDeduplicator(setup.logger);

@@ -8,7 +8,7 @@ import { EXIT, type Command, type Invocation } from '../Command';
 import { loadAssets } from '../monitor/assets';
 import { Board } from '../monitor/Board';
 import { ErrorNotes } from '../monitor/ErrorNotes';
-import { Gate, isLoopback } from '../monitor/Gate';
+import { AccessCheck, isLoopback } from '../monitor/AccessCheck';
 import { MonitorServer } from '../monitor/MonitorServer';
 import { loadPassword, PASSWORD_VARIABLE } from '../monitor/password';
 import { usageError } from '../options';
@@ -77,7 +77,7 @@ async function gateOf(
   host: string,
   address: string,
   { values, terminal, signal }: Invocation,
-): Promise<Gate> {
+): Promise<AccessCheck> {
   const names = [
     host,
     ...(values['allow-host'] ?? [])
@@ -85,7 +85,7 @@ async function gateOf(
       .map((name) => hostName('allow-host', name)),
   ];
   const password = await loadPassword(values['password-file'], signal);
-  if (isLoopback(address)) return new Gate(address, names, password);
+  if (isLoopback(address)) return new AccessCheck(address, names, password);
   if (password === null) {
     throw usageError(
       `--host ${host} lets other machines in, so it needs a password: give --password-file FILE, or set ${PASSWORD_VARIABLE}`,
@@ -94,7 +94,7 @@ async function gateOf(
   terminal.logger.warn(
     'the password and the figures are not encrypted; outside a trusted network, use a proxy with TLS',
   );
-  return new Gate(address, [...names, hostname().toLowerCase()], password);
+  return new AccessCheck(address, [...names, hostname().toLowerCase()], password);
 }
 
 function clusterOf(settings: Invocation['settings']): string {

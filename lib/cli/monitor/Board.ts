@@ -1,5 +1,6 @@
 import { worstFirst } from '../../admin/describe';
 import type { Survey } from '../../admin/survey';
+import type { MonotonicMs } from '../../common/delay';
 import { ConnectorError } from '../../common/errors';
 import { withOptionNames } from '../optionSettings';
 import { spanAt } from './Curve';
@@ -13,8 +14,8 @@ const SPARKLINE_POINTS = 60;
 export class Board {
   readonly #setup: Pick<Status, 'cluster' | 'intervalMs'>;
   readonly #groups = new Map<string, TrackedGroup>();
-  /** By performance.now(), so that a change of the clock does not disorder the curves. */
-  #firstRoundMs: number | undefined;
+  /** A change of the clock must not disorder the curves. */
+  #firstRoundMs: MonotonicMs | undefined;
   /** The last one that has brought figures. */
   #round: Round | null = null;
   #failure: string | null = null;

@@ -6,10 +6,10 @@ import type { Survey } from '../../admin/survey';
 import { ConnectorError } from '../../common/errors';
 import { errorText } from '../../common/errorText';
 import type { Logger } from '../../common/logger';
-import { Answers, plainAnswer, type Answer } from './Answers';
+import { ApiResponses, plainAnswer, type Answer } from './ApiResponses';
 import type { Board } from './Board';
 import { EventStreams } from './EventStreams';
-import type { Gate } from './Gate';
+import type { AccessCheck } from './AccessCheck';
 import { EVENTS_PATH, GROUP_PARAMETER } from './views';
 
 const API_PATH = '/api/groups';
@@ -40,7 +40,7 @@ const HEADERS = {
 
 interface Parts {
   readonly board: Board;
-  readonly gate: Gate;
+  readonly gate: AccessCheck;
   /** The files of the page, by their paths. */
   readonly assets: ReadonlyMap<string, Pick<Answer, 'type' | 'body'>>;
   readonly logger: Logger;
@@ -52,9 +52,9 @@ export class MonitorServer {
   readonly #server: Server;
   readonly #streams: EventStreams;
   /** Null until the first round has ended. */
-  #answers: Answers | null = null;
+  #answers: ApiResponses | null = null;
   /** The requests that wait for it. */
-  readonly #waiting = new Set<(answers: Answers) => void>();
+  readonly #waiting = new Set<(answers: ApiResponses) => void>();
 
   constructor(parts: Parts) {
     this.#parts = parts;
@@ -83,7 +83,7 @@ export class MonitorServer {
   publish(result: Survey | ConnectorError): void {
     this.#parts.board.update(result);
     this.#streams.publish(!ConnectorError.is(result));
-    this.#answers = new Answers(result);
+    this.#answers = new ApiResponses(result);
     for (const respond of this.#waiting) respond(this.#answers);
     this.#waiting.clear();
   }
@@ -121,8 +121,8 @@ export class MonitorServer {
     this.#answer(response, (answers) => answers.group(name));
   }
 
-  #answer(response: ServerResponse, answerOf: (answers: Answers) => Answer): void {
-    const respond = (answers: Answers): void => send(response, answerOf(answers));
+  #answer(response: ServerResponse, answerOf: (answers: ApiResponses) => Answer): void {
+    const respond = (answers: ApiResponses): void => send(response, answerOf(answers));
     if (this.#answers !== null) {
       respond(this.#answers);
       return;

@@ -1,4 +1,5 @@
 import { backoff } from '../../common/backoff';
+import type { MonotonicMs } from '../../common/delay';
 import { ConnectorError } from '../../common/errors';
 import type { MigrationPhase } from '../../common/events';
 import { excerpt } from '../../common/excerpt';
@@ -72,9 +73,9 @@ export class Steward {
   readonly #locks: OwnerLocks;
   readonly #copies: OffsetCopies;
   #visit: Visit | null = null;
-  /** Pauses in a row that were given up, and when the next may begin, by performance.now(). */
+  /** Pauses in a row that were given up, and when the next may begin. */
   #failures = 0;
-  #notBeforeMs = 0;
+  #notBeforeMs: MonotonicMs = 0;
   #lastFailure = '';
   /** What the node `steward` says. */
   #told = '';
@@ -314,8 +315,7 @@ export class Steward {
 
 /** The time that the group has spent in one phase with one goal, as far as this steward has seen it. */
 interface Visit extends Pick<MigrationState, 'phase' | 'goal'> {
-  /** By performance.now(). */
-  readonly sinceMs: number;
+  readonly sinceMs: MonotonicMs;
   steps: number;
   hasWarned?: true;
   hasFailed?: true;

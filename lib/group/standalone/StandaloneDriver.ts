@@ -4,17 +4,17 @@ import { keyOf, without } from '../../common/partitionNames';
 import type { TopicPartition } from '../../common/types';
 import { usesZookeeper } from '../../config/configTable';
 import type { Context } from '../../config/Context';
-import type { Tenure } from '../../consumption/Claim';
+import type { OwnershipToken } from '../../consumption/Claim';
 import type { AttemptResult, Driver, DriverParts } from '../Driver';
 import { spreadOverStreams, streamsOf } from '../spreadOverStreams';
-import { BrokerAccess, type ClusterAccess } from './ClusterAccess';
+import { BrokerAccess, type StandaloneAccess } from './StandaloneAccess';
 import { UnstoredPositions } from './UnstoredPositions';
 import { WantedPartitions } from './WantedPartitions';
 import { ZookeeperAccess } from './ZookeeperAccess';
 
 /** Nobody can take the partitions away. */
 const ENDLESS_LEASE: Lease = { endsAtMs: Infinity, isValid: true, whenValid: () => undefined };
-const ENDLESS_TENURE: Tenure = { watched: Symbol('standalone'), othersInTopic: null };
+const ENDLESS_OWNERSHIP: OwnershipToken = { watched: Symbol('standalone'), othersInTopic: null };
 
 /**
  * Reads partitions without joining a group (`group.membership=none`). A rebalance starts the partitions that have
@@ -25,7 +25,7 @@ export class StandaloneDriver implements Driver {
   readonly isCooperative = false;
   readonly leaveLimitMs = 0;
   readonly #parts: DriverParts;
-  readonly #access: ClusterAccess;
+  readonly #access: StandaloneAccess;
   readonly #wanted: WantedPartitions;
   /** Null if there is a `group.id` to store positions under. */
   readonly #unstored: UnstoredPositions | null;
@@ -88,7 +88,7 @@ export class StandaloneDriver implements Driver {
     );
     const hasStarted = await handover.assign({
       partitions,
-      tenures: new Map(partitions.map((at) => [keyOf(at), ENDLESS_TENURE])),
+      tokens: new Map(partitions.map((at) => [keyOf(at), ENDLESS_OWNERSHIP])),
       store: this.#unstored ?? this.#access.offsets,
       cluster,
       lease: ENDLESS_LEASE,

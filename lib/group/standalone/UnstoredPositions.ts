@@ -17,12 +17,12 @@ export class UnstoredPositions implements OffsetStore {
 
   keep(released: readonly PartitionTopicInfo[]): void {
     for (const [key, { topic }] of this.#positions) if (topic?.isGone === true) this.#positions.delete(key);
-    for (const info of released) {
-      const { processedOffset: nextOffset, history } = info.reader;
+    for (const partition of released) {
+      const { processedOffset: nextOffset, history } = partition.reader;
       // Only its id tells a topic that returns from a new one, whose first messages would be skipped.
       if (nextOffset === null || history.topic?.id == null) continue;
       const leaderEpoch = history.epochBefore(nextOffset);
-      this.#positions.set(keyOf(info), { nextOffset, leaderEpoch, topic: history.topic });
+      this.#positions.set(keyOf(partition), { nextOffset, leaderEpoch, topic: history.topic });
     }
   }
 

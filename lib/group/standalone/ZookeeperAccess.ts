@@ -9,7 +9,7 @@ import type { OffsetStore } from '../../offsets/OffsetStore';
 import { sessionOffsets, type SessionOffsets } from '../../offsets/sessionOffsets';
 import { GroupPaths } from '../../zookeeper/paths';
 import type { ZookeeperSession } from '../../zookeeper/ZookeeperSession';
-import type { ClusterAccess } from './ClusterAccess';
+import type { StandaloneAccess } from './StandaloneAccess';
 
 export interface ZookeeperAccessOptions {
   readonly cluster: Cluster;
@@ -26,7 +26,7 @@ interface Connected extends SessionOffsets {
  * Through `zookeeper.connect`. The sessions own no nodes, so the loss of one does not stop delivery: the next one takes
  * over the look-ups and the commits.
  */
-export class ZookeeperAccess implements ClusterAccess {
+export class ZookeeperAccess implements StandaloneAccess {
   readonly connectLimitMs: number;
   readonly offsets: OffsetStore;
   readonly #context: Context;

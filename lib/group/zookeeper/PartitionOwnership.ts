@@ -2,7 +2,7 @@ import { ConnectorError } from '../../common/errors';
 import { inParallel } from '../../common/inParallel';
 import { keyOf, without } from '../../common/partitionNames';
 import type { TopicPartition } from '../../common/types';
-import type { Tenure } from '../../consumption/Claim';
+import type { OwnershipToken } from '../../consumption/Claim';
 import type { GroupPaths } from '../../zookeeper/paths';
 import type { ZookeeperSession } from '../../zookeeper/ZookeeperSession';
 
@@ -20,7 +20,7 @@ export interface OwnershipConflict {
 
 /** An owner node of ours. */
 interface OwnNode extends AssignedPartition {
-  /** See {@link Tenure}. */
+  /** See {@link OwnershipToken}. */
   readonly watched: symbol;
   /** Whether nobody else has owned the partition since our earlier claim. */
   readonly isKept: boolean;
@@ -33,7 +33,7 @@ interface OwnNode extends AssignedPartition {
 /** The part of a claim that has succeeded. */
 export interface ClaimResult {
   /** By {@link keyOf}, for all partitions that are ours now. */
-  readonly tenures: ReadonlyMap<string, Tenure>;
+  readonly tokens: ReadonlyMap<string, OwnershipToken>;
   /** Why some are not. */
   readonly conflict: ConnectorError | null;
 }
@@ -55,7 +55,7 @@ const MAX_WATCHED = 100;
  * The owner nodes of one session: `/consumers/[group]/owners/[topic]/[partition]`, ephemeral, with the thread id. A
  * node is ours only if its ephemeralOwner is this session. A node of an earlier session will disappear.
  *
- * A claim also reports whether others have owned a partition since an earlier claim (see {@link Tenure}):
+ * A claim also reports whether others have owned a partition since an earlier claim (see {@link OwnershipToken}):
  * - A release leaves a watch on the deleted node, sent directly after the deletion. If the watch has not fired when we
  *   create the node again on the same connection, nobody has owned the partition. Our own create makes it fire, too, so
  *   events after that request was sent are ignored. A member that claims in this moment is gone again before our single
@@ -100,13 +100,13 @@ export class PartitionOwnership {
    * Claims all partitions, each with a separate request, so that each conflict is found. If there is any conflict, the
    * claim fails and everything it got is released again, so that it blocks no other member.
    *
-   * @returns the tenures by {@link keyOf}
+   * @returns the tokens by {@link keyOf}
    */
-  async claim(partitions: readonly AssignedPartition[]): Promise<ReadonlyMap<string, Tenure>> {
+  async claim(partitions: readonly AssignedPartition[]): Promise<ReadonlyMap<string, OwnershipToken>> {
     try {
       const conflict = await this.#claimAll(partitions);
       if (conflict !== null) throw conflict;
-      return await this.#tenures();
+      return await this.#tokens();
     } catch (error) {
       await this.release().catch(() => undefined); // what cannot be released now is released before the next claim
       throw error;
@@ -131,7 +131,7 @@ export class PartitionOwnership {
         return this.#check(path, node);
       },
     );
-    return { tenures: await this.#tenures(), conflict };
+    return { tokens: await this.#tokens(), conflict };
   }
 
   /**
@@ -284,10 +284,10 @@ export class PartitionOwnership {
   }
 
   /**
-   * The tenures of all our nodes. While these nodes exist, nobody else can own their partitions, so the result is
+   * The tokens of all our nodes. While these nodes exist, nobody else can own their partitions, so the result is
    * complete.
    */
-  async #tenures(): Promise<ReadonlyMap<string, Tenure>> {
+  async #tokens(): Promise<ReadonlyMap<string, OwnershipToken>> {
     const nodes = [...this.#nodes.values()];
     const others = await inParallel(new Set(nodes.map(({ topic }) => topic)), async (topic) => {
       const folder = await this.#session.exists(this.#paths.ownersOf(topic));

@@ -1,3 +1,4 @@
+import { delay } from '../../common/delay';
 import { ConnectorError } from '../../common/errors';
 import type { SessionState } from '../../common/lease';
 import { keyOf, without } from '../../common/partitionNames';
@@ -13,7 +14,6 @@ import { AddedPartitions } from './AddedPartitions';
 import type { GroupMember, Plan } from './GroupMember';
 import { MemberSessions } from './MemberSessions';
 import type { ClaimResult } from './PartitionOwnership';
-import { PostponedMove } from './PostponedMove';
 
 /** The pause if the conflicting owner node is already gone. */
 const MIN_BACKOFF_MS = 20;
@@ -128,15 +128,15 @@ export class ZKRebalanceListener implements Driver {
     const plan = await runs.step('assign', () => fresh ?? member.plan());
 
     // 4. Create our owner nodes: all or none, or in a cooperative member those that are free.
-    const { tenures, conflict } = await runs.step('claim', () => this.#claim(member, plan));
+    const { tokens, conflict } = await runs.step('claim', () => this.#claim(member, plan));
 
     // 5. Read the offsets, which nobody else can change now, and start the fetchers.
-    const partitions = without(plan.mine, handover.owned).filter((at) => tenures.has(keyOf(at)));
+    const partitions = without(plan.mine, handover.owned).filter((at) => tokens.has(keyOf(at)));
     const store = await this.#storeOf(member);
     const hasStarted = await handover.assign({
       partitions,
       ...(!this.isCooperative && { owners: plan.assignment }),
-      tenures,
+      tokens,
       store,
       cluster,
       lease: member.session.lease,
@@ -192,7 +192,7 @@ export class ZKRebalanceListener implements Driver {
   async #claim({ ownership }: GroupMember, { mine, unread }: Plan): Promise<ClaimResult> {
     const assigned = [...mine, ...unread];
     if (this.isCooperative) return ownership.claimFree(assigned);
-    return { tenures: await ownership.claim(assigned), conflict: null };
+    return { tokens: await ownership.claim(assigned), conflict: null };
   }
 
   /** If a migration has stopped the group, the turn ends next, and that releases the claim. */
@@ -250,5 +250,39 @@ export class ZKRebalanceListener implements Driver {
     this.#claimEnds.abort(new ConnectorError('REBALANCE_FAILED', text, at));
     this.#inputs = null;
     this.#parts.trigger('members-changed');
+  }
+}
+
+/**
+ * With `roundrobin`, a reader of other topics can shift the turn, and so this member's partitions. If that reader
+ * restarts in a loop, following each shift would leave no time to read. So a shift counts only once it has lasted.
+ */
+class PostponedMove {
+  readonly #waitMs: number;
+  readonly #onDue: () => void;
+  #state: 'none' | AbortController | 'due' = 'none';
+
+  constructor(waitMs: number, onDue: () => void) {
+    this.#waitMs = waitMs;
+    this.#onDue = onDue;
+  }
+
+  /** Starts the wait, unless it has started. Returns false once it is over. */
+  postpone(): boolean {
+    if (this.#state === 'none') void this.#wait((this.#state = new AbortController()).signal);
+    return this.#state !== 'due';
+  }
+
+  /** The shift is undone, or the member has followed it. */
+  cancel(): void {
+    if (typeof this.#state === 'object') this.#state.abort();
+    this.#state = 'none';
+  }
+
+  async #wait(signal: AbortSignal): Promise<void> {
+    await delay(this.#waitMs, signal);
+    if (signal.aborted) return;
+    this.#state = 'due';
+    this.#onDue();
   }
 }

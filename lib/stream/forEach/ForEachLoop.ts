@@ -4,7 +4,7 @@ import { keyOf, shortList } from '../../common/partitionNames';
 import type { BatchOptions, LoopOptions } from '../../common/types';
 import { Loop, type LoopSource } from '../Loop';
 import { ALL, type Selection } from '../partition/PartitionTopicInfo';
-import { deservesWarning } from './Leftovers';
+import { deservesWarning } from './UnmarkedBatches';
 import { PartitionWork, type WorkSource } from './PartitionWork';
 import type { Plan, TaskOwner } from './plans';
 import { runTask } from './runTask';

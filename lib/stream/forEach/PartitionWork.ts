@@ -6,7 +6,7 @@ import type { Loop } from '../Loop';
 import { bytesOf } from '../partition/PartitionReader';
 import type { PartitionTopicInfo } from '../partition/PartitionTopicInfo';
 import { KeyOrder } from './KeyOrder';
-import { Leftovers } from './Leftovers';
+import { UnmarkedBatches } from './UnmarkedBatches';
 import type { Schedule } from './plans';
 import { takeBelow, Task, type Outcome, type TaskContext } from './Task';
 
@@ -57,7 +57,7 @@ export class PartitionWork {
   readonly #running: Task[] = [];
   /** Batches that were split, and whose rest has not started yet. */
   readonly #split: Task[] = [];
-  readonly #leftovers: Leftovers;
+  readonly #unmarked: UnmarkedBatches;
   #nextIndex = 0;
   /** The highest index that has been started. */
   #startedIndex = -1;
@@ -69,7 +69,7 @@ export class PartitionWork {
     this.#jumps = partition.reader.jumps;
     this.#source = source;
     this.#schedule = source.schedule;
-    this.#leftovers = new Leftovers(source.alarm);
+    this.#unmarked = new UnmarkedBatches(source.alarm);
     this.#keys = source.schedule.order === 'key' ? new KeyOrder() : null;
   }
 
@@ -99,7 +99,7 @@ export class PartitionWork {
 
   /** Whether it has messages that only wait for their time. */
   get hasWaitingMessages(): boolean {
-    return !this.#partition.isDeliveryPaused && !this.#leftovers.isEmpty;
+    return !this.#partition.isDeliveryPaused && !this.#unmarked.isEmpty;
   }
 
   /** Whether the partition is gone, and nothing is left of its work. */
@@ -195,7 +195,7 @@ export class PartitionWork {
     if (task.isVoid) return;
     if (state === 'done') task.messages = NO_MESSAGES;
     else if (outcome === 'split') this.#split.push(task);
-    else if (outcome === 'left') this.#leftovers.add(task);
+    else if (outcome === 'left') this.#unmarked.add(task);
     else this.#unfinishedIndex = Math.min(this.#unfinishedIndex, task.index);
     this.#movePosition();
   }
@@ -218,7 +218,7 @@ export class PartitionWork {
   /** Why the oldest task cannot finish before a release, if it is not for lack of time. */
   whyUnfinished(isStreamPaused: boolean): string | null {
     if (this.#oldest?.state === 'unfinished') return 'it has failed, and its partition is released';
-    if (this.#oldest !== null && this.#leftovers.has(this.#oldest))
+    if (this.#oldest !== null && this.#unmarked.has(this.#oldest))
       return 'the work has not marked it, so the later batches that have overtaken it are repeated';
     if (!this.hasOvertaken || !(isStreamPaused || this.#partition.isPaused)) return null;
     return 'its partition is released during a pause, so the later messages that have overtaken it are repeated';
@@ -255,8 +255,8 @@ export class PartitionWork {
 
   /** What the work has left comes before new messages. */
   #next(): Task | undefined {
-    if (this.#leftovers.isEmpty) return this.#read();
-    const task = this.#leftovers.take();
+    if (this.#unmarked.isEmpty) return this.#read();
+    const task = this.#unmarked.take();
     if (this.#schedule.order === 'none') return task ?? this.#read();
     if (task !== undefined) this.#extend(task);
     return task;
@@ -328,7 +328,7 @@ export class PartitionWork {
     this.endRetries();
     this.#keys?.reset(this.#running);
     this.#split.length = 0;
-    this.#leftovers.clear();
+    this.#unmarked.clear();
     this.#oldest = this.#newest = null;
     this.#unfinishedIndex = Infinity;
     this.#nextOffset = null;

@@ -1,3 +1,4 @@
+import type { MonotonicMs } from '../../common/delay';
 import { excerpt } from '../../common/excerpt';
 import { matchingSteps, finishesWithin } from './matchingTime';
 import { parseJavaRegex } from './parseJavaRegex';
@@ -26,8 +27,8 @@ export class JavaPattern {
   readonly #maxUntimedLength: number;
   /** The results for longer topics, by topic. */
   readonly #results = new Map<string, boolean>();
-  /** The start of the current period, by performance.now(), and the time that the regex has used in it. */
-  #periodStart = 0;
+  /** The start of the current period, and the time that the regex has used in it. */
+  #periodStart: MonotonicMs = 0;
   #takenMs = 0;
 
   /** @throws UnsupportedRegex if Java rejects the regex, or if it cannot be evaluated exactly as in Java */

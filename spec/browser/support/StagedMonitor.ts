@@ -1,6 +1,6 @@
 import { loadAssets, type Assets } from '../../../lib/cli/monitor/assets';
 import { Board } from '../../../lib/cli/monitor/Board';
-import { Gate } from '../../../lib/cli/monitor/Gate';
+import { AccessCheck } from '../../../lib/cli/monitor/AccessCheck';
 import { MonitorServer } from '../../../lib/cli/monitor/MonitorServer';
 import type { Events, GroupsView, GroupView } from '../../../lib/cli/monitor/views';
 import { silentLogger } from '../../../lib/common/logger';
@@ -38,7 +38,7 @@ export class StagedMonitor implements AsyncDisposable {
   /** @param groups - null while the cluster has not been read */
   static async start(groups: readonly GroupView[] | null, port = 0): Promise<StagedMonitor> {
     const board = new StagedBoard({ cluster: 'zk1:2181/kafka and kafka1:9092', intervalMs: 5_000 });
-    const gate = new Gate(HOST, [], null);
+    const gate = new AccessCheck(HOST, [], null);
     const server = new MonitorServer({
       board,
       gate,

@@ -61,8 +61,8 @@ export const CLUSTER_MUTATIONS: readonly Mutation[] = [
     edits: [
       {
         file: 'lib/fetch/FetchPositions.ts',
-        find: 'if (info.fetch.validatedEpoch === leader.epoch) return false;',
-        replace: 'if (info.fetch.validatedEpoch !== NO_EPOCH) return false;',
+        find: 'if (partition.fetch.validatedEpoch === leader.epoch) return false;',
+        replace: 'if (partition.fetch.validatedEpoch !== NO_EPOCH) return false;',
       },
     ],
     spec: SPECS.validation,

@@ -32,7 +32,7 @@ export const COOPERATIVE_MUTATIONS: readonly Mutation[] = [
     fault: 'a new cooperative member does not wait for the second round',
     edits: [
       edit(
-        'group/coordinator/classic/seemsToWithhold',
+        'group/coordinator/classic/ClassicDriver',
         'if (topics.length === 0) return false;',
         'return false;',
       ),

@@ -8,7 +8,7 @@ const RELEASE = "await step('release', () => this.#release(partitions, release))
 const BEFORE_START = 'const unfinished = await this.#beforeStarting(';
 const START = "await this.#runs.step('start-fetchers', () => this.#consumption.start(unfinished?.succeeds));";
 const ASSIGN = "const plan = await runs.step('assign', () => fresh ?? member.plan());";
-const CLAIM = "const { tenures, conflict } = await runs.step('claim', () => this.#claim(member, plan));";
+const CLAIM = "const { tokens, conflict } = await runs.step('claim', () => this.#claim(member, plan));";
 const LEAVE =
   "await this.handover.revoke(this.#consumption.partitions, {\n      reason: 'shutdown',\n      release: this.releaseAll,\n    });";
 
@@ -97,7 +97,7 @@ export const REBALANCE_MUTATIONS: readonly Mutation[] = [
     edits: [
       inListener(
         CLAIM,
-        'const [tenures, conflict] = [new Map(plan.mine.map((at) => [keyOf(at), undefined])), null];',
+        'const [tokens, conflict] = [new Map(plan.mine.map((at) => [keyOf(at), undefined])), null];',
       ),
       inListener('if (conflict !== null) throw conflict;', 'await member.ownership.claim(plan.mine);'),
     ],

@@ -125,7 +125,7 @@ describe('the check of topics before a commit', () => {
   it('gives up after a second if the brokers are silent', async () => {
     const { network, identity, confirm } = await reading();
     network.setAll({ respondMs: NEVER });
-    identity.doubt();
+    identity.expireConfirmation();
     const startedMs = performance.now();
     await confirm();
     expect(performance.now() - startedMs).toBeCloseTo(1_000, -1);

@@ -151,15 +151,15 @@ describe('a topic in ZooKeeper', () => {
   it.each([
     ['for a second', false],
     ['until it responds, if the topic is suspect', true],
-  ])('is confirmed by a commit that waits for ZooKeeper %s', async (_, isSuspect) => {
+  ])('is confirmed by a commit that waits for ZooKeeper %s', async (_, mayBeDeleted) => {
     const { cluster, zookeeper, identity, recreate } = await reading(null);
     const exists = zookeeper.exists.bind(zookeeper);
     const connected = new Promise((resolve) => setTimeout(resolve, 4_000));
     zookeeper.exists = (path) => connected.then(() => exists(path));
     recreate(null);
-    identity[isSuspect ? 'suspect' : 'doubt']();
+    identity[mayBeDeleted ? 'markMaybeDeleted' : 'expireConfirmation']();
     await settled(cluster.confirmTopics(new Map([['t', identity]])));
-    expect(identity.isGone).toBe(isSuspect);
+    expect(identity.isGone).toBe(mayBeDeleted);
   });
 
   it.each(['kept', 'deleted'])(
@@ -168,7 +168,7 @@ describe('a topic in ZooKeeper', () => {
       const { cluster, zookeeper, identity } = await reading(null);
       const exists = zookeeper.exists.bind(zookeeper);
       const confirm = (): Promise<void> => settled(cluster.confirmTopics(new Map([['t', identity]])));
-      identity.suspect();
+      identity.markMaybeDeleted();
       zookeeper.exists = () => Promise.reject(new Error('no connection'));
       await confirm();
       expect(identity.isContested).toBe(true);

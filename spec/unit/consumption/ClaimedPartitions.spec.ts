@@ -17,7 +17,7 @@ function released({ hasFetched = true } = {}) {
   const claim = (nextOffset: number | null, watched: symbol): PartitionTopicInfo => {
     const claimed: Claim = {
       partitions: [AT],
-      tenures: new Map([['t/0', { watched, othersInTopic: null }]]),
+      tokens: new Map([['t/0', { watched, othersInTopic: null }]]),
       offsets: new Map([['t/0', nextOffset === null ? null : { nextOffset, leaderEpoch: 3 }]]),
       added: new Set(),
       store: new MemoryOffsetStore(),
@@ -39,21 +39,21 @@ function released({ hasFetched = true } = {}) {
   return { partitions, topic, claim, cluster };
 }
 
-describe.each([UNBROKEN, BROKEN])('a partition that is claimed again (%s)', (tenure) => {
+describe.each([UNBROKEN, BROKEN])('a partition that is claimed again (%s)', (token) => {
   it.each([5, null])('keeps its position with its epoch if the store has %s', (stored) => {
     const { claim, topic } = released();
     const {
       fetch,
       reader: { history },
-    } = claim(stored, tenure);
-    expect([fetch.offset, history.epochBefore(5)]).toEqual([tenure === UNBROKEN ? 8 : 5, 3]);
+    } = claim(stored, token);
+    expect([fetch.offset, history.epochBefore(5)]).toEqual([token === UNBROKEN ? 8 : 5, 3]);
     expect(history.topic).toBe(topic);
   });
 
   it.each([5, null])('has no position in a topic that was created again if the store has %s', (stored) => {
     const { claim, topic } = released();
     topic.isGone = true;
-    expect(claim(stored, tenure)).toMatchObject({
+    expect(claim(stored, token)).toMatchObject({
       fetch: { offset: null },
       reader: { processedOffset: null },
     });
@@ -61,14 +61,14 @@ describe.each([UNBROKEN, BROKEN])('a partition that is claimed again (%s)', (ten
 
   it('has none either if that topic was deleted before its first fetch', () => {
     const { claim, cluster } = released({ hasFetched: false });
-    expect(claim(null, tenure).fetch.offset).toBe(5);
+    expect(claim(null, token).fetch.offset).toBe(5);
     cluster.metadata.topic('t').recreate(null);
-    expect(claim(null, tenure).fetch.offset).toBeNull();
+    expect(claim(null, token).fetch.offset).toBeNull();
   });
 
   it('forgets a position that the store lacks, if it notices only after the claim that the topic is new', () => {
     const { claim, cluster } = released({ hasFetched: false });
-    const info = claim(null, tenure);
+    const info = claim(null, token);
     const known = cluster.metadata.topic('t');
     known.recreate(null);
     info.bind(known.identity);
@@ -78,13 +78,13 @@ describe.each([UNBROKEN, BROKEN])('a partition that is claimed again (%s)', (ten
   it('starts in such a topic at the position that another member has stored', () => {
     const { claim, topic } = released();
     topic.isGone = true;
-    expect(claim(2, tenure).fetch.offset).toBe(2);
+    expect(claim(2, token).fetch.offset).toBe(2);
   });
 
   it.each([5, null])('knows only what the store has (%s) after the cluster was replaced', (stored) => {
     const { partitions, claim, topic } = released();
     topic.isGone = true;
     partitions.forgetPositions();
-    expect(claim(stored, tenure).fetch.offset).toBe(stored);
+    expect(claim(stored, token).fetch.offset).toBe(stored);
   });
 });

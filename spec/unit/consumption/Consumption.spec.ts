@@ -46,7 +46,7 @@ describe('Consumption, between two claims', () => {
     await member.claim([0]);
     await reader.until(10);
     await member.positions.commitExactly([{ ...member.at(0), nextOffset: 4 }]);
-    member.tenure = { watched: Symbol('next'), othersInTopic: null };
+    member.token = { watched: Symbol('next'), othersInTopic: null };
     await member.rebalance([0]);
     await reader.until(16);
     expect(reader.seen.slice(10)).toEqual(range(0, 4, 9));
@@ -63,7 +63,7 @@ describe('Consumption, between two claims', () => {
     await reader.until(10);
     await member.positions.commitExactly([{ ...member.at(0), nextOffset: 4 }]);
     member.store.stored.clear();
-    member.tenure = { watched: Symbol('next'), othersInTopic: null };
+    member.token = { watched: Symbol('next'), othersInTopic: null };
     await member.rebalance([0]);
     await reader.until(16);
     expect(reader.seen.slice(10)).toEqual(range(0, 4, 9));

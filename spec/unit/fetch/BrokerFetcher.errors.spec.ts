@@ -205,7 +205,7 @@ describe("BrokerFetcher, a partition's error", () => {
     t.run();
     expect(await nextMessages(t, 1)).toEqual(['1@0']);
     expect(t.returned).toEqual([info]);
-    expect(info.reader.history.topic?.isSuspect).toBe(true);
+    expect(info.reader.history.topic?.mayBeDeleted).toBe(true);
     expect(t.recorded).toHaveLength(1);
     expect(t.recorded[0]).toMatchObject([
       'fetch:failed',

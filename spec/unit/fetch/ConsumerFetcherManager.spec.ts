@@ -100,7 +100,7 @@ describe('ConsumerFetcherManager', () => {
     await t.until('the warning', () => t.warnings.length > 0);
     const before = broker.metadataRequests;
     await t.until('another look-up', () => broker.metadataRequests > before);
-    expect(t.manager.stalls).toMatchObject([{ info, error: { retriable: true } }]);
+    expect(t.manager.stalls).toMatchObject([{ partition: info, error: { retriable: true } }]);
     broker.topicErrors.clear();
     await t.until('the message', () => t.got.length > 0);
     expect([t.got, t.manager.stalls]).toEqual([['0@0'], []]);

@@ -1,4 +1,4 @@
-import { FetchPace } from '../../../lib/fetch/FetchPace';
+import { FetchPace } from '../../../lib/fetch/pacing';
 import { configOf } from './support/parts';
 
 const MIB = 1024 * 1024;

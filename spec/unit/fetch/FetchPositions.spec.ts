@@ -188,7 +188,7 @@ describe('a topic that is created again', () => {
     await using broker = await ScriptedBroker.start();
     await using t = fetcherAt(broker, -1);
     broker.log('orders', 0).errorCode = UNKNOWN_TOPIC_OR_PARTITION;
-    const doubt = jest.spyOn(t.leader.topic, 'doubt');
+    const doubt = jest.spyOn(t.leader.topic, 'expireConfirmation');
     t.add(0);
     t.run();
     await t.running;

@@ -1,6 +1,6 @@
 import type { ConnectorConfig } from '../../../lib/config/ConnectorConfig';
 import { BrokerLink } from '../../../lib/fetch/BrokerLink';
-import { FetchTiming } from '../../../lib/fetch/FetchTiming';
+import { FetchTiming } from '../../../lib/fetch/pacing';
 import type { FetchArguments } from '../../../lib/kafka/protocol/fetch';
 import { EmbeddedCluster, type EmbeddedClusterOptions } from '../../../lib/testing';
 import { infoOf, queueOf } from '../stream/support/parts';

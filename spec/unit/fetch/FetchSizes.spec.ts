@@ -1,5 +1,5 @@
 import type { ConnectorConfig } from '../../../lib/config/ConnectorConfig';
-import { FetchSizes } from '../../../lib/fetch/FetchSizes';
+import { FetchSizes } from '../../../lib/fetch/pacing';
 import type { PartitionTopicInfo } from '../../../lib/stream/partition/PartitionTopicInfo';
 import { entry } from '../kafka/support/encodeMessageSet';
 import { feed, infoOf, queueOf } from '../stream/support/parts';

@@ -1,12 +1,13 @@
 import type { Cluster } from '../../../cluster/Cluster';
 import { delay } from '../../../common/delay';
+import { ConnectorError } from '../../../common/errors';
 import type { RebalanceTrigger } from '../../../common/events';
 import { keyOf, namesOf, without } from '../../../common/partitionNames';
 import type { TopicPartition } from '../../../common/types';
 import { untilAborted, untilAnyAborted } from '../../../common/withinTime';
 import { isCooperative } from '../../../config/configTable';
 import type { Context } from '../../../config/Context';
-import type { Tenure } from '../../../consumption/Claim';
+import type { OwnershipToken } from '../../../consumption/Claim';
 import { decodeAssignment, NO_CLAIMS } from '../../../kafka/protocol/consumerProtocol';
 import { KafkaOffsetStore } from '../../../offsets/KafkaOffsetStore';
 import type { OffsetStore } from '../../../offsets/OffsetStore';
@@ -21,10 +22,11 @@ import { GroupSession } from './GroupSession';
 import { InheritedAssignment } from './InheritedAssignment';
 import { joinGroup, type JoinedGeneration } from './joinGroup';
 import { protocolsOf } from './protocols';
-import { seemsToWithhold } from './seemsToWithhold';
 
 /** A group that keeps changing needs more. They follow in the next run, so that nobody waits for this one forever. */
 const MAX_ROUNDS = 5;
+/** Short, because this check is optional. */
+const WITHHELD_CHECK_MS = 3_000;
 
 /** What a migration adds to the steps of a member. */
 export interface CoordinatorMigration {
@@ -48,7 +50,7 @@ interface Assigned extends Pick<
   /** The topics that it has joined with. */
   readonly topics: readonly string[];
   readonly partitions: readonly TopicPartition[];
-  readonly tenures: ReadonlyMap<string, Tenure>;
+  readonly tokens: ReadonlyMap<string, OwnershipToken>;
   /** Whether it has claimed partitions that it must give up. */
   readonly mustRelease: boolean;
 }
@@ -203,7 +205,7 @@ export class ClassicDriver extends CoordinatorDriver {
     const partitions = without(mine, handover.owned);
     return handover.assign({
       partitions,
-      tenures: assigned.tenures,
+      tokens: assigned.tokens,
       store: this.#ownStore,
       cluster,
       lease: this.session.lease,
@@ -312,7 +314,7 @@ export class ClassicDriver extends CoordinatorDriver {
     return (this.#lastAssigned = {
       ...joined,
       topics,
-      tenures: tenuresOf(joined, this.#lastAssigned, this.parts.handover.owned),
+      tokens: tokensOf(joined, this.#lastAssigned, this.parts.handover.owned),
       mustRelease: without(owned, joined.partitions).length > 0,
       hasRounds,
       mayBePartial,
@@ -325,19 +327,47 @@ export class ClassicDriver extends CoordinatorDriver {
  * Nobody else has owned a partition that this member still reads, had in the generation before, too, or has had in this one.
  * A group that was deleted starts counting again, but no longer knows this member's id.
  */
-function tenuresOf(
+function tokensOf(
   joined: Pick<Assigned, 'generationId' | 'memberId' | 'partitions'>,
   last: Assigned | null,
   owned: readonly TopicPartition[],
-): ReadonlyMap<string, Tenure> {
+): ReadonlyMap<string, OwnershipToken> {
   const stillRead = new Set(owned.map(keyOf));
   const isUnbroken =
     joined.memberId === last?.memberId && [0, 1].includes(joined.generationId - last.generationId);
   return new Map(
     joined.partitions.map((at) => {
       const key = keyOf(at);
-      const kept = isUnbroken || stillRead.has(key) ? last?.tenures.get(key) : undefined;
+      const kept = isUnbroken || stillRead.has(key) ? last?.tokens.get(key) : undefined;
       return [key, kept ?? { watched: Symbol(key), othersInTopic: null }];
     }),
   );
+}
+
+/**
+ * Whether the leader seems to have withheld partitions of these topics. An assignment does not say so, but the
+ * coordinator shows those of all members. Never rejects.
+ */
+async function seemsToWithhold(
+  { logger, signal }: Context,
+  { session, cluster }: { readonly session: GroupSession; readonly cluster: Cluster },
+  topics: readonly string[],
+): Promise<boolean> {
+  if (topics.length === 0) return false;
+  try {
+    const response = (await session.describe({ limitMs: WITHHELD_CHECK_MS, signal }))?.response;
+    if (response === undefined) return false;
+    // The next round has begun.
+    if (response.state !== 'Stable') return true;
+    const assigned = new Set(
+      response.members.flatMap(({ assignment }) => decodeAssignment(assignment).partitions.map(keyOf)),
+    );
+    return [...(await cluster.partitionsOf(topics, signal))].some(
+      ([topic, ids]) =>
+        !ConnectorError.is(ids) && ids.some((partition) => !assigned.has(keyOf({ topic, partition }))),
+    );
+  } catch (error) {
+    logger.debug('the assignments of the group could not be read', { error });
+    return false;
+  }
 }

@@ -1,5 +1,6 @@
 import type { Cluster } from '../../../cluster/Cluster';
 import { nullIfRefused } from '../../../cluster/coordinatorErrors';
+import type { MonotonicMs } from '../../../common/delay';
 import type { ConnectorError } from '../../../common/errors';
 import { thisMoment, type Moment, type SessionState } from '../../../common/lease';
 import { SessionLease } from '../../../common/SessionLease';
@@ -67,8 +68,8 @@ interface Generation {
   phase: Phase;
   /** Whether this member may be reading partitions: those of its assignment, or those that it has brought along. */
   isOwner: boolean;
-  /** Since when a second round may begin, by performance.now(); null if this member waits for none. */
-  hurriesSinceMs: number | null;
+  /** Since when a second round may begin; null if this member waits for none. */
+  hurriesSinceMs: MonotonicMs | null;
 }
 
 /**

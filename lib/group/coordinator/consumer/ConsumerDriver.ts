@@ -11,7 +11,7 @@ import { CoordinatorDriver, type CoordinatorParts } from '../shared/CoordinatorD
 import type { WantedTopics } from '../shared/MemberSubscription';
 import { NewPartitions } from '../shared/NewPartitions';
 import { StreamAssignor } from '../shared/StreamAssignor';
-import { AwaitedShare, describeGroup } from './AwaitedShare';
+import { ExpectedAssignment, describeGroup } from './ExpectedAssignment';
 import { ConsumerSession, type SessionAssignment } from './ConsumerSession';
 import { CoordinatorChannel, ProtocolRefusal } from './CoordinatorChannel';
 import type { Grant } from './Grants';
@@ -39,7 +39,7 @@ export class ConsumerDriver extends CoordinatorDriver {
   #topics: readonly string[] = [];
   /** The grants under which partitions were claimed, by {@link keyOf}. */
   #claimed: ReadonlyMap<string, Grant> = new Map();
-  #share: AwaitedShare | null = null;
+  #expected: ExpectedAssignment | null = null;
   /** Null between attempts. `news` wakes it. */
   #attempt: { readonly news: Wakeup; isRunWaiting: boolean } | null = null;
 
@@ -55,7 +55,7 @@ export class ConsumerDriver extends CoordinatorDriver {
       {
         channel: this.#channel,
         onAssignment: () => {
-          if (this.#share?.target === null) this.#share.dueMs = 0;
+          if (this.#expected?.target === null) this.#expected.dueMs = 0;
           this.#notify('members-changed');
         },
         onTopicRefused: () => {
@@ -125,17 +125,17 @@ export class ConsumerDriver extends CoordinatorDriver {
         const unnamed = await this.#follow(assignment, wanted);
 
         // 4. Wait for what is still to come.
-        const share = await this.#missingShare();
+        const expected = await this.#stillExpected();
         if (this.#hasChangedSince(assignment)) continue;
-        if (share === null && unnamed.length === 0) break;
-        const leftMs = (share?.sinceMs ?? startedMs) + this.session.noticeMs - performance.now();
+        if (expected === null && unnamed.length === 0) break;
+        const leftMs = (expected?.sinceMs ?? startedMs) + this.session.noticeMs - performance.now();
         if (this.#mayProceed(unnamed, leftMs <= 0)) {
           if (attempt.isRunWaiting) return 'unfinished'; // that run goes on waiting
           runs.releaseCallers();
         }
         const pauseMs = Math.min(
           leftMs > 0 ? leftMs : Infinity,
-          (share?.dueMs ?? Infinity) - performance.now(),
+          (expected?.dueMs ?? Infinity) - performance.now(),
           unnamed.length === 0 ? Infinity : backoff(looks++, NAME_BACKOFF),
         );
         await attempt.news.wait(this.context.signal, Math.max(0, pauseMs));
@@ -216,7 +216,7 @@ export class ConsumerDriver extends CoordinatorDriver {
     } else await this.#newPartitions.recordExisting(wanted);
     await this.session.join(wanted.topics);
     this.#topics = wanted.topics;
-    this.#share = null;
+    this.#expected = null;
     this.#await(wanted.topics);
     return wanted;
   }
@@ -233,10 +233,10 @@ export class ConsumerDriver extends CoordinatorDriver {
   /** Adds to the topics of which this member expects partitions. */
   #await(added: readonly string[]): void {
     const subscribed = new Set(this.#topics);
-    const topics = [...(this.#share?.topics ?? []), ...added].filter((topic) => subscribed.has(topic));
-    const sinceMs = added.length === 0 ? this.#share?.sinceMs : undefined;
-    this.#share = topics.length === 0 ? null : new AwaitedShare(topics, sinceMs);
-    this.session.hurry(this.#share !== null);
+    const topics = [...(this.#expected?.topics ?? []), ...added].filter((topic) => subscribed.has(topic));
+    const sinceMs = added.length === 0 ? this.#expected?.sinceMs : undefined;
+    this.#expected = topics.length === 0 ? null : new ExpectedAssignment(topics, sinceMs);
+    this.session.hurry(this.#expected !== null);
   }
 
   /** Returns the ids of the assigned topics that cannot start, because their names are unknown. */
@@ -255,7 +255,7 @@ export class ConsumerDriver extends CoordinatorDriver {
       const partitions = without(mine, handover.owned);
       await handover.assign({
         partitions,
-        tenures: new Map(Array.from(granted, ([key, { tenure }]) => [key, tenure])),
+        tokens: new Map(Array.from(granted, ([key, { token }]) => [key, token])),
         store: this.store,
         cluster,
         lease: this.session.lease,
@@ -273,19 +273,19 @@ export class ConsumerDriver extends CoordinatorDriver {
   }
 
   /** Null if this member has all that the coordinator has planned for it. */
-  async #missingShare(): Promise<AwaitedShare | null> {
-    const share = this.#share;
+  async #stillExpected(): Promise<ExpectedAssignment | null> {
+    const expected = this.#expected;
     const memberId = this.session.generation?.memberId;
-    if (share === null || memberId === undefined) return null;
-    if (this.#missing(share)?.length !== 0 && performance.now() >= share.dueMs)
-      await share.update(() => describeGroup(this.context, this.#channel, this.session.limitMs), memberId);
-    if (this.#share !== share || this.#missing(share)?.length !== 0) return this.#share;
+    if (expected === null || memberId === undefined) return null;
+    if (this.#missing(expected)?.length !== 0 && performance.now() >= expected.dueMs)
+      await expected.update(() => describeGroup(this.context, this.#channel, this.session.limitMs), memberId);
+    if (this.#expected !== expected || this.#missing(expected)?.length !== 0) return this.#expected;
     this.session.hurry(false);
-    return (this.#share = null);
+    return (this.#expected = null);
   }
 
-  /** Null while the share is unknown. */
-  #missing({ target, isHidden, topics, sinceMs }: AwaitedShare): TopicPartition[] | null {
+  /** Null while the assignment is unknown. */
+  #missing({ target, isHidden, topics, sinceMs }: ExpectedAssignment): TopicPartition[] | null {
     if (isHidden) {
       const started = new Set(this.parts.handover.owned.map(({ topic }) => topic));
       const isOver = performance.now() - sinceMs >= this.session.noticeMs;
@@ -302,10 +302,10 @@ export class ConsumerDriver extends CoordinatorDriver {
    */
   #mayProceed(unnamed: readonly string[], isOverdue: boolean): boolean {
     const { logger } = this.context;
-    const share = this.#share;
-    const missing = share === null ? [] : this.#missing(share);
+    const expected = this.#expected;
+    const missing = expected === null ? [] : this.#missing(expected);
     if (!isOverdue) {
-      const hasFirst = this.parts.handover.owned.some(({ topic }) => share?.topics.has(topic) ?? true);
+      const hasFirst = this.parts.handover.owned.some(({ topic }) => expected?.topics.has(topic) ?? true);
       return missing !== null && unnamed.length === 0 && hasFirst;
     }
     if (unnamed.length > 0) {

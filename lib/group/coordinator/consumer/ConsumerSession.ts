@@ -1,7 +1,7 @@
 import { randomUUID } from 'node:crypto';
 
 import { backoff } from '../../../common/backoff';
-import { delay } from '../../../common/delay';
+import { delay, type MonotonicMs } from '../../../common/delay';
 import { ConnectorError } from '../../../common/errors';
 import type { Moment, SessionState } from '../../../common/lease';
 import { SessionLease } from '../../../common/SessionLease';
@@ -119,8 +119,8 @@ interface Member {
   readonly wakeup: Wakeup;
   /** As the coordinator demands. */
   intervalMs: number;
-  /** The coordinator cannot have started to wait for a release before this, by performance.now(). */
-  settledMs: number;
+  /** The coordinator cannot have started to wait for a release before this. */
+  settledMs: MonotonicMs;
 }
 
 /**
@@ -168,8 +168,8 @@ export class ConsumerSession implements CommittingMember {
   #state: State = { name: 'outside' };
   #memberId: string;
   #topics: readonly string[] = [];
-  /** Since when this member has been waiting for partitions, by performance.now(); null if it is not. */
-  #hurriesSinceMs: number | null = null;
+  /** Since when this member has been waiting for partitions; null if it is not. */
+  #hurriesSinceMs: MonotonicMs | null = null;
   /** Requests in a row that have used up their time, since the last loss. */
   #timeouts = 0;
 

@@ -1,12 +1,12 @@
 import { groupBy } from '../../../common/groupBy';
-import type { Tenure } from '../../../consumption/Claim';
+import type { OwnershipToken } from '../../../consumption/Claim';
 import type { PartitionsOfTopic } from '../../../kafka/protocol/consumerGroupHeartbeat';
 
 /** A partition that the coordinator has given to this member. It is the same object until the member releases it. */
 export interface Grant {
   readonly topicId: string;
   readonly partition: number;
-  readonly tenure: Tenure;
+  readonly token: OwnershipToken;
 }
 
 /**
@@ -57,7 +57,7 @@ export class Grants {
     const grant = this.#held.get(key) ?? {
       topicId,
       partition,
-      tenure: { watched: Symbol(key), othersInTopic: null },
+      token: { watched: Symbol(key), othersInTopic: null },
     };
     this.#held.set(key, grant);
     return grant;

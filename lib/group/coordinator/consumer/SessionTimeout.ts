@@ -1,4 +1,5 @@
 import { nullIfRefused } from '../../../cluster/coordinatorErrors';
+import type { MonotonicMs } from '../../../common/delay';
 import type { Context } from '../../../config/Context';
 import { describeConfigRequest, type DescribedConfig } from '../../../kafka/protocol/describeConfigs';
 import {
@@ -33,8 +34,8 @@ export class SessionTimeout {
   readonly #channel: CoordinatorChannel;
   /** By the name of their setting. */
   readonly #values = new Map<ServerSetting | typeof OF_MEMBER, number>([[OF_GROUP, USUAL_MS]]);
-  /** When the settings were last denied, by performance.now(). */
-  readonly #deniedMs = new Map<ServerSetting, number>();
+  /** When the settings were last denied. */
+  readonly #deniedMs = new Map<ServerSetting, MonotonicMs>();
   /** When they were last read; null before the first time. */
   #askedMs: number | null = null;
   /** The coordinator that has responded last. */

@@ -137,7 +137,7 @@ export const DEFECTS: readonly Defect[] = [
     edits: [
       {
         file: 'lib/fetch/FetchPositions.ts',
-        find: 'if (info.fetch.validatedEpoch === leader.epoch) return false;',
+        find: 'if (partition.fetch.validatedEpoch === leader.epoch) return false;',
         replace: 'return false;',
       },
     ],

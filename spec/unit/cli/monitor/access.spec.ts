@@ -2,7 +2,7 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 
-import { Gate } from '../../../../lib/cli/monitor/Gate';
+import { AccessCheck } from '../../../../lib/cli/monitor/AccessCheck';
 import { loadPassword, Password } from '../../../../lib/cli/monitor/password';
 import { containing } from '../../../support/zkconsumer';
 
@@ -82,7 +82,7 @@ describe('the check of Host', () => {
     ['::1', LOCAL],
     ['0.0.0.0', [...LOCAL, ...ADDRESSES]],
   ])('of a server on %s', (address, allowed) => {
-    const gate = new Gate(address, ['lag.example'], null);
+    const gate = new AccessCheck(address, ['lag.example'], null);
     const passes = (host: string | undefined): boolean =>
       gate.refusalOf({ method: 'GET', headers: { host } }) === null;
     expect([...LOCAL, ...ADDRESSES, ...OTHERS].filter(passes)).toEqual(allowed);

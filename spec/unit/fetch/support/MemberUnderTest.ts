@@ -6,7 +6,7 @@ import type { Lease } from '../../../../lib/common/lease';
 import { silentLogger } from '../../../../lib/common/logger';
 import { keyOf } from '../../../../lib/common/partitionNames';
 import type { ConnectorConfig } from '../../../../lib/config/ConnectorConfig';
-import type { Tenure } from '../../../../lib/consumption/Claim';
+import type { OwnershipToken } from '../../../../lib/consumption/Claim';
 import { Consumption } from '../../../../lib/consumption/Consumption';
 import { ManualPositions } from '../../../../lib/consumption/ManualPositions';
 import { Handover, type NewClaim } from '../../../../lib/group/Handover';
@@ -43,8 +43,8 @@ export class MemberUnderTest implements AsyncDisposable {
   lease: Lease = VALID_LEASE;
   /** The rebalance that calls of the application wait for while nothing is claimed. */
   attempt = Promise.resolve();
-  /** The tenure of the next claim. While it is the same, nobody else has owned a partition. */
-  tenure: Tenure = { watched: Symbol('first'), othersInTopic: null };
+  /** The token of the next claim. While it is the same, nobody else has owned a partition. */
+  token: OwnershipToken = { watched: Symbol('first'), othersInTopic: null };
   readonly #cluster: Cluster;
 
   constructor(
@@ -119,7 +119,7 @@ export class MemberUnderTest implements AsyncDisposable {
     return {
       partitions,
       owners: new Map([[this.topic, new Map(partitions.map((at) => [at.partition, at.threadId]))]]),
-      tenures: new Map(partitions.map((at) => [keyOf(at), this.tenure])),
+      tokens: new Map(partitions.map((at) => [keyOf(at), this.token])),
       store: this.store,
       cluster: this.#cluster,
       lease: this.lease,

@@ -142,11 +142,11 @@ describe('whether somebody else has owned a partition between two claims', () =>
   });
 
   it('is known across sessions from the number of owner nodes that others have created for the topic', () => {
-    const tenure = (othersInTopic: string | null) => ({ watched: Symbol('any'), othersInTopic });
-    expect(isUnbroken(tenure('7: 2'), tenure('7: 2'))).toBe(true);
-    expect(isUnbroken(tenure('7: 2'), tenure('7: 3'))).toBe(false);
-    expect(isUnbroken(tenure(null), tenure(null))).toBe(false);
-    expect(isUnbroken(undefined, tenure('7: 2'))).toBe(false);
+    const token = (othersInTopic: string | null) => ({ watched: Symbol('any'), othersInTopic });
+    expect(isUnbroken(token('7: 2'), token('7: 2'))).toBe(true);
+    expect(isUnbroken(token('7: 2'), token('7: 3'))).toBe(false);
+    expect(isUnbroken(token(null), token(null))).toBe(false);
+    expect(isUnbroken(undefined, token('7: 2'))).toBe(false);
   });
 });
 

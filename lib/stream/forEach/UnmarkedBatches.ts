@@ -1,4 +1,5 @@
 import { backoff } from '../../common/backoff';
+import type { MonotonicMs } from '../../common/delay';
 import type { Alarm } from '../Alarm';
 import { RETRY_BACKOFF, type Task } from './Task';
 
@@ -6,10 +7,10 @@ import { RETRY_BACKOFF, type Task } from './Task';
 const WARN_AFTER_CALLS = 4;
 
 /** The batches of one partition whose work has returned before it had marked all messages. */
-export class Leftovers {
+export class UnmarkedBatches {
   readonly #alarm: Alarm;
-  /** With the time when each may start again, by performance.now(). */
-  readonly #dueMs = new Map<Task, number>();
+  /** With the time when each may start again. */
+  readonly #dueMs = new Map<Task, MonotonicMs>();
 
   constructor(alarm: Alarm) {
     this.#alarm = alarm;

@@ -2,7 +2,7 @@ import type { IncomingMessage } from 'node:http';
 import { BlockList, isIP } from 'node:net';
 
 import { excerpt } from '../../common/excerpt';
-import { plainAnswer, type Answer } from './Answers';
+import { plainAnswer, type Answer } from './ApiResponses';
 import type { Password } from './password';
 
 const LOOPBACK = new BlockList();
@@ -15,7 +15,7 @@ export function isLoopback(address: string): boolean {
 }
 
 /** Decides which requests get an answer. */
-export class Gate {
+export class AccessCheck {
   readonly #isLocal: boolean;
   readonly #names: ReadonlySet<string>;
   readonly #password: Password | null;

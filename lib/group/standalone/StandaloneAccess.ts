@@ -6,7 +6,7 @@ import { KafkaOffsetStore } from '../../offsets/KafkaOffsetStore';
 import type { OffsetStore } from '../../offsets/OffsetStore';
 
 /** How a connector without a group reaches its cluster and its offsets. */
-export interface ClusterAccess {
+export interface StandaloneAccess {
   readonly sessionState: SessionState | null;
   readonly lastHeartbeatMs: number | null;
   /** How long `createMessageStreams` tries to connect. */
@@ -21,7 +21,7 @@ export interface ClusterAccess {
 }
 
 /** Through `bootstrap.servers` alone. There is no session that could be lost. */
-export class BrokerAccess implements ClusterAccess {
+export class BrokerAccess implements StandaloneAccess {
   sessionState: 'connected' | null = null;
   readonly lastHeartbeatMs = null;
   readonly connectLimitMs: number;

@@ -1,5 +1,6 @@
 import { coordinatorFailure, nullIfRefused } from '../../../cluster/coordinatorErrors';
 import { backoff } from '../../../common/backoff';
+import type { MonotonicMs } from '../../../common/delay';
 import type { Context } from '../../../config/Context';
 import {
   describeConsumerGroupRequest,
@@ -31,20 +32,20 @@ export async function describeGroup(
 }
 
 /**
- * The partitions that a member will get after it has joined, or has added topics. A heartbeat does not tell an empty share
+ * The partitions that a member will get after it has joined, or has added topics. A heartbeat does not tell an empty assignment
  * from one that the coordinator has not computed yet, or that others still own. The description of the group does.
  */
-export class AwaitedShare {
+export class ExpectedAssignment {
   /** The topics that are new to the member. */
   readonly topics: ReadonlySet<string>;
-  /** When the member began to wait for the last of them, by performance.now(). */
-  readonly sinceMs: number;
+  /** When the member began to wait for the last of them. */
+  readonly sinceMs: MonotonicMs;
   /** Whether the coordinator refuses to describe the group, as it does if the client may not describe one of its topics. */
   isHidden = false;
   /** Null until the coordinator has computed it. */
   target: readonly PlannedPartition[] | null = null;
-  /** When to look again, by performance.now(). */
-  dueMs = 0;
+  /** When to look again. */
+  dueMs: MonotonicMs = 0;
   #looks = 0;
   /** The first epoch of the group that was seen with these topics. */
   #groupEpoch: number | null = null;

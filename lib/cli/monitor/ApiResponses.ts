@@ -18,7 +18,7 @@ export function plainAnswer(status: number, text: string, headers: Answer['heade
 }
 
 /** What the API and the metrics say after one round. Unlike the page, they never show the figures of an earlier one. */
-export class Answers {
+export class ApiResponses {
   readonly #result: Survey | ConnectorError;
   /** The large answers are encoded once, and shared by all responses. */
   readonly #encoded = new Map<string, Buffer>();

@@ -1,3 +1,4 @@
+import type { MonotonicMs } from '../common/delay';
 import { ConnectorError } from '../common/errors';
 import { namesOf } from '../common/partitionNames';
 import type { Context } from '../config/Context';
@@ -6,7 +7,7 @@ import type { FetchResponse } from '../kafka/protocol/fetch';
 import { LIST_OFFSETS } from '../kafka/protocol/listOffsets';
 import type { PartitionTopicInfo } from '../stream/partition/PartitionTopicInfo';
 import type { BrokerLink } from './BrokerLink';
-import { isOutdated, type AssignedPartition, type FetchOrder } from './FetchOrder';
+import { isOutdated, type AssignedPartition, type FetcherPartitions } from './FetcherPartitions';
 import type { Stall } from './StalledPartitions';
 
 /** A position that stands still is probed this often. */
@@ -21,8 +22,7 @@ const WITNESSES = [
 
 interface Tail {
   readonly offset: number;
-  /** By performance.now(). */
-  readonly sinceMs: number;
+  readonly sinceMs: MonotonicMs;
   emptyProbes: number;
   /** Why the loop keeps waiting after enough empty probes. */
   error: ConnectorError | null;
@@ -34,14 +34,13 @@ interface Tail {
  * reading from remote storage. So a partition that stands still is probed with fetches of its own, outside the session,
  * and then the broker is asked for signs of messages.
  */
-export class EmptyTails {
+export class EndOfLogProbe {
   readonly #context: Context;
-  readonly #partitions: FetchOrder;
+  readonly #partitions: FetcherPartitions;
   #tails = new Map<AssignedPartition, Tail>();
-  /** By performance.now(). */
-  #nextProbeMs = 0;
+  #nextProbeMs: MonotonicMs = 0;
 
-  constructor(context: Context, partitions: FetchOrder) {
+  constructor(context: Context, partitions: FetcherPartitions) {
     this.#context = context;
     this.#partitions = partitions;
   }
@@ -49,7 +48,7 @@ export class EmptyTails {
   get stalls(): Stall[] {
     return [...this.#tails].flatMap(([assigned, { error, sinceMs }]) =>
       error !== null && this.#standsStill(assigned)
-        ? { info: assigned.info, error, sinceMs, isEmpty: true }
+        ? { partition: assigned.partition, error, sinceMs, isEmpty: true }
         : [],
     );
   }
@@ -63,8 +62,8 @@ export class EmptyTails {
     const known = this.#tails;
     this.#tails = new Map();
     for (const assigned of partitions) {
-      const { offset } = assigned.info.fetch;
-      if (offset === null || !isBeforeEnd(assigned.info)) continue;
+      const { offset } = assigned.partition.fetch;
+      if (offset === null || !isBeforeEnd(assigned.partition)) continue;
       const tail = known.get(assigned);
       this.#tails.set(
         assigned,
@@ -84,7 +83,8 @@ export class EmptyTails {
         const { assigned } = requested;
         const tail = this.#tails.get(assigned);
         // Bytes without a new message may be followed by one that needs a larger fetch.
-        const hadRoom = !hasBytes || assigned.info.fetch.sizeBytes >= this.#context.config['fetch.max.bytes'];
+        const hadRoom =
+          !hasBytes || assigned.partition.fetch.sizeBytes >= this.#context.config['fetch.max.bytes'];
         if (tail !== undefined && hadRoom && ++tail.emptyProbes >= MIN_EMPTY_PROBES) empty.push(assigned);
       }
       // Only the first partition with data is sure to get room in a response.
@@ -105,35 +105,35 @@ export class EmptyTails {
         const { offset = null, errorCode = UNSUPPORTED_VERSION } = offsets.get(assigned.key) ?? {};
         // After any other error, the next probe asks again.
         if (offset === null) return errorCode === NONE || errorCode === UNSUPPORTED_VERSION;
-        const hasMore = (assigned.info.fetch.offset ?? 0) < (time === 'newest' ? offset + 1 : offset);
+        const hasMore = (assigned.partition.fetch.offset ?? 0) < (time === 'newest' ? offset + 1 : offset);
         if (hasMore) waiting.push(assigned);
         return !hasMore;
       });
       this.#keepWaiting(waiting, link.broker, why);
     }
-    for (const { info } of ending.filter((assigned) => this.#standsStill(assigned)))
-      info.setEnd(info.fetch.offset ?? info.endOffset);
+    for (const { partition } of ending.filter((assigned) => this.#standsStill(assigned)))
+      partition.setEnd(partition.fetch.offset ?? partition.endOffset);
   }
 
   #keepWaiting(partitions: readonly AssignedPartition[], broker: string, why: string): void {
     const text = `broker ${broker} returns no messages although some are left: ${why}`;
-    const infos: PartitionTopicInfo[] = [];
+    const waiting: PartitionTopicInfo[] = [];
     for (const assigned of partitions) {
       const tail = this.#tails.get(assigned);
       if (tail?.error !== null) continue;
-      const { topic, partition } = assigned.info;
+      const { topic, partition } = assigned.partition;
       tail.error = new ConnectorError('BROKER_UNREACHABLE', text, { topic, partition, broker });
-      infos.push(assigned.info);
+      waiting.push(assigned.partition);
     }
-    if (infos.length > 0)
-      this.#context.logger.warn(`a loop with until: 'end' is waiting for ${namesOf(infos)}: ${text}`);
+    if (waiting.length > 0)
+      this.#context.logger.warn(`a loop with until: 'end' is waiting for ${namesOf(waiting)}: ${text}`);
   }
 
   #standsStill(assigned: AssignedPartition): boolean {
-    const { info } = assigned;
+    const { partition } = assigned;
     return (
-      this.#tails.get(assigned)?.offset === info.fetch.offset &&
-      isBeforeEnd(info) &&
+      this.#tails.get(assigned)?.offset === partition.fetch.offset &&
+      isBeforeEnd(partition) &&
       this.#partitions.has(assigned)
     );
   }

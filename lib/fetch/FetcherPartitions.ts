@@ -9,7 +9,7 @@ export type LeftOut = 'nothing' | 'full' | 'too-much';
 
 /** A partition from its assignment to a fetcher until it leaves. Responses for an earlier assignment do not count. */
 export interface AssignedPartition {
-  readonly info: PartitionTopicInfo;
+  readonly partition: PartitionTopicInfo;
   readonly key: string;
   readonly leader: Leader;
   /** What the last fetch has requested; null if it has left the partition out. */
@@ -38,7 +38,7 @@ export interface FetchChoice {
 }
 
 /** The partitions of one fetcher. Those that were fetched last are at the end, so that each gets its turn. */
-export class FetchOrder {
+export class FetcherPartitions {
   readonly #partitions = new Map<string, AssignedPartition>();
   /** The partitions of the current fetch. */
   #requested: readonly RequestedPartition[] = [];
@@ -59,13 +59,13 @@ export class FetchOrder {
     return this.#partitions.get(assigned.key) === assigned;
   }
 
-  add(info: PartitionTopicInfo, leader: Leader): void {
-    const key = keyOf(info);
-    this.#partitions.set(key, { info, key, leader, requested: null });
+  add(partition: PartitionTopicInfo, leader: Leader): void {
+    const key = keyOf(partition);
+    this.#partitions.set(key, { partition, key, leader, requested: null });
   }
 
-  remove(info: PartitionTopicInfo): void {
-    this.#partitions.delete(keyOf(info));
+  remove(partition: PartitionTopicInfo): void {
+    this.#partitions.delete(keyOf(partition));
   }
 
   /**
@@ -82,13 +82,15 @@ export class FetchOrder {
     let sizeBytes = 0;
     let enoughBytes = Infinity;
     for (const assigned of candidates) {
-      const { info, requested: last } = assigned;
-      const { offset, revision, endsInDamage, readableEnd, sizeBytes: wantedBytes } = info.fetch;
+      const { partition, requested: last } = assigned;
+      const { offset, revision, endsInDamage, readableEnd, sizeBytes: wantedBytes } = partition.fetch;
       assigned.requested = null;
-      if (info.isFetchPaused || info.failure !== null || offset === null || endsInDamage) continue;
+      if (partition.isFetchPaused || partition.failure !== null || offset === null || endsInDamage) continue;
       const unmoved = last?.offset === offset && last.revision === revision ? last : null;
       const isBehind = readableEnd > offset;
-      const allowance = info.queue.accepts(info) ? info.memory.allowFetch(info.fetch, isBehind) : null;
+      const allowance = partition.queue.accepts(partition)
+        ? partition.memory.allowFetch(partition.fetch, isBehind)
+        : null;
       if (allowance === null) {
         // An idle partition goes on waiting for its next chunk, as in one long fetch. Otherwise thousands would leave
         // the session and return whenever their stream is full for a moment.
@@ -107,7 +109,7 @@ export class FetchOrder {
       const isSame = unmoved?.maxBytes === maxBytes && unmoved.loanBytes === loanBytes;
       assigned.requested = isSame ? unmoved : { assigned, revision, offset, maxBytes, loanBytes };
       requested.push(assigned.requested);
-      info.queue.budget.borrowedBytes += loanBytes;
+      partition.queue.budget.borrowedBytes += loanBytes;
     }
     if (sizeBytes === 0) return null;
     if (!brokerLimits) for (const { assigned } of requested) this.moveToEnd(assigned);
@@ -118,7 +120,7 @@ export class FetchOrder {
   /** The fetch has failed, or its chunks are counted by now. */
   settle(): void {
     for (const { assigned, loanBytes } of this.#requested)
-      assigned.info.queue.budget.borrowedBytes -= loanBytes;
+      assigned.partition.queue.budget.borrowedBytes -= loanBytes;
     this.#requested = [];
   }
 
@@ -130,6 +132,6 @@ export class FetchOrder {
 }
 
 /** Whether the position has been moved since the request. */
-export function isOutdated({ assigned: { info }, revision, offset }: RequestedPartition): boolean {
-  return revision !== info.fetch.revision || offset !== info.fetch.offset;
+export function isOutdated({ assigned: { partition }, revision, offset }: RequestedPartition): boolean {
+  return revision !== partition.fetch.revision || offset !== partition.fetch.offset;
 }
