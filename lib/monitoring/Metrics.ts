@@ -20,7 +20,7 @@ export class Metrics {
   #failedCommits = 0;
   #failedRebalances = 0;
   #rebalanceStartedMs: MonotonicMs = 0;
-  #rebalancedMs: number | null = null;
+  #rebalancedMs: MonotonicMs | null = null;
 
   constructor(context: Context, source: Monitored) {
     this.#context = context;
