@@ -4,7 +4,7 @@ import type { TopicPartition } from '../common/types';
 import type { OffsetStore, StoredPositions } from '../offsets/OffsetStore';
 
 /**
- * The partitions that a membership has claimed for this member, with what is needed to read them and to store their
+ * The partitions that a driver has claimed for this member, with what is needed to read them and to store their
  * positions.
  */
 export interface Claim {

@@ -25,7 +25,7 @@ export interface Loss {
 }
 
 /**
- * Takes partitions through their states (see `PartitionState`), and runs the fetchers and streams for them. A membership
+ * Takes partitions through their states (see `PartitionState`), and runs the fetchers and streams for them. `Handover`
  * only says which partitions to consume: it calls `claim` and `start`, later `stop` and `release`, or `abandon` if the
  * claim is lost. Partitions that a call does not name keep their state.
  */

@@ -712,6 +712,14 @@ const ALLOWED: Cases = {
       stale: [assigned(927, 'C', 0), event(927, 'C', 'lost')],
     },
   ],
+  'a release after a seek that a stalled owner reports when the next one has read on': [
+    {
+      ...SOUGHT,
+      stalled: fault(925, 1500, { kind: 'stall', member: 'A' }),
+      endOfA: event(1500, 'A', 'released'),
+      back: [commit(1600, 'B', 3), event(1610, 'B', 'released'), assigned(1700, 'B', 3)],
+    },
+  ],
   'a join with a partition that is claimed again after a failed listener': [
     { again: [assigned(949, 'A', 2), join(950, 'A', [partition]), event(990, 'A', 'released')] },
     COORDINATED,

@@ -68,8 +68,11 @@ function lostInHandover(
   const { tenures, commits } = partition;
   if (owner.end !== 'released' || seekOf(partition, owner, Infinity) !== seek || !mustCommit(history, owner))
     return null;
-  // A member that has lost its session may report a claim in between.
-  const next = tenures.slice(tenures.indexOf(owner) + 1).find(({ fromMs }) => fromMs >= owner.toMs);
+  // A member that has lost its session may report a claim in between. A stalled owner reports its release late.
+  const hasRead = (one: Tenure): boolean => partition.deliveries.some(({ tenure }) => tenure === one);
+  const next = tenures
+    .slice(tenures.indexOf(owner) + 1)
+    .find((one) => one.fromMs >= owner.toMs || hasRead(one));
   if (next !== undefined && (next.position < 0 || wasEvicted(history, next, next.fromMs))) return null;
   const stored = commits.filter(({ outcome }) => outcome !== 'refused');
   // A seek that has waited for the rebalance may have moved the next owner already. Then only the store can tell.
