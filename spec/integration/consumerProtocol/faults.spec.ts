@@ -1,6 +1,7 @@
 import { setTimeout as delay } from 'node:timers/promises';
 
 import * as codes from '../../../lib/kafka/protocol/errorCodes';
+import { UNKNOWN_SERVER_ERROR } from '../../../lib/kafka/protocol/errorNames';
 import { compareDeliveries } from '../../support/checker/deliveries';
 import { uncommitted } from '../../support/checker/excuses';
 import { KAFKA_4 } from '../../support/cluster/startKafka4';
@@ -139,14 +140,16 @@ describe.each(KAFKA_4)('on Kafka %s, a member with the consumer protocol', (kafk
     expect((await scene.describe()).members).toHaveLength(1);
   });
 
-  it('gets its streams only with its partitions while the coordinator is loading', async () => {
+  it.each([
+    ['is loading', codes.COORDINATOR_LOAD_IN_PROGRESS, 4],
+    ['cannot convert the group yet', UNKNOWN_SERVER_ERROR, 2],
+  ])('gets its streams only with its partitions while the coordinator %s', async (_, errorCode, times) => {
     await using scene = await newScene({
       load: false,
       properties: { ...LATEST, 'rebalance.max.retries': 1 },
     });
     const member = scene.prepare();
-    const errorCode = codes.COORDINATOR_LOAD_IN_PROGRESS;
-    scene.rewrite(member, HEARTBEAT, (_, changed) => (changed < 4 ? { errorCode } : undefined));
+    scene.rewrite(member, HEARTBEAT, (_, changed) => (changed < times ? { errorCode } : undefined));
     await member.start();
     expect([member.owned.length, member.logged.warnings]).toEqual([4, []]);
   });

@@ -247,18 +247,19 @@ describe('BrokerFetcher, a quota', () => {
     expect([t.returned, t.throttled]).toEqual([[info], 0]);
   });
 
-  it('is reported, and no request is sent while the broker would ignore it', async () => {
+  it('makes the next fetches smaller, and no request is sent while the broker would ignore it', async () => {
     await using broker = await ScriptedBroker.start();
     await using t = new FetcherUnderTest(broker);
     broker.produce('orders', 0, 'x'.repeat(50_000), 'x'.repeat(50_000));
-    broker.throttleMs = 300;
+    broker.throttleMs = 1_100;
     t.add(0);
     t.run();
     await otherFetches(broker, 3);
-    const [, second, third] = broker.fetches;
+    const [first, second, third] = broker.fetches;
     expect(t.throttled).toBeGreaterThan(0);
+    expect(second?.maxBytes).toBeLessThan(first?.maxBytes ?? 0);
     // Timers may fire a little early.
-    expect((third?.atMs ?? 0) - (second?.atMs ?? 0)).toBeGreaterThan(290);
+    expect((third?.atMs ?? 0) - (second?.atMs ?? 0)).toBeGreaterThan(1_090);
   });
 });
 
