@@ -14,7 +14,7 @@ const SPARKLINE_POINTS = 60;
 export class Board {
   readonly #setup: Pick<Status, 'cluster' | 'intervalMs'>;
   readonly #groups = new Map<string, TrackedGroup>();
-  /** A change of the clock must not disorder the curves. */
+  /** The curves must stay in order when the system clock is set. */
   #firstRoundMs: MonotonicMs | undefined;
   /** The last one that has brought figures. */
   #round: Round | null = null;

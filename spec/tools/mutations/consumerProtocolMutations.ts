@@ -91,7 +91,7 @@ export const CONSUMER_PROTOCOL_MUTATIONS: readonly Mutation[] = [
     fault: 'with the consumer protocol, a fenced member joins again without leaving first',
     edits: [
       edit(
-        SESSION,
+        'consumer/reactions',
         "[codes.FENCED_MEMBER_EPOCH]: { joining: 'leave first'",
         "[codes.FENCED_MEMBER_EPOCH]: { joining: 'retry'",
       ),

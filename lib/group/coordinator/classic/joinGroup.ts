@@ -154,7 +154,7 @@ async function groupToLead(
   if (leaderId !== memberId && !isOfInstance(leaderId, instanceId)) return null;
 
   const response = (await session.describe(limits))?.response;
-  // It takes nothing to be assigned, so its next check starts a rebalance.
+  // The leader then assumes that no partition is assigned, so its next check starts a rebalance.
   if (response === undefined) return { ...joined, inherited: [], signal };
   // The next rebalance has begun, which SyncGroup will report.
   if (response.state !== 'Stable') return null;

@@ -17,7 +17,7 @@ import {
   type ConsumerGroupHeartbeatResult,
 } from '../../../kafka/protocol/consumerGroupHeartbeat';
 import * as codes from '../../../kafka/protocol/errorCodes';
-import { errorName, UNKNOWN_SERVER_ERROR } from '../../../kafka/protocol/errorNames';
+import { errorName } from '../../../kafka/protocol/errorNames';
 import type { GenerationIdentity } from '../../../kafka/protocol/groupRequests';
 import type { KafkaRequest } from '../../../kafka/protocol/wire';
 import type { CommittingMember } from '../../../offsets/KafkaOffsetStore';
@@ -25,69 +25,8 @@ import { rebalanceTimeoutOf } from '../shared/rebalanceTimeout';
 import { REMOVED, SessionReport, whyExpired } from '../shared/SessionReport';
 import { ProtocolRefusal, type CoordinatorChannel, type TimedResponse } from './CoordinatorChannel';
 import { Grants, type Grant } from './Grants';
+import { isTemporary, ruleFor } from './reactions';
 import { SessionTimeout } from './SessionTimeout';
-
-/**
- * What a member does with the response to a heartbeat.
- *
- * - `retry`: send the next one after a pause.
- * - `wait`: like `retry`, but give the classic members of the group time for their first rebalance.
- * - `check topics`: leave out the topics that it may not read, because one of them fails the whole heartbeat.
- * - `lose`: its partitions are lost. Join again.
- * - `leave first`: the coordinator may still know it from before. Leave, then join again.
- * - `use classic`: join with the other protocol.
- * - `stop`: another process has taken its `group.instance.id`.
- * - `fail`: a person must change something. A member goes on until its lease expires.
- */
-type Reaction =
-  'accept' | 'retry' | 'wait' | 'check topics' | 'lose' | 'leave first' | 'use classic' | 'stop' | 'fail';
-
-interface Rule {
-  readonly joining: Reaction;
-  readonly member: Reaction;
-  readonly advice?: string;
-}
-
-const always = (reaction: Reaction, advice?: string): Rule => ({
-  joining: reaction,
-  member: reaction,
-  ...(advice !== undefined && { advice }),
-});
-
-const UNIQUE = 'another process uses the same group.instance.id, which must be unique in the group';
-
-/** All other errors, such as those of a coordinator that is loading or has moved, may be temporary. */
-const RULES: Readonly<Record<number, Rule>> = {
-  [codes.NONE]: always('accept'),
-  // Kafka cannot convert a classic group before its first generation. Each attempt cancels the joins of its members.
-  [UNKNOWN_SERVER_ERROR]: { joining: 'wait', member: 'retry' },
-  [codes.UNKNOWN_MEMBER_ID]: { joining: 'retry', member: 'lose' },
-  // Before Kafka 4.2, a member that the coordinator knows cannot join again.
-  [codes.FENCED_MEMBER_EPOCH]: { joining: 'leave first', member: 'lose' },
-  // The other process may be this one, or a predecessor whose session has not ended yet.
-  [codes.UNRELEASED_INSTANCE_ID]: { joining: 'leave first', member: 'lose', advice: UNIQUE },
-  [codes.FENCED_INSTANCE_ID]: always('stop', UNIQUE),
-  // When joining: a classic group that cannot be converted.
-  [codes.GROUP_ID_NOT_FOUND]: { joining: 'use classic', member: 'lose' },
-  [codes.UNSUPPORTED_VERSION]: {
-    joining: 'use classic',
-    member: 'lose',
-    advice: "see the brokers' group.coordinator.rebalance.protocols, and the cluster's feature group.version",
-  },
-  [codes.TOPIC_AUTHORIZATION_FAILED]: always(
-    'check topics',
-    'the client needs Describe permission for its topics',
-  ),
-  [codes.GROUP_AUTHORIZATION_FAILED]: always('fail', 'the client needs Read permission for the group'),
-  [codes.GROUP_MAX_SIZE_REACHED]: always(
-    'fail',
-    "the group is full: see the brokers' group.consumer.max.size",
-  ),
-  [codes.UNSUPPORTED_ASSIGNOR]: always('fail', 'change or remove group.remote.assignor'),
-  [codes.INVALID_GROUP_ID]: always('fail', 'choose another group.id'),
-  [codes.INVALID_REQUEST]: always('fail'),
-};
-const TEMPORARY = always('retry');
 
 /** In a member id, which each heartbeat and commit carries. */
 const MAX_NAME_CHARS = 200;
@@ -218,7 +157,7 @@ export class ConsumerSession implements CommittingMember {
     for (let retries = 0; ; retries += 1) {
       if (this.#state.name === 'leaving') await this.#sendLeave(this.#state.epoch, signal);
       const result = await whileTemporary(() => this.#heartbeat(null), 'joining', signal);
-      const reaction = ruleFor(result).joining;
+      const reaction = ruleFor(result.response).joining;
       if (reaction === 'accept') {
         this.#enter(result);
         return;
@@ -346,7 +285,7 @@ export class ConsumerSession implements CommittingMember {
         this.#report.suspended(this.#memberId);
         continue;
       }
-      const reaction = ruleFor(result).member;
+      const reaction = ruleFor(result.response).member;
       if (reaction === 'accept') {
         this.#accept(member, result, releasedMs);
         [retries, releasedMs] = [0, null];
@@ -440,7 +379,7 @@ export class ConsumerSession implements CommittingMember {
     const send = (): Promise<Response> =>
       this.#options.channel.send(() => request, { limitMs: this.limitMs, signal });
     const result = await whileTemporary(send, 'member', signal);
-    if (isTemporary(ruleFor(result).member)) throw this.#failure(result, 'BROKER_UNREACHABLE');
+    if (isTemporary(ruleFor(result.response).member)) throw this.#failure(result, 'BROKER_UNREACHABLE');
     this.#memberId = newMemberId(this.#context.config);
     this.#state = { name: 'outside' };
   }
@@ -505,7 +444,7 @@ export class ConsumerSession implements CommittingMember {
   #failure(result: Response, code: 'BROKER_ERROR' | 'BROKER_UNREACHABLE'): ConnectorError {
     const { broker, response } = result;
     const { errorCode, errorMessage } = response;
-    const { advice } = ruleFor(result);
+    const { advice } = ruleFor(result.response);
     return new ConnectorError(
       code,
       `broker ${broker} responded to ConsumerGroupHeartbeat for group "${this.#context.config['group.id']}" with ` +
@@ -523,14 +462,6 @@ function newMemberId(config: Context['config']): string {
   return `${Array.from(name).slice(0, MAX_NAME_CHARS).join('')}-${randomUUID()}`;
 }
 
-function ruleFor({ response }: Response): Rule {
-  return RULES[response.errorCode] ?? TEMPORARY;
-}
-
-function isTemporary(reaction: Reaction): boolean {
-  return reaction === 'retry' || reaction === 'wait';
-}
-
 /** Repeats a request for a while, as long as its error is temporary. Returns the last response. */
 async function whileTemporary(
   send: () => Promise<Response>,
@@ -540,7 +471,7 @@ async function whileTemporary(
   const untilMs = performance.now() + RETRY_LIMIT_MS;
   for (let retries = 0; ; retries += 1) {
     const result = await send();
-    const reaction = ruleFor(result)[role];
+    const reaction = ruleFor(result.response)[role];
     if (!isTemporary(reaction) || performance.now() >= untilMs) return result;
     await delay(reaction === 'wait' ? FIRST_REBALANCE_MS : backoff(retries, RETRY_BACKOFF), signal);
     signal.throwIfAborted();

@@ -37,7 +37,7 @@ export class SessionTimeout {
   /** When the settings were last denied. */
   readonly #deniedMs = new Map<ServerSetting, MonotonicMs>();
   /** When they were last read; null before the first time. */
-  #askedMs: number | null = null;
+  #askedMs: MonotonicMs | null = null;
   /** The coordinator that has responded last. */
   #broker: string | null = null;
   /** Why the value of the group is only assumed; null if it is not, or the user knows. */
