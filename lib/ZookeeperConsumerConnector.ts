@@ -1,5 +1,6 @@
 import { setMaxListeners } from 'node:events';
 
+import { Cluster } from './cluster/Cluster';
 import { assertRebalanceListener, type ConsumerRebalanceListener } from './common/ConsumerRebalanceListener';
 import { closedError, ConnectorError } from './common/errors';
 import { logEvents } from './common/eventLog';
@@ -81,6 +82,8 @@ export class ZookeeperConsumerConnector implements AsyncDisposable {
   #callbacks: RebalanceCallbacks;
   /** Registers and rebalances; null until streams are created. */
   #membership: GroupMembership | null = null;
+  /** Lasts as long as the membership. */
+  #cluster: Cluster | null = null;
   /** What the membership follows. */
   #subscription: OwnSubscription | null = null;
   /** Resolves when the join and all changes of topics so far have ended. Never rejects. */
@@ -344,7 +347,7 @@ export class ZookeeperConsumerConnector implements AsyncDisposable {
     this.#phase = 'closing';
     this.#forgetSignal();
     this.#closing.abort();
-    await this.#membership?.close();
+    await this.#leave();
     this.#consumption.streams.close(error);
     this.#phase = 'closed';
     this.#context.events.emit('connector:closed', { error });
@@ -446,7 +449,8 @@ export class ZookeeperConsumerConnector implements AsyncDisposable {
     this.#subscription = subscription;
     for (const stream of streams) this.#consumption.streams.add(stream);
     const options = {
-      ...this.#client,
+      cluster: (this.#cluster = new Cluster(this.#context, this.#client)),
+      openSession: this.#client.openSession,
       subscription,
       consumerId: this.consumerId,
       consumption: this.#consumption,
@@ -463,7 +467,7 @@ export class ZookeeperConsumerConnector implements AsyncDisposable {
       await this.#consumption.automaticCommits.untilPositioned(this.#closing.signal);
     } catch (error) {
       // Nothing stays registered, so the application can try again.
-      await this.#membership.close();
+      await this.#leave();
       if (this.#shutdown === null) {
         this.#consumption.removeStreams();
         this.#membership = null;
@@ -476,6 +480,12 @@ export class ZookeeperConsumerConnector implements AsyncDisposable {
     this.#phase = 'active';
     this.#monitor.start();
     startPeriodicTasks(this.#context, this.#consumption, () => this.#membership?.trigger('interval'));
+  }
+
+  /** Leaves no handle in this process. */
+  async #leave(): Promise<void> {
+    await this.#membership?.close();
+    this.#cluster?.close();
   }
 
   /** Resolves when no rebalance attempt runs. */

@@ -1,5 +1,5 @@
+import { Deadline } from '../common/Deadline';
 import { ConnectorError } from '../common/errors';
-import { withinTime } from '../common/withinTime';
 import type { BrokerConnection } from '../kafka/connection/BrokerConnection';
 import {
   brokerAddress,
@@ -170,7 +170,7 @@ export class BrokerPool {
         broker,
       });
     try {
-      return await withinTime({ limitMs, late, signal }, (ending) => this.take(endpoint, ending));
+      return await new Deadline(limitMs, signal).run((ending) => this.take(endpoint, ending), late);
     } catch (error) {
       throw signal.aborted ? (this.#closedBy ?? error) : this.#failed(endpoint, error);
     }

@@ -1,7 +1,7 @@
+import { Deadline } from '../common/Deadline';
 import { MAX_INT } from '../common/delay';
 import { ConnectorError } from '../common/errors';
 import type { TopicPartition } from '../common/types';
-import { withinTime } from '../common/withinTime';
 import { usesZookeeper } from '../config/configTable';
 import type { Context } from '../config/Context';
 import type { BrokerConnection } from '../kafka/connection/BrokerConnection';
@@ -34,12 +34,15 @@ const SHORT_HEAD_START_MS = 300;
 /** The first version of Metadata with the cluster id. */
 const WITH_CLUSTER_ID = 2;
 
+export interface ClusterListener {
+  /** Another cluster has replaced ours. All connections are closed by now, and all topics are gone. */
+  replaced(): void;
+  /** The topic has another id, or another node in ZooKeeper. */
+  topicRecreated(topic: string): void;
+}
+
 export interface ClusterOptions {
   readonly connect: Connect;
-  /** Called when another cluster has replaced ours. All connections are closed by then, and all topics are gone. */
-  readonly onReplaced?: () => void;
-  /** Called when a topic has another id, or another node in ZooKeeper. */
-  readonly onRecreated?: (topic: string) => void;
   /** For a client that lives for one call; see {@link BrokerPool}. */
   readonly serverTimeoutMs?: number;
 }
@@ -53,11 +56,13 @@ export class Cluster {
   readonly pool: BrokerPool;
   readonly brokers: KnownBrokers;
   readonly metadata: MetadataCache;
+  readonly listeners = new Set<ClusterListener>();
+  /** While this says no, the brokers tell everything, as if there were no session. */
+  readsZookeeper: (session: ZookeeperSession) => boolean = () => true;
   readonly #context: Omit<Context, 'signal'>;
   readonly #options: ClusterOptions;
   readonly #identity = new ClusterIdentity();
-  /** Of the current session. */
-  #registry: ZookeeperRegistry | null = null;
+  #current: { readonly session: ZookeeperSession; readonly registry: ZookeeperRegistry } | null = null;
   /** What the last session found in ZooKeeper. */
   #zookeeper: { readonly clusterId: string | null; readonly topicsCreatedBy: bigint | null } | null = null;
 
@@ -77,9 +82,9 @@ export class Cluster {
       pool: this.pool,
       brokers: this.brokers,
       identity: this.#identity,
-      onRecreated: options.onRecreated,
+      onRecreated: (topic) => this.listeners.forEach((listener) => listener.topicRecreated(topic)),
       // Without a group the cluster may really be empty, but believing a starting broker would do more harm.
-      hasOffsetsTopic: !usesZookeeper(config),
+      hasOffsetsTopic: () => this.#registry === null,
       startingMs: serverTimeoutMs ?? STARTING_MS,
       headStartMs: serverTimeoutMs === undefined ? HEAD_START_MS : SHORT_HEAD_START_MS,
     });
@@ -88,11 +93,12 @@ export class Cluster {
   /** Reads ZooKeeper in this session from now on. Its servers may belong to another cluster than the last ones. */
   async useSession(session: ZookeeperSession, signal: AbortSignal): Promise<void> {
     const { config, logger } = this.#context;
-    const registry = (this.#registry = new ZookeeperRegistry(session, config['security.protocol'], logger));
+    const registry = new ZookeeperRegistry(session, config['security.protocol'], logger);
+    this.#current = { session, registry };
     const [clusterId, topicsCreatedBy, current] = await Promise.all([
       registry.clusterId(),
       registry.topicsCreatedBy(),
-      this.#currentRegistry(),
+      this.#currentRegistry(registry),
     ]);
     const last = this.#zookeeper;
     if (topicsCreatedBy !== last?.topicsCreatedBy) this.metadata.forgetNodes();
@@ -130,21 +136,23 @@ export class Cluster {
     signal: AbortSignal,
   ): Promise<Map<string, readonly number[] | ConnectorError>> {
     const found = new Map<string, readonly number[] | ConnectorError>(Array.from(topics, (one) => [one, []]));
-    if (found.size === 0) return found;
-    const registry = await this.#currentRegistry();
-    if (registry === null) {
-      await this.refresh(assumed(found.keys()), { signal });
-      for (const topic of found.keys()) {
-        const ids = this.metadata.partitionsOf(topic).map(({ partition }) => partition);
-        found.set(topic, this.metadata.errorOf(topic) ?? ids);
-      }
-      return found;
-    }
+    const registry = found.size === 0 ? null : await this.#currentRegistry();
+    if (registry === null) return this.partitionsAtBrokers([...found.keys()], signal);
     for (const { name, partitions } of await this.#compared(registry, registry.partitionsOf(found.keys()))) {
       if (partitions === null) found.delete(name);
       else found.set(name, partitions);
     }
     return found;
+  }
+
+  /** Like `partitionsOf`, but never from ZooKeeper. So it also shows missing permissions. */
+  async partitionsAtBrokers(
+    topics: readonly string[],
+    signal: AbortSignal,
+  ): Promise<Map<string, readonly number[] | ConnectorError>> {
+    if (topics.length > 0) await this.refresh(assumed(topics), { signal });
+    const idsOf = (topic: string): number[] => this.metadata.partitionsOf(topic).map((at) => at.partition);
+    return new Map(topics.map((topic) => [topic, this.metadata.errorOf(topic) ?? idsOf(topic)]));
   }
 
   /** See {@link ZookeeperRegistry.partitionsCreatedBy}. Null if the brokers run in KRaft mode, and create no nodes. */
@@ -231,9 +239,11 @@ export class Cluster {
       const [{ status }] = await Promise.allSettled([ofZookeeper]);
       for (const suspect of suspects) suspect.askedZookeeper(status === 'fulfilled');
     }
-    await withinTime({ limitMs: CONFIRM_LIMIT_MS, late: () => new Error('no response') }, async (signal) => {
-      if (!(await ofZookeeper) && withId.length > 0) await this.refresh(assumed(withId), { signal });
-    }).catch(() => undefined);
+    await new Deadline(CONFIRM_LIMIT_MS)
+      .run(async (signal) => {
+        if (!(await ofZookeeper) && withId.length > 0) await this.refresh(assumed(withId), { signal });
+      })
+      .catch(() => undefined);
   }
 
   /** Stored offsets have shown that this topic was created again. */
@@ -249,6 +259,11 @@ export class Cluster {
     reason = new ConnectorError('BROKER_UNREACHABLE', 'the connections to the brokers are closed'),
   ): void {
     this.pool.close(reason);
+  }
+
+  get #registry(): ZookeeperRegistry | null {
+    const current = this.#current;
+    return current !== null && this.readsZookeeper(current.session) ? current.registry : null;
   }
 
   /** Opens a connection to a broker of our cluster. */
@@ -272,8 +287,7 @@ export class Cluster {
   }
 
   /** Null if there is no session, or the brokers have left ZooKeeper. */
-  async #currentRegistry(): Promise<ZookeeperRegistry | null> {
-    const registry = this.#registry;
+  async #currentRegistry(registry = this.#registry): Promise<ZookeeperRegistry | null> {
     if (registry === null || this.#context.config['bootstrap.servers'] === undefined) return registry;
     return (await registry.hasBrokers()) ? registry : null;
   }
@@ -310,10 +324,10 @@ export class Cluster {
   /** Whether a broker that is registered there belongs to our cluster. */
   async #hasOurBrokers(registry: ZookeeperRegistry, signal: AbortSignal): Promise<boolean> {
     const registered = await registry.brokers({ mayBeNone: true });
-    const late = (): Error => new Error('no response');
-    return withinTime({ limitMs: STARTING_MS, late, signal }, (ending) =>
-      Promise.any(registered.map(async (broker) => (await this.pool.take(broker, ending)).close())),
-    )
+    return new Deadline(STARTING_MS, signal)
+      .run((ending) =>
+        Promise.any(registered.map(async (broker) => (await this.pool.take(broker, ending)).close())),
+      )
       .then(
         () => true,
         () => false,
@@ -329,7 +343,7 @@ export class Cluster {
     this.brokers.advertise([]);
     this.metadata.clear();
     this.#context.events.emit('cluster:replaced', { from, to });
-    this.#options.onReplaced?.();
+    for (const listener of this.listeners) listener.replaced();
   }
 }
 

@@ -1,54 +1,75 @@
 import { setMaxListeners } from 'node:events';
 
-import type { MonotonicMs } from '../common/delay';
+import PQueue from 'p-queue';
+
+import { Deadline } from '../common/Deadline';
+import { MAX_INT } from '../common/delay';
 import { ConnectorError } from '../common/errors';
-import { untilAnyAborted, withGracePeriod, withinTime } from '../common/withinTime';
+import { thisMoment, type Moment } from '../common/lease';
+import { untilAnyAborted, withGracePeriod } from '../common/signals';
 import type { BrokerConnection } from '../kafka/connection/BrokerConnection';
 import { brokerAddress, type BrokerEndpoint, type BrokerVersions } from '../kafka/connection/brokerVersions';
+import { COORDINATOR_NOT_AVAILABLE, NOT_COORDINATOR } from '../kafka/protocol/errorCodes';
 import { findCoordinatorRequest } from '../kafka/protocol/findCoordinator';
 import type { KafkaRequest } from '../kafka/protocol/wire';
 import type { Cluster } from './Cluster';
 import { findCoordinator } from './findCoordinator';
 import { HEAD_START_MS } from './KnownBrokers';
 
-/** What limits a request. */
-export interface RequestLimits {
-  readonly signal: AbortSignal;
-  /** Includes looking up the coordinator, the connection and the request. */
-  readonly untilMs: MonotonicMs;
-  /**
-   * For requests that the coordinator holds back: after this long without a response, check that the broker is alive and still
-   * the coordinator. Otherwise the connection is lost.
-   */
-  readonly checkAfterMs?: number;
-}
+/** A response has one error code, or one for each of its partitions or groups. */
+export type WithErrorCodes = { readonly errorCode: number } | readonly { readonly errorCode: number }[];
 
-export type RequestFor<T> = (versions: BrokerVersions, coordinator: BrokerEndpoint) => KafkaRequest<T>;
+export type RequestFor<R> = (versions: BrokerVersions, coordinator: BrokerEndpoint) => KafkaRequest<R>;
 
-export interface CoordinatorResponse<T> {
-  readonly response: T;
+export interface CoordinatorResponse<R> {
+  readonly response: R;
   /** `host:port` of the coordinator. */
   readonly broker: string;
+  /** The coordinator counts its timeouts from when the request arrived, which is later. */
+  readonly sentAt: Moment;
+}
+
+/** The connection to the coordinator, for the one whose turn it is. */
+export interface CoordinatorTurn {
+  /** Opens the connection before a request needs it. Rejects like `send`. */
+  connect(deadline: Deadline): Promise<void>;
+  /**
+   * Rejects with BROKER_UNREACHABLE (no broker names the coordinator, or it does not respond) or BROKER_ERROR, with the
+   * error that `request` throws, with the error of reading the brokers, or with the reason of the signal.
+   *
+   * @param request - called right before the request is sent
+   * @param deadline - includes the search for the coordinator, and the connection
+   * @param checkAfterMs - for requests that the coordinator holds back. After this long without a response, the broker
+   *   must prove that it is alive and still the coordinator.
+   */
+  send<R extends WithErrorCodes>(
+    request: RequestFor<R>,
+    deadline: Deadline,
+    checkAfterMs?: number,
+  ): Promise<CoordinatorResponse<R>>;
 }
 
 /** With less time left, no request can succeed. Timers may fire a little early. */
 const MIN_MS = 10;
-/** One silent broker may use at most this fraction of the time of a look-up, so that others can still be asked. */
-const SHARES = 3;
+/** A look-up has time for this many silent brokers. */
+const BROKERS_PER_LOOK_UP = 3;
 /** For each check of a coordinator that holds back a request. */
 const CHECK_LIMIT_MS = 5_000;
 /** With the whole `socket.timeout.ms`, connections to silent brokers would pile up. */
 const ABANDONED_MS = 3_000;
 
 /**
- * The broker that stores the offsets of a group, and a connection to it that nobody else uses. It is looked up when needed, and
- * again after the connection is lost or dropped. It handles one request at a time.
+ * The client of a group's coordinator, with a connection that nobody else uses. It finds the coordinator when needed, and
+ * again after the connection is lost or the broker says that it does not coordinate the group.
  */
 export class GroupCoordinator {
   readonly #cluster: Pick<Cluster, 'pool' | 'brokers'>;
   readonly #group: string;
-  /** Kept until it is lost; null while the coordinator is unknown. */
+  /** Null while the coordinator is unknown. */
   #connection: BrokerConnection | null = null;
+  #versions: BrokerVersions | null = null;
+  /** Brokers handle the requests of a connection one after the other, and none may overtake another. */
+  readonly #turns = new PQueue({ concurrency: 1 });
   /** Ends connection attempts. */
   readonly #closing = new AbortController();
 
@@ -58,81 +79,82 @@ export class GroupCoordinator {
     setMaxListeners(Infinity, this.#closing.signal); // one per connection attempt, which is not a leak
   }
 
-  /**
-   * Sends a request to the coordinator. Rejects with BROKER_UNREACHABLE (no broker names the coordinator, or it does
-   * not respond) or BROKER_ERROR, with the error that `request` throws, with the error of reading the brokers, or with
-   * the reason of the signal.
-   *
-   * @param request - called right before the request is sent
-   */
-  async request<T>(request: RequestFor<T>, limits: RequestLimits): Promise<CoordinatorResponse<T>> {
-    const kept = this.#connection;
-    if (kept !== null && !kept.closed) {
-      try {
-        return await this.#send(kept, request, limits);
-      } catch (error) {
-        // A connection that died while it was idle fails only now. If the coordinator was silent instead, the time is
-        // over.
-        const isDead = isUnreachable(error) && performance.now() < limits.untilMs - MIN_MS;
-        if (!isDead || limits.signal.aborted) throw error;
-      }
-    }
-    return this.#send(await this.#open(limits), request, limits);
+  /** Of the last coordinator that was asked; null before the first. */
+  get versions(): BrokerVersions | null {
+    return this.#versions;
+  }
+
+  /** Runs the work after all that was given before. */
+  inTurn<T>(work: (turn: CoordinatorTurn) => Promise<T>): Promise<T> {
+    return this.#turns.add(() => work({ connect: this.#connect, send: this.#send }));
   }
 
   /** While the coordinator holds back a request: sends it another one, on the shared connection. Null without a response. */
-  async requestMeanwhile<T>(request: KafkaRequest<T>, signal: AbortSignal): Promise<T | null> {
+  async sendMeanwhile<T>(request: KafkaRequest<T>, signal: AbortSignal): Promise<T | null> {
     const broker = this.#connection?.broker;
     if (broker === undefined) return null;
-    return within('no response', { signal, untilMs: performance.now() + CHECK_LIMIT_MS }, (ending) =>
-      this.#cluster.pool.request(broker, request, { signal: ending }),
-    ).catch(() => null);
+    return new Deadline(CHECK_LIMIT_MS, signal)
+      .run((ending) => this.#cluster.pool.request(broker, request, { signal: ending }))
+      .catch(() => null);
   }
 
-  /** Opens the connection before a request needs it. Rejects like `request`. */
-  async connect(limits: RequestLimits): Promise<void> {
-    if (this.#connection?.closed !== false) await this.#open(limits);
-  }
-
-  /** The next request looks up the coordinator again. No request may be pending. */
-  drop(): void {
-    if (this.#connection !== null) this.#cluster.pool.giveBack(this.#connection);
-    this.#connection = null;
-  }
-
-  /** Ends everything. */
+  /** Cancels the running request. */
   close(): void {
     this.#closing.abort();
     this.#connection?.close();
   }
 
-  async #send<T>(
+  readonly #connect: CoordinatorTurn['connect'] = async (deadline) => {
+    if (this.#connection?.closed !== false) await this.#open(deadline);
+  };
+
+  readonly #send: CoordinatorTurn['send'] = async (request, deadline, checkAfterMs) => {
+    const kept = this.#connection;
+    if (kept !== null && !kept.closed) {
+      try {
+        return await this.#sendOn(kept, request, deadline, checkAfterMs);
+      } catch (error) {
+        // A connection that died while it was idle fails only now. If the coordinator was silent instead, the time is
+        // over.
+        const isDead = isUnreachable(error) && deadline.leftMs > MIN_MS;
+        if (!isDead || deadline.signal.aborted) throw error;
+      }
+    }
+    // The long wait is for the response. A silent broker must not use it up before the request is sent.
+    const connection = await this.#open(deadline.atMost(checkAfterMs ?? Infinity));
+    return this.#sendOn(connection, request, deadline, checkAfterMs);
+  };
+
+  async #sendOn<R extends WithErrorCodes>(
     connection: BrokerConnection,
-    request: RequestFor<T>,
-    limits: RequestLimits,
-  ): Promise<CoordinatorResponse<T>> {
-    const timeoutMs = remainingMs(limits);
+    request: RequestFor<R>,
+    deadline: Deadline,
+    checkAfterMs: number | undefined,
+  ): Promise<CoordinatorResponse<R>> {
+    const timeoutMs = Math.max(1, Math.min(deadline.leftMs, checkAfterMs ?? MAX_INT));
     const broker = brokerAddress(connection.broker);
+    this.#versions = connection.versions;
+    const sentAt = thisMoment();
     const message = request(connection.versions, connection.broker);
     const late = `group coordinator ${broker} has not responded to ${message.api.name}`;
-    const { checkAfterMs } = limits;
-    const response = await within(late, limits, (signal) =>
+    const response = await within(late, deadline, (signal) =>
       connection.request(message, {
-        timeoutMs: Math.min(timeoutMs, checkAfterMs ?? timeoutMs),
+        timeoutMs,
         ...(checkAfterMs !== undefined && {
           isHeldBack: () => this.#isCoordinator(connection.broker, signal),
         }),
         signal,
       }),
     );
-    return { response, broker };
+    if (isElsewhere(response)) this.#drop();
+    return { response, broker, sentAt };
   }
 
   async #isCoordinator(broker: BrokerEndpoint, signal: AbortSignal): Promise<boolean> {
-    const limits = { signal, untilMs: performance.now() + CHECK_LIMIT_MS };
+    const deadline = new Deadline(CHECK_LIMIT_MS, signal);
     try {
-      if (brokerAddress(await this.#lookUp(limits)) !== brokerAddress(broker)) return false;
-      await within('no response', limits, (ending) =>
+      if (brokerAddress(await this.#lookUp(deadline)) !== brokerAddress(broker)) return false;
+      await deadline.run((ending) =>
         this.#cluster.pool.request(broker, findCoordinatorRequest(this.#group), { signal: ending }),
       );
       return true;
@@ -141,22 +163,20 @@ export class GroupCoordinator {
     }
   }
 
-  async #open({ signal, untilMs, checkAfterMs = Infinity }: RequestLimits): Promise<BrokerConnection> {
-    // The long wait is for the response. A silent broker must not use it up before the request is sent.
-    const limits = { signal, untilMs: Math.min(untilMs, performance.now() + checkAfterMs) };
-    this.drop();
-    const coordinator = await this.#lookUp(limits);
+  async #open(deadline: Deadline): Promise<BrokerConnection> {
+    this.#drop();
+    const coordinator = await this.#lookUp(deadline);
     const late = `the group coordinator, ${brokerAddress(coordinator)}, could not be connected to`;
-    const connection = await within(late, limits, (signal) => this.#connect(coordinator, signal));
+    const connection = await within(late, deadline, (signal) => this.#take(coordinator, signal));
     this.#connection = connection;
     // If it was ended in the meantime, there was nothing to drop yet.
-    if (limits.signal.aborted) this.drop();
+    if (deadline.signal.aborted) this.#drop();
     return connection;
   }
 
-  #lookUp(limits: RequestLimits): Promise<BrokerEndpoint> {
-    const headStartMs = Math.min(HEAD_START_MS, remainingMs(limits) / SHARES);
-    return within('no broker has named the group coordinator', limits, (signal) =>
+  #lookUp(deadline: Deadline): Promise<BrokerEndpoint> {
+    const headStartMs = Math.min(HEAD_START_MS, deadline.leftMs / BROKERS_PER_LOOK_UP);
+    return within('no broker has named the group coordinator', deadline, (signal) =>
       findCoordinator(this.#cluster, this.#group, { signal, headStartMs }),
     );
   }
@@ -165,30 +185,31 @@ export class GroupCoordinator {
    * The attempt continues for a moment when nobody waits for it any more. Brokers of 0.9 are recognised only after up
    * to 2 s of silence, and the next look-up should not have to wait for that again.
    */
-  async #connect(broker: BrokerEndpoint, signal: AbortSignal): Promise<BrokerConnection> {
+  async #take(broker: BrokerEndpoint, signal: AbortSignal): Promise<BrokerConnection> {
     const connection = await withGracePeriod(signal, ABANDONED_MS, (abandoned) =>
       untilAnyAborted([abandoned, this.#closing.signal], (ending) => this.#cluster.pool.take(broker, ending)),
     );
     if (signal.aborted) connection.close();
     return connection;
   }
+
+  #drop(): void {
+    if (this.#connection !== null) this.#cluster.pool.giveBack(this.#connection);
+    this.#connection = null;
+  }
 }
 
 /** @param what - what has not happened, if the time runs out */
-function within<T>(
-  what: string,
-  limits: RequestLimits,
-  work: (signal: AbortSignal) => Promise<T>,
-): Promise<T> {
-  const limitMs = remainingMs(limits);
-  const late = (): ConnectorError =>
-    new ConnectorError('BROKER_UNREACHABLE', `${what} within ${Math.round(limitMs)} ms`);
-  return withinTime({ limitMs, late, signal: limits.signal }, work);
+function within<T>(what: string, deadline: Deadline, work: (signal: AbortSignal) => Promise<T>): Promise<T> {
+  const text = `${what} within ${Math.max(1, Math.round(deadline.leftMs))} ms`;
+  return deadline.run(work, () => new ConnectorError('BROKER_UNREACHABLE', text));
 }
 
-/** At least 1 ms, so that work which takes no time can still succeed. */
-function remainingMs({ untilMs }: RequestLimits): number {
-  return Math.max(1, untilMs - performance.now());
+/** Whether the broker is not the coordinator, or no longer. */
+function isElsewhere(response: WithErrorCodes): boolean {
+  return [response]
+    .flat()
+    .some(({ errorCode }) => errorCode === NOT_COORDINATOR || errorCode === COORDINATOR_NOT_AVAILABLE);
 }
 
 function isUnreachable(error: unknown): error is ConnectorError {

@@ -31,9 +31,9 @@ export interface RefreshOptions {
 }
 
 export interface MetadataCacheOptions extends MetadataSources {
-  readonly onRecreated?: ((topic: string) => void) | undefined;
+  readonly onRecreated?: (topic: string) => void;
   /** Whether the cluster must have a topic. Brokers that list none at all have then only just started. */
-  readonly hasOffsetsTopic?: boolean;
+  readonly hasOffsetsTopic?: () => boolean;
 }
 
 /** The topics, partitions and leaders of the cluster, as of the last refresh of each topic. */
@@ -151,7 +151,7 @@ export class MetadataCache {
     this.#versions = views[0].versions;
     this.#sources.brokers.advertise(views.flatMap(({ brokers }) => brokers));
     const isBlank = views.every(({ topics }) => topics.every(({ partitions }) => partitions.length === 0));
-    const isStarting = isBlank && this.#sources.hasOffsetsTopic === true;
+    const isStarting = isBlank && this.#sources.hasOffsetsTopic?.() === true;
     // Only the list of all topics tells a starting broker from one whose topics were deleted.
     if (isStarting && named?.some((name) => this.topic(name).isSurprisedBy(byName(views[0]).get(name)))) {
       return this.refresh('all', { signal, thorough });

@@ -1,5 +1,5 @@
 import { ConnectorError } from '../common/errors';
-import { untilAborted } from '../common/withinTime';
+import { untilAborted } from '../common/signals';
 import type { BrokerConnection } from '../kafka/connection/BrokerConnection';
 
 /** If a caller has given up, later ones use a new connection while what it waited for is this much overdue. */

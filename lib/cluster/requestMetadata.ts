@@ -1,7 +1,7 @@
 import { backoff } from '../common/backoff';
+import { Deadline } from '../common/Deadline';
 import { delay } from '../common/delay';
 import { ConnectorError } from '../common/errors';
-import { withinTime } from '../common/withinTime';
 import { brokerAddress, type BrokerEndpoint, type BrokerVersions } from '../kafka/connection/brokerVersions';
 import { mayCreateTopics, metadataRequest, type ClusterMetadata } from '../kafka/protocol/metadata';
 import type { BrokerPool } from './BrokerPool';
@@ -61,10 +61,10 @@ export async function requestMetadata(
   const asked = brokers
     .inOrderToTry(others.map((one) => brokers.at(one)))
     .slice(0, isAdvertised ? wanted - 1 : wanted);
-  const limit = { limitMs: headStartMs, late: () => new Error('no response'), signal: query.signal };
+  const deadline = new Deadline(headStartMs, query.signal);
   const results = await Promise.all(
     asked.map((broker) =>
-      withinTime(limit, (signal) => viewOf(broker, sources, { ...query, signal })).catch(() => null),
+      deadline.run((signal) => viewOf(broker, sources, { ...query, signal })).catch(() => null),
     ),
   );
   query.signal.throwIfAborted();
@@ -78,7 +78,7 @@ export async function requestMetadata(
 async function firstView(sources: MetadataSources, query: MetadataQuery): Promise<MetadataView> {
   const { brokers, startingMs, headStartMs } = sources;
   const { signal, isFirst } = query;
-  const untilMs = performance.now() + startingMs;
+  const deadline = new Deadline(startingMs);
   let withoutTopics = 0;
   for (let retries = 0; ; retries += 1) {
     const starting = new Set<string>();
@@ -96,7 +96,7 @@ async function firstView(sources: MetadataSources, query: MetadataQuery): Promis
       const hasTopics = view.topics.some(({ partitions }) => partitions.length > 0);
       if (hasTopics || !isFirst || withoutTopics++ === RETRIES_WITHOUT_TOPICS) return view;
     } catch (error) {
-      if (starting.size === 0 || signal.aborted || performance.now() >= untilMs) throw error;
+      if (starting.size === 0 || signal.aborted || deadline.isOver) throw error;
     }
     await delay(backoff(retries, BACKOFF), signal);
   }

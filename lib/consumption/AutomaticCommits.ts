@@ -1,4 +1,5 @@
 import { backoff } from '../common/backoff';
+import { Deadline } from '../common/Deadline';
 import { delay } from '../common/delay';
 import { namesOf } from '../common/partitionNames';
 import type { TopicPartition } from '../common/types';
@@ -125,11 +126,11 @@ export class AutomaticCommits {
   async untilPositioned(signal: AbortSignal): Promise<void> {
     const hasClaim = (): boolean => this.#partitions.claim !== null;
     if (!hasClaim()) return;
-    const untilMs = performance.now() + POSITIONS_LIMIT_MS;
+    const deadline = new Deadline(POSITIONS_LIMIT_MS);
     this.#found.wake(); // the rebalance listener may have moved positions
     while (!signal.aborted) {
       const missing = this.#partitions.owned.filter((partition) => !this.#isPositioned(partition));
-      const leftMs = untilMs - performance.now();
+      const { leftMs } = deadline;
       if (missing.length === 0 && (hasClaim() || leftMs <= 0)) return;
       if (leftMs <= 0) {
         this.#context.logger.warn(

@@ -98,9 +98,7 @@ export class ClaimedPartitions {
     const key = keyOf(at);
     const entry = this.#entries.get(key);
     const topic = cluster.metadata.topic(at.topic).identity;
-    // Each `Member` of a migrating connector has its own view of the cluster. A former one no longer sees topics go.
-    const isUnwatched = entry !== undefined && entry.topic !== topic && !entry.topic.isGone;
-    const last = entry?.isForgotten === true || isUnwatched ? undefined : entry;
+    const last = entry?.isForgotten === true ? undefined : entry;
     const token = tokens.get(key);
     // If the store has lost its data (a new ZooKeeper, for example), this member still knows the position. A topic that
     // was created again has other messages there.

@@ -67,7 +67,7 @@ export class Consumption {
   }
 
   /** All claimed partitions. Released and lost ones count until the next claim: they may still have to be stopped. */
-  get partitions(): ReadonlySet<TopicPartition> {
+  get partitions(): ReadonlySet<PartitionTopicInfo> {
     return new Set(this.claimed.all);
   }
 

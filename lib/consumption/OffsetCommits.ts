@@ -2,6 +2,7 @@ import PQueue from 'p-queue';
 
 import type { Cluster } from '../cluster/Cluster';
 import { CONFIRMED_MS } from '../cluster/TopicIdentity';
+import { Deadline } from '../common/Deadline';
 import { ConnectorError } from '../common/errors';
 import { errorText } from '../common/errorText';
 import type { Events } from '../common/events';
@@ -193,12 +194,12 @@ export class OffsetCommits {
 /** Confirms the topics of these positions again, once the last confirmation is too old. Callers share the requests. */
 function confirmationOf(cluster: CommitTarget['cluster'], due: readonly WantedCommit[]): () => Promise<void> {
   let confirming = Promise.resolve();
-  let untilMs = performance.now() + CONFIRMED_MS;
+  let confirmed = new Deadline(CONFIRMED_MS);
   return () => {
-    if (performance.now() < untilMs) return confirming;
-    untilMs = Infinity;
+    if (!confirmed.isOver) return confirming;
+    confirmed = new Deadline(Infinity);
     confirming = cluster.confirmTopics(identitiesOf(due)).then(() => {
-      untilMs = performance.now() + CONFIRMED_MS;
+      confirmed = new Deadline(CONFIRMED_MS);
     });
     return confirming;
   };

@@ -1,7 +1,7 @@
 import type { Cluster } from '../cluster/Cluster';
+import { Deadline } from '../common/Deadline';
 import { keyOf } from '../common/partitionNames';
 import type { TopicPartition } from '../common/types';
-import { withinTime } from '../common/withinTime';
 import type { Context } from '../config/Context';
 import type { BrokerConnection } from '../kafka/connection/BrokerConnection';
 import { brokerAddress } from '../kafka/connection/brokerVersions';
@@ -94,16 +94,15 @@ export class BrokerLink {
 
   /** Whether the broker responds on another connection. Any response about a partition will do. */
   #isAlive({ partitions }: FetchArguments): Promise<boolean> {
-    const late = (): Error => new Error(`no response within ${ALIVE_LIMIT_MS} ms`);
     const queries = partitions
       .slice(0, 1)
       .map(({ topic, partition }) => ({ topic, partition, time: 'largest' as const }));
     const request = listOffsetsRequest(queries, 'read_uncommitted');
-    return withinTime({ limitMs: ALIVE_LIMIT_MS, late, signal: this.#context.signal }, (signal) =>
-      this.#pool.request(this.connection.broker, request, { signal }),
-    ).then(
-      () => true,
-      () => false,
-    );
+    return new Deadline(ALIVE_LIMIT_MS, this.#context.signal)
+      .run((signal) => this.#pool.request(this.connection.broker, request, { signal }))
+      .then(
+        () => true,
+        () => false,
+      );
   }
 }

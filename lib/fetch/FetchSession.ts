@@ -1,6 +1,6 @@
 import type { Cluster } from '../cluster/Cluster';
+import { Deadline } from '../common/Deadline';
 import { MAX_INT } from '../common/delay';
-import { withinTime } from '../common/withinTime';
 import { brokerAddress, type BrokerEndpoint } from '../kafka/connection/brokerVersions';
 import {
   FETCH_SESSION_ID_NOT_FOUND,
@@ -56,10 +56,10 @@ export async function closeAbandonedSessions(cluster: Cluster): Promise<void> {
     const request = fetchRequest({ ...nothing, isolationLevel: 'read_uncommitted', session });
     return cluster.pool.request(broker, request, { signal });
   };
-  const limit = { limitMs: CLOSE_LIMIT_MS, late: () => new Error('no response') };
+  const deadline = new Deadline(CLOSE_LIMIT_MS);
   await Promise.allSettled(
     left.flatMap(({ broker, ids }) =>
-      ids.splice(0).map((id) => withinTime(limit, (signal) => close(broker, id, signal))),
+      ids.splice(0).map((id) => deadline.run((signal) => close(broker, id, signal))),
     ),
   );
 }

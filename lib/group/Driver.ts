@@ -1,16 +1,16 @@
-import type { Cluster } from '../cluster/Cluster';
 import type { RebalanceTrigger } from '../common/events';
 import type { TopicPartition } from '../common/types';
+import type { Streams } from '../consumption/Streams';
 import type { GenerationIdentity } from '../kafka/protocol/groupRequests';
 import type { GroupMembership, GroupMembershipOptions } from './GroupMembership';
 import type { Handover } from './Handover';
 import type { RebalanceRuns } from './RebalanceRuns';
 
-/** What a `Member` gives its driver. */
-export interface DriverParts extends GroupMembershipOptions {
+/** What a `Member` gives its driver. It reaches the partitions only through the handover. */
+export interface DriverParts extends Omit<GroupMembershipOptions, 'consumption'> {
   readonly runs: RebalanceRuns;
   readonly handover: Handover;
-  readonly cluster: Cluster;
+  readonly streams: Streams;
   readonly trigger: (trigger: RebalanceTrigger) => void;
   /** The member uses this driver from now on. The last one must have left its group. */
   readonly replaceDriver: (next: Driver) => void;

@@ -1,4 +1,4 @@
-import type { Connect } from '../cluster/connectWith';
+import type { Cluster } from '../cluster/Cluster';
 import type { OpenSession } from '../cluster/openSessionWith';
 import type { MonotonicMs } from '../common/delay';
 import type { ConnectorError } from '../common/errors';
@@ -16,7 +16,7 @@ export interface GroupMembershipOptions {
   /** Calls the application's rebalance listener. */
   readonly callbacks: RebalanceCallbacks;
   readonly consumption: Consumption;
-  readonly connect: Connect;
+  readonly cluster: Cluster;
   readonly openSession: OpenSession;
   /** Another process has taken the place of this static member, which must stop. */
   readonly onFenced: (error: ConnectorError) => void;

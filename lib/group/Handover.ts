@@ -1,12 +1,14 @@
+import { Deadline } from '../common/Deadline';
 import type { MonotonicMs } from '../common/delay';
 import { ConnectorError } from '../common/errors';
 import type { RebalanceStep, RebalanceTrigger } from '../common/events';
 import { barePartition, keyOf, without } from '../common/partitionNames';
 import type { OwnedPartition, TopicPartition } from '../common/types';
-import { untilAnyAborted, withinTime } from '../common/withinTime';
+import { untilAnyAborted } from '../common/signals';
 import type { Context } from '../config/Context';
 import type { Claim } from '../consumption/Claim';
 import type { Consumption, Loss } from '../consumption/Consumption';
+import type { PartitionTopicInfo } from '../stream/partition/PartitionTopicInfo';
 import { ownersOf, type Assignment } from './Assignor';
 import type { GroupMembershipOptions } from './GroupMembership';
 import type { RebalanceCallbacks, UnfinishedCall } from './RebalanceCallbacks';
@@ -86,6 +88,10 @@ export class Handover {
     );
   }
 
+  /** Whether this member has processed more of the partition than it has committed. */
+  readonly isAhead = (at: TopicPartition): boolean =>
+    this.#consumption.claimed.get(at)?.commits.isAhead === true;
+
   /** See `Consumption.abandon`. */
   abandon(loss?: Loss): void {
     this.#consumption.abandon(loss);
@@ -103,7 +109,7 @@ export class Handover {
   }
 
   /** What must be revoked so that only these stay. A partition can stay only if it is being read, by the same thread. */
-  allBut(staying: Claim['partitions']): ReadonlySet<TopicPartition> {
+  allBut(staying: Claim['partitions']): ReadonlySet<PartitionTopicInfo> {
     const kept = staying.filter((at) => this.#keeps(at));
     return new Set(without(this.#consumption.partitions, kept));
   }
@@ -221,7 +227,7 @@ export class Handover {
     const limitMs = config['offsets.channel.socket.timeout.ms'];
     const text = `not committed within offsets.channel.socket.timeout.ms (${limitMs})`;
     const late = (): ConnectorError => new ConnectorError('COMMIT_FAILED', text);
-    await this.#runs.try('commit', () => withinTime({ limitMs, late }, commit));
+    await this.#runs.try('commit', () => new Deadline(limitMs).run(commit, late));
   }
 
   async #release(partitions: Iterable<TopicPartition>, release: Release | undefined): Promise<void> {

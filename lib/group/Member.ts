@@ -1,4 +1,4 @@
-import { Cluster } from '../cluster/Cluster';
+import type { Cluster, ClusterListener } from '../cluster/Cluster';
 import type { ConnectorError } from '../common/errors';
 import type { RebalanceTrigger } from '../common/events';
 import type { SessionState } from '../common/lease';
@@ -12,13 +12,20 @@ import { RebalanceRuns } from './RebalanceRuns';
 
 export type CreateDriver = (context: Context, parts: DriverParts) => Driver;
 
-/** Runs a driver: when it rebalances, which cluster it sees, and in which order the member joins and leaves. */
+/** Runs a driver: when it rebalances, and in which order the member joins and leaves. */
 export class Member implements GroupMembership {
   protected readonly runs: RebalanceRuns;
   protected readonly handover: Handover;
   protected driver: Driver;
   readonly #consumption: Consumption;
   readonly #cluster: Cluster;
+  readonly #clusterListener: ClusterListener = {
+    topicRecreated: (topic) => this.driver.topicRecreated(topic),
+    replaced: () => {
+      this.handover.forget();
+      this.driver.startOver();
+    },
+  };
 
   constructor(
     context: Context,
@@ -32,19 +39,13 @@ export class Member implements GroupMembership {
       pauseFor: (ms) => this.driver.pauseFor?.(ms) ?? Promise.resolve(ms),
     });
     this.handover = createHandover(this.runs);
-    this.#cluster = new Cluster(context, {
-      connect: options.connect,
-      onRecreated: (topic) => this.driver.topicRecreated(topic),
-      onReplaced: () => {
-        this.handover.forget();
-        this.driver.startOver();
-      },
-    });
+    this.#cluster = options.cluster;
+    this.#cluster.listeners.add(this.#clusterListener);
     const driver = createDriver(context, {
       ...options,
       runs: this.runs,
       handover: this.handover,
-      cluster: this.#cluster,
+      streams: this.#consumption.streams,
       trigger: (trigger) => this.trigger(trigger),
       replaceDriver: (next) => (this.driver = this.#adopt(next)),
     });
@@ -117,7 +118,7 @@ export class Member implements GroupMembership {
     return driver;
   }
 
-  /** The reverse of joining. Leaves no handle in this process. */
+  /** The reverse of joining. */
   async #leave(): Promise<void> {
     const closing = this.#consumption.closeFetchSessions(this.#cluster);
     await this.handover.revoke(this.#consumption.partitions, {
@@ -125,6 +126,6 @@ export class Member implements GroupMembership {
       release: this.releaseAll,
     });
     await Promise.all([this.driver.leave(), closing]);
-    this.#cluster.close();
+    this.#cluster.listeners.delete(this.#clusterListener);
   }
 }

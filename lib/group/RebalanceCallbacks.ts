@@ -5,7 +5,7 @@ import { delay, type MonotonicMs } from '../common/delay';
 import { ConnectorError } from '../common/errors';
 import type { Logger } from '../common/logger';
 import type { TopicPartition } from '../common/types';
-import { untilAnyAborted } from '../common/withinTime';
+import { untilAnyAborted } from '../common/signals';
 import type { Assignment } from './Assignor';
 import { consumerOfThread } from './consumerId';
 

@@ -1,6 +1,7 @@
 import PQueue from 'p-queue';
 
-import { MAX_INT, delay } from '../common/delay';
+import { Deadline, retry } from '../common/Deadline';
+import { MAX_INT } from '../common/delay';
 import { ConnectorError } from '../common/errors';
 import type { RebalanceStep, RebalanceTrigger } from '../common/events';
 import { LogDeduplicator } from '../common/LogDeduplicator';
@@ -162,21 +163,19 @@ export class RebalanceRuns {
   }
 
   async #register(register: () => Promise<void>, limitMs: number): Promise<void> {
-    const untilMs = performance.now() + limitMs;
-    for (let attempt = 1; ; attempt += 1) {
+    const { config, logger, signal } = this.context;
+    const attempt = (): Promise<ConnectorError | null> => {
       this.#warnings.beginRound();
-      try {
-        await register();
-        return;
-      } catch (cause) {
-        const error = asRebalanceError(cause);
-        const pauseMs = pauseAfter(error, attempt, this.context.config);
-        const isLate = performance.now() + pauseMs >= untilMs;
-        if (this.#isClosing() || isLate || kindOfFailure(error) === 'permanent') throw error;
-        this.context.logger.warn('the group cannot be joined yet', { error });
-        await delay(pauseMs, this.context.signal);
-      }
-    }
+      return register().then(() => null, asRebalanceError);
+    };
+    const failure = await retry(new Deadline(limitMs, signal), attempt, {
+      pauseMs: (error, retries) =>
+        error === null || signal.aborted || kindOfFailure(error) === 'permanent'
+          ? null
+          : pauseAfter(error, retries + 1, config),
+      onRetry: (error) => logger.warn('the group cannot be joined yet', { error }),
+    }).catch(closedWhileStarting);
+    if (failure !== null) throw failure;
   }
 
   async #run(trigger: RebalanceTrigger): Promise<void> {

@@ -1,19 +1,16 @@
-import PQueue from 'p-queue';
-
 import type { Cluster } from '../cluster/Cluster';
 import { memberFailure, type GroupRequest, coordinatorFailure } from '../cluster/coordinatorErrors';
-import { GroupCoordinator, type RequestLimits } from '../cluster/GroupCoordinator';
+import { GroupCoordinator, type CoordinatorTurn } from '../cluster/GroupCoordinator';
 import type { StoredPosition } from '../cluster/TopicIdentity';
 import { backoff } from '../common/backoff';
-import { delay } from '../common/delay';
+import { Deadline, retry } from '../common/Deadline';
 import { ConnectorError } from '../common/errors';
 import { keyOf, namesOf } from '../common/partitionNames';
 import type { TopicPartition } from '../common/types';
-import { untilAnyAborted } from '../common/withinTime';
+import { untilAnyAborted } from '../common/signals';
 import type { Context } from '../config/Context';
 import {
   NONE,
-  COORDINATOR_NOT_AVAILABLE,
   NOT_COORDINATOR,
   STALE_MEMBER_EPOCH,
   UNKNOWN_TOPIC_ID,
@@ -69,8 +66,11 @@ export interface KafkaOffsetStoreOptions {
 type Wanted = Omit<NewPosition, 'nextOffset'>;
 
 /** A kind of request for a set of partitions. */
-interface Exchange<P, A> extends Pick<RequestLimits, 'signal'> {
+interface Exchange<P, A> {
   readonly name: GroupRequest;
+  readonly turn: CoordinatorTurn;
+  /** For all tries together. */
+  readonly deadline: Deadline;
   /**
    * Throws if nothing may be sent. Called before the coordinator is looked up, and again right before the request is
    * sent.
@@ -100,8 +100,6 @@ export class KafkaOffsetStore implements OffsetStore {
   readonly #unknown = new Set<string>();
   /** Whether an offset with `FINISHED_MARK` was read. */
   #isMigrated = false;
-  /** Serialises reads and writes, because there is one connection. */
-  readonly #queue = new PQueue({ concurrency: 1 });
 
   constructor(context: Pick<Context, 'config' | 'logger'>, options: KafkaOffsetStoreOptions) {
     this.#context = context;
@@ -111,16 +109,16 @@ export class KafkaOffsetStore implements OffsetStore {
 
   /** Connects in the background. If that fails, the next request tries again and reports why. */
   prepare(): void {
-    const limits = { signal: this.#closing.signal, untilMs: performance.now() + PREPARE_LIMIT_MS };
-    this.#queue.add(() => this.#coordinator.connect(limits)).catch(() => undefined);
+    const deadline = new Deadline(PREPARE_LIMIT_MS, this.#closing.signal);
+    this.#coordinator.inTurn((turn) => turn.connect(deadline)).catch(() => undefined);
   }
 
   /**
    * Retries as often as a write. Then it rejects with BROKER_UNREACHABLE, or with BROKER_ERROR for permanent errors.
    */
   read(partitions: readonly TopicPartition[], signal: AbortSignal): Promise<StoredPositions> {
-    return this.#queue.add(() =>
-      untilAnyAborted([this.#closing.signal, signal], (ended) => this.#read(partitions, ended)),
+    return this.#coordinator.inTurn((turn) =>
+      untilAnyAborted([this.#closing.signal, signal], (ended) => this.#read(turn, partitions, ended)),
     );
   }
 
@@ -132,20 +130,21 @@ export class KafkaOffsetStore implements OffsetStore {
     const { group, member } = this.#options;
     const maxTries = retryOnFailure ? this.#maxTries : 1;
     const first = member?.generation ?? null;
-    const untilMs = performance.now() + this.#context.config['offsets.channel.socket.timeout.ms'];
+    const deadline = this.#deadline(this.#closing.signal);
     const errors = new Map<string, ConnectorError>();
-    for (let pending = positions, retries = 0; pending.length > 0; retries += 1) {
-      if (retries > 0) await delay(backoff(retries - 1, JOIN_BACKOFF), this.#closing.signal);
+    let pending = positions;
+    const attempt = async (): Promise<void> => {
       // One turn at a time: the leader may have to read offsets before it can end the join.
-      const { results, generation } = await this.#queue.add(() => this.#commit(pending, { first, maxTries }));
-      const hasTime = performance.now() < untilMs;
+      const { results, generation } = await this.#coordinator.inTurn((turn) =>
+        this.#commit(turn, pending, { first, maxTries }),
+      );
       const refusals = new Set<number>();
       pending = pending.filter((at) => {
         const result = results.get(keyOf(at));
         if (!ConnectorError.is(result)) return false;
         const code = result.context.brokerCode;
         if (code !== undefined && generation !== null) {
-          if (hasTime && at.isLost?.() !== true && member?.mayRepeat(code, generation) === true)
+          if (!deadline.isOver && at.isLost?.() !== true && member?.mayRepeat(code, generation) === true)
             return at.identity?.isGone !== true;
           refusals.add(code);
         }
@@ -153,7 +152,11 @@ export class KafkaOffsetStore implements OffsetStore {
         return false;
       });
       if (generation !== null) for (const code of refusals) member?.commitRefused(code, generation);
-    }
+    };
+    // Only an attempt can report a position as failed, so the last one comes after the deadline.
+    const pauseMs = (_: unknown, retries: number): number | null =>
+      pending.length === 0 ? null : backoff(retries, JOIN_BACKOFF);
+    await retry(new Deadline(Infinity), attempt, { pauseMs });
     return errors;
   }
 
@@ -167,7 +170,16 @@ export class KafkaOffsetStore implements OffsetStore {
     return 1 + this.#context.config['offsets.commit.max.retries'];
   }
 
-  async #read(partitions: readonly TopicPartition[], signal: AbortSignal): Promise<StoredPositions> {
+  /** For all tries of a read or write together, because a rebalance or shutdown may be waiting. */
+  #deadline(signal: AbortSignal): Deadline {
+    return new Deadline(this.#context.config['offsets.channel.socket.timeout.ms'], signal);
+  }
+
+  async #read(
+    turn: CoordinatorTurn,
+    partitions: readonly TopicPartition[],
+    signal: AbortSignal,
+  ): Promise<StoredPositions> {
     const results = await this.#settle<TopicPartition, StoredPartition>(partitions, this.#maxTries, {
       name: 'OffsetFetch',
       assertAllowed: () => undefined,
@@ -175,7 +187,8 @@ export class KafkaOffsetStore implements OffsetStore {
       request: (pending) => offsetFetchRequest(this.#options.group, pending, { requireStable: true }),
       omitted: nothingStored,
       deleted: nothingStored,
-      signal,
+      turn,
+      deadline: this.#deadline(signal),
     });
     const positions = new Map<string, StoredPosition | null | ConnectorError>();
     for (const [key, result] of results) {
@@ -195,6 +208,7 @@ export class KafkaOffsetStore implements OffsetStore {
    * @param first - the generation in which the commit began
    */
   async #commit(
+    turn: CoordinatorTurn,
     positions: readonly NewPosition[],
     { first, maxTries }: { readonly first: GenerationIdentity | null; readonly maxTries: number },
   ): Promise<{ results: PartitionResults<PartitionResponse>; generation: GenerationIdentity | null }> {
@@ -223,44 +237,45 @@ export class KafkaOffsetStore implements OffsetStore {
         const text = `nothing can be committed for ${topic}/${partition}: the topic has been deleted`;
         return new ConnectorError('BROKER_ERROR', text, { topic, partition });
       },
-      signal: this.#closing.signal,
+      turn,
+      deadline: this.#deadline(this.#closing.signal),
     });
     return { results, generation };
   }
 
-  /**
-   * Tries until each partition has a result or a permanent error, or until the tries or their time are used up.
-   * `offsets.channel.socket.timeout.ms` is the limit for all tries together, because a rebalance or shutdown may be
-   * waiting.
-   */
+  /** Tries until each partition has a result or a permanent error, or until the tries or their time are used up. */
   async #settle<P extends Wanted, A extends PartitionResponse>(
     wanted: readonly P[],
     maxTries: number,
     exchange: Exchange<P, A>,
   ): Promise<PartitionResults<A>> {
     const { config, logger } = this.#context;
-    const backoffMs = config['offsets.channel.backoff.ms'];
-    const untilMs = performance.now() + config['offsets.channel.socket.timeout.ms'];
+    const { name, deadline, deleted } = exchange;
     const results = new Map<string, A | ConnectorError>();
     let pending = wanted;
-    for (let tries = 1; pending.length > 0; tries += 1) {
-      for (const [key, result] of await this.#try(pending, { ...exchange, untilMs }))
-        results.set(key, result);
-      const unsettled = pending.filter((at) => isRetriable(results.get(keyOf(at)), exchange.name));
-      pending = unsettled.length === 0 ? [] : await this.#toRetry(unsettled, results, exchange.deleted);
-      const [next] = pending;
-      const isOver = tries === maxTries || performance.now() + backoffMs > untilMs;
-      if (next === undefined || isOver) break;
-      const error = results.get(keyOf(next));
-      logger.info(`${exchange.name} has failed for ${pending.length} partitions`, {
-        error,
-        retryInMs: backoffMs,
-      });
-      await delay(backoffMs, exchange.signal);
-      // A topic that was unknown may be back as a new one.
-      await this.#options.cluster.confirmTopics(identitiesOf(pending));
-      pending = pending.filter((at) => !isObsolete(at));
-    }
+    /** Returns the first partition that needs another try. */
+    const attempt = async (retries: number): Promise<P | undefined> => {
+      if (retries > 0) {
+        // A topic that was unknown may be back as a new one.
+        await this.#options.cluster.confirmTopics(identitiesOf(pending));
+        pending = pending.filter((at) => !isObsolete(at));
+      }
+      if (pending.length === 0) return undefined;
+      for (const [key, result] of await this.#try(pending, exchange)) results.set(key, result);
+      const unsettled = pending.filter((at) => isRetriable(results.get(keyOf(at)), name));
+      pending = unsettled.length === 0 ? [] : await this.#toRetry(unsettled, results, deleted);
+      return pending[0];
+    };
+    await retry(deadline, attempt, {
+      pauseMs: (next, retries) =>
+        next === undefined || retries + 1 === maxTries ? null : config['offsets.channel.backoff.ms'],
+      onRetry: (next, retryInMs) => {
+        const error = next && results.get(keyOf(next));
+        logger.info(`${name} has failed for ${pending.length} partitions`, { error, retryInMs });
+      },
+    }).catch((error: unknown) => {
+      throw deadline.signal.aborted ? givenUp(name, error) : error;
+    });
     for (const [key, result] of results) {
       if (isUnknown(result)) this.#unknown.add(key);
       else this.#unknown.delete(key);
@@ -306,7 +321,7 @@ export class KafkaOffsetStore implements OffsetStore {
   /** One try. If the coordinator has moved, it continues at once with the new one. */
   async #try<P extends TopicPartition, A extends PartitionResponse>(
     pending: readonly P[],
-    exchange: Exchange<P, A> & RequestLimits,
+    exchange: Exchange<P, A>,
   ): Promise<PartitionResults<A>> {
     const results = await this.#request(pending, exchange);
     const moved = pending.filter((at) => hasMoved(results.get(keyOf(at))));
@@ -316,18 +331,14 @@ export class KafkaOffsetStore implements OffsetStore {
 
   async #request<P extends TopicPartition, A extends PartitionResponse>(
     pending: readonly P[],
-    { name, assertAllowed, request, omitted, signal, untilMs }: Exchange<P, A> & RequestLimits,
+    { name, assertAllowed, request, omitted, turn, deadline }: Exchange<P, A>,
   ): Promise<PartitionResults<A>> {
-    let results: PartitionResults<A>;
     try {
       assertAllowed(pending);
-      const { response, broker } = await this.#coordinator.request(
-        () => {
-          assertAllowed(pending);
-          return request(pending);
-        },
-        { signal, untilMs },
-      );
+      const { response, broker } = await turn.send(() => {
+        assertAllowed(pending);
+        return request(pending);
+      }, deadline);
       const byKey = new Map(response.map((one) => [keyOf(one), one]));
       const resultOf = (at: P): A | ConnectorError => {
         const result = byKey.get(keyOf(at)) ?? omitted(at);
@@ -336,14 +347,11 @@ export class KafkaOffsetStore implements OffsetStore {
           ? result
           : coordinatorFailure(errorCode, name, this.#options.group, broker, at);
       };
-      results = new Map(pending.map((at) => [keyOf(at), resultOf(at)]));
+      return new Map(pending.map((at) => [keyOf(at), resultOf(at)]));
     } catch (error) {
-      if (signal.aborted) throw givenUp(name, error);
-      if (!ConnectorError.is(error)) throw error;
-      results = new Map(pending.map((at) => [keyOf(at), error]));
+      if (deadline.signal.aborted || !ConnectorError.is(error)) throw error;
+      return new Map(pending.map((at) => [keyOf(at), error]));
     }
-    if ([...results.values()].some(isElsewhere)) this.#coordinator.drop();
-    return results;
   }
 
   #assertLeaseValid(): void {
@@ -415,10 +423,4 @@ function isUnknown(result: unknown): boolean {
 /** Whether another broker is the coordinator now. */
 function hasMoved(result: unknown): boolean {
   return ConnectorError.is(result) && result.context.brokerCode === NOT_COORDINATOR;
-}
-
-/** Whether this broker is not the coordinator, or no longer. */
-function isElsewhere(result: unknown): boolean {
-  const isGone = ConnectorError.is(result) && result.context.brokerCode === COORDINATOR_NOT_AVAILABLE;
-  return isGone || hasMoved(result);
 }

@@ -1,6 +1,6 @@
 import type { MetadataCache } from '../../cluster/MetadataCache';
 import { backoff } from '../../common/backoff';
-import { delay } from '../../common/delay';
+import { Deadline, retry } from '../../common/Deadline';
 import { ConnectorError } from '../../common/errors';
 import { excerpt } from '../../common/excerpt';
 import { keyOf } from '../../common/partitionNames';
@@ -52,9 +52,9 @@ export async function logOffsets(
     const leader = leaderOf(metadata, at);
     if (ConnectorError.is(leader) && !leader.retriable) offsets.set(keyOf(at), leader);
   }
-  const untilMs = performance.now() + Math.min(ELECTION_MS, serverTimeoutMs / 2);
+  const deadline = new Deadline(Math.min(ELECTION_MS, serverTimeoutMs / 2), signal);
   let pending = distinct.filter((at) => !offsets.has(keyOf(at)));
-  for (let retries = 0; ; retries += 1) {
+  const attempt = async (): Promise<boolean> => {
     await cluster.lookUpOffsets(pending, {
       time,
       isolationLevel: 'read_uncommitted',
@@ -68,11 +68,16 @@ export async function logOffsets(
       },
     });
     pending = pending.filter((at) => mayBeElection(offsets.get(keyOf(at))));
-    const pauseMs = backoff(retries, BACKOFF);
-    if (pending.length === 0 || performance.now() + pauseMs > untilMs) return offsets;
-    await delay(pauseMs, signal);
-    if (signal.aborted) return offsets;
-  }
+    return pending.length === 0;
+  };
+  await retry(deadline, attempt, {
+    pauseMs: (isDone, retries) => (isDone ? null : backoff(retries, BACKOFF)),
+  })
+    // After an abort, the errors of the partitions say more than its reason.
+    .catch((error: unknown) => {
+      if (!signal.aborted) throw error;
+    });
+  return offsets;
 }
 
 function mayBeElection(result: unknown): boolean {

@@ -1,5 +1,5 @@
 import { backoff } from '../../common/backoff';
-import { delay } from '../../common/delay';
+import { Deadline, retry } from '../../common/Deadline';
 import { ConnectorError } from '../../common/errors';
 import { groupBy, slicesOf } from '../../common/groupBy';
 import { inParallel } from '../../common/inParallel';
@@ -75,17 +75,23 @@ export async function readKafkaGroups(
     );
     await Promise.all(reads);
   };
-  await read(groups, (group) => coordinators.of(group));
-  for (let retries = 0; retries < RETRIES; retries += 1) {
-    const pauseMs = backoff(retries, BACKOFF);
-    const moving = [...results].filter(([, result]) => ConnectorError.is(result) && isElection(result));
-    if (moving.length === 0 || pauseMs > access.serverTimeoutMs / 2) break;
-    await delay(pauseMs, access.signal);
-    await read(
-      moving.map(([group]) => group),
-      (group) => coordinators.find(group),
-    );
-  }
+  const moving = (): string[] =>
+    [...results].flatMap(([group, result]) => (ConnectorError.is(result) && isElection(result) ? group : []));
+  await retry(
+    new Deadline(Infinity, access.signal),
+    (retries) =>
+      retries === 0
+        ? read(groups, (group) => coordinators.of(group))
+        : read(moving(), (group) => coordinators.find(group)),
+    {
+      pauseMs: (_, retries) => {
+        const pauseMs = backoff(retries, BACKOFF);
+        return moving().length === 0 || retries === RETRIES || pauseMs > access.serverTimeoutMs / 2
+          ? null
+          : pauseMs;
+      },
+    },
+  );
   return results;
 }
 

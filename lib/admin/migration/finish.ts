@@ -18,7 +18,7 @@ import { lookAt, lookOf, type Look } from './status';
 
 /** Removes the group from ZooKeeper. The state goes last, so whatever interrupts this, it can be repeated. */
 export function finishMigration(setup: AdminSetup, group: string): Promise<MigrationStatus> {
-  return inRounds(setup, performance.now() + setup.timeoutMs, async (access, isOver) => {
+  return inRounds(setup, setup.timeoutMs, async (access, isOver) => {
     const awaited = await tryToFinish(access, group);
     if (awaited === null) return lookOf(access, await readGroup(access, group), 'finished', null).status;
     if (!isOver()) return awaited;

@@ -1,5 +1,6 @@
 import { backoff } from '../../common/backoff';
-import { delay, type MonotonicMs } from '../../common/delay';
+import { Deadline } from '../../common/Deadline';
+import { delay } from '../../common/delay';
 import { ConnectorError } from '../../common/errors';
 import { LogDeduplicator } from '../../common/LogDeduplicator';
 import { isElection, kindOfFailure } from '../../group/attemptFailures';
@@ -16,12 +17,13 @@ type Round<T> = (access: ClusterAccess, isOver: () => boolean) => Promise<T | st
  */
 export async function inRounds<T extends object>(
   setup: AdminSetup,
-  untilMs: MonotonicMs,
+  limitMs: number,
   round: Round<T>,
 ): Promise<T> {
   const repeated = new LogDeduplicator(setup.logger);
   const { logger } = repeated;
-  const isOver = (): boolean => performance.now() >= untilMs;
+  const deadline = new Deadline(limitMs);
+  const isOver = (): boolean => deadline.isOver;
   for (let rounds = 0; ; rounds += 1) {
     repeated.beginRound();
     try {
@@ -33,7 +35,7 @@ export async function inRounds<T extends object>(
       if (setup.signal.aborted || !ConnectorError.is(error) || !mayPass(error) || isOver()) throw error;
       logger.warn('an attempt has failed; trying again', { error });
     }
-    await delay(Math.max(0, Math.min(backoff(rounds, BACKOFF), untilMs - performance.now())), setup.signal);
+    await delay(Math.min(backoff(rounds, BACKOFF), deadline.leftMs), setup.signal);
   }
 }
 

@@ -34,7 +34,7 @@ type StewardNode = Awaited<ReturnType<MigrationNodes['steward']>>;
 const NOT_MIGRATING = 'it does not have group.membership=migrating';
 
 export function migrationStatus(setup: AdminSetup, group: string, waitMs = 0): Promise<MigrationStatus> {
-  return inRounds(setup, performance.now() + waitMs, async (access, isOver) => {
+  return inRounds(setup, waitMs, async (access, isOver) => {
     const { status } = await lookAt(access, group);
     return status.ok || isOver() ? status : awaitedBy(status);
   });

@@ -1,3 +1,4 @@
+import { Deadline } from '../../common/Deadline';
 import { delay } from '../../common/delay';
 import { excerpt } from '../../common/excerpt';
 import type { MigrationNodes, RecordedState } from '../../group/migration/MigrationNodes';
@@ -23,14 +24,14 @@ export async function switchTo(
   goal: GroupSide,
   waitMs: number | undefined,
 ): Promise<MigrationStatus> {
-  const startedMs = performance.now();
+  const waiting = new Deadline(waitMs ?? 0);
   // Time remains for one more round.
   const patienceMs = setup.timeoutMs - setup.serverTimeoutMs;
   const what = `the switch of group ${excerpt(group)} ${SIDE_NAMES[goal]}`;
-  let obstructedMs: number | undefined;
+  let obstructed: Deadline | undefined;
   let isRecorded = false;
 
-  return inRounds(setup, startedMs + Math.max(patienceMs, waitMs ?? 0), async (access, isOver) => {
+  return inRounds(setup, Math.max(patienceMs, waitMs ?? 0), async (access, isOver) => {
     const nodes = nodesOf(access, group);
     while (!isRecorded) {
       const look = await lookAt(access, group);
@@ -45,8 +46,8 @@ export async function switchTo(
         if (obstacles.some((one) => !one.mayPass)) throw refusal;
         if (error !== undefined) throw mayPass(error) || obstacles.length === 0 ? error : refusal;
         if (obstacles.length > 0) {
-          obstructedMs ??= performance.now();
-          if (isOver() || performance.now() - obstructedMs > patienceMs) throw refusal;
+          obstructed ??= new Deadline(patienceMs);
+          if (isOver() || obstructed.isOver) throw refusal;
           return `this to pass: ${reasons}`;
         }
       }
@@ -54,7 +55,8 @@ export async function switchTo(
       isRecorded = isSet || (await nodes.update(state, changeFor(look, goal)));
     }
 
-    if (waitMs !== undefined) await whileUnderWay(access, nodes, goal, startedMs + waitMs);
+    if (waitMs !== undefined)
+      await whileUnderWay(access, nodes, goal, waiting.atMost(access.serverTimeoutMs));
     const before = await lookAt(access, group);
     const hasStoodIn = goal === 'zookeeper' && isAbandoned(before) && (await standIn(access, group));
     if (!hasStoodIn && waitMs === undefined) return before.status;
@@ -63,7 +65,7 @@ export async function switchTo(
     if (status.goal !== goal)
       throw blocked(`${what} was called off: ${status.calledOff ?? 'another command has changed the goal'}`);
     if (status.phase === goal || status.phase === 'finished' || waitMs === undefined) return status;
-    if (performance.now() < startedMs + waitMs) return awaitedBy(status);
+    if (!waiting.isOver) return awaitedBy(status);
     throw blocked(
       `${what} is not complete after ${waitMs} ms, and goes on: the group is in the phase "${status.phase}"` +
         (status.waitingFor === null ? '' : `, and waits for ${status.waitingFor}`),
@@ -73,13 +75,12 @@ export async function switchTo(
 
 /** Reads only the state, because a look at the whole group would slow down the members in their pause. */
 async function whileUnderWay(
-  { signal, serverTimeoutMs }: ClusterAccess,
+  { signal }: ClusterAccess,
   nodes: MigrationNodes,
   goal: GroupSide,
-  untilMs: number,
+  deadline: Deadline,
 ): Promise<void> {
-  const endMs = Math.min(untilMs, performance.now() + serverTimeoutMs);
-  while (performance.now() < endMs) {
+  while (!deadline.isOver) {
     const [state, steward] = await Promise.all([nodes.read(), nodes.steward()]);
     if (state?.goal !== goal || state.phase === goal || state.phase === 'finished' || steward === null)
       return;

@@ -17,9 +17,9 @@ export function driverForProtocol(
   migration?: CoordinatorMigration,
 ): Driver {
   const { config, logger } = context;
-  const { callbacks, consumption, handover, runs, trigger } = given;
+  const { callbacks, handover, runs, trigger } = given;
   const streams = new ActiveStreams({
-    streams: () => consumption.streams,
+    streams: () => given.streams,
     limitMs: config['max.poll.interval.ms'],
     onChange: () => trigger('streams-changed'),
   });

@@ -1,8 +1,7 @@
-import PQueue from 'p-queue';
-
 import type { Cluster } from '../../cluster/Cluster';
 import { coordinatorFailure, type GroupRequest } from '../../cluster/coordinatorErrors';
-import { GroupCoordinator } from '../../cluster/GroupCoordinator';
+import { GroupCoordinator, type WithErrorCodes } from '../../cluster/GroupCoordinator';
+import { Deadline } from '../../common/Deadline';
 import { ConnectorError } from '../../common/errors';
 import { slicesOf } from '../../common/groupBy';
 import type { TopicPartition } from '../../common/types';
@@ -67,9 +66,6 @@ export class KafkaGroup {
   readonly #group: string;
   readonly #signal: AbortSignal;
   readonly #coordinator: GroupCoordinator;
-  readonly #queue = new PQueue({ concurrency: 1 });
-  /** Of the last coordinator that was asked. */
-  #versions: BrokerVersions | null = null;
 
   constructor(cluster: Cluster, group: string, signal: AbortSignal) {
     this.#group = group;
@@ -93,7 +89,7 @@ export class KafkaGroup {
       () => describeGroupRequest(this.#group),
       (response) => [response],
     );
-    if (state === 'Dead' && this.#versions?.of(CONSUMER_GROUP_DESCRIBE) != null)
+    if (state === 'Dead' && this.#coordinator.versions?.of(CONSUMER_GROUP_DESCRIBE) != null)
       return this.#describeConverted();
     const isManaged = protocolType !== '';
     if (state !== 'Stable' && members.length > 0) return { isManaged, members: null };
@@ -165,26 +161,20 @@ export class KafkaGroup {
   }
 
   /** @param results - the parts of the response that must have no error */
-  #request<R>(
+  #request<R extends WithErrorCodes>(
     name: GroupRequest,
     request: () => KafkaRequest<R>,
     results: (response: R) => readonly Result[],
   ): Promise<R> {
     const checked = (versions: BrokerVersions): KafkaRequest<R> => {
-      this.#versions = versions;
       if (canMigrate(versions)) return request();
       throw blocked('the brokers are older than Kafka 0.10.2, so the group cannot switch while it runs');
     };
-    return this.#queue.add(async () => {
-      await this.#coordinator.connect({
-        signal: this.#signal,
-        untilMs: performance.now() + CONNECT_LIMIT_MS,
-      });
-      const limits = { signal: this.#signal, untilMs: performance.now() + LIMIT_MS };
-      const { response, broker } = await this.#coordinator.request(checked, limits);
+    return this.#coordinator.inTurn(async (turn) => {
+      await turn.connect(new Deadline(CONNECT_LIMIT_MS, this.#signal));
+      const { response, broker } = await turn.send(checked, new Deadline(LIMIT_MS, this.#signal));
       const failed = results(response).find(({ errorCode }) => errorCode !== NONE);
       if (failed === undefined) return response;
-      this.#coordinator.drop();
       const { errorCode, topic, partition } = failed;
       const reaction = reactionTo('OffsetCommit', errorCode);
       if (reaction === 'rejoin' || isRemoval(reaction))

@@ -1,13 +1,13 @@
 import { setMaxListeners } from 'node:events';
 
-import { Cluster } from '../../cluster/Cluster';
+import { Deadline } from '../../common/Deadline';
 import { delay } from '../../common/delay';
 import { closedError, ConnectorError } from '../../common/errors';
-import { Events, type RebalanceTrigger } from '../../common/events';
+import type { RebalanceTrigger } from '../../common/events';
 import type { SessionState } from '../../common/lease';
 import { LogDeduplicator } from '../../common/LogDeduplicator';
 import type { TopicPartition } from '../../common/types';
-import { untilAnyAborted, withinTime } from '../../common/withinTime';
+import { untilAnyAborted } from '../../common/signals';
 import type { Context } from '../../config/Context';
 import { configAtCoordinator } from '../../config/resolveConfig';
 import { kindOfFailure } from '../attemptFailures';
@@ -41,7 +41,6 @@ export class MigratingMembership implements GroupMembership {
   /** Aborted after the last commit. */
   readonly #closed = new AbortController();
   readonly #log: LogDeduplicator;
-  readonly #cluster: Cluster;
   readonly #kafka: KafkaGroup;
   readonly #watch: PhaseWatch;
   readonly #readiness: OwnReadiness;
@@ -54,6 +53,7 @@ export class MigratingMembership implements GroupMembership {
   constructor(given: Context, options: GroupMembershipOptions) {
     const context = (this.#context = { ...given, signal: this.#closing.signal });
     const { config, logger } = context;
+    const { cluster } = options;
     const atCoordinator = { ...context, config: configAtCoordinator(config) };
     const home =
       config['offsets.storage'] === 'kafka' && config['dual.commit.enabled']
@@ -63,17 +63,15 @@ export class MigratingMembership implements GroupMembership {
     setMaxListeners(Infinity, this.#closing.signal); // one per waiting call, which is not a leak
     this.#options = options;
     this.#log = new LogDeduplicator(logger);
-    this.#cluster = new Cluster(
-      { ...atCoordinator, events: new Events(logger) },
-      { connect: options.connect },
-    );
-    this.#kafka = new KafkaGroup(this.#cluster, config['group.id'], this.#closed.signal);
+    // The coordinator's side, and the marks in Kafka, must not depend on ZooKeeper.
+    cluster.readsZookeeper = (session) => session.error === null && this.#sides.zookeeper.turn !== 'waiting';
+    this.#kafka = new KafkaGroup(cluster, config['group.id'], this.#closed.signal);
     this.#readiness = new OwnReadiness(context, this.#kafka, home);
     this.#watch = new PhaseWatch(context, {
       openSession: options.openSession,
       home,
       kafka: this.#kafka,
-      cluster: this.#cluster,
+      cluster,
       generation: () => this.#sides.coordinator.membership?.generation ?? null,
       onChange: () => {
         this.#follow();
@@ -124,14 +122,14 @@ export class MigratingMembership implements GroupMembership {
 
   async join(): Promise<void> {
     const { config, signal } = this.#context;
-    const untilMs = performance.now() + config['zookeeper.connection.timeout.ms'];
+    const deadline = new Deadline(config['zookeeper.connection.timeout.ms']);
     this.#watch.start();
     void this.#readiness.run(() => this.#watch.phase);
     while (this.#watch.phase === null && !signal.aborted) {
       const { error, nodes } = this.#watch;
       // Without ZooKeeper, the marks may still tell.
       const isFinal = error !== null && nodes !== null && kindOfFailure(error) === 'permanent';
-      if (error !== null && (isFinal || performance.now() >= untilMs)) throw withAdvice(error, nodes);
+      if (error !== null && (isFinal || deadline.isOver)) throw withAdvice(error, nodes);
       await this.#changed();
     }
     await this.#afterPause(() => this.#refusal !== null);
@@ -167,7 +165,6 @@ export class MigratingMembership implements GroupMembership {
     await this.#copyLastOffsets();
     this.#closed.abort();
     this.#kafka.close();
-    this.#cluster.close();
     await this.#watch.close();
   }
 
@@ -189,6 +186,8 @@ export class MigratingMembership implements GroupMembership {
       const role = phase === null ? undefined : ROLES[phase][name];
       side.follow(role === 'reads' && (this.#holder ?? side) !== side ? 'waits' : role);
     }
+    // The brokers notice it meanwhile if a topic is created again. Its new node must not count a second time.
+    if (this.#holder === this.#sides.coordinator) this.#options.cluster.metadata.forgetNodes();
     this.#changes.abort();
     this.#changes = new AbortController();
   }
@@ -201,10 +200,10 @@ export class MigratingMembership implements GroupMembership {
 
   /** The membership that reads, once it has rebalanced. Null if the pause takes too long, or the member closes. */
   async #afterPause(isPointless = (): boolean => false): Promise<GroupMembership | null> {
-    const untilMs = performance.now() + PAUSE_LIMIT_MS;
-    while (performance.now() < untilMs && !this.#closing.signal.aborted && !isPointless()) {
+    const deadline = new Deadline(PAUSE_LIMIT_MS);
+    while (!deadline.isOver && !this.#closing.signal.aborted && !isPointless()) {
       const started = this.#reader?.started;
-      await (started ?? this.#changed(untilMs - performance.now()));
+      await (started ?? this.#changed(deadline.leftMs));
       if (started !== undefined && started === this.#reader?.started) return this.#reader.membership;
     }
     return null;
@@ -254,7 +253,8 @@ export class MigratingMembership implements GroupMembership {
         confirmedId = memberId;
       },
       metadata: () => MARKS[watch.phase === 'finished' ? 'finished' : 'coordinator'],
-      ownStore: (kafka, cluster) => new MarkedOffsets({ kafka, cluster, nodes: () => watch.nodes }),
+      ownStore: (kafka) =>
+        new MarkedOffsets({ kafka, cluster: this.#options.cluster, nodes: () => watch.nodes }),
     };
   }
 
@@ -262,12 +262,13 @@ export class MigratingMembership implements GroupMembership {
   async #copyLastOffsets(): Promise<void> {
     const { nodes, phase } = this.#watch;
     if (nodes === null || phase !== 'coordinator') return;
-    const late = (): Error => new Error(`no response within ${LAST_COPY_MS} ms`);
-    await withinTime({ limitMs: LAST_COPY_MS, late }, (signal) =>
-      new OffsetCopies({ nodes, kafka: this.#kafka, cluster: this.#cluster, signal }).refresh(),
-    ).catch((error: unknown) => {
-      this.#context.logger.info("ZooKeeper's copy of the offsets could not be updated", { error });
-    });
+    await new Deadline(LAST_COPY_MS)
+      .run((signal) =>
+        new OffsetCopies({ nodes, kafka: this.#kafka, cluster: this.#options.cluster, signal }).refresh(),
+      )
+      .catch((error: unknown) => {
+        this.#context.logger.info("ZooKeeper's copy of the offsets could not be updated", { error });
+      });
   }
 }
 

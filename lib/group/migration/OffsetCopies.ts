@@ -54,7 +54,7 @@ export class OffsetCopies {
       kafka.offsets(),
     ]);
     const topics = new Set([...(owned ?? []), ...(committed ?? []), ...inKafka.map(({ topic }) => topic)]);
-    return [...(await cluster.partitionsOf(topics, signal))].flatMap(([topic, found]) => {
+    return [...(await cluster.partitionsAtBrokers([...topics], signal))].flatMap(([topic, found]) => {
       if (!ConnectorError.is(found)) return found.map((partition) => ({ topic, partition }));
       if (found.retriable) throw found;
       throw blocked(

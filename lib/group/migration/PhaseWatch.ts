@@ -25,7 +25,6 @@ export interface PhaseWatchOptions
   /** The store that this member's settings select. */
   readonly home: Store;
   readonly kafka: KafkaGroup;
-  /** Without a session in ZooKeeper. */
   readonly cluster: Cluster;
   /** Called when the phase or the error has changed. */
   readonly onChange: () => void;

@@ -67,17 +67,17 @@ export class StandaloneDriver implements Driver {
   }
 
   async rebalance(): Promise<AttemptResult> {
-    const { handover, runs, cluster, consumption, consumerId, subscription } = this.#parts;
+    const { handover, runs, cluster, consumerId, subscription } = this.#parts;
     await this.#access.connect();
     const { signal } = (this.#clusterEnds = new AbortController());
     const streams = streamsOf(consumerId, subscription.current);
     const wanted = await this.#wanted.find(handover.owned);
 
-    const leaving = this.#leaving(wanted);
     const held = handover.owned;
+    const leaving = handover.allBut(without(held, without(held, wanted)));
     if (leaving.size === 0 && held.length === wanted.length && handover.isReading(held)) return 'unchanged';
     if (leaving.size > 0) {
-      const owned = consumption.claimed.owned;
+      const owned = [...leaving].filter(({ isOwned }) => isOwned);
       await handover.revoke(leaving, { reason: 'rebalance' });
       this.#unstored?.keep(without(owned, wanted));
     }
@@ -116,16 +116,5 @@ export class StandaloneDriver implements Driver {
 
   giveUp(): void {
     void this.#access.close();
-  }
-
-  /** Those that are gone, and those for which the application's listener has failed. */
-  #leaving(wanted: readonly TopicPartition[]): ReadonlySet<TopicPartition> {
-    const { isRunning, partitions, claimed } = this.#parts.consumption;
-    // The fetchers of a replaced cluster must end before new ones start.
-    if (!isRunning) return partitions;
-    const unpositioned = claimed.owned.filter(
-      ({ state }) => state !== 'reading' && state !== 'awaitingListener',
-    );
-    return new Set([...without(claimed.owned, wanted), ...unpositioned]);
   }
 }

@@ -1,5 +1,4 @@
-import { performance } from 'node:perf_hooks';
-
+import { Deadline } from '../../common/Deadline';
 import { delay } from '../../common/delay';
 import { ConnectorError } from '../../common/errors';
 import { inParallel } from '../../common/inParallel';
@@ -54,7 +53,7 @@ export class ConsumerRegistry {
     const path = this.#paths.id(this.#consumerId);
     const { timeoutMs } = this.#session;
     const limitMs = timeoutMs + Math.max(timeoutMs, MIN_DELAY_MS);
-    const untilMs = performance.now() + limitMs;
+    const deadline = new Deadline(limitMs);
     let isWaiting = false;
     while (!signal.aborted) {
       const data = encodeRegistration({ ...subscription, timestampMs: Date.now() });
@@ -68,7 +67,7 @@ export class ConsumerRegistry {
         this.#session.setHeartbeatPath(path);
         return;
       }
-      if (performance.now() > untilMs) {
+      if (deadline.isOver) {
         throw new ConnectorError(
           'CONSUMER_ID_IN_USE',
           `${path} belongs to another session (${there?.ephemeralOwner ?? 'it keeps changing'}): each member of ` +

@@ -102,7 +102,7 @@ export class ZKRebalanceListener implements Driver {
    * In an eager member all partitions move.
    */
   async rebalance(): Promise<AttemptResult> {
-    const { handover, runs, cluster, consumption } = this.#parts;
+    const { handover, runs, cluster } = this.#parts;
     const member = await this.#currentMember();
     if (!handover.mayClaim) return 'unfinished';
     const { signal } = (this.#claimEnds = new AbortController());
@@ -116,10 +116,7 @@ export class ZKRebalanceListener implements Driver {
     // 2. Delete our owner nodes. From here on other members may claim the partitions.
     const { mine: staying = [], unread = [] } = (this.isCooperative ? before : null) ?? {};
     const deleteOwnerNodes = (): Promise<void> =>
-      member.ownership.release(
-        (at) => consumption.claimed.get(at)?.commits.isAhead === true,
-        [...handover.owned, ...unread],
-      );
+      member.ownership.release(handover.isAhead, [...handover.owned, ...unread]);
     const leaving = handover.allBut(staying);
     await handover.revoke(leaving, { reason: 'rebalance', release: deleteOwnerNodes });
 

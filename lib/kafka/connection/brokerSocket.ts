@@ -2,10 +2,10 @@ import type { LookupAddress } from 'node:dns';
 import type { OnReadOpts, Socket, TcpNetConnectOpts } from 'node:net';
 import type { ConnectionOptions } from 'node:tls';
 
+import { Deadline } from '../../common/Deadline';
 import { ConnectorError } from '../../common/errors';
 import { errorText, isHangUp } from '../../common/errorText';
 import { addressesOf } from '../../common/hosts';
-import { withinTime } from '../../common/withinTime';
 import { tlsOptions, type TlsSettings } from '../../security/connectionSecurity';
 import { tlsAdvice } from '../../security/tlsAdvice';
 import { brokerAddress } from './brokerVersions';
@@ -87,10 +87,7 @@ export function loadSocketSource(): SocketSourceClass {
 export async function openBrokerSocket(options: BrokerSocketOptions): Promise<BrokerSocket> {
   const Source = loadSocketSource();
   const { host, timeoutMs: limitMs, signal } = options;
-  const late = (): Error => new Error(`${host} is not resolved`);
-  const addresses = await withinTime({ limitMs, late, ...(signal && { signal }) }, () =>
-    addressesOf(host),
-  ).catch(() => []);
+  const addresses = await new Deadline(limitMs, signal).run(() => addressesOf(host)).catch(() => []);
   if (addresses.length < 2) return openSocket(Source, options);
   return firstToConnect({
     among: addresses,

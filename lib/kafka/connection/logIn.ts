@@ -1,8 +1,9 @@
 import { performance } from 'node:perf_hooks';
 
+import { Deadline } from '../../common/Deadline';
 import { ConnectorError } from '../../common/errors';
 import { errorText } from '../../common/errorText';
-import { untilAnyAborted, withinTime } from '../../common/withinTime';
+import { untilAnyAborted } from '../../common/signals';
 import type { DescribedLogin, SaslSettings } from '../../security/connectionSecurity';
 import { passwordLogin } from '../../security/sasl/passwordLogin';
 import { SaslError, type SaslExchange } from '../../security/sasl/SaslExchange';
@@ -155,7 +156,7 @@ class LoginAttempt {
     const late = (): Error => new Error(`the mechanism returned no token within ${limitMs} ms`);
     try {
       return await untilAnyAborted([signal, closeSignal], (either) =>
-        withinTime({ limitMs, late, signal: either }, () => this.#callMechanism(challenge)),
+        new Deadline(limitMs, either).run(() => this.#callMechanism(challenge), late),
       );
     } catch (error) {
       closeSignal.throwIfAborted();

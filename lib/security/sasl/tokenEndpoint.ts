@@ -2,9 +2,8 @@ import { request as httpRequest, type IncomingMessage } from 'node:http';
 import { request as httpsRequest } from 'node:https';
 
 import { backoff } from '../../common/backoff';
-import { delay } from '../../common/delay';
+import { Deadline, retry } from '../../common/Deadline';
 import { errorText } from '../../common/errorText';
-import { withinTime } from '../../common/withinTime';
 import { tlsOptions, type TlsSettings } from '../connectionSecurity';
 import { tlsAdvice } from '../tlsAdvice';
 import { oauthBearer } from './oauthBearer';
@@ -61,20 +60,18 @@ interface Failure {
   readonly isRetriable: boolean;
 }
 
-function fetchToken(endpoint: TokenEndpoint, needed: AbortSignal): Promise<OAuthToken> {
+async function fetchToken(endpoint: TokenEndpoint, needed: AbortSignal): Promise<OAuthToken> {
   // The query may contain a secret.
   const failed = (problem: string): Error =>
     new Error(`no token from ${endpoint.url.origin}${endpoint.url.pathname}: ${problem}`);
   const late = (): Error => failed(`no response within ${TIMEOUT_MS} ms`);
-  return withinTime({ limitMs: TIMEOUT_MS, late, signal: needed }, async (signal) => {
-    for (let retries = 0; ; retries++) {
-      const result = await requestToken(endpoint, signal);
-      if ('token' in result) return result;
-      if (!result.isRetriable || retries === MAX_RETRIES) throw failed(result.problem);
-      await delay(backoff(retries, BACKOFF), signal);
-      signal.throwIfAborted();
-    }
+  const deadline = new Deadline(TIMEOUT_MS, needed);
+  const result = await retry(deadline, () => deadline.run((signal) => requestToken(endpoint, signal), late), {
+    pauseMs: (last, retries) =>
+      'token' in last || !last.isRetriable || retries === MAX_RETRIES ? null : backoff(retries, BACKOFF),
   });
+  if ('token' in result) return result;
+  throw failed(result.problem);
 }
 
 async function requestToken(endpoint: TokenEndpoint, signal: AbortSignal): Promise<OAuthToken | Failure> {

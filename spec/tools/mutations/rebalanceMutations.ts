@@ -125,8 +125,8 @@ export const REBALANCE_MUTATIONS: readonly Mutation[] = [
     fault: 'a coordinator that refuses the commit prevents the release',
     edits: [
       inHandover(
-        "this.#runs.try('commit', () => withinTime({ limitMs, late }, commit))",
-        'withinTime({ limitMs, late }, commit)',
+        "this.#runs.try('commit', () => new Deadline(limitMs).run(commit, late))",
+        'new Deadline(limitMs).run(commit, late)',
       ),
     ],
     spec: SPECS.coordinatorUnavailable,
@@ -138,7 +138,7 @@ export const REBALANCE_MUTATIONS: readonly Mutation[] = [
   },
   {
     fault: 'a shutdown waits for a silent coordinator once per commit instead of once',
-    edits: [inHandover('withinTime({ limitMs, late }, commit)', 'commit()')],
+    edits: [inHandover('new Deadline(limitMs).run(commit, late)', 'commit()')],
     spec: SPECS.silentCoordinator,
   },
   {

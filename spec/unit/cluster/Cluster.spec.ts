@@ -8,7 +8,8 @@ async function reading(brokers = 1) {
   const network = new FakeNetwork(brokers, [topicOf('A', [5])]);
   network.hosts.set('bootstrap', network.node(1));
   const onReplaced = jest.fn();
-  const view = viewOf(network, { 'bootstrap.servers': 'bootstrap:1' }, { onReplaced });
+  const view = viewOf(network, { 'bootstrap.servers': 'bootstrap:1' });
+  view.cluster.listeners.add({ replaced: onReplaced, topicRecreated: () => undefined });
   const leader = async (knownEpoch = -1) => {
     const at = { ...T0, knownEpoch };
     return (await settled(view.cluster.findLeaders([at], { signal }))).get(at);

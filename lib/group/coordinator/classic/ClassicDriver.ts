@@ -1,10 +1,11 @@
 import type { Cluster } from '../../../cluster/Cluster';
+import { Deadline } from '../../../common/Deadline';
 import { delay } from '../../../common/delay';
 import { ConnectorError } from '../../../common/errors';
 import type { RebalanceTrigger } from '../../../common/events';
 import { keyOf, namesOf, without } from '../../../common/partitionNames';
 import type { TopicPartition } from '../../../common/types';
-import { untilAborted, untilAnyAborted } from '../../../common/withinTime';
+import { untilAborted, untilAnyAborted } from '../../../common/signals';
 import { isCooperative } from '../../../config/configTable';
 import type { Context } from '../../../config/Context';
 import type { OwnershipToken } from '../../../consumption/Claim';
@@ -39,7 +40,7 @@ export interface CoordinatorMigration {
   /** Stored with each offset. */
   readonly metadata: () => string;
   /** The store for the member's own partitions. */
-  ownStore(store: OffsetStore, cluster: Cluster): OffsetStore;
+  ownStore(store: OffsetStore): OffsetStore;
 }
 
 /** This member's part of a generation. */
@@ -108,7 +109,7 @@ export class ClassicDriver extends CoordinatorDriver {
       member: this.session,
       metadata: migration?.metadata,
     });
-    this.#ownStore = migration?.ownStore(this.store, cluster) ?? this.store;
+    this.#ownStore = migration?.ownStore(this.store) ?? this.store;
     this.#newPartitions = new NewPartitions({ ...this.context, logger }, cluster, this.store);
     this.#leader = new GroupLeader(this.context, cluster, this.#newPartitions);
     this.#inherited = new InheritedAssignment(this.context, this.session, cluster.metadata);
@@ -246,7 +247,7 @@ export class ClassicDriver extends CoordinatorDriver {
     const { config, signal } = this.context;
     const wanted = await this.parts.subscription.wanted(trigger === 'members-changed');
     if (this.#lastAssigned !== null || this.parts.cluster.metadata.topics.length > 0) return wanted;
-    await this.session.describe({ limitMs: rebalanceTimeoutOf(config), signal });
+    await this.session.describe(new Deadline(rebalanceTimeoutOf(config), signal));
     return this.parts.subscription.wanted();
   }
 
@@ -355,7 +356,7 @@ async function seemsToWithhold(
 ): Promise<boolean> {
   if (topics.length === 0) return false;
   try {
-    const response = (await session.describe({ limitMs: WITHHELD_CHECK_MS, signal }))?.response;
+    const response = (await session.describe(new Deadline(WITHHELD_CHECK_MS, signal)))?.response;
     if (response === undefined) return false;
     // The next round has begun.
     if (response.state !== 'Stable') return true;

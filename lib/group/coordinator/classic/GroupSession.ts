@@ -1,5 +1,6 @@
 import type { Cluster } from '../../../cluster/Cluster';
 import { nullIfRefused } from '../../../cluster/coordinatorErrors';
+import { Deadline } from '../../../common/Deadline';
 import type { MonotonicMs } from '../../../common/delay';
 import type { ConnectorError } from '../../../common/errors';
 import { thisMoment, type Moment, type SessionState } from '../../../common/lease';
@@ -16,7 +17,7 @@ import {
 } from '../../../kafka/protocol/groupRequests';
 import type { KafkaRequest } from '../../../kafka/protocol/wire';
 import type { CommittingMember } from '../../../offsets/KafkaOffsetStore';
-import { MemberRequests, type Limits, type MemberResponse } from './MemberRequests';
+import { MemberRequests, type MemberResponse } from './MemberRequests';
 import { isRemoval, reactionTo, type MemberRequest, type Reaction } from './reactions';
 import { rebalanceTimeoutOf } from '../shared/rebalanceTimeout';
 import { REMOVED, SessionReport, whyExpired } from '../shared/SessionReport';
@@ -146,15 +147,15 @@ export class GroupSession implements CommittingMember {
   request<R extends { readonly errorCode: number }>(
     name: MemberRequest,
     request: () => KafkaRequest<R>,
-    limits: { readonly limitMs: number; readonly signal: AbortSignal },
+    deadline: Deadline,
   ): Promise<MemberResponse<R>> {
-    return this.#requests.send(name, request, limits);
+    return this.#requests.send(name, request, deadline);
   }
 
   /** Null if the coordinator does not describe groups. */
-  describe(limits: Limits): Promise<MemberResponse<DescribedGroup> | null> {
+  describe(deadline: Deadline, isUrgent = false): Promise<MemberResponse<DescribedGroup> | null> {
     const request = describeGroupRequest(this.#context.config['group.id']);
-    return this.#requests.send('DescribeGroups', () => request, limits).catch(nullIfRefused);
+    return this.#requests.send('DescribeGroups', () => request, deadline, isUrgent).catch(nullIfRefused);
   }
 
   /** Must precede each JoinGroup. */
@@ -279,10 +280,8 @@ export class GroupSession implements CommittingMember {
 
   async #sendLeave(memberId: string): Promise<void> {
     try {
-      await this.request('LeaveGroup', () => leaveGroupRequest({ ...this.identity, memberId }), {
-        limitMs: LEAVE_LIMIT_MS,
-        signal: new AbortController().signal,
-      });
+      const request = leaveGroupRequest({ ...this.identity, memberId });
+      await this.request('LeaveGroup', () => request, new Deadline(LEAVE_LIMIT_MS));
     } catch (error) {
       this.#context.logger.info('the coordinator could not be told that this member leaves the group', {
         error,
@@ -320,19 +319,15 @@ export class GroupSession implements CommittingMember {
     if (generation === null) return true;
     const { config, logger } = this.#context;
     // If a response is lost, there is time for more heartbeats before the session ends.
-    const limits = {
-      limitMs: config['session.timeout.ms'] / 3,
-      signal: generation.ending.signal,
-      isUrgent: true,
-    };
+    const deadline = new Deadline(config['session.timeout.ms'] / 3, generation.ending.signal);
     try {
-      const collectedAt = await this.#seenCollecting(generation, limits);
+      const collectedAt = await this.#seenCollecting(generation, deadline);
       let sentIn = generation.phase;
       const request = (): ReturnType<typeof heartbeatRequest> => {
         sentIn = generation.phase;
         return heartbeatRequest(generation.identity);
       };
-      const { outcome, sentAt } = await this.#requests.send('Heartbeat', request, limits);
+      const { outcome, sentAt } = await this.#requests.send('Heartbeat', request, deadline, true);
       if (this.#generation !== generation) return true;
       const isJoining = generation.isOwner && (sentIn === 'syncing' || generation.phase === 'rejoining');
       if (outcome === 'accept') this.#extendLease(sentAt, !isJoining);
@@ -357,12 +352,12 @@ export class GroupSession implements CommittingMember {
    * For older coordinators: a moment at which the group was still collecting its members; null if there is none, or no need
    * for one. After it, either the next heartbeat renews the session, or the end of the collection has done so.
    */
-  async #seenCollecting({ phase }: Generation, limits: Limits): Promise<Moment | null> {
+  async #seenCollecting({ phase }: Generation, deadline: Deadline): Promise<Moment | null> {
     const { config } = this.#context;
     const leftMs = this.lease.validUntilMs - performance.now();
     const isDue = leftMs < config['session.timeout.ms'] * (1 - CONFIRM_AFTER);
     if (phase !== 'rejoining' || !isDue || this.#requests.renewsInEveryRebalance) return null;
-    const described = await this.describe(limits);
+    const described = await this.describe(deadline, true);
     return described?.response.state === 'PreparingRebalance' ? described.sentAt : null;
   }
 

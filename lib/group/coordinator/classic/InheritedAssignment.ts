@@ -1,4 +1,5 @@
 import type { MetadataCache } from '../../../cluster/MetadataCache';
+import { Deadline } from '../../../common/Deadline';
 import type { TopicPartition } from '../../../common/types';
 import type { Context } from '../../../config/Context';
 import { decodeAssignment, decodeSubscription } from '../../../kafka/protocol/consumerProtocol';
@@ -32,7 +33,7 @@ export class InheritedAssignment {
     const { config, signal } = this.#context;
     const { instanceId, memberId } = this.#session.identity;
     if (instanceId === null || memberId !== '' || this.#hasOtherTopics) return;
-    const described = await this.#session.describe({ limitMs: config['socket.timeout.ms'], signal });
+    const described = await this.#session.describe(new Deadline(config['socket.timeout.ms'], signal));
     if (described === null) return;
     const { response } = described;
     const predecessor = response.members.find((member) => isOfInstance(member.memberId, instanceId));

@@ -1,12 +1,14 @@
-import PQueue from 'p-queue';
-
 import type { Cluster } from '../../../cluster/Cluster';
-import { GroupCoordinator, type CoordinatorResponse } from '../../../cluster/GroupCoordinator';
+import {
+  GroupCoordinator,
+  type CoordinatorResponse,
+  type CoordinatorTurn,
+} from '../../../cluster/GroupCoordinator';
 import { backoff } from '../../../common/backoff';
+import { Deadline, retry } from '../../../common/Deadline';
 import { MAX_INT, delay } from '../../../common/delay';
 import { ConnectorError } from '../../../common/errors';
-import { thisMoment, type Moment } from '../../../common/lease';
-import { untilAnyAborted } from '../../../common/withinTime';
+import { untilAnyAborted } from '../../../common/signals';
 import { isCooperative, type ResolvedConfig } from '../../../config/configTable';
 import type { Context } from '../../../config/Context';
 import type { BrokerVersions } from '../../../kafka/connection/brokerVersions';
@@ -23,7 +25,7 @@ import { errorName } from '../../../kafka/protocol/errorNames';
 import { JOIN_GROUP } from '../../../kafka/protocol/groupRequests';
 import type { KafkaRequest } from '../../../kafka/protocol/wire';
 import { AbandonedJoins } from './AbandonedJoins';
-import { reactionTo, type MemberRequest, type Outcome } from './reactions';
+import { reactionTo, type MemberRequest, type Outcome, type Reaction } from './reactions';
 
 const BACKOFF = { firstMs: 50, maxMs: 1_000 };
 /** Errors that should be temporary are reported after this time, and the caller starts over. */
@@ -38,11 +40,12 @@ const HELD_BACK_IN: Readonly<Partial<Record<MemberRequest, readonly string[]>>> 
 const MAX_SESSION_OF_09_MS = 30_000;
 const MARGIN_MS = 5_000;
 
-export interface MemberResponse<R> {
-  readonly response: R;
+export interface MemberResponse<R> extends CoordinatorResponse<R> {
   readonly outcome: Outcome;
-  /** The coordinator counts its timeouts from when the request arrived, which is later. */
-  readonly sentAt: Moment;
+}
+
+interface Response {
+  readonly errorCode: number;
 }
 
 export interface MemberRequestsOptions {
@@ -53,48 +56,27 @@ export interface MemberRequestsOptions {
   readonly onFenced: (error: ConnectorError) => void;
 }
 
-/** The coordinator handles the requests of a connection one after the other, so only one is sent at a time. */
-interface Channel {
-  readonly coordinator: GroupCoordinator;
-  readonly queue: PQueue;
-}
-
-export interface Limits {
-  /** For the response to one request, with the search for the coordinator. A rebalance that waits for others may take longer. */
-  readonly limitMs: number;
-  readonly signal: AbortSignal;
-  /** Whether it must not wait for a JoinGroup or SyncGroup of a cooperative member. */
-  readonly isUrgent?: boolean;
-}
-
-/**
- * Sends the requests of a member to the coordinator of its group. All of them follow the same rule: while the coordinator is
- * loading the group, ask it again; if it has moved or its connection is lost, find it again; then repeat the request.
- */
+/** Sends the requests of a classic member to its coordinator. Repeats them after temporary errors, and if they get lost. */
 export class MemberRequests {
   readonly #context: Context;
   readonly #options: MemberRequestsOptions;
-  readonly #main: Channel;
-  /** A cooperative member needs its lease while its join waits, so it has a second connection. */
-  readonly #urgent: Channel;
+  readonly #main: GroupCoordinator;
+  /** A cooperative member needs its lease while its join waits, so its heartbeats have a second connection. */
+  readonly #urgent: GroupCoordinator;
   readonly #abandoned = new AbandonedJoins();
-  /** Of the last coordinator that was asked. */
-  #versions: BrokerVersions | null = null;
 
   constructor(context: Context, options: MemberRequestsOptions) {
+    const { config } = context;
+    const coordinator = (): GroupCoordinator => new GroupCoordinator(options.cluster, config['group.id']);
     this.#context = context;
     this.#options = options;
-    const channel = (): Channel => ({
-      coordinator: new GroupCoordinator(options.cluster, context.config['group.id']),
-      queue: new PQueue({ concurrency: 1 }),
-    });
-    this.#main = channel();
-    this.#urgent = isCooperative(context.config) ? channel() : this.#main;
+    this.#main = coordinator();
+    this.#urgent = isCooperative(config) ? coordinator() : this.#main;
   }
 
   /** Whether the coordinator knows `group.instance.id` (Kafka 2.3 and later). */
   get supportsStaticMembers(): boolean {
-    return (this.#versions?.of(JOIN_GROUP) ?? 0) >= 5;
+    return this.#joinVersion >= 5;
   }
 
   /**
@@ -102,74 +84,80 @@ export class MemberRequests {
    * SyncGroup do not. The first later version of JoinGroup came with 3.2.
    */
   get renewsInEveryRebalance(): boolean {
-    return (this.#versions?.of(JOIN_GROUP) ?? 0) >= 8;
+    return this.#joinVersion >= 8;
   }
 
   /** Kafka 0.9 and 0.10.0 wait for members in a rebalance for the session timeout. */
   get supportsRebalanceTimeout(): boolean {
-    return (this.#versions?.of(JOIN_GROUP) ?? 0) >= 1;
+    return this.#joinVersion >= 1;
   }
 
   /**
    * Rejects with BROKER_UNREACHABLE if there is no usable response in time, with BROKER_ERROR if a person must change something.
    *
    * @param request - called right before the request is sent
+   * @param deadline - starts again for each request. A rebalance that waits for other members may take longer.
+   * @param isUrgent - whether it must not wait for a JoinGroup or SyncGroup of a cooperative member
    */
-  send<R extends { readonly errorCode: number }>(
+  send<R extends Response>(
     name: MemberRequest,
     request: () => KafkaRequest<R>,
-    limits: Limits,
+    deadline: Deadline,
+    isUrgent = false,
   ): Promise<MemberResponse<R>> {
-    const { coordinator, queue } = limits.isUrgent === true ? this.#urgent : this.#main;
-    return queue.add(() => this.#send(name, request, { ...limits, coordinator }));
+    const { config, logger } = this.#context;
+    const textOf = ({ broker, response }: CoordinatorResponse<R>): string =>
+      `broker ${broker} responded to ${name} with ${errorName(response.errorCode)}`;
+    return (isUrgent ? this.#urgent : this.#main).inTurn(async (turn) => {
+      const { reaction, ...result } = await retry(
+        deadline.restarted().atMost(RETRY_LIMIT_MS),
+        () => this.#sendOnce(turn, name, request, deadline.restarted()),
+        {
+          pauseMs: (last, retries) => (last.reaction === 'retry' ? backoff(retries, BACKOFF) : null),
+          onRetry: (last) => logger.debug(`${textOf(last)}: the request is repeated`),
+        },
+      );
+      const { broker, response } = result;
+      if (reaction === 'retry')
+        throw new ConnectorError('BROKER_UNREACHABLE', textOf(result), {
+          broker,
+          brokerCode: response.errorCode,
+        });
+      if (reaction !== 'stop' && reaction !== 'fail') return { ...result, outcome: reaction };
+      const error = groupFailure(name, response.errorCode, { config, broker });
+      if (reaction === 'stop') this.#options.onFenced(error);
+      throw error;
+    });
   }
 
   close(): void {
-    this.#main.coordinator.close();
-    this.#urgent.coordinator.close();
+    this.#main.close();
+    this.#urgent.close();
   }
 
-  async #send<R extends { readonly errorCode: number }>(
+  get #joinVersion(): number {
+    return this.#main.versions?.of(JOIN_GROUP) ?? 0;
+  }
+
+  async #sendOnce<R extends Response>(
+    turn: CoordinatorTurn,
     name: MemberRequest,
     request: () => KafkaRequest<R>,
-    { limitMs, signal, coordinator }: Limits & Pick<Channel, 'coordinator'>,
-  ): Promise<MemberResponse<R>> {
-    const { config, logger } = this.#context;
-    const { memberId, onFenced } = this.#options;
-    const isFirstJoin = name === 'JoinGroup' && memberId() === '';
-    const retryUntilMs = performance.now() + Math.min(limitMs, RETRY_LIMIT_MS);
-    for (let retries = 0; ; retries += 1) {
-      let sentAt = thisMoment();
-      const { response, broker } = await this.#request(
-        name,
-        (versions) => {
-          if (versions.of(JOIN_GROUP) === null) throw tooOld(name);
-          this.#versions = versions;
-          sentAt = thisMoment();
-          if (isFirstJoin) this.#abandoned.sent();
-          return request();
-        },
-        { limitMs, signal, coordinator },
-      );
-      if (isFirstJoin) this.#abandoned.responded();
-      let reaction = reactionTo(name, response.errorCode);
-      if (reaction === 'stop' && this.#abandoned.takeOne()) reaction = 'join as a new member';
-      if (reaction === 'find coordinator') coordinator.drop();
-      else if (reaction === 'stop' || reaction === 'fail') {
-        const error = groupFailure(name, response.errorCode, { config, broker });
-        if (reaction === 'stop') onFenced(error);
-        throw error;
-      } else if (reaction !== 'retry') return { response, outcome: reaction, sentAt };
-
-      const text = `broker ${broker} responded to ${name} with ${errorName(response.errorCode)}`;
-      const pauseMs = backoff(retries, BACKOFF);
-      if (performance.now() + pauseMs >= retryUntilMs) {
-        throw new ConnectorError('BROKER_UNREACHABLE', text, { broker, brokerCode: response.errorCode });
-      }
-      logger.debug(`${text}: the request is repeated`);
-      await delay(pauseMs, signal);
-      signal.throwIfAborted();
-    }
+    deadline: Deadline,
+  ): Promise<CoordinatorResponse<R> & { readonly reaction: Reaction }> {
+    const isFirstJoin = name === 'JoinGroup' && this.#options.memberId() === '';
+    const checked = (versions: BrokerVersions): KafkaRequest<R> => {
+      if (versions.of(JOIN_GROUP) === null) throw tooOld(name);
+      if (isFirstJoin) this.#abandoned.sent();
+      return request();
+    };
+    const result = await (name in HELD_BACK_IN
+      ? this.#sendHeldBack(turn, name, checked, deadline)
+      : turn.send(checked, deadline));
+    if (isFirstJoin) this.#abandoned.responded();
+    const reaction = reactionTo(name, result.response.errorCode);
+    const isOwnJoin = reaction === 'stop' && this.#abandoned.takeOne();
+    return { ...result, reaction: isOwnJoin ? 'join as a new member' : reaction };
   }
 
   /**
@@ -177,15 +165,14 @@ export class MemberRequests {
    * that they remove, 0.9 loses requests that it reads together with ApiVersions, and connections die in silence. So it
    * is repeated on a new connection, instead of waiting for `max.poll.interval.ms`.
    */
-  async #request<R>(
+  async #sendHeldBack<R extends Response>(
+    turn: CoordinatorTurn,
     name: MemberRequest,
     request: (versions: BrokerVersions) => KafkaRequest<R>,
-    { limitMs, signal, coordinator }: Limits & Pick<Channel, 'coordinator'>,
+    deadline: Deadline,
   ): Promise<CoordinatorResponse<R>> {
-    const untilMs = performance.now() + limitMs;
-    const states = HELD_BACK_IN[name];
-    if (states === undefined) return coordinator.request(request, { signal, untilMs });
-
+    const { limitMs, signal } = deadline;
+    const states = HELD_BACK_IN[name] ?? [];
     const { config, logger } = this.#context;
     const hasId = this.#options.memberId() !== '';
     for (;;) {
@@ -202,19 +189,17 @@ export class MemberRequests {
       };
       try {
         return await untilAnyAborted([signal, lost.signal], (ending) =>
-          coordinator.request(watched, {
-            signal: ending,
-            // The coordinator waits for the longest rebalance timeout in the group, which may not be ours.
-            untilMs: hasId ? performance.now() + MAX_INT - 1 : untilMs,
-            checkAfterMs: config['socket.timeout.ms'],
-          }),
+          // The coordinator waits for the longest rebalance timeout in the group, which may not be ours.
+          turn.send(
+            watched,
+            new Deadline(hasId ? MAX_INT : deadline.leftMs, ending),
+            config['socket.timeout.ms'],
+          ),
         );
       } catch (error) {
         if (signal.aborted || !lost.signal.aborted) throw error;
-        coordinator.drop();
         const text = `the group coordinator has not responded to ${name}`;
-        if (performance.now() >= untilMs)
-          throw new ConnectorError('BROKER_UNREACHABLE', `${text} within ${limitMs} ms`);
+        if (deadline.isOver) throw new ConnectorError('BROKER_UNREACHABLE', `${text} within ${limitMs} ms`);
         logger.info(`${text} yet: the request is repeated`);
       } finally {
         watching.abort();
@@ -238,7 +223,7 @@ export class MemberRequests {
     const id = this.#options.memberId();
     const isHeldBack = async (): Promise<boolean> => {
       const request = describeGroupRequest(this.#context.config['group.id']);
-      const group = await this.#main.coordinator.requestMeanwhile(request, signal);
+      const group = await this.#main.sendMeanwhile(request, signal);
       return (
         group !== null &&
         states.includes(group.state) &&

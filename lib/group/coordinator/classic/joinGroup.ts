@@ -1,7 +1,8 @@
 import { backoff } from '../../../common/backoff';
+import { Deadline } from '../../../common/Deadline';
 import { MAX_INT, delay } from '../../../common/delay';
 import { ConnectorError } from '../../../common/errors';
-import { withGracePeriod } from '../../../common/withinTime';
+import { withGracePeriod } from '../../../common/signals';
 import {
   joinGroupRequest,
   syncGroupRequest,
@@ -83,7 +84,7 @@ export async function joinGroup(session: GroupSession, options: JoinOptions): Pr
             rebalanceTimeoutMs,
             protocols: protocols(),
           }),
-        { limitMs, signal: ending },
+        new Deadline(limitMs, ending),
       );
     const isNew = session.identity.memberId === '';
     const { response: joined, outcome } = await (isNew
@@ -102,14 +103,15 @@ export async function joinGroup(session: GroupSession, options: JoinOptions): Pr
     session.enter(generation);
 
     // 2. The leader assigns the partitions. Everyone else syncs at once, and waits for that.
-    const led = await groupToLead(session, joined, { limitMs: sessionTimeoutMs, signal });
+    const led = await groupToLead(session, joined, new Deadline(sessionTimeoutMs, signal));
     const assignments = led === null ? new Map<string, Buffer>() : await assign(led);
 
     // 3. Sync. The coordinator responds when the leader has sent the assignment.
-    const synced = await session.request('SyncGroup', () => syncGroupRequest(generation, assignments), {
-      limitMs,
-      signal,
-    });
+    const synced = await session.request(
+      'SyncGroup',
+      () => syncGroupRequest(generation, assignments),
+      new Deadline(limitMs, signal),
+    );
     if (synced.outcome === 'accept') {
       const hasRounds = joined.protocolName === COOPERATIVE_STICKY;
       await session.assigned(synced.sentAt);
@@ -144,16 +146,16 @@ export function isOfInstance(memberId: string, instanceId: string | null): boole
 async function groupToLead(
   session: GroupSession,
   joined: JoinGroupResponse,
-  limits: { readonly limitMs: number; readonly signal: AbortSignal },
+  deadline: Deadline,
 ): Promise<LedGroup | null> {
   const { leaderId, memberId, protocolName, skipAssignment } = joined;
   const { instanceId } = session.identity;
-  const { signal } = limits;
+  const { signal } = deadline;
   if (leaderId === memberId && !skipAssignment) return { ...joined, signal };
   // Brokers before Kafka 3.2 name the id that the leader had before its restart.
   if (leaderId !== memberId && !isOfInstance(leaderId, instanceId)) return null;
 
-  const response = (await session.describe(limits))?.response;
+  const response = (await session.describe(deadline))?.response;
   // The leader then assumes that no partition is assigned, so its next check starts a rebalance.
   if (response === undefined) return { ...joined, inherited: [], signal };
   // The next rebalance has begun, which SyncGroup will report.

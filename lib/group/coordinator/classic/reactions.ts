@@ -1,6 +1,4 @@
 import {
-  COORDINATOR_LOAD_IN_PROGRESS,
-  COORDINATOR_NOT_AVAILABLE,
   FENCED_INSTANCE_ID,
   GROUP_AUTHORIZATION_FAILED,
   GROUP_MAX_SIZE_REACHED,
@@ -10,7 +8,6 @@ import {
   INVALID_SESSION_TIMEOUT,
   MEMBER_ID_REQUIRED,
   NONE,
-  NOT_COORDINATOR,
   REBALANCE_IN_PROGRESS,
   UNKNOWN_MEMBER_ID,
   UNSUPPORTED_VERSION,
@@ -24,7 +21,6 @@ export type MemberRequest =
  *
  * - `accept`: nothing.
  * - `retry`: repeat the request after a pause.
- * - `find coordinator`: find the coordinator again, then repeat the request.
  * - `use the new id`: join again at once with the member id in the response.
  * - `rejoin`: join the next generation. The partitions are still this member's until it has joined.
  * - `rejoin without partitions`: a new generation has formed without this member, so its partitions are lost.
@@ -35,7 +31,6 @@ export type MemberRequest =
 export type Reaction =
   | 'accept'
   | 'retry'
-  | 'find coordinator'
   | 'use the new id'
   | 'rejoin'
   | 'rejoin without partitions'
@@ -44,14 +39,11 @@ export type Reaction =
   | 'fail';
 
 /** The reactions that `MemberRequests` leaves to its callers. */
-export type Outcome = Exclude<Reaction, 'retry' | 'find coordinator' | 'stop' | 'fail'>;
+export type Outcome = Exclude<Reaction, 'retry' | 'stop' | 'fail'>;
 
 /** The same for every request. */
 const ALWAYS: Readonly<Record<number, Reaction>> = {
   [NONE]: 'accept',
-  [COORDINATOR_LOAD_IN_PROGRESS]: 'retry',
-  [COORDINATOR_NOT_AVAILABLE]: 'find coordinator',
-  [NOT_COORDINATOR]: 'find coordinator',
   [UNKNOWN_MEMBER_ID]: 'join as a new member',
   [ILLEGAL_GENERATION]: 'rejoin without partitions',
   [REBALANCE_IN_PROGRESS]: 'rejoin',
@@ -78,7 +70,7 @@ const REACTIONS: Readonly<Record<MemberRequest, Readonly<Record<number, Reaction
   DescribeGroups: ALWAYS,
 };
 
-/** Errors that are not in the table, such as UNKNOWN_SERVER_ERROR, may be temporary. */
+/** All other errors, such as those of a coordinator that is loading or has moved, may be temporary. */
 export function reactionTo(request: MemberRequest, errorCode: number): Reaction {
   return REACTIONS[request][errorCode] ?? 'retry';
 }

@@ -1,3 +1,4 @@
+import { GroupCoordinator } from '../../../cluster/GroupCoordinator';
 import { backoff } from '../../../common/backoff';
 import type { RebalanceTrigger } from '../../../common/events';
 import { keyOf, namesOf, without } from '../../../common/partitionNames';
@@ -13,8 +14,8 @@ import { NewPartitions } from '../shared/NewPartitions';
 import { StreamAssignor } from '../shared/StreamAssignor';
 import { ExpectedAssignment, describeGroup } from './ExpectedAssignment';
 import { ConsumerSession, type SessionAssignment } from './ConsumerSession';
-import { CoordinatorChannel, ProtocolRefusal } from './CoordinatorChannel';
 import type { Grant } from './Grants';
+import { ProtocolRefusal } from './sendInOrder';
 import { TopicNames } from './TopicNames';
 
 /** Between look-ups of topics that the coordinator knows already, and the other brokers do not yet. */
@@ -29,7 +30,7 @@ export class ConsumerDriver extends CoordinatorDriver {
   protected readonly session: ConsumerSession;
   protected readonly store: KafkaOffsetStore;
   readonly #classicBecause: (why: string) => Driver;
-  readonly #channel: CoordinatorChannel;
+  readonly #coordinator: GroupCoordinator;
   readonly #names: TopicNames;
   readonly #newPartitions: NewPartitions;
   readonly #streamAssignor = new StreamAssignor(true);
@@ -48,12 +49,12 @@ export class ConsumerDriver extends CoordinatorDriver {
     const { config, logger } = context;
     const { cluster, handover } = parts;
     this.#classicBecause = classicBecause;
-    this.#channel = new CoordinatorChannel(cluster, config['group.id']);
+    this.#coordinator = new GroupCoordinator(cluster, config['group.id']);
     this.#names = new TopicNames(this.context, cluster);
     this.session = new ConsumerSession(
       { ...this.context, logger },
       {
-        channel: this.#channel,
+        coordinator: this.#coordinator,
         onAssignment: () => {
           if (this.#expected?.target === null) this.#expected.dueMs = 0;
           this.#notify('members-changed');
@@ -177,9 +178,12 @@ export class ConsumerDriver extends CoordinatorDriver {
 
   async leave(): Promise<void> {
     await this.session.leave({ forGood: false });
-    this.#channel.close();
+    this.#coordinator.close();
     this.store.close();
   }
+
+  readonly #describe = (): ReturnType<typeof describeGroup> =>
+    describeGroup(this.#coordinator, this.context.config['group.id'], this.session.deadline());
 
   #notify(trigger: RebalanceTrigger): void {
     if (this.#attempt === null) this.parts.runs.trigger(trigger);
@@ -208,7 +212,7 @@ export class ConsumerDriver extends CoordinatorDriver {
     this.store.prepare(); // after the join, nobody reads our new partitions until the offsets are known
     if (this.#newPartitions.isUnrecorded) {
       // A broker that has just started lists no topics, so old ones would count as new. It knows them once it coordinates.
-      await describeGroup(this.context, this.#channel, this.session.limitMs);
+      await this.#describe();
       if (this.parts.cluster.metadata.topics.length === 0) wanted = await (this.#wanted = this.#evaluate());
       await this.#newPartitions.recordExisting(wanted);
       // Members cannot tell each other which partitions are new, so only the stored offsets show it.
@@ -278,7 +282,7 @@ export class ConsumerDriver extends CoordinatorDriver {
     const memberId = this.session.generation?.memberId;
     if (expected === null || memberId === undefined) return null;
     if (this.#missing(expected)?.length !== 0 && performance.now() >= expected.dueMs)
-      await expected.update(() => describeGroup(this.context, this.#channel, this.session.limitMs), memberId);
+      await expected.update(this.#describe, memberId);
     if (this.#expected !== expected || this.#missing(expected)?.length !== 0) return this.#expected;
     this.session.hurry(false);
     return (this.#expected = null);

@@ -1,12 +1,13 @@
 import { randomUUID } from 'node:crypto';
 
+import type { CoordinatorResponse, GroupCoordinator } from '../../../cluster/GroupCoordinator';
 import { backoff } from '../../../common/backoff';
+import { Deadline, retry } from '../../../common/Deadline';
 import { delay, type MonotonicMs } from '../../../common/delay';
 import { ConnectorError } from '../../../common/errors';
 import type { Moment, SessionState } from '../../../common/lease';
 import { SessionLease } from '../../../common/SessionLease';
 import { Wakeup } from '../../../common/Wakeup';
-import { withinTime } from '../../../common/withinTime';
 import type { Context } from '../../../config/Context';
 import {
   consumerGroupHeartbeatRequest,
@@ -23,9 +24,9 @@ import type { KafkaRequest } from '../../../kafka/protocol/wire';
 import type { CommittingMember } from '../../../offsets/KafkaOffsetStore';
 import { rebalanceTimeoutOf } from '../shared/rebalanceTimeout';
 import { REMOVED, SessionReport, whyExpired } from '../shared/SessionReport';
-import { ProtocolRefusal, type CoordinatorChannel, type TimedResponse } from './CoordinatorChannel';
 import { Grants, type Grant } from './Grants';
 import { isTemporary, ruleFor } from './reactions';
+import { ProtocolRefusal, sendInOrder } from './sendInOrder';
 import { SessionTimeout } from './SessionTimeout';
 
 /** In a member id, which each heartbeat and commit carries. */
@@ -33,8 +34,8 @@ const MAX_NAME_CHARS = 200;
 const RETRY_BACKOFF = { firstMs: 50, maxMs: 1_000 };
 /** A first rebalance of several members takes twice `group.initial.rebalance.delay.ms`, whose default is 3 s. */
 const FIRST_REBALANCE_MS = 7_000;
-/** How long a join is repeated after temporary errors, before that is reported as a failed attempt. */
-const RETRY_LIMIT_MS = 10_000;
+/** How long a join is repeated after temporary errors, before it is reported as failed. Two first rebalances fit into it. */
+const RETRY_LIMIT_MS = 15_000;
 /** A lost response costs this much. Each one in a row adds as much, so that a slow coordinator gets its time. */
 const RESPONSE_LIMIT_MS = 5_000;
 /** How long `leave` may take in total. */
@@ -81,10 +82,10 @@ export interface SessionAssignment {
   readonly signal: AbortSignal;
 }
 
-type Response = TimedResponse<ConsumerGroupHeartbeatResult>;
+type Response = CoordinatorResponse<ConsumerGroupHeartbeatResult>;
 
 export interface ConsumerSessionOptions {
-  readonly channel: CoordinatorChannel;
+  readonly coordinator: GroupCoordinator;
   readonly onAssignment: () => void;
   /** The client may not describe one of the topics. */
   readonly onTopicRefused: () => void;
@@ -116,7 +117,7 @@ export class ConsumerSession implements CommittingMember {
     this.#context = context;
     this.#options = options;
     this.#memberId = newMemberId(context.config);
-    this.#timeout = new SessionTimeout(context, options.channel);
+    this.#timeout = new SessionTimeout(context, options.coordinator);
     this.#report = new SessionReport(context.events);
   }
 
@@ -140,10 +141,10 @@ export class ConsumerSession implements CommittingMember {
   }
 
   /** For the response to a request. */
-  get limitMs(): number {
+  deadline(signal = this.#context.signal): Deadline {
     const maxMs =
       this.#member === null ? this.#context.config['socket.timeout.ms'] : this.#leaseMs / MIN_HEARTBEATS;
-    return Math.min(maxMs, RESPONSE_LIMIT_MS * (1 + this.#timeouts));
+    return new Deadline(Math.min(maxMs, RESPONSE_LIMIT_MS * (1 + this.#timeouts)), signal);
   }
 
   /**
@@ -154,29 +155,36 @@ export class ConsumerSession implements CommittingMember {
     const { logger, signal } = this.#context;
     const startedMs = performance.now();
     this.#topics = topics;
-    for (let retries = 0; ; retries += 1) {
-      if (this.#state.name === 'leaving') await this.#sendLeave(this.#state.epoch, signal);
-      const result = await whileTemporary(() => this.#heartbeat(null), 'joining', signal);
-      const reaction = ruleFor(result.response).joining;
-      if (reaction === 'accept') {
-        this.#enter(result);
-        return;
-      }
-      const mayPass = isTemporary(reaction) || reaction === 'check topics';
-      const error = this.#failure(result, mayPass ? 'BROKER_UNREACHABLE' : 'BROKER_ERROR');
-      if (reaction === 'use classic') throw new ProtocolRefusal(error.message);
-      if (reaction === 'stop') this.#options.onFenced(error);
-      if (reaction !== 'leave first' || performance.now() - startedMs > this.#timeout.ms + MARGIN_MS)
-        throw error;
-
-      if (retries === 1) {
-        const text = `this member cannot join yet. After a crash, it must wait for up to ${this.#timeout.ms} ms, until the session of its predecessor has ended`;
-        logger.warn(text, { error });
-      }
-      this.#beginToLeave({ forGood: false });
-      await delay(backoff(retries, RETRY_BACKOFF), signal);
-      signal.throwIfAborted();
+    const result = await retry(
+      new Deadline(Infinity, signal),
+      async (retries) => {
+        if (retries > 0) this.#beginToLeave({ forGood: false });
+        if (this.#state.name === 'leaving') await this.#sendLeave(this.#state.epoch, signal);
+        return whileTemporary(() => this.#heartbeat(null), 'joining', signal);
+      },
+      {
+        pauseMs: (last, retries) => {
+          // The session timeout is known only after the first attempt.
+          const isLate = performance.now() - startedMs > this.#timeout.ms + MARGIN_MS;
+          if (ruleFor(last.response).joining !== 'leave first' || isLate) return null;
+          if (retries === 1) {
+            const text = `this member cannot join yet. After a crash, it must wait for up to ${this.#timeout.ms} ms, until the session of its predecessor has ended`;
+            logger.warn(text, { error: this.#failure(last, 'BROKER_ERROR') });
+          }
+          return backoff(retries, RETRY_BACKOFF);
+        },
+      },
+    );
+    const reaction = ruleFor(result.response).joining;
+    if (reaction === 'accept') {
+      this.#enter(result);
+      return;
     }
+    const mayPass = isTemporary(reaction) || reaction === 'check topics';
+    const error = this.#failure(result, mayPass ? 'BROKER_UNREACHABLE' : 'BROKER_ERROR');
+    if (reaction === 'use classic') throw new ProtocolRefusal(error.message);
+    if (reaction === 'stop') this.#options.onFenced(error);
+    throw error;
   }
 
   /** Changes the topics with the next heartbeat. */
@@ -205,15 +213,14 @@ export class ConsumerSession implements CommittingMember {
     this.#end();
     this.#report.left();
     if (this.#state.name === 'outside') return;
-    const late = (): Error => new Error(`no response within ${LEAVE_LIMIT_MS} ms`);
     const epoch = this.#beginToLeave(options);
-    await withinTime({ limitMs: LEAVE_LIMIT_MS, late }, (signal) => this.#sendLeave(epoch, signal)).catch(
-      (error: unknown) => {
-        this.#context.logger.info('the coordinator could not be told that this member leaves the group', {
-          error,
-        });
-      },
-    );
+    try {
+      await new Deadline(LEAVE_LIMIT_MS).run((signal) => this.#sendLeave(epoch, signal));
+    } catch (error) {
+      this.#context.logger.info('the coordinator could not be told that this member leaves the group', {
+        error,
+      });
+    }
   }
 
   /** The coordinator belonged to a cluster that was replaced. */
@@ -344,22 +351,22 @@ export class ConsumerSession implements CommittingMember {
 
   /** @param member - null to join */
   async #heartbeat(member: Member | null): Promise<Response> {
-    const limits = { limitMs: this.limitMs, signal: member?.ending.signal ?? this.#context.signal };
-    const startedMs = performance.now();
+    const deadline = this.deadline(member?.ending.signal);
+    const request = (): KafkaRequest<ConsumerGroupHeartbeatResult> => {
+      if (member === null) {
+        this.#state = { name: 'unknown' };
+        return this.#request({ memberEpoch: JOIN_EPOCH, owned: [] });
+      }
+      return this.#request({ memberEpoch: member.identity.generationId, owned: member.grants.owned });
+    };
     try {
-      if (this.#timeout.isDue) await this.#timeout.update(limits);
-      const result = await this.#options.channel.send(() => {
-        if (member === null) {
-          this.#state = { name: 'unknown' };
-          return this.#request({ memberEpoch: JOIN_EPOCH, owned: [] });
-        }
-        return this.#request({ memberEpoch: member.identity.generationId, owned: member.grants.owned });
-      }, limits);
+      if (this.#timeout.isDue) await this.#timeout.update(deadline);
+      const result = await sendInOrder(this.#options.coordinator, request, deadline);
       this.#timeouts = 0;
       return result;
     } catch (error) {
       // A connection that is refused says nothing about how slow the coordinator is.
-      if (!limits.signal.aborted && performance.now() - startedMs > limits.limitMs / 2) this.#timeouts += 1;
+      if (!deadline.signal.aborted && deadline.leftMs < deadline.limitMs / 2) this.#timeouts += 1;
       throw error;
     }
   }
@@ -377,7 +384,7 @@ export class ConsumerSession implements CommittingMember {
     // A topic or an assignor that the coordinator refuses would fail the leave, too.
     const request = this.#request({ memberEpoch, topics: [], assignor: null });
     const send = (): Promise<Response> =>
-      this.#options.channel.send(() => request, { limitMs: this.limitMs, signal });
+      sendInOrder(this.#options.coordinator, () => request, this.deadline(signal));
     const result = await whileTemporary(send, 'member', signal);
     if (isTemporary(ruleFor(result.response).member)) throw this.#failure(result, 'BROKER_UNREACHABLE');
     this.#memberId = newMemberId(this.#context.config);
@@ -463,17 +470,16 @@ function newMemberId(config: Context['config']): string {
 }
 
 /** Repeats a request for a while, as long as its error is temporary. Returns the last response. */
-async function whileTemporary(
+function whileTemporary(
   send: () => Promise<Response>,
   role: 'joining' | 'member',
   signal: AbortSignal,
 ): Promise<Response> {
-  const untilMs = performance.now() + RETRY_LIMIT_MS;
-  for (let retries = 0; ; retries += 1) {
-    const result = await send();
-    const reaction = ruleFor(result.response)[role];
-    if (!isTemporary(reaction) || performance.now() >= untilMs) return result;
-    await delay(reaction === 'wait' ? FIRST_REBALANCE_MS : backoff(retries, RETRY_BACKOFF), signal);
-    signal.throwIfAborted();
-  }
+  return retry(new Deadline(RETRY_LIMIT_MS, signal), send, {
+    pauseMs: ({ response }, retries) => {
+      const reaction = ruleFor(response)[role];
+      if (reaction === 'wait') return FIRST_REBALANCE_MS;
+      return reaction === 'retry' ? backoff(retries, RETRY_BACKOFF) : null;
+    },
+  });
 }

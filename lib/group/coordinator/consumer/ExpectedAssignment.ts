@@ -1,7 +1,8 @@
 import { coordinatorFailure, nullIfRefused } from '../../../cluster/coordinatorErrors';
+import type { GroupCoordinator } from '../../../cluster/GroupCoordinator';
 import { backoff } from '../../../common/backoff';
+import type { Deadline } from '../../../common/Deadline';
 import type { MonotonicMs } from '../../../common/delay';
-import type { Context } from '../../../config/Context';
 import {
   describeConsumerGroupRequest,
   type PlannedPartition,
@@ -9,21 +10,19 @@ import {
 } from '../../../kafka/protocol/consumerGroupDescribe';
 import { NONE } from '../../../kafka/protocol/errorCodes';
 import { isElection } from '../../attemptFailures';
-import type { CoordinatorChannel } from './CoordinatorChannel';
+import { sendInOrder } from './sendInOrder';
 
 /** The description of a large group is large. */
 const BACKOFF = { firstMs: 100, maxMs: 5_000 };
 
 /** The group as its coordinator describes it; null if that refuses to. */
 export async function describeGroup(
-  { config, signal }: Context,
-  channel: CoordinatorChannel,
-  limitMs: number,
+  coordinator: GroupCoordinator,
+  group: string,
+  deadline: Deadline,
 ): Promise<DescribedConsumerGroup | null> {
-  const group = config['group.id'];
-  const result = await channel
-    .send(() => describeConsumerGroupRequest(group), { limitMs, signal })
-    .catch(nullIfRefused);
+  const request = describeConsumerGroupRequest(group);
+  const result = await sendInOrder(coordinator, () => request, deadline).catch(nullIfRefused);
   if (result === null) return null;
   const { response, broker } = result;
   const error = coordinatorFailure(response.errorCode, 'ConsumerGroupDescribe', group, broker);

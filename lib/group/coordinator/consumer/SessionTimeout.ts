@@ -1,4 +1,6 @@
 import { nullIfRefused } from '../../../cluster/coordinatorErrors';
+import type { GroupCoordinator } from '../../../cluster/GroupCoordinator';
+import type { Deadline } from '../../../common/Deadline';
 import type { MonotonicMs } from '../../../common/delay';
 import type { Context } from '../../../config/Context';
 import { describeConfigRequest, type DescribedConfig } from '../../../kafka/protocol/describeConfigs';
@@ -8,7 +10,7 @@ import {
   NONE,
 } from '../../../kafka/protocol/errorCodes';
 import { errorName } from '../../../kafka/protocol/errorNames';
-import type { CoordinatorChannel, Limits } from './CoordinatorChannel';
+import { sendInOrder } from './sendInOrder';
 
 const OF_GROUP = 'consumer.session.timeout.ms';
 /** Kafka 4.4 applies this limit to the value of a group, but still reports that value. */
@@ -31,7 +33,7 @@ type ServerSetting = typeof OF_GROUP | typeof OF_BROKER;
  */
 export class SessionTimeout {
   readonly #context: Pick<Context, 'config' | 'logger'>;
-  readonly #channel: CoordinatorChannel;
+  readonly #coordinator: GroupCoordinator;
   /** By the name of their setting. */
   readonly #values = new Map<ServerSetting | typeof OF_MEMBER, number>([[OF_GROUP, USUAL_MS]]);
   /** When the settings were last denied. */
@@ -44,10 +46,10 @@ export class SessionTimeout {
   #doubt: string | null = null;
   #hasWarned = false;
 
-  constructor(context: Pick<Context, 'config' | 'logger'>, channel: CoordinatorChannel) {
+  constructor(context: Pick<Context, 'config' | 'logger'>, coordinator: GroupCoordinator) {
     const { config } = context;
     this.#context = context;
-    this.#channel = channel;
+    this.#coordinator = coordinator;
     if (config.given.has(OF_MEMBER)) this.#values.set(OF_MEMBER, config[OF_MEMBER]);
   }
 
@@ -65,11 +67,11 @@ export class SessionTimeout {
   }
 
   /** Asks the coordinator. If that refuses to tell, the last values stay. Rejects if there is no response. */
-  async update(limits: Limits): Promise<void> {
+  async update(deadline: Deadline): Promise<void> {
     const { config, logger } = this.#context;
-    const ofGroup = await this.#read(OF_GROUP, limits);
+    const ofGroup = await this.#read(OF_GROUP, deadline);
     // The default of the brokers never exceeds their maximum.
-    if (ofGroup?.isOfGroup === true) await this.#read(OF_BROKER, limits);
+    if (ofGroup?.isOfGroup === true) await this.#read(OF_BROKER, deadline);
     else if (isTold(ofGroup)) this.#values.delete(OF_BROKER);
     const isFirst = this.#askedMs === null;
     this.#askedMs = performance.now();
@@ -96,15 +98,14 @@ export class SessionTimeout {
   }
 
   /** Null if the coordinator lacks the request, or has denied it recently. */
-  async #read(setting: ServerSetting, limits: Limits): Promise<DescribedConfig | null> {
+  async #read(setting: ServerSetting, deadline: Deadline): Promise<DescribedConfig | null> {
     if (performance.now() - (this.#deniedMs.get(setting) ?? -Infinity) < DENIED_PAUSE_MS) return null;
     const group = this.#context.config['group.id'];
-    const result = await this.#channel
-      .send(
-        ({ id = -1 }) => describeConfigRequest(setting === OF_GROUP ? { group } : { brokerId: id }, setting),
-        limits,
-      )
-      .catch(nullIfRefused);
+    const result = await sendInOrder(
+      this.#coordinator,
+      ({ id = -1 }) => describeConfigRequest(setting === OF_GROUP ? { group } : { brokerId: id }, setting),
+      deadline,
+    ).catch(nullIfRefused);
     if (result === null) return null;
     const { response, broker } = result;
     this.#broker = broker;

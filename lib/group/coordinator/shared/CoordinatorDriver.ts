@@ -10,7 +10,7 @@ import type { ActiveStreams } from './ActiveStreams';
 import type { MemberSubscription } from './MemberSubscription';
 
 /** What a member of a coordinator group keeps when it changes its protocol. */
-export interface CoordinatorParts extends Omit<DriverParts, 'subscription'> {
+export interface CoordinatorParts extends Omit<DriverParts, 'streams' | 'subscription'> {
   readonly streams: ActiveStreams;
   readonly subscription: MemberSubscription;
 }

@@ -5,7 +5,7 @@ import { ConnectorError } from '../../../common/errors';
 import { groupBy } from '../../../common/groupBy';
 import { keyOf } from '../../../common/partitionNames';
 import type { TopicPartition } from '../../../common/types';
-import { untilAnyAborted } from '../../../common/withinTime';
+import { untilAnyAborted } from '../../../common/signals';
 import type { Context } from '../../../config/Context';
 import { isPosition, type OffsetStore, type StoredPositions } from '../../../offsets/OffsetStore';
 import {

@@ -1,7 +1,7 @@
 import type { Connect } from '../../../../lib/cluster/connectWith';
 import { delay, MAX_INT } from '../../../../lib/common/delay';
 import { ConnectorError } from '../../../../lib/common/errors';
-import { untilAnyAborted } from '../../../../lib/common/withinTime';
+import { untilAnyAborted } from '../../../../lib/common/signals';
 import type { BrokerConnection } from '../../../../lib/kafka/connection/BrokerConnection';
 import type { RequestOptions } from '../../../../lib/kafka/connection/BrokerRequests';
 import { BrokerVersions, type BrokerEndpoint } from '../../../../lib/kafka/connection/brokerVersions';

@@ -1,5 +1,6 @@
+import type { GroupCoordinator } from '../../../../lib/cluster/GroupCoordinator';
+import { Deadline } from '../../../../lib/common/Deadline';
 import { silentLogger } from '../../../../lib/common/logger';
-import type { CoordinatorChannel } from '../../../../lib/group/coordinator/consumer/CoordinatorChannel';
 import { SessionTimeout } from '../../../../lib/group/coordinator/consumer/SessionTimeout';
 import type { DescribedConfig } from '../../../../lib/kafka/protocol/describeConfigs';
 import {
@@ -9,7 +10,6 @@ import {
 } from '../../../../lib/kafka/protocol/errorCodes';
 import { configOf } from '../../fetch/support/parts';
 
-const LIMITS = { limitMs: 1_000, signal: new AbortController().signal };
 const told = (ms: number, isOfGroup = false): DescribedConfig => ({
   errorCode: NONE,
   value: String(ms),
@@ -19,13 +19,13 @@ const denied = (errorCode: number): DescribedConfig => ({ errorCode, value: null
 
 /** The coordinator gives these responses in turn. */
 function timeoutWith(responses: DescribedConfig[], givenMs?: number): SessionTimeout {
-  const send = () => Promise.resolve({ response: responses.shift(), broker: 'b' });
+  const inTurn = () => Promise.resolve({ response: responses.shift(), broker: 'b' });
   const config = configOf({
     'group.membership': 'coordinator',
     'bootstrap.servers': 'b:1',
     ...(givenMs !== undefined && { 'session.timeout.ms': givenMs }),
   });
-  return new SessionTimeout({ config, logger: silentLogger }, { send } as unknown as CoordinatorChannel);
+  return new SessionTimeout({ config, logger: silentLogger }, { inTurn } as unknown as GroupCoordinator);
 }
 
 beforeEach(() => void jest.useFakeTimers());
@@ -45,7 +45,7 @@ it.each([
   ['session.timeout.ms', 10_000, [told(60_000)], 10_000],
 ])('the session timeout is the smallest known value: %s, %s ms', async (setting, ms, responses, givenMs) => {
   const timeout = timeoutWith(responses, givenMs);
-  await timeout.update(LIMITS);
+  await timeout.update(new Deadline(1_000));
   expect([timeout.setting, timeout.ms, responses]).toEqual([setting, ms, []]);
 });
 
@@ -53,7 +53,7 @@ it('a setting that was denied is read again only after an hour', async () => {
   const timeout = timeoutWith([denied(GROUP_AUTHORIZATION_FAILED), told(20_000)]);
   const msAfter = async (minutes: number): Promise<number> => {
     jest.advanceTimersByTime(minutes * 60_000);
-    await timeout.update(LIMITS);
+    await timeout.update(new Deadline(1_000));
     return timeout.ms;
   };
   expect([await msAfter(0), await msAfter(59), await msAfter(2)]).toEqual([45_000, 45_000, 20_000]);

@@ -1,48 +1,9 @@
 import { getEventListeners } from 'node:events';
 
-import { untilAborted, untilAnyAborted, withinTime } from '../../../lib/common/withinTime';
-import { leavesNothing } from '../kafka/support/leavesNothing';
+import { untilAborted, untilAnyAborted } from '../../../lib/common/signals';
 
 const LATE = new Error('late');
 const never = (): Promise<never> => new Promise(() => undefined);
-const limit = (limitMs: number, signal = new AbortController().signal) => ({
-  limitMs,
-  signal,
-  late: () => LATE,
-});
-
-describe('withinTime', () => {
-  it('returns the result of the work, or its error', async () => {
-    await leavesNothing(async () => {
-      const failure = new TypeError('of the work');
-      await expect(withinTime(limit(60_000), () => Promise.resolve(5))).resolves.toBe(5);
-      await expect(withinTime(limit(60_000), () => Promise.reject(failure))).rejects.toBe(failure);
-    });
-  });
-
-  it('rejects when the time is over, and aborts the signal of the work', async () => {
-    let told: AbortSignal | undefined;
-    const work = (signal: AbortSignal): Promise<never> => {
-      told = signal;
-      return never();
-    };
-    await expect(withinTime(limit(5), work)).rejects.toBe(LATE);
-    expect(told?.aborted).toBe(true);
-  });
-
-  it('rejects with the reason of the signal, and does not start if it is already aborted', async () => {
-    await leavesNothing(async () => {
-      const ending = new AbortController();
-      const reason = new Error('ended');
-      const work = jest.fn(never);
-      const running = withinTime(limit(60_000, ending.signal), work);
-      ending.abort(reason);
-      await expect(running).rejects.toBe(reason);
-      await expect(withinTime(limit(60_000, ending.signal), work)).rejects.toBe(reason);
-      expect(work).toHaveBeenCalledTimes(1);
-    });
-  });
-});
 
 describe('untilAborted', () => {
   it('settles like the result, and removes its listener', async () => {

@@ -1,32 +1,3 @@
-/** A time limit for work, and the error if it is exceeded. */
-export interface TimeLimit {
-  readonly limitMs: number;
-  readonly late: () => Error;
-  /** Ends the work earlier. The reason must be an Error. */
-  readonly signal?: AbortSignal;
-}
-
-/**
- * Returns the result of the work. When its time is over, aborts its signal and rejects at once, whether the work reacts
- * to the signal or not.
- */
-export async function withinTime<T>(
-  { limitMs, late, signal }: TimeLimit,
-  work: (signal: AbortSignal) => Promise<T>,
-): Promise<T> {
-  signal?.throwIfAborted();
-  const ending = new AbortController();
-  const timer = setTimeout(() => ending.abort(late()), limitMs);
-  const stop = (): void => ending.abort(signal?.reason);
-  signal?.addEventListener('abort', stop, { once: true });
-  try {
-    return await untilAborted(work(ending.signal), ending.signal);
-  } finally {
-    clearTimeout(timer);
-    signal?.removeEventListener('abort', stop);
-  }
-}
-
 /** Waits for the result, but rejects with the reason of the signal as soon as that is aborted. */
 export function untilAborted<T>(result: Promise<T>, signal: AbortSignal): Promise<T> {
   return new Promise((resolve, reject) => {

@@ -1,0 +1,62 @@
+import { Deadline, retry } from '../../../lib/common/Deadline';
+import { leavesNothing } from '../kafka/support/leavesNothing';
+
+const LATE = new Error('late');
+const never = (): Promise<never> => new Promise(() => undefined);
+const count = (retries: number): Promise<number> => Promise.resolve(retries);
+
+describe('work with a deadline', () => {
+  it('returns its result, or its error', async () => {
+    await leavesNothing(async () => {
+      const failure = new TypeError('of the work');
+      await expect(new Deadline(Infinity).run(() => Promise.resolve(5))).resolves.toBe(5);
+      await expect(new Deadline(60_000).run(() => Promise.reject(failure))).rejects.toBe(failure);
+    });
+  });
+
+  it('rejects when the time is over, and its signal is aborted', async () => {
+    let told: AbortSignal | undefined;
+    const work = (signal: AbortSignal): Promise<never> => {
+      told = signal;
+      return never();
+    };
+    await expect(new Deadline(60_000).atMost(5).run(work, () => LATE)).rejects.toBe(LATE);
+    expect(told?.aborted).toBe(true);
+  });
+
+  it('rejects with the reason of the signal, and does not start if that is already aborted', async () => {
+    await leavesNothing(async () => {
+      const ending = new AbortController();
+      const deadline = new Deadline(60_000, ending.signal);
+      const work = jest.fn(never);
+      const running = deadline.run(work);
+      ending.abort(LATE);
+      await expect(running).rejects.toBe(LATE);
+      await expect(deadline.restarted().run(work)).rejects.toBe(LATE);
+      expect(work).toHaveBeenCalledTimes(1);
+    });
+  });
+});
+
+describe('retry', () => {
+  it('returns the first result that is final', async () => {
+    const onRetry = jest.fn();
+    const pauseMs = (result: number): number | null => (result === 2 ? null : 1);
+    expect(await retry(new Deadline(60_000), count, { pauseMs, onRetry })).toBe(2);
+    expect(onRetry.mock.calls).toEqual([
+      [0, 1],
+      [1, 1],
+    ]);
+  });
+
+  it('returns the last result instead of a pause that would pass the deadline', async () => {
+    const pauseMs = (result: number): number => (result === 0 ? 1 : 600_000);
+    expect(await retry(new Deadline(600_000), count, { pauseMs })).toBe(1);
+  });
+
+  it('ends a pause with the reason of the signal', async () => {
+    const ending = new AbortController();
+    const policy = { pauseMs: () => 600_000, onRetry: () => ending.abort(LATE) };
+    await expect(retry(new Deadline(Infinity, ending.signal), count, policy)).rejects.toBe(LATE);
+  });
+});
