@@ -47,9 +47,8 @@ export async function surveyGroups(access: ClusterAccess): Promise<Survey> {
   const slice = new WorkSlice();
   for (const record of records) {
     if (slice.isOver) await slice.next();
-    const hasOwnError = record.errors.some((error) => !errors.includes(error));
     reports.push(
-      await reportOf(access, record, describe(record), hasOwnError ? ['zookeeper', 'kafka'] : unlisted),
+      await reportOf(access, record, describe(record), [...new Set([...unlisted, ...record.unread])]),
     );
   }
   const metadata = orNull(access.metadata);

@@ -23,6 +23,8 @@ export interface GroupRecord {
   readonly kafka: KafkaGroup | null;
   /** Whether it is in ZooKeeper, even if its nodes could not be read. Null without ZooKeeper. */
   readonly hasNodes: boolean | null;
+  /** The parts that could not be read, and why. */
+  readonly unread: readonly OffsetsStorage[];
   readonly errors: readonly ConnectorError[];
 }
 
@@ -54,14 +56,14 @@ export async function readAllGroups(
   const withNodes = orNull(inZookeeper) ?? [];
   const groups = [...new Set([...withNodes, ...atBrokers.map(([group]) => group)])];
   const recordOf = await read(access, coordinators, { groups, withNodes }, { ...scope, isOverview: true });
-  const failures = {
-    zookeeper: [access.zookeeper, inZookeeper].filter((one) => ConnectorError.is(one)),
-    kafka: [access.metadata, ...(listing?.errors ?? [])].filter((one) => ConnectorError.is(one)),
-  };
+  const { unread, errors } = failuresOf(
+    [access.zookeeper, inZookeeper],
+    [access.metadata, ...(listing?.errors ?? [])],
+  );
   return {
     records: groups.map(recordOf).filter((record) => exists(record) || record.errors.length > 0),
-    unlisted: (['zookeeper', 'kafka'] as const).filter((side) => failures[side].length > 0),
-    errors: [...failures.zookeeper, ...failures.kafka],
+    unlisted: unread,
+    errors,
   };
 }
 
@@ -169,11 +171,22 @@ async function read(
   const inKafka = coordinators && (await readKafkaGroups(access, coordinators, groups, kafkaScope));
   return (group) => {
     const [zookeeper, kafka] = [inZookeeper.get(group), inKafka?.get(group)];
-    const errors = [access.zookeeper, zookeeper, access.metadata, kafka].filter((one) =>
-      ConnectorError.is(one),
-    );
+    const failures = failuresOf([access.zookeeper, zookeeper], [access.metadata, kafka]);
     const hasNodes = orNull(access.zookeeper) === null ? null : zookeeper != null;
-    return { group, zookeeper: orNull(zookeeper), kafka: orNull(kafka), hasNodes, errors };
+    return { group, zookeeper: orNull(zookeeper), kafka: orNull(kafka), hasNodes, ...failures };
+  };
+}
+
+function failuresOf(
+  zookeeper: readonly unknown[],
+  kafka: readonly unknown[],
+): Pick<GroupRecord, 'unread' | 'errors'> {
+  const results = { zookeeper, kafka };
+  return {
+    unread: (['zookeeper', 'kafka'] as const).filter((side) =>
+      results[side].some((one) => ConnectorError.is(one)),
+    ),
+    errors: [...zookeeper, ...kafka].filter((one) => ConnectorError.is(one)),
   };
 }
 

@@ -2,6 +2,7 @@ import { GroupAdmin, type GroupList, type OffsetsStorage } from '../../../lib/ad
 import type { GroupsView } from '../../../lib/cli/monitor/views';
 import { EmbeddedCluster } from '../../../lib/testing';
 import { ZookeeperAdmin } from '../../support/cluster/ZookeeperAdmin';
+import { ZookeeperTap } from '../../support/proxy/ZookeeperTap';
 import { RunningMonitor } from '../../support/RunningMonitor';
 import { waitFor } from '../../support/waitFor';
 import { containing, LONG_TIMEOUT } from '../../support/zkconsumer';
@@ -54,6 +55,17 @@ it('keeps the old figures of ZooKeeper groups while ZooKeeper is away, and updat
   await waitFor(() => monitor.command.stderr.endsWith('All figures are up to date again.\n'), {
     description: 'the note of the recovery',
   });
+});
+
+it('keeps the old figures of all groups if ZooKeeper uses up the time of a round', async () => {
+  await using tap = await ZookeeperTap.start(cluster);
+  await using monitor = await RunningMonitor.start(`--zookeeper ${tap.connectString} --timeout 3000`);
+  using page = await monitor.events();
+  await page.until('groups', hasRows('in-kafka 1', 'in-zookeeper 1'));
+  const hold = tap.hold(({ path }) => path === '/consumers');
+  await page.until('groups', hasRows('in-kafka 1 old', 'in-zookeeper 1 old'));
+  hold.release();
+  await page.until('groups', hasRows('in-kafka 1', 'in-zookeeper 1'));
 });
 
 it('keeps the old figures of all groups while the brokers are away', async () => {
