@@ -13,6 +13,7 @@ import { malformedResponse } from './wire';
 
 const VERSION = 0;
 const NO_USER_DATA = Buffer.alloc(0);
+const MAX_STRING_BYTES = 32_767;
 const subscribedTopics = array(string);
 const assignedTopics = array(struct({ name: field(string), partitions: field(array(int32)) }));
 
@@ -42,7 +43,7 @@ export function encodeSubscription(
   version: 0 | 1 | 2 = VERSION,
 ): Buffer {
   const writer = write(subscribedTopics, topics, { userData, version });
-  if (version >= 1) writeSorted(writer, owned);
+  if (version >= 1) assignedTopics.write(writer, sortedByTopic(owned));
   if (version >= 2) writer.int32(generation);
   return writer.toBuffer();
 }
@@ -53,21 +54,32 @@ export function decodeSubscription(bytes: Buffer): MemberTopics & Claims {
   return { topics, userData, owned, generation: version >= 2 ? ifPresent(() => reader.int32(), -1) : -1 };
 }
 
-/** The user data of Java's StickyAssignor: the member's last assignment. */
-export function encodeStickyData({ owned, generation }: Claims): Buffer {
+/**
+ * The user data of Java's StickyAssignor: the member's last assignment. Sarama refuses bytes after it, so a report travels
+ * inside, as the names of topics without partitions. No assignor looks at those.
+ *
+ * @param report - ASCII text
+ */
+export function encodeStickyData({ owned, generation }: Claims, report: Buffer): Buffer {
   const writer = new ByteWriter();
-  writeSorted(writer, owned);
+  const pieces = Array.from({ length: Math.ceil(report.length / MAX_STRING_BYTES) }, (_, n) => ({
+    name: report.toString('utf8', n * MAX_STRING_BYTES, (n + 1) * MAX_STRING_BYTES),
+    partitions: [],
+  }));
+  assignedTopics.write(writer, [...sortedByTopic(owned), ...pieces]);
   writer.int32(generation);
   return writer.toBuffer();
 }
 
-/** The first form has no generation. Other bytes claim nothing. */
-export function decodeStickyData(bytes: Buffer): Claims & { readonly rest: Buffer } {
+/** The first form has no generation, and earlier releases of this client put their report after it. Other bytes claim nothing. */
+export function decodeStickyData(bytes: Buffer): Claims & { readonly report: Buffer } {
   const reader = new ByteReader(bytes);
-  const owned = ifPresent(() => partitionsIn(assignedTopics.read(reader)), null);
-  if (owned === null) return { ...NO_CLAIMS, rest: NO_USER_DATA };
+  const topics = ifPresent(() => assignedTopics.read(reader), null);
+  if (topics === null) return { ...NO_CLAIMS, report: NO_USER_DATA };
   const generation = ifPresent(() => reader.int32(), -1);
-  return { owned, generation, rest: bytes.subarray(bytes.length - reader.remainingBytes) };
+  const pieces = topics.flatMap(({ name, partitions }) => (partitions.length === 0 ? Buffer.from(name) : []));
+  const tail = bytes.subarray(bytes.length - reader.remainingBytes);
+  return { owned: partitionsIn(topics), generation, report: Buffer.concat([...pieces, tail]) };
 }
 
 export function encodeAssignment({ partitions, userData }: MemberPartitions): Buffer {
@@ -94,14 +106,11 @@ function partitionsIn(
 }
 
 /** The coordinator compares bytes, and would take another order for a change. */
-function writeSorted(writer: ByteWriter, partitions: readonly TopicPartition[]): void {
+function sortedByTopic(partitions: readonly TopicPartition[]): { name: string; partitions: number[] }[] {
   const sorted = partitions.toSorted(
     (a, b) => Number(a.topic > b.topic) - Number(a.topic < b.topic) || a.partition - b.partition,
   );
-  assignedTopics.write(
-    writer,
-    byTopic(sorted, ({ partition }) => partition),
-  );
+  return byTopic(sorted, ({ partition }) => partition);
 }
 
 function write<W>(

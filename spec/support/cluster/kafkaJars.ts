@@ -71,7 +71,7 @@ export async function compileJava(
   );
 }
 
-function hashFiles(files: string[]): string {
+export function hashFiles(files: string[]): string {
   const hash = createHash('sha256');
   for (const file of files) hash.update(`${path.basename(file)}\n`).update(readFileSync(file));
   return hash.digest('hex').slice(0, 12);

@@ -5,6 +5,7 @@ import type { Run } from './plan';
 
 const WITH_JAVA = /^(real|interop|differential)\//;
 const WITHOUT_JAVA = /^(interop\/(kafkajs|kcat)\/group|differential\/clients\/(kafkajs|kcat))\./;
+const WITH_GO = /^interop\/go\//;
 const WITH_KCAT = /kcat|mixedClients/;
 const WITH_KERBEROS = /^real\/.*kerberos/i;
 
@@ -18,6 +19,8 @@ export function whatLacks(run: Run): string | null {
   if (WITH_KCAT.test(run.file) && !isInPath('kcat')) {
     return '"kcat" is not in PATH. Install it, e.g. "apt-get install kcat".';
   }
+  if (WITH_GO.test(run.file) && !isInPath('go'))
+    return '"go" is not in PATH. Install the version in spec/support/go/go.mod.';
   if (!usesJava(run)) return null;
   return whatJavaLacks() ?? (WITH_KERBEROS.test(run.file) ? whatKerberosLacks() : null);
 }

@@ -22,7 +22,7 @@ import { GroupLeader } from './GroupLeader';
 import { GroupSession } from './GroupSession';
 import { InheritedAssignment } from './InheritedAssignment';
 import { joinGroup, type JoinedGeneration } from './joinGroup';
-import { protocolsOf } from './protocols';
+import { protocolsOf, reportIn } from './protocols';
 
 /** A group that keeps changing needs more. They follow in the next run, so that nobody waits for this one forever. */
 const MAX_ROUNDS = 5;
@@ -293,12 +293,13 @@ export class ClassicDriver extends CoordinatorDriver {
       signal: goesOn ? this.#leaving.signal : signal,
     });
     this.#joinEnded = joining.catch(() => undefined);
-    const { generationId, memberId, assignment, hasRounds, mayBePartial, isConverted } = await (goesOn
-      ? untilAborted(joining, signal)
-      : joining);
+    const { generationId, memberId, assignment, hasRounds, mayBePartial, mayBeUnheard, isConverted } =
+      await (goesOn ? untilAborted(joining, signal) : joining);
     const { partitions, userData } = decodeAssignment(assignment);
     const subscribed = new Set(topics);
     if (this.#inherited.refuse({ memberId, partitions }, subscribed)) return this.#join(topics);
+    const hasNewTopics = topics.some((topic) => last?.topics.includes(topic) !== true);
+    if (mayBeUnheard && hasNewTopics && !(await this.#readReports(topics))) return this.#join(topics);
     const foreign = partitions.filter(({ topic }) => !subscribed.has(topic));
     if (foreign.length > 0) {
       logger.warn(
@@ -321,6 +322,19 @@ export class ClassicDriver extends CoordinatorDriver {
       mayBePartial,
       isConverted,
     });
+  }
+
+  /** Learns from the other members what a leader would have passed on. Returns false if the next rebalance hides them. */
+  async #readReports(topics: readonly string[]): Promise<boolean> {
+    if (this.#newPartitions.report(topics).length === 0) return true;
+    const { config, signal } = this.context;
+    const group = (await this.session.describe(new Deadline(config['session.timeout.ms'], signal)))?.response;
+    if (group === undefined) return true;
+    if (group.state !== 'Stable') return group.state === 'Dead'; // converted groups are called dead
+    await this.#newPartitions.recallAdded(
+      group.members.map(({ metadata }) => reportIn(group.assignor, metadata)),
+    );
+    return true;
   }
 }
 

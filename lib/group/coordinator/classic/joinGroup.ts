@@ -8,7 +8,7 @@ import {
   syncGroupRequest,
   type JoinGroupResponse,
 } from '../../../kafka/protocol/groupRequests';
-import { COOPERATIVE_STICKY } from './assignors';
+import { COOPERATIVE_STICKY, STICKY } from './assignors';
 import type { GroupSession } from './GroupSession';
 import type { MemberResponse } from './MemberRequests';
 
@@ -55,6 +55,8 @@ export interface JoinedGeneration {
   readonly hasRounds: boolean;
   /** Whether another member has assigned, and may have withheld partitions for a second round. */
   readonly mayBePartial: boolean;
+  /** Whether another member has assigned with `sticky`. A leader of an earlier release finds no report in such a subscription. */
+  readonly mayBeUnheard: boolean;
   /** Whether the brokers have assigned, because the group has members with `group.protocol=consumer`. */
   readonly isConverted: boolean;
 }
@@ -116,13 +118,14 @@ export async function joinGroup(session: GroupSession, options: JoinOptions): Pr
       const hasRounds = joined.protocolName === COOPERATIVE_STICKY;
       await session.assigned(synced.sentAt);
       const isConverted = joined.leaderId === '';
-      const mayBePartial = hasRounds && !isConverted && assignments.size === 0;
+      const isFollower = !isConverted && assignments.size === 0;
       return {
         generationId,
         memberId,
         assignment: synced.response.assignment,
         hasRounds,
-        mayBePartial,
+        mayBePartial: isFollower && hasRounds,
+        mayBeUnheard: isFollower && joined.protocolName === STICKY,
         isConverted,
       };
     }

@@ -11,8 +11,8 @@ import {
 import { COOPERATIVE_STICKY, KAFKAJS_ASSIGNOR, STICKY } from './assignors';
 
 /*
- * What a member tells the leader, for each strategy that it offers. The user data begins with what Java's assignor of
- * that name expects. Our report follows, and Java ignores it.
+ * What a member tells the leader, for each strategy that it offers. The user data is what Java's assignor of
+ * that name expects, and has our report where other clients ignore it.
  */
 
 const GENERATION_BYTES = 4;
@@ -42,13 +42,19 @@ export function protocolsOf(config: ResolvedConfig, offer: Offer): { name: strin
 /** What a member of any client has offered for this strategy. */
 export function readOffer(name: string, bytes: Buffer): Pick<Offer, 'topics' | 'report'> & Claims {
   const { topics, userData, owned, generation } = decodeSubscription(bytes);
-  if (name === STICKY) {
-    const { rest, ...last } = decodeStickyData(userData);
-    return { topics, report: rest, ...last };
-  }
+  if (name === STICKY) return { topics, ...decodeStickyData(userData) };
   if (name !== COOPERATIVE_STICKY) return { topics, report: userData, ...NO_CLAIMS };
   const report = userData.subarray(GENERATION_BYTES);
   return { topics, report, owned, generation: generation >= 0 ? generation : generationIn(userData) };
+}
+
+/** Empty if the subscription has none, or cannot be read. */
+export function reportIn(name: string, subscription: Buffer): Buffer {
+  try {
+    return readOffer(name, subscription).report;
+  } catch {
+    return Buffer.alloc(0);
+  }
 }
 
 function subscriptionFor(name: string, { topics, report, owned, generation, last, version }: Offer): Buffer {
@@ -57,7 +63,7 @@ function subscriptionFor(name: string, { topics, report, owned, generation, last
     userData.writeInt32BE(generation);
     return encodeSubscription({ topics, userData, owned, generation }, 2);
   }
-  const userData = name === STICKY ? Buffer.concat([encodeStickyData(last), report]) : report;
+  const userData = name === STICKY ? encodeStickyData(last, report) : report;
   return encodeSubscription({ topics, userData }, version);
 }
 

@@ -69,10 +69,16 @@ export class NewPartitions {
     for (const topic of added) this.#named.add(topic);
   }
 
-  /** In a group without a leader: finds the partitions that were added before this member started, and have no offset yet. */
-  async recallAdded(): Promise<void> {
-    if (this.#known !== null)
-      this.#known = (await this.#merge([{ known: this.#known, hasJoinedBefore: false }])).known;
+  /**
+   * Without the help of a leader: finds the partitions that were added before this member started, and have no offset yet.
+   *
+   * @param reports - those of all members, if the coordinator shows them
+   */
+  async recallAdded(reports: readonly Buffer[] = []): Promise<void> {
+    if (this.#known === null) return;
+    const others = reports.flatMap((bytes) => decodeReport(bytes) ?? []);
+    const own = { known: this.#known, hasJoinedBefore: false };
+    this.#known = (await this.#merge([...others, own])).known;
   }
 
   /** The cluster was replaced, so the group starts anew. */

@@ -53,15 +53,26 @@ describe('what a member offers', () => {
     );
   });
 
+  it('has the report inside the user data for sticky, as a topic without partitions', () => {
+    expect(offered('sticky', { report: bytes('7b7d') })['sticky']).toEqual(
+      bytes(`0000 ${TOPIC} 00000010 00000001 0002 7b7d 00000000 ffffffff`),
+    );
+  });
+
   it.each(['cooperative-sticky', 'sticky'] as const)('reaches the leader with its report: %s', (name) => {
     const claims = { owned: OWNED, generation: 7 };
-    const report = Buffer.from('{"knownPartitions":{"t":5}}');
+    const report = Buffer.from(`{"knownPartitions":{"${'t'.repeat(70_000)}":5}}`);
     const { [name]: metadata = NOTHING } = offered(name, { ...claims, last: claims, report });
     expect(readOffer(name, metadata)).toEqual({ topics: ['t'], report, ...claims });
   });
 });
 
 describe('the leader reads the claims of other clients', () => {
+  it('and the report after the sticky data of earlier releases', () => {
+    const offer = readOffer('sticky', bytes(`0000 ${TOPIC} 00000019 ${PARTITIONS} 00000007 7b7d`));
+    expect(offer).toEqual({ topics: ['t'], owned: OWNED, generation: 7, report: bytes('7b7d') });
+  });
+
   it.each([
     ["Java's first join", `0003 ${TOPIC} 00000004 ffffffff 00000000 ffffffff ffff`, [], -1],
     ['version 3', `0003 ${TOPIC} 00000004 00000002 ${PARTITIONS} 00000007 ffff`, OWNED, 7],
