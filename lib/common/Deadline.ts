@@ -7,7 +7,7 @@ export class Deadline {
   readonly signal: AbortSignal;
   readonly #endMs: MonotonicMs;
 
-  constructor(limitMs: number, signal = new AbortController().signal) {
+  constructor(limitMs: number, signal: AbortSignal = new AbortController().signal) {
     this.limitMs = limitMs;
     this.signal = signal;
     this.#endMs = performance.now() + limitMs;

@@ -3,7 +3,7 @@ import { ByteReader } from './encoding/ByteReader';
 import { ByteWriter } from './encoding/ByteWriter';
 import { array, int32, string, type Readable, type Writable } from './encoding/types';
 import { field, struct } from './encoding/struct';
-import { byTopic } from './topicGroups';
+import { byTopic, type TopicGroup } from './topicGroups';
 import { malformedResponse } from './wire';
 
 /*
@@ -106,7 +106,7 @@ function partitionsIn(
 }
 
 /** The coordinator compares bytes, and would take another order for a change. */
-function sortedByTopic(partitions: readonly TopicPartition[]): { name: string; partitions: number[] }[] {
+function sortedByTopic(partitions: readonly TopicPartition[]): TopicGroup<number>[] {
   const sorted = partitions.toSorted(
     (a, b) => Number(a.topic > b.topic) - Number(a.topic < b.topic) || a.partition - b.partition,
   );
