@@ -131,7 +131,7 @@ export class GroupCoordinator {
     deadline: Deadline,
     checkAfterMs: number | undefined,
   ): Promise<CoordinatorResponse<R>> {
-    const timeoutMs = Math.max(1, Math.min(deadline.leftMs, checkAfterMs ?? MAX_INT));
+    const timeoutMs = Math.max(1, Math.min(Math.ceil(deadline.leftMs), checkAfterMs ?? MAX_INT));
     const broker = brokerAddress(connection.broker);
     this.#versions = connection.versions;
     const sentAt = thisMoment();

@@ -5,6 +5,7 @@ import type { MonotonicMs } from '../../../common/delay';
 import type { ConnectorError } from '../../../common/errors';
 import { thisMoment, type Moment, type SessionState } from '../../../common/lease';
 import { SessionLease } from '../../../common/SessionLease';
+import { withGracePeriod } from '../../../common/signals';
 import { Wakeup } from '../../../common/Wakeup';
 import { isCooperative } from '../../../config/configTable';
 import type { Context } from '../../../config/Context';
@@ -24,6 +25,8 @@ import { REMOVED, SessionReport, whyExpired } from '../shared/SessionReport';
 
 /** How long `leave` may take in total. */
 const LEAVE_LIMIT_MS = 3_000;
+/** How long a join waits for the last heartbeat on its connection. To cancel that would cost the connection. */
+const LAST_HEARTBEAT_MS = 1_000;
 /** The pause after a heartbeat that got no response. */
 const HEARTBEAT_RETRY_MS = 500;
 /** With fewer heartbeats per rebalance timeout, a whole rebalance could pass between two of them, so the lease would end. */
@@ -327,7 +330,11 @@ export class GroupSession implements CommittingMember {
         sentIn = generation.phase;
         return heartbeatRequest(generation.identity);
       };
-      const { outcome, sentAt } = await this.#requests.send('Heartbeat', request, deadline, true);
+      const send = (signal: AbortSignal): Promise<MemberResponse<{ errorCode: number }>> =>
+        this.#requests.send('Heartbeat', request, deadline.restarted(signal), true);
+      const { outcome, sentAt } = await (isCooperative(config)
+        ? send(deadline.signal)
+        : withGracePeriod(deadline.signal, LAST_HEARTBEAT_MS, send));
       if (this.#generation !== generation) return true;
       const isJoining = generation.isOwner && (sentIn === 'syncing' || generation.phase === 'rejoining');
       if (outcome === 'accept') this.#extendLease(sentAt, !isJoining);
