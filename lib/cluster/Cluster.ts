@@ -58,7 +58,7 @@ export class Cluster {
   readonly metadata: MetadataCache;
   readonly listeners = new Set<ClusterListener>();
   /** While this says no, the brokers tell everything, as if there were no session. */
-  readsZookeeper: (session: ZookeeperSession) => boolean = () => true;
+  readsZookeeper: (session?: ZookeeperSession) => boolean = () => true;
   readonly #context: Omit<Context, 'signal'>;
   readonly #options: ClusterOptions;
   readonly #identity = new ClusterIdentity();
@@ -84,7 +84,7 @@ export class Cluster {
       identity: this.#identity,
       onRecreated: (topic) => this.listeners.forEach((listener) => listener.topicRecreated(topic)),
       // Without a group the cluster may really be empty, but believing a starting broker would do more harm.
-      hasOffsetsTopic: () => this.#registry === null,
+      hasOffsetsTopic: () => !usesZookeeper(config) || !this.readsZookeeper(this.#current?.session),
       startingMs: serverTimeoutMs ?? STARTING_MS,
       headStartMs: serverTimeoutMs === undefined ? HEAD_START_MS : SHORT_HEAD_START_MS,
     });

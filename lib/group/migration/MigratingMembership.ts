@@ -64,7 +64,7 @@ export class MigratingMembership implements GroupMembership {
     this.#options = options;
     this.#log = new LogDeduplicator(logger);
     // The coordinator's side, and the marks in Kafka, must not depend on ZooKeeper.
-    cluster.readsZookeeper = (session) => session.error === null && this.#sides.zookeeper.turn !== 'waiting';
+    cluster.readsZookeeper = (session) => session?.error === null && this.#sides.zookeeper.turn !== 'waiting';
     this.#kafka = new KafkaGroup(cluster, config['group.id'], this.#closed.signal);
     this.#readiness = new OwnReadiness(context, this.#kafka, home);
     this.#watch = new PhaseWatch(context, {
