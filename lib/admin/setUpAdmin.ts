@@ -13,8 +13,8 @@ import type { AdminSetup } from './cluster/ClusterAccess';
 import type { AdminOptions, AdminSettings, OffsetsStorage } from './types';
 
 const DEFAULT_TIMEOUT_MS = 15_000;
-/** One silent server may use this share of the time, so that the others can still be asked. */
-const SHARES = 3;
+/** A call has time to wait for this many silent servers. */
+const SILENT_SERVERS = 3;
 
 /** The file of any consumer will do, even if a connector would refuse its assignor, for example. */
 const ONLY_FOR_MEMBERS = Object.entries<Setting>({
@@ -36,7 +36,7 @@ export function setUpAdmin(settings: AdminSettings, options: AdminOptions): Admi
       'The settings name no cluster; expected an object with zookeeper.connect, bootstrap.servers or both',
     ]);
   }
-  const serverTimeoutMs = Math.ceil(timeoutMs / SHARES);
+  const serverTimeoutMs = Math.ceil(timeoutMs / SILENT_SERVERS);
   const client = setUpClient(
     {
       ...given,

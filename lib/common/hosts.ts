@@ -16,14 +16,14 @@ export function addressesOf(host: string): Promise<readonly LookupAddress[]> {
 }
 
 /** Options for `net.connect`, in addition to host and port. */
-export type AddressShares = Pick<TcpNetConnectOpts, 'lookup' | 'autoSelectFamilyAttemptTimeout'>;
+export type AddressAttempts = Pick<TcpNetConnectOpts, 'lookup' | 'autoSelectFamilyAttemptTimeout'>;
 
 /**
  * Divides the time for a connection among the addresses of a host. By default, Node tries them one after the other and
  * gives each address except the last only 250 ms. Then a host with an IPv4 and an IPv6 address is unreachable if a
  * connection takes longer.
  */
-export async function addressShares(host: string, limitMs: number): Promise<AddressShares> {
+export async function addressAttempts(host: string, limitMs: number): Promise<AddressAttempts> {
   const addresses = await addressesOf(host);
   if (addresses.length < 2) return {};
   return {

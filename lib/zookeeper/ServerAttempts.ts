@@ -1,7 +1,7 @@
 import { setMaxListeners } from 'node:events';
 
 import { backoff } from '../common/backoff';
-import { addressShares, type AddressShares } from '../common/hosts';
+import { addressAttempts, type AddressAttempts } from '../common/hosts';
 import { thisMoment, type Moment } from '../common/lease';
 import type { Logger } from '../common/logger';
 import { ConnectionLogin } from './ConnectionLogin';
@@ -198,17 +198,17 @@ export class ServerAttempts {
     // If the server serves clients and still does not respond, it is slow, and another attempt would not be faster.
     if (!isKnownToServe) this.#probeTimer = setInterval(() => this.#probeAll(), PROBE_INTERVAL_MS);
     const { host, address } = server;
-    const shares = address === undefined ? await addressShares(host, attemptTimeoutMs) : {};
+    const attempts = address === undefined ? await addressAttempts(host, attemptTimeoutMs) : {};
     if (this.#stopped || started !== this.started) return;
     this.#beginNext = undefined;
-    this.#connect(server, shares);
+    this.#connect(server, attempts);
   }
 
-  #connect(server: ServerAddress, shares: AddressShares): void {
+  #connect(server: ServerAddress, attempts: AddressAttempts): void {
     const { connections, security } = this.#options;
     const { tls } = security;
     this.#step = tls ? 'TLS handshake' : 'plain response';
-    const socket = openServerSocket(server, { tls, ...shares }, () => {
+    const socket = openServerSocket(server, { tls, ...attempts }, () => {
       if (tls) this.#step = 'encrypted response';
       this.server = { ...server, address: socket.remoteAddress };
       connections.onSocketConnected();

@@ -1,7 +1,7 @@
 import net, { type Socket } from 'node:net';
 import { connect as connectWithTls } from 'node:tls';
 
-import type { AddressShares } from '../common/hosts';
+import type { AddressAttempts } from '../common/hosts';
 import { tlsOptions, type TlsSettings } from '../security/connectionSecurity';
 import type { ZooKeeperServer } from './connectString';
 
@@ -17,10 +17,10 @@ export interface ServerAddress extends ZooKeeperServer {
  */
 export function openServerSocket(
   { host, port, address = host }: ServerAddress,
-  { tls, ...shares }: AddressShares & { readonly tls: TlsSettings | undefined },
+  { tls, ...attempts }: AddressAttempts & { readonly tls: TlsSettings | undefined },
   onReady: () => void,
 ): Socket {
-  const target = { host: address, port, ...shares };
+  const target = { host: address, port, ...attempts };
   // The certificate must match the host name, even if its address is already known.
   const socket = tls ? connectWithTls({ ...tlsOptions(host, tls), ...target }) : net.connect(target);
   tls?.contexts.watch(socket);

@@ -46,10 +46,15 @@ export const monitor: Command = {
     const pauseMs = intervalMs(values.interval ?? DEFAULT_INTERVAL, MAX_INTERVAL_SECONDS);
     const host = hostName('host', values.host ?? DEFAULT_HOST);
     const address = await addressOf(host);
-    const gate = await gateOf(host, address, invocation);
+    const accessCheck = await accessCheckOf(host, address, invocation);
     const rounds = admin({ onProgress: () => undefined }).watchCluster(pauseMs);
     const board = new Board({ cluster: clusterOf(settings), intervalMs: pauseMs });
-    const server = new MonitorServer({ board, gate, assets: await loadAssets(), logger: terminal.logger });
+    const server = new MonitorServer({
+      board,
+      accessCheck,
+      assets: await loadAssets(),
+      logger: terminal.logger,
+    });
     try {
       const url = `http://${withPort(WILDCARDS.get(address) ?? host, await listen(server, address, port))}`;
       await (values.json ? terminal.printJson({ url }) : terminal.print([url]));
@@ -73,7 +78,7 @@ async function addressOf(host: string): Promise<string> {
   }
 }
 
-async function gateOf(
+async function accessCheckOf(
   host: string,
   address: string,
   { values, terminal, signal }: Invocation,

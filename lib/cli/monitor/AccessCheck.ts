@@ -2,7 +2,7 @@ import type { IncomingMessage } from 'node:http';
 import { BlockList, isIP } from 'node:net';
 
 import { excerpt } from '../../common/excerpt';
-import { plainAnswer, type Answer } from './ApiResponses';
+import { plainReply, type Reply } from './ApiResponses';
 import type { Password } from './password';
 
 const LOOPBACK = new BlockList();
@@ -31,20 +31,20 @@ export class AccessCheck {
   }
 
   /** Null if the request may pass. */
-  refusalOf({ method, headers }: Pick<IncomingMessage, 'method' | 'headers'>): Answer | null {
+  refusalOf({ method, headers }: Pick<IncomingMessage, 'method' | 'headers'>): Reply | null {
     const { host = '', authorization } = headers;
     if (!this.#isOwn(host))
-      return plainAnswer(
+      return plainReply(
         403,
         `The host ${excerpt(host)} is not allowed. If it is right, give its name with --allow-host.`,
       );
     if (this.#password?.isIn(authorization) === false) {
-      return plainAnswer(401, 'This needs the password, with any user name.', {
+      return plainReply(401, 'This needs the password, with any user name.', {
         'WWW-Authenticate': 'Basic realm="zkconsumer", charset="UTF-8"',
       });
     }
     if (method === 'GET' || method === 'HEAD') return null;
-    return plainAnswer(405, 'The monitor is read-only: it takes only GET and HEAD.', { Allow: 'GET, HEAD' });
+    return plainReply(405, 'The monitor is read-only: it takes only GET and HEAD.', { Allow: 'GET, HEAD' });
   }
 
   /**

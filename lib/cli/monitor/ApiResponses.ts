@@ -6,14 +6,14 @@ import { METRICS_TYPE, metricsOf } from './metrics';
 
 const JSON_TYPE = 'application/json; charset=utf-8';
 
-export interface Answer {
+export interface Reply {
   readonly status: number;
   readonly type: string;
   readonly body: Buffer | string;
   readonly headers?: Readonly<Record<string, string>>;
 }
 
-export function plainAnswer(status: number, text: string, headers: Answer['headers'] = {}): Answer {
+export function plainReply(status: number, text: string, headers: Reply['headers'] = {}): Reply {
   return { status, type: 'text/plain; charset=utf-8', body: `${text}\n`, headers };
 }
 
@@ -27,7 +27,7 @@ export class ApiResponses {
     this.#result = result;
   }
 
-  groups(): Answer {
+  groups(): Reply {
     const survey = this.#result;
     if (ConnectorError.is(survey)) return refusal(503, [survey.message]);
     return this.#json('groups', survey, (): GroupList => ({
@@ -36,7 +36,7 @@ export class ApiResponses {
     }));
   }
 
-  group(name: string): Answer {
+  group(name: string): Reply {
     const survey = this.#result;
     if (ConnectorError.is(survey)) return refusal(503, [survey.message]);
     const report = survey.reports.find(({ description }) => description.group === name);
@@ -49,14 +49,14 @@ export class ApiResponses {
       : refusal(404, [`group ${excerpt(name)} was not found`]);
   }
 
-  metrics(): Answer {
+  metrics(): Reply {
     const body = this.#once('metrics', () =>
       metricsOf(ConnectorError.is(this.#result) ? null : this.#result),
     );
     return { status: 200, type: METRICS_TYPE, body };
   }
 
-  #json(key: string, { atMs }: Survey, value: () => object): Answer {
+  #json(key: string, { atMs }: Survey, value: () => object): Reply {
     return {
       status: 200,
       type: JSON_TYPE,
@@ -72,6 +72,6 @@ export class ApiResponses {
   }
 }
 
-function refusal(status: number, errors: readonly string[]): Answer {
+function refusal(status: number, errors: readonly string[]): Reply {
   return { status, type: JSON_TYPE, body: `${JSON.stringify({ errors })}\n` };
 }

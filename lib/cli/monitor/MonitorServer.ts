@@ -6,7 +6,7 @@ import type { Survey } from '../../admin/survey';
 import { ConnectorError } from '../../common/errors';
 import { errorText } from '../../common/errorText';
 import type { Logger } from '../../common/logger';
-import { ApiResponses, plainAnswer, type Answer } from './ApiResponses';
+import { ApiResponses, plainReply, type Reply } from './ApiResponses';
 import type { Board } from './Board';
 import { EventStreams } from './EventStreams';
 import type { AccessCheck } from './AccessCheck';
@@ -14,9 +14,9 @@ import { EVENTS_PATH, GROUP_PARAMETER } from './views';
 
 const API_PATH = '/api/groups';
 const MAX_CONNECTIONS = 500;
-/** How long a client may take to send a request, and to read an answer. */
+/** How long a client may take to send a request, and to read a response. */
 const REQUEST_MS = 10_000;
-const ANSWER_MS = 60_000;
+const REPLY_MS = 60_000;
 
 const POLICY = [
   "default-src 'none'",
@@ -40,9 +40,9 @@ const HEADERS = {
 
 interface Parts {
   readonly board: Board;
-  readonly gate: AccessCheck;
+  readonly accessCheck: AccessCheck;
   /** The files of the page, by their paths. */
-  readonly assets: ReadonlyMap<string, Pick<Answer, 'type' | 'body'>>;
+  readonly assets: ReadonlyMap<string, Pick<Reply, 'type' | 'body'>>;
   readonly logger: Logger;
 }
 
@@ -52,9 +52,9 @@ export class MonitorServer {
   readonly #server: Server;
   readonly #streams: EventStreams;
   /** Null until the first round has ended. */
-  #answers: ApiResponses | null = null;
+  #api: ApiResponses | null = null;
   /** The requests that wait for it. */
-  readonly #waiting = new Set<(answers: ApiResponses) => void>();
+  readonly #waiting = new Set<(api: ApiResponses) => void>();
 
   constructor(parts: Parts) {
     this.#parts = parts;
@@ -83,8 +83,8 @@ export class MonitorServer {
   publish(result: Survey | ConnectorError): void {
     this.#parts.board.update(result);
     this.#streams.publish(!ConnectorError.is(result));
-    this.#answers = new ApiResponses(result);
-    for (const respond of this.#waiting) respond(this.#answers);
+    this.#api = new ApiResponses(result);
+    for (const respond of this.#waiting) respond(this.#api);
     this.#waiting.clear();
   }
 
@@ -96,35 +96,35 @@ export class MonitorServer {
   }
 
   #handle(request: IncomingMessage, response: ServerResponse): void {
-    const refusal = this.#parts.gate.refusalOf(request);
+    const refusal = this.#parts.accessCheck.refusalOf(request);
     // Not with `URL`, which would drop the names `.` and `..` from the path.
     const [, path = '', query] = /^([^?]*)(.*)$/s.exec(request.url ?? '') ?? [];
     const asset = this.#parts.assets.get(path);
     if (refusal !== null) send(response, refusal);
     else if (asset !== undefined) send(response, { ...asset, status: 200 });
     else if (path === EVENTS_PATH) this.#stream(response, new URLSearchParams(query).get(GROUP_PARAMETER));
-    else if (path === '/metrics') this.#answer(response, (answers) => answers.metrics());
-    else if (path === API_PATH) this.#answer(response, (answers) => answers.groups());
-    else if (path.startsWith(`${API_PATH}/`)) this.#answerGroup(response, path.slice(API_PATH.length + 1));
+    else if (path === '/metrics') this.#reply(response, (api) => api.metrics());
+    else if (path === API_PATH) this.#reply(response, (api) => api.groups());
+    else if (path.startsWith(`${API_PATH}/`)) this.#replyWithGroup(response, path.slice(API_PATH.length + 1));
     else
-      send(response, plainAnswer(404, `Nothing is here. Try /, ${API_PATH}, ${API_PATH}/NAME or /metrics.`));
+      send(response, plainReply(404, `Nothing is here. Try /, ${API_PATH}, ${API_PATH}/NAME or /metrics.`));
   }
 
-  #answerGroup(response: ServerResponse, encoded: string): void {
+  #replyWithGroup(response: ServerResponse, encoded: string): void {
     let name: string;
     try {
       name = decodeURIComponent(encoded);
     } catch {
-      send(response, plainAnswer(400, 'The name of the group is not percent-encoded UTF-8; write % as %25.'));
+      send(response, plainReply(400, 'The name of the group is not percent-encoded UTF-8; write % as %25.'));
       return;
     }
-    this.#answer(response, (answers) => answers.group(name));
+    this.#reply(response, (api) => api.group(name));
   }
 
-  #answer(response: ServerResponse, answerOf: (answers: ApiResponses) => Answer): void {
-    const respond = (answers: ApiResponses): void => send(response, answerOf(answers));
-    if (this.#answers !== null) {
-      respond(this.#answers);
+  #reply(response: ServerResponse, replyOf: (api: ApiResponses) => Reply): void {
+    const respond = (api: ApiResponses): void => send(response, replyOf(api));
+    if (this.#api !== null) {
+      respond(this.#api);
       return;
     }
     this.#waiting.add(respond);
@@ -133,7 +133,7 @@ export class MonitorServer {
 
   #stream(response: ServerResponse, group: string | null): void {
     if (this.#streams.isFull) {
-      send(response, plainAnswer(503, 'Too many pages are open.', { 'Retry-After': '10' }));
+      send(response, plainReply(503, 'Too many pages are open.', { 'Retry-After': '10' }));
       return;
     }
     // The last header keeps nginx from holding events back.
@@ -143,14 +143,14 @@ export class MonitorServer {
   }
 }
 
-function send(response: ServerResponse, { status, type, body, headers }: Answer): void {
+function send(response: ServerResponse, { status, type, body, headers }: Reply): void {
   response.writeHead(status, {
     ...HEADERS,
     ...headers,
     'Content-Type': type,
     'Content-Length': Buffer.byteLength(body),
   });
-  // An answer that nobody reads would stay in memory.
-  const deadline = setTimeout(() => response.destroy(), ANSWER_MS).unref();
+  // A response that nobody reads would stay in memory.
+  const deadline = setTimeout(() => response.destroy(), REPLY_MS).unref();
   response.once('close', () => clearTimeout(deadline)).end(body);
 }

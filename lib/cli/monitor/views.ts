@@ -42,7 +42,7 @@ export interface TimeAxis {
   readonly stepMs: number;
 }
 
-/** The lag at up to 60 points, oldest first, as one character each. {@link sharesOf} reads it. */
+/** The lag at up to 60 points, oldest first, as one character each. {@link fractionsOf} reads it. */
 export type Sparkline = readonly [max: number, levels: string];
 
 export interface GroupRow extends GroupSummary {
@@ -152,8 +152,8 @@ export function sparklineOf(lags: readonly number[]): Sparkline {
   return [max, lags.map(levelOf).join('')];
 }
 
-/** The points of a sparkline as shares of its `max`, from 0 to 1; null where the lag was unknown. */
-export function sharesOf([, levels]: Sparkline): (number | null)[] {
+/** The points of a sparkline as fractions of its `max`, from 0 to 1; null where the lag was unknown. */
+export function fractionsOf([, levels]: Sparkline): (number | null)[] {
   return Array.from(levels, (level) =>
     level === UNKNOWN ? null : (level.charCodeAt(0) - LOWEST) / TOP_LEVEL,
   );

@@ -2,11 +2,11 @@ import type { Logger } from '../../common/logger';
 
 /* The limit has three parts. */
 /** For fetched bytes, in equal shares per partition. No partition can use up the share of another. */
-const SHARES = 1 / 4;
+const FETCHED = 1 / 4;
 /** For the batches that the application is working on, in equal shares per stream. */
 const BATCHES = 1 / 8;
 /** For decompressed sets, fetched bytes beyond the shares, and the buffers that responses reuse. */
-const POOL = 1 - SHARES - BATCHES;
+const POOL = 1 - FETCHED - BATCHES;
 
 /** Fetches borrow no more of the limit than this, so that most of the pool is left for decompressed sets. */
 const LOANS = 1 / 4;
@@ -55,7 +55,7 @@ export class MemoryBudget {
 
   /** The fetched bytes that each partition may always hold. */
   get shareBytes(): number {
-    return Math.floor((this.#limitBytes * SHARES) / this.#partitionCount);
+    return Math.floor((this.#limitBytes * FETCHED) / this.#partitionCount);
   }
 
   /** What a fetch may borrow now. */

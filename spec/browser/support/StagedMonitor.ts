@@ -38,10 +38,10 @@ export class StagedMonitor implements AsyncDisposable {
   /** @param groups - null while the cluster has not been read */
   static async start(groups: readonly GroupView[] | null, port = 0): Promise<StagedMonitor> {
     const board = new StagedBoard({ cluster: 'zk1:2181/kafka and kafka1:9092', intervalMs: 5_000 });
-    const gate = new AccessCheck(HOST, [], null);
+    const accessCheck = new AccessCheck(HOST, [], null);
     const server = new MonitorServer({
       board,
-      gate,
+      accessCheck,
       assets: await (assets ??= loadAssets()),
       logger: silentLogger,
     });

@@ -1,5 +1,5 @@
 import type { GroupDescription, GroupList } from '../../../lib/admin';
-import { sharesOf } from '../../../lib/cli/monitor/views';
+import { fractionsOf } from '../../../lib/cli/monitor/views';
 import { AdminScene } from '../../support/AdminScene';
 import { cluster, producer, useCluster } from '../../support/cluster/useCluster';
 import { RunningMonitor } from '../../support/RunningMonitor';
@@ -72,7 +72,7 @@ describe.each(['zookeeper', 'coordinator'] as const)('a %s group', (kind) => {
       findings: [{ code: 'no-members' }],
     });
     expect(behind.summary.trend).toBeGreaterThan(0);
-    expect([behind.history.lags.at(-1), sharesOf(behind.summary.curve).at(-1)]).toEqual([2, 1]);
+    expect([behind.history.lags.at(-1), fractionsOf(behind.summary.curve).at(-1)]).toEqual([2, 1]);
     expect(behind.partitions.map(([, partition]) => partition)).toEqual([1, 0, 2]);
 
     await using member = await scene.join();

@@ -43,31 +43,21 @@ export const COOPERATIVE_MUTATIONS: readonly Mutation[] = [
   },
   {
     fault: 'heartbeats wait behind the join of a cooperative member',
-    edits: [
-      edit('group/coordinator/classic/MemberRequests', 'isCooperative(context.config) ? channel() : ', ''),
-    ],
+    edits: [edit('group/coordinator/classic/MemberRequests', 'isCooperative(config) ? coordinator() : ', '')],
     spec: faults(
       'on Kafka 3.9.1, a cooperative member keeps its lease while its join waits for longer than the session timeout',
     ),
   },
   {
     fault: 'every REBALANCE_IN_PROGRESS of an old coordinator extends the lease',
-    edits: [
-      edit('group/coordinator/classic/MemberRequests', '(this.#versions?.of(JOIN_GROUP) ?? 0) >= 8', 'true'),
-    ],
+    edits: [edit('group/coordinator/classic/MemberRequests', 'this.#joinVersion >= 8', 'true')],
     spec: faults(
       'on Kafka 1.1.1, a cooperative member that gets no response to its join stops before another member takes over',
     ),
   },
   {
     fault: 'a commit that overlaps the own join is not repeated',
-    edits: [
-      edit(
-        'offsets/KafkaOffsetStore',
-        'const hasTime = performance.now() < untilMs;',
-        'const hasTime = false;',
-      ),
-    ],
+    edits: [edit('offsets/KafkaOffsetStore', '!deadline.isOver && ', 'deadline.isOver && ')],
     spec: faults('on Kafka 3.9.1, a cooperative member repeats a commit that its own join has overtaken'),
   },
   {

@@ -5,7 +5,7 @@ import type { GroupReport, Survey } from '../../../../lib/admin/survey';
 import { Board } from '../../../../lib/cli/monitor/Board';
 import { ErrorNotes } from '../../../../lib/cli/monitor/ErrorNotes';
 import { EventStreams } from '../../../../lib/cli/monitor/EventStreams';
-import { sharesOf, type GroupView } from '../../../../lib/cli/monitor/views';
+import { fractionsOf, type GroupView } from '../../../../lib/cli/monitor/views';
 import { Terminal } from '../../../../lib/cli/Terminal';
 import { ConnectorError } from '../../../../lib/common/errors';
 import { report, row, survey } from '../../../support/madeUpSurvey';
@@ -63,7 +63,7 @@ describe('the curves', () => {
     expect([history.stepMs, axis.stepMs]).toEqual([10_000, MINUTE_MS]);
     expect(history.lags).toEqual(Array.from({ length: 360 }, (_, n) => 721 + 2 * n));
     expect(summary.curve[0]).toBe(1439);
-    expect(sharesOf(summary.curve)).toEqual(
+    expect(fractionsOf(summary.curve)).toEqual(
       Array.from({ length: 60 }, (_, n) => expect.closeTo((731 + 12 * n) / 1439, 1) as number),
     );
     expect(partitions[0]?.at(-1)).toEqual(summary.curve);

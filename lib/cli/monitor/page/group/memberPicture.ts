@@ -20,10 +20,10 @@ export function memberPicture(view: GroupView, partitions: readonly Partition[],
   }
   const { items, pager } = pageOf('members', view.members, route);
   const room = Math.floor(TILES_SHOWN / items.length);
-  const shares = sharesOf(partitions);
+  const byMember = partitionsByMember(partitions);
   const fullLag = partitions.reduce((largest, { lag }) => Math.max(largest, lag ?? 0), 0);
   const content = (id: string | null): Child[] => {
-    const own = shares.get(id) ?? [];
+    const own = byMember.get(id) ?? [];
     if (own.length === 0) return [h('p.detail', {}, 'Idle: it has no partitions.')];
     const lag = own.reduce((sum, partition) => sum + (partition.lag ?? 0), 0);
     return [
@@ -49,7 +49,9 @@ export function memberPicture(view: GroupView, partitions: readonly Partition[],
       ...content(consumerId),
     );
   };
-  const nobody = shares.has(null) ? h('li.member.nobody', {}, h('h3', {}, 'Nobody'), ...content(null)) : null;
+  const nobody = byMember.has(null)
+    ? h('li.member.nobody', {}, h('h3', {}, 'Nobody'), ...content(null))
+    : null;
   return section(
     'members',
     'Members',
@@ -60,8 +62,8 @@ export function memberPicture(view: GroupView, partitions: readonly Partition[],
 }
 
 /** The partitions of each member, and under null those without one. Each counts once, also if the stores differ. */
-function sharesOf(partitions: readonly Partition[]): Map<string | null, Partition[]> {
-  const shares = new Map<string | null, Partition[]>();
+function partitionsByMember(partitions: readonly Partition[]): Map<string | null, Partition[]> {
+  const byMember = new Map<string | null, Partition[]>();
   const seen = new Set<string>();
   for (const one of partitions) {
     if (one.marks.includes('stale-offset')) continue;
@@ -70,9 +72,9 @@ function sharesOf(partitions: readonly Partition[]): Map<string | null, Partitio
       if (seen.has(key)) continue;
       seen.add(key);
     }
-    const share = shares.get(one.member);
-    if (share === undefined) shares.set(one.member, [one]);
-    else share.push(one);
+    const own = byMember.get(one.member);
+    if (own === undefined) byMember.set(one.member, [one]);
+    else own.push(one);
   }
-  return shares;
+  return byMember;
 }

@@ -1,4 +1,4 @@
-import { sharesOf, type Sparkline, type TimeAxis } from '../../views';
+import { fractionsOf, type Sparkline, type TimeAxis } from '../../views';
 import { h, type Markup } from '../dom/markup';
 import { duration, shortCount } from '../format';
 
@@ -6,9 +6,11 @@ const HEIGHT = 100;
 
 /** A small curve of the lag, from 0 to its own peak. */
 export function sparkline(curve: Sparkline): Markup {
-  const shares = sharesOf(curve);
+  const fractions = fractionsOf(curve);
   const [peak] = curve;
-  const heights = shares.map((share) => (share === null ? null : Math.round(HEIGHT * (1 - share))));
+  const heights = fractions.map((fraction) =>
+    fraction === null ? null : Math.round(HEIGHT * (1 - fraction)),
+  );
   let line = '';
   let area = '';
   heights.forEach((y, x) => {
@@ -19,8 +21,8 @@ export function sparkline(curve: Sparkline): Markup {
     line += isFirst ? `M${x} ${y}h0` : `L${x} ${y}`;
     area += `${isFirst ? `M${x} ${HEIGHT}` : ''}L${x} ${y}${isLast ? `V${HEIGHT}Z` : ''}`;
   });
-  const label = curveText(shares.flatMap((share) => (share === null ? [] : [share * peak])));
-  const viewBox = `0 0 ${Math.max(1, shares.length - 1)} ${HEIGHT}`;
+  const label = curveText(fractions.flatMap((fraction) => (fraction === null ? [] : [fraction * peak])));
+  const viewBox = `0 0 ${Math.max(1, fractions.length - 1)} ${HEIGHT}`;
   return h(
     'span.sparkline',
     { role: 'img', 'aria-label': label, title: label },

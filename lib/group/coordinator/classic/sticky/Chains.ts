@@ -1,4 +1,4 @@
-import type { Holder, Share } from './Holder';
+import type { Holder, Holding } from './Holder';
 import type { MemberBits } from './pools';
 
 /**
@@ -11,10 +11,10 @@ import type { MemberBits } from './pools';
  */
 export class Chains {
   readonly #holders: readonly Holder[];
-  readonly #mayGive: (share: Share) => boolean;
+  readonly #mayGive: (holding: Holding) => boolean;
   readonly #seen: MemberBits;
 
-  constructor(holders: readonly Holder[], mayGive: (share: Share) => boolean) {
+  constructor(holders: readonly Holder[], mayGive: (holding: Holding) => boolean) {
     this.#holders = holders;
     this.#mayGive = mayGive;
     this.#seen = new Int32Array(Math.ceil(holders.length / 32));
@@ -43,10 +43,10 @@ export class Chains {
     const reached = [giver];
     let floor = Infinity;
     for (const holder of reached) {
-      for (const share of holder.shares.values()) {
-        if (share.pool.lastSearch === search || !this.#mayGive(share)) continue;
-        share.pool.lastSearch = search;
-        const { subscribers } = share.pool;
+      for (const holding of holder.holdings.values()) {
+        if (holding.pool.lastSearch === search || !this.#mayGive(holding)) continue;
+        holding.pool.lastSearch = search;
+        const { subscribers } = holding.pool;
         for (let word = 0; word < seen.length; word++) {
           let unseen = (subscribers[word] ?? 0) & ~(seen[word] ?? 0);
           for (; unseen !== 0; unseen &= unseen - 1) {
@@ -54,7 +54,7 @@ export class Chains {
             seen[word] = (seen[word] ?? 0) | bit;
             const next = this.#holders[word * 32 + 31 - Math.clz32(bit)];
             if (next === undefined) continue;
-            next.from = share;
+            next.from = holding;
             if (next.load === goal) return next;
             // The search need not go on behind a member with a higher floor.
             if (next.floor <= goal && next !== giver) reached.push(next);

@@ -11,7 +11,7 @@ export interface Pool {
 }
 
 /** How many partitions of a pool a member has. */
-export interface Share {
+export interface Holding {
   readonly pool: Pool;
   readonly holder: Holder;
   /** Before the balancing. */
@@ -22,25 +22,25 @@ export interface Share {
 /** A member, as the balancing sees it: numbers of partitions. */
 export class Holder {
   /** Of the pools in which it has or owned partitions. */
-  readonly shares = new Map<Pool, Share>();
-  /** The sum of its shares. */
+  readonly holdings = new Map<Pool, Holding>();
+  /** The sum of its holdings. */
   load = 0;
   /** For `Chains`: nobody that this member reaches has a smaller load. */
   floor = 0;
-  /** For `Chains`: the share through which the search came here. */
-  from: Share | undefined = undefined;
+  /** For `Chains`: the holding through which the search came here. */
+  from: Holding | undefined = undefined;
 
   own(pool: Pool, owned: number): void {
-    this.shares.set(pool, { pool, holder: this, owned, count: owned });
+    this.holdings.set(pool, { pool, holder: this, owned, count: owned });
     this.load += owned;
   }
 
   add(pool: Pool, count: number): void {
-    const share = this.shares.get(pool) ?? { pool, holder: this, owned: 0, count: 0 };
-    share.count += count;
+    const holding = this.holdings.get(pool) ?? { pool, holder: this, owned: 0, count: 0 };
+    holding.count += count;
     this.load += count;
-    // A search tries the shares in their order. This one goes last, so that a member gives from its pools in turn.
-    this.shares.delete(pool);
-    if (share.count > 0 || share.owned > 0) this.shares.set(pool, share);
+    // A search tries the holdings in their order. This one goes last, so that a member gives from its pools in turn.
+    this.holdings.delete(pool);
+    if (holding.count > 0 || holding.owned > 0) this.holdings.set(pool, holding);
   }
 }

@@ -41,8 +41,8 @@ export async function stickyAssignment(
   }
 
   await balance([...holders.values()], [...pools.keys()], slice);
-  for (const [memberId, { shares }] of holders) {
-    for (const [pool, { count }] of shares) pools.get(pool)?.counts.set(memberId, count);
+  for (const [memberId, { holdings }] of holders) {
+    for (const [pool, { count }] of holdings) pools.get(pool)?.counts.set(memberId, count);
     if (slice.isOver) await slice.next();
   }
   for (const pool of pools.values()) await deal(pool.placements, pool.counts, slice);
