@@ -1,7 +1,7 @@
 import type { TopicOptions } from '../../support/cluster/TestCluster';
 import { cluster, producer, useCluster } from '../../support/cluster/useCluster';
 import { changed } from '../../support/corruption/corruption';
-import { attributesAt, entriesOf, withChecksum } from '../../support/corruption/recordEntries';
+import { attributesAt, entriesIn, fixChecksums } from '../../support/corruption/responses/entries';
 import { offsetsIn, range, type ReadOn } from '../../support/members/readOn';
 import type { ProducedMessage } from '../../support/produce/Producer';
 import { BrokerTaps } from '../../support/proxy/BrokerTaps';
@@ -40,9 +40,10 @@ export const VALUES = range(0, 10).map((n) => ({ value: n === 5 ? 'to-be-damaged
 export function withCodec(response: Buffer, codec: number, valueAt: number): Buffer {
   const at = response.indexOf('to-be-damaged') - valueAt;
   if (at < 0) return response;
-  const [entry] = entriesOf(response.subarray(at));
+  const [entry] = entriesIn(response.subarray(at)).entries;
   if (entry === undefined) throw new Error('the entry of the message is not where it is expected');
-  const other = withChecksum(changed(entry, (copy) => copy.writeUInt8(codec, attributesAt(copy))));
+  const other = changed(entry, (copy) => copy.writeUInt8(codec, attributesAt(copy)));
+  fixChecksums(other);
   return Buffer.concat([response.subarray(0, at), other, response.subarray(at + other.length)]);
 }
 

@@ -8,9 +8,13 @@ import {
 import { readResponse } from '../../support/records/readResponse';
 import type { Sample } from '../../support/records/sampleResponses';
 import { Unreadable } from '../../support/records/SlowReader';
-import type { ByteCorruption, FuzzCorruption, CorruptionContext } from './corruptions/corruption';
-import { FUZZ_CORRUPTIONS } from './corruptions/corruptions';
-import { fixChecksums } from './corruptions/entries';
+import type {
+  ByteCorruption,
+  FuzzCorruption,
+  CorruptionContext,
+} from '../../support/corruption/responses/corruption';
+import { FUZZ_CORRUPTIONS } from '../../support/corruption/responses/corruptions';
+import { fixChecksums } from '../../support/corruption/responses/entries';
 
 /** How often the checksums are updated after the corruptions. */
 const FIXED_CHECKSUMS_SHARE = 0.8;

@@ -10,7 +10,7 @@ import { sampleResponses, type Sample } from '../../support/records/sampleRespon
 import { AllocationMeter } from './AllocationMeter';
 import { checkResponse } from './checkResponse';
 import { checkSet, type ReadPartition } from './checkSet';
-import { entriesIn } from './corruptions/entries';
+import { entriesIn } from '../../support/corruption/responses/entries';
 import { makeCase, type FuzzCase } from './FuzzCase';
 import { FuzzFailure, must } from './FuzzFailure';
 import { FuzzReport } from './FuzzReport';

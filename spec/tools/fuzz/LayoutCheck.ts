@@ -6,7 +6,7 @@ import { SlowReader, Unreadable } from '../../support/records/SlowReader';
 import { kafkaMessages, type KafkaMessage } from '../../support/testing/kafkaSchemas';
 import { CLIENT_REQUESTS, clientVersionsOf, FETCH_ARGUMENTS } from '../../unit/kafka/support/clientRequests';
 import type { AllocationMeter } from './AllocationMeter';
-import { BLIND_CHANGES } from './corruptions/byteCorruptions';
+import { BLIND_CHANGES } from '../../support/corruption/responses/byteCorruptions';
 import { must } from './FuzzFailure';
 import { maxResponseBytes } from './limits';
 import { decoderOf, numberOf, skipTags, type Fields, type Value } from './readBySchema';

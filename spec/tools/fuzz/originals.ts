@@ -1,7 +1,7 @@
 import { readResponse } from '../../support/records/readResponse';
 import { decodeByReference, type ReferenceMessage } from '../../support/records/referenceDecoder';
 import type { Sample } from '../../support/records/sampleResponses';
-import { entriesIn } from './corruptions/entries';
+import { entriesIn } from '../../support/corruption/responses/entries';
 import type { FuzzCase } from './FuzzCase';
 import { must } from './FuzzFailure';
 import { MAX_INFLATED_BYTES, zstdOfLib } from './limits';

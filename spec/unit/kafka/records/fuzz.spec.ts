@@ -1,5 +1,5 @@
 import { CLIENT_APIS } from '../../../support/proxy/clientApis';
-import { FUZZ_CORRUPTIONS } from '../../../tools/fuzz/corruptions/corruptions';
+import { FUZZ_CORRUPTIONS } from '../../../support/corruption/responses/corruptions';
 import { failureText } from '../../../tools/fuzz/failureText';
 import { Fuzzer, type FailedCase } from '../../../tools/fuzz/Fuzzer';
 

@@ -1,9 +1,5 @@
-import type { Chance } from '../../../support/corruption/corruption';
-import type {
-  AbortedTransaction,
-  FetchResponse,
-  PartitionResponse,
-} from '../../../support/records/fetchResponse';
+import type { Chance } from '../corruption';
+import type { AbortedTransaction, FetchResponse, PartitionResponse } from '../../records/fetchResponse';
 import type { FieldCorruption } from './corruption';
 import { wrongInt64 } from './wrongNumbers';
 

@@ -1,9 +1,5 @@
-import type { Chance } from '../../../support/corruption/corruption';
-import type {
-  EncodedResponse,
-  FetchResponse,
-  SpecFetchVersion,
-} from '../../../support/records/fetchResponse';
+import type { Chance } from '../corruption';
+import type { EncodedResponse, FetchResponse, SpecFetchVersion } from '../../records/fetchResponse';
 
 /** What a corruption may use besides its target. */
 export interface CorruptionContext {
@@ -46,13 +42,6 @@ export interface ByteCorruption {
 }
 
 export type FuzzCorruption = RecordCorruption | FieldCorruption | ByteCorruption;
-
-/** Changes a copy, so that the samples stay intact. */
-export function changed(bytes: Buffer, change: (copy: Buffer) => void): Buffer {
-  const copy = Buffer.from(bytes);
-  change(copy);
-  return copy;
-}
 
 /** The bytes with a range replaced. */
 export function replaced(bytes: Buffer, from: number, to: number, by: Buffer): Buffer {

@@ -1,4 +1,4 @@
-import type { Chance } from '../../../support/corruption/corruption';
+import type { Chance } from '../corruption';
 
 const INT_32 = [0, 1, -1, -2, -3, 14, 127, 128, 255, 65_535, 65_536, 20_000_000, 0x7fff_ffff, -0x8000_0000];
 

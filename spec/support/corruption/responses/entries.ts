@@ -1,8 +1,8 @@
-import type { Chance } from '../../../support/corruption/corruption';
-import { crc32, crc32c } from '../../../support/records/checksums';
-import { BATCH_RECORDS_AT } from '../../../support/records/encodeBatch';
-import { openCompressed } from '../../../support/records/openCompressed';
-import { changed, replaced } from './corruption';
+import { changed, type Chance } from '../corruption';
+import { crc32, crc32c } from '../../records/checksums';
+import { BATCH_RECORDS_AT } from '../../records/encodeBatch';
+import { openCompressed } from '../../records/openCompressed';
+import { replaced } from './corruption';
 
 /* Positions in an entry, which is a message of format 0 or 1, or a batch. */
 export const SIZE_AT = 8;
@@ -11,7 +11,7 @@ export const MAGIC_AT = 16;
 /** Batches have two bytes of attributes, of which the second matters. */
 const OLD_ATTRIBUTES_AT = 17;
 const BATCH_ATTRIBUTES_AT = 22;
-const MIN_SIZE_BYTES = 14;
+export const MIN_SIZE_BYTES = 14;
 const CODEC_BITS = 7;
 const MAX_OPENED_BYTES = 1_000_000;
 

@@ -1,4 +1,5 @@
-import { changed, replaced, type ChangeEntry, type RecordCorruption } from './corruption';
+import { changed } from '../corruption';
+import { replaced, type ChangeEntry, type RecordCorruption } from './corruption';
 import {
   attributesAt,
   changeOne,

@@ -1,5 +1,5 @@
-import type { Chance } from '../../../support/corruption/corruption';
-import { compress } from '../../../support/records/compress';
+import { changed, type Chance } from '../corruption';
+import { compress } from '../../records/compress';
 import {
   BATCH_BASE_TIMESTAMP_AT,
   BATCH_COUNT_AT,
@@ -7,9 +7,9 @@ import {
   BATCH_MAX_TIMESTAMP_AT,
   BATCH_PRODUCER_AT,
   varint,
-} from '../../../support/records/encodeBatch';
-import { SlowReader } from '../../../support/records/SlowReader';
-import { changed, replaced, type RecordCorruption } from './corruption';
+} from '../../records/encodeBatch';
+import { SlowReader } from '../../records/SlowReader';
+import { replaced, type RecordCorruption } from './corruption';
 import { isBatch, openedPayload, payloadOf } from './entries';
 import { ofEntry } from './entryCorruptions';
 import { putWrongInt32, putWrongInt64, wrongInt32, wrongInt64 } from './wrongNumbers';

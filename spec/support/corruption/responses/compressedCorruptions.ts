@@ -1,7 +1,8 @@
-import { CODECS, compress, GZIP, LZ4, SNAPPY, ZSTD } from '../../../support/records/compress';
-import { lz4HeaderChecksum } from '../../../support/records/writeLz4';
+import { changed } from '../corruption';
+import { CODECS, compress, GZIP, LZ4, SNAPPY, ZSTD } from '../../records/compress';
+import { lz4HeaderChecksum } from '../../records/writeLz4';
 import { BLIND_CHANGES } from './byteCorruptions';
-import { changed, type RecordCorruption, type CorruptionContext } from './corruption';
+import type { RecordCorruption, CorruptionContext } from './corruption';
 import { isBatch, fixChecksums, openedPayload, payloadOf, type Payload } from './entries';
 import { ofEntry } from './entryCorruptions';
 import { flipBit, wrongInt32 } from './wrongNumbers';

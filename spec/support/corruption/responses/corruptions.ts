@@ -15,10 +15,12 @@ const recordCorruptions: readonly RecordCorruption[] = [
   nestedCorruption,
 ];
 
+/** All corruptions of the records of one partition. */
+export const RECORD_CORRUPTIONS = [...recordCorruptions, insideCorruption(recordCorruptions)];
+
 /** All corruptions of a response. */
 export const FUZZ_CORRUPTIONS: readonly FuzzCorruption[] = [
-  ...recordCorruptions,
-  insideCorruption(recordCorruptions),
+  ...RECORD_CORRUPTIONS,
   ...fieldCorruptions,
   ...responseCorruptions,
 ];

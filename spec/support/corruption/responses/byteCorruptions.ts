@@ -1,8 +1,8 @@
-import type { Chance } from '../../../support/corruption/corruption';
-import type { Field, FieldKind } from '../../../support/records/fetchResponse';
-import { FETCH_VERSIONS } from '../../../support/records/fetchResponse';
+import { changed, type Chance } from '../corruption';
+import type { Field, FieldKind } from '../../records/fetchResponse';
+import { FETCH_VERSIONS } from '../../records/fetchResponse';
 import type { ByteCorruption, ChangeRecords, RecordCorruption } from './corruption';
-import { changed, replaced } from './corruption';
+import { replaced } from './corruption';
 import { flipBit, putWrongInt32 } from './wrongNumbers';
 
 const EXTREME_BYTES = [0, 1, 0x7f, 0x80, 0xfe, 0xff];
