@@ -6,10 +6,13 @@ import {
   outcomesOf,
   untilValue,
   WITH_OFFSETS_IN_KAFKA,
+  type Kind,
 } from '../../support/group/everyKind';
 import { startScene, type Scene } from '../support/scene';
 
 const MAX_BESIDES_FETCHER = 3;
+/** One for heartbeats, and those that the refused protocol has opened. */
+const MORE: Partial<Record<Kind, number>> = { 'cooperative-sticky': 1, consumer: 2 };
 const OF_FETCHERS = new Set<string | undefined>(['ListOffsets', 'OffsetForLeaderEpoch', 'Fetch']);
 const OFTEN = { 'metadata.max.age.ms': 1_000, 'auto.commit.interval.ms': 50 };
 /** A request that waits behind a held one then waits for longer than the spec. */
@@ -45,7 +48,7 @@ describe.each(['0.10.2', '3.9'] as const)('a member on Kafka %s', (kafka) => {
       await member.connector.commitOffsets();
       await untilMore(scene, 1, () => scene.taps.metadataRequests.length);
       const atStart = acceptedBy(scene);
-      expect(Math.max(...atStart)).toBeLessThanOrEqual(MAX_BESIDES_FETCHER + 1);
+      expect(Math.max(...atStart)).toBeLessThanOrEqual(MAX_BESIDES_FETCHER + 1 + (MORE[kind] ?? 0));
       const startMs = performance.now();
       await scene.group.until('two periodic checks', () => {
         produceToBoth(scene, 'more');
@@ -55,6 +58,23 @@ describe.each(['0.10.2', '3.9'] as const)('a member on Kafka %s', (kafka) => {
     },
   );
 });
+
+it.concurrent(
+  'an eager member keeps its connection if it joins while a heartbeat is on its way',
+  async () => {
+    await using scene = await startScene({ topics: { t: 1, u: 1 } });
+    const member = await joinAs(scene.group, 'coordinator', 'g');
+    const tap = scene.taps.of(1);
+    const heartbeat = tap.hold('Heartbeat');
+    await heartbeat.arrived;
+    member.connector.on(
+      'rebalance:step',
+      ({ step }) => step === 'release' && setTimeout(() => heartbeat.release(), 50),
+    );
+    await member.connector.addMessageStreams({ u: 1 });
+    expect(tap.workOf('member0').filter((apis) => apis.includes('JoinGroup'))).toHaveLength(1);
+  },
+);
 
 describe.each(BOTH_MEMBERSHIPS)('a member of a %s group', (kind) => {
   it.concurrent('opens no connection while a partition has no leader', async () => {

@@ -5,6 +5,7 @@ import { numbered } from '../../support/group/embeddedGroup';
 import {
   alike,
   EVERY_KIND,
+  EVERY_STORE,
   joinEach,
   outcomesOf,
   stopEach,
@@ -20,7 +21,7 @@ const OLD = numbered(10, 'old');
 const WITH_OFFSET_NODES: readonly Kind[] = ['zookeeper', 'dual'];
 
 describe.each([
-  { kafka: '3.9.1', evidence: 'topic ids', kinds: EVERY_KIND },
+  { kafka: '3.9.1', evidence: 'topic ids', kinds: EVERY_STORE },
   { kafka: '1.1.1', evidence: 'only the nodes in ZooKeeper', kinds: WITH_OFFSET_NODES },
 ])('a topic that is deleted and created again on Kafka $kafka, with $evidence,', ({ kafka, kinds }) => {
   let cluster: TestCluster;
@@ -53,7 +54,9 @@ describe.each([
         'metadata.max.age.ms': 1_000,
       };
       await using group = await TestGroup.on(cluster, { topics: { [topic]: 1 }, properties });
-      const running = await joinEach(group, kinds, `running-${topic}`);
+      // Not in all cases, because ZooKeeper allows only 60 connections from one address.
+      const isBroad = kinds === EVERY_STORE && length === 'longer';
+      const running = await joinEach(group, isBroad ? EVERY_KIND : kinds, `running-${topic}`);
       const paused = await joinEach(group, kinds, `paused-${topic}`);
       const stopped = await joinEach(group, WITH_OFFSET_NODES, `restarted-${topic}`);
       await produceValues(cluster, topic, OLD);

@@ -1,13 +1,11 @@
 import { setTimeout as delay } from 'node:timers/promises';
 
-import type { ConsumerRebalanceListener } from '../../../lib';
 import { NO_UUID } from '../../../lib/kafka/protocol/encoding/types';
 import { NONE, STALE_MEMBER_EPOCH } from '../../../lib/kafka/protocol/errorCodes';
 import { partitionOf } from '../../support/checker/deliveries';
 import { KAFKA_4 } from '../../support/cluster/startKafka4';
 import { FLAWLESS } from '../../support/group/TestGroup';
 import { withKeywords } from '../../support/keywords';
-import type { LocalMember } from '../../support/members/LocalMember';
 import { COOPERATIVE_LISTENER, HEARTBEAT, LATEST, useKafka4 } from '../support/ConsumerScene';
 import { goneFrom, namesOf, without } from '../support/CoordinatedScene';
 
@@ -109,45 +107,6 @@ describe.each(KAFKA_4)('on Kafka %s, a member with the consumer protocol', (kafk
     offsets.release();
     await group.settle(...(await Promise.all(joins)));
     expect(await group.flaws()).toEqual(FLAWLESS);
-  });
-
-  it('repeats nothing with a listener that flushes and seeks to positions in a database', async () => {
-    await using scene = await newScene({
-      partitions: 6,
-      properties: { ...COOPERATIVE_LISTENER, 'auto.commit.enable': false },
-    });
-    const database = new Map<string, number>();
-    const members: LocalMember[] = [];
-    for (let count = 0; count < 3; count += 1) {
-      const unwritten = new Map<string, number>();
-      const listener = ({ connector }: LocalMember): ConsumerRebalanceListener => ({
-        async beforeReleasingPartitions() {
-          const flushed = [...unwritten];
-          unwritten.clear();
-          await connector.commitOffsets();
-          for (const [at, nextOffset] of flushed) database.set(at, nextOffset);
-        },
-        async beforeStartingFetchers(_, coming) {
-          for (const [topic, owners] of coming) {
-            for (const partition of owners.keys())
-              await connector.seek({
-                topic,
-                partition,
-                nextOffset: database.get(`${topic}/${partition}`) ?? 0,
-              });
-          }
-        },
-      });
-      members.push(
-        await scene.join({
-          listener,
-          handle: (message) => unwritten.set(partitionOf(message), message.offset + 1),
-        }),
-      );
-      await scene.group.settle();
-    }
-    expect(await scene.group.flaws()).toEqual(FLAWLESS);
-    expect(members.flatMap(({ logged }) => logged.warnings)).toEqual([]);
   });
 
   it('repeats a commit whose epoch has become stale', async () => {

@@ -2,7 +2,6 @@ import { setTimeout as delay } from 'node:timers/promises';
 
 import { Kafka, logLevel } from 'kafkajs';
 
-import type { ConsumerRebalanceListener } from '../../../lib';
 import { compareDeliveries, disorderOf, partitionOf } from '../../support/checker/deliveries';
 import { committedBy } from '../../support/checker/excuses';
 import { FLAWLESS } from '../../support/group/TestGroup';
@@ -338,45 +337,6 @@ describe.each(['cooperative-sticky', 'sticky'])('with %s', (strategy) => {
     expect(await scene.group.flaws()).toEqual(FLAWLESS);
     const isEager = members.flatMap((member) => scene.claimsOf(member).flat()).length === 0;
     expect(isEager).toBe(strategy === 'sticky');
-  });
-
-  it('a listener that flushes and seeks to positions in a database repeats nothing', async () => {
-    await using scene = await newScene({
-      partitions: 6,
-      properties: { ...properties, 'auto.commit.enable': false },
-    });
-    const database = new Map<string, number>();
-    const join = (): Promise<LocalMember> => {
-      const unwritten = new Map<string, number>();
-      const listener = ({ connector }: LocalMember): ConsumerRebalanceListener => ({
-        async beforeReleasingPartitions() {
-          const flushed = [...unwritten];
-          unwritten.clear();
-          await delay(20);
-          for (const [at, nextOffset] of flushed) database.set(at, nextOffset);
-        },
-        async beforeStartingFetchers(consumerId, all) {
-          for (const [topic, owners] of all) {
-            for (const [partition, { consumer }] of owners) {
-              const nextOffset = database.get(`${topic}/${partition}`);
-              if (consumer === consumerId && nextOffset !== undefined)
-                await connector.seek({ topic, partition, nextOffset });
-            }
-          }
-        },
-      });
-      return scene.join({
-        listener,
-        handle: (message) => unwritten.set(partitionOf(message), message.offset + 1),
-      });
-    };
-    const members: LocalMember[] = [];
-    for (let count = 0; count < 3; count += 1) {
-      members.push(await join());
-      await scene.group.settle();
-    }
-    expect(await scene.group.flaws()).toEqual(FLAWLESS);
-    expect(members.flatMap(({ logged }) => logged.warnings)).toEqual([]);
   });
 });
 

@@ -1,34 +1,24 @@
-import { ConnectorError, type ConnectorConfig, type KafkaStream, type Message } from '../../../lib';
+import { ConnectorError, type KafkaStream, type Message } from '../../../lib';
 import { disorderOf, partitionOf } from '../../support/checker/deliveries';
 import { committedBy } from '../../support/checker/excuses';
 import { cluster, producer, useCluster } from '../../support/cluster/useCluster';
 import { embeddedGroup, numbered, untilReceived, valuesOf } from '../../support/group/embeddedGroup';
+import { addressOf, membershipOf, SETTINGS } from '../../support/group/everyKind';
 import { FLAWLESS, TestGroup } from '../../support/group/TestGroup';
 import type { LocalMember } from '../../support/members/LocalMember';
-import { COOPERATIVE, goneFrom } from '../support/CoordinatedScene';
+import { goneFrom } from '../support/CoordinatedScene';
 
-interface Kind {
-  readonly kind: string;
-  readonly properties: Partial<ConnectorConfig>;
-  /** Whether the partitions of other topics are left alone. */
-  readonly keeps: boolean;
-  readonly isStatic?: boolean;
-}
-
-const ZOOKEEPER = { 'group.membership': 'zookeeper', 'zookeeper.session.timeout.ms': 30_000 } as const;
-const KINDS: readonly Kind[] = [
-  { kind: 'an eager ZooKeeper group', properties: ZOOKEEPER, keeps: false },
-  {
-    kind: 'a cooperative ZooKeeper group',
-    properties: { ...ZOOKEEPER, 'rebalance.protocol': 'cooperative' },
-    keeps: true,
-  },
-  { kind: 'an eager coordinator group', properties: {}, keeps: false },
-  { kind: 'a cooperative coordinator group', properties: COOPERATIVE, keeps: true },
-  { kind: 'an eager group of static members', properties: {}, keeps: false, isStatic: true },
-  { kind: 'a cooperative group of static members', properties: COOPERATIVE, keeps: true, isStatic: true },
-  { kind: 'no group', properties: { 'group.membership': 'none' }, keeps: true },
-];
+/** `keeps`: whether the partitions of other topics are left alone. */
+const KINDS = [
+  { kind: 'zookeeper', keeps: false, isStatic: false },
+  { kind: 'cooperative', keeps: true, isStatic: false },
+  { kind: 'coordinator', keeps: false, isStatic: false },
+  { kind: 'coordinator', keeps: false, isStatic: true },
+  { kind: 'cooperative-sticky', keeps: true, isStatic: false },
+  { kind: 'cooperative-sticky', keeps: true, isStatic: true },
+  { kind: 'migrating', keeps: false, isStatic: false },
+  { kind: 'groupless', keeps: true, isStatic: false },
+] as const;
 /** The regular check would hide a missing rebalance. */
 const QUICK = { 'heartbeat.interval.ms': 50, 'metadata.max.age.ms': 300_000 };
 
@@ -66,18 +56,24 @@ useCluster({
   brokerProperties: { 'group.initial.rebalance.delay.ms': '0', 'auto.create.topics.enable': 'false' },
 });
 
-describe.each(KINDS)('with $kind', ({ properties, keeps, isStatic = false }) => {
-  const membership = properties['group.membership'] === 'zookeeper' ? 'zookeeper' : 'coordinator';
-  const hasGroup = properties['group.membership'] !== 'none';
+describe.each(KINDS)('a member of the kind $kind (static: $isStatic)', ({ kind, keeps, isStatic }) => {
+  const membership = membershipOf(kind);
+  const hasGroup = kind !== 'groupless';
   const settings = (name: string) => ({
+    ...SETTINGS[kind],
     ...QUICK,
-    ...properties,
+    'zookeeper.session.timeout.ms': 30_000,
     ...(isStatic && { 'group.instance.id': name }),
   });
 
   /** A member that reads the topic `first`, but not `second`. */
   async function start({ load = true, partitions = 2, more = {} } = {}) {
-    const group = await TestGroup.on(cluster, { membership, partitions: 2, load });
+    const group = await TestGroup.on(cluster, {
+      membership,
+      partitions: 2,
+      load,
+      properties: addressOf(cluster),
+    });
     const [first, second] = [group.topic, `${group.topic}-b`];
     await group.createTopics({ [second]: partitions });
     const member = group.prepare({ properties: { ...settings('one'), ...more } });

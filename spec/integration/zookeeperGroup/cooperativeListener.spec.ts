@@ -1,6 +1,5 @@
 import type { ConsumerRebalanceListener } from '../../../lib';
 import { useCluster, zookeeper } from '../../support/cluster/useCluster';
-import { FLAWLESS } from '../../support/group/TestGroup';
 import type { LocalMember } from '../../support/members/LocalMember';
 import { nextInOrder } from '../../support/order';
 import {
@@ -42,36 +41,6 @@ describe('the rebalance listener of a cooperative member', () => {
       ...['go 2', 'come 4,5'],
       'come 5',
     ]);
-  });
-
-  it('can keep the offsets in a database, beside an eager member with the same listener', async () => {
-    await using group = await cooperativeGroup({ partitions: 6, load: true });
-    const database = new Map<number, number>();
-    const listener = ({ connector, messages }: LocalMember): ConsumerRebalanceListener => ({
-      beforeReleasingPartitions(owned) {
-        for (const { topic, partition, offset } of messages)
-          if (owned.get(topic)?.has(partition))
-            database.set(partition, Math.max(offset + 1, database.get(partition) ?? 0));
-      },
-      async beforeStartingFetchers(consumerId, all) {
-        for (const [topic, owners] of all) {
-          for (const [partition, { consumer }] of owners) {
-            const nextOffset = database.get(partition) ?? 0;
-            if (consumer === consumerId) await connector.seek({ topic, partition, nextOffset });
-          }
-        }
-      },
-    });
-    for (const [name, protocol] of [
-      ['b', 'cooperative'],
-      ['c', 'eager'],
-      ['a', 'cooperative'],
-    ] as const) {
-      const properties = { 'auto.commit.enable': false, 'rebalance.protocol': protocol };
-      await joinWith(group, name, listener, { properties });
-      await group.settle();
-    }
-    expect(await group.flaws()).toEqual(FLAWLESS);
   });
 
   it.each(['beforeReleasingPartitions', 'beforeStartingFetchers'])(

@@ -5,7 +5,7 @@ import { numbered } from '../../support/group/embeddedGroup';
 import {
   alike,
   BOTH_MEMBERSHIPS,
-  EVERY_KIND,
+  EVERY_STORE,
   joinEach,
   outcomesOf,
   stopEach,
@@ -81,7 +81,7 @@ describe('an unclean election that cuts a log back from 120 to 100 messages', ()
     await cluster.stopBroker(3);
     await produceValues(cluster, 'cut', gone);
     const [running, stopped, runningJava, stoppedJava] = await Promise.all([
-      joinEach(group, EVERY_KIND, 'running'),
+      joinEach(group, EVERY_STORE, 'running'),
       joinEach(group, WITH_OFFSETS_IN_KAFKA, 'restarted'),
       javaAlong(group, 'running'),
       javaAlong(group, 'restarted'),

@@ -2,21 +2,36 @@
 import type { ConnectorEvents } from '../../../lib';
 import type { LocalMember } from '../members/LocalMember';
 import { waitFor } from '../waitFor';
-import type { JoinOptions, TestGroup } from './TestGroup';
+import type { GroupKind } from './Member';
+import type { Cluster, JoinOptions, TestGroup } from './TestGroup';
 
 const LIMIT_MS = 60_000;
 
-const SETTINGS = {
+const COORDINATOR = { 'group.membership': 'coordinator', 'heartbeat.interval.ms': 100 } as const;
+
+export const SETTINGS = {
   zookeeper: { 'group.membership': 'zookeeper' },
   dual: { 'group.membership': 'zookeeper', 'offsets.storage': 'kafka' },
   kafka: { 'group.membership': 'zookeeper', 'offsets.storage': 'kafka', 'dual.commit.enabled': false },
-  coordinator: { 'group.membership': 'coordinator', 'heartbeat.interval.ms': 100 },
+  cooperative: { 'group.membership': 'zookeeper', 'rebalance.protocol': 'cooperative' },
+  migrating: { 'group.membership': 'migrating' },
+  coordinator: COORDINATOR,
+  'cooperative-sticky': { ...COORDINATOR, 'partition.assignment.strategy': 'cooperative-sticky' as 'range' },
+  consumer: {
+    'group.membership': 'coordinator',
+    'group.protocol': 'consumer',
+    'rebalance.protocol': 'cooperative',
+  },
+  groupless: { 'group.membership': 'none' },
 } as const;
 
-/** A coordinator group, or a ZooKeeper group by the place of its offsets. */
+/** The first three are eager ZooKeeper members, by the place of their offsets. */
 export type Kind = keyof typeof SETTINGS;
 
+/** Before Kafka 4, `consumer` falls back to the classic protocol. */
 export const EVERY_KIND = Object.keys(SETTINGS) as Kind[];
+/** One for each place of the offsets. */
+export const EVERY_STORE: readonly Kind[] = ['zookeeper', 'dual', 'kafka', 'coordinator'];
 export const BOTH_MEMBERSHIPS: readonly Kind[] = ['zookeeper', 'coordinator'];
 export const IN_ZOOKEEPER: readonly Kind[] = ['zookeeper', 'dual', 'kafka'];
 export const WITH_OFFSETS_IN_KAFKA: readonly Kind[] = ['dual', 'kafka', 'coordinator'];
@@ -53,11 +68,25 @@ export function joinAs(
 ): Promise<LocalMember> {
   const properties = {
     ...SETTINGS[kind],
-    ...(kind === 'coordinator' && { 'bootstrap.servers': group.bootstrapServers }),
+    ...(SETTINGS[kind]['group.membership'] !== 'zookeeper' && {
+      'bootstrap.servers': group.bootstrapServers,
+    }),
     'group.id': `${name}-${kind}`,
     ...options.properties,
   };
   return group.join({ ...options, properties });
+}
+
+/** Where a `TestGroup` looks for the owners of such members. */
+export function membershipOf(kind: Kind): GroupKind {
+  return ['zookeeper', 'migrating'].includes(SETTINGS[kind]['group.membership'])
+    ? 'zookeeper'
+    : 'coordinator';
+}
+
+/** Migrating members need it, although their group is in ZooKeeper. */
+export function addressOf({ brokers }: Pick<Cluster, 'brokers'>): { 'bootstrap.servers': string } {
+  return { 'bootstrap.servers': brokers.map(({ host, port }) => `${host}:${port}`).join() };
 }
 
 export async function stopEach(members: readonly { stop(): Promise<unknown> }[]): Promise<void> {
