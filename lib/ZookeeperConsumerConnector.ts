@@ -19,6 +19,7 @@ import { driverForProtocol } from './group/coordinator/driverForProtocol';
 import { currentKind, type GroupMembership } from './group/GroupMembership';
 import { Member, type CreateDriver } from './group/Member';
 import { MigratingMembership } from './group/migration/MigratingMembership';
+import { OldPartitions } from './group/OldPartitions';
 import { OwnSubscription } from './group/OwnSubscription';
 import { RebalanceCallbacks } from './group/RebalanceCallbacks';
 import { selectedPartitions } from './group/standalone/selectedPartitions';
@@ -448,8 +449,10 @@ export class ZookeeperConsumerConnector implements AsyncDisposable {
     this.#phase = 'connecting';
     this.#subscription = subscription;
     for (const stream of streams) this.#consumption.streams.add(stream);
+    const cluster = (this.#cluster = new Cluster(this.#context, this.#client));
     const options = {
-      cluster: (this.#cluster = new Cluster(this.#context, this.#client)),
+      cluster,
+      oldPartitions: new OldPartitions(this.#context.config, cluster),
       openSession: this.#client.openSession,
       subscription,
       consumerId: this.consumerId,

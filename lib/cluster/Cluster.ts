@@ -237,7 +237,8 @@ export class Cluster {
     // A session can outlast its requests, if its connections keep breaking.
     if (suspects.length > 0) {
       const [{ status }] = await Promise.allSettled([ofZookeeper]);
-      for (const suspect of suspects) suspect.askedZookeeper(status === 'fulfilled');
+      for (const suspect of suspects)
+        suspect.report(status === 'fulfilled' ? 'ZooKeeper responded' : 'ZooKeeper failed');
     }
     await new Deadline(CONFIRM_LIMIT_MS)
       .run(async (signal) => {
@@ -246,11 +247,20 @@ export class Cluster {
       .catch(() => undefined);
   }
 
+  /** The topics that have these names now. From now on, the user is told if one is created again. Never rejects. */
+  async beginReading(names: ReadonlySet<string>): Promise<ReadonlyMap<string, TopicIdentity>> {
+    const identities = (): Map<string, TopicIdentity> =>
+      new Map(Array.from(names, (name) => [name, this.metadata.topic(name).identity]));
+    await this.confirmTopics(identities());
+    for (const name of names) this.metadata.topic(name).isRead = true;
+    return identities();
+  }
+
   /** Stored offsets have shown that this topic was created again. */
   foundRecreated(topic: string): void {
     const { identity } = this.metadata.topic(topic);
     if (identity.isRecreated) return;
-    identity.isRecreated = true;
+    identity.markRecreated();
     this.#context.events.emit('topic:recreated', { topic });
   }
 
@@ -316,7 +326,7 @@ export class Cluster {
       }
       topic.createdBy ??= createdBy;
       topic.hasNewId = false;
-      topic.identity.hasUnconfirmedId = false;
+      topic.identity.report('same topic');
     }
     return nodes;
   }

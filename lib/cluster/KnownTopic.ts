@@ -90,7 +90,7 @@ export class KnownTopic {
       return null;
     }
     this.#missingSinceMs = null;
-    this.identity.isDeleted = false;
+    this.identity.report('listed');
 
     // 2. Its id has changed, unless one broker still reports ours, or all report a former one.
     let change: TopicChange = null;
@@ -99,7 +99,7 @@ export class KnownTopic {
       if (next === undefined) {
         this.errorCode = UNKNOWN_TOPIC_OR_PARTITION;
         this.identity.expireConfirmation();
-        this.identity.hasUnconfirmedId = this.#otherIdSinceMs !== null && !hasSameNode;
+        this.identity.report(this.#otherIdSinceMs !== null && !hasSameNode ? 'other id' : 'same topic');
         return null;
       }
       change = hasSameNode || (!isKraft && this.#continuesIn(next)) ? 'new id' : 'recreated';
@@ -111,7 +111,7 @@ export class KnownTopic {
       }
     }
     this.#otherIdSinceMs = null;
-    this.identity.hasUnconfirmedId = false;
+    this.identity.report('same topic');
     const ours = described.filter((report) => !this.#hasOtherId(report));
     this.identity.id ??= ours.find(({ id }) => id !== null)?.id ?? null;
     this.errorCode = NONE;
@@ -126,14 +126,14 @@ export class KnownTopic {
       this.expectEpoch(partition.id, partition.leaderEpoch);
     }
     this.partitions = newest;
-    if (ours.length === reports.length) this.identity.confirm();
+    if (ours.length === reports.length) this.identity.report('confirmed');
     return change;
   }
 
   /** Another topic has taken its name. */
   recreate(id: string | null): void {
     this.#replaceId(id);
-    this.identity.isGone = true;
+    this.identity.report('replaced');
     this.identity = new TopicIdentity(true);
     this.identity.id = id;
     this.createdBy = null;
@@ -143,15 +143,15 @@ export class KnownTopic {
 
   /** Nobody lists it. */
   markMissing(): void {
-    this.identity.markMaybeDeleted();
+    this.identity.report('missing');
     this.#missingSinceMs ??= performance.now();
     // Without an id we cannot tell whether it comes back as a new topic, whose epochs start at 0.
     if (this.identity.id === null) this.#epochs.clear();
     if (this.missingMs < DELETED_AFTER_MS || this.partitions.size === 0) return;
     this.#forgetPartitions();
-    this.identity.isDeleted = true;
+    this.identity.report('missing for long');
     // If it returns, its positions still count, but a partition without one is new.
-    if (this.identity.id === null) this.identity.isRecreated = true;
+    if (this.identity.id === null) this.identity.markRecreated();
   }
 
   #stillListed(reports: readonly TopicMetadata[]): [number, PartitionMetadata][] {

@@ -205,7 +205,7 @@ export class MetadataCache {
   }
 
   #forget(name: string): void {
-    this.topic(name).identity.isGone = true;
+    this.topic(name).identity.report('replaced');
     this.#topics.delete(name);
   }
 }

@@ -5,7 +5,7 @@ export interface StoredPosition {
   readonly nextOffset: number;
   /** The epoch of the message before it; `NO_EPOCH` if that is unknown, as always in ZooKeeper. */
   readonly leaderEpoch: number;
-  /** Only a member that remembers the position knows this. */
+  /** The stores do not know this. A member adds it when it reads the position. */
   readonly topic?: TopicIdentity | null;
 }
 
@@ -13,54 +13,85 @@ export interface StoredPosition {
 export const CONFIRMED_MS = 1_000;
 
 /**
+ * - `current`: nothing speaks against it.
+ * - `suspect`: it has shown a sign of a deletion since it was last confirmed.
+ * - `unchecked`: likewise, and ZooKeeper could not be asked about it.
+ * - `disputed`: the only broker that describes it reports an id that is new to us.
+ * - `deleted`: nobody has listed it for a while. It may still come back.
+ * - `gone`: another topic has taken its name, or its cluster was replaced. This is final.
+ */
+type Status = (typeof LIVING)[number] | 'gone';
+
+const LIVING = ['current', 'suspect', 'unchecked', 'disputed', 'deleted'] as const;
+
+/** For each piece of evidence: the states that it changes, and the next one. */
+const TRANSITIONS = {
+  confirmed: [LIVING, 'current'],
+  missing: [['current'], 'suspect'],
+  'missing for long': [['suspect', 'unchecked', 'disputed'], 'deleted'],
+  listed: [['deleted'], 'suspect'],
+  'ZooKeeper failed': [['suspect', 'deleted'], 'unchecked'],
+  'ZooKeeper responded': [['unchecked'], 'suspect'],
+  'other id': [LIVING, 'disputed'],
+  'same topic': [['disputed'], 'suspect'],
+  replaced: [LIVING, 'gone'],
+} as const satisfies Record<string, Transition>;
+
+type Transition = readonly [from: readonly Status[], to: Status];
+
+/**
  * One topic in one cluster, from its creation to its replacement. Offsets and leader epochs mean something only within
- * it: a topic that is created again starts both at 0.
+ * it: a topic that is created again starts both at 0. A member hears of a replacement through its `ClusterListener`. Requests
+ * that are under way by then check `isGone`.
  */
 export class TopicIdentity {
   /** Null if the brokers have no topic ids (before Kafka 2.8). A topic gets one when they are upgraded. */
   id: string | null = null;
-  /** Whether we have seen it replace an earlier topic of this name. All its messages are then new to the group. */
-  isRecreated: boolean;
-  /** Whether another topic has taken its name, or its cluster was replaced. Its positions are never committed. */
-  isGone = false;
-  /** Whether the only broker that describes it reports an id that is new to us. */
-  hasUnconfirmedId = false;
-  /** Whether it has shown a sign of a deletion since it was last confirmed. */
-  mayBeDeleted = false;
-  /** Whether nobody has listed it for so long that it counts as deleted. It may still come back. */
-  isDeleted = false;
-  /** Whether it may be deleted, and ZooKeeper could not be asked about it. */
-  #isUnchecked = false;
+  #status: Status = 'current';
+  #isRecreated: boolean;
   #confirmedMs: MonotonicMs = Number.NEGATIVE_INFINITY;
 
   constructor(isRecreated = false) {
-    this.isRecreated = isRecreated;
+    this.#isRecreated = isRecreated;
   }
 
-  /** Whether a commit can rely on it without a metadata request. */
-  get isConfirmed(): boolean {
-    return performance.now() - this.#confirmedMs < CONFIRMED_MS;
+  /** Whether it has replaced an earlier topic of this name. All its messages are then new to the group. */
+  get isRecreated(): boolean {
+    return this.#isRecreated;
+  }
+
+  /** Its positions are never committed. */
+  get isGone(): boolean {
+    return this.#status === 'gone';
+  }
+
+  get isDeleted(): boolean {
+    return this.#status === 'deleted';
+  }
+
+  get mayBeDeleted(): boolean {
+    return this.#status !== 'current';
   }
 
   /** Whether it may have been replaced. Until that is settled, nothing is committed. */
   get isContested(): boolean {
-    return this.hasUnconfirmedId || this.#isUnchecked;
+    return this.#status === 'disputed' || this.#status === 'unchecked';
   }
 
-  /** A broker has just accepted its id. */
-  confirm(): void {
-    this.#confirmedMs = performance.now();
-    this.mayBeDeleted = this.hasUnconfirmedId = this.#isUnchecked = false;
+  /** Whether a commit can rely on it without a metadata request. */
+  get isConfirmed(): boolean {
+    return this.#status === 'current' && performance.now() - this.#confirmedMs < CONFIRMED_MS;
   }
 
-  /** A broker has stopped serving one of its partitions, or nobody lists it. */
-  markMaybeDeleted(): void {
-    this.expireConfirmation();
-    this.mayBeDeleted = true;
+  report(evidence: keyof typeof TRANSITIONS): void {
+    const [from, to]: Transition = TRANSITIONS[evidence];
+    if (from.includes(this.#status)) this.#status = to;
+    if (evidence === 'confirmed') this.#confirmedMs = performance.now();
   }
 
-  askedZookeeper(hasResponded: boolean): void {
-    this.#isUnchecked = this.mayBeDeleted && !hasResponded;
+  /** There was an earlier topic of this name, which this client has not seen being replaced. */
+  markRecreated(): void {
+    this.#isRecreated = true;
   }
 
   /** The next commit must ask. */

@@ -2,6 +2,7 @@ import type { Cluster } from '../cluster/Cluster';
 import type { Lease } from '../common/lease';
 import type { TopicPartition } from '../common/types';
 import type { OffsetStore, StoredPositions } from '../offsets/OffsetStore';
+import type { StartEvidence } from '../stream/partition/startOf';
 
 /**
  * The partitions that a driver has claimed for this member, with what is needed to read them and to store their
@@ -13,10 +14,8 @@ export interface Claim {
   readonly tokens: ReadonlyMap<string, OwnershipToken>;
   /** Read after the claim. */
   readonly offsets: StoredPositions;
-  /**
-   * Partitions that were created while the group was running, by {@link keyOf}. They are read from their first message.
-   */
-  readonly added: ReadonlySet<string>;
+  /** For the partitions without an offset, by {@link keyOf}. */
+  readonly evidence: ReadonlyMap<string, StartEvidence>;
   readonly store: OffsetStore;
   readonly cluster: Cluster;
   readonly lease: Lease;

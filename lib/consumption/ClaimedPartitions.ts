@@ -1,4 +1,4 @@
-import type { StoredPosition, TopicIdentity } from '../cluster/TopicIdentity';
+import type { StoredPosition } from '../cluster/TopicIdentity';
 import { ConnectorError } from '../common/errors';
 import { keyOf } from '../common/partitionNames';
 import type { PauseTarget } from '../common/positionTypes';
@@ -13,8 +13,6 @@ type Assigned = Claim['partitions'][number];
 interface Entry {
   readonly partition: PartitionTopicInfo;
   readonly token: OwnershipToken | undefined;
-  /** As known at the claim. The partition itself learns its topic only when it gets a leader. */
-  readonly topic: TopicIdentity;
   /** Whether its positions belong to a cluster that was replaced. */
   isForgotten?: true;
 }
@@ -85,6 +83,10 @@ export class ClaimedPartitions {
     for (const entry of this.#entries.values()) entry.isForgotten = true;
   }
 
+  topicRecreated(topic: string): void {
+    for (const partition of this.owned) if (partition.topic === topic) partition.forgetIfGone();
+  }
+
   setPaused(targets: readonly PauseTarget[], isPaused: boolean): void {
     for (const at of targets) {
       this.#pauses.set(at, isPaused);
@@ -94,15 +96,14 @@ export class ClaimedPartitions {
     }
   }
 
-  #entryFor(at: Assigned, queue: BlockingQueue, { tokens, offsets, added, cluster }: Claim): Entry {
+  #entryFor(at: Assigned, queue: BlockingQueue, { tokens, offsets, evidence, cluster }: Claim): Entry {
     const key = keyOf(at);
     const entry = this.#entries.get(key);
-    const topic = cluster.metadata.topic(at.topic).identity;
     const last = entry?.isForgotten === true ? undefined : entry;
     const token = tokens.get(key);
     // If the store has lost its data (a new ZooKeeper, for example), this member still knows the position. A topic that
     // was created again has other messages there.
-    const isNew = added.has(key) || (last?.partition.reader.history.topic === null && last.topic.isGone);
+    const isNew = evidence.get(key)?.isAdded === true;
     const stored = offsets.get(key) ?? (isNew ? null : storedBy(last?.partition));
     // If this member has stored it, it knows which topic it was meant for.
     const isOwn = isPosition(stored) && last?.partition.commits.mayHaveStored(stored.nextOffset) === true;
@@ -113,14 +114,12 @@ export class ClaimedPartitions {
       isOwn ? { ...stored, topic: last.partition.reader.history.topic } : stored,
       before,
     );
-    // The store may lack the position because the topic was created again, and this member is about to notice.
-    if (isOwn && offsets.get(key) == null && partition.reader.history.topic === null)
-      partition.reader.history.bind(last.topic);
+    if (partition.reader.history.topic === null) partition.bind(cluster.metadata.topic(at.topic).identity);
     if (entry?.isForgotten) partition.commits.replaces(entry.partition.commits);
     partition.forgetIfGone();
     partition.setPaused(this.#pauses.has(at));
-    partition.claim(added.has(key));
-    return { partition, token, topic };
+    partition.claim(evidence.get(key));
+    return { partition, token };
   }
 
   /**

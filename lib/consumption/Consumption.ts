@@ -15,7 +15,7 @@ import { AutomaticCommits } from './AutomaticCommits';
 import type { Claim } from './Claim';
 import { ClaimedPartitions } from './ClaimedPartitions';
 import { OffsetCommits } from './OffsetCommits';
-import { readPendingPositions } from './pendingPositions';
+import { readPendingPositions } from './storedPositions';
 import { Streams } from './Streams';
 
 export interface Loss {
@@ -129,12 +129,7 @@ export class Consumption {
     this.budget.divideAmong(owned);
     fetchers.start(starting);
     for (const stream of this.streams) stream.start(claim);
-    void readPendingPositions(
-      { ...this.#context, signal: fetchers.stopped },
-      starting,
-      claim.store,
-      onPosition,
-    );
+    void readPendingPositions({ ...this.#context, signal: fetchers.stopped }, starting, claim, onPosition);
   }
 
   /** A rebalance has ended. Returns what has moved since the last one. */

@@ -209,7 +209,6 @@ export class BrokerFetcher {
     const { all } = this.#partitions;
     const gone = all.filter(({ leader }) => leader.topic.isGone);
     if (gone.length > 0) {
-      for (const { partition } of gone) partition.forgetIfGone();
       this.#settings.onDoubt(this.#release(gone));
       return;
     }
@@ -304,7 +303,7 @@ export class BrokerFetcher {
     this.#partitions.settle();
     if (this.#stopping.signal.aborted) return hasMoved;
     for (const [assigned, brokerId] of referred) this.#refer(assigned, brokerId);
-    for (const { leader } of doubted) leader.topic.markMaybeDeleted();
+    for (const { leader } of doubted) leader.topic.report('missing');
     const partitions = this.#release(doubted);
     if (partitions.length > 0) this.#settings.onDoubt(partitions);
     this.#handleErrors(failures);
@@ -331,7 +330,7 @@ export class BrokerFetcher {
     let last: ConnectorError | undefined;
     for (const [assigned, error] of failures) {
       const { partition, leader } = assigned;
-      if (mayBeDeleted(error)) leader.topic.markMaybeDeleted();
+      if (mayBeDeleted(error)) leader.topic.report('missing');
       if (!this.#partitions.has(assigned)) continue;
       if (error.retriable || this.#settings.source === 'replica') {
         givenBack.push(assigned);
@@ -390,5 +389,5 @@ function confirmTopics(requested: readonly RequestedPartition[], response: Fetch
   const topics = new Set<TopicIdentity>();
   for (const { assigned } of requested)
     if (!failed.has(assigned.partition.topic)) topics.add(assigned.leader.topic);
-  for (const topic of topics) topic.confirm();
+  for (const topic of topics) topic.report('confirmed');
 }

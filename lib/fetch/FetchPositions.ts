@@ -1,5 +1,6 @@
 import { ConnectorError } from '../common/errors';
 import { barePartition, namesOf } from '../common/partitionNames';
+import type { TopicPartition } from '../common/types';
 import type { Context } from '../config/Context';
 import { NONE } from '../kafka/protocol/errorCodes';
 import { NO_EPOCH } from '../kafka/protocol/leaderEpoch';
@@ -70,6 +71,7 @@ export class FetchPositions {
       revision: assigned.partition.fetch.revision,
     }));
     const resets = await lookUpResets(this.#context, partitions, link);
+    const skipping: TopicPartition[] = [];
     for (const [index, { assigned, revision }] of requested.entries()) {
       const reset = resets[index];
       if (reset === undefined || !this.#isCurrent(assigned, revision)) continue;
@@ -79,12 +81,19 @@ export class FetchPositions {
       }
       const { partition, leader } = assigned;
       const from = partition.fetch.outOfRangeOffset;
-      const { offset: to, leaderEpoch } = reset;
+      const { offset: to, leaderEpoch, reason } = reset;
       partition.reset(to, new LogHistory(leader.topic, { nextOffset: to, leaderEpoch }));
       partition.fetch.validated(leader.epoch);
       const why = from === null ? 'none' : 'out-of-range';
       this.#context.events.emit('offset:reset', { ...barePartition(partition), from, to, why });
+      this.#context.logger.debug(`${assigned.key} starts at offset ${to}`, { reason });
+      if (reason === 'old partition' && to > 0) skipping.push(partition);
     }
+    if (skipping.length === 0) return;
+    this.#context.logger.warn(
+      `the group has committed before, but has no offset for ${namesOf(skipping)}, so auto.offset.reset skips the older messages ` +
+        'there. To read them, seek, or stop the group and run zkconsumer reset-offsets',
+    );
   }
 
   /**

@@ -8,21 +8,22 @@ import { UNKNOWN_SERVER_ERROR } from '../kafka/protocol/errorNames';
 import { NO_EPOCH } from '../kafka/protocol/leaderEpoch';
 import { LIST_OFFSETS } from '../kafka/protocol/listOffsets';
 import type { PartitionTopicInfo } from '../stream/partition/PartitionTopicInfo';
+import { startOf, type Start } from '../stream/partition/startOf';
 import type { BrokerLink } from './BrokerLink';
 import { offsetTooLarge, partitionFailure } from './fetchErrors';
 import type { AssignedPartition } from './FetcherPartitions';
 import { askedTogether, lookUpOffset, type FoundOffset, type OffsetSource } from './lookUpOffset';
 import { offsetMissing, offsetOutOfRange } from './positionErrors';
 
-/**
- * Applies `auto.offset.reset` to partitions whose position is unknown or out of range. Returns where each continues, or
- * why it does not. It changes none of them.
- */
+/** Where a partition continues and why, or why it does not. */
+type Reset = (Exclude<FoundOffset, ConnectorError> & Pick<Start, 'reason'>) | ConnectorError;
+
+/** Finds the start of partitions whose position is unknown or out of range. It changes none of them. */
 export function lookUpResets(
   { config }: Context,
   partitions: readonly AssignedPartition[],
   link: BrokerLink,
-): Promise<FoundOffset[]> {
+): Promise<Reset[]> {
   const reset = config['auto.offset.reset'];
   const source = offsetsAt(link, partitions);
   if (reset === 'none')
@@ -32,15 +33,37 @@ export function lookUpResets(
       ? reset
       : Math.floor(Date.now() - (isoDurationMs(reset.slice(BY_DURATION.length)) ?? 0));
   return Promise.all(
-    partitions.map((assigned) =>
-      lookUpOffset(assigned.partition, isNew(assigned) ? 'smallest' : place, source),
-    ),
+    partitions.map(async ({ partition, leader }) => {
+      const hasOlderMessages = await findOlderMessages(partition, source);
+      if (ConnectorError.is(hasOlderMessages)) return hasOlderMessages;
+      const { at, reason } = startOf({
+        ...partition.evidence,
+        isOutOfRange: partition.fetch.outOfRangeOffset !== null,
+        isRecreated: leader.topic.isRecreated,
+        hasOlderMessages,
+      });
+      const found = await lookUpOffset(partition, at === 'first message' ? 'smallest' : place, source);
+      return ConnectorError.is(found) ? found : { ...found, reason };
+    }),
   );
 }
 
-/** Whether all its messages were written while the group was running. */
-function isNew({ partition, leader }: AssignedPartition): boolean {
-  return (partition.isAdded || leader.topic.isRecreated) && partition.fetch.outOfRangeOffset === null;
+/** Whether the partition has messages from before the group began to read its topic, if that time is known. */
+async function findOlderMessages(
+  partition: PartitionTopicInfo,
+  source: OffsetSource<PartitionTopicInfo>,
+): Promise<boolean | 'no timestamps' | undefined | ConnectorError> {
+  const { readSinceMs } = partition.evidence;
+  if (readSinceMs === undefined) return undefined;
+  const since = await lookUpOffset(partition, readSinceMs, source);
+  if (ConnectorError.is(since)) return lacksTimestamps(since) ? 'no timestamps' : since;
+  const first = await lookUpOffset(partition, 0, source);
+  return ConnectorError.is(first) ? first : first.offset < since.offset;
+}
+
+/** The errors of a leader have its code. */
+function lacksTimestamps({ code, context }: ConnectorError): boolean {
+  return code === 'BROKER_ERROR' && context.brokerCode === undefined;
 }
 
 function offsetsAt(

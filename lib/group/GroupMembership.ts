@@ -7,6 +7,7 @@ import type { SessionState } from '../common/lease';
 import type { TopicPartition } from '../common/types';
 import type { ResolvedConfig } from '../config/configTable';
 import type { Consumption } from '../consumption/Consumption';
+import type { OldPartitions } from './OldPartitions';
 import type { OwnSubscription } from './OwnSubscription';
 import type { RebalanceCallbacks } from './RebalanceCallbacks';
 
@@ -17,6 +18,7 @@ export interface GroupMembershipOptions {
   readonly callbacks: RebalanceCallbacks;
   readonly consumption: Consumption;
   readonly cluster: Cluster;
+  readonly oldPartitions: OldPartitions;
   readonly openSession: OpenSession;
   /** Another process has taken the place of this static member, which must stop. */
   readonly onFenced: (error: ConnectorError) => void;

@@ -8,10 +8,13 @@ import { untilAnyAborted } from '../common/signals';
 import type { Context } from '../config/Context';
 import type { Claim } from '../consumption/Claim';
 import type { Consumption, Loss } from '../consumption/Consumption';
+import { readPositions } from '../consumption/storedPositions';
+import { isPosition } from '../offsets/OffsetStore';
 import type { PartitionTopicInfo } from '../stream/partition/PartitionTopicInfo';
 import { ownersOf, type Assignment } from './Assignor';
 import type { GroupMembershipOptions } from './GroupMembership';
 import type { RebalanceCallbacks, UnfinishedCall } from './RebalanceCallbacks';
+import type { OldPartitions } from './OldPartitions';
 import type { RebalanceRuns } from './RebalanceRuns';
 
 /** Tells the group that the partitions are free, if it has to be told. */
@@ -24,12 +27,13 @@ export interface RevokeOptions {
 }
 
 /** Partitions that the group has given to this member. Their offsets are not read yet. */
-export interface NewClaim extends Omit<Claim, 'offsets' | 'added'> {
+export interface NewClaim extends Omit<Claim, 'offsets' | 'evidence'> {
   /** The owners that the application's listener is told about. Default: those of these partitions. */
   readonly owners?: Assignment;
   /** Aborted when other members may own the partitions, and so change their offsets. */
   readonly signal: AbortSignal;
-  readonly findAdded: (offsets: Claim['offsets']) => Claim['added'] | Promise<Claim['added']>;
+  /** What the driver knows about partitions without an offset, in addition to `OldPartitions`. */
+  readonly findEvidence?: (missing: readonly TopicPartition[]) => Promise<Claim['evidence']>;
   /** Called if the partitions cannot be started. */
   readonly release?: Release;
 }
@@ -54,6 +58,7 @@ export class Handover {
   readonly #consumption: Consumption;
   readonly #callbacks: RebalanceCallbacks;
   readonly #consumerId: string;
+  readonly #oldPartitions: OldPartitions;
 
   constructor(
     runs: RebalanceRuns,
@@ -61,13 +66,15 @@ export class Handover {
       consumption,
       callbacks,
       consumerId,
-    }: Pick<GroupMembershipOptions, 'consumption' | 'callbacks' | 'consumerId'>,
+      oldPartitions,
+    }: Pick<GroupMembershipOptions, 'consumption' | 'callbacks' | 'consumerId' | 'oldPartitions'>,
   ) {
     this.#context = runs.context;
     this.#runs = runs;
     this.#consumption = consumption;
     this.#callbacks = callbacks;
     this.#consumerId = consumerId;
+    this.#oldPartitions = oldPartitions;
   }
 
   /** While this is false, the driver stays in its group, but starts no partitions. */
@@ -101,6 +108,7 @@ export class Handover {
   forget(): void {
     this.#consumption.abandon();
     this.#consumption.claimed.forgetPositions();
+    this.#oldPartitions.forget();
   }
 
   /** See `Consumption.beginShutdown`. */
@@ -141,16 +149,17 @@ export class Handover {
    *
    * @returns false if the claim has ended before the offsets were known. Nothing has changed then.
    */
-  async assign({ owners, signal, findAdded, release, ...claim }: NewClaim): Promise<boolean> {
-    const { partitions, store } = claim;
+  async assign({ owners, signal, findEvidence, release, ...claim }: NewClaim): Promise<boolean> {
+    const { partitions } = claim;
     let isClaimed = false;
     try {
       const offsets = await this.#runs.step('read-offsets', () =>
-        untilAnyAborted([this.#context.signal, signal], (ended) => store.read(partitions, ended)),
+        untilAnyAborted([this.#context.signal, signal], (ended) => readPositions(claim, partitions, ended)),
       );
-      const added = await findAdded(offsets);
+      const evidence = await this.#evidenceFor(partitions, offsets, findEvidence);
       if (signal.aborted) return false;
-      this.#consumption.claim({ ...claim, offsets, added });
+      this.#consumption.claim({ ...claim, offsets, evidence });
+      this.#oldPartitions.claimed();
       isClaimed = true;
       const unfinished = await this.#beforeStarting(owners ?? ownersOf(partitions), signal);
       await this.#runs.step('start-fetchers', () => this.#consumption.start(unfinished?.succeeds));
@@ -176,6 +185,27 @@ export class Handover {
       changed: changed || moved.added.length + moved.removed.length > 0,
       ...moved,
     });
+  }
+
+  /** For those of these partitions whose offset is missing, or not known yet. */
+  async #evidenceFor(
+    partitions: readonly TopicPartition[],
+    offsets: Claim['offsets'],
+    find: NewClaim['findEvidence'],
+  ): Promise<Claim['evidence']> {
+    if (!this.#oldPartitions.isNeeded) return new Map();
+    const missing = partitions.filter((at) => !isPosition(offsets.get(keyOf(at))));
+    const found = await find?.(missing);
+    const hasOffsets =
+      missing.length < partitions.length ||
+      this.#consumption.claimed.all.some(({ commits }) => commits.storedOffset !== null);
+    return new Map(
+      missing.map((at) => {
+        const [own, more = own] = [this.#oldPartitions.evidenceFor(at), found?.get(keyOf(at))];
+        const hasCommitted = hasOffsets || own.hasCommitted || more.hasCommitted;
+        return [keyOf(at), { ...more, isAdded: own.isAdded || more.isAdded, hasCommitted }];
+      }),
+    );
   }
 
   /** Whether this partition is being read by this thread, and the application's listener has not failed for it. */

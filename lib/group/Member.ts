@@ -20,7 +20,10 @@ export class Member implements GroupMembership {
   readonly #consumption: Consumption;
   readonly #cluster: Cluster;
   readonly #clusterListener: ClusterListener = {
-    topicRecreated: (topic) => this.driver.topicRecreated(topic),
+    topicRecreated: (topic) => {
+      this.driver.topicRecreated(topic);
+      this.#consumption.claimed.topicRecreated(topic);
+    },
     replaced: () => {
       this.handover.forget();
       this.driver.startOver();

@@ -404,6 +404,7 @@ export class ZookeeperClient {
 function statOf(stat: Stat): ZnodeStat {
   return {
     createdBy: stat.czxid.readBigInt64BE(),
+    createdMs: Number(stat.ctime.readBigInt64BE()),
     updatedBy: stat.mzxid.readBigInt64BE(),
     // `cversion` counts each child twice: when it is created and when it is deleted.
     childrenEver: (stat.cversion + stat.numChildren) / 2,

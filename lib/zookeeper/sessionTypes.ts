@@ -7,6 +7,8 @@ import type { SaslLogin } from '../security/sasl/SaslExchange';
 export interface ZnodeStat {
   /** The id of the transaction that created the node. Later transactions have larger ids. */
   readonly createdBy: bigint;
+  /** When that was by the server's clock, in ms since 1970. */
+  readonly createdMs: number;
   /** The id of the transaction that last changed its data. */
   readonly updatedBy: bigint;
   /** How many of its children were deleted. */
@@ -17,6 +19,8 @@ export interface ZnodeStat {
   /** The id of the session that an ephemeral node belongs to, in hex such as `0x15...`; `0x0` for a persistent one. */
   readonly ephemeralOwner: string;
 }
+
+export type Creation = Pick<ZnodeStat, 'createdBy' | 'createdMs'>;
 
 export interface Znode extends ZnodeStat {
   /** Empty for a node whose data is null. */

@@ -67,7 +67,7 @@ export class StandaloneDriver implements Driver {
   }
 
   async rebalance(): Promise<AttemptResult> {
-    const { handover, runs, cluster, consumerId, subscription } = this.#parts;
+    const { handover, runs, cluster, consumerId, subscription, oldPartitions } = this.#parts;
     await this.#access.connect();
     const { signal } = (this.#clusterEnds = new AbortController());
     const streams = streamsOf(consumerId, subscription.current);
@@ -86,14 +86,16 @@ export class StandaloneDriver implements Driver {
     const partitions = await runs.step('assign', () =>
       spreadOverStreams(without(wanted, kept), kept, streams),
     );
+    const store = this.#unstored ?? this.#access.offsets;
+    const partlyRead = new Set(subscription.selected?.map(({ topic }) => topic));
+    await oldPartitions.checkCommits(store, runs.context.signal, partlyRead);
     const hasStarted = await handover.assign({
       partitions,
       tokens: new Map(partitions.map((at) => [keyOf(at), ENDLESS_OWNERSHIP])),
-      store: this.#unstored ?? this.#access.offsets,
+      store,
       cluster,
       lease: ENDLESS_LEASE,
       signal,
-      findAdded: () => this.#wanted.addedAmong(partitions),
     });
     if (!hasStarted) throw new ConnectorError('REBALANCE_FAILED', 'the cluster was replaced meanwhile');
     this.#unstored?.forget(partitions);
@@ -105,7 +107,6 @@ export class StandaloneDriver implements Driver {
   }
 
   startOver(): void {
-    this.#wanted.forget();
     this.#clusterEnds.abort();
     this.#parts.trigger('topic-changed');
   }

@@ -1,10 +1,11 @@
 import type { Cluster } from '../../cluster/Cluster';
 import { ConnectorError } from '../../common/errors';
 import { groupBy } from '../../common/groupBy';
-import { keyOf, namesOf } from '../../common/partitionNames';
+import { namesOf } from '../../common/partitionNames';
 import type { TopicPartition } from '../../common/types';
 import type { Context } from '../../config/Context';
 import { GroupSubscriptions, isInternalTopic } from '../GroupSubscriptions';
+import type { OldPartitions } from '../OldPartitions';
 import type { OwnSubscription } from '../OwnSubscription';
 import { warnOfAbsentTopics, warnOfEmptyFilter } from '../subscription';
 
@@ -12,6 +13,7 @@ export interface WantedPartitionsOptions {
   readonly consumerId: string;
   readonly subscription: OwnSubscription;
   readonly cluster: Cluster;
+  readonly oldPartitions: OldPartitions;
 }
 
 /** Finds the existing partitions that a connector without a group wants to read. */
@@ -21,10 +23,7 @@ export class WantedPartitions {
   absentPartitions: readonly TopicPartition[] = [];
   readonly #context: Context;
   readonly #options: WantedPartitionsOptions;
-  /** The topics that were ever named. One that is added again may have got new partitions meanwhile. */
-  readonly #named = new Set<string>();
-  /** The keys of the partitions that the first look has found, or the first one after their topic was named. */
-  #atFirst: ReadonlySet<string> | null = null;
+  #isFirstLook = true;
 
   constructor(context: Context, options: WantedPartitionsOptions) {
     this.#context = context;
@@ -38,12 +37,13 @@ export class WantedPartitions {
     const byTopic = listed && groupBy(listed, ({ topic }) => topic);
     const named = current.pattern === 'static' ? current.subscription : byTopic;
     const topics = named === null ? await this.#filtered() : [...named.keys()];
+    await this.#options.oldPartitions.record({ topics, named: named?.keys() ?? [] }, signal);
     const found = await this.#options.cluster.partitionsOf(topics.toSorted(), signal);
     const absentTopics: string[] = [];
     const absentPartitions: TopicPartition[] = [];
     const wanted = [...found].flatMap(([topic, ids]) => {
       if (ConnectorError.is(ids)) {
-        if (ids.retriable || (this.#atFirst === null && named !== null)) throw ids;
+        if (ids.retriable || (this.#isFirstLook && named !== null)) throw ids;
         logger.warn(`${ids.message}. It is ignored until this is corrected`, { error: ids });
         return held.filter((at) => at.topic === topic);
       }
@@ -63,22 +63,8 @@ export class WantedPartitions {
     warnOfAbsentTopics(logger, absentTopics);
     this.absentTopics = absentTopics;
     this.absentPartitions = absentPartitions;
-    const isFirst = ({ topic }: TopicPartition): boolean =>
-      this.#atFirst === null || (named !== null && !this.#named.has(topic));
-    this.#atFirst = new Set([...(this.#atFirst ?? []), ...wanted.filter(isFirst).map(keyOf)]);
-    for (const topic of named?.keys() ?? []) this.#named.add(topic);
+    this.#isFirstLook = false;
     return wanted;
-  }
-
-  /** The keys of those that have appeared since the start. They are noticed some time after their first messages. */
-  addedAmong(partitions: readonly TopicPartition[]): ReadonlySet<string> {
-    return new Set(partitions.map(keyOf).filter((key) => this.#atFirst?.has(key) === false));
-  }
-
-  /** The cluster was replaced, so the next look is the first. */
-  forget(): void {
-    this.#atFirst = null;
-    this.#named.clear();
   }
 
   async #filtered(): Promise<string[]> {

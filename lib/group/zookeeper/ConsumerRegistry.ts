@@ -4,6 +4,7 @@ import { ConnectorError } from '../../common/errors';
 import { inParallel } from '../../common/inParallel';
 import type { Logger } from '../../common/logger';
 import type { GroupPaths } from '../../zookeeper/paths';
+import type { Creation } from '../../zookeeper/sessionTypes';
 import type { ZookeeperSession } from '../../zookeeper/ZookeeperSession';
 import type { Registration, Subscription } from '../subscription';
 import { decodeRegistration, encodeRegistration } from './registration';
@@ -21,9 +22,7 @@ const MIN_DELAY_MS = 5_000;
 export const NO_SESSION = '0x0';
 
 /** A registered member. */
-export interface RegisteredMember extends Registration {
-  /** The id of the ZooKeeper transaction that registered it. */
-  readonly registeredBy: bigint;
+export interface RegisteredMember extends Registration, Creation {
   /** False for a persistent node, which belongs to no process. */
   readonly isLive: boolean;
 }
@@ -112,7 +111,8 @@ export class ConsumerRegistry {
             'nobody reads the partitions assigned to this member. Delete the node',
         );
       }
-      return [id, { ...decodeRegistration(node.data, path), registeredBy: node.createdBy, isLive }] as const;
+      const { createdBy, createdMs } = node;
+      return [id, { ...decodeRegistration(node.data, path), createdBy, createdMs, isLive }] as const;
     });
     return new Map(registrations.filter((entry) => entry !== null));
   }

@@ -7,13 +7,13 @@ import { inParallel } from '../../common/inParallel';
 import type { SessionState } from '../../common/lease';
 import type { TopicPartition } from '../../common/types';
 import type { Context } from '../../config/Context';
-import { isPosition } from '../../offsets/OffsetStore';
 import { sessionOffsets, type SessionOffsets } from '../../offsets/sessionOffsets';
 import { BROKER_TOPICS_PATH, GroupPaths } from '../../zookeeper/paths';
 import type { ZookeeperSession } from '../../zookeeper/ZookeeperSession';
 import { byTopic, oncePerList, type Assignment, type TopicToAssign } from '../Assignor';
 import { consumerOfThread } from '../consumerId';
 import { excludedTopics, GroupSubscriptions, isInternalTopic } from '../GroupSubscriptions';
+import type { OldPartitions } from '../OldPartitions';
 import type { OwnSubscription } from '../OwnSubscription';
 import { type Subscription, warnOfAbsentTopics, warnOfEmptyFilter } from '../subscription';
 import { assignorOf, refusedByOldMembers, THREAD_ROUND_ROBIN } from './assignors';
@@ -36,6 +36,7 @@ export interface GroupMemberOptions {
   readonly consumerId: string;
   readonly subscription: OwnSubscription;
   readonly cluster: Cluster;
+  readonly oldPartitions: OldPartitions;
   readonly openSession: OpenSession;
   /** How many owner nodes this member has created in all its sessions, by topic. */
   readonly ownerNodesCreated: Map<string, number>;
@@ -46,7 +47,6 @@ export interface GroupMemberOptions {
 
 /** The assignment that results from one reading of ZooKeeper. */
 export interface Plan {
-  readonly subscription: Subscription;
   /** The partitions of this member, ordered by topic and partition. */
   readonly mine: readonly AssignedPartition[];
   /** Partitions of internal topics that this member claims, because the others expect that, but does not consume. */
@@ -157,9 +157,11 @@ export class GroupMember {
       members = await this.#registry.members();
     }
     const group = new GroupSubscriptions(members, this.#excluded, signal);
-    const partitions = await this.#partitionsOf(await this.#topicsToAssign(group, subscription));
-    if (subscription.pattern === 'static') {
-      const named = [...subscription.subscription.keys()];
+    const selected = await this.#topicsToAssign(group, subscription);
+    const named = subscription.pattern === 'static' ? [...subscription.subscription.keys()] : null;
+    await this.#options.oldPartitions.record({ topics: named ?? selected, named: named ?? [] }, signal);
+    const partitions = await this.#partitionsOf(selected);
+    if (named !== null) {
       this.absentTopics = named.filter((topic) => partitions.get(topic)?.length === 0);
       warnOfAbsentTopics(logger, this.absentTopics);
     }
@@ -178,7 +180,6 @@ export class GroupMember {
       }
     }
     return {
-      subscription,
       mine,
       unread,
       assignment: consumed,
@@ -218,25 +219,6 @@ export class GroupMember {
         .map(({ partition }) => ({ topic, partition }));
     });
     return lists.flat();
-  }
-
-  /**
-   * The ids of the transactions that first stored an offset of each topic; null if there has never been one. Offsets that
-   * are only in Kafka count from the group's first claim of the topic.
-   */
-  async storesSince(topics: readonly TopicToAssign[]): Promise<ReadonlyMap<string, bigint | null>> {
-    const { config, signal } = this.#context;
-    const entries = await inParallel(topics, async ({ topic, partitions }) => {
-      let folder = await this.session.exists(this.#paths.offsetsOf(topic));
-      if (folder === null && config['offsets.storage'] === 'kafka') {
-        const all = partitions.map((partition) => ({ topic, partition }));
-        const offsets = await this.offsets.store.read(all, signal);
-        if ([...offsets.values()].some(isPosition))
-          folder = await this.session.exists(this.#paths.ownersOf(topic));
-      }
-      return [topic, folder?.createdBy ?? null] as const;
-    });
-    return new Map(entries);
   }
 
   /**

@@ -10,7 +10,7 @@ import type { SessionOffsets } from '../../offsets/sessionOffsets';
 import { isUnsupportedFilter } from '../../topicFilter/topicPattern';
 import type { ZookeeperSession } from '../../zookeeper/ZookeeperSession';
 import type { AttemptResult, Driver, DriverParts } from '../Driver';
-import { AddedPartitions } from './AddedPartitions';
+import { NodeAges } from './NodeAges';
 import type { GroupMember, Plan } from './GroupMember';
 import { MemberSessions } from './MemberSessions';
 import type { ClaimResult } from './PartitionOwnership';
@@ -40,8 +40,7 @@ export class ZKRebalanceListener implements Driver {
   readonly #parts: DriverParts;
   /** This member, over all its sessions. */
   readonly #sessions: MemberSessions;
-  /** Finds partitions that must be read from their first message. */
-  readonly #added: AddedPartitions;
+  readonly #ages: NodeAges;
   readonly #move: PostponedMove;
   readonly #migration: ZookeeperMigration | undefined;
   /** The inputs of the current assignment. */
@@ -50,7 +49,7 @@ export class ZKRebalanceListener implements Driver {
   #claimEnds = new AbortController();
 
   constructor({ config }: Context, parts: DriverParts, migration?: ZookeeperMigration) {
-    const { consumerId, subscription, cluster, openSession, runs, trigger } = parts;
+    const { consumerId, subscription, cluster, oldPartitions, openSession, runs, trigger } = parts;
     this.isCooperative = isCooperative(config);
     this.connectLimitMs = config['zookeeper.connection.timeout.ms'];
     this.leaveLimitMs = config['zookeeper.session.timeout.ms'];
@@ -61,6 +60,7 @@ export class ZKRebalanceListener implements Driver {
       consumerId,
       subscription,
       cluster,
+      oldPartitions,
       openSession,
       ownerNodesCreated: new Map(),
       beforeRegistering: migration && ((session) => migration.beforeRegistering(session)),
@@ -73,7 +73,7 @@ export class ZKRebalanceListener implements Driver {
       },
     });
     this.#move = new PostponedMove(config['rebalance.backoff.ms'] / 2, () => trigger('members-changed'));
-    this.#added = new AddedPartitions(config, consumerId);
+    this.#ages = new NodeAges(this.#context, consumerId);
   }
 
   get sessionState(): SessionState | null {
@@ -138,7 +138,7 @@ export class ZKRebalanceListener implements Driver {
       cluster,
       lease: member.session.lease,
       signal,
-      findAdded: (offsets) => this.#added.among({ ...plan, mine: partitions }, offsets, member),
+      findEvidence: (missing) => this.#ages.evidenceFor(missing, plan, member),
       release: deleteOwnerNodes,
     });
     if (!hasStarted) throw signal.reason;

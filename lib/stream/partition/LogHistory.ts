@@ -21,7 +21,7 @@ export class LogHistory {
     this.#start = start;
   }
 
-  /** Null until the first leader has been found. */
+  /** Null after a seek in a topic that is gone, until the next leader is found. */
   get topic(): TopicIdentity | null {
     return this.#topic;
   }

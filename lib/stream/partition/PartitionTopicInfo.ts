@@ -9,6 +9,7 @@ import { CommitState } from './CommitState';
 import { FetchCursor } from './FetchCursor';
 import { LogHistory } from './LogHistory';
 import { PartitionReader } from './PartitionReader';
+import { NO_EVIDENCE, type StartEvidence } from './startOf';
 
 /** Values of `endOffset`: no loop reads to the end, or the end is being looked up. */
 export const NO_END = Number.POSITIVE_INFINITY;
@@ -66,7 +67,7 @@ export class PartitionTopicInfo implements TopicPartition {
   /** The call of the rebalance listener that it waits for. */
   #listener: Promise<boolean> | undefined;
   #isPaused = false;
-  #isAdded = false;
+  #evidence = NO_EVIDENCE;
   #failure: ConnectorError | null = null;
   #hasThrown = false;
   #endOffset = NO_END;
@@ -109,9 +110,9 @@ export class PartitionTopicInfo implements TopicPartition {
     return this.#claims;
   }
 
-  /** Whether it was created while the group was running, and is therefore read from its first message. */
-  get isAdded(): boolean {
-    return this.#isAdded;
+  /** Decides where it starts if it has no position. */
+  get evidence(): StartEvidence {
+    return this.#evidence;
   }
 
   /** Changes the state. Does nothing if `next` cannot follow: a partition may be lost at any step of a rebalance. */
@@ -127,9 +128,9 @@ export class PartitionTopicInfo implements TopicPartition {
     this.queue.changed(this);
   }
 
-  claim(isAdded: boolean): void {
+  claim(evidence = NO_EVIDENCE): void {
     this.#claims += 1;
-    this.#isAdded = isAdded;
+    this.#evidence = evidence;
     this.enter('claimed');
   }
 
@@ -242,7 +243,7 @@ export class PartitionTopicInfo implements TopicPartition {
     this.#fetchAgain();
   }
 
-  /** Called for each new leader, with its topic. If that has replaced another one, the positions are forgotten. */
+  /** Called at a claim and for each new leader, with the current topic. If that has replaced another one, the positions are forgotten. */
   bind(topic: TopicIdentity): void {
     this.forgetIfGone();
     this.reader.history.bind(topic);
@@ -262,7 +263,6 @@ export class PartitionTopicInfo implements TopicPartition {
 
   /** Earlier fetches and deliveries no longer count. If the topic was created again, the offset is one of the new topic. */
   seek(nextOffset: number): void {
-    this.forgetIfGone();
     const { topic } = this.reader.history;
     this.#setFailure(null);
     this.#rewindTo = null;

@@ -58,7 +58,8 @@ describe('a coordinated group', () => {
     await using group = await embeddedGroup({ kafka: '3.9', topics: { t: 1 } });
     const { cluster } = group;
     cluster.produce('t', ['too early']);
-    const largest = { 'auto.offset.reset': 'largest' } as const;
+    // Without commits, only the first member can tell the second one.
+    const largest = { 'auto.offset.reset': 'largest', 'auto.commit.enable': false } as const;
     const first = await group.join({ name: 'first', properties: largest });
     await group.addPartitions(12);
     const values = numbered(11);
@@ -71,24 +72,6 @@ describe('a coordinated group', () => {
     await untilReceived([first, second], values);
     expect(valuesOf([first, second])).toHaveLength(11);
   });
-
-  it.each([true, false])(
-    'with auto.offset.reset=largest, reads a partition from its first message that was added while nobody was there (automatic commits: %s)',
-    async (isAutomatic) => {
-      await using group = await embeddedGroup({ kafka: '3.9', topics: { t: 1 } });
-      const { cluster } = group;
-      cluster.produce('t', ['too early']);
-      const largest = { 'auto.offset.reset': 'largest', 'auto.commit.enable': isAutomatic } as const;
-      const first = await group.join({ name: 'first', properties: largest });
-      if (!isAutomatic) await first.connector.commitOffsets();
-      await first.stop();
-      await group.addPartitions(2);
-      cluster.produce('t', [{ value: 'a', partition: 1 }]);
-      const second = await group.join({ name: 'second', properties: largest });
-      await untilReceived([second], ['a']);
-      expect(valuesOf([first, second])).toEqual(['a']);
-    },
-  );
 
   it('with auto.offset.reset=largest, also reads one so that was added while its static leader restarted', async () => {
     await using group = await embeddedGroup({ kafka: '3.9', topics: { t: 1 } });

@@ -48,24 +48,6 @@ describe('with auto.offset.reset=largest', () => {
     expect(offsetsIn(second.messages, 1)).toEqual(range(0, 3));
   });
 
-  it.each([
-    ['zookeeper', {}],
-    ['kafka', { 'offsets.storage': 'kafka', 'dual.commit.enabled': false }],
-  ] as const)(
-    'a partition added while the only member restarts is read from its first message, with offsets in %s',
-    async (store, properties) => {
-      const topic = `deployed-${store}`;
-      await cluster.createTopic(topic, { partitions: 1 });
-      const first = await memberOf(topic, { topics: { [topic]: 1 }, properties });
-      await first.stop();
-      await cluster.addPartitions(topic, 2);
-      await send(topic, 1, 'a', 'b');
-      await using second = await memberOf(topic, { topics: { [topic]: 1 }, properties });
-      await second.untilReceived(2);
-      expect(valuesOf(second)).toEqual(['a', 'b']);
-    },
-  );
-
   it('a topic that the group subscribes to for the first time is read from its end, even if it is newer than the group', async () => {
     await cluster.createTopic('old', { partitions: 1 });
     await using first = await memberOf('mixed', { topics: { old: 1 } });

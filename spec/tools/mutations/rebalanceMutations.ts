@@ -86,8 +86,8 @@ export const REBALANCE_MUTATIONS: readonly Mutation[] = [
       inListener(CLAIM, `const early = await member.offsets.store.read(plan.mine, signal);\n    ${CLAIM}`),
       inListener('cluster,\n      lease:', 'early, cluster,\n      lease:'),
       inHandover(
-        'store.read(partitions, ended)',
-        'Promise.resolve(claim.early ?? store.read(partitions, ended))',
+        'readPositions(claim, partitions, ended)',
+        'Promise.resolve(claim.early ?? readPositions(claim, partitions, ended))',
       ),
     ],
     spec: SPECS.strictOrder,

@@ -73,6 +73,7 @@ export const TIERS = {
     'unit/stream/batches.property.spec.ts',
     'unit/group/coordinator/classic/sticky/stickyAssignment.property.spec.ts',
     'integration/offsets/startPositions',
+    'integration/offsets/missingOffsets.spec.ts',
     'integration/withoutGroup/faults.spec.ts',
     'integration/withoutGroup/wrongMetadata.spec.ts',
     'unit/cli/monitor/memory.spec.ts',

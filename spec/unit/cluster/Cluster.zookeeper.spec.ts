@@ -157,7 +157,8 @@ describe('a topic in ZooKeeper', () => {
     const connected = new Promise((resolve) => setTimeout(resolve, 4_000));
     zookeeper.exists = (path) => connected.then(() => exists(path));
     recreate(null);
-    identity[mayBeDeleted ? 'markMaybeDeleted' : 'expireConfirmation']();
+    if (mayBeDeleted) identity.report('missing');
+    else identity.expireConfirmation();
     await settled(cluster.confirmTopics(new Map([['t', identity]])));
     expect(identity.isGone).toBe(mayBeDeleted);
   });
@@ -168,7 +169,7 @@ describe('a topic in ZooKeeper', () => {
       const { cluster, zookeeper, identity } = await reading(null);
       const exists = zookeeper.exists.bind(zookeeper);
       const confirm = (): Promise<void> => settled(cluster.confirmTopics(new Map([['t', identity]])));
-      identity.markMaybeDeleted();
+      identity.report('missing');
       zookeeper.exists = () => Promise.reject(new Error('no connection'));
       await confirm();
       expect(identity.isContested).toBe(true);

@@ -159,7 +159,7 @@ describe('the id of a topic', () => {
   it('is no longer contested when its leader serves a fetch, since no commit would ask again', () => {
     const topic = knownAs(topicOf('A', [0]));
     tell(topic, [topicOf('B', [0])], { isComplete: false });
-    topic.identity.confirm();
+    topic.identity.report('confirmed');
     expect(topic.identity.isContested).toBe(false);
   });
 

@@ -82,7 +82,7 @@ it('a first position that a commit drops, because its topic was created again, i
   const ending = new AbortController();
   let commits = 0;
   const commit = (): Promise<void> => {
-    topic.isGone = true;
+    topic.report('replaced');
     // A loop that never yields would keep the timers from ending this test.
     if (++commits > 1) ending.abort();
     return Promise.resolve();

@@ -19,7 +19,7 @@ function released({ hasFetched = true } = {}) {
       partitions: [AT],
       tokens: new Map([['t/0', { watched, othersInTopic: null }]]),
       offsets: new Map([['t/0', nextOffset === null ? null : { nextOffset, leaderEpoch: 3 }]]),
-      added: new Set(),
+      evidence: new Map(),
       store: new MemoryOffsetStore(),
       cluster,
       lease: VALID_LEASE,
@@ -52,7 +52,7 @@ describe.each([UNBROKEN, BROKEN])('a partition that is claimed again (%s)', (tok
 
   it.each([5, null])('has no position in a topic that was created again if the store has %s', (stored) => {
     const { claim, topic } = released();
-    topic.isGone = true;
+    topic.report('replaced');
     expect(claim(stored, token)).toMatchObject({
       fetch: { offset: null },
       reader: { processedOffset: null },
@@ -77,13 +77,13 @@ describe.each([UNBROKEN, BROKEN])('a partition that is claimed again (%s)', (tok
 
   it('starts in such a topic at the position that another member has stored', () => {
     const { claim, topic } = released();
-    topic.isGone = true;
+    topic.report('replaced');
     expect(claim(2, token).fetch.offset).toBe(2);
   });
 
   it.each([5, null])('knows only what the store has (%s) after the cluster was replaced', (stored) => {
     const { partitions, claim, topic } = released();
-    topic.isGone = true;
+    topic.report('replaced');
     partitions.forgetPositions();
     expect(claim(stored, token).fetch.offset).toBe(stored);
   });

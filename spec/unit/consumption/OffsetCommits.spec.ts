@@ -258,7 +258,7 @@ describe('OffsetCommits', () => {
       const { commits, store, infos } = withTopic();
       const findsRecreated: Cluster['confirmTopics'] = async (topics) => {
         await Promise.resolve();
-        for (const topic of topics.values()) topic.isGone = true;
+        for (const topic of topics.values()) topic.report('replaced');
       };
       await commits.commit(to(store, findsRecreated), wanted(infos, 11, 12), ONCE);
       expect(store.writes).toEqual(['orders/1=12']);
@@ -267,7 +267,7 @@ describe('OffsetCommits', () => {
     it('drops a waiting position, although its partition already reads the new topic', async () => {
       const { commits, store, infos, topic } = withTopic();
       const old = wanted(infos, 11);
-      topic.isGone = true;
+      topic.report('replaced');
       infos[0]?.bind(new TopicIdentity(true));
       await commits.commit(to(store), old, ONCE);
       expect(store.writes).toEqual([]);
@@ -279,7 +279,7 @@ describe('OffsetCommits', () => {
       store.failing.set('orders/0', new ConnectorError('BROKER_UNREACHABLE', 'unknown topic'));
       const running = commits.commit(to(store), wanted(infos, 11), ONCE);
       expect(await isPending(running)).toBe(true);
-      topic.isGone = true;
+      topic.report('replaced');
       open();
       await running;
       expect([store.writes, recorded]).toEqual([['orders/0=11'], []]);

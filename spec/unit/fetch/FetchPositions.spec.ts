@@ -171,7 +171,7 @@ describe('a topic that is created again', () => {
     t.run();
     await until('the old message', () => t.queue.size === 1);
     info.reader.markDelivered(3);
-    t.leader.topic.isGone = true;
+    t.leader.topic.report('replaced');
     t.leader = { ...t.leader, topic: new TopicIdentity(true) };
     await until('the new messages', () => info.reader.history.topic === t.leader.topic && t.queue.size === 1);
     info.reader.markProcessed();
@@ -188,11 +188,11 @@ describe('a topic that is created again', () => {
     await using broker = await ScriptedBroker.start();
     await using t = fetcherAt(broker, -1);
     broker.log('orders', 0).errorCode = UNKNOWN_TOPIC_OR_PARTITION;
-    const doubt = jest.spyOn(t.leader.topic, 'expireConfirmation');
+    const report = jest.spyOn(t.leader.topic, 'report');
     t.add(0);
     t.run();
     await t.running;
-    expect(doubt).toHaveBeenCalled();
+    expect(report).toHaveBeenCalledWith('missing');
   });
 });
 

@@ -81,9 +81,9 @@ describe('a fetch session', () => {
     await s.next(t, 2);
     const topic = info?.reader.history.topic;
     expect([...(s.fetches[1]?.topicNames ?? [])]).toEqual([[topic?.id, 't12']]);
-    const confirm = topic && jest.spyOn(topic, 'confirm');
+    const report = topic && jest.spyOn(topic, 'report');
     await s.next(t, 2);
-    expect(confirm).toHaveBeenCalled();
+    expect(report).toHaveBeenCalledWith('confirmed');
   });
 
   it('forgets a paused partition, and takes it back', async () => {

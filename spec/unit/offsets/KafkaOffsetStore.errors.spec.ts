@@ -102,7 +102,9 @@ describe('a commit to Kafka', () => {
     broker.commitErrorCode = () => 3;
     const existingTopics = () => Promise.resolve([{ name: 't', state: 'assumed' } as const]);
     using store = kafkaStoreOf([broker.endpoint], {}, { existingTopics });
-    const identity = Object.assign(new TopicIdentity(), { isDeleted: true });
+    const identity = new TopicIdentity();
+    identity.report('missing');
+    identity.report('missing for long');
     const errors = await store.write([{ topic: 't', partition: 0, nextOffset: 5, identity }], AGAIN);
     expect(errors.get('t/0')?.message).toContain('has been deleted');
     expect(commits(broker)).toEqual(['OffsetCommit t/0=5']);
@@ -112,7 +114,7 @@ describe('a commit to Kafka', () => {
     await using broker = await ScriptedCoordinator.start();
     const identity = new TopicIdentity();
     broker.commitErrorCode = (_, nth) => {
-      identity.isGone = true;
+      identity.report('replaced');
       return nth === 1 ? 16 : 0;
     };
     using store = kafkaStoreOf([broker.endpoint]);
@@ -253,9 +255,9 @@ describe('a commit to Kafka', () => {
     await using broker = await ScriptedCoordinator.start();
     broker.commitErrorCode = (_, nth) => (nth === 1 ? 3 : 0);
     const identity = new TopicIdentity();
-    identity.confirm();
+    identity.report('confirmed');
     const confirmTopics = (): Promise<void> => {
-      identity.isGone = !identity.isConfirmed;
+      if (!identity.isConfirmed) identity.report('replaced');
       return Promise.resolve();
     };
     using store = kafkaStoreOf([broker.endpoint], {}, { confirmTopics });

@@ -15,7 +15,7 @@ import type { OffsetStore } from '../../../offsets/OffsetStore';
 import type { AttemptResult } from '../../Driver';
 import { CoordinatorDriver, type CoordinatorParts } from '../shared/CoordinatorDriver';
 import type { WantedTopics } from '../shared/MemberSubscription';
-import { NewPartitions } from '../shared/NewPartitions';
+import { PartitionReports } from './PartitionReports';
 import { rebalanceTimeoutOf } from '../shared/rebalanceTimeout';
 import { StreamAssignor } from '../shared/StreamAssignor';
 import { GroupLeader } from './GroupLeader';
@@ -67,7 +67,7 @@ export class ClassicDriver extends CoordinatorDriver {
   readonly #ownStore: OffsetStore;
   readonly #migration: CoordinatorMigration | undefined;
   readonly #leader: GroupLeader;
-  readonly #newPartitions: NewPartitions;
+  readonly #reports: PartitionReports;
   readonly #inherited: InheritedAssignment;
   readonly #streamAssignor: StreamAssignor;
   /** Null if this member has to join the next generation. */
@@ -85,7 +85,7 @@ export class ClassicDriver extends CoordinatorDriver {
 
   constructor(context: Context, parts: CoordinatorParts, migration: CoordinatorMigration | undefined) {
     super(parts);
-    const { config, logger } = context;
+    const { config } = context;
     const { cluster, handover, runs } = parts;
     this.#migration = migration;
     this.isCooperative = isCooperative(config);
@@ -110,8 +110,8 @@ export class ClassicDriver extends CoordinatorDriver {
       metadata: migration?.metadata,
     });
     this.#ownStore = migration?.ownStore(this.store) ?? this.store;
-    this.#newPartitions = new NewPartitions({ ...this.context, logger }, cluster, this.store);
-    this.#leader = new GroupLeader(this.context, cluster, this.#newPartitions);
+    this.#reports = new PartitionReports(this.context, parts.oldPartitions, this.store);
+    this.#leader = new GroupLeader(this.context, cluster, this.#reports);
     this.#inherited = new InheritedAssignment(this.context, this.session, cluster.metadata);
   }
 
@@ -128,7 +128,6 @@ export class ClassicDriver extends CoordinatorDriver {
 
   startOver(): void {
     this.session.forget();
-    this.#newPartitions.forget();
     this.#leader.resign();
     this.#lastAssigned = null;
     this.#rejoin('session-lost');
@@ -156,7 +155,7 @@ export class ClassicDriver extends CoordinatorDriver {
       }
 
       this.store.prepare(); // after the join, nobody reads our new partitions until the offsets are known
-      await this.#newPartitions.recordExisting(wanted);
+      await this.recordOldPartitions(wanted);
       let assigned: Assigned;
       // If the assignment ends before the offsets are read, others may still change them. Then join again.
       do {
@@ -200,6 +199,7 @@ export class ClassicDriver extends CoordinatorDriver {
     if (signal.aborted) return false;
     if (!handover.mayClaim) return true;
     await this.#migration?.assertMoved(assigned.memberId);
+    await this.recordOldPartitions(wanted); // it may have joined before it was allowed to claim
     const mine = this.#streamAssignor.assign(assigned.partitions, wanted);
     if (this.isCooperative) await handover.revoke(handover.allBut(mine), { reason: 'rebalance' });
     // What is new follows from what is being read, not from the last assignment.
@@ -211,7 +211,6 @@ export class ClassicDriver extends CoordinatorDriver {
       cluster,
       lease: this.session.lease,
       signal,
-      findAdded: (offsets) => this.#newPartitions.among(partitions, offsets),
     });
   }
 
@@ -276,7 +275,7 @@ export class ClassicDriver extends CoordinatorDriver {
     const joining = joinGroup(this.session, {
       protocols: () => {
         owned = this.parts.handover.owned;
-        const report = this.#newPartitions.report(topics);
+        const report = this.#reports.report(topics);
         return protocolsOf(config, {
           topics,
           report: this.#migration?.report(report) ?? report,
@@ -307,7 +306,7 @@ export class ClassicDriver extends CoordinatorDriver {
           'nobody reads them. In a group with kafkajs, all members must subscribe to the same topics',
       );
     }
-    this.#newPartitions.adopt(userData);
+    this.#reports.adopt([userData]);
     const joined = {
       generationId,
       memberId,
@@ -326,14 +325,12 @@ export class ClassicDriver extends CoordinatorDriver {
 
   /** Learns from the other members what a leader would have passed on. Returns false if the next rebalance hides them. */
   async #readReports(topics: readonly string[]): Promise<boolean> {
-    if (this.#newPartitions.report(topics).length === 0) return true;
+    if (this.#reports.report(topics).length === 0) return true;
     const { config, signal } = this.context;
     const group = (await this.session.describe(new Deadline(config['session.timeout.ms'], signal)))?.response;
     if (group === undefined) return true;
     if (group.state !== 'Stable') return group.state === 'Dead'; // converted groups are called dead
-    await this.#newPartitions.recallAdded(
-      group.members.map(({ metadata }) => reportIn(group.assignor, metadata)),
-    );
+    this.#reports.adopt(group.members.map(({ metadata }) => reportIn(group.assignor, metadata)));
     return true;
   }
 }

@@ -5,7 +5,7 @@ import { decodeAssignment, encodeAssignment, NO_CLAIMS } from '../../../kafka/pr
 import type { JoinedMember } from '../../../kafka/protocol/groupRequests';
 import { assignToMembers, COOPERATIVE_STICKY, type Partitions, type SubscribedMember } from './assignors';
 import type { LedGroup } from './joinGroup';
-import type { NewPartitions } from '../shared/NewPartitions';
+import type { PartitionReports } from './PartitionReports';
 import { readOffer } from './protocols';
 import { withhold } from './sticky/withhold';
 
@@ -22,18 +22,18 @@ export class GroupLeader {
   hasWithheld = false;
   readonly #context: Pick<Context, 'logger' | 'signal'>;
   readonly #cluster: Pick<Cluster, 'partitionsOf'>;
-  readonly #newPartitions: NewPartitions;
+  readonly #reports: PartitionReports;
   /** What this member has assigned to the group; null while it does not lead. */
   #assigned: Partitions | null = null;
 
   constructor(
     context: Pick<Context, 'logger' | 'signal'>,
     cluster: Pick<Cluster, 'partitionsOf'>,
-    newPartitions: NewPartitions,
+    reports: PartitionReports,
   ) {
     this.#context = context;
     this.#cluster = cluster;
-    this.#newPartitions = newPartitions;
+    this.#reports = reports;
   }
 
   /** A new generation begins, and may have another leader. */
@@ -48,13 +48,13 @@ export class GroupLeader {
     const topics = new Set(subscribed.flatMap((member) => [...member.topics]));
     if (inherited !== undefined) {
       this.#assigned = partitionsIn(inherited, topics);
-      this.#newPartitions.inherit(this.#assigned);
+      this.#reports.inherit(this.#assigned);
       return new Map();
     }
     const partitions = await this.#partitionsOf(topics, signal);
     this.#assigned = partitions;
     const reports = new Map(subscribed.map(({ memberId, report }) => [memberId, report]));
-    const corrections = await this.#newPartitions.corrections(reports, partitions);
+    const corrections = await this.#reports.corrections(reports, partitions);
     const plan = await assignToMembers(protocolName, subscribed, partitions);
     const assignments = protocolName === COOPERATIVE_STICKY ? withhold(plan, subscribed) : plan;
     this.hasWithheld = [...plan].some(([id, planned]) => assignments.get(id)?.length !== planned.length);

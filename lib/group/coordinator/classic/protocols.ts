@@ -19,7 +19,7 @@ const GENERATION_BYTES = 4;
 
 export interface Offer {
   readonly topics: readonly string[];
-  /** See `NewPartitions`. */
+  /** See `PartitionReports`. */
   readonly report: Buffer;
   /** The partitions that this member goes on reading while it joins. */
   readonly owned: readonly TopicPartition[];

@@ -10,7 +10,6 @@ import { KafkaOffsetStore } from '../../../offsets/KafkaOffsetStore';
 import type { AttemptResult, Driver } from '../../Driver';
 import { CoordinatorDriver, type CoordinatorParts } from '../shared/CoordinatorDriver';
 import type { WantedTopics } from '../shared/MemberSubscription';
-import { NewPartitions } from '../shared/NewPartitions';
 import { StreamAssignor } from '../shared/StreamAssignor';
 import { ExpectedAssignment, describeGroup } from './ExpectedAssignment';
 import { ConsumerSession, type SessionAssignment } from './ConsumerSession';
@@ -32,7 +31,6 @@ export class ConsumerDriver extends CoordinatorDriver {
   readonly #classicBecause: (why: string) => Driver;
   readonly #coordinator: GroupCoordinator;
   readonly #names: TopicNames;
-  readonly #newPartitions: NewPartitions;
   readonly #streamAssignor = new StreamAssignor(true);
   /** Null if it has to be evaluated again. A release must not depend on a look-up of topics. */
   #wanted: Promise<WantedTopics> | null = null;
@@ -76,7 +74,6 @@ export class ConsumerDriver extends CoordinatorDriver {
       isValid: () => this.session.lease.isValid,
       member: this.session,
     });
-    this.#newPartitions = new NewPartitions({ ...this.context, logger }, cluster, this.store);
   }
 
   /** The brokers may refuse this protocol at any join. A member that joins has no partitions. */
@@ -172,7 +169,6 @@ export class ConsumerDriver extends CoordinatorDriver {
 
   startOver(): void {
     this.#wanted = null;
-    this.#newPartitions.forget();
     this.session.forget();
   }
 
@@ -210,14 +206,12 @@ export class ConsumerDriver extends CoordinatorDriver {
   /** Returns what it has joined with. */
   async #join(wanted: WantedTopics): Promise<WantedTopics> {
     this.store.prepare(); // after the join, nobody reads our new partitions until the offsets are known
-    if (this.#newPartitions.isUnrecorded) {
+    if (this.parts.oldPartitions.isUnrecorded) {
       // A broker that has just started lists no topics, so old ones would count as new. It knows them once it coordinates.
       await this.#describe();
       if (this.parts.cluster.metadata.topics.length === 0) wanted = await (this.#wanted = this.#evaluate());
-      await this.#newPartitions.recordExisting(wanted);
-      // Members cannot tell each other which partitions are new, so only the stored offsets show it.
-      await this.#newPartitions.recallAdded();
-    } else await this.#newPartitions.recordExisting(wanted);
+    }
+    await this.recordOldPartitions(wanted);
     await this.session.join(wanted.topics);
     this.#topics = wanted.topics;
     this.#expected = null;
@@ -228,7 +222,7 @@ export class ConsumerDriver extends CoordinatorDriver {
   async #subscribe(wanted: WantedTopics): Promise<void> {
     const before = new Set(this.#topics);
     if (wanted.topics.join() === this.#topics.join()) return;
-    await this.#newPartitions.recordExisting(wanted);
+    await this.recordOldPartitions(wanted);
     this.#topics = wanted.topics;
     this.session.subscribe(wanted.topics);
     this.#await(wanted.topics.filter((topic) => !before.has(topic)));
@@ -255,6 +249,7 @@ export class ConsumerDriver extends CoordinatorDriver {
     // Only now may others have the revoked ones.
     if (!signal.aborted) this.session.keepOnly(grants);
     if (!isUpToDate) {
+      await this.recordOldPartitions(wanted); // the coordinator may not have known a topic at the join
       this.#claimed = granted;
       const partitions = without(mine, handover.owned);
       await handover.assign({
@@ -264,7 +259,6 @@ export class ConsumerDriver extends CoordinatorDriver {
         cluster,
         lease: this.session.lease,
         signal,
-        findAdded: (offsets) => this.#newPartitions.among(partitions, offsets),
       });
       // A topic may have been replaced while the offsets were read.
       for (const topic of new Set(partitions.map((at) => at.topic))) this.topicRecreated(topic);

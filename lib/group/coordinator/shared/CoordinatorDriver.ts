@@ -7,7 +7,7 @@ import type { GenerationIdentity } from '../../../kafka/protocol/groupRequests';
 import type { OffsetStore } from '../../../offsets/OffsetStore';
 import type { AttemptResult, Driver, DriverParts } from '../../Driver';
 import type { ActiveStreams } from './ActiveStreams';
-import type { MemberSubscription } from './MemberSubscription';
+import type { MemberSubscription, WantedTopics } from './MemberSubscription';
 
 /** What a member of a coordinator group keeps when it changes its protocol. */
 export interface CoordinatorParts extends Omit<DriverParts, 'streams' | 'subscription'> {
@@ -70,6 +70,13 @@ export abstract class CoordinatorDriver implements Driver {
 
   giveUp(): void {
     this.store.close();
+  }
+
+  /** While a member may not claim, the valid offsets may be in another store. */
+  protected async recordOldPartitions(wanted: WantedTopics): Promise<void> {
+    const { oldPartitions, handover } = this.parts;
+    await oldPartitions.record(wanted, this.context.signal);
+    if (handover.mayClaim) await oldPartitions.checkCommits(this.store, this.context.signal);
   }
 
   abstract topicRecreated(topic: string): void;

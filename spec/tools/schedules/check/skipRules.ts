@@ -2,7 +2,6 @@
 import { RESET_DURATION_MS } from '../plan/Schedule';
 import { mustCommit } from './commitRules';
 import type { History } from './History';
-import { missesAddedPartition } from './knownGaps';
 import { endAt } from './logEnds';
 import type { PartitionHistory, Skip } from './partitionHistories';
 import type { RewrittenLog } from './RewrittenLog';
@@ -29,7 +28,7 @@ export function* nothingIsSkipped(
 function brokenPromise(history: History, partition: PartitionHistory, skip: Skip): string | null {
   const { member, to, atMs } = skip;
   const { name, tenures, commits } = partition;
-  const { reset, membership, hasConsumerProtocol = false } = history.rules;
+  const { reset, hasConsumerProtocol = false } = history.rules;
   if (reset === 'smallest' || reset === 'none') return `auto.offset.reset is ${reset}`;
   const toMs = atMs - (reset === 'by_duration' ? RESET_DURATION_MS : 0);
   if (to > endAt(history, name, { fromMs: toMs, toMs }).most) return 'these messages are too new';
@@ -52,14 +51,11 @@ function brokenPromise(history: History, partition: PartitionHistory, skip: Skip
   const before = knewPosition.find((one) => one.toMs <= ownedMs && mustCommit(history, one));
   if (before !== undefined) return `${before.member} had to store its position`;
 
-  if (missesAddedPartition(history, name, skip)) return null;
   const createdMs = history.createdMs(name);
   // With Kafka 4's protocol, members cannot tell each other what they know.
   const watchers = watchersOf(history, name, createdMs, atMs);
   if (hasConsumerProtocol ? watchers.includes(member) : watchers.length > 0)
     return 'it was created while the group was running';
-  // docs/without-a-group.md and docs/consumer-protocol.md leave these to `auto.offset.reset`.
-  if (membership === 'none' || (hasConsumerProtocol && history.rules.commits !== 'automatic')) return null;
   return hadOffsets(history, name, createdMs) ? 'it was added to a topic with stored offsets' : null;
 }
 

@@ -146,7 +146,7 @@ export const DEFECTS: readonly Defect[] = [
     name: 'recreated topic not noticed',
     searchFrom: 25,
     rule: 'nothing is lost',
-    edits: [{ file: 'lib/cluster/KnownTopic.ts', find: 'this.identity.isGone = true;', replace: '' }],
+    edits: [{ file: 'lib/cluster/KnownTopic.ts', find: "this.identity.report('replaced');", replace: '' }],
   },
   {
     name: 'nothing withheld',
@@ -397,6 +397,6 @@ export const DEFECTS: readonly Defect[] = [
     name: 'added partition starts at its end',
     searchFrom: 2,
     rule: 'nothing is skipped',
-    edits: [{ file: PARTITION, find: 'this.#isAdded = isAdded;', replace: '' }],
+    edits: [{ file: PARTITION, find: 'this.#evidence = evidence;', replace: '' }],
   },
 ];

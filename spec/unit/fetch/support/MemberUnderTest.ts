@@ -10,6 +10,7 @@ import type { OwnershipToken } from '../../../../lib/consumption/Claim';
 import { Consumption } from '../../../../lib/consumption/Consumption';
 import { ManualPositions } from '../../../../lib/consumption/ManualPositions';
 import { Handover, type NewClaim } from '../../../../lib/group/Handover';
+import { OldPartitions } from '../../../../lib/group/OldPartitions';
 import { RebalanceCallbacks } from '../../../../lib/group/RebalanceCallbacks';
 import { RebalanceRuns } from '../../../../lib/group/RebalanceRuns';
 import { builtInCodecs } from '../../../../lib/kafka/compression/codecs';
@@ -76,7 +77,12 @@ export class MemberUnderTest implements AsyncDisposable {
       rebalance: () => Promise.resolve(),
       pauseFor: (ms) => Promise.resolve(ms),
     });
-    this.handover = new Handover(this.runs, { consumption: this.consumption, callbacks, consumerId: 'g_a' });
+    this.handover = new Handover(this.runs, {
+      consumption: this.consumption,
+      callbacks,
+      consumerId: 'g_a',
+      oldPartitions: new OldPartitions(config, cluster),
+    });
     const turn = new EventLoopTurn();
     this.streams = Array.from({ length: threads }, (_, thread) => {
       const stream = new MessageStream<Buffer, Buffer>({
@@ -124,7 +130,6 @@ export class MemberUnderTest implements AsyncDisposable {
       cluster: this.#cluster,
       lease: this.lease,
       signal: new AbortController().signal,
-      findAdded: () => new Set(),
     };
   }
 

@@ -125,7 +125,14 @@ export class FakeSession implements Part {
     const node = this.nodes.get(path);
     const stat = this.#stats.get(path);
     if (node === undefined || stat === undefined) return null;
-    return { ...stat, data: node.data, ephemeralOwner: node.owner, version: 0, childrenEver: 0 };
+    return {
+      ...stat,
+      data: node.data,
+      ephemeralOwner: node.owner,
+      version: 0,
+      childrenEver: 0,
+      createdMs: 0,
+    };
   }
 
   async #respond<T>(request: string, work: () => T): Promise<T> {

@@ -2,7 +2,7 @@ import { ConnectorError } from '../../../../../lib/common/errors';
 import type { TopicPartition } from '../../../../../lib/common/types';
 import { GroupLeader } from '../../../../../lib/group/coordinator/classic/GroupLeader';
 import type { LedGroup } from '../../../../../lib/group/coordinator/classic/joinGroup';
-import type { NewPartitions } from '../../../../../lib/group/coordinator/shared/NewPartitions';
+import type { PartitionReports } from '../../../../../lib/group/coordinator/classic/PartitionReports';
 import { decodeAssignment, encodeSubscription } from '../../../../../lib/kafka/protocol/consumerProtocol';
 import { contextOf } from '../../../fetch/support/parts';
 
@@ -18,11 +18,11 @@ function leaderOf(topics: Record<string, number | ConnectorError>): GroupLeader 
     partitionsOf: (names: Iterable<string>) =>
       Promise.resolve(new Map(Array.from(names, (name) => [name, describe(name)]))),
   };
-  const newPartitions = {
+  const reports = {
     corrections: () => Promise.resolve(new Map()),
     inherit: () => undefined,
-  } as unknown as NewPartitions;
-  return new GroupLeader(contextOf(), cluster, newPartitions);
+  } as unknown as PartitionReports;
+  return new GroupLeader(contextOf(), cluster, reports);
 }
 
 function joined(metadata: Record<string, Buffer>, options: Partial<LedGroup> = {}): LedGroup {

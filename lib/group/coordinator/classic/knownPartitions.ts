@@ -1,12 +1,8 @@
-/**
- * How many partitions each topic had when the group began to read it. Partitions with higher numbers are new: with
- * `auto.offset.reset=largest` they are read from their first message.
- */
-export type KnownPartitions = ReadonlyMap<string, number>;
+import type { PartitionCounts } from '../../OldPartitions';
 
 /** What a member tells the leader when it joins. */
 export interface PartitionReport {
-  readonly known: KnownPartitions;
+  readonly known: PartitionCounts;
   /** Whether it has been a member before. Otherwise it knows only what it found when it started. */
   readonly hasJoinedBefore: boolean;
 }
@@ -43,15 +39,17 @@ export function decodeReport(bytes: Buffer): PartitionReport | null {
 
 /** The reports of all members of a group as one. The member that has been there for longest knows the smallest number. */
 export function mergeReports(reports: readonly PartitionReport[]): PartitionReport {
-  const known = new Map<string, number>();
-  const hasJoinedBefore = reports.some((report) => report.hasJoinedBefore);
-  for (const report of reports) {
-    if (report.hasJoinedBefore !== hasJoinedBefore) continue;
-    for (const [topic, count] of report.known) known.set(topic, Math.min(count, known.get(topic) ?? count));
-  }
-  // A topic that only new members read.
-  for (const report of reports) {
-    for (const [topic, count] of report.known) if (!known.has(topic)) known.set(topic, count);
-  }
-  return { known, hasJoinedBefore };
+  const older = reports.filter(({ hasJoinedBefore }) => hasJoinedBefore);
+  // New members count only for the topics that nobody else reads.
+  return {
+    known: new Map([...smallestIn(reports), ...smallestIn(older)]),
+    hasJoinedBefore: older.length > 0,
+  };
+}
+
+function smallestIn(reports: readonly PartitionReport[]): PartitionCounts {
+  const smallest = new Map<string, number>();
+  for (const { known } of reports)
+    for (const [topic, count] of known) smallest.set(topic, Math.min(count, smallest.get(topic) ?? count));
+  return smallest;
 }

@@ -1,11 +1,15 @@
-import type { Cluster } from '../../../cluster/Cluster';
-import type { StoredPosition } from '../../../cluster/TopicIdentity';
-import { ConnectorError } from '../../../common/errors';
-import type { TopicPartition } from '../../../common/types';
-import { NO_EPOCH } from '../../../kafka/protocol/leaderEpoch';
+import type { Cluster } from '../cluster/Cluster';
+import type { StoredPosition } from '../cluster/TopicIdentity';
+import { backoff } from '../common/backoff';
+import { retry, type Deadline } from '../common/Deadline';
+import { ConnectorError } from '../common/errors';
+import type { TopicPartition } from '../common/types';
+import { NONE, UNSUPPORTED_FOR_MESSAGE_FORMAT } from '../kafka/protocol/errorCodes';
+import { NO_EPOCH } from '../kafka/protocol/leaderEpoch';
 
 /** A member may go on committing for this long before it notices a new partition: the default of Java and librdkafka. */
 const MIN_UNNOTICED_MS = 300_000;
+const BACKOFF = { firstMs: 100, maxMs: 1_000 };
 
 type CommittedPartition = TopicPartition & Pick<StoredPosition, 'nextOffset' | 'leaderEpoch'>;
 
@@ -14,12 +18,12 @@ interface Search {
   /** `metadata.max.age.ms` */
   readonly maxAgeMs: number;
   /** Ends the search with what it has found. */
-  readonly signal: AbortSignal;
+  readonly deadline: Deadline;
 }
 
 /**
  * Those partitions of a topic that certainly have messages from before the group's last commit. Brokers do not tell when
- * that was, but it came after the messages that it covers. Whatever cannot be looked up proves nothing.
+ * that was, but it came after the messages that it covers. What cannot be looked up in time proves nothing.
  *
  * @param committed - the other partitions of the topic
  */
@@ -59,18 +63,32 @@ function omitsEpoch(at: CommittedPartition, { cluster }: Search): boolean {
   );
 }
 
+/** Asks again after a failure, but leaves half of the time to the next look-ups. */
 async function lookUp<P extends TopicPartition>(
   partitions: readonly P[],
   time: number | 'largest',
-  { cluster, signal }: Search,
+  { cluster, deadline }: Search,
 ): Promise<{ at: P; offset: number; timestampMs: number }[]> {
   const found: { at: P; offset: number; timestampMs: number }[] = [];
-  await cluster.lookUpOffsets(partitions, {
-    time,
-    isolationLevel: 'read_uncommitted',
-    signal,
-    onOffset: (at, offset, timestampMs) => found.push({ at, offset, timestampMs }),
-    onError: () => undefined,
+  const open = new Set(partitions);
+  const own = deadline.atMost(deadline.leftMs / 2);
+  const ask = (signal: AbortSignal): Promise<void> =>
+    cluster.lookUpOffsets([...open], {
+      time,
+      isolationLevel: 'read_uncommitted',
+      signal,
+      onOffset: (at, offset, timestampMs) => open.delete(at) && found.push({ at, offset, timestampMs }),
+      onError: (at, error) => isFinal(error) && open.delete(at),
+    });
+  await retry(own, () => own.run(ask).catch(() => undefined), {
+    pauseMs: (_, retries) => (open.size === 0 ? null : backoff(retries, BACKOFF)),
   });
-  return found;
+  return [...found];
+}
+
+/** Whether the leader has no such message, or cannot search by time. */
+function isFinal(error: unknown): boolean {
+  if (!ConnectorError.is(error) || !error.retriable) return true;
+  const { broker, brokerCode } = error.context;
+  return broker !== undefined && (brokerCode === NONE || brokerCode === UNSUPPORTED_FOR_MESSAGE_FORMAT);
 }

@@ -1,14 +1,36 @@
 import { backoff } from '../common/backoff';
 import { delay } from '../common/delay';
 import { keyOf, namesOf } from '../common/partitionNames';
+import type { TopicPartition } from '../common/types';
 import type { Context } from '../config/Context';
 import { WARN_AFTER_MS } from '../fetch/StalledPartitions';
-import { isPending, isTemporary, type OffsetStore } from '../offsets/OffsetStore';
+import { isPending, isPosition, isTemporary, type StoredPositions } from '../offsets/OffsetStore';
 import type { PartitionTopicInfo } from '../stream/partition/PartitionTopicInfo';
+import type { Claim } from './Claim';
 
 const BACKOFF = { firstMs: 100, maxMs: 1_000 };
 /** Brokers log each refusal, and a permission is granted by hand. */
 const REFUSED_PAUSE_MS = 5_000;
+
+type Source = Pick<Claim, 'store' | 'cluster'>;
+
+/**
+ * Reads stored positions, and binds each to the topic that had its name just before. If that topic is replaced at any later
+ * moment, the position is dropped.
+ */
+export async function readPositions(
+  { store, cluster }: Source,
+  partitions: readonly TopicPartition[],
+  signal: AbortSignal,
+): Promise<StoredPositions> {
+  const topics = await cluster.beginReading(new Set(partitions.map(({ topic }) => topic)));
+  const positions = new Map(await store.read(partitions, signal));
+  for (const at of partitions) {
+    const stored = positions.get(keyOf(at));
+    if (isPosition(stored)) positions.set(keyOf(at), { topic: topics.get(at.topic) ?? null, ...stored });
+  }
+  return positions;
+}
 
 /**
  * Reads the positions that could not be read when these partitions were claimed, until all are known. Never rejects. Until
@@ -20,7 +42,7 @@ const REFUSED_PAUSE_MS = 5_000;
 export async function readPendingPositions(
   { logger, signal }: Pick<Context, 'logger' | 'signal'>,
   partitions: readonly PartitionTopicInfo[],
-  store: OffsetStore,
+  source: Source,
   onPosition: () => void,
 ): Promise<void> {
   // A seek may set the position, and a rebalance may stop the partition.
@@ -52,7 +74,8 @@ export async function readPendingPositions(
     }
     await delay(waiting.length > 0 ? backoff(retries, BACKOFF) : REFUSED_PAUSE_MS, signal);
     pending = pending.filter(isOpen);
-    const positions = pending.length === 0 ? null : await store.read(pending, signal).catch(() => null);
+    const positions =
+      pending.length === 0 ? null : await readPositions(source, pending, signal).catch(() => null);
     pending = pending.filter(isOpen);
     for (const partition of pending) {
       const position = positions?.get(keyOf(partition));

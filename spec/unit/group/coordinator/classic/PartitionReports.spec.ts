@@ -1,5 +1,6 @@
-import { decodeReport, encodeReport } from '../../../../../lib/group/coordinator/shared/knownPartitions';
-import { NewPartitions } from '../../../../../lib/group/coordinator/shared/NewPartitions';
+import { decodeReport, encodeReport } from '../../../../../lib/group/coordinator/classic/knownPartitions';
+import { PartitionReports } from '../../../../../lib/group/coordinator/classic/PartitionReports';
+import { OldPartitions } from '../../../../../lib/group/OldPartitions';
 import type { OffsetStore } from '../../../../../lib/offsets/OffsetStore';
 import { clusterOf, contextOf } from '../../../fetch/support/parts';
 
@@ -27,7 +28,8 @@ async function correctionsOf(
     write: () => Promise.resolve(new Map()),
     close: () => undefined,
   };
-  const leader = new NewPartitions(contextOf(), clusterOf([]), store);
+  const context = contextOf();
+  const leader = new PartitionReports(context, new OldPartitions(context.config, clusterOf([])), store);
   const corrections = await leader.corrections(new Map(Object.entries(reports)), EXISTING);
   return Object.fromEntries(
     Array.from(corrections, ([id, bytes]) => [id, Object.fromEntries(decodeReport(bytes)?.known ?? [])]),

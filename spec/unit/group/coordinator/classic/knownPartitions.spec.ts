@@ -2,7 +2,7 @@ import {
   decodeReport,
   encodeReport,
   mergeReports,
-} from '../../../../../lib/group/coordinator/shared/knownPartitions';
+} from '../../../../../lib/group/coordinator/classic/knownPartitions';
 
 const report = (
   known: Record<string, number>,

@@ -1,6 +1,6 @@
 import { ConnectorError } from '../../../lib/common/errors';
 import { silentLogger } from '../../../lib/common/logger';
-import { readPendingPositions } from '../../../lib/consumption/pendingPositions';
+import { readPendingPositions } from '../../../lib/consumption/storedPositions';
 import { waitFor } from '../../support/waitFor';
 import { pass, withFakeTimers } from '../cluster/support/parts';
 import { MemberUnderTest } from '../fetch/support/MemberUnderTest';
@@ -48,7 +48,12 @@ describe.each([
     store.stored.set('orders/0', error);
     const [warn, onPosition, stopping] = [jest.fn(), jest.fn(), new AbortController()];
     const logger = { ...silentLogger, warn };
-    const done = readPendingPositions({ logger, signal: stopping.signal }, [info], store, onPosition);
+    const done = readPendingPositions(
+      { logger, signal: stopping.signal },
+      [info],
+      { store, cluster: clusterOf([]) },
+      onPosition,
+    );
     return { info, store, warn, onPosition, stopping, done };
   }
 
