@@ -117,8 +117,10 @@ export class ZookeeperConsumerConnector implements AsyncDisposable {
     this.groupId = resolved['group.id'];
     this.consumerId = consumerIdString(this.groupId, resolved['consumer.id']);
     logEvents(events, logger, () => currentKind(resolved, this.#membership));
-    this.#consumption = new Consumption(this.#context, codecsWith(options.codecs ?? {}));
+    const codecs = codecsWith(options.codecs ?? {});
+    this.#consumption = new Consumption(this.#context, codecs);
     this.#positions = new ManualPositions(this.#context, {
+      codecs,
       consumption: this.#consumption,
       attempt: () => this.#attempt(),
       hasStreams: () => this.#phase !== 'idle',

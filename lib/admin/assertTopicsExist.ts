@@ -1,8 +1,8 @@
 import { ConnectorError } from '../common/errors';
+import { orError, orNull } from '../common/orError';
 import { isLegalTopicName } from '../zookeeper/paths';
 import { withCluster } from './cluster/ClusterAccess';
 import { unknownPartition, unknownTopic } from './cluster/logOffsets';
-import { orError, orNull } from './cluster/orError';
 import { setUpAdmin } from './setUpAdmin';
 import type { AdminSettings } from './types';
 

@@ -1,9 +1,9 @@
 import { ConnectorError } from '../common/errors';
 import { excerpt } from '../common/excerpt';
+import { orThrow } from '../common/orError';
 import { DELETE_GROUPS, deleteGroupRequest } from '../kafka/protocol/deleteGroups';
 import { GROUP_ID_NOT_FOUND, NONE } from '../kafka/protocol/errorCodes';
 import { progressOf, type ClusterAccess } from './cluster/ClusterAccess';
-import { orThrow } from './cluster/orError';
 import { groupError } from './groups/Coordinators';
 import type { KafkaGroup } from './groups/kafkaGroups';
 import { STORES } from './groups/positions';

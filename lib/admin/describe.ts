@@ -1,11 +1,11 @@
 import { ConnectorError } from '../common/errors';
+import { messagesOf, orNull } from '../common/orError';
 import { keyOf, shortList } from '../common/partitionNames';
 import type { NextOffset, TopicPartition } from '../common/types';
 import { readsThrough } from '../group/migration/phases';
 import { progressOf, type ClusterAccess } from './cluster/ClusterAccess';
 import { logBounds, unknownTopic, type LogBounds } from './cluster/logOffsets';
 import { messageTimes, type MessageTime } from './cluster/messageTimes';
-import { messagesOf, orNull } from './cluster/orError';
 import { hasMoved, isUnderWay, phaseOf } from './groups/migrationState';
 import {
   byPartition,

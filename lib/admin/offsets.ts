@@ -1,10 +1,10 @@
 import { excerpt } from '../common/excerpt';
+import { orNull, orThrow } from '../common/orError';
 import { keyOf, namesOf } from '../common/partitionNames';
 import type { NextOffset } from '../common/types';
 import { wrongArguments } from '../common/wrongArguments';
 import { blocked } from '../group/migration/phases';
 import type { ClusterAccess } from './cluster/ClusterAccess';
-import { orNull, orThrow } from './cluster/orError';
 import { hasMoved, isUnderWay, phaseOf } from './groups/migrationState';
 import {
   assertStoresAgree,

@@ -2,12 +2,12 @@ import { types } from 'node:util';
 
 import { ConnectorError } from '../common/errors';
 import { excerpt } from '../common/excerpt';
+import { orThrow } from '../common/orError';
 import { keyOf, namesOf } from '../common/partitionNames';
 import type { TopicPartition } from '../common/types';
 import { wrongArguments } from '../common/wrongArguments';
 import type { ClusterAccess } from './cluster/ClusterAccess';
-import { logBounds, logOffsets, unknownTopic } from './cluster/logOffsets';
-import { orThrow } from './cluster/orError';
+import { logBounds, offsetsAtTime, unknownTopic } from './cluster/logOffsets';
 import { assertStoresAgree, byPartition, positionsOf, STORES } from './groups/positions';
 import { assertExists, type GroupRecord } from './groups/readGroups';
 import type { ResetOptions, ResetTarget } from './types';
@@ -57,7 +57,7 @@ export async function logRanges(
   return Array.from(new Map(partitions.map((at) => [keyOf(at), at])), ([key, { topic, partition }]) => {
     const [start, end] = [orThrow(starts.get(key)), orThrow(ends.get(key))];
     if (typeof start === 'number' && typeof end === 'number') return { topic, partition, start, end };
-    throw new ConnectorError('BROKER_ERROR', `the leader of ${key} returned no offset`, { topic, partition });
+    throw noOffset({ topic, partition });
   }).sort(byPartition);
 }
 
@@ -70,7 +70,7 @@ export async function targetOffsets(
 ): Promise<(log: LogRange) => number> {
   if (to === 'earliest') return ({ start }) => start;
   if (to === 'latest') return ({ end }) => end;
-  if (types.isDate(to)) return offsetsAt(access, logs, Math.max(0, to.getTime()));
+  if (types.isDate(to)) return offsetsAt(access, logs, to.getTime());
   if ('offset' in to) return () => to.offset;
   const positions = positionsOf(record, access.storage);
   return (log) => {
@@ -91,16 +91,15 @@ async function offsetsAt(
 ): Promise<(log: LogRange) => number> {
   if (timeMs > Date.now())
     access.logger.warn(`${new Date(timeMs).toISOString()} is in the future, which skips all messages`);
-  const found = await logOffsets(access, logs, timeMs);
-  // Brokers find nothing if all messages are older, but also if they have no timestamps. Those must not be skipped.
-  const uncertain = logs.filter((log) => orThrow(found.get(keyOf(log))) === null && log.end > log.start);
-  const oldest = await logOffsets(access, uncertain, 0);
-  const timeless = uncertain.filter((log) => orThrow(oldest.get(keyOf(log))) === null);
-  if (timeless.length > 0) {
-    throw new ConnectorError(
-      'BROKER_ERROR',
-      `the messages of ${namesOf(timeless)} have no timestamps; reset to an offset instead`,
-    );
-  }
-  return (log) => orThrow(found.get(keyOf(log))) ?? log.end;
+  const found = await offsetsAtTime(access, logs, timeMs);
+  return (log) => {
+    const { offset } = orThrow(found.get(keyOf(log)) ?? noOffset(log));
+    // The log may have grown since its end was read.
+    return Math.min(offset, log.end);
+  };
+}
+
+function noOffset({ topic, partition }: TopicPartition): ConnectorError {
+  const at = { topic, partition };
+  return new ConnectorError('BROKER_ERROR', `the leader of ${keyOf(at)} returned no offset`, at);
 }

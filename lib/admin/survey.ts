@@ -1,7 +1,7 @@
 import { ConnectorError } from '../common/errors';
+import { messagesOf, orError, orNull } from '../common/orError';
 import { WorkSlice } from '../common/WorkSlice';
 import type { ClusterAccess } from './cluster/ClusterAccess';
-import { messagesOf, orError, orNull } from './cluster/orError';
 import { describeAll, worstFirst } from './describe';
 import { readAllGroups, subscribedTopics, type GroupRecord } from './groups/readGroups';
 import type { GroupDescription, GroupSummary, OffsetsStorage, Verification } from './types';

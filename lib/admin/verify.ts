@@ -1,6 +1,7 @@
 import type { MetadataCache } from '../cluster/MetadataCache';
 import { ConnectorError } from '../common/errors';
 import { groupBy } from '../common/groupBy';
+import { messagesOf, orNull } from '../common/orError';
 import { keyOf, shortList } from '../common/partitionNames';
 import type { Assignment } from '../group/Assignor';
 import { consumerOfThread } from '../group/consumerId';
@@ -8,7 +9,6 @@ import { THREAD_RANGE } from '../group/rangeAssignor';
 import { THREAD_ROUND_ROBIN } from '../group/zookeeper/assignors';
 import type { ClusterAccess } from './cluster/ClusterAccess';
 import { unknownTopic } from './cluster/logOffsets';
-import { messagesOf, orNull } from './cluster/orError';
 import { topicsOfMembers } from './groups/coordinatedMembers';
 import type { KafkaGroup } from './groups/kafkaGroups';
 import { hasMoved, isUnderWay, notMigrating, phaseOf } from './groups/migrationState';

@@ -13,7 +13,9 @@ import { keyOf } from '../common/partitionNames';
 import type { PauseTarget, SeekTarget } from '../common/positionTypes';
 import type { NextOffset, TopicPartition } from '../common/types';
 import type { Context } from '../config/Context';
-import { lookUpOffset, offsetsOf, type OffsetSource } from '../fetch/lookUpOffset';
+import { lookUpOffset } from '../fetch/lookUpOffset';
+import { offsetsOf, type OffsetSource } from '../fetch/offsetSource';
+import type { Codecs } from '../kafka/compression/codecs';
 import type { ConnectorStream } from '../stream/MessageStream';
 import type { PartitionTopicInfo } from '../stream/partition/PartitionTopicInfo';
 import type { Claim } from './Claim';
@@ -24,6 +26,7 @@ const YEAR_MS = 365 * 24 * 60 * 60 * 1000;
 
 export interface ManualPositionsOptions {
   readonly consumption: Consumption;
+  readonly codecs: Codecs;
   /** Resolves when no rebalance attempt runs. Rejects if the connector has ended. */
   readonly attempt: () => Promise<void>;
   readonly hasStreams: () => boolean;
@@ -171,10 +174,12 @@ export class ManualPositions {
   async #lookUp(partition: PartitionTopicInfo, place: LogPlace): Promise<number | null> {
     const { claims } = partition;
     const { cluster } = this.#consumption.claimed.claim as Claim;
-    const source = this.#offsetSources.get(cluster) ?? offsetsOf(this.#context, cluster);
+    const { config, signal } = this.#context;
+    const options = { isolationLevel: config['isolation.level'], codecs: this.#options.codecs, signal };
+    const source = this.#offsetSources.get(cluster) ?? offsetsOf(cluster, options);
     this.#offsetSources.set(cluster, source);
     const [result] = await Promise.allSettled([lookUpOffset<TopicPartition>(partition, place, source)]);
-    if (this.#context.signal.aborted) throw closedError();
+    if (signal.aborted) throw closedError();
     if (!partition.isOwned || partition.claims !== claims) return null;
     if (result.status === 'rejected') throw result.reason;
     if (ConnectorError.is(result.value)) throw result.value;

@@ -7,7 +7,7 @@ import type { Context } from '../config/Context';
 import type { Codecs } from '../kafka/compression/codecs';
 import { brokerAddress, type BrokerEndpoint } from '../kafka/connection/brokerVersions';
 import { NONE } from '../kafka/protocol/errorCodes';
-import type { FetchResponse } from '../kafka/protocol/fetch';
+import { LAST_FOR_LEADERS, type FetchResponse } from '../kafka/protocol/fetch';
 import { NO_EPOCH } from '../kafka/protocol/leaderEpoch';
 import type { MemoryBudget } from '../stream/memory/MemoryBudget';
 import type { PartitionTopicInfo } from '../stream/partition/PartitionTopicInfo';
@@ -29,8 +29,7 @@ import type { Stall } from './StalledPartitions';
 
 /** If a connection takes longer to open, its partitions count as stalled. */
 const SLOW_MS = 1_000;
-/** The last version of Fetch that only leaders serve, and the last one without topic ids. */
-const LAST_FOR_LEADERS = 10;
+/** The last version of Fetch without topic ids. */
 const LAST_BY_NAME = 12;
 
 /**
@@ -191,14 +190,14 @@ export class BrokerFetcher {
   }
 
   async #connect(): Promise<BrokerLink> {
-    const { pool, onWait } = this.#settings;
+    const { pool, codecs, onWait } = this.#settings;
     const broker = this.#broker;
     const slow = new ConnectorError('BROKER_UNREACHABLE', `broker ${broker} does not respond`, { broker });
     const timer = setTimeout(() => onWait(partitionsOf(this.#partitions.all), slow), SLOW_MS);
     try {
       const connection = await pool.take(this.#settings.broker, this.#stopping.signal);
       this.#hasConnected = true;
-      return new BrokerLink(this.#context, pool, connection);
+      return new BrokerLink(this.#context, pool, connection, codecs);
     } finally {
       clearTimeout(timer);
     }

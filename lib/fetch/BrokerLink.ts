@@ -3,6 +3,7 @@ import { Deadline } from '../common/Deadline';
 import { keyOf } from '../common/partitionNames';
 import type { TopicPartition } from '../common/types';
 import type { Context } from '../config/Context';
+import type { Codecs } from '../kafka/compression/codecs';
 import type { BrokerConnection } from '../kafka/connection/BrokerConnection';
 import { brokerAddress } from '../kafka/connection/brokerVersions';
 import { FETCH, fetchRequest, type FetchArguments, type FetchResponse } from '../kafka/protocol/fetch';
@@ -14,6 +15,7 @@ import {
 } from '../kafka/protocol/offsetForLeaderEpoch';
 import type { KafkaRequest } from '../kafka/protocol/wire';
 import type { AssignedPartition } from './FetcherPartitions';
+import { findMessages, type MessageQuestion } from './findMessages';
 import { holdsBack } from './pacing';
 
 /**
@@ -30,10 +32,12 @@ export class BrokerLink {
   readonly broker: string;
   readonly #context: Context;
   readonly #pool: Cluster['pool'];
+  readonly #codecs: Codecs;
 
-  constructor(context: Context, pool: Cluster['pool'], connection: BrokerConnection) {
+  constructor(context: Context, pool: Cluster['pool'], connection: BrokerConnection, codecs: Codecs) {
     this.#context = context;
     this.#pool = pool;
+    this.#codecs = codecs;
     this.connection = connection;
     this.broker = brokerAddress(connection.broker);
   }
@@ -81,14 +85,24 @@ export class BrokerLink {
     return this.#byKey(offsetForLeaderEpochRequest(queries));
   }
 
+  findMessages(questions: Iterable<MessageQuestion>): Promise<void> {
+    const { broker } = this.connection;
+    return findMessages(questions, {
+      broker,
+      codecs: this.#codecs,
+      fetch: (args) => this.#send(fetchRequest(args)),
+    });
+  }
+
+  #send<T>(request: KafkaRequest<T>): Promise<T> {
+    const { config, signal } = this.#context;
+    return this.connection.request(request, { signal, timeoutMs: config['socket.timeout.ms'] });
+  }
+
   async #byKey<T extends TopicPartition>(
     request: KafkaRequest<readonly T[]>,
   ): Promise<ReadonlyMap<string, T>> {
-    const { config, signal } = this.#context;
-    const results = await this.connection.request(request, {
-      signal,
-      timeoutMs: config['socket.timeout.ms'],
-    });
+    const results = await this.#send(request);
     return new Map(results.map((result) => [keyOf(result), result]));
   }
 

@@ -11,7 +11,8 @@ import type { PartitionTopicInfo } from '../stream/partition/PartitionTopicInfo'
 import type { BrokerLink } from './BrokerLink';
 import { offsetTooLarge, partitionFailure } from './fetchErrors';
 import type { AssignedPartition } from './FetcherPartitions';
-import { askedTogether, lookUpOffset, type FoundOffset, type OffsetSource } from './lookUpOffset';
+import { lookUpOffset, type FoundOffset } from './lookUpOffset';
+import { askedTogether, type OffsetSource } from './offsetSource';
 import { offsetMissing, offsetOutOfRange } from './positionErrors';
 
 /**
@@ -49,18 +50,24 @@ function offsetsAt(
 ): OffsetSource<PartitionTopicInfo> {
   const list = askedTogether<PartitionTopicInfo>(async (questions) => {
     const asked = partitions.filter(({ key }) => questions.has(key));
-    const offsets = await link.listOffsets(asked, ({ key }) => questions.get(key)?.place ?? 'largest');
+    const offsets = await link.listOffsets(asked, ({ key }) => questions.get(key)?.query ?? 'largest');
     for (const { at, resolve } of questions.values()) {
       const {
         offset = null,
         errorCode = UNKNOWN_SERVER_ERROR,
         leaderEpoch = NO_EPOCH,
+        timestampMs = -1,
       } = offsets.get(keyOf(at)) ?? {};
       if (offset === null) resolve(partitionFailure(at, at.fetch.outOfRangeOffset, errorCode, link.broker));
-      else resolve(offset === Infinity ? offsetTooLarge(at, link.broker) : { offset, leaderEpoch });
+      else
+        resolve(offset === Infinity ? offsetTooLarge(at, link.broker) : { offset, leaderEpoch, timestampMs });
     }
   });
-  return { list, version: () => link.connection.versions.of(LIST_OFFSETS) };
+  return {
+    list,
+    find: askedTogether((questions) => link.findMessages(questions.values())),
+    version: () => link.connection.versions.of(LIST_OFFSETS),
+  };
 }
 
 /** The bounds of the log tell the application where it can continue. They must also confirm that the position is outside. */

@@ -4,11 +4,11 @@ import { Cluster } from '../../cluster/Cluster';
 import type { MetadataCache } from '../../cluster/MetadataCache';
 import { ConnectorError } from '../../common/errors';
 import { Events } from '../../common/events';
+import { orError, orNull } from '../../common/orError';
 import type { Codecs } from '../../kafka/compression/codecs';
 import { loadSocketSource } from '../../kafka/connection/brokerSocket';
 import type { ClientSetup } from '../../setUpClient';
 import type { OffsetsStorage, Progress } from '../types';
-import { orError, orNull } from './orError';
 import { ZookeeperReader } from './ZookeeperReader';
 
 export interface AdminSetup extends ClientSetup {

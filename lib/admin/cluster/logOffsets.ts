@@ -3,18 +3,20 @@ import { backoff } from '../../common/backoff';
 import { Deadline, retry } from '../../common/Deadline';
 import { ConnectorError } from '../../common/errors';
 import { excerpt } from '../../common/excerpt';
+import { orError } from '../../common/orError';
 import { keyOf } from '../../common/partitionNames';
 import type { TopicPartition } from '../../common/types';
+import { lookUpOffset, type FoundOffset } from '../../fetch/lookUpOffset';
+import { offsetsOf } from '../../fetch/offsetSource';
 import type { BrokerEndpoint } from '../../kafka/connection/brokerVersions';
 import { NONE, TOPIC_AUTHORIZATION_FAILED } from '../../kafka/protocol/errorCodes';
-import { LIST_OFFSETS, type OffsetQuery } from '../../kafka/protocol/listOffsets';
 import type { ClusterAccess } from './ClusterAccess';
 
 /** How long to ask again. A new leader needs a moment to be known, and to catch up with its replicas. */
 const ELECTION_MS = 2_500;
 const BACKOFF = { firstMs: 100, maxMs: 500 };
 
-/** By {@link keyOf}. Null if no message is as new as the requested time. */
+/** By {@link keyOf}. Null if the leader returns no offset. */
 type LogOffsets = ReadonlyMap<string, number | null | ConnectorError>;
 
 export interface LogBounds {
@@ -34,28 +36,21 @@ export async function logBounds(
 }
 
 /** A partition may be listed several times. */
-export async function logOffsets(
-  { cluster, metadata, signal, serverTimeoutMs }: ClusterAccess,
+async function logOffsets(
+  access: ClusterAccess,
   partitions: readonly TopicPartition[],
-  time: OffsetQuery['time'],
+  time: 'smallest' | 'largest',
 ): Promise<LogOffsets> {
+  const { cluster, metadata, signal } = access;
   if (ConnectorError.is(metadata)) return new Map(partitions.map((at) => [keyOf(at), metadata]));
-  if (typeof time === 'number' && metadata.versions?.of(LIST_OFFSETS) === 0) {
-    throw new ConnectorError(
-      'BROKER_ERROR',
-      'brokers before Kafka 0.10.1 cannot find messages by their time',
-    );
-  }
   const offsets = new Map<string, number | null | ConnectorError>();
   const distinct = [...new Map(partitions.map((at) => [keyOf(at), at])).values()];
   for (const at of distinct) {
     const leader = leaderOf(metadata, at);
     if (ConnectorError.is(leader) && !leader.retriable) offsets.set(keyOf(at), leader);
   }
-  const deadline = new Deadline(Math.min(ELECTION_MS, serverTimeoutMs / 2), signal);
-  let pending = distinct.filter((at) => !offsets.has(keyOf(at)));
-  const attempt = async (): Promise<boolean> => {
-    await cluster.lookUpOffsets(pending, {
+  await outlastElections(access, distinct, offsets, (pending) =>
+    cluster.lookUpOffsets(pending, {
       time,
       isolationLevel: 'read_uncommitted',
       signal,
@@ -66,8 +61,40 @@ export async function logOffsets(
         const isFromLeader = error.context.broker !== undefined;
         offsets.set(keyOf(at), isFromLeader && error.context.brokerCode === NONE ? null : error);
       },
-    });
-    pending = pending.filter((at) => mayBeElection(offsets.get(keyOf(at))));
+    }),
+  );
+  return offsets;
+}
+
+/** By {@link keyOf}: the first message that is at least as new as the time, or else the end of the log. */
+export async function offsetsAtTime(
+  access: ClusterAccess,
+  partitions: readonly TopicPartition[],
+  timeMs: number,
+): Promise<ReadonlyMap<string, FoundOffset>> {
+  const { cluster, codecs, signal } = access;
+  const source = offsetsOf(cluster, { isolationLevel: 'read_uncommitted', codecs, signal });
+  const offsets = new Map<string, FoundOffset>();
+  await outlastElections(access, partitions, offsets, (pending) =>
+    Promise.all(
+      pending.map(async (at) => offsets.set(keyOf(at), await orError(lookUpOffset(at, timeMs, source)))),
+    ),
+  );
+  return offsets;
+}
+
+/** Lets `lookUp` fill in the missing results, and repeats it for those that a change of leader may have spoiled. */
+async function outlastElections(
+  { signal, serverTimeoutMs }: ClusterAccess,
+  partitions: readonly TopicPartition[],
+  results: ReadonlyMap<string, unknown>,
+  lookUp: (pending: readonly TopicPartition[]) => Promise<unknown>,
+): Promise<void> {
+  const deadline = new Deadline(Math.min(ELECTION_MS, serverTimeoutMs / 2), signal);
+  let pending = partitions.filter((at) => !results.has(keyOf(at)));
+  const attempt = async (): Promise<boolean> => {
+    await lookUp(pending);
+    pending = pending.filter((at) => mayBeElection(results.get(keyOf(at))));
     return pending.length === 0;
   };
   await retry(deadline, attempt, {
@@ -77,7 +104,6 @@ export async function logOffsets(
     .catch((error: unknown) => {
       if (!signal.aborted) throw error;
     });
-  return offsets;
 }
 
 function mayBeElection(result: unknown): boolean {

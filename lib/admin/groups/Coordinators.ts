@@ -2,6 +2,7 @@ import type { Cluster } from '../../cluster/Cluster';
 import { findCoordinator } from '../../cluster/findCoordinator';
 import { ConnectorError } from '../../common/errors';
 import { excerpt } from '../../common/excerpt';
+import { orError } from '../../common/orError';
 import { brokerAddress, type BrokerEndpoint } from '../../kafka/connection/brokerVersions';
 import { describeGroupRequest } from '../../kafka/protocol/describeGroups';
 import {
@@ -12,7 +13,6 @@ import {
 import { errorName } from '../../kafka/protocol/errorNames';
 import { LIST_GROUPS, listGroupsRequest } from '../../kafka/protocol/listGroups';
 import { OFFSET_FETCH } from '../../kafka/protocol/offsetFetch';
-import { orError } from '../cluster/orError';
 
 const OFFSETS_TOPIC = '__consumer_offsets';
 

@@ -3,6 +3,7 @@ import { Deadline, retry } from '../../common/Deadline';
 import { ConnectorError } from '../../common/errors';
 import { groupBy, slicesOf } from '../../common/groupBy';
 import { inParallel } from '../../common/inParallel';
+import { orError, orThrow } from '../../common/orError';
 import { isElection } from '../../group/attemptFailures';
 import { markedPhase } from '../../group/migration/marks';
 import type { BrokerEndpoint } from '../../kafka/connection/brokerVersions';
@@ -16,7 +17,6 @@ import {
 import { positionIn } from '../../offsets/KafkaOffsetStore';
 import { isPosition } from '../../offsets/OffsetStore';
 import { progressOf, type ClusterAccess } from '../cluster/ClusterAccess';
-import { orError, orThrow } from '../cluster/orError';
 import { coordinatedMembers, topicsOfMembers, type CoordinatedMembers } from './coordinatedMembers';
 import { groupError, type Coordinators } from './Coordinators';
 import type { Scope, StoredOffset } from './zookeeperGroup';

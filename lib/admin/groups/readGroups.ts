@@ -2,10 +2,10 @@ import PQueue from 'p-queue';
 
 import { ConnectorError } from '../../common/errors';
 import { excerpt } from '../../common/excerpt';
+import { orError, orNull } from '../../common/orError';
 import { shortList } from '../../common/partitionNames';
 import { CONSUMERS_PATH } from '../../zookeeper/paths';
 import { progressOf, type ClusterAccess } from '../cluster/ClusterAccess';
-import { orError, orNull } from '../cluster/orError';
 import type { MemberDescription, OffsetsStorage } from '../types';
 import { isConsumerProtocol, topicsOfMembers } from './coordinatedMembers';
 import { Coordinators } from './Coordinators';

@@ -1,4 +1,5 @@
 import { ConnectorError } from '../../common/errors';
+import { orError, orNull } from '../../common/orError';
 import type { TopicPartition } from '../../common/types';
 import { consumerOfThread } from '../../group/consumerId';
 import { GroupSubscriptions } from '../../group/GroupSubscriptions';
@@ -15,7 +16,6 @@ import { positionIn } from '../../offsets/ZookeeperOffsetStore';
 import { internalTopics } from '../../topicFilter/topicPattern';
 import { GroupPaths, illegalPathCharacter, partitionsNamed } from '../../zookeeper/paths';
 import type { ClusterAccess } from '../cluster/ClusterAccess';
-import { orError, orNull } from '../cluster/orError';
 import type { ZookeeperReader } from '../cluster/ZookeeperReader';
 
 /** A committed offset, or why it cannot be read. */

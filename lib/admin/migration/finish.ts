@@ -1,5 +1,6 @@
 import { ConnectorError } from '../../common/errors';
 import { excerpt } from '../../common/excerpt';
+import { orThrow } from '../../common/orError';
 import { keyOf, shortList } from '../../common/partitionNames';
 import { MARKS } from '../../group/migration/marks';
 import type { MigrationNodes } from '../../group/migration/MigrationNodes';
@@ -7,7 +8,6 @@ import { currentOffsetsIn } from '../../group/migration/OffsetCopies';
 import { blocked } from '../../group/migration/phases';
 import { NO_OFFSET } from '../../zookeeper/offsetText';
 import type { AdminSetup, ClusterAccess } from '../cluster/ClusterAccess';
-import { orThrow } from '../cluster/orError';
 import { notMigrating } from '../groups/migrationState';
 import { assertComplete, readGroup, type GroupRecord } from '../groups/readGroups';
 import { removeGroupNodes } from '../groups/removeGroupNodes';

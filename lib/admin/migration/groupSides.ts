@@ -1,8 +1,8 @@
+import { orThrow } from '../../common/orError';
 import { wrongArguments } from '../../common/wrongArguments';
 import { KafkaGroup } from '../../group/migration/KafkaGroup';
 import { MigrationNodes, type RecordedState } from '../../group/migration/MigrationNodes';
 import type { ClusterAccess } from '../cluster/ClusterAccess';
-import { orThrow } from '../cluster/orError';
 
 /** For the calls that cannot do without ZooKeeper. */
 export function nodesOf({ zookeeper }: ClusterAccess, group: string): MigrationNodes {

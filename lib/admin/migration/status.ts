@@ -1,5 +1,6 @@
 import type { MigrationPhase } from '../../common/events';
 import { excerpt } from '../../common/excerpt';
+import { messagesOf, orNull } from '../../common/orError';
 import { keyOf } from '../../common/partitionNames';
 import { canMigrate } from '../../group/migration/KafkaGroup';
 import type { MigrationNodes, RegisteredMember } from '../../group/migration/MigrationNodes';
@@ -7,7 +8,6 @@ import { obstaclesAmong, obstaclesAtCoordinator } from '../../group/migration/ob
 import type { Store } from '../../group/migration/phases';
 import { phaseWithoutState } from '../../group/migration/phaseWithoutState';
 import type { AdminSetup, ClusterAccess } from '../cluster/ClusterAccess';
-import { messagesOf, orNull } from '../cluster/orError';
 import { coordinatedGroupOf, hasMoved, validStoreOf } from '../groups/migrationState';
 import { byPartition, STORES } from '../groups/positions';
 import { assertComplete, assertExists, readGroup, type GroupRecord } from '../groups/readGroups';

@@ -178,6 +178,9 @@ export interface FetchResponse {
   readonly partitions: readonly FetchedPartition[];
 }
 
+/** The last version that only leaders serve. */
+export const LAST_FOR_LEADERS = 10;
+
 const NO_SESSION: FetchSessionArguments = { id: 0, epoch: -1, forgotten: [] };
 const NO_REPLICA = -1;
 const LAST_BY_NAME = 12;

@@ -147,7 +147,7 @@ it('says what old brokers cannot do, and changes nothing', async () => {
   await start({ kafka: '0.8' });
   await rewind('billing', 'orders', 'kafka');
   await expect(admin().resetOffsets('billing', { topics: 'all', to: new Date() })).rejects.toThrow(
-    'before Kafka 0.10.1',
+    'needs Kafka 0.10.1 or later',
   );
   await expect(admin().deleteGroup('billing')).rejects.toThrow('before Kafka 1.1');
   expect(columnsOf(await zkconsumer(`describe ${address} -G billing`), 'STORE', 'LAG-SECONDS')).toEqual(

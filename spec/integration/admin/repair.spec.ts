@@ -150,7 +150,7 @@ it('changes nothing if a part of the reset is impossible', async () => {
     ['--topic ordres --to-earliest', '"ordres" does not exist'],
     [`--topic ${scene.topic}:3 --to-earliest`, 'partitions 0 to 2'],
     ['--shift-by 1', `no offset to shift in ${scene.topic}/2`],
-    ['--topic timeless --by-duration 1h', 'timeless/0 have no timestamps'],
+    ['--topic timeless --by-duration 1h', 'timeless/0 by its time: its messages have no timestamps'],
   ] as const) {
     const { code, stderr } = await scene.run(`reset-offsets --topic ${scene.topic} ${options} --execute`);
     expect(stderr).toContain(reason);

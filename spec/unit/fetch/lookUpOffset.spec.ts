@@ -1,59 +1,133 @@
 import { setMaxListeners } from 'node:events';
 
 import { ConnectorError } from '../../../lib/common/errors';
-import type { LogPlace } from '../../../lib/common/partitionArguments';
 import type { TopicPartition } from '../../../lib/common/types';
-import { askedTogether, lookUpOffset, offsetsOf } from '../../../lib/fetch/lookUpOffset';
-import { clusterOf, contextOf, values } from './support/parts';
+import { lookUpOffset } from '../../../lib/fetch/lookUpOffset';
+import { askedTogether, offsetsOf } from '../../../lib/fetch/offsetSource';
+import { builtInCodecs } from '../../../lib/kafka/compression/codecs';
+import { clusterOf, values } from './support/parts';
 import { ScriptedBroker } from './support/ScriptedBroker';
+import { SegmentedLog, type Segment } from './support/SegmentedLog';
 
 const AT = { topic: 'orders', partition: 0 };
-const NOT_FOUND = new ConnectorError('BROKER_UNREACHABLE', 'no offset', { broker: 'b:1', brokerCode: 0 });
+const EMPTIED: Segment = { emptiedAtMs: 150 };
 
-/** Looks up the time 100 in a log of these timestamps. `before` may change the log, or fail the request. */
-async function lookUp(
-  log: number[],
-  before: (request: number) => ConnectorError | undefined,
-): Promise<number | ConnectorError> {
-  const offsetAt = (place: LogPlace): number => {
-    if (typeof place === 'number') return log.findIndex((timestamp) => timestamp >= place);
-    return place === 'largest' ? log.length : 0;
-  };
-  let requests = 0;
-  const result = await lookUpOffset(AT, 100, {
-    version: () => 1,
-    list: (_, place) => {
-      const error = before(requests++);
-      const offset = offsetAt(place);
-      return Promise.resolve(error ?? (offset < 0 ? NOT_FOUND : { offset, leaderEpoch: 0 }));
-    },
-  });
+async function lookUp(log: SegmentedLog, partition = 0): Promise<number | ConnectorError> {
+  const result = await lookUpOffset({ ...AT, partition }, 100, log.source);
   return ConnectorError.is(result) ? result : result.offset;
 }
 
-describe('lookUpOffset, for a time', () => {
+describe.each([1, 7])('lookUpOffset, for the time 100, with ListOffsets v%d', (version) => {
+  // An emptied segment spans 10 offsets.
+  it.each<[string, Segment[], number, number?]>([
+    ['the first segment is emptied', [EMPTIED, [150, 160]], 10],
+    ['a middle segment is emptied', [[10, 20], EMPTIED, [30, 100, 160]], 13],
+    ['several segments are emptied', [{ emptiedAtMs: 15 }, [10, 20], EMPTIED, [150]], 22],
+    ['timestamps are out of order', [[10, 20], EMPTIED, [150, ...Array<number>(40).fill(15), 160]], 12],
+    ['markers follow the last message', [EMPTIED, [10, 10, 10, 150, 'marker', 'marker', 'marker']], 13],
+    ['a gap follows the last message', [EMPTIED, [10, 150], EMPTIED], 11],
+    ['the first messages have no timestamps', [EMPTIED, [-1, -1, 150]], 12],
+    [
+      'the new messages of a segment are deleted',
+      [
+        [150, 10],
+        [20, 160],
+      ],
+      3,
+      1,
+    ],
+    [
+      'the newest message is deleted',
+      [
+        [190, 10],
+        [20, 160],
+      ],
+      3,
+      1,
+    ],
+    ['all new messages are deleted', [[190, 10], [20]], 3, 1],
+    ['all messages behind an emptied segment are older', [EMPTIED, [10, 20]], 12],
+    ['only markers are left', [EMPTIED, ['marker', 'marker']], 12],
+  ])('finds the offset if %s', async (...[, segments, offset, start = 0]) => {
+    expect(await lookUp(new SegmentedLog(segments, { version, start }))).toBe(offset);
+  });
+
+  it('fails if the messages have no timestamps', async () => {
+    expect(String(await lookUp(new SegmentedLog([[-1, -1]], { version })))).toContain('have no timestamps');
+  });
+
+  it('needs few requests if all messages are older', async () => {
+    const log = new SegmentedLog([[10, 20]], { version });
+    expect(await lookUp(log)).toBe(2);
+    expect(log.requests).toEqual(['largest', 100, ...(version === 7 ? ['newest'] : ['smallest', 'fetch'])]);
+  });
+
+  it('does not read a long log, and shares its requests with other searches', async () => {
+    const segments = [Array.from({ length: 99 }, (_, n) => n), EMPTIED, [150]];
+    const [alone, shared] = [
+      new SegmentedLog(segments, { version }),
+      new SegmentedLog(segments, { version }),
+    ];
+    expect(await lookUp(alone)).toBe(109);
+    expect(alone.requests.length).toBeLessThan(25);
+    expect(await Promise.all([0, 1, 2].map((partition) => lookUp(shared, partition)))).toEqual([
+      109, 109, 109,
+    ]);
+    expect(shared.requests).toEqual(alone.requests);
+  });
+
+  it('starts too early rather than read without a limit', async () => {
+    const log = new SegmentedLog([EMPTIED, [...Array<number>(99).fill(10), 150]], { version });
+    expect(await lookUp(log)).toBe(90);
+  });
+
+  it('does not offer to skip to a damaged message', async () => {
+    const error = await lookUp(new SegmentedLog([EMPTIED, ['damaged', 150]], { version }));
+    expect(error).toMatchObject({ code: 'BROKER_ERROR', cause: { code: 'MESSAGE_CORRUPT' } });
+    expect(error).not.toHaveProperty('context.nextOffset');
+  });
+
   describe.each([[[]], [[10, 20]]])('in the log %j', (old: number[]) => {
     it.each([0, 1, 2, 3])('does not skip a message that arrives before request %d', async (arrival) => {
-      const log = [...old];
-      const offset = await lookUp(log, (request) => {
-        if (request === arrival) log.push(200);
-        return undefined;
-      });
-      expect(offset).toBe(old.length);
+      const segment = [...old];
+      const before = (request: number): undefined => {
+        if (request === arrival) segment.push(200);
+      };
+      expect(await lookUp(new SegmentedLog([segment], { version, before }))).toBe(old.length);
     });
   });
 
-  it.each([0, 1, 2, 3])('does not take a lost leader in request %d for a result', async (failing) => {
-    const lost = new ConnectorError('BROKER_UNREACHABLE', 'no leader', { brokerCode: 0 });
-    expect(await lookUp([], (request) => (request === failing ? lost : undefined))).toBe(lost);
+  it('does not take a lost leader in any request for a result', async () => {
+    const lost = new ConnectorError('BROKER_UNREACHABLE', 'no leader', { ...AT, brokerCode: 0 });
+    const segments = [Array<number>(12).fill(10), EMPTIED, [150]];
+    const healthy = new SegmentedLog(segments, { version });
+    await lookUp(healthy);
+    for (const [failing, what] of healthy.requests.entries()) {
+      const before = (request: number) => (request === failing ? lost : undefined);
+      expect(await lookUp(new SegmentedLog(segments, { version, before }))).toBe(
+        what === 'newest' ? 22 : lost,
+      );
+    }
   });
+
+  it('rejects if the connection fails', async () => {
+    const broken = new ConnectorError('BROKER_ERROR', 'a malformed response', { broker: 'b:1' });
+    const before = (): never => {
+      throw broken;
+    };
+    await expect(lookUp(new SegmentedLog([], { version, before }))).rejects.toBe(broken);
+  });
+});
+
+it('finds a new message before an old last one, if the broker tells the largest timestamp', async () => {
+  expect(await lookUp(new SegmentedLog([EMPTIED, [10, 150, 20]], { version: 7 }))).toBe(11);
 });
 
 it('questions of one turn share a request, and a partition that is asked for again goes into a second one', async () => {
   const requests: string[][] = [];
   const list = askedTogether<TopicPartition>((questions) => {
-    requests.push(Array.from(questions, ([key, { place }]) => `${key} ${place}`));
-    for (const { resolve } of questions.values()) resolve({ offset: 0, leaderEpoch: 0 });
+    requests.push(Array.from(questions, ([key, { query }]) => `${key} ${query}`));
+    for (const { resolve } of questions.values()) resolve({ offset: 0, leaderEpoch: 0, timestampMs: 0 });
     return Promise.resolve();
   });
   await Promise.all(
@@ -74,7 +148,11 @@ describe('lookUpOffset, in a cluster', () => {
     const cluster = clusterOf([broker]);
     const stopping = new AbortController();
     setMaxListeners(Infinity, stopping.signal); // as a connector does
-    const source = offsetsOf(contextOf({ signal: stopping.signal }), cluster);
+    const source = offsetsOf(cluster, {
+      isolationLevel: 'read_uncommitted',
+      codecs: builtInCodecs,
+      signal: stopping.signal,
+    });
     try {
       const many = await Promise.all(Array.from({ length: 20 }, () => lookUpOffset(AT, 'smallest', source)));
       expect(many).toMatchObject(many.map(() => ({ offset: 4 })));

@@ -67,6 +67,7 @@ export class MemberUnderTest implements AsyncDisposable {
     this.consumption = new Consumption(context, builtInCodecs);
     const callbacks = new RebalanceCallbacks(listener, 60_000, logger);
     this.positions = new ManualPositions(context, {
+      codecs: builtInCodecs,
       consumption: this.consumption,
       attempt: () => this.attempt,
       hasStreams: () => true,

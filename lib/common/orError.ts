@@ -1,4 +1,4 @@
-import { ConnectorError } from '../../common/errors';
+import { ConnectorError } from './errors';
 
 /** One failed look-up must not hide the results of the others, so its error becomes a value. */
 export async function orError<T>(work: Promise<T>): Promise<T | ConnectorError> {

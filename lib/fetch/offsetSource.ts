@@ -1,0 +1,121 @@
+import { setImmediate as nextTurn } from 'node:timers/promises';
+
+import type { Cluster } from '../cluster/Cluster';
+import { ConnectorError } from '../common/errors';
+import { groupBy } from '../common/groupBy';
+import { orError } from '../common/orError';
+import { keyOf } from '../common/partitionNames';
+import type { TopicPartition } from '../common/types';
+import type { Codecs } from '../kafka/compression/codecs';
+import { fetchRequest } from '../kafka/protocol/fetch';
+import type { IsolationLevel } from '../kafka/protocol/isolationLevel';
+import { NO_EPOCH } from '../kafka/protocol/leaderEpoch';
+import { LIST_OFFSETS, type OffsetQuery } from '../kafka/protocol/listOffsets';
+import { findMessages, type FoundMessage, type MessageQuery } from './findMessages';
+
+/** If the leader finds no offset, the error names that broker and has the `brokerCode` NONE. */
+type Listed =
+  { readonly offset: number; readonly leaderEpoch: number; readonly timestampMs: number } | ConnectorError;
+
+/** The leaders of some partitions. */
+export interface OffsetSource<P> {
+  readonly list: (at: P, time: OffsetQuery['time']) => Promise<Listed>;
+  readonly find: (at: P, query: MessageQuery) => Promise<FoundMessage>;
+  /** The version of ListOffsets that they support, once they have been asked anything. */
+  readonly version: () => number | null | undefined;
+}
+
+interface Question<P, Q, R> {
+  readonly at: P;
+  readonly query: Q;
+  readonly resolve: (result: R) => void;
+  readonly reject: (error: unknown) => void;
+}
+
+/** Collects the questions of one turn of the event loop, so that they share their requests. They are passed by key. */
+export function askedTogether<P extends TopicPartition, Q = OffsetQuery['time'], R = Listed>(
+  send: (questions: ReadonlyMap<string, Question<P, Q, R>>) => Promise<void>,
+): (at: P, query: Q) => Promise<R> {
+  /** Brokers refuse a request that names a partition twice, so there may be several. */
+  const open = new Set<Map<string, Question<P, Q, R>>>();
+  const openAnother = (): Map<string, Question<P, Q, R>> => {
+    const questions = new Map<string, Question<P, Q, R>>();
+    open.add(questions);
+    nextTurn()
+      .then(() => {
+        open.delete(questions);
+        return send(questions);
+      })
+      .catch((error: unknown) => questions.forEach(({ reject }) => reject(error)));
+    return questions;
+  };
+  return (at, query) =>
+    new Promise((resolve, reject) => {
+      const key = keyOf(at);
+      const questions = [...open].find((one) => !one.has(key)) ?? openAnother();
+      questions.set(key, { at, query, resolve, reject });
+    });
+}
+
+interface SourceOptions {
+  readonly isolationLevel: IsolationLevel;
+  readonly codecs: Codecs;
+  readonly signal: AbortSignal;
+}
+
+/** Asks the cluster itself. That needs no fetcher, so it works at any point of a rebalance. */
+export function offsetsOf(cluster: Cluster, options: SourceOptions): OffsetSource<TopicPartition> {
+  // During an upgrade, a leader may be too old for `newest`. That must not fail the other questions.
+  const [list, listNewest] = [listIn(cluster, options), listIn(cluster, options)];
+  return {
+    list: (at, time) => (time === 'newest' ? listNewest : list)(at, time),
+    find: findIn(cluster, options),
+    version: () => cluster.metadata.versions?.of(LIST_OFFSETS),
+  };
+}
+
+function listIn(
+  cluster: Cluster,
+  { isolationLevel, signal }: SourceOptions,
+): OffsetSource<TopicPartition>['list'] {
+  return askedTogether(async (questions) => {
+    const questionOf = (at: TopicPartition) => questions.get(keyOf(at));
+    await cluster.lookUpOffsets(
+      Array.from(questions.values(), ({ at }) => at),
+      {
+        time: (at) => questionOf(at)?.query ?? 'largest',
+        isolationLevel,
+        signal,
+        onOffset: (at, offset, timestampMs) =>
+          questionOf(at)?.resolve({ offset, leaderEpoch: NO_EPOCH, timestampMs }),
+        onError: (at, error) =>
+          ConnectorError.is(error) ? questionOf(at)?.resolve(error) : questionOf(at)?.reject(error),
+      },
+    );
+  });
+}
+
+/** Asks the known leaders, because a search has just listed offsets there. */
+function findIn(
+  { metadata, pool }: Cluster,
+  { codecs, signal }: SourceOptions,
+): OffsetSource<TopicPartition>['find'] {
+  return askedTogether(async (questions) => {
+    const byLeader = groupBy(questions.values(), ({ at }) => {
+      const leader =
+        metadata.leaderOf(at) ?? new ConnectorError('BROKER_UNREACHABLE', `${keyOf(at)} has no leader`);
+      return ConnectorError.is(leader) ? leader : leader.broker;
+    });
+    await Promise.all(
+      Array.from(byLeader, async ([broker, led]) => {
+        if (ConnectorError.is(broker)) for (const { resolve } of led) resolve(broker);
+        else
+          await findMessages(led, {
+            broker,
+            codecs,
+            fetch: (args) => orError(pool.request(broker, fetchRequest(args), { signal })),
+          });
+      }),
+    );
+  });
+}
