@@ -46,7 +46,7 @@ async function deleteInKafka(
       'offsets.retention.minutes. To delete only its nodes in ZooKeeper, set offsets.storage (--offsets-storage) to zookeeper';
     throw new ConnectorError('BROKER_ERROR', text);
   }
-  const errorCode = await pool.request(coordinator, deleteGroupRequest(group));
+  const { errorCode } = await pool.request(coordinator, deleteGroupRequest(group));
   if (errorCode !== NONE && errorCode !== GROUP_ID_NOT_FOUND)
     throw groupError(errorCode, 'DeleteGroups', coordinator, group);
 }

@@ -25,6 +25,7 @@ export type GroupRequest =
   | 'OffsetCommit'
   | 'OffsetFetch'
   | 'DescribeGroups'
+  | 'DeleteGroups'
   | 'ConsumerGroupDescribe'
   | 'Heartbeat';
 

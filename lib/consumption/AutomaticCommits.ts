@@ -10,6 +10,7 @@ import type { PartitionTopicInfo } from '../stream/partition/PartitionTopicInfo'
 import type { ClaimedPartitions } from './ClaimedPartitions';
 import { wantedOf, type OffsetCommits } from './OffsetCommits';
 import { PartialBatches } from './PartialBatches';
+import { Renewals } from './Renewals';
 
 /** After failures to store positions. */
 const BACKOFF = { firstMs: 100, maxMs: 5_000 };
@@ -20,6 +21,7 @@ const ONCE = { retryOnFailure: false };
 /** The commits that a member makes by itself. They never pass a message that is not processed. */
 export class AutomaticCommits {
   readonly partialBatches: PartialBatches;
+  readonly renewals: Renewals;
   readonly #context: Context;
   readonly #partitions: Pick<ClaimedPartitions, 'claim' | 'owned' | 'ownedAmong'>;
   readonly #commits: OffsetCommits;
@@ -35,6 +37,7 @@ export class AutomaticCommits {
     this.#partitions = partitions;
     this.#commits = commits;
     this.partialBatches = new PartialBatches(context.logger);
+    this.renewals = new Renewals(context, partitions, commits);
     this.#isEnabled = context.config['auto.commit.enable'];
     this.#mayChoose = context.config['auto.offset.reset'] !== 'none';
   }
@@ -57,22 +60,20 @@ export class AutomaticCommits {
     });
   }
 
-  /** Stores the stored positions again, if the store may have deleted them. */
-  async renewStored(): Promise<void> {
-    const { claim, owned } = this.#partitions;
-    if (claim?.store.forgets !== true) return;
-    await this.#commits.commit(
-      claim,
-      wantedOf(owned, ({ commits }) => commits.storedOffset),
-      ONCE,
-    );
+  /** Before a release: leaves the next owner stored positions that are right, and that last. */
+  async correctStored(partitions: ReadonlySet<TopicPartition>): Promise<void> {
+    // Requested together, so that an unavailable store holds up the release only once.
+    await Promise.all([
+      this.correctOutdated(partitions),
+      this.renewals.renewNow(this.#isEnabled ? [] : this.#partitions.ownedAmong(partitions)),
+    ]);
   }
 
   /**
    * Corrects stored positions that the log has lost, or that have only offsets without messages before them. An
    * application that commits nothing gets no commits.
    */
-  async correctStored(partitions: Iterable<TopicPartition>): Promise<void> {
+  async correctOutdated(partitions: Iterable<TopicPartition>): Promise<void> {
     const owned = this.#partitions
       .ownedAmong(partitions)
       .filter(({ commits }) => this.#isEnabled || commits.isManual);

@@ -13,6 +13,7 @@ import type { Context } from '../config/Context';
 import {
   contested,
   identitiesOf,
+  type FoundOffset,
   type NewPosition,
   type OffsetStore,
   type WriteOptions,
@@ -123,6 +124,28 @@ export class OffsetCommits {
       `${failures.length} of ${written.length} offsets could not be stored: ${errorText(cause)}`,
       { ...context, cause },
     );
+  }
+
+  /** See `OffsetStore.renew`. No commit of this member can come between its read and its write. */
+  async renew(
+    store: OffsetStore,
+    partitions: readonly PartitionTopicInfo[],
+    isDue: (partition: PartitionTopicInfo, found: FoundOffset) => boolean,
+    deadline: Deadline,
+  ): Promise<void> {
+    const renewals = partitions.map((source) => {
+      const { topic, partition, claims, reader } = source;
+      return {
+        topic,
+        partition,
+        identity: reader.history.topic,
+        isLost: () => isLost({ source, claims }),
+        isDue: (found: FoundOffset) => isDue(source, found),
+      };
+    });
+    await this.#queue.add(async () => {
+      if (!deadline.isOver) await store.renew?.(renewals, deadline);
+    });
   }
 
   /** Resolves when the commits that were requested so far have ended. Those of other partitions may follow without a gap. */
@@ -240,7 +263,7 @@ function behind(offset: number | null): string {
 }
 
 /** A commit that has not been sent yet must not go out after the next claim of its partition either. */
-function isLost({ source, claims }: WantedCommit): boolean {
+function isLost({ source, claims }: Pick<WantedCommit, 'source' | 'claims'>): boolean {
   return claims !== source.claims || !(source.isOwned || source.state === 'releasing');
 }
 

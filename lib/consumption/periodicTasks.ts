@@ -10,6 +10,8 @@ const UNREAD_LIMIT_MS = 30_000;
 const UNREAD_INTERVAL_MS = 5_000;
 /** How often manual commits are corrected, for example past a transaction marker that was read after them. */
 const CORRECT_INTERVAL_MS = 1_000;
+/** After a shorter time, a partition whose message is still being processed would look quiet. */
+const MIN_RENEW_INTERVAL_MS = 1_000;
 
 /**
  * Starts the periodic tasks of a member, from its first rebalance to its shutdown.
@@ -45,7 +47,12 @@ export function startPeriodicTasks(
     void every(config['auto.commit.interval.ms'], () =>
       automaticCommits.storeProcessed(consumption.partitions, { retryOnFailure: false }),
     );
-  } else void every(CORRECT_INTERVAL_MS, () => automaticCommits.correctStored(consumption.partitions));
+  } else {
+    void every(CORRECT_INTERVAL_MS, () => automaticCommits.correctOutdated(consumption.partitions));
+    void every(Math.max(config['auto.commit.interval.ms'], MIN_RENEW_INTERVAL_MS), () =>
+      automaticCommits.renewals.renewQuiet(),
+    );
+  }
 }
 
 /** No other member can own these partitions, so without a loop nobody receives their messages. */

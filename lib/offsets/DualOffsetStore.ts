@@ -1,4 +1,5 @@
 import type { StoredPosition } from '../cluster/TopicIdentity';
+import type { Deadline } from '../common/Deadline';
 import { ConnectorError } from '../common/errors';
 import { keyOf } from '../common/partitionNames';
 import type { TopicPartition } from '../common/types';
@@ -6,6 +7,7 @@ import {
   isPosition,
   type NewPosition,
   type OffsetStore,
+  type Renewal,
   type StoredPositions,
   type WriteOptions,
 } from './OffsetStore';
@@ -70,6 +72,10 @@ export class DualOffsetStore implements OffsetStore {
       if (!failedInZookeeper.has(key)) this.#inZookeeper.set(key, at.nextOffset);
     }
     return new Map([...failedInKafka, ...failedInZookeeper]);
+  }
+
+  async renew(partitions: readonly Renewal[], deadline: Deadline): Promise<void> {
+    await this.#kafka.renew?.(partitions, deadline);
   }
 
   close(): void {

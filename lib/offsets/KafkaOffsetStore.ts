@@ -20,22 +20,29 @@ import {
 import type { GenerationIdentity } from '../kafka/protocol/groupRequests';
 import { NO_EPOCH } from '../kafka/protocol/leaderEpoch';
 import { offsetCommitRequest } from '../kafka/protocol/offsetCommit';
-import { offsetFetchRequest, type StoredPartition } from '../kafka/protocol/offsetFetch';
+import { OFFSET_FETCH, offsetFetchRequest, type StoredPartition } from '../kafka/protocol/offsetFetch';
 import type { PartitionResponse } from '../kafka/protocol/topicGroups';
 import type { KafkaRequest } from '../kafka/protocol/wire';
 import {
   identitiesOf,
   isPending,
+  isPosition,
+  isTemporary,
   type NewPosition,
   type OffsetStore,
+  type Renewal,
   type StoredPositions,
   type WriteOptions,
 } from './OffsetStore';
 
 /** A commit becomes one batch in the offsets topic, which brokers limit to 1 MB. */
 export const OFFSETS_PER_COMMIT = 1_000;
+/** The metadata of offsets while a group that has left ZooKeeper can still go back. */
+export const COORDINATOR_MARK = 'migration:coordinator';
 /** The metadata of offsets after a migration from ZooKeeper. Nothing else shows that there was one, so all members keep it. */
 export const FINISHED_MARK = 'migration:finished';
+/** The newest OffsetFetch of Kafka 0.11 to 2.4, which have transactions but do not report their pending offsets. */
+const HIDING_TRANSACTIONS: readonly unknown[] = [3, 4, 5, 6];
 /** Requests wait for `prepare`, so it gives up early. */
 const PREPARE_LIMIT_MS = 1_000;
 /** Until the member has its next generation. */
@@ -64,6 +71,17 @@ export interface KafkaOffsetStoreOptions {
 
 /** A partition to read or write. */
 type Wanted = Omit<NewPosition, 'nextOffset'>;
+
+interface Written extends NewPosition {
+  /** What a renewal has found with the offset. */
+  readonly metadata?: string | undefined;
+}
+
+/** How often, and for how long, a request is tried. */
+interface Tries {
+  readonly maxTries: number;
+  readonly deadline: Deadline;
+}
 
 /** A kind of request for a set of partitions. */
 interface Exchange<P, A> {
@@ -136,7 +154,7 @@ export class KafkaOffsetStore implements OffsetStore {
     const attempt = async (): Promise<void> => {
       // One turn at a time: the leader may have to read offsets before it can end the join.
       const { results, generation } = await this.#coordinator.inTurn((turn) =>
-        this.#commit(turn, pending, { first, maxTries }),
+        this.#commit(turn, pending, first, { maxTries, deadline: this.#deadline(this.#closing.signal) }),
       );
       const refusals = new Set<number>();
       pending = pending.filter((at) => {
@@ -160,6 +178,35 @@ export class KafkaOffsetStore implements OffsetStore {
     return errors;
   }
 
+  /** A refused write is not repeated, because what was read may be outdated by then. */
+  renew(partitions: readonly Renewal[], deadline: Deadline): Promise<void> {
+    const { signal } = this.#closing;
+    const first = this.#options.member?.generation ?? null;
+    return this.#coordinator.inTurn(async (turn) => {
+      const found = await this.#fetch(turn, partitions, {
+        maxTries: 1,
+        deadline: new Deadline(deadline.leftMs, signal),
+      });
+      const isStable = !HIDING_TRANSACTIONS.includes(this.#coordinator.versions?.of(OFFSET_FETCH));
+      const due = partitions.flatMap((at) => {
+        const stored = found.get(keyOf(at));
+        if (stored === undefined || ConnectorError.is(stored) || isObsolete(at)) return [];
+        const position = positionIn(stored);
+        if (!isPosition(position)) return [];
+        const { nextOffset, leaderEpoch } = position;
+        return at.isDue({ nextOffset, isStable })
+          ? { ...at, nextOffset, leaderEpoch, metadata: stored.metadata }
+          : [];
+      });
+      const { results } = await this.#commit(turn, due, first, {
+        maxTries: 1,
+        deadline: deadline.restarted(signal),
+      });
+      for (const result of [...found.values(), ...results.values()])
+        if (ConnectorError.is(result) && !isTemporary(result)) throw result;
+    });
+  }
+
   /** Cancels running requests at once. */
   close(): void {
     this.#closing.abort();
@@ -180,14 +227,8 @@ export class KafkaOffsetStore implements OffsetStore {
     partitions: readonly TopicPartition[],
     signal: AbortSignal,
   ): Promise<StoredPositions> {
-    const results = await this.#settle<TopicPartition, StoredPartition>(partitions, this.#maxTries, {
-      name: 'OffsetFetch',
-      assertAllowed: () => undefined,
-      // The previous owner may have put its position into a transaction that is still open (KIP-447).
-      request: (pending) => offsetFetchRequest(this.#options.group, pending, { requireStable: true }),
-      omitted: nothingStored,
-      deleted: nothingStored,
-      turn,
+    const results = await this.#fetch(turn, partitions, {
+      maxTries: this.#maxTries,
       deadline: this.#deadline(signal),
     });
     const positions = new Map<string, StoredPosition | null | ConnectorError>();
@@ -202,6 +243,23 @@ export class KafkaOffsetStore implements OffsetStore {
     return positions;
   }
 
+  #fetch(
+    turn: CoordinatorTurn,
+    partitions: readonly TopicPartition[],
+    { maxTries, deadline }: Tries,
+  ): Promise<PartitionResults<StoredPartition>> {
+    return this.#settle<TopicPartition, StoredPartition>(partitions, maxTries, {
+      name: 'OffsetFetch',
+      assertAllowed: () => undefined,
+      // The previous owner may have put its position into a transaction that is still open (KIP-447).
+      request: (pending) => offsetFetchRequest(this.#options.group, pending, { requireStable: true }),
+      omitted: nothingStored,
+      deleted: nothingStored,
+      turn,
+      deadline,
+    });
+  }
+
   /**
    * Returns the results with the generation of the last request.
    *
@@ -209,13 +267,16 @@ export class KafkaOffsetStore implements OffsetStore {
    */
   async #commit(
     turn: CoordinatorTurn,
-    positions: readonly NewPosition[],
-    { first, maxTries }: { readonly first: GenerationIdentity | null; readonly maxTries: number },
+    positions: readonly Written[],
+    first: GenerationIdentity | null,
+    { maxTries, deadline }: Tries,
   ): Promise<{ results: PartitionResults<PartitionResponse>; generation: GenerationIdentity | null }> {
     const { group, member } = this.#options;
-    const metadata = this.#isMigrated && member !== undefined ? FINISHED_MARK : this.#options.metadata?.();
+    const mark = this.#isMigrated && member !== undefined ? FINISHED_MARK : this.#options.metadata?.();
+    const metadataOf = ({ metadata }: Written): string | undefined =>
+      metadata === COORDINATOR_MARK ? (mark ?? metadata) : (metadata ?? mark);
     let generation = first;
-    const results = await this.#settle<NewPosition, PartitionResponse>(positions, maxTries, {
+    const results = await this.#settle<Written, PartitionResponse>(positions, maxTries, {
       name: 'OffsetCommit',
       assertAllowed: (pending) => {
         this.#assertLeaseValid();
@@ -229,7 +290,7 @@ export class KafkaOffsetStore implements OffsetStore {
       request: (pending) =>
         offsetCommitRequest(
           group,
-          pending.map((at) => ({ ...at, topicId: at.identity?.id ?? null, metadata })),
+          pending.map((at) => ({ ...at, topicId: at.identity?.id ?? null, metadata: metadataOf(at) })),
           generation ?? undefined,
         ),
       omitted: ({ topic, partition }) => ({ topic, partition, errorCode: NONE }),
@@ -238,7 +299,7 @@ export class KafkaOffsetStore implements OffsetStore {
         return new ConnectorError('BROKER_ERROR', text, { topic, partition });
       },
       turn,
-      deadline: this.#deadline(this.#closing.signal),
+      deadline,
     });
     return { results, generation };
   }

@@ -1,4 +1,5 @@
 import type { StoredPosition, TopicIdentity } from '../cluster/TopicIdentity';
+import type { Deadline } from '../common/Deadline';
 import { ConnectorError } from '../common/errors';
 import type { NextOffset, TopicPartition } from '../common/types';
 import {
@@ -19,6 +20,19 @@ export interface NewPosition extends NextOffset {
   readonly identity?: TopicIdentity | null;
   /** Whether its partition was lost since the write began. */
   readonly isLost?: () => boolean;
+}
+
+/** What a renewal has read. */
+export interface FoundOffset {
+  readonly nextOffset: number;
+  /** False if the store cannot tell whether an open transaction is about to replace it. */
+  readonly isStable: boolean;
+}
+
+/** A partition whose offset may have to be stored again. */
+export interface Renewal extends Omit<NewPosition, 'nextOffset' | 'leaderEpoch'> {
+  /** Called between the read and the write. */
+  readonly isDue: (found: FoundOffset) => boolean;
 }
 
 export interface WriteOptions {
@@ -47,6 +61,12 @@ export interface OffsetStore {
     positions: readonly NewPosition[],
     options: WriteOptions,
   ): Promise<ReadonlyMap<string, ConnectorError>>;
+  /**
+   * For a store that forgets: reads offsets, and writes those that are due as they are. Tries once, and rejects if that fails.
+   *
+   * @param deadline - for the read. The write gets the same time again.
+   */
+  renew?(partitions: readonly Renewal[], deadline: Deadline): Promise<void>;
   /** Closes its connections. */
   close(): void;
 }

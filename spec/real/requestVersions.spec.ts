@@ -250,7 +250,7 @@ describe.each(['0.8.2.2', '0.9.0.1', '0.10.2.2', '1.1.1', '2.8.2', '3.9.1', '4.4
       }));
       expect(await send(leaveGroupRequest(member), version)).toEqual({ errorCode: NONE });
       if (versionsOf(deleteGroupRequest(group)).length === 0) continue;
-      expect(await send(deleteGroupRequest(group), version)).toBe(NONE);
+      expect(await send(deleteGroupRequest(group), version)).toEqual({ errorCode: NONE });
     }
   });
 });

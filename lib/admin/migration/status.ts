@@ -1,7 +1,7 @@
 import type { MigrationPhase } from '../../common/events';
 import { excerpt } from '../../common/excerpt';
 import { keyOf } from '../../common/partitionNames';
-import { canMigrate } from '../../group/migration/KafkaGroup';
+import { canMigrate, expiresAsWhole, EXPIRY_WARNING } from '../../group/migration/KafkaGroup';
 import type { MigrationNodes, RegisteredMember } from '../../group/migration/MigrationNodes';
 import { obstaclesAmong, obstaclesAtCoordinator } from '../../group/migration/obstacles';
 import type { Store } from '../../group/migration/phases';
@@ -35,9 +35,19 @@ const NOT_MIGRATING = 'it does not have group.membership=migrating';
 
 export function migrationStatus(setup: AdminSetup, group: string, waitMs = 0): Promise<MigrationStatus> {
   return inRounds(setup, waitMs, async (access, isOver) => {
-    const { status } = await lookAt(access, group);
-    return status.ok || isOver() ? status : awaitedBy(status);
+    const look = await lookAt(access, group);
+    return look.status.ok || isOver() ? reported(access, look) : awaitedBy(look.status);
   });
+}
+
+/** The status as the result of a command. Warns if the way back has left the group's offsets to expire. */
+export function reported({ logger, metadata }: ClusterAccess, { record, status }: Look): MigrationStatus {
+  const { phase, goal, validStore } = status;
+  const group = coordinatedGroupOf(record);
+  const isBack = phase === 'zookeeper' && goal === phase && group.members?.length === 0;
+  const usesKafka = validStore === 'kafka' || validStore === 'both';
+  if (isBack && usesKafka && expiresAsWhole(group, orNull(metadata)?.versions)) logger.warn(EXPIRY_WARNING);
+  return status;
 }
 
 /** What a group that is not `ok` is waiting for. */

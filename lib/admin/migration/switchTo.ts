@@ -9,7 +9,7 @@ import { coordinatedGroupOf, hasMoved } from '../groups/migrationState';
 import type { MigrationStatus } from '../types';
 import { nodesOf, withKafkaGroup } from './groupSides';
 import { inRounds, mayPass } from './inRounds';
-import { awaitedBy, homeOf, lookAt, type Look } from './status';
+import { awaitedBy, homeOf, lookAt, reported, type Look } from './status';
 
 const POLL_MS = 200;
 const SIDE_NAMES: Readonly<Record<GroupSide, string>> = {
@@ -59,12 +59,14 @@ export async function switchTo(
       await whileUnderWay(access, nodes, goal, waiting.atMost(access.serverTimeoutMs));
     const before = await lookAt(access, group);
     const hasStoodIn = goal === 'zookeeper' && isAbandoned(before) && (await standIn(access, group));
-    if (!hasStoodIn && waitMs === undefined) return before.status;
+    if (!hasStoodIn && waitMs === undefined) return reported(access, before);
 
-    const { status } = hasStoodIn ? await lookAt(access, group) : before;
+    const after = hasStoodIn ? await lookAt(access, group) : before;
+    const { status } = after;
     if (status.goal !== goal)
       throw blocked(`${what} was called off: ${status.calledOff ?? 'another command has changed the goal'}`);
-    if (status.phase === goal || status.phase === 'finished' || waitMs === undefined) return status;
+    if (status.phase === goal || status.phase === 'finished' || waitMs === undefined)
+      return reported(access, after);
     if (!waiting.isOver) return awaitedBy(status);
     throw blocked(
       `${what} is not complete after ${waitMs} ms, and goes on: the group is in the phase "${status.phase}"` +

@@ -10,8 +10,10 @@ import {
   CONSUMER_GROUP_DESCRIBE,
   consumerGroupDescribeRequest,
 } from '../../kafka/protocol/consumerGroupDescribe';
+import { DELETE_GROUPS, deleteGroupRequest } from '../../kafka/protocol/deleteGroups';
 import { describeGroupRequest } from '../../kafka/protocol/describeGroups';
 import {
+  GROUP_AUTHORIZATION_FAILED,
   GROUP_ID_NOT_FOUND,
   NONE,
   UNKNOWN_TOPIC_OR_PARTITION,
@@ -32,6 +34,8 @@ const LIMIT_MS = 3_000;
 const CONNECT_LIMIT_MS = 10_000;
 /** The first version of OffsetFetch that can ask for all offsets. */
 const WITH_ALL_OFFSETS = 2;
+/** The version of OffsetFetch that came with Kafka 2.1. */
+const WITH_GROUP_EXPIRY = 5;
 /** Kafka 3 knows ConsumerGroupDescribe, but refuses it unless the new protocol is enabled. */
 const NOT_CONVERTED = [GROUP_ID_NOT_FOUND, UNSUPPORTED_VERSION];
 
@@ -60,6 +64,23 @@ export interface CoordinatedGroup {
 export function canMigrate(versions: BrokerVersions): boolean {
   return (versions.of(OFFSET_FETCH) ?? 0) >= WITH_ALL_OFFSETS;
 }
+
+/**
+ * Whether Kafka counts the retention of the group's offsets from when its last member has left, whatever is committed
+ * later (KIP-211). Only deleting the group ends that.
+ */
+export function expiresAsWhole(
+  { isManaged }: CoordinatedGroup,
+  versions: BrokerVersions | null | undefined,
+): boolean {
+  return isManaged && (versions?.of(OFFSET_FETCH) ?? 0) >= WITH_GROUP_EXPIRY;
+}
+
+/** For a group that is back in ZooKeeper, and still expires as a whole. */
+export const EXPIRY_WARNING =
+  "Kafka will delete the group's offsets when offsets.retention.minutes have passed since its last member left the " +
+  'coordinator, whatever is committed until then. To prevent that, grant the members Delete permission for the group, ' +
+  'run all of them with this release and group.membership=migrating, and repeat "migrate switch" and "migrate back"';
 
 /** The group at its coordinator, seen from outside. Each call is tried once, and rejects if it fails. */
 export class KafkaGroup {
@@ -134,6 +155,29 @@ export class KafkaGroup {
       unknown.push(...results.filter(isUnknown));
     }
     return unknown;
+  }
+
+  /**
+   * Deletes the empty group with all its offsets. Returns false if this client may not.
+   *
+   * @param assertAllowed - called right before the request is sent
+   */
+  async delete(assertAllowed: () => void): Promise<boolean> {
+    if (this.#coordinator.versions?.of(DELETE_GROUPS) === null) return false;
+    const { errorCode } = await this.#request(
+      'DeleteGroups',
+      () => {
+        assertAllowed();
+        return deleteGroupRequest(this.#group);
+      },
+      (result) =>
+        [GROUP_ID_NOT_FOUND, GROUP_AUTHORIZATION_FAILED].includes(result.errorCode) ? [] : [result],
+    );
+    return errorCode !== GROUP_AUTHORIZATION_FAILED;
+  }
+
+  async expiresAsWhole(): Promise<boolean> {
+    return expiresAsWhole(await this.describe(), this.#coordinator.versions);
   }
 
   close(): void {

@@ -1,8 +1,9 @@
+import type { Deadline } from '../../common/Deadline';
 import { ConnectorError } from '../../common/errors';
 import { keyOf } from '../../common/partitionNames';
 import type { TopicPartition } from '../../common/types';
 import type { Cluster } from '../../cluster/Cluster';
-import { isPosition, type OffsetStore, type StoredPositions } from '../../offsets/OffsetStore';
+import { isPosition, type OffsetStore, type Renewal, type StoredPositions } from '../../offsets/OffsetStore';
 import { NO_OFFSET } from '../../zookeeper/offsetText';
 import type { MigrationNodes } from './MigrationNodes';
 import { currentOffsetsIn } from './OffsetCopies';
@@ -55,6 +56,10 @@ export class MarkedOffsets implements OffsetStore {
 
   readonly write: OffsetStore['write'] = (positions, options) =>
     this.#options.kafka.write(positions, options);
+
+  async renew(partitions: readonly Renewal[], deadline: Deadline): Promise<void> {
+    await this.#options.kafka.renew?.(partitions, deadline);
+  }
 
   close(): void {
     this.#options.kafka.close();

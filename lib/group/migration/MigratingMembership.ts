@@ -77,7 +77,7 @@ export class MigratingMembership implements GroupMembership {
         this.#follow();
         // ZooKeeper may be turned off long before the next commit, which would also store the new mark.
         if (this.#watch.phase === 'finished' && this.#reader === this.#sides.coordinator)
-          options.consumption.automaticCommits.renewStored().catch(() => undefined);
+          void options.consumption.automaticCommits.renewals.renewNow();
       },
     });
     this.#sides = {

@@ -24,6 +24,8 @@ interface Row extends TopicPartition {
   /** The larger of the two. */
   readonly both: StoredPosition | null;
   readonly isMarked: boolean;
+  /** What Kafka stores with its offset, unless that is a mark. */
+  readonly metadata: string | undefined;
 }
 
 export interface OffsetCopiesOptions {
@@ -71,19 +73,38 @@ export class OffsetCopies {
   }
 
   /**
-   * While nobody reads, except members that have never used ZooKeeper's offsets for the partitions in `except`.
+   * While nobody reads.
    *
-   * @param generation - in which the members wait. Without one, the coordinator's group must be empty.
+   * @param generation - in which the members wait
    */
-  async zookeeperToKafka(
-    existing: readonly TopicPartition[],
-    { generation, except = [] }: { generation?: GenerationIdentity; except?: readonly TopicPartition[] },
-  ): Promise<void> {
-    const rows = without(await this.#read(existing), except);
+  async zookeeperToKafka(existing: readonly TopicPartition[], generation: GenerationIdentity): Promise<void> {
+    const rows = await this.#read(existing);
     await this.#writeToKafka(
       rows.map((row) => positionOf(row, row.zookeeper)),
       { existing, generation },
     );
+  }
+
+  /**
+   * While the coordinator's group is empty, and ZooKeeper's offsets are the valid ones. A group that expires as a whole is
+   * deleted first, and the copy creates one that never had members. Returns false if that was needed, but not possible.
+   *
+   * @param inUse - read by members that have never used ZooKeeper's offsets. Their offsets in Kafka must stay.
+   */
+  async zookeeperToHome(
+    existing: readonly TopicPartition[],
+    inUse: readonly TopicPartition[],
+  ): Promise<boolean> {
+    const { kafka } = this.#options;
+    const positions = without(await this.#read(existing), inUse).map((row) =>
+      row.kafka?.nextOffset === row.zookeeper?.nextOffset
+        ? { ...positionOf(row, row.kafka), metadata: row.metadata }
+        : positionOf(row, row.zookeeper),
+    );
+    const willLast =
+      !(await kafka.expiresAsWhole()) || (inUse.length === 0 && (await kafka.delete(this.#assertSteward)));
+    await this.#writeToKafka(positions, { existing });
+    return willLast;
   }
 
   /**
@@ -137,7 +158,15 @@ export class OffsetCopies {
       const here = stored === undefined || stored.offset < 0 ? null : positionIn(stored);
       const both = largerOf(here, there, zookeeper.ignored.get(key));
       const isMarked = stored !== undefined && markedPhase([stored]) !== null;
-      return { topic, partition, zookeeper: there, kafka: here, both, isMarked };
+      return {
+        topic,
+        partition,
+        zookeeper: there,
+        kafka: here,
+        both,
+        isMarked,
+        metadata: isMarked ? undefined : stored?.metadata,
+      };
     });
   }
 
@@ -157,6 +186,12 @@ export class OffsetCopies {
     });
   }
 
+  /** Kafka does not know who the steward is. One that has been replaced must not write. */
+  readonly #assertSteward = (): void => {
+    if (!this.#options.nodes.session.isValid)
+      throw new ConnectorError('SESSION_LOST', 'the session was lost before the copy');
+  };
+
   async #writeToKafka(
     positions: readonly CommittedPosition[],
     {
@@ -164,10 +199,8 @@ export class OffsetCopies {
       generation,
     }: { existing: readonly TopicPartition[]; generation?: GenerationIdentity | undefined },
   ): Promise<void> {
-    const { nodes, kafka } = this.#options;
-    // Kafka does not know who the steward is. One that has been replaced must not write.
-    if (!nodes.session.isValid)
-      throw new ConnectorError('SESSION_LOST', 'the session was lost before the copy');
+    const { kafka } = this.#options;
+    this.#assertSteward();
     // Brokers sometimes keep the offsets of a deleted topic.
     const deleted = without(await kafka.commit(positions, generation), existing);
     const stored = byKey(await kafka.offsets());

@@ -10,6 +10,7 @@ import type { TopicPartition } from '../../common/types';
 import type { ResolvedConfig } from '../../config/configTable';
 import type { GenerationIdentity } from '../../kafka/protocol/groupRequests';
 import { asRebalanceError, kindOfFailure } from '../attemptFailures';
+import { EXPIRY_WARNING } from './KafkaGroup';
 import type { RecordedState } from './MigrationNodes';
 import { obstaclesAmong, obstaclesAtCoordinator } from './obstacles';
 import { OffsetCopies, type OffsetCopiesOptions } from './OffsetCopies';
@@ -30,6 +31,7 @@ import { blocked, readsThrough, type MigrationState } from './phases';
  * members commit to ZooKeeper while they join. A group that keeps its offsets in Kafka has more steps:
  *
  *   switch            zookeeper → [preparing] → [unlocking] → joining → …
+ *   back              coordinator → [returning] → [restoring] → [unlocking] → zookeeper
  *   called off        joining → leaving → [restoring] → [unlocking] → zookeeper
  *
  * Invariants:
@@ -43,6 +45,7 @@ import { blocked, readsThrough, type MigrationState } from './phases';
  *    is. So any step can be repeated or given up, by any steward.
  * 4. The locks exist from before `coordinator` until after `returning`. So the two sides never read at the same time.
  * 5. A steward reads the state after it has become one, and changes it only if it is still the one that the step began with.
+ * 6. The coordinator's group is deleted only while `store` is ZooKeeper and all partitions are locked.
  */
 
 /** While the whole group waits. */
@@ -105,7 +108,7 @@ export class Steward {
   }
 
   async #next(state: MigrationState, visit: Visit): Promise<Outcome> {
-    const { nodes, kafka, generation: ownGeneration } = this.#options;
+    const { nodes, kafka, logger, generation: ownGeneration } = this.#options;
     const { phase, goal, store, home } = state;
     switch (phase) {
       case 'zookeeper':
@@ -142,7 +145,7 @@ export class Steward {
         const generation = ownGeneration();
         if (generation === null || (await this.#assertNoStrangers()) === null)
           throw failed('the members at the coordinator have changed meanwhile');
-        await this.#copies.zookeeperToKafka(await this.#partitions(visit), { generation });
+        await this.#copies.zookeeperToKafka(await this.#partitions(visit), generation);
         return { phase: 'coordinator', store: 'kafka' };
       }
 
@@ -168,6 +171,8 @@ export class Steward {
         }
         await this.#locks.seize(await this.#lock(visit));
         await this.#copies.kafkaToZookeeper(await this.#partitions(visit));
+        if (home !== 'zookeeper' && (await kafka.expiresAsWhole()))
+          return { phase: 'restoring', store: 'zookeeper' };
         return { phase: 'unlocking', store: home };
       }
 
@@ -186,12 +191,16 @@ export class Steward {
 
       case 'restoring': {
         if (goal === 'coordinator') return { phase: 'unlocking' };
-        // Members that cannot migrate never release their partitions, and have always used the group's own store.
+        // A steward may have deleted the offsets in Kafka, and members that cannot migrate would start without them.
+        visit.keepsLocks = await nodes.hasOldMembers();
         const held = await this.#lock(visit);
+        visit.keepsLocks &&= held.length === 0;
+        // Such members never release their partitions, and have always used the group's own store.
         const owners = await inParallel(held, ({ path }) => nodes.readinessBehind(path));
         const awaited = held.filter((_, at) => owners[at] !== null);
         if (awaited.length > 0) return this.#waitForOwners(state, visit, awaited);
-        await this.#copies.zookeeperToKafka(await this.#partitions(visit), { except: held });
+        if (!(await this.#copies.zookeeperToHome(await this.#partitions(visit), held)))
+          logger.warn(EXPIRY_WARNING);
         return { phase: 'unlocking', store: home };
       }
 
@@ -204,7 +213,7 @@ export class Steward {
   #afterFailure({ phase, goal }: MigrationState, visit: Visit, error: ConnectorError): Outcome {
     visit.hasFailed = true;
     const isPermanent = kindOfFailure(error) === 'permanent';
-    const before = BEFORE_PAUSE[phase];
+    const before = visit.keepsLocks === true ? undefined : BEFORE_PAUSE[phase];
     const side = phase === 'coordinator' || phase === 'returning' ? 'coordinator' : 'zookeeper';
     if (isPermanent && goal !== side && phase !== 'unlocking')
       return { phase: before ?? phase, goal: side, calledOff: error.message };
@@ -319,6 +328,8 @@ interface Visit extends Pick<MigrationState, 'phase' | 'goal'> {
   steps: number;
   hasWarned?: true;
   hasFailed?: true;
+  /** Whether the pause must go on after a failure. */
+  keepsLocks?: boolean;
   /** Those of the group, and whether they were listed after the last member had stopped. */
   partitions?: readonly TopicPartition[];
   isListedAgain?: true;

@@ -53,11 +53,10 @@ export class MemberInTurn extends Member {
   }
 
   async #endTurn(): Promise<void> {
-    const consumption = this.#consumption;
-    // The offsets are about to be copied, and an application that commits itself may have been idle for days.
-    if (!this.runs.context.config['auto.commit.enable'])
-      await this.runs.try('commit', () => consumption.automaticCommits.renewStored());
-    await this.handover.revoke(consumption.partitions, { reason: 'rebalance', release: this.releaseAll });
+    await this.handover.revoke(this.#consumption.partitions, {
+      reason: 'rebalance',
+      release: this.releaseAll,
+    });
     this.#turn.ended();
   }
 }

@@ -1,5 +1,5 @@
 import type { MigrationPhase } from '../../common/events';
-import { FINISHED_MARK } from '../../offsets/KafkaOffsetStore';
+import { COORDINATOR_MARK, FINISHED_MARK } from '../../offsets/KafkaOffsetStore';
 import { readOffer } from '../coordinator/classic/protocols';
 import { isJsonObject, type JsonObject } from '../../zookeeper/znodeText';
 
@@ -12,7 +12,7 @@ type MovedPhase = Extract<MigrationPhase, 'coordinator' | 'finished'>;
  * group. The group goes back only after all marks are erased, so one is enough to show that it has moved.
  */
 export const MARKS: Readonly<Record<MovedPhase, string>> = {
-  coordinator: 'migration:coordinator',
+  coordinator: COORDINATOR_MARK,
   finished: FINISHED_MARK,
 };
 

@@ -15,11 +15,9 @@ export const DELETE_GROUPS = {
   }),
 } satisfies Api;
 
-/** Deletes an empty group with its offsets (Kafka 1.1 and later). The result is the error code. */
-export function deleteGroupRequest(group: string): KafkaRequest<number> {
-  return declaredRequest(
-    DELETE_GROUPS,
-    { groupsNames: [group] },
-    ({ results }) => results[0]?.errorCode ?? UNKNOWN_SERVER_ERROR,
-  );
+/** Deletes an empty group with its offsets (Kafka 1.1 and later). */
+export function deleteGroupRequest(group: string): KafkaRequest<{ readonly errorCode: number }> {
+  return declaredRequest(DELETE_GROUPS, { groupsNames: [group] }, ({ results }) => ({
+    errorCode: results[0]?.errorCode ?? UNKNOWN_SERVER_ERROR,
+  }));
 }
