@@ -29,7 +29,7 @@ const BY_START = Symbol('start');
  * ZooKeeper and Kafka brokers in this process, on free ports of 127.0.0.1. They speak the real protocols, so any client
  * can connect. Nothing is stored on disk, and only Node is required.
  *
- * Not supported: TLS and SASL, transactions, quotas, compaction and retention. The replicas of a partition share one
+ * Not supported: TLS and SASL, transactions, quotas, compaction and log retention. The replicas of a partition share one
  * log, so they differ only while a broker is isolated.
  *
  * All controls report all errors in their arguments together. After `stop` they throw Error; only the addresses,

@@ -105,6 +105,7 @@ export class EmbeddedKafka implements KafkaState {
     if (this.#brokers.length === 0) return;
     this.#clusterId = storeClusterId(this.zookeeper, this.generation, this.#clusterId);
     this.#election.settle();
+    this.groups.startExpiry();
   }
 
   /** Stops all brokers for good, including those that are starting. */

@@ -66,6 +66,15 @@ const KNOWN: Readonly<Record<string, Default>> = {
   'min.insync.replicas': '1',
   'num.partitions': '1',
   'offset.metadata.max.bytes': '4096',
+  'offsets.retention.check.interval.ms': '600000',
+  'offsets.retention.minutes': {
+    '0.8': '1440',
+    '0.9': '1440',
+    '0.10.2': '1440',
+    '1.1': '1440',
+    '3.9': '10080',
+    '4': '10080',
+  },
   'offsets.topic.num.partitions': '50',
   'offsets.topic.replication.factor': '3',
   'replica.selector.class': '',
@@ -140,6 +149,9 @@ export class BrokerProperties {
     const isNumber = /^\d+$/.test(usual) || name === 'advertised.port';
     if (isNumber && !/^\d+$/.test(value)) {
       throw new RangeError(`${name} must be a whole number, not ${JSON.stringify(value)}`);
+    }
+    if (name.startsWith('offsets.retention.') && Number(value) === 0) {
+      throw new RangeError(`${name} must be at least 1`);
     }
     if (name === 'replica.selector.class' && value !== '' && value !== RACK_AWARE) {
       throw new RangeError(`${name} must be ${RACK_AWARE}, not ${JSON.stringify(value)}`);

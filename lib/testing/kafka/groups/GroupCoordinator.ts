@@ -1,3 +1,4 @@
+import { Deadline } from '../../util/Deadline';
 import { javaHash } from '../../util/HashOrder';
 import type { RandomNumbers } from '../../util/RandomNumbers';
 import type { KafkaState, PartitionState } from '../cluster/KafkaState';
@@ -16,11 +17,14 @@ import { Group } from './classic/Group';
 import { describe, type DescribedGroup, UNKNOWN_GROUP } from './groupSnapshots';
 import type { StoredGroup } from './classic/storedGroup';
 import { GROUP_TRAITS, type GroupTraits } from './classic/GroupTraits';
+import { expiryOf } from './offsetExpiry';
 import { OffsetStore, type StoredOffset } from './OffsetStore';
 
 const NO_LEADER = -1;
 const NO_LEADER_EPOCH = -1;
 const MIN_INT32 = -0x8000_0000;
+/** Node fires longer timers at once. */
+const MAX_DELAY_MS = 0x7fff_ffff;
 
 /**
  * The group coordinators of all brokers. The leader of a group's partition of the offsets topic coordinates the group;
@@ -34,6 +38,7 @@ export class GroupCoordinator {
   readonly #groups = new Map<string, Group | ConsumerGroup>();
   /** Partitions of the offsets topic whose leaders are watched, with the function that ends the watch. */
   readonly #watched = new Map<PartitionState, () => void>();
+  readonly #nextExpiry = new Deadline();
 
   /** @param random - draws member ids */
   constructor(cluster: Pick<KafkaState, 'generation' | 'topics' | 'property'>, random: RandomNumbers) {
@@ -158,12 +163,32 @@ export class GroupCoordinator {
     if (this.traits.keepsEmptyGroups) this.offsets.removeTopic(topic);
   }
 
+  /** Removes expired offsets at the brokers' interval, until `stop`. */
+  startExpiry(): void {
+    const intervalMs = Number(this.#cluster.property('offsets.retention.check.interval.ms'));
+    this.#nextExpiry.start(Math.min(intervalMs, MAX_DELAY_MS), () => {
+      for (const id of new Set([...this.#groups.keys(), ...this.offsets.groupIds])) this.#expire(id);
+      this.startExpiry();
+    });
+  }
+
   /** Stops all timers; requests that wait get no response. */
   stop(): void {
+    this.#nextExpiry.stop();
     for (const unsubscribe of this.#watched.values()) unsubscribe();
     this.#watched.clear();
     for (const group of this.#groups.values()) group.end();
     this.#groups.clear();
+  }
+
+  /** A group without members goes with its last offset. */
+  #expire(groupId: string): void {
+    if (!this.#isServed(groupId, this.#leaderEpochOf(groupId))) return;
+    const group = this.find(groupId);
+    const retentionMs = Number(this.#cluster.property('offsets.retention.minutes')) * 60_000;
+    const now = Date.now();
+    this.offsets.removeIf(groupId, (topic, stored) => expiryOf(group, topic, stored, retentionMs) <= now);
+    if (group?.state === 'Empty' && !this.offsets.has(groupId)) this.delete(groupId);
   }
 
   #add(group: Group | ConsumerGroup): void {

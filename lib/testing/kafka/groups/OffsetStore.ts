@@ -8,6 +8,8 @@ export interface StoredOffset {
   readonly metadata: string | null;
   /** Milliseconds since 1970: when the broker received the commit, unless the client sent a time. */
   readonly commitTimestamp: number;
+  /** Only if the client has asked for a retention of its own. */
+  readonly retentionMs?: number;
 }
 
 type Partitions = Map<number, StoredOffset>;
@@ -15,6 +17,10 @@ type Partitions = Map<number, StoredOffset>;
 /** The offsets that groups have committed with their coordinators, as the offsets topic keeps them. */
 export class OffsetStore {
   readonly #groups = new Map<string, Map<string, Partitions>>();
+
+  get groupIds(): readonly string[] {
+    return [...this.#groups.keys()];
+  }
 
   has(group: string): boolean {
     return this.#groups.has(group);
@@ -33,6 +39,15 @@ export class OffsetStore {
   /** By topic and partition. */
   topicsOf(group: string): ReadonlyMap<string, ReadonlyMap<number, StoredOffset>> {
     return this.#groups.get(group) ?? new Map<string, Partitions>();
+  }
+
+  removeIf(group: string, isDue: (topic: string, stored: StoredOffset) => boolean): void {
+    const topics = this.#groups.get(group) ?? new Map<string, Partitions>();
+    for (const [topic, partitions] of topics) {
+      for (const [partition, stored] of partitions) if (isDue(topic, stored)) partitions.delete(partition);
+      if (partitions.size === 0) topics.delete(topic);
+    }
+    if (topics.size === 0) this.removeGroup(group);
   }
 
   removeGroup(group: string): void {

@@ -1,7 +1,7 @@
 /*
  * OffsetCommit: versions 0 to 9, in each Kafka release from `oldest` to `newest`. Version 0 stores offsets in
  * ZooKeeper, later versions with the group's coordinator.
- * Leaves out: retention (offsets never expire), transactions and quotas.
+ * Leaves out: transactions and quotas.
  */
 import { OFFSET_COMMIT } from '../../../kafka/protocol/offsetCommit';
 import type { ConsumerGroup } from '../groups/consumer/ConsumerGroup';
@@ -86,14 +86,14 @@ function commitInZookeeper({ groupId }: Request, context: RequestContext): Commi
 }
 
 /** In 0.8, a commit is a message to the offsets topic: it is refused like one, and the topics are not checked. */
-function commitAsMessages({ groupId }: Request, context: RequestContext): Commit {
+function commitAsMessages(body: Request, context: RequestContext): Commit {
   const { brokerId, cluster } = context;
-  const partitionOfGroup = coordinatorPartition(cluster, groupId);
+  const partitionOfGroup = coordinatorPartition(cluster, body.groupId);
   const isReplica = partitionOfGroup?.replicas.includes(brokerId) === true;
   const isLeader = partitionOfGroup?.leader === brokerId;
   return (topic, partition) => {
     // Metadata that is too long is refused, but OffsetFetch returns it from now on.
-    if (isLeader) store(groupId, topic, partition, context);
+    if (isLeader) store(body, topic, partition, context);
     const refusal = refusalOfMetadata(partition, context);
     if (refusal !== null) return refusal;
     if (isLeader) return NONE;
@@ -102,8 +102,7 @@ function commitAsMessages({ groupId }: Request, context: RequestContext): Commit
 }
 
 function commitInGroup(body: Request, context: RequestContext): Commit {
-  const { groupId, topics } = body;
-  const isAnyKnown = topics.some(({ name, partitions }) =>
+  const isAnyKnown = body.topics.some(({ name, partitions }) =>
     partitions.some((partition) => refusalOfPartition(name, partition, context) === null),
   );
   // If all partitions are unknown, the group is neither checked nor created.
@@ -114,7 +113,7 @@ function commitInGroup(body: Request, context: RequestContext): Commit {
       refusalOfGroup ??
       refusalOfMetadata(partition, context);
     if (refusal !== null) return refusal;
-    store(groupId, topic, partition, context);
+    store(body, topic, partition, context);
     return NONE;
   };
 }
@@ -178,12 +177,18 @@ function refusalOfMetadata({ committedMetadata }: Committed, { cluster }: Reques
     : null;
 }
 
-function store(groupId: string, topic: string, partition: Committed, { groups }: RequestContext): void {
+function store(
+  { groupId, retentionTimeMs }: Request,
+  topic: string,
+  partition: Committed,
+  { groups }: RequestContext,
+): void {
   const { partitionIndex, committedMetadata, commitTimestamp } = partition;
   groups.offsets.set(groupId, topic, partitionIndex, {
     offset: partition.committedOffset,
     leaderEpoch: partition.committedLeaderEpoch,
     metadata: groups.traits.keepsNullMetadata ? committedMetadata : (committedMetadata ?? ''),
     commitTimestamp: commitTimestamp === -1 ? Date.now() : commitTimestamp,
+    ...(retentionTimeMs !== -1 && { retentionMs: retentionTimeMs }),
   });
 }

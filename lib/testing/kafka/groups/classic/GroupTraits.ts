@@ -4,6 +4,8 @@ import type { Generation } from '../../protocol/Generation';
 export interface GroupTraits {
   /** If false, a group disappears with its last member, and a new group of that name starts with generation 1. */
   readonly keepsEmptyGroups: boolean;
+  /** Offsets last while the group has members, and expire together after the last one has left (KIP-211). */
+  readonly keepsOffsetsInUse: boolean;
   /** Null metadata of a committed offset is returned as null, not as "". */
   readonly keepsNullMetadata: boolean;
   /** A new group waits group.initial.rebalance.delay.ms for more members. */
@@ -30,6 +32,7 @@ export interface GroupTraits {
 
 const KAFKA_0_9: GroupTraits = {
   keepsEmptyGroups: false,
+  keepsOffsetsInUse: false,
   keepsNullMetadata: true,
   delaysFirstGeneration: false,
   nameOfCompleting: 'AwaitingSync',
@@ -56,6 +59,7 @@ const KAFKA_1_1: GroupTraits = {
 };
 const KAFKA_3_9: GroupTraits = {
   ...KAFKA_1_1,
+  keepsOffsetsInUse: true,
   refusesEmptyId: true,
   refusedGeneration: -1,
   awaitsSync: true,

@@ -9,6 +9,8 @@ export interface StoredMember extends MemberTraits {
 
 /** What the offsets topic keeps of a group for the next broker that coordinates it. */
 export interface StoredGroup {
+  /** When it was stored, in milliseconds since 1970. */
+  readonly timestamp: number;
   readonly generationId: number;
   readonly protocolType: string | null;
   readonly protocolName: string | null;
@@ -21,6 +23,7 @@ export function store(group: Group): StoredGroup {
   const isLeader = ({ id }: GroupMember): boolean => id === roster.leader;
   const members = [...roster.all].sort((a, b) => Number(isLeader(b)) - Number(isLeader(a)));
   return {
+    timestamp: Date.now(),
     generationId,
     protocolType,
     protocolName,

@@ -70,5 +70,11 @@ export function downgraded(group: ConsumerGroup): StoredGroup {
     const traits = { groupInstanceId: instanceId, clientId, clientHost, rebalanceTimeoutMs, protocolType };
     return [{ id, ...traits, ...classic, assignment: assignmentBytes(group, member, target) }];
   });
-  return { generationId: epoch, protocolType, protocolName: electProtocol(members), members };
+  return {
+    timestamp: Date.now(),
+    generationId: epoch,
+    protocolType,
+    protocolName: electProtocol(members),
+    members,
+  };
 }
