@@ -457,7 +457,9 @@ export interface ConnectorConfig {
 
   /**
    * Time between two automatic commits. Messages processed after the last commit are delivered again after a
-   * crash, so a shorter interval means fewer duplicates.
+   * crash, so a shorter interval means fewer duplicates. With `auto.commit.enable=false`, it is the time
+   * between two renewals of the offsets in Kafka, and at least 1 s. Keep it well below
+   * `offsets.retention.minutes` of the brokers.
    * - Allowed: a whole number from 1 to 2147483647 (ms)
    * - Default: 60000
    * - Default in coordinator groups: 5000

@@ -151,8 +151,12 @@ function nextStep(status: MigrationStatus): string {
       : 'run "migrate finish" again.';
   }
   if (phase !== goal) {
+    const permission =
+      goal === 'zookeeper'
+        ? ' With offsets.storage=kafka, they need Delete permission for the group; that command tells if it was missing.'
+        : '';
     if (hasMigrating || status.waitingFor === null)
-      return 'wait until the members are done: "migrate status --wait".';
+      return `wait until the members are done: "migrate status --wait".${permission}`;
     return goal === 'zookeeper'
       ? 'if no migrating member runs, start one, or run "migrate back --wait".'
       : 'start the migrating members, or give up with "migrate back".';
