@@ -67,7 +67,15 @@ describe('a running group', () => {
       expect(await zookeeper.exists(group.paths.root)).toBe(false);
       // Only the steward sees each phase, however short it is.
       const there = ['zookeeper', ...first, 'joining', 'switching', 'coordinator'];
-      expect(phasesOf(members[0])).toEqual([...there, 'returning', 'unlocking', ...there, 'finished']);
+      const restoring = store !== 'zookeeper' && group.cluster.kafka === '3.9.1' ? ['restoring'] : [];
+      expect(phasesOf(members[0])).toEqual([
+        ...there,
+        'returning',
+        ...restoring,
+        'unlocking',
+        ...there,
+        'finished',
+      ]);
       for (const member of members) {
         expect(member.eventsOf('migration:changed').filter(({ calledOff }) => calledOff !== null)).toEqual(
           [],

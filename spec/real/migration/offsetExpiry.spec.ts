@@ -2,18 +2,16 @@
 import { RealCluster } from '../../support/cluster/RealCluster';
 import { MigratingGroup, STORES } from '../../support/group/MigratingGroup';
 import { FLAWLESS } from '../../support/group/TestGroup';
-import { GroupOffsets } from '../../support/GroupOffsets';
 import type { LocalMember } from '../../support/members/LocalMember';
-import { waitFor } from '../../support/waitFor';
 import { LONG_SESSION } from '../support/coordinators';
-
-const brokerProperties = { 'offsets.retention.minutes': '1', 'offsets.retention.check.interval.ms': '1000' };
+import { duringJoining } from '../support/heldPhases';
+import { SHORT_RETENTION, untilExpired } from '../support/offsetExpiry';
 
 interface Scene {
   readonly store: keyof typeof STORES;
   /** A group that is idle has members, but no messages. */
   readonly state: 'idle' | 'down';
-  readonly before: 'switch' | null;
+  readonly before: 'switch' | 'switch and back' | 'call off' | null;
   readonly after: 'switch' | 'back' | null;
   readonly commits: 'automatic' | 'manual';
 }
@@ -26,18 +24,10 @@ const SCENES: readonly Scene[] = [
   { store: 'kafka', state: 'idle', before: 'switch', after: 'back', commits: 'automatic' },
   { store: 'zookeeper', state: 'down', before: 'switch', after: null, commits: 'automatic' },
   { store: 'kafka', state: 'down', before: 'switch', after: 'back', commits: 'automatic' },
+  // Automatic commits would bring back an offset that was deleted. Renewals don't.
+  { store: 'kafka', state: 'idle', before: 'switch and back', after: null, commits: 'manual' },
+  { store: 'kafka', state: 'idle', before: 'call off', after: null, commits: 'manual' },
 ];
-
-/** Resolves when the brokers have deleted an offset that is younger than all of this group's. */
-async function untilExpired({ cluster, name, topic }: MigratingGroup): Promise<void> {
-  const witness = new GroupOffsets(cluster.brokers, `witness-of-${name}`);
-  await witness.store(topic, 0, 1);
-  await waitFor(async () => (await witness.stored(topic, 0)) === -1, {
-    description: 'the end of the retention',
-    timeoutMs: 180_000,
-    intervalMs: 1_000,
-  });
-}
 
 /** With `smallest`, a lost offset would repeat all messages. */
 async function play(cluster: RealCluster, scene: Scene): Promise<void> {
@@ -54,7 +44,12 @@ async function play(cluster: RealCluster, scene: Scene): Promise<void> {
     handle: () => commits === 'manual' && member.connector.commitOffsets(),
   });
   await member.start();
-  if (before !== null) await group[before]();
+  if (before === 'call off') await duringJoining(group, () => group.back());
+  else if (before !== null) await group.switch();
+  if (before === 'switch and back') {
+    await group.settle();
+    await group.back();
+  }
   await group.settle();
   await group.whileQuiet(async () => {
     await member.connector.commitOffsets();
@@ -72,7 +67,7 @@ async function play(cluster: RealCluster, scene: Scene): Promise<void> {
 
 describe('migrating groups that are idle or down for longer than Kafka keeps offsets', () => {
   it.each(['1.1.1', '3.9.1'])('continue where they were on Kafka %s', async (kafka) => {
-    await using cluster = await RealCluster.start({ kafka, brokerProperties });
+    await using cluster = await RealCluster.start({ kafka, brokerProperties: SHORT_RETENTION });
     // At the same time, because they mostly wait.
     const results = await Promise.allSettled(SCENES.map((scene) => play(cluster, scene)));
     expect(results.filter(({ status }) => status === 'rejected')).toEqual([]);

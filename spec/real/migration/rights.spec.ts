@@ -1,8 +1,8 @@
 // A group in ZooKeeper needs no permission at the brokers, and a coordinator group does. Embedded brokers have no ACLs.
 import { RealCluster } from '../../support/cluster/RealCluster';
-import { MigratingGroup, phasesOf } from '../../support/group/MigratingGroup';
+import { MigratingGroup, phasesOf, STORES } from '../../support/group/MigratingGroup';
 import { FLAWLESS } from '../../support/group/TestGroup';
-import { containing } from '../../support/zkconsumer';
+import { containing, zkconsumer } from '../../support/zkconsumer';
 import { duringJoining, untilCalledOff } from '../support/heldPhases';
 
 const REASON = 'the client needs Read permission for the group';
@@ -73,6 +73,20 @@ describe.each([
       expect(await group.end()).toEqual(FLAWLESS);
     },
   );
+
+  it('without Delete permission, a group with offsets in Kafka goes back, and is told if they will expire', async () => {
+    await using group = await MigratingGroup.on(cluster, { properties: STORES.kafka });
+    await allow(group, 'ANONYMOUS', 'Read');
+    await group.join();
+    await group.switch();
+    await group.settle();
+    const where = `--group ${group.name} --zookeeper ${group.zookeeperConnect} -b ${group.bootstrapServers}`;
+    const { code, stderr } = await zkconsumer(`migrate back --wait ${where}`);
+    expect([code, stderr.includes('Delete permission')]).toEqual([0, kafka === '3.9.1']);
+    await group.untilPhase('zookeeper');
+    await group.settle();
+    expect(await group.end()).toEqual(FLAWLESS);
+  });
 
   it('a permission that is taken away during joining calls off the switch', async () => {
     await using group = await MigratingGroup.on(cluster);
