@@ -12,6 +12,7 @@ export type Rule =
   | 'in order'
   | 'only owners commit'
   | 'offsets never go back'
+  | 'offsets last'
   | 'only processed messages are committed'
   | 'no old offset is written back'
   | 'seeks take effect'

@@ -7,6 +7,7 @@ import {
   onlyProcessedIsCommitted,
 } from './commitRules';
 import { inOrder, nothingIsLostOrRepeated, oneReaderAtATime } from './deliveryRules';
+import { forgottenMs, offsetsLast } from './expiryRules';
 import type { History } from './History';
 import { cleanProcesses, shutdownInTime } from './memberRules';
 import { endsAtTheLastGoal, nothingIsCalledOff } from './migrationRules';
@@ -40,6 +41,7 @@ const OWNER_RULES = [
   nothingElseIsCommitted,
   pausesHold,
   seeksTakeEffect,
+  offsetsLast,
 ];
 const OFFSET_RULES = [
   inOrder,
@@ -62,6 +64,11 @@ export function checkHistory(history: History): Violation[] {
 
 function* checkPartition(history: History, partition: PartitionHistory): Iterable<Violation> {
   for (const check of OWNER_RULES) yield* check(history, partition);
+  const untilMs = forgottenMs(history, partition);
+  yield* [...checkOffsets(history, partition)].filter(({ atMs }) => untilMs === Infinity || atMs < untilMs);
+}
+
+function* checkOffsets(history: History, partition: PartitionHistory): Iterable<Violation> {
   const rewrite = history.all('rewritten').find((one) => one.partition === partition.name);
   const log = rewrite && new RewrittenLog(history, partition, rewrite);
   yield* nothingIsSkipped(history, partition, log);

@@ -6,6 +6,9 @@ export const GROUP = 'scheduled';
 export const BROKERS = [1, 2, 3];
 export const LARGEST_BATCH = 4;
 export const RESET_DURATION_MS = 2_000;
+/** In seeds with expiry: the shortest retention of offsets that Kafka allows, and `auto.commit.interval.ms`. */
+export const RETENTION_MS = 60_000;
+export const RENEWAL_MS = 5_000;
 
 export type Side = 'zookeeper' | 'coordinator';
 export type Settings = Readonly<Record<string, string | number | boolean>>;
@@ -151,6 +154,7 @@ export type Action =
   | { readonly kind: 'restart zookeeper'; readonly servers: readonly number[] }
   | { readonly kind: 'move leaders'; readonly topic: string }
   | { readonly kind: 'move coordinator' }
+  /** `partitions` counts the new ones. */
   | { readonly kind: 'add partitions' | 'add topic'; readonly topic: string; readonly partitions: number };
 
 /** Delays a fault until a steward next moves the group into this phase. */
@@ -174,6 +178,8 @@ export interface Schedule {
   readonly topics: Readonly<Record<string, number>>;
   /** Whether the store that the group does not use has offsets from an earlier life, which are too large. */
   readonly hasStaleOffsets: boolean;
+  /** Whether offsets in Kafka expire after `RETENTION_MS`, and the run ends with a lull and a restart. */
+  readonly hasExpiry: boolean;
   /** The members at the start. */
   readonly members: readonly MemberPlan[];
   readonly faults: readonly Fault[];

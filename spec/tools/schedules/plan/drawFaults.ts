@@ -67,7 +67,7 @@ export function drawFaults(
   const { membership, store, sessionMs, drainMs, hasConsumerProtocol, reset } = start.group;
   const isAlone = membership === 'none';
   const live = new Map(start.members.map((plan) => [plan.name, plan]));
-  const topics = new Map(Object.entries(start.topics));
+  const topics = new Set(Object.keys(start.topics));
   const rewritten = new Set<string>();
   /** The static members that have gone, and have no successor yet. */
   let vacant: MemberPlan[] = [];
@@ -102,9 +102,8 @@ export function drawFaults(
   };
 
   const grow = (kind: 'add partitions' | 'add topic', topic: string): Action => {
-    const partitions = (topics.get(topic) ?? 0) + draw.between(1, 3);
-    topics.set(topic, partitions);
-    return { kind, topic, partitions };
+    topics.add(topic);
+    return { kind, topic, partitions: draw.between(1, 3) };
   };
 
   /** Null if this kind is not possible at the moment. */
@@ -117,7 +116,7 @@ export function drawFaults(
         : draw.one([...live.keys()]);
     const plan = live.get(member);
     const target = draw.one(targets);
-    const [topic] = draw.one([...topics]);
+    const topic = draw.one([...topics]);
     switch (kind) {
       case 'join':
         return isAlone || live.size === MAX_MEMBERS ? null : join();
@@ -212,7 +211,7 @@ export function drawFaults(
       faults.push({ ...action, startMs, forMs: 0 });
     };
     for (const member of [...live.keys()]) add(end(draw.chance(0.2) ? 'kill' : 'leave', member), 300);
-    add(grow('add partitions', draw.one([...topics.keys()])), sessionMs / 2);
+    add(grow('add partitions', draw.one([...topics])), sessionMs / 2);
     startMs += draw.between(1000, sessionMs / 2);
     while (live.size < (isAlone ? 1 : MIN_MEMBERS)) add(join(), 300);
   };

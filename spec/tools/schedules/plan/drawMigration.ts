@@ -122,7 +122,7 @@ function drawAmbushes(draw: Draw, start: Start): Fault[] {
   });
 }
 
-function drawTrigger(draw: Draw, { group }: Start): Trigger {
+export function drawTrigger(draw: Draw, { group }: Start): Trigger {
   return {
     phase: draw.one(group.store === 'zookeeper' ? PHASES : [...PHASES, ...WITH_KAFKA_OFFSETS]),
     afterWrites: draw.number(draw.one([1, 8, 40])),

@@ -13,6 +13,7 @@ import {
   type MemberPlan,
   type Schedule,
 } from './Schedule';
+import { withExpiry, withTimedGrowth } from './variations';
 
 const RELEASES: Readonly<Record<ClusterKind, readonly Generation[]>> = {
   embedded: ['0.8', '0.9', '0.10.2', '1.1', '3.9', '4'],
@@ -41,6 +42,8 @@ export const ALL_SEEDS: Series = { first: 1, step: 1 };
 export const MIGRATIONS: Series = { first: 5, step: 5 };
 export const CONSUMER_PROTOCOL: Series = { first: 6, step: 10 };
 export const WITHOUT_GROUP: Series = { first: 9, step: 20 };
+/** ZooKeeper groups and migrations whose real brokers run in KRaft mode. */
+const REAL_KRAFT: Series = { first: 7, step: 8 };
 
 export function isIn({ first, step }: Series, seed: number): boolean {
   return (seed - first) % step === 0;
@@ -59,16 +62,29 @@ const OLDEST: Readonly<Record<GroupPlan['membership'], Generation>> = {
 /** In turn. Their number has no factor in common with the steps of the series, so each kind of group gets all. */
 const RESETS = ['largest', 'smallest', 'largest', 'by_duration', 'largest', 'none', 'largest'] as const;
 
+/** With this number, the first 60 seeds have all variations, except in the seeds that find planted defects. */
+const VARIATIONS = 0x40aa_6ec0;
+
 type KindOfGroup = Omit<GroupPlan, 'reset' | 'commits'>;
 
 /** The same seed gives the same schedule. */
 export function scheduleOf(seed: number, cluster: ClusterKind): Schedule {
+  // With random numbers of their own, variations leave the other seeds as they are.
+  const draw = new Draw(seed ^ VARIATIONS);
+  const [grows, expires] = [draw.chance(0.3), draw.chance(0.16)];
+  const plain = plainScheduleOf(seed, cluster);
+  const schedule = grows ? withTimedGrowth(draw, plain) : plain;
+  return expires && cluster === 'embedded' ? withExpiry(draw, schedule) : schedule;
+}
+
+function plainScheduleOf(seed: number, cluster: ClusterKind): Schedule {
   const draw = new Draw(seed);
   // The applications have their own random numbers, so that a new habit leaves the faults of a seed as they are.
   const forApplications = new Draw(~seed);
   const kind = drawGroup(draw, seed);
   const releases = RELEASES[cluster].filter((one) => isSince(one, OLDEST[kind.membership]));
-  const kafka = kind.hasConsumerProtocol === true ? '4' : draw.one(releases);
+  const needsKraft = kind.hasConsumerProtocol === true || (cluster === 'real' && isIn(REAL_KRAFT, seed));
+  const kafka = needsKraft ? '4' : draw.one(releases);
   const group = { ...kind, ...drawPolicies(forApplications, seed, kind, kafka) };
   const zookeepers = usesZookeeper(group) ? draw.one([1, 3]) : 1;
   const names = TOPICS.slice(0, draw.between(2, 4));
@@ -110,6 +126,7 @@ export function scheduleOf(seed: number, cluster: ClusterKind): Schedule {
     group,
     topics,
     hasStaleOffsets: false,
+    hasExpiry: false,
     members,
     faults,
     healMs,

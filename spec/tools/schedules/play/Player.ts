@@ -15,6 +15,7 @@ import { flawsOf } from '../check/settles';
 import {
   BROKERS,
   GROUP,
+  RETENTION_MS,
   usesZookeeper,
   type Fault,
   type MemberPlan,
@@ -95,8 +96,8 @@ export class Player {
       }
 
       // 4. Shut down.
-      for (const member of this.#live) await member.tell('leave');
-      await Promise.all(Array.from(this.#members.values(), (member) => this.#untilEnded(member)));
+      if (this.#schedule.hasExpiry) await this.#restartAfterLull();
+      await this.#shutDown();
     } finally {
       this.#healing.abort();
       for (const member of this.#members.values()) await member.close();
@@ -106,6 +107,33 @@ export class Player {
 
   get #live(): Member[] {
     return [...this.#members.values()].filter(({ isLive }) => isLive);
+  }
+
+  async #shutDown(): Promise<void> {
+    for (const member of this.#live) await member.tell('leave');
+    await Promise.all(Array.from(this.#members.values(), (member) => this.#untilEnded(member)));
+  }
+
+  /** No message comes for a whole retention. Then the group stops, and a new member must read what it has missed. */
+  async #restartAfterLull(): Promise<void> {
+    const { sessionMs } = this.#rules;
+    await sleep(RETENTION_MS + PROBE_MS);
+    const model = this.#live.find(({ topics }) => topics.length > 0);
+    if (model === undefined) return;
+    const { plan, topics } = model;
+    await this.#shutDown();
+    await this.#probe(topics);
+    // Static members stay in the group for a session timeout.
+    await sleep(1.5 * sessionMs);
+    const name = 'm0';
+    this.#join({
+      ...plan,
+      name,
+      topics,
+      settings: { ...plan.settings, 'consumer.id': name, 'client.id': name },
+    });
+    await this.#member({ member: name }).tell('hurry');
+    await sleep(sessionMs);
   }
 
   async #playFault(planned: Fault, id: number): Promise<void> {
@@ -223,10 +251,11 @@ export class Player {
     );
   }
 
-  async #grow(topic: string, partitions: number): Promise<void> {
+  async #grow(topic: string, count: number): Promise<void> {
     const { cluster } = this.#world.servers;
     const known = this.#load.topics.get(topic) ?? 0;
-    const added = Array.from({ length: partitions - known }, (_, n) => known + n);
+    const partitions = known + count;
+    const added = Array.from({ length: count }, (_, n) => known + n);
     this.#journal.record({ type: 'creating', partitions: added.map((n) => `${topic}/${n}`) });
     if (known > 0) await cluster.addPartitions(topic, partitions);
     else await cluster.createTopic(topic, { partitions, replicas: BROKERS.length });
@@ -255,13 +284,10 @@ export class Player {
     }
   }
 
-  async #survey(): Promise<EntryOf<'survey'>> {
-    const { history } = this.#journal;
-    const live = this.#live.filter(({ plan }) => !isLockedOut(history, plan.name));
-    const read = [...this.#load.topics].filter(([topic]) =>
-      live.some(({ topics }) => topics.includes(topic)),
-    );
-    const probes = await Promise.all(
+  /** Writes a message to each partition of these topics. */
+  #probe(topics: readonly string[]): Promise<{ partition: string; probe: number }[]> {
+    const read = [...this.#load.topics].filter(([topic]) => topics.includes(topic));
+    return Promise.all(
       read.flatMap(([topic, length]) =>
         Array.from({ length }, async (_, n) => ({
           partition: `${topic}/${n}`,
@@ -269,6 +295,12 @@ export class Player {
         })),
       ),
     );
+  }
+
+  async #survey(): Promise<EntryOf<'survey'>> {
+    const { history } = this.#journal;
+    const live = this.#live.filter(({ plan }) => !isLockedOut(history, plan.name));
+    const probes = await this.#probe(live.flatMap(({ topics }) => topics));
     await sleep(PROBE_MS);
     const atMs = nowMs();
     const names = live.map(({ plan }) => plan.name);

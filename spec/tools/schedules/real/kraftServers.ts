@@ -1,5 +1,6 @@
 import type { BrokerAddress } from '../../../support/cluster/clusterFiles';
 import { KraftCluster } from '../../../support/cluster/KraftCluster';
+import { RealCluster } from '../../../support/cluster/RealCluster';
 import { whatTopicLacks } from '../../../support/cluster/topics';
 import { BrokerConnection } from '../../../support/produce/BrokerConnection';
 import { ByteWriter } from '../../../support/produce/bytes';
@@ -11,21 +12,24 @@ import { consumerProtocolTimes, OFFSETS_TOPIC_SIZE, type Servers } from '../play
 
 /** The embedded cluster behaves like 4.0.0. */
 const RELEASE = '4.4.0';
+/** The last release that comes with a ZooKeeper. */
+const ZOOKEEPER_OF = '3.9.1';
 const [ELECT_LEADERS, ALTER_PARTITION_REASSIGNMENTS] = [43, 45];
 const WAIT = { timeoutMs: 90_000, intervalMs: 300 };
 
-/** Real brokers without ZooKeeper, for coordinator groups. */
-export async function kraftServers({ group }: Schedule): Promise<Servers> {
+/** Real brokers in KRaft mode, and a ZooKeeper that only the members use. */
+export async function kraftServers({ group, zookeepers }: Schedule): Promise<Servers> {
+  const ensemble = await RealCluster.start({ kafka: ZOOKEEPER_OF, zookeepers, brokers: 0 });
   const cluster = await KraftCluster.start({
     kafka: RELEASE,
     brokers: BROKERS.length,
     brokerProperties: { ...OFFSETS_TOPIC_SIZE, ...consumerProtocolTimes(group) },
+  }).catch(async (error: unknown) => {
+    await ensemble.stop();
+    throw error;
   });
   const { brokers } = cluster;
   const producer = new Producer({ brokers, magic: 2 });
-  const withoutZookeeper = (): never => {
-    throw new Error(`Kafka ${RELEASE} has no ZooKeeper`);
-  };
   return {
     cluster: {
       brokers,
@@ -33,11 +37,11 @@ export async function kraftServers({ group }: Schedule): Promise<Servers> {
       addPartitions: (topic, total) => cluster.addPartitions(topic, total),
       stopBroker: (id) => cluster.stopBroker(id),
       startBroker: (id) => cluster.startBroker(id),
-      zookeeperConnect: '',
-      zookeeperServers: [],
-      stopZookeeper: withoutZookeeper,
-      startZookeeper: withoutZookeeper,
-      expireSession: withoutZookeeper,
+      zookeeperConnect: ensemble.zookeeperConnect,
+      zookeeperServers: ensemble.zookeeperServers,
+      stopZookeeper: (server) => ensemble.stopZookeeper(server),
+      startZookeeper: (server) => ensemble.startZookeeper(server),
+      expireSession: (id) => ensemble.expireSession(id),
     },
     async untilRecovered() {
       const description = 'all replicas to be in sync';
@@ -45,9 +49,9 @@ export async function kraftServers({ group }: Schedule): Promise<Servers> {
     },
     moveLeaders: (topic) => moveLeaders(brokers, topic),
     produce: (topic, partition, messages, gzip) => producer.send(topic, partition, messages, { gzip }),
-    stop() {
+    async stop() {
       producer.close();
-      return cluster.stop();
+      await Promise.all([cluster.stop(), ensemble.stop()]);
     },
   };
 }

@@ -1,5 +1,5 @@
 import { EmbeddedCluster } from '../../../../lib/testing';
-import { BROKERS, type Schedule } from '../plan/Schedule';
+import { BROKERS, RETENTION_MS, type Schedule } from '../plan/Schedule';
 import { consumerProtocolTimes, OFFSETS_TOPIC_SIZE, type Servers } from '../play/World';
 
 /** With a simulated clock, waiting costs nothing, so the times are the defaults of real servers. */
@@ -9,6 +9,7 @@ export async function embeddedServers({
   zookeepers,
   group,
   faults,
+  hasExpiry,
 }: Schedule): Promise<Servers> {
   const hasInitialDelay = ['1.1', '3.9', '4'].includes(kafka);
   const cluster = await EmbeddedCluster.start({
@@ -20,6 +21,10 @@ export async function embeddedServers({
     brokerProperties: {
       ...OFFSETS_TOPIC_SIZE,
       ...(group.hasConsumerProtocol === true && consumerProtocolTimes(group)),
+      ...(hasExpiry && {
+        'offsets.retention.minutes': String(RETENTION_MS / 60_000),
+        'offsets.retention.check.interval.ms': '1000',
+      }),
       // Old brokers would create a deleted topic for a member that has not noticed the deletion yet.
       'auto.create.topics.enable': String(faults.every(({ kind }) => kind !== 'recreate topic')),
       ...(hasInitialDelay && { 'group.initial.rebalance.delay.ms': '3000' }),

@@ -11,6 +11,7 @@ import { Player } from '../play/Player';
 import { serveSeeds } from '../play/serveSeeds';
 import type { World } from '../play/World';
 import { embeddedServers } from './embeddedServers';
+import { recordExpiry } from './recordExpiry';
 import { SimulatedMember } from './SimulatedMember';
 import { SimulatedNetwork } from './SimulatedNetwork';
 import { simulateTime } from './simulateTime';
@@ -36,6 +37,7 @@ Object.assign(crypto, {
 });
 redirect(() => simulation.current.routes);
 recordCrashes((fact) => journal?.record({ member: SOMEBODY, ...fact }));
+recordExpiry((fact) => journal?.record(fact));
 
 serveSeeds('embedded', (schedule, next) => {
   journal = next;

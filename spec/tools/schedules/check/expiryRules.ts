@@ -1,0 +1,47 @@
+/** When Kafka may let an offset expire, and what follows from that. */
+import { RENEWAL_MS, RETENTION_MS } from '../plan/Schedule';
+import type { History } from './History';
+import type { PartitionHistory, Tenure } from './partitionHistories';
+import type { Violation } from './Violation';
+
+/** An owner renews an offset in this time, even if a rebalance takes one of its turns. */
+const CHANCE_MS = 3 * RENEWAL_MS;
+
+export function* offsetsLast(history: History, { name, tenures }: PartitionHistory): Iterable<Violation> {
+  for (const { atMs } of history.all('offset expired').filter(({ partition }) => partition === name)) {
+    const owner = tenures.findLast((one) => hadToRenew(history, one, atMs));
+    if (owner === undefined) continue;
+    const when = owner.toMs >= atMs ? 'while' : `${Math.floor(atMs - owner.toMs)} ms after`;
+    yield {
+      rule: 'offsets last',
+      atMs,
+      text: `the offset of ${name} expired ${when} ${owner.member} owned it`,
+    };
+  }
+}
+
+function hadToRenew(history: History, owner: Tenure, expiredMs: number): boolean {
+  const { member, side } = owner;
+  const { store, sessionMs } = history.rules;
+  const toMs = Math.min(owner.stopMs, owner.toMs, expiredMs);
+  const fromMs = toMs - CHANCE_MS;
+  if (fromMs < Math.max(owner.fromMs, expiredMs - RETENTION_MS)) return false;
+  // On the way to the coordinator and back, ZooKeeper holds the offsets.
+  const isMoving = [fromMs, toMs].some(
+    (atMs) => (history.phaseOf(member, atMs) ?? 'zookeeper') !== 'zookeeper',
+  );
+  if (side === 'zookeeper' && (store === 'zookeeper' || isMoving)) return false;
+  return !history.wasCutOff(member, { fromMs: fromMs - sessionMs, toMs }, 'kafka');
+}
+
+/**
+ * When an owner first found no offset after offsets of the topic had expired; infinite if none did. From then on, the group
+ * may repeat or skip messages. Whether they were allowed to expire is up to `offsetsLast`.
+ */
+export function forgottenMs(history: History, { name, tenures }: PartitionHistory): number {
+  const [topic = ''] = name.split('/');
+  const expired = history.all('offset expired').find(({ partition }) => partition.startsWith(`${topic}/`));
+  if (expired === undefined) return Infinity;
+  // A partition that seems to be new starts at 0.
+  return tenures.find(({ fromMs, position }) => fromMs > expired.atMs && position <= 0)?.fromMs ?? Infinity;
+}
