@@ -385,6 +385,18 @@ const MANUAL = { commits: 'manual' } as const;
 /** Only the application commits. */
 const BY_HAND: Lines = { ...REPEATED, call: commitCall(149, 1), finalCommit: [] };
 
+const expired = (atMs: number, offset = 4): Lines => ({
+  expired: { atMs, type: 'offset expired', partition, offset },
+});
+/** B gets no message for a long time, and has not committed its last ones. */
+const QUIET: Lines = {
+  ...BY_HAND,
+  ...expired(61_000, 1),
+  leaving: event(70_000, 'B', 'leaving'),
+  endOfB: event(70_050, 'B', 'released'),
+  left: event(70_100, 'B', 'left'),
+};
+
 function brokenRules(changes: Lines, rules: Partial<Rules> = {}): Rule[] {
   const entries = Object.values({ ...CORRECT, ...changes })
     .flat()
@@ -397,6 +409,11 @@ function brokenRules(changes: Lines, rules: Partial<Rules> = {}): Rule[] {
 type Cases = Record<string, [Lines, Partial<Rules>?]>;
 
 const WRONG: Record<Rule, Cases> = {
+  'offsets last': {
+    'an expiry in spite of commits': [expired(19_000), IN_KAFKA],
+    'an expiry soon after the release': [expired(30_000), IN_KAFKA],
+    'a manual commit that nobody renews': [QUIET, { ...IN_KAFKA, ...MANUAL }],
+  },
   'follows the commands': {
     'a goal that nobody has set': [{ ...SWITCHED, command: [] }, MIGRATING],
     'a later command without an effect': [{ ...SWITCHED, back: command(1500, 1600, 'back') }, MIGRATING],
@@ -692,6 +709,9 @@ const WRONG: Record<Rule, Cases> = {
 };
 
 const ALLOWED: Cases = {
+  'an expiry long after the release': [expired(81_000), IN_KAFKA],
+  'an expiry in the store that the group does not use': [expired(19_000)],
+  'an expiry while a transaction may be open': [QUIET, { ...IN_KAFKA, ...MANUAL, kafka: '1.1' }],
   'an orderly handover': [{}],
   'a repeat after a seek, by the next owner': [SOUGHT],
   'a seek that has waited for the claim, and moves the next owner at once': [

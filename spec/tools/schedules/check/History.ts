@@ -193,7 +193,7 @@ export type Fact =
     }
   | { readonly type: 'fault'; readonly id: number; readonly fault: Fault }
   | { readonly type: 'fault over'; readonly id: number }
-  | { readonly type: 'offset expired'; readonly partition: string }
+  | { readonly type: 'offset expired'; readonly partition: string; readonly offset: number }
   | { readonly type: 'healed' }
   | Survey;
 

@@ -1,6 +1,6 @@
 /** When Kafka may let an offset expire, and what follows from that. */
 import { RENEWAL_MS, RETENTION_MS } from '../plan/Schedule';
-import type { History } from './History';
+import type { EntryOf, History, Period } from './History';
 import type { PartitionHistory, Tenure } from './partitionHistories';
 import type { Violation } from './Violation';
 
@@ -8,8 +8,9 @@ import type { Violation } from './Violation';
 const CHANCE_MS = 3 * RENEWAL_MS;
 
 export function* offsetsLast(history: History, { name, tenures }: PartitionHistory): Iterable<Violation> {
-  for (const { atMs } of history.all('offset expired').filter(({ partition }) => partition === name)) {
-    const owner = tenures.findLast((one) => hadToRenew(history, one, atMs));
+  for (const expired of history.all('offset expired').filter(({ partition }) => partition === name)) {
+    const { atMs } = expired;
+    const owner = tenures.findLast((one) => hadToRenew(history, one, expired));
     if (owner === undefined) continue;
     const when = owner.toMs >= atMs ? 'while' : `${Math.floor(atMs - owner.toMs)} ms after`;
     yield {
@@ -20,7 +21,11 @@ export function* offsetsLast(history: History, { name, tenures }: PartitionHisto
   }
 }
 
-function hadToRenew(history: History, owner: Tenure, expiredMs: number): boolean {
+function hadToRenew(
+  history: History,
+  owner: Tenure,
+  { atMs: expiredMs, offset }: EntryOf<'offset expired'>,
+): boolean {
   const { member, side } = owner;
   const { store, sessionMs } = history.rules;
   const toMs = Math.min(owner.stopMs, owner.toMs, expiredMs);
@@ -31,7 +36,28 @@ function hadToRenew(history: History, owner: Tenure, expiredMs: number): boolean
     (atMs) => (history.phaseOf(member, atMs) ?? 'zookeeper') !== 'zookeeper',
   );
   if (side === 'zookeeper' && (store === 'zookeeper' || isMoving)) return false;
+  if (mayAwaitCommit(history, owner, offset, { fromMs, toMs })) return false;
   return !history.wasCutOff(member, { fromMs: fromMs - sessionMs, toMs }, 'kafka');
+}
+
+/** The cases of docs/commits.md in which a renewal waits for 15 minutes, and so for longer than the retention here. */
+function mayAwaitCommit(
+  history: History,
+  owner: Tenure,
+  storedOffset: number,
+  { fromMs, toMs }: Period,
+): boolean {
+  const { commits, kafka, membership } = history.rules;
+  if (commits === 'automatic') return false;
+  const { member, partition } = owner;
+  const last = history
+    .all('delivered')
+    .findLast((one) => one.member === member && one.partition === partition && one.atMs <= toMs);
+  if (last !== undefined && last.atMs >= fromMs) return true;
+  if (kafka === '1.1' && (last?.offset ?? -1) >= storedOffset) return true;
+  return (
+    membership === 'none' && !history.all('commit').some((one) => one.member === member && one.atMs < fromMs)
+  );
 }
 
 /**

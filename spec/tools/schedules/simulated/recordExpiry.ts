@@ -11,7 +11,7 @@ export function recordExpiry(record: (fact: Fact) => void): void {
     for (const [topic, partitions] of this.topicsOf(group)) {
       for (const [n, stored] of partitions) {
         if (stored.offset >= 0 && isDue(topic, stored))
-          record({ type: 'offset expired', partition: `${topic}/${n}` });
+          record({ type: 'offset expired', partition: `${topic}/${n}`, offset: stored.offset });
       }
     }
     removeIf.call(this, group, isDue);
