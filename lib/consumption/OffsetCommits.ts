@@ -104,7 +104,7 @@ export class OffsetCommits {
     batch.retryOnFailure ||= options.retryOnFailure;
     for (const one of wanted) {
       const other = batch.wanted.get(one.source);
-      one.source.commits.requested({
+      one.source.commits.requested(one.nextOffset, {
         isManual: one.onIgnored !== undefined,
         isRetried: options.retryOnFailure,
       });

@@ -12,7 +12,8 @@ export class CommitState {
   readonly #unconfirmed = new Set<number>();
   #failure: unknown = null;
   #isManual = false;
-  #hasNewJump = false;
+  /** The target of a new jump; null if there is none. */
+  #jumpOffset: number | null = null;
   /** Delivered offsets that the log has lost in its last truncation, or with its topic. New messages now have them. */
   #lost: { readonly from: number; readonly to: number; isStored: boolean } | null = null;
 
@@ -45,7 +46,7 @@ export class CommitState {
    * the stored position, which a pending commit may be about to replace.
    */
   get hasNewJump(): boolean {
-    return this.#hasNewJump;
+    return this.#jumpOffset !== null;
   }
 
   /** Whether the position has jumped (by a reset or seek) and not been stored since. */
@@ -86,8 +87,11 @@ export class CommitState {
     return stored !== null && this.#reader.pastGap(stored) > stored ? this.#reader.pastGap(stored) : null;
   }
 
-  requested({ isManual, isRetried }: { readonly isManual: boolean; readonly isRetried: boolean }): void {
-    this.#hasNewJump &&= !isRetried;
+  requested(
+    nextOffset: number,
+    { isManual, isRetried }: { readonly isManual: boolean; readonly isRetried: boolean },
+  ): void {
+    if (isRetried) this.#coverJump(nextOffset);
     this.#isManual ||= isManual;
   }
 
@@ -96,7 +100,7 @@ export class CommitState {
     this.found(nextOffset === NO_OFFSET ? null : nextOffset);
     if (jumps !== this.#reader.jumps) return;
     this.#committedOffset = nextOffset;
-    this.#hasNewJump = false;
+    this.#coverJump(nextOffset);
     if (this.#lost !== null) this.#lost.isStored = false;
   }
 
@@ -124,9 +128,9 @@ export class CommitState {
     this.#lost = before.#lost;
   }
 
-  jumped(): void {
+  jumped(nextOffset: number): void {
     this.#committedOffset = null;
-    this.#hasNewJump = true;
+    this.#jumpOffset = nextOffset;
   }
 
   /** The log has lost the messages from this offset on. */
@@ -149,5 +153,10 @@ export class CommitState {
     // If a rebalance still finds it in the store, nobody else has written it.
     if (this.#storedOffset !== null) this.#unconfirmed.add(this.#storedOffset);
     this.#storedOffset = this.#committedOffset = null;
+  }
+
+  /** Work from before a seek may still commit its own, earlier position. That does not store the seek. */
+  #coverJump(nextOffset: number): void {
+    if (nextOffset >= (this.#jumpOffset ?? 0)) this.#jumpOffset = null;
   }
 }

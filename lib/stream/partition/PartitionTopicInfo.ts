@@ -334,7 +334,7 @@ export class PartitionTopicInfo implements TopicPartition {
     if (this.#rewindTo !== null) this.commits.lose(nextOffset);
     if (history === this.fetch.history) this.#rewindTo = null;
     this.#lookedUpOffset = null;
-    this.commits.jumped();
+    this.commits.jumped(nextOffset);
     this.reader.moveTo(nextOffset, history);
   }
 

@@ -182,6 +182,24 @@ it('a late seek to the stored position holds, although a commit of a later one i
   expect(group.cluster.committedOffsets(group.name).get('t')?.get(0)?.offset).toBe(0);
 });
 
+it('a late seek holds, although earlier work then commits its own position', async () => {
+  await using group = await tappedGroup({ topics: { t: 1 } });
+  group.cluster.produce('t', numbered(10));
+  const member = group.prepare({ consume: false });
+  const { connector } = member;
+  const at = { topic: 't', partition: 0 };
+  connector.setConsumerRebalanceListener({
+    async beforeReleasingPartitions(owned) {
+      if (owned.size === 0) return;
+      await connector.seek({ ...at, nextOffset: 8 });
+      await connector.commitOffsets([{ ...at, nextOffset: 3 }]);
+    },
+  });
+  await member.start();
+  await connector.removeMessageStreams(['t']);
+  expect(group.cluster.committedOffsets(group.name).get('t')?.get(0)?.offset).toBe(8);
+});
+
 it.each(['commit', 'seek'] as const)(
   'a loop body can %s after a lost session, without holding up the rebalance',
   async (call) => {

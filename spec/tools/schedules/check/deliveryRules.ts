@@ -174,7 +174,7 @@ function firstRepeatable(
 
 /** The first offset that the release has not waited for; Infinity if it had to wait for all. */
 function firstUnfinished(history: History, partition: PartitionHistory, owner: Tenure): number {
-  if (mayLeaveWorkOpen(history, owner))
+  if (owner.end === 'lost' || mayLeaveWorkOpen(history, owner))
     return positionOf(partition, owner, Math.min(owner.stopMs, owner.toMs));
   const drainedMs = owner.stopMs + history.rules.drainMs - TIMER_MS;
   return owner.toMs < drainedMs ? Infinity : positionOf(partition, owner, drainedMs);
