@@ -50,9 +50,13 @@ export class AutomaticCommits {
     return this.#commits.commit(this.#partitions.claim, wanted, options);
   }
 
-  /** Stores the seeks that came after the last commit, so that they also hold for the next owner. Never rejects. */
+  /**
+   * Stores the seeks that came after the last commit, so that they also hold for the next owner. With manual commits, it
+   * renews the stored offsets instead. Never rejects.
+   */
   async storeLateSeeks(partitions: readonly PartitionTopicInfo[]): Promise<void> {
-    const sought = partitions.filter(({ commits }) => this.#isEnabled && commits.hasNewJump);
+    if (!this.#isEnabled) return this.renewals.renewNow(partitions);
+    const sought = partitions.filter(({ commits }) => commits.hasNewJump);
     if (sought.length === 0) return;
     await this.storeProcessed(sought, { retryOnFailure: true }).catch((error: unknown) => {
       const text = `the new positions of ${namesOf(sought)} could not be committed, so the next owner starts at the old ones`;
@@ -60,20 +64,11 @@ export class AutomaticCommits {
     });
   }
 
-  /** Before a release: leaves the next owner stored positions that are right, and that last. */
-  async correctStored(partitions: ReadonlySet<TopicPartition>): Promise<void> {
-    // Requested together, so that an unavailable store holds up the release only once.
-    await Promise.all([
-      this.correctOutdated(partitions),
-      this.renewals.renewNow(this.#isEnabled ? [] : this.#partitions.ownedAmong(partitions)),
-    ]);
-  }
-
   /**
    * Corrects stored positions that the log has lost, or that have only offsets without messages before them. An
    * application that commits nothing gets no commits.
    */
-  async correctOutdated(partitions: Iterable<TopicPartition>): Promise<void> {
+  async correctStored(partitions: Iterable<TopicPartition>): Promise<void> {
     const owned = this.#partitions
       .ownedAmong(partitions)
       .filter(({ commits }) => this.#isEnabled || commits.isManual);

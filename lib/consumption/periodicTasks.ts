@@ -48,7 +48,7 @@ export function startPeriodicTasks(
       automaticCommits.storeProcessed(consumption.partitions, { retryOnFailure: false }),
     );
   } else {
-    void every(CORRECT_INTERVAL_MS, () => automaticCommits.correctOutdated(consumption.partitions));
+    void every(CORRECT_INTERVAL_MS, () => automaticCommits.correctStored(consumption.partitions));
     void every(Math.max(config['auto.commit.interval.ms'], MIN_RENEW_INTERVAL_MS), () =>
       automaticCommits.renewals.renewQuiet(),
     );

@@ -11,7 +11,7 @@ import { TestGroup, type Cluster, type TestGroupOptions } from '../support/group
 import { GroupOffsets } from '../support/GroupOffsets';
 import { produceValues } from '../support/produceValues';
 import { BUSY_MS } from '../support/waitFor';
-import { SHORT_RETENTION, untilExpired } from './support/offsetExpiry';
+import { SHORT_RETENTION } from './support/offsetExpiry';
 
 const MANUAL: Partial<ConnectorConfig> = {
   'auto.commit.enable': false,
@@ -46,14 +46,17 @@ async function play(cluster: Cluster, { properties, ...options }: TestGroupOptio
     const topics = [
       { topic, partitions: to.map((partition) => ({ partition, offset, metadata: 'theirs' })) },
     ];
-    await transaction.sendOffsets({ consumerGroupId: groupId, topics });
+    // kafkajs does not repeat this while a new broker's coordinator is starting.
+    await group.until('the coordinator', () =>
+      transaction.sendOffsets({ consumerGroupId: groupId, topics }).then(() => true),
+    );
     return transaction;
   };
 
   const member = await group.join();
   await member.untilReceived(4);
   await (await send('1', partitions)).commit();
-  await untilExpired(group);
+  await sleep(65_000); // longer than the retention
   const open = await send('2', [1]);
   await group.leave(member);
   await open.commit();

@@ -68,7 +68,8 @@ describe.each(KAFKA_4)('on Kafka %s, a member with the consumer protocol', (kafk
     second?.release();
     await committing;
     await group.settle(member, await joining);
-    expect([tap.requests('OffsetCommit', member.consumerId).length, scene.lost]).toEqual([2, []]);
+    // The third renews the offsets of the released partitions.
+    expect([tap.requests('OffsetCommit', member.consumerId).length, scene.lost]).toEqual([3, []]);
   });
 
   it('does not repeat a commit with a stale epoch after it has lost its partitions and joined again', async () => {
