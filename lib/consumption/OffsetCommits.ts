@@ -143,7 +143,7 @@ export class OffsetCommits {
         isDue: (found: FoundOffset) => isDue(source, found),
       };
     });
-    await this.#queue.add(() => store.renew?.(renewals, deadline));
+    await this.#queue.add(async () => store.renew?.(renewals, deadline));
   }
 
   /** Resolves when the commits that were requested so far have ended. Those of other partitions may follow without a gap. */

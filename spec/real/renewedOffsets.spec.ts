@@ -18,8 +18,13 @@ const MANUAL: Partial<ConnectorConfig> = {
   'offsets.channel.socket.timeout.ms': 30_000,
 };
 
-/** Another client commits both partitions. When the member leaves, the second one is part of an open transaction. */
-async function play(cluster: Cluster, { properties, ...options }: TestGroupOptions): Promise<void> {
+const RENEWED = { partition: 0, offset: '1', metadata: 'theirs' };
+
+/**
+ * Another client commits both partitions. When the member leaves, the second one is part of an open transaction.
+ * Returns what is stored for the first one in the end.
+ */
+async function play(cluster: Cluster, { properties, ...options }: TestGroupOptions): Promise<unknown> {
   await using group = await TestGroup.on(cluster, {
     partitions: 2,
     ...options,
@@ -65,7 +70,7 @@ async function play(cluster: Cluster, { properties, ...options }: TestGroupOptio
   const offsets = new GroupOffsets(cluster.brokers, groupId);
   await group.until('the offset of the transaction', async () => (await offsets.stored(topic, 1)) === 2);
   const [stored] = await admin.fetchOffsets({ groupId, topics: [topic] });
-  expect(stored?.partitions).toContainEqual({ partition: 0, offset: '1', metadata: 'theirs' });
+  return stored?.partitions.find(({ partition }) => partition === 0);
 }
 
 describe('quiet partitions keep the offsets of a transactional producer for longer than the retention', () => {
@@ -76,11 +81,13 @@ describe('quiet partitions keep the offsets of a transactional producer for long
       'auto.commit.interval.ms': 5_000,
       'zookeeper.session.timeout.ms': 30_000,
     };
-    await play(cluster, { properties });
+    expect(await play(cluster, { properties })).toEqual(RENEWED);
   });
 
   it("when the last member with Kafka 4's protocol leaves", async () => {
     await using cluster = await KraftCluster.start({ kafka: '4.4.0', brokerProperties: SHORT_RETENTION });
-    await play(cluster, { membership: 'coordinator', properties: { 'group.protocol': 'consumer' } });
+    expect(
+      await play(cluster, { membership: 'coordinator', properties: { 'group.protocol': 'consumer' } }),
+    ).toEqual(RENEWED);
   });
 });

@@ -52,7 +52,7 @@ describe('the way back of a group with offsets in Kafka', () => {
 
   it('needs no members', async () => {
     for (const member of group.present) await group.leave(member);
-    await back();
+    expect(await back()).not.toContain('Delete permission');
     await group.join({ properties: { 'group.membership': 'zookeeper' } });
     await expectReplaced();
   });
