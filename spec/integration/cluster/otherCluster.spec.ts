@@ -46,7 +46,11 @@ function zookeeperOf({ cluster }: Scene): ServerAddress {
 /** The requests that make use of a broker. */
 function usesOf({ taps }: Scene): unknown[] {
   const apis = ['Fetch', 'ListOffsets', 'OffsetCommit', 'OffsetFetch', 'JoinGroup', 'Heartbeat'] as const;
-  return taps.all.flatMap((tap) => apis.filter((api) => tap.requests(api).length > 0));
+  // A broker that is slow to tell its versions is probed with a heartbeat for no group.
+  const isUse = (request: object): boolean => !('groupId' in request) || request.groupId !== '';
+  return taps.all.flatMap((tap) =>
+    apis.filter((api) => tap.requests(api).some((one) => api !== 'Heartbeat' || isUse(one))),
+  );
 }
 
 describe('a broker of another cluster', () => {
