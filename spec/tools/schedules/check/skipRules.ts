@@ -28,7 +28,7 @@ export function* nothingIsSkipped(
 function brokenPromise(history: History, partition: PartitionHistory, skip: Skip): string | null {
   const { member, to, atMs } = skip;
   const { name, tenures, commits } = partition;
-  const { reset, hasConsumerProtocol = false } = history.rules;
+  const { reset } = history.rules;
   if (reset === 'smallest' || reset === 'none') return `auto.offset.reset is ${reset}`;
   const toMs = atMs - (reset === 'by_duration' ? RESET_DURATION_MS : 0);
   if (to > endAt(history, name, { fromMs: toMs, toMs }).most) return 'these messages are too new';
@@ -52,9 +52,8 @@ function brokenPromise(history: History, partition: PartitionHistory, skip: Skip
   if (before !== undefined) return `${before.member} had to store its position`;
 
   const createdMs = history.createdMs(name);
-  // With Kafka 4's protocol, members cannot tell each other what they know.
   const watchers = watchersOf(history, name, createdMs, atMs);
-  if (hasConsumerProtocol ? watchers.includes(member) : watchers.length > 0)
+  if (watchers.some((one) => one === member || canTell(history, one, name, atMs)))
     return 'it was created while the group was running';
   return hadOffsets(history, name, createdMs) ? 'it was added to a topic with stored offsets' : null;
 }
@@ -94,6 +93,51 @@ function watchersOf(history: History, partition: string, fromMs: number, toMs: n
     );
   });
   return reading.map(({ member }) => member);
+}
+
+/**
+ * Whether the servers show a newer member that this one was there when the partition was created. They keep nothing of an earlier
+ * session or registration. A coordinator knows no filters, and with Kafka 4's protocol it passes on no reports.
+ */
+function canTell(history: History, member: string, partition: string, byMs: number): boolean {
+  const { membership, hasConsumerProtocol = false } = history.rules;
+  if (hasConsumerProtocol) return false;
+  const createdMs = history.createdMs(partition);
+  const isNewTopic = history.createdMs(partition.replace(/\d+$/, '0')) === createdMs;
+  const hasFilter = history.all('reading').some((one) => one.member === member && one.topic === null);
+  if (membership !== 'zookeeper' && hasFilter && isNewTopic) return false;
+
+  // After the way back, members register anew.
+  if (
+    history
+      .all('state written')
+      .some(
+        ({ phase, atMs }) =>
+          phase === 'returning' && atMs <= byMs && returnedMs(history, member, atMs) > createdMs,
+      )
+  )
+    return false;
+
+  // A member learns of a lost session only later, but before its next rebalance ends.
+  const learnedMs = history.all('rebalanced').find((one) => one.member === member && one.atMs > byMs)?.atMs;
+  const breaks =
+    membership === 'coordinator'
+      ? (['lost'] as const)
+      : (['lost', 'session', 'reading', 'removing'] as const);
+  return !breaks.some((type) =>
+    history
+      .all(type)
+      .some((one) => one.member === member && one.atMs > createdMs && one.atMs <= (learnedMs ?? Infinity)),
+  );
+}
+
+function returnedMs(history: History, member: string, sinceMs: number): number {
+  return (
+    history
+      .all('assigned')
+      .find((one) => one.member === member && one.side === 'zookeeper' && one.atMs > sinceMs)?.atMs ??
+    Infinity
+  );
 }
 
 function hadOffsets(history: History, partition: string, byMs: number): boolean {
