@@ -314,15 +314,21 @@ export class Cluster {
     const nodes = await reading;
     for (const { name, createdBy } of nodes) {
       const topic = this.metadata.topic(name);
+      const { identity } = topic;
+      const recreate = (id: string | null): void => {
+        topic.recreate(id);
+        this.metadata.report(name, 'recreated');
+      };
       const isNewer = (): boolean => createdBy > (topic.createdBy ?? createdBy);
       if (isNewer()) {
         const id = await registry.topicId(name);
         if (!isNewer()) continue; // another look-up was quicker
-        if (id === null || id !== topic.identity.id || topic.hasNewId) {
-          topic.recreate(id);
-          this.metadata.report(name, 'recreated');
-        }
+        if (id === null || id !== topic.identity.id || topic.hasNewId) recreate(id);
         topic.createdBy = createdBy;
+      } else if (topic.createdBy === null && topic.isRead && identity.id !== null) {
+        // It was read without a look at its node, as in a migration. This may be the node of its successor.
+        const id = await registry.topicId(name);
+        if (topic.identity === identity && id !== null && id !== identity.id) recreate(id);
       }
       topic.createdBy ??= createdBy;
       topic.hasNewId = false;

@@ -99,11 +99,12 @@ export class ClaimedPartitions {
   #entryFor(at: Assigned, queue: BlockingQueue, { tokens, offsets, evidence, cluster }: Claim): Entry {
     const key = keyOf(at);
     const entry = this.#entries.get(key);
+    const topic = cluster.metadata.topic(at.topic).identity;
     const last = entry?.isForgotten === true ? undefined : entry;
     const token = tokens.get(key);
     // If the store has lost its data (a new ZooKeeper, for example), this member still knows the position. A topic that
     // was created again has other messages there.
-    const isNew = evidence.get(key)?.isAdded === true;
+    const isNew = evidence.get(key)?.isAdded === true || topic.isRecreated;
     const stored = offsets.get(key) ?? (isNew ? null : storedBy(last?.partition));
     // If this member has stored it, it knows which topic it was meant for.
     const isOwn = isPosition(stored) && last?.partition.commits.mayHaveStored(stored.nextOffset) === true;
@@ -114,7 +115,7 @@ export class ClaimedPartitions {
       isOwn ? { ...stored, topic: last.partition.reader.history.topic } : stored,
       before,
     );
-    if (partition.reader.history.topic === null) partition.bind(cluster.metadata.topic(at.topic).identity);
+    if (partition.reader.history.topic === null) partition.bind(topic);
     if (entry?.isForgotten) partition.commits.replaces(entry.partition.commits);
     partition.forgetIfGone();
     partition.setPaused(this.#pauses.has(at));

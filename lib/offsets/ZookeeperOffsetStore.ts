@@ -7,7 +7,7 @@ import { keyOf } from '../common/partitionNames';
 import type { NextOffset, TopicPartition } from '../common/types';
 import { NO_EPOCH } from '../kafka/protocol/leaderEpoch';
 import { decodeOffset, encodeOffset } from '../zookeeper/offsetText';
-import { BROKER_TOPICS_PATH, topicPath, type GroupPaths } from '../zookeeper/paths';
+import { BROKER_IDS_PATH, BROKER_TOPICS_PATH, topicPath, type GroupPaths } from '../zookeeper/paths';
 import type { ZookeeperSession } from '../zookeeper/ZookeeperSession';
 import {
   contested,
@@ -125,9 +125,13 @@ export class ZookeeperOffsetStore implements OffsetStore {
     const id = this.#unmarked.get(topic);
     if (id === undefined) return;
     const path = this.#paths.offsetsOf(topic);
-    const node = await this.#session.read(path);
+    const [node, brokers] = await Promise.all([
+      this.#session.read(path),
+      this.#session.children(BROKER_IDS_PATH),
+    ]);
+    const isKraft = (brokers ?? []).length === 0;
     // If the node changes in between, somebody else has left the mark.
-    if (node !== null && decodeId(node.data, 'topic_id') !== id)
+    if (isKraft && node !== null && decodeId(node.data, 'topic_id') !== id)
       await this.#session.replace(path, Buffer.from(JSON.stringify({ topic_id: id })), node.version);
     if (this.#unmarked.get(topic) === id) this.#unmarked.delete(topic);
   }

@@ -32,7 +32,7 @@ export function sessionOffsets(
   );
   const topicRecreated = (topic: string): void => {
     const { id } = cluster.metadata.topic(topic).identity;
-    if (id !== null && !cluster.brokers.areRegistered) inZookeeper.topicRecreated(topic, id);
+    if (id !== null) inZookeeper.topicRecreated(topic, id);
   };
   if (config['offsets.storage'] === 'zookeeper') return { store: inZookeeper, inZookeeper, topicRecreated };
   const inKafka = new KafkaOffsetStore(context, { group, cluster, isValid: () => session.isValid });

@@ -180,6 +180,17 @@ describe('a topic in ZooKeeper', () => {
     },
   );
 
+  it.each([
+    ['A', false],
+    ['B', true],
+  ])('is compared by its id (%s) if its last node is unknown', async (id, isGone) => {
+    const { cluster, leader, identity, recreate } = await reading('A');
+    cluster.metadata.forgetNodes();
+    recreate(id);
+    await leader();
+    expect(identity.isGone).toBe(isGone);
+  });
+
   it('is the same if its new node has its id', async () => {
     const { leader, identity, recreate } = await reading('A');
     recreate('A');

@@ -172,6 +172,14 @@ describe('a topic that has a new id in KRaft mode', () => {
     expect(await positionsIn(late)).toEqual([null, null]);
   });
 
+  it('gets no mark while brokers are in ZooKeeper, where the other members leave none', async () => {
+    const { fake, newStore } = withOldOffsets();
+    for (const node of ['/brokers/ids', '/brokers/ids/1']) fake.put(node, '', '0x0');
+    const store = newStore();
+    store.topicRecreated('t', 'B');
+    expect(await positionsIn(store)).toEqual([withoutEpoch(5), withoutEpoch(5)]);
+  });
+
   it('has no offsets that could be read as long as that cannot be recorded', async () => {
     const { fake, newStore } = withOldOffsets();
     const store = newStore();
