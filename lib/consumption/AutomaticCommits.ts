@@ -54,7 +54,7 @@ export class AutomaticCommits {
    * Stores the seeks that came after the last commit, so that they also hold for the next owner. With manual commits, it
    * renews the stored offsets instead. Never rejects.
    */
-  async storeLateSeeks(partitions: readonly PartitionTopicInfo[]): Promise<void> {
+  async storeAtRelease(partitions: readonly PartitionTopicInfo[]): Promise<void> {
     if (!this.#isEnabled) return this.renewals.renewNow(partitions);
     const sought = partitions.filter(({ commits }) => commits.hasNewJump);
     if (sought.length === 0) return;
@@ -72,7 +72,6 @@ export class AutomaticCommits {
     const owned = this.#partitions
       .ownedAmong(partitions)
       .filter(({ commits }) => this.#isEnabled || commits.isManual);
-    for (const partition of owned) partition.forgetIfGone();
     // The start of a new topic is a valid position, although its leader may not be known yet.
     const wanted = wantedOf(owned, ({ commits }) => commits.correctedOffset(this.#mayChoose)).map((one) =>
       one.identity?.isGone === true ? { ...one, identity: null } : one,

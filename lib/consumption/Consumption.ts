@@ -183,7 +183,7 @@ export class Consumption {
     if (this.claimed.claim === null) return;
     const releasing = this.claimed.ownedAmong(partitions);
     // No seek can come between these two steps.
-    const storing = this.automaticCommits.storeLateSeeks(releasing);
+    const storing = this.automaticCommits.storeAtRelease(releasing);
     for (const partition of releasing) partition.enter('releasing');
     this.#endEmptyClaim();
     if (releasing.length === 0 && this.isCooperative) return;

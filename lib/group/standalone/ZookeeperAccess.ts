@@ -50,6 +50,11 @@ export class ZookeeperAccess implements StandaloneAccess {
         await assertNoMembers(session, config['group.id']);
         return store.write(positions, writeOptions);
       },
+      renew: async (partitions, deadline) => {
+        const { session, store } = this.#current();
+        await deadline.run(() => assertNoMembers(session, config['group.id']));
+        await store.renew?.(partitions, deadline);
+      },
       close: () => this.#disconnect(),
     };
   }

@@ -357,7 +357,7 @@ export const DEFECTS: readonly Defect[] = [
     name: 'late seek not stored',
     searchFrom: 11,
     rule: 'seeks take effect',
-    edits: [{ file: CONSUMPTION, find: 'this.automaticCommits.storeLateSeeks(releasing)', replace: 'null' }],
+    edits: [{ file: CONSUMPTION, find: 'this.automaticCommits.storeAtRelease(releasing)', replace: 'null' }],
   },
   {
     name: 'commit not awaited',
