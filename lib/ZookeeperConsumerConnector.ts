@@ -213,12 +213,15 @@ export class ZookeeperConsumerConnector implements AsyncDisposable {
     options: StreamOptions<K, V> = {},
   ): Promise<Map<string, KafkaStream<K, V>[]>> {
     const { subscription, selected, byTopic } = this.#streamsFor(topicCountMap, options);
+    const streams = [...byTopic.values()].flat();
+    for (const stream of streams) stream.isWithheld = true;
     await this.#changeTopics('addMessageStreams', async (own, membership) => {
       own.add(subscription, selected);
-      for (const stream of [...byTopic.values()].flat()) this.#consumption.streams.add(stream);
+      for (const stream of streams) this.#consumption.streams.add(stream);
       await membership.request('subscription-changed');
       await this.#consumption.automaticCommits.untilPositioned(this.#closing.signal);
     });
+    for (const stream of streams) stream.isWithheld = false;
     return byTopic;
   }
 

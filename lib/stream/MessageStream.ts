@@ -74,6 +74,8 @@ export class MessageStream<K, V> implements KafkaStream<K, V>, LoopSource<K, V> 
   /** Whether a rebalance has ended since its partitions last changed. */
   #isSettled = false;
   #isLeftOut = false;
+  /** Whether `addMessageStreams` has yet to return it. The connector sets this. */
+  isWithheld = false;
   #closed: LoopSource<K, V>['closed'] = null;
 
   constructor(settings: MessageStreamSettings<K, V>) {

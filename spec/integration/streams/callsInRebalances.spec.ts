@@ -1,3 +1,5 @@
+import { setTimeout as delay } from 'node:timers/promises';
+
 import { ZookeeperConsumerConnector, type ConnectorConfig, type Message } from '../../../lib';
 import { silentLogger } from '../../../lib/common/logger';
 import { EmbeddedCluster } from '../../../lib/testing';
@@ -347,4 +349,17 @@ it('seeks that run together share their requests, although each has its own time
     [],
   );
   expect([sent.length, Math.max(...sent)]).toEqual([2, 2]);
+});
+
+it('max.poll.interval.ms does not count for a stream until addMessageStreams has returned it', async () => {
+  await using group = await tappedGroup({ topics: { t: 1, u: 1 } });
+  const member = await group.join({ properties: { 'max.poll.interval.ms': 1_000 } });
+  const response = group.tap.hold('OffsetFetch');
+  const adding = member.connector.addMessageStreams({ u: 1 });
+  await response.arrived;
+  await delay(2_000);
+  response.release();
+  await adding;
+  expect(member.eventsOf('rebalance:started').map(({ trigger }) => trigger)).not.toContain('streams-changed');
+  expect(member.owned).toEqual(['t/0', 'u/0']);
 });

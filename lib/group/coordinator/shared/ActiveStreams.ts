@@ -9,6 +9,8 @@ export interface PolledStream {
   readonly pollCount: number;
   /** Whether it is waiting for one now. */
   readonly isWaiting: boolean;
+  /** Whether the application cannot ask, because it does not have the stream yet. */
+  readonly isWithheld: boolean;
   /** Tells it whether it has to wait for a rebalance to get its share of the partitions. */
   setLeftOut(isLeftOut: boolean): void;
 }
@@ -79,7 +81,7 @@ export class ActiveStreams {
       for (const [stream, silence] of watched) {
         const wasSilent = this.#isSilent(stream);
         const hasRequested = stream.isWaiting || silence.wasWaiting || stream.pollCount !== silence.pollCount;
-        silence.ms = hasRequested ? 0 : silence.ms + passedMs;
+        silence.ms = hasRequested || stream.isWithheld ? 0 : silence.ms + passedMs;
         silence.pollCount = stream.pollCount;
         silence.wasWaiting = stream.isWaiting;
         if (this.#isSilent(stream)) stream.setLeftOut(true);

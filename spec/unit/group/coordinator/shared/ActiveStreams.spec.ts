@@ -8,6 +8,7 @@ const streamOf = (threadId: string, isWaiting: boolean): Changing => ({
   topic: 't',
   pollCount: 0,
   isWaiting,
+  isWithheld: false,
   setLeftOut: () => undefined,
 });
 
