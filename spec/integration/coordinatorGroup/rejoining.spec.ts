@@ -71,6 +71,16 @@ describe('a static member that is gone', () => {
   });
 });
 
+it('a cooperative member whose lease ends between JoinGroup and SyncGroup accepts that assignment', async () => {
+  await using group = await tappedGroup({ kafka: '3.9', topics: { a: 2 } });
+  const member = await group.join({ properties: { ...COOPERATIVE, 'max.poll.interval.ms': 2_000 } });
+  const generation = generationOf(group);
+  const response = group.tap.hold('SyncGroup');
+  member.connector.on('partitions:lost', () => response.release());
+  await member.connector.addMessageStreams({ b: 1 });
+  expect([member.owned.length, generationOf(group)]).toEqual([2, generation + 1]);
+});
+
 describe('a member whose leader keeps assigning a topic that its filter does not select', () => {
   it.concurrent.each([
     ['dynamic', {}, 1],

@@ -5,7 +5,7 @@ import type { MonotonicMs } from '../../../common/delay';
 import type { ConnectorError } from '../../../common/errors';
 import { thisMoment, type Moment, type SessionState } from '../../../common/lease';
 import { SessionLease } from '../../../common/SessionLease';
-import { withGracePeriod } from '../../../common/signals';
+import { untilAnyAborted, withGracePeriod } from '../../../common/signals';
 import { Wakeup } from '../../../common/Wakeup';
 import { isCooperative } from '../../../config/configTable';
 import type { Context } from '../../../config/Context';
@@ -45,7 +45,7 @@ export interface GroupSessionOptions {
   readonly onRebalance: () => void;
   /**
    * Other members may own the partitions by now.
-   * @param isRejoining - whether this member has asked to join the next generation, and not entered it yet
+   * @param isRejoining - whether this member has asked to join the next generation, and waits for its assignment
    */
   readonly onLost: (isRejoining: boolean) => void;
   /** Another process has taken the place of this static member. */
@@ -107,6 +107,7 @@ export class GroupSession implements CommittingMember {
   /** When the last request was sent whose response did not announce a rebalance. */
   #settledAt: Moment = thisMoment();
   readonly #report: SessionReport;
+  readonly #closed = new AbortController();
 
   constructor(context: Context, options: GroupSessionOptions) {
     this.#context = context;
@@ -256,6 +257,7 @@ export class GroupSession implements CommittingMember {
   }
 
   close(): void {
+    this.#closed.abort();
     this.#requests.close();
   }
 
@@ -334,7 +336,9 @@ export class GroupSession implements CommittingMember {
         this.#requests.send('Heartbeat', request, deadline.restarted(signal), true);
       const { outcome, sentAt } = await (isCooperative(config)
         ? send(deadline.signal)
-        : withGracePeriod(deadline.signal, LAST_HEARTBEAT_MS, send));
+        : withGracePeriod(deadline.signal, LAST_HEARTBEAT_MS, (late) =>
+            untilAnyAborted([late, this.#closed.signal], send),
+          ));
       if (this.#generation !== generation) return true;
       const isJoining = generation.isOwner && (sentIn === 'syncing' || generation.phase === 'rejoining');
       if (outcome === 'accept') this.#extendLease(sentAt, !isJoining);
@@ -406,16 +410,19 @@ export class GroupSession implements CommittingMember {
     const isSessionShorter =
       !this.#requests.supportsRebalanceTimeout || sessionMs <= rebalanceTimeoutOf(config);
     const setting = isSessionShorter ? 'session.timeout.ms' : 'max.poll.interval.ms';
-    this.#lose(whyExpired(this.lease, setting, config[setting]));
+    const syncing = this.#generation?.phase === 'syncing' ? this.#generation : null;
+    this.#lose(whyExpired(this.lease, setting, config[setting]), syncing !== null);
+    // The lease was for the partitions of the last generation. SyncGroup tells whether this member is still in the new one.
+    if (syncing !== null) this.enter({ ...syncing.identity });
   }
 
-  #lose(why: string): void {
+  #lose(why: string, isSyncing = false): void {
     this.lastGenerationId = -1;
     if (this.#generation === null) return;
     const { phase } = this.#generation;
     this.#end();
     this.#report.lost(this.#memberId, why);
-    this.#options.onLost(phase === 'rejoining');
+    this.#options.onLost(isSyncing || phase === 'rejoining');
   }
 
   #connected(): void {
