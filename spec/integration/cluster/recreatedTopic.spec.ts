@@ -55,7 +55,7 @@ describe.each([
       };
       await using group = await TestGroup.on(cluster, { topics: { [topic]: 1 }, properties });
       // Not in all cases, because ZooKeeper allows only 60 connections from one address.
-      const isBroad = kinds === EVERY_STORE && length === 'longer';
+      const isBroad = kinds === EVERY_STORE && topic === 'longer-largest';
       const running = await joinEach(group, isBroad ? EVERY_KIND : kinds, `running-${topic}`);
       const paused = await joinEach(group, kinds, `paused-${topic}`);
       const stopped = await joinEach(group, WITH_OFFSET_NODES, `restarted-${topic}`);

@@ -164,7 +164,7 @@ describe.each(KAFKA_4)('on Kafka %s, a member with the consumer protocol', (kafk
     expect(member.owned).toHaveLength(4);
     const values = [...first, ...(await scene.write('b', [0, 1], added))];
     expect(await scene.received(values)).toEqual(values);
-    expect(member.logged.warnings).toEqual([]);
+    expect(member.logged.warnings).toEqual([withKeywords(`has no offset for ${added}/0, ${added}/1`)]);
   });
 
   it('reads a topic that was created again from its first message, and stores no old position for it', async () => {

@@ -81,7 +81,11 @@ export function* offsetsNeverGoBack(history: History, partition: PartitionHistor
         atMs > before.arrivedMs &&
         arrivedMs < commit.sentMs,
     );
-    if (!isAfterLate && !followsSeek(partition, before, commit))
+    // A renewal stores the old offset again, wherever the position is.
+    const earlier = timely.slice(0, timely.indexOf(before) + 1).filter(({ store }) => store === commit.store);
+    const renewed = earlier[earlier.findLastIndex(({ offset }) => offset !== before.offset) + 1];
+    const origins = history.rules.commits === 'manual' ? [before, renewed ?? before] : [before];
+    if (!isAfterLate && !origins.some((origin) => followsSeek(partition, origin, commit)))
       yield violation('offsets never go back', commit, `after ${before.member} had stored ${before.offset}`);
   }
 }
