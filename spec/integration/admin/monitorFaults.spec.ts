@@ -64,6 +64,8 @@ it('keeps the old figures of all groups if ZooKeeper uses up the time of a round
   await page.until('groups', hasRows('in-kafka 1', 'in-zookeeper 1'));
   const hold = tap.hold(({ path }) => path === '/consumers');
   await page.until('groups', hasRows('in-kafka 1 old', 'in-zookeeper 1 old'));
+  using one = await monitor.events('in-kafka');
+  expect((await one.untilGroup()).errors).not.toEqual([]);
   hold.release();
   await page.until('groups', hasRows('in-kafka 1', 'in-zookeeper 1'));
 });

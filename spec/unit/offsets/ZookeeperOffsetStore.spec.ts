@@ -53,7 +53,7 @@ it.each([
 it('stores nothing for a topic that turns out to be gone when the connection is there', async () => {
   const { fake, store } = make();
   const identity = new TopicIdentity();
-  const confirmTopics = (): Promise<void> => Promise.resolve(void identity.report('replaced'));
+  const confirmTopics = (): Promise<void> => Promise.resolve().then(() => identity.report('replaced'));
   const errors = await store.write([{ ...at, nextOffset: 17, identity }], { confirmTopics });
   expect([[...errors.keys()], fake.asked]).toEqual([['t/0'], []]);
 });
