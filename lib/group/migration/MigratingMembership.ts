@@ -247,7 +247,7 @@ export class MigratingMembership implements GroupMembership {
     let confirmedId: string | null = null;
     return {
       report: (bytes) => withConsumerId(bytes, this.#options.consumerId),
-      beforeJoining: () => watch.assertMoved(),
+      beforeJoining: () => watch.assertMoved({ orIsMoving: true }),
       assertMoved: async (memberId) => {
         if (memberId !== confirmedId) await watch.assertMoved();
         confirmedId = memberId;

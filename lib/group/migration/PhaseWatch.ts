@@ -12,7 +12,7 @@ import type { GroupMembershipOptions } from '../GroupMembership';
 import type { KafkaGroup } from './KafkaGroup';
 import { markedPhase } from './marks';
 import { MigrationNodes } from './MigrationNodes';
-import { readsThrough, type Store } from './phases';
+import { readsThrough, ROLES, type Store } from './phases';
 import { phaseWithoutState } from './phaseWithoutState';
 import { Steward, type StewardOptions } from './Steward';
 
@@ -70,11 +70,12 @@ export class PhaseWatch {
   }
 
   /** Rejects unless the group reads through the coordinator at a moment after this call. */
-  async assertMoved(): Promise<void> {
+  async assertMoved({ orIsMoving = false } = {}): Promise<void> {
     if (this.phase === 'finished') return;
     const state = await this.nodes?.readLatest().catch(() => null);
     const phase = state?.phase ?? markedPhase(await this.#options.kafka.offsets());
-    if (readsThrough(phase) === 'coordinator') return;
+    const role = phase === null ? undefined : ROLES[phase].coordinator;
+    if (role === 'reads' || (orIsMoving && role === 'waits')) return;
     // The group may have gone back while this member was away.
     if (phase === null && this.nodes === null && readsThrough(this.phase) === 'coordinator')
       this.#enter(null);

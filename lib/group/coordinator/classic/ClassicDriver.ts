@@ -136,7 +136,6 @@ export class ClassicDriver extends CoordinatorDriver {
   /** One attempt: all steps in this order. With `cooperative-sticky`, partitions that change their owner take two rounds. */
   protected async attempt(trigger: RebalanceTrigger): Promise<AttemptResult> {
     const { handover, runs, streams } = this.parts;
-    if (handover.mayClaim && this.session.generation === null) await this.#migration?.beforeJoining();
     const wanted = await this.#wanted(trigger);
     if (await this.#isUpToDate(wanted)) return 'unchanged';
 
@@ -286,6 +285,7 @@ export class ClassicDriver extends CoordinatorDriver {
         });
       },
       hasPartitions,
+      beforeNewJoin: async () => this.#migration?.beforeJoining(),
       sessionTimeoutMs: config['session.timeout.ms'],
       rebalanceTimeoutMs: rebalanceTimeoutOf(config),
       assign: (group) => this.#leader.assign(group),

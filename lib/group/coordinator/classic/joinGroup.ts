@@ -39,6 +39,8 @@ export interface JoinOptions {
   readonly protocols: () => readonly { readonly name: string; readonly metadata: Buffer }[];
   /** Whether it still reads any. */
   readonly hasPartitions: () => boolean;
+  /** Called before each join without a member id, which creates the group if it is missing. */
+  readonly beforeNewJoin?: () => Promise<void>;
   readonly sessionTimeoutMs: number;
   readonly rebalanceTimeoutMs: number;
   /** Divides the partitions among all members, by member id. Called if this member is the leader. */
@@ -73,6 +75,8 @@ export async function joinGroup(session: GroupSession, options: JoinOptions): Pr
 
   for (let joins = 1; joins <= MAX_JOINS; joins += 1) {
     await session.beginJoin(hasPartitions());
+    const isNew = session.identity.memberId === '';
+    if (isNew) await options.beforeNewJoin?.();
     signal.throwIfAborted();
 
     // 1. Join. The coordinator responds when all members have joined, with the list of members for the leader.
@@ -88,7 +92,6 @@ export async function joinGroup(session: GroupSession, options: JoinOptions): Pr
           }),
         new Deadline(limitMs, ending),
       );
-    const isNew = session.identity.memberId === '';
     const { response: joined, outcome } = await (isNew
       ? withGracePeriod(signal, LEAVE_GRACE_MS, join)
       : join(signal));

@@ -300,7 +300,7 @@ export const DEFECTS: readonly Defect[] = [
       { file: MIGRATING, find: 'memberId !== confirmedId', replace: 'confirmedId === null' },
       {
         file: MIGRATING,
-        find: 'beforeJoining: () => watch.assertMoved()',
+        find: 'beforeJoining: () => watch.assertMoved({ orIsMoving: true })',
         replace: 'beforeJoining: async () => {}',
       },
     ],
