@@ -99,7 +99,7 @@ export const ASSIGNMENT_MUTATIONS: readonly Mutation[] = [
         file: 'lib/group/zookeeper/ZKRebalanceListener.ts',
         find: 'const before = await this.#planOrNull(member);',
         replace:
-          "await runs.step('stop-fetchers', () => consumption.stop(consumption.partitions));\n    const before = await this.#planOrNull(member);",
+          "await runs.step('stop-fetchers', () => this.#parts.consumption.stop(this.#parts.consumption.partitions));\n    const before = await this.#planOrNull(member);",
       },
     ],
     spec: SPECS.malformedRegistration,

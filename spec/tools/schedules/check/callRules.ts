@@ -149,7 +149,13 @@ function awaitedSinceMs(
   tenures: readonly Tenure[],
   { member, origin, atMs }: Call,
 ): number {
-  if (origin.place === 'listener') return origin.sinceMs;
+  if (origin.place === 'listener') {
+    // A rebalance stops waiting for its listener when the assignment ends.
+    const hasEnded = history
+      .all('rebalanced')
+      .some((one) => one.member === member && one.atMs > origin.sinceMs && one.atMs < atMs);
+    return hasEnded ? Infinity : origin.sinceMs;
+  }
   if (origin.place !== 'work') return Infinity;
   const owner = tenures.findLast(
     (one) => one.member === member && one.partition === origin.partition && one.fromMs <= atMs,

@@ -38,7 +38,7 @@ export const DEFECTS: readonly Defect[] = [
   },
   {
     name: 'offsets read before the claim',
-    searchFrom: 23,
+    searchFrom: 35,
     rule: 'nothing is repeated',
     edits: editsOf('a rebalance reads the offsets before it claims'),
   },
@@ -69,7 +69,7 @@ export const DEFECTS: readonly Defect[] = [
     name: 'commit after release',
     rule: 'only owners commit',
     edits: [
-      { file: LISTENER, find: '// 1. Stop', replace: 'const last = consumption.ownedPartitions(); //' },
+      { file: LISTENER, find: '// 1. Stop', replace: 'const last = handover.owned; //' },
       {
         file: LISTENER,
         find: '// 3. Assign',
@@ -80,7 +80,7 @@ export const DEFECTS: readonly Defect[] = [
   },
   {
     name: 'no drain',
-    searchFrom: 3,
+    searchFrom: 4,
     rule: 'nothing is repeated',
     edits: editsOf('a rebalance does not wait for the message being processed'),
   },
@@ -281,11 +281,13 @@ export const DEFECTS: readonly Defect[] = [
     name: 'the larger offset wins',
     searchFrom: 10,
     rule: 'only processed messages are committed',
-    edits: [{ file: COPIES, find: 'positionOf(row, row.zookeeper)', replace: 'positionOf(row, row.both)' }],
+    edits: [
+      { file: COPIES, find: '=> positionOf(row, row.zookeeper)', replace: '=> positionOf(row, row.both)' },
+    ],
   },
   {
     name: 'marks not erased',
-    searchFrom: 25,
+    searchFrom: 40,
     rule: 'nothing is repeated',
     edits: [
       { file: COPIES, find: 'row.isMarked || row.kafka === null', replace: 'row.kafka === null' },
@@ -331,7 +333,7 @@ export const DEFECTS: readonly Defect[] = [
   },
   {
     name: 'session timeout of the brokers ignored',
-    searchFrom: 16,
+    searchFrom: 266,
     rule: 'one reader at a time',
     edits: [
       {
