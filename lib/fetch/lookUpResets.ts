@@ -21,7 +21,7 @@ type Reset = (Exclude<FoundOffset, ConnectorError> & Pick<Start, 'reason'>) | Co
 
 /** Finds the start of partitions whose position is unknown or out of range. It changes none of them. */
 export function lookUpResets(
-  { config }: Context,
+  { config, signal }: Context,
   partitions: readonly AssignedPartition[],
   link: BrokerLink,
 ): Promise<Reset[]> {
@@ -37,8 +37,10 @@ export function lookUpResets(
     partitions.map(async ({ partition, leader }) => {
       const hasOlderMessages = await findOlderMessages(partition, source);
       if (ConnectorError.is(hasOlderMessages)) return hasOlderMessages;
+      const { isAdded, provesOld } = partition.evidence;
       const { at, reason } = startOf({
         ...partition.evidence,
+        isAdded: isAdded && (await provesOld?.(signal)) !== true,
         isOutOfRange: partition.fetch.outOfRangeOffset !== null,
         isRecreated: leader.topic.isRecreated,
         hasOlderMessages,

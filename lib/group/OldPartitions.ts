@@ -36,6 +36,8 @@ export class OldPartitions {
   #counts: Map<string, number> | null = null;
   /** The topics whose counts have not been compared with the group's commits yet. */
   readonly #unchecked = new Set<string>();
+  /** For partitions that count as added only because their leaders did not respond, by {@link keyOf}. */
+  readonly #secondLooks = new Map<string, StartEvidence['provesOld']>();
   #hasCommitted = false;
   #hasClaimed = false;
 
@@ -133,7 +135,14 @@ export class OldPartitions {
             isPosition(stored) ? { ...stored, ...at } : [],
           );
           const missing = rows.flatMap(({ at, stored }) => (stored === null || isUnknown(stored) ? at : []));
-          const older = new Set(await olderThanCommits(missing, committed, search));
+          const onUnanswered = (at: TopicPartition): void => {
+            if (!missing.includes(at)) return;
+            this.#secondLooks.set(keyOf(at), async (later) => {
+              const again = { ...search, deadline: search.deadline.restarted(later) };
+              return (await olderThanCommits([at], committed, again)).length > 0;
+            });
+          };
+          const older = new Set(await olderThanCommits(missing, committed, { ...search, onUnanswered }));
           before.set(topic, missing[missing.findLastIndex((at) => older.has(at)) + 1]?.partition ?? count);
         }),
       );
@@ -168,13 +177,18 @@ export class OldPartitions {
 
   evidenceFor({ topic, partition }: TopicPartition): StartEvidence {
     const isAdded = this.#counts !== null && partition >= (this.#counts.get(topic) ?? 0);
-    return { isAdded, hasCommitted: this.#hasCommitted };
+    return {
+      isAdded,
+      provesOld: this.#secondLooks.get(keyOf({ topic, partition })),
+      hasCommitted: this.#hasCommitted,
+    };
   }
 
   /** The cluster was replaced, so the group starts anew. */
   forget(): void {
     this.#counts = null;
     this.#unchecked.clear();
+    this.#secondLooks.clear();
     this.#hasCommitted = this.#hasClaimed = false;
   }
 }

@@ -19,6 +19,8 @@ interface Search {
   readonly maxAgeMs: number;
   /** Ends the search with what it has found. */
   readonly deadline: Deadline;
+  /** Called for each partition whose leader has not responded in time. */
+  readonly onUnanswered?: (at: TopicPartition) => void;
 }
 
 /**
@@ -67,7 +69,7 @@ function omitsEpoch(at: CommittedPartition, { cluster }: Search): boolean {
 async function lookUp<P extends TopicPartition>(
   partitions: readonly P[],
   time: number | 'largest',
-  { cluster, deadline }: Search,
+  { cluster, deadline, onUnanswered }: Search,
 ): Promise<{ at: P; offset: number; timestampMs: number }[]> {
   const found: { at: P; offset: number; timestampMs: number }[] = [];
   const open = new Set(partitions);
@@ -83,6 +85,7 @@ async function lookUp<P extends TopicPartition>(
   await retry(own, () => own.run(ask).catch(() => undefined), {
     pauseMs: (_, retries) => (open.size === 0 ? null : backoff(retries, BACKOFF)),
   });
+  for (const at of open) onUnanswered?.(at);
   return [...found];
 }
 

@@ -2,6 +2,8 @@
 export interface StartEvidence {
   /** Whether it is newer than the group's first reading of its topic, or the group's commits suggest that. */
   readonly isAdded: boolean;
+  /** If only a failed look-up has made it count as added: asks again, once it has a leader. */
+  readonly provesOld?: ((signal: AbortSignal) => Promise<boolean>) | undefined;
   /** When that first reading was, in ms since 1970, if only the timestamps of its messages can tell its age. */
   readonly readSinceMs?: number;
   /** Whether the group is known to have stored any offset. */

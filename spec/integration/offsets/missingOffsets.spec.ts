@@ -23,6 +23,15 @@ function write({ cluster }: Scene, partition: number, value: string, ageMs = 0):
   cluster.produce('t', [{ partition, value, timestampMs: Date.now() - ageMs }]);
 }
 
+/** Each group reads a new message of this partition, commits only that, and stops. */
+async function commitOnly(scene: Scene, members: readonly LocalMember[], partition: number): Promise<void> {
+  write(scene, partition, 'committed');
+  await untilValue(members, 'committed');
+  for (const { connector } of members)
+    await connector.commitOffsets([{ topic: 't', partition, nextOffset: 1 }]);
+  await stopEach(members);
+}
+
 const skipWarningsOf = (members: readonly LocalMember[]): number[] =>
   members.map(({ logged }) => logged.warnings.filter((text) => text.includes('has no offset for t/')).length);
 
@@ -36,19 +45,6 @@ describe.each(['3.9', '4'] as const)(
         properties: { 'auto.offset.reset': 'largest' },
         ...(kafka === '4' && { brokerProperties: QUICK_HEARTBEATS }),
       });
-
-    /** Each group reads a new message of this partition, commits only that, and stops. */
-    async function commitOnly(
-      scene: Scene,
-      members: readonly LocalMember[],
-      partition: number,
-    ): Promise<void> {
-      write(scene, partition, 'committed');
-      await untilValue(members, 'committed');
-      for (const { connector } of members)
-        await connector.commitOffsets([{ topic: 't', partition, nextOffset: 1 }]);
-      await stopEach(members);
-    }
 
     it('read a partition that was added while the group was stopped', async () => {
       await using scene = await start(1);
@@ -164,6 +160,23 @@ describe.each(['3.9', '4'] as const)(
     });
   },
 );
+
+it('all kinds of member skip the history of an old partition whose leader comes back only after their start', async () => {
+  const properties = { 'auto.offset.reset': 'largest', ...MANUAL.properties } as const;
+  await using scene = await startScene({
+    kafka: '4',
+    brokers: 2,
+    topics: { t: { assignment: [[1], [2]] } },
+    properties,
+  });
+  write(scene, 1, 'history', HOUR_MS);
+  await commitOnly(scene, await joinEach(scene.group, EVERY_KIND, 'g'), 0);
+  await scene.cluster.stopBroker(2);
+  const second = await joinEach(scene.group, EVERY_KIND, 'g');
+  await scene.cluster.startBroker(2);
+  await untilEach(second, 'the reset', (member) => member.eventsOf('offset:reset').length > 0);
+  expect(second.map((member) => member.eventsOf('offset:reset')[0]?.to)).toEqual(second.map(() => 1));
+});
 
 it('a member without a group gets no history of an old partition that it selects for the first time', async () => {
   await using scene = await startScene({ topics: { t: 2 } });

@@ -279,7 +279,7 @@ export const DEFECTS: readonly Defect[] = [
   },
   {
     name: 'the larger offset wins',
-    searchFrom: 10,
+    searchFrom: 25,
     rule: 'only processed messages are committed',
     edits: [
       { file: COPIES, find: '=> positionOf(row, row.zookeeper)', replace: '=> positionOf(row, row.both)' },
