@@ -296,7 +296,7 @@ export const DEFECTS: readonly Defect[] = [
   },
   {
     name: 'new member id not confirmed',
-    searchFrom: 25,
+    searchFrom: 1000,
     rule: 'nothing is repeated',
     edits: [
       { file: MIGRATING, find: 'memberId !== confirmedId', replace: 'confirmedId === null' },
