@@ -82,9 +82,11 @@ function isStored(
   const during = stored.filter((one) => one.atMs >= atMs - CALL_LIMIT_MS);
   if (during.some((one) => one.offset >= position && one.atMs + TRANSIT_MS >= atMs)) return true;
   if (during.some(({ offset }) => offset === position)) return true;
-  // The position of a seek replaces that of a commit which is still waiting.
-  if (seek !== undefined && seek.atMs >= atMs && during.length > 0) return true;
-  if (sent.findLast(({ outcome }) => outcome === 'stored')?.offset === position) return true;
+  // The position of a seek replaces that of a commit which is still waiting. It may be stored already.
+  const current = sent.findLast(({ outcome }) => outcome === 'stored')?.offset;
+  if (seek !== undefined && seek.atMs >= atMs && (during.length > 0 || current === seek.position))
+    return true;
+  if (current === position) return true;
   const hasReadIt = sent.some(({ offset }) => offset === owner?.position);
   const last = stored.at(-1) ?? (hasReadIt && owner ? { offset: owner.position, sentMs: 0 } : undefined);
   if (last === undefined) return false;
