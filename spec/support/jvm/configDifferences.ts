@@ -61,7 +61,7 @@ export const KNOWN_DIFFERENCES: readonly KnownDifference[] = [
   {
     kind: 'the JVM refuses',
     why: "Ours also accepts the Java consumer's words for the places to start.",
-    where: (given) => ['earliest', 'latest'].includes(given['auto.offset.reset'] ?? ''),
+    where: (given) => ['earliest', 'latest', 'none'].includes(given['auto.offset.reset'] ?? ''),
   },
   {
     kind: 'another value',
