@@ -687,6 +687,7 @@ const WRONG: Record<Rule, Cases> = {
       LARGEST,
     ],
     'the same for a topic with stored offsets': [WITH_OFFSETS, LARGEST],
+    'the same on KRaft brokers': [WITH_OFFSETS, { ...LARGEST, kafka: '4' }],
     'a start at the end although an offset is stored': [
       {
         produced: produced(0, 0, 1, 2),
@@ -788,10 +789,6 @@ const ALLOWED: Cases = {
   ],
   'a message that waits during a pause': [{ ...PAUSED, pause: pause(11_000, 12_990, { partition }, 'B') }],
   'a new group that starts at the end': [RESET, LARGEST],
-  'a ZooKeeper group that misses an added partition on KRaft brokers': [
-    WITH_OFFSETS,
-    { ...LARGEST, kafka: '4' },
-  ],
   'a release after the listener has thrown': [
     { ...RESTARTED, threw: { atMs: 4000, member: 'B', type: 'listener threw' } },
   ],
