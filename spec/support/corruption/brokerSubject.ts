@@ -14,6 +14,9 @@ import { scanMessageSet } from '../../../lib/kafka/records/messageSet';
 import { BUSY_MS } from '../waitFor';
 import { reportFailure, runSubject, settled, type Outcomes } from './subject';
 
+/** Some corruptions are valid sets that inflate to more than the largest buffer that the spec allows. */
+const MAX_INFLATED_BYTES = 1024 * 1024;
+
 /** The first argument, as JSON. */
 export interface BrokerSubjectOptions {
   readonly broker: BrokerEndpoint;
@@ -48,7 +51,10 @@ function readAll(
   const { validBytes, nextOffset } = scanMessageSet(records);
   if (validBytes > records.length || !Number.isSafeInteger(nextOffset))
     reportFailure('a set was scanned wrongly');
-  const cursor = new MessageCursor(records, fromOffset, topic, partition, { abortedTransactions });
+  const cursor = new MessageCursor(records, fromOffset, topic, partition, {
+    abortedTransactions,
+    maxInflatedBytes: MAX_INFLATED_BYTES,
+  });
   let count = 0;
   try {
     for (let last = -1; cursor.advance(); last = cursor.offset) {
