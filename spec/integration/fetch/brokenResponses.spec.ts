@@ -27,6 +27,7 @@ const UNDER_WAY_MS = 300;
 const MAX_FETCHES_A_SECOND = 20;
 /** As a share of one core. */
 const MAX_IDLE_CPU = 0.25;
+const PERIODS = 3;
 const BACKOFF_MS = 300;
 /** Timers may fire a little early. */
 const TIMERS_EARLY_MS = 10;
@@ -138,14 +139,18 @@ describe.each([{ kafka: '0.8.2.2' }, { kafka: '3.9.1' }])('on Kafka $kafka', ({ 
     async function quiet(): Promise<{ fetchesASecond: number; cpu: number }> {
       await passed(UNDER_WAY_MS);
       const fetches = tap.fetchCount;
-      const cpu = process.cpuUsage();
       const startedMs = performance.now();
-      await passed(WATCH_MS);
-      const tookMs = performance.now() - startedMs;
-      const { user, system } = process.cpuUsage(cpu);
+      // The process also collects the garbage of earlier specs. That shows in some periods, and a busy loop in all.
+      const loads: number[] = [];
+      while (loads.length < PERIODS) {
+        const [cpu, fromMs] = [process.cpuUsage(), performance.now()];
+        await passed(WATCH_MS / PERIODS);
+        const { user, system } = process.cpuUsage(cpu);
+        loads.push((user + system) / 1000 / (performance.now() - fromMs));
+      }
       return {
-        fetchesASecond: ((tap.fetchCount - fetches) * 1000) / tookMs,
-        cpu: (user + system) / 1000 / tookMs,
+        fetchesASecond: ((tap.fetchCount - fetches) * 1000) / (performance.now() - startedMs),
+        cpu: Math.min(...loads),
       };
     }
 
