@@ -34,6 +34,10 @@ const SHORT_HEAD_START_MS = 300;
 /** The first version of Metadata with the cluster id. */
 const WITH_CLUSTER_ID = 2;
 
+const MOVING_TO_KRAFT =
+  'the cluster is moving to KRaft: set bootstrap.servers now. Without it, this client finds no brokers once they have ' +
+  'left ZooKeeper, and receives no more messages';
+
 export interface ClusterListener {
   /** Another cluster has replaced ours. All connections are closed by now, and all topics are gone. */
   replaced(): void;
@@ -62,6 +66,7 @@ export class Cluster {
   readonly #context: Omit<Context, 'signal'>;
   readonly #options: ClusterOptions;
   readonly #identity = new ClusterIdentity();
+  readonly #warnings = new Set<string>();
   #current: { readonly session: ZookeeperSession; readonly registry: ZookeeperRegistry } | null = null;
   /** What the last session found in ZooKeeper. */
   #zookeeper: { readonly clusterId: string | null; readonly topicsCreatedBy: bigint | null } | null = null;
@@ -109,6 +114,17 @@ export class Cluster {
       else if (!(await this.#hasOurBrokers(registry, signal))) this.#replaceBy(clusterId);
     }
     this.#zookeeper = { clusterId, topicsCreatedBy };
+  }
+
+  /** Warns once if this client is about to lose its brokers. Call it in each session, and when the watch fires. Never rejects. */
+  async watchForKraft(): Promise<void> {
+    const { config, logger } = this.#context;
+    if (config['bootstrap.servers'] !== undefined || this.#warnings.has(MOVING_TO_KRAFT)) return;
+    try {
+      if ((await this.#registry?.isMovingToKraft()) === true) this.#warnOnce(MOVING_TO_KRAFT);
+    } catch (error) {
+      logger.debug('it is unknown whether the brokers are leaving ZooKeeper', { error });
+    }
   }
 
   /** The broker with this id; undefined if the last metadata does not have it. */
@@ -349,6 +365,11 @@ export class Cluster {
         () => false,
       )
       .finally(() => signal.throwIfAborted());
+  }
+
+  #warnOnce(text: string): void {
+    if (!this.#warnings.has(text)) this.#context.logger.warn(text);
+    this.#warnings.add(text);
   }
 
   #replaceBy(to: string): void {

@@ -9,6 +9,7 @@ import {
   BROKER_TOPICS_PATH,
   CLUSTER_ID_PATH,
   deletedTopicPath,
+  KRAFT_MOVE_PATH,
   partitionPath,
   topicPath,
 } from '../zookeeper/paths';
@@ -77,13 +78,15 @@ export class ZookeeperRegistry {
     return usable;
   }
 
-  /** Null before Kafka 0.10.1, or if this client may not read it. */
-  async clusterId(): Promise<string | null> {
-    const node = await this.#session.read(CLUSTER_ID_PATH).catch((error: unknown) => {
-      if (ConnectorError.is(error) && error.code === 'NO_AUTH') return null;
-      throw error;
-    });
-    return node === null ? null : decodeId(node.data, 'id');
+  clusterId(): Promise<string | null> {
+    return clusterIdAt(this.#session, CLUSTER_ID_PATH);
+  }
+
+  /** Whether a KRaft controller has begun to take over the cluster. Sets a watch for changes. */
+  async isMovingToKraft(): Promise<boolean> {
+    const node = await this.#session.read(KRAFT_MOVE_PATH, { watch: true });
+    // Without a chroot, another application may have a node of that name.
+    return node?.data.includes('kraft_controller_id') === true;
   }
 
   /** The id of the transaction that created the parent of all topics. It differs in a copy of ZooKeeper's data. */
@@ -172,6 +175,18 @@ export class ZookeeperRegistry {
   async #registeredIds(): Promise<readonly string[]> {
     return (await this.#session.children(BROKER_IDS_PATH)) ?? [];
   }
+}
+
+/** Null if there is none, as before Kafka 0.10.1, or if this client may not read it. */
+export async function clusterIdAt(session: ZookeeperSession, path: string): Promise<string | null> {
+  const node = await session.read(path).catch(nullIfDenied);
+  return node === null ? null : decodeId(node.data, 'id');
+}
+
+/** For nodes that a client can do without. */
+export function nullIfDenied(error: unknown): null {
+  if (ConnectorError.is(error) && error.code === 'NO_AUTH') return null;
+  throw error;
 }
 
 function noneRegistered(): ConnectorError {

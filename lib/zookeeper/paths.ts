@@ -4,6 +4,8 @@ import type { TopicPartition } from '../common/types';
 export const BROKER_IDS_PATH = '/brokers/ids';
 export const BROKER_TOPICS_PATH = '/brokers/topics';
 export const CLUSTER_ID_PATH = '/cluster/id';
+/** Created by the KRaft controller when the brokers begin to move away from ZooKeeper (KIP-866). */
+export const KRAFT_MOVE_PATH = '/migration';
 /** The parent of all groups. */
 export const CONSUMERS_PATH = '/consumers';
 

@@ -8,6 +8,7 @@ import type { Context } from '../../config/Context';
 import type { OffsetStore } from '../../offsets/OffsetStore';
 import { sessionOffsets, type SessionOffsets } from '../../offsets/sessionOffsets';
 import { GroupPaths } from '../../zookeeper/paths';
+import { KRAFT_MOVE_PATH } from '../../zookeeper/paths';
 import type { ZookeeperSession } from '../../zookeeper/ZookeeperSession';
 import type { StandaloneAccess } from './StandaloneAccess';
 
@@ -73,12 +74,14 @@ export class ZookeeperAccess implements StandaloneAccess {
     const { cluster, openSession, trigger } = this.#options;
     this.#disconnect();
     const onState = (state: SessionState): void => this.#report(state, session);
-    const onWatch = (): void => trigger('topic-changed');
+    const onWatch = (path: string): void =>
+      path === KRAFT_MOVE_PATH ? void cluster.watchForKraft() : trigger('topic-changed');
     const session = await openSession({ logger, signal, onWatch, onState }, this.#session);
     this.#session = session;
     onState('connected');
     try {
       await cluster.useSession(session, signal);
+      await cluster.watchForKraft();
       await assertServed(cluster, this.#context);
     } catch (error) {
       session.end();

@@ -8,7 +8,7 @@ import type { SessionState } from '../../common/lease';
 import type { TopicPartition } from '../../common/types';
 import type { Context } from '../../config/Context';
 import { sessionOffsets, type SessionOffsets } from '../../offsets/sessionOffsets';
-import { BROKER_TOPICS_PATH, GroupPaths } from '../../zookeeper/paths';
+import { BROKER_TOPICS_PATH, GroupPaths, KRAFT_MOVE_PATH } from '../../zookeeper/paths';
 import type { ZookeeperSession } from '../../zookeeper/ZookeeperSession';
 import { byTopic, oncePerList, type Assignment, type TopicToAssign } from '../Assignor';
 import { consumerOfThread } from '../consumerId';
@@ -123,6 +123,7 @@ export class GroupMember {
     const paths = new GroupPaths(config['group.id']);
     const onWatch = (path: string): void => {
       if (path === paths.ids) onChange.membersChanged();
+      else if (path === KRAFT_MOVE_PATH) void options.cluster.watchForKraft();
       else if (path.startsWith(BROKER_TOPICS_PATH)) onChange.topicChanged();
       else if (path.startsWith(`${paths.owners}/`) && member.ownership.watchFired(path))
         onChange.conflictGone();
@@ -133,6 +134,7 @@ export class GroupMember {
     const member = new GroupMember(context, options, session, paths);
     try {
       await member.cluster.useSession(session, signal);
+      await member.cluster.watchForKraft();
       // A member that no broker accepts would only take partitions away from the others.
       await assertServed(member.cluster, context);
       await options.beforeRegistering?.(session);
