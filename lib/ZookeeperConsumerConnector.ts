@@ -18,6 +18,7 @@ import { consumerIdString, threadId } from './group/consumerId';
 import { driverForProtocol } from './group/coordinator/driverForProtocol';
 import { currentKind, type GroupMembership } from './group/GroupMembership';
 import { Member, type CreateDriver } from './group/Member';
+import { guardAgainstRollback } from './group/migration/guardAgainstRollback';
 import { MigratingMembership } from './group/migration/MigratingMembership';
 import { OldPartitions } from './group/OldPartitions';
 import { OwnSubscription } from './group/OwnSubscription';
@@ -40,7 +41,7 @@ import { assertStreamOptions } from './stream/streamOptions';
 import type { TopicFilter } from './topicFilter/TopicFilter';
 
 const DRIVERS = {
-  zookeeper: (context, parts) => new ZKRebalanceListener(context, parts),
+  zookeeper: (context, parts) => new ZKRebalanceListener(context, parts, guardAgainstRollback(parts)),
   coordinator: driverForProtocol,
   none: (context, parts) => new StandaloneDriver(context, parts),
 } satisfies Record<string, CreateDriver>;
@@ -487,7 +488,10 @@ export class ZookeeperConsumerConnector implements AsyncDisposable {
     if (this.#shutdown !== null) return this.#shutdown;
     this.#phase = 'active';
     this.#monitor.start();
-    startPeriodicTasks(this.#context, this.#consumption, () => this.#membership?.trigger('interval'));
+    startPeriodicTasks(this.#context, this.#consumption, {
+      check: () => this.#membership?.trigger('interval'),
+      commitIntervalMs: () => this.#membership?.commitIntervalMs,
+    });
   }
 
   /** Leaves no handle in this process. */

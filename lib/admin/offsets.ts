@@ -55,7 +55,11 @@ export async function importOffsets(
   offsets: readonly NextOffset[],
   execute: boolean,
 ): Promise<OffsetReset> {
-  const record = await readStoppedGroup(access, group);
+  const found = await readStoppedGroup(access, group);
+  // The way back after `migrate finish`. Without its marks, it is an ordinary group again.
+  const goesBack = access.storage === 'zookeeper' && phaseOf(found) === 'finished';
+  const record =
+    goesBack && found.kafka !== null ? { ...found, kafka: { ...found.kafka, mark: null } } : found;
   const wanted = new Map(offsets.map((at) => [keyOf(at), at.nextOffset]));
   return change(
     access,

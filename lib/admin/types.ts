@@ -187,7 +187,7 @@ export interface MigrationMember {
   readonly consumerId: string;
   readonly isInZookeeper: boolean;
   readonly isAtCoordinator: boolean;
-  /** Whether it has `group.membership=migrating`. */
+  /** Whether it has `group.membership=migrating`. Beside a KIP-848 member the coordinator hides that, and all classic ones count. */
   readonly isMigrating: boolean;
   /** Where its settings store offsets. Only a migrating member in ZooKeeper tells. */
   readonly store: OffsetsStorage | 'both' | null;

@@ -78,7 +78,7 @@ function gapsAfterSwitch(record: GroupRecord, metadata: MetadataCache | null): F
   const leftBehind = notMigrating(record).map((consumerId) =>
     finding(
       'left-behind',
-      `${consumerId} is still a member in ZooKeeper, although the group has switched: stop it`,
+      `${consumerId} is still a member in ZooKeeper, although the group has switched: stop it, or run "migrate back"`,
     ),
   );
   return [...leftBehind, ...unlocked];

@@ -10,9 +10,10 @@ import { UNKNOWN_TOPIC_OR_PARTITION } from '../kafka/protocol/errorCodes';
 import { NO_EPOCH } from '../kafka/protocol/leaderEpoch';
 import { METADATA, metadataRequest } from '../kafka/protocol/metadata';
 import type { ZookeeperSession } from '../zookeeper/ZookeeperSession';
+import { assertBootstrap, isMismatch } from './assertBootstrap';
 import { bootstrapBrokers } from './bootstrapBrokers';
 import { BrokerPool } from './BrokerPool';
-import { ClusterIdentity } from './ClusterIdentity';
+import { ClusterIdentity, ForeignBroker, type NamedCluster } from './ClusterIdentity';
 import type { Connect } from './connectWith';
 import { HEAD_START_MS, KnownBrokers } from './KnownBrokers';
 import { lookUpOffsets, type OffsetLookUp } from './lookUpOffsets';
@@ -67,6 +68,7 @@ export class Cluster {
   readonly #options: ClusterOptions;
   readonly #identity = new ClusterIdentity();
   readonly #warnings = new Set<string>();
+  #tiedTo: NamedCluster | null = null;
   #current: { readonly session: ZookeeperSession; readonly registry: ZookeeperRegistry } | null = null;
   /** What the last session found in ZooKeeper. */
   #zookeeper: { readonly clusterId: string | null; readonly topicsCreatedBy: bigint | null } | null = null;
@@ -95,6 +97,11 @@ export class Cluster {
     });
   }
 
+  /** Null until ZooKeeper or a broker has told it. */
+  get id(): string | null {
+    return this.#identity.id;
+  }
+
   /** Reads ZooKeeper in this session from now on. Its servers may belong to another cluster than the last ones. */
   async useSession(session: ZookeeperSession, signal: AbortSignal): Promise<void> {
     const { config, logger } = this.#context;
@@ -108,12 +115,36 @@ export class Cluster {
     const last = this.#zookeeper;
     if (topicsCreatedBy !== last?.topicsCreatedBy) this.metadata.forgetNodes();
     const isNew = clusterId !== null && clusterId !== last?.clusterId && clusterId !== this.#identity.id;
-    if (isNew && current !== null) {
+    if (isNew) {
       if (this.#identity.id === null) this.#identity.adopt(clusterId);
       // A ZooKeeper that has lost its data gets a new id, although the brokers stay the same.
-      else if (!(await this.#hasOurBrokers(registry, signal))) this.#replaceBy(clusterId);
+      else if (current !== null && !(await this.#hasOurBrokers(registry, signal))) this.#replaceBy(clusterId);
     }
     this.#zookeeper = { clusterId, topicsCreatedBy };
+  }
+
+  /**
+   * Stays with this cluster from now on, also without ZooKeeper. With null, it only asks the brokers for their id.
+   *
+   * @throws ConnectorError CONFIG_INVALID if `bootstrap.servers` lead to another one. Their silence proves nothing.
+   */
+  async tieTo(named: NamedCluster | null, signal: AbortSignal): Promise<void> {
+    if (named === null ? this.id !== null : named.id === this.#tiedTo?.id) return;
+    if (named !== null && this.id === null) this.#identity.adopt(named.id);
+    await this.assertBootstrap(signal, named).catch((error: unknown) => {
+      if (signal.aborted || isMismatch(error)) throw error;
+    });
+    if (named !== null) this.#replaceBy(named.id);
+    this.#tiedTo = named;
+  }
+
+  /** Rejects unless `bootstrap.servers` respond, and lead to the cluster that this client is tied to. */
+  assertBootstrap(signal: AbortSignal, named = this.#tiedTo): Promise<void> {
+    return assertBootstrap(
+      { pool: this.pool, brokers: this.brokers, identity: this.#identity },
+      named,
+      signal,
+    );
   }
 
   /** Warns once if this client is about to lose its brokers. Call it in each session, and when the watch fires. Never rejects. */
@@ -192,7 +223,7 @@ export class Cluster {
     } catch (error) {
       if (!options.signal.aborted && this.#identity.hasOnlyForeign(askedMs)) {
         // The offsets of a group in ZooKeeper belong to the cluster that ZooKeeper names, wherever addresses lead.
-        const named = await (await this.#currentRegistry())?.clusterId();
+        const named = (await this.#registry?.clusterId()) ?? this.#tiedTo?.id;
         const successor = named ?? this.#identity.successorAt(this.brokers.advertised, askedMs);
         if (successor !== null) this.#replaceBy(successor);
       }
@@ -302,6 +333,9 @@ export class Cluster {
       return connection;
     } catch (error) {
       connection.close();
+      // The registered brokers hide this mistake, until they leave ZooKeeper.
+      if (error instanceof ForeignBroker && broker.id === undefined && this.brokers.areRegistered)
+        this.#warnOnce(`an address in bootstrap.servers is ignored: ${error.message}`);
       throw error;
     }
   }
@@ -376,6 +410,7 @@ export class Cluster {
     const from = this.#identity.id;
     if (from === null || from === to) return;
     this.#identity.adopt(to);
+    this.#tiedTo = null;
     this.pool.closeAll();
     this.brokers.advertise([]);
     this.metadata.clear();

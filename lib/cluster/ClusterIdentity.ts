@@ -5,6 +5,24 @@ import { brokerAddress, type BrokerEndpoint } from '../kafka/connection/brokerVe
 /** If only some addresses lead to another cluster, ours gets this long to come back. */
 const ABSENT_MS = 10_000;
 
+/** The cluster that the data in ZooKeeper belongs to. */
+export interface NamedCluster {
+  readonly id: string;
+  /** The node that says so. */
+  readonly path: string;
+}
+
+/** The address may lead to one of our brokers again, so this is no permanent error. */
+export class ForeignBroker extends ConnectorError {
+  readonly clusterId: string;
+
+  constructor(broker: string, clusterId: string, ours: string) {
+    const text = `the broker at ${broker} belongs to cluster ${clusterId}, not to ${ours}: check where that address leads`;
+    super('BROKER_UNREACHABLE', text, { broker });
+    this.clusterId = clusterId;
+  }
+}
+
 /** A broker of another cluster. */
 interface Sighting {
   readonly id: string;
@@ -32,15 +50,14 @@ export class ClusterIdentity {
     this.#foreign.clear();
   }
 
-  /** @throws ConnectorError BROKER_UNREACHABLE if the broker belongs to another cluster */
+  /** @throws ForeignBroker if the broker belongs to another cluster */
   check(endpoint: BrokerEndpoint, id: string | null): void {
     // Some servers that only speak Kafka's protocol send an empty id.
     if (id !== null && id !== '' && id !== (this.#id ??= id)) {
       const broker = brokerAddress(endpoint);
       const [seen, lastMs] = [this.#foreign.get(broker), performance.now()];
       this.#foreign.set(broker, { id, firstMs: seen?.id === id ? seen.firstMs : lastMs, lastMs });
-      const text = `the broker at ${broker} belongs to cluster ${id}, not to ${this.#id}: check where that address leads`;
-      throw new ConnectorError('BROKER_UNREACHABLE', text, { broker });
+      throw new ForeignBroker(broker, id, this.#id);
     }
     this.#seenMs = performance.now();
     this.#foreign.clear();

@@ -17,8 +17,8 @@ export interface AnyBrokerOptions {
 
 /** The brokers that this client can ask: from `bootstrap.servers`, from ZooKeeper, and from the last metadata. */
 export class KnownBrokers {
+  readonly bootstrap: readonly BrokerEndpoint[];
   readonly #pool: BrokerPool;
-  readonly #bootstrap: readonly BrokerEndpoint[];
   readonly #registry: () => ZookeeperRegistry | null;
   /** Those in ZooKeeper at the last look, after the bootstrap servers. */
   #configured: readonly BrokerEndpoint[];
@@ -31,7 +31,7 @@ export class KnownBrokers {
     registry: () => ZookeeperRegistry | null,
   ) {
     this.#pool = pool;
-    this.#bootstrap = this.#configured = bootstrap;
+    this.bootstrap = this.#configured = bootstrap;
     this.#registry = registry;
   }
 
@@ -41,7 +41,7 @@ export class KnownBrokers {
 
   /** Whether brokers were registered in ZooKeeper at the last look. */
   get areRegistered(): boolean {
-    return this.#configured !== this.#bootstrap;
+    return this.#configured !== this.bootstrap;
   }
 
   /** The same object for each mention of a broker, until the next metadata. */
@@ -69,7 +69,7 @@ export class KnownBrokers {
    * @throws ConnectorError if ZooKeeper cannot be read, or has no usable broker and there are no bootstrap servers
    */
   async all(): Promise<BrokerEndpoint[]> {
-    const bootstrap = this.#bootstrap;
+    const { bootstrap } = this;
     const registered = (await this.#registry()?.brokers({ mayBeNone: bootstrap.length > 0 })) ?? [];
     // Expect the behaviour of the oldest broker from those without a registration.
     const registrationVersion = Math.min(...registered.map((broker) => broker.registrationVersion));

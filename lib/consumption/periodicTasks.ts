@@ -12,23 +12,33 @@ const UNREAD_INTERVAL_MS = 5_000;
 const CORRECT_INTERVAL_MS = 1_000;
 /** After a shorter time, a partition whose message is still being processed would look quiet. */
 const MIN_RENEW_INTERVAL_MS = 1_000;
+/** A task notices within this time that its interval has become shorter. */
+const MAX_SLEEP_MS = 5_000;
 
-/**
- * Starts the periodic tasks of a member, from its first rebalance to its shutdown.
- *
- * @param check - compares the owned partitions with the group, in addition to the notifications
- */
+interface Member {
+  /** Compares the owned partitions with the group, in addition to the notifications. */
+  readonly check: () => void;
+  /** Undefined while it is `auto.commit.interval.ms`. */
+  readonly commitIntervalMs: () => number | undefined;
+}
+
+/** Starts the periodic tasks of a member, from its first rebalance to its shutdown. */
 export function startPeriodicTasks(
   { config, logger, signal }: Context,
   consumption: Consumption,
-  check: () => void,
+  member: Member,
 ): void {
   const { automaticCommits } = consumption;
+  const commitIntervalMs = (): number => member.commitIntervalMs() ?? config['auto.commit.interval.ms'];
   /** Logs a repeated problem only once, until a round succeeds without it. */
-  const every = async (intervalMs: number, task: (log: Logger) => void | Promise<void>): Promise<void> => {
+  const every = async (
+    intervalMs: () => number,
+    task: (log: Logger) => void | Promise<void>,
+  ): Promise<void> => {
     const repeated = new LogDeduplicator(logger);
     for (;;) {
-      await delay(intervalMs, signal);
+      for (let sleptMs = 0; sleptMs < intervalMs() && !signal.aborted; sleptMs += MAX_SLEEP_MS)
+        await delay(Math.min(intervalMs() - sleptMs, MAX_SLEEP_MS), signal);
       if (signal.aborted) return;
       repeated.beginRound();
       try {
@@ -41,16 +51,23 @@ export function startPeriodicTasks(
       }
     }
   };
-  void every(config['metadata.max.age.ms'], check);
-  void every(UNREAD_INTERVAL_MS, (log) => warnOfUnread(consumption, log));
+  void every(() => config['metadata.max.age.ms'], member.check);
+  void every(
+    () => UNREAD_INTERVAL_MS,
+    (log) => warnOfUnread(consumption, log),
+  );
   if (config['auto.commit.enable']) {
-    void every(config['auto.commit.interval.ms'], () =>
+    void every(commitIntervalMs, () =>
       automaticCommits.storeProcessed(consumption.partitions, { retryOnFailure: false }),
     );
   } else {
-    void every(CORRECT_INTERVAL_MS, () => automaticCommits.correctStored(consumption.partitions));
-    void every(Math.max(config['auto.commit.interval.ms'], MIN_RENEW_INTERVAL_MS), () =>
-      automaticCommits.renewals.renewQuiet(),
+    void every(
+      () => CORRECT_INTERVAL_MS,
+      () => automaticCommits.correctStored(consumption.partitions),
+    );
+    void every(
+      () => Math.max(commitIntervalMs(), MIN_RENEW_INTERVAL_MS),
+      () => automaticCommits.renewals.renewQuiet(),
     );
   }
 }

@@ -46,6 +46,8 @@ export interface GroupMembership {
   readonly absentPartitions?: readonly TopicPartition[];
   /** Only with `group.membership=migrating`. */
   readonly migration?: MigrationProgress;
+  /** If it is not `auto.commit.interval.ms` at the moment. */
+  readonly commitIntervalMs?: number | undefined;
   /** Resolves when no rebalance attempt runs. */
   readonly attempt: Promise<void>;
   /** Joins the group. Resolves after the first successful rebalance, or after `rebalance.max.retries` attempts while more follow. */

@@ -87,7 +87,7 @@ export class OldPartitions {
    * @param partlyRead - topics of which the application selects partitions. Their commits say nothing about the others.
    */
   async checkCommits(
-    store: OffsetStore,
+    store: Pick<OffsetStore, 'read'>,
     signal: AbortSignal,
     partlyRead?: ReadonlySet<string>,
   ): Promise<void> {
@@ -103,7 +103,7 @@ export class OldPartitions {
    */
   async beforeCommits(
     counts: PartitionCounts,
-    store: OffsetStore,
+    store: Pick<OffsetStore, 'read'>,
     signal: AbortSignal,
   ): Promise<PartitionCounts> {
     const topics = Array.from(counts, ([topic, count]) => ({

@@ -71,6 +71,13 @@ export interface OffsetStore {
   close(): void;
 }
 
+/** Stands for a position that a later read will tell. */
+export class NotKnownYet extends ConnectorError {
+  constructor(why: string) {
+    super('BROKER_UNREACHABLE', why);
+  }
+}
+
 const AUTHORIZATION_ERRORS: readonly unknown[] = [TOPIC_AUTHORIZATION_FAILED, GROUP_AUTHORIZATION_FAILED];
 
 /**
@@ -82,8 +89,13 @@ export function isPending(error: ConnectorError): boolean {
 }
 
 /** Whether it is pending for a reason that usually passes by itself. */
-export function isTemporary({ context: { brokerCode } }: ConnectorError): boolean {
-  return brokerCode === UNKNOWN_TOPIC_OR_PARTITION || brokerCode === UNSTABLE_OFFSET_COMMIT;
+export function isTemporary(error: ConnectorError): boolean {
+  const { brokerCode } = error.context;
+  return (
+    error instanceof NotKnownYet ||
+    brokerCode === UNKNOWN_TOPIC_OR_PARTITION ||
+    brokerCode === UNSTABLE_OFFSET_COMMIT
+  );
 }
 
 export function isPosition(

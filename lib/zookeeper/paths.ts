@@ -38,6 +38,8 @@ export class GroupPaths {
   readonly offsets: string;
   /** The state of a migration, and the parent of its other nodes. */
   readonly migration: string;
+  /** The id of the group's cluster, if the brokers have left none in ZooKeeper. */
+  readonly migrationCluster: string;
 
   constructor(group: string) {
     this.root = `${CONSUMERS_PATH}/${group}`;
@@ -45,6 +47,7 @@ export class GroupPaths {
     this.owners = `${this.root}/owners`;
     this.offsets = `${this.root}/offsets`;
     this.migration = `${this.root}/migration`;
+    this.migrationCluster = `${this.migration}/cluster`;
   }
 
   id(consumerId: string): string {

@@ -11,10 +11,9 @@ import {
   NONE,
 } from '../../kafka/protocol/errorCodes';
 import { errorName } from '../../kafka/protocol/errorNames';
+import { OFFSETS_TOPIC } from '../../kafka/protocol/findCoordinator';
 import { LIST_GROUPS, listGroupsRequest } from '../../kafka/protocol/listGroups';
 import { OFFSET_FETCH } from '../../kafka/protocol/offsetFetch';
-
-const OFFSETS_TOPIC = '__consumer_offsets';
 
 interface Listing {
   readonly groups: ReadonlyMap<string, { readonly broker: BrokerEndpoint; readonly protocolType: string }>;

@@ -9,10 +9,8 @@ import type { GroupRecord } from './readGroups';
 /** Null if the group has nothing to do with a migration. Without a state in ZooKeeper, the marks in Kafka tell. */
 export function phaseOf({ zookeeper, kafka, hasNodes }: GroupRecord): MigrationPhase | null {
   if (zookeeper?.migration != null) return zookeeper.migration.state.phase;
-  if (kafka?.mark == null) return null;
-  if (hasNodes === null) return kafka.mark;
   // Members that have used ZooKeeper since then have made it an ordinary group again.
-  return hasNodes ? null : 'finished';
+  return hasNodes === true ? null : (kafka?.mark ?? null);
 }
 
 /** Whether the group has switched, and its offsets have not gone back yet. */

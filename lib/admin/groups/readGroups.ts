@@ -4,14 +4,15 @@ import { ConnectorError } from '../../common/errors';
 import { excerpt } from '../../common/excerpt';
 import { orError, orNull } from '../../common/orError';
 import { shortList } from '../../common/partitionNames';
-import { CONSUMERS_PATH } from '../../zookeeper/paths';
+import { clusterOf } from '../../group/migration/groupCluster';
+import { CONSUMERS_PATH, GroupPaths } from '../../zookeeper/paths';
 import { progressOf, type ClusterAccess } from '../cluster/ClusterAccess';
 import type { MemberDescription, OffsetsStorage } from '../types';
 import { isConsumerProtocol, topicsOfMembers } from './coordinatedMembers';
 import { Coordinators } from './Coordinators';
 import { readKafkaGroups, type KafkaGroup } from './kafkaGroups';
 import { onlyAtCoordinator } from './migrationState';
-import { readZookeeperGroup, type Scope, type ZookeeperGroup } from './zookeeperGroup';
+import { isNodeName, readZookeeperGroup, type Scope, type ZookeeperGroup } from './zookeeperGroup';
 
 /** Enough to keep the connection to ZooKeeper busy. More would only wait in memory. */
 const GROUPS_AT_ONCE = 32;
@@ -94,8 +95,20 @@ export function assertComplete({ errors: [error] }: GroupRecord): void {
   if (error !== undefined) throw error;
 }
 
+/** @throws ConnectorError CONFIG_INVALID if the brokers are not those that the group's nodes in ZooKeeper belong to */
+export async function assertOneCluster(
+  { zookeeper, cluster, signal }: ClusterAccess,
+  group: string,
+): Promise<void> {
+  const session = orNull(zookeeper)?.session;
+  if (session === undefined) return;
+  const named = await clusterOf(session, isNodeName(group) ? new GroupPaths(group) : null);
+  if (named !== null) await cluster.tieTo(named, signal);
+}
+
 /** A group that may be changed: all of it could be read, and it has no members. */
 export async function readStoppedGroup(access: ClusterAccess, group: string): Promise<GroupRecord> {
+  await assertOneCluster(access, group);
   const record = await readGroup(access, group);
   const members = membersOf(record).map(({ consumerId }) => excerpt(consumerId));
   if (members.length > 0) {

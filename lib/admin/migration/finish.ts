@@ -1,11 +1,14 @@
+import { Deadline } from '../../common/Deadline';
 import { ConnectorError } from '../../common/errors';
 import { excerpt } from '../../common/excerpt';
 import { orThrow } from '../../common/orError';
-import { keyOf, shortList } from '../../common/partitionNames';
+import { keyOf, namesOf, shortList } from '../../common/partitionNames';
+import { clusterOf } from '../../group/migration/groupCluster';
 import { MARKS } from '../../group/migration/marks';
 import type { MigrationNodes } from '../../group/migration/MigrationNodes';
 import { currentOffsetsIn } from '../../group/migration/OffsetCopies';
 import { blocked } from '../../group/migration/phases';
+import { aheadInZookeeper } from '../../group/migration/phaseWithoutState';
 import { NO_OFFSET } from '../../zookeeper/offsetText';
 import type { AdminSetup, ClusterAccess } from '../cluster/ClusterAccess';
 import { notMigrating } from '../groups/migrationState';
@@ -16,10 +19,14 @@ import { holdState, nodesOf, withKafkaGroup } from './groupSides';
 import { inRounds } from './inRounds';
 import { lookAt, lookOf, type Look } from './status';
 
+/** Migrating members store the new mark within milliseconds. */
+const MARK_LIMIT_MS = 5_000;
+
 /** Removes the group from ZooKeeper. The state goes last, so whatever interrupts this, it can be repeated. */
 export function finishMigration(setup: AdminSetup, group: string): Promise<MigrationStatus> {
-  return inRounds(setup, setup.timeoutMs, async (access, isOver) => {
-    const awaited = await tryToFinish(access, group);
+  const marking = new Deadline(Math.min(MARK_LIMIT_MS, setup.timeoutMs));
+  return inRounds(setup, new Deadline(setup.timeoutMs), async (access, isOver) => {
+    const awaited = await tryToFinish(access, group, marking);
     if (awaited === null) return lookOf(access, await readGroup(access, group), 'finished', null).status;
     if (!isOver()) return awaited;
     throw blocked(
@@ -30,19 +37,28 @@ export function finishMigration(setup: AdminSetup, group: string): Promise<Migra
 }
 
 /** Returns what it has to wait for, if anything. */
-async function tryToFinish(access: ClusterAccess, group: string): Promise<string | null> {
+async function tryToFinish(access: ClusterAccess, group: string, marking: Deadline): Promise<string | null> {
   const nodes = nodesOf(access, group);
-  const look = await lookAt(access, group);
+  const look = await lookAt(access, group, { isFinishing: true });
   assertMayFinish(look);
   const { record } = look;
   const { zookeeper, kafka } = record;
+  const isEmpty = (kafka?.members.length ?? 0) === 0;
   if (zookeeper?.migration == null) {
     // The last call may have ended just before this, or an old member has been here since.
-    if (zookeeper !== null) await removeGroupNodes(nodes.session, group, zookeeper);
+    if (zookeeper === null) return null;
+    const ahead = await withKafkaGroup(access, group, async (one) =>
+      aheadInZookeeper(nodes, await one.offsets()),
+    );
+    if (ahead.length > 0)
+      access.logger.warn(
+        `a member in ZooKeeper has got further in ${namesOf(ahead)} than the offsets in Kafka, so the group repeats what it has read`,
+      );
+    if (isEmpty) await markOffsets(access, nodes, record, MARKS.finished);
+    await removeGroupNodes(nodes.session, group, zookeeper);
     return null;
   }
   const { state } = zookeeper.migration;
-  const isEmpty = (kafka?.members.length ?? 0) === 0;
   if (state.phase !== 'finished') {
     if (isEmpty) {
       if (!(await holdState(nodes, state))) return 'the last member to leave ZooKeeper';
@@ -55,14 +71,23 @@ async function tryToFinish(access: ClusterAccess, group: string): Promise<string
   if (!(await nodes.claimSteward()) || zookeeper.registrations.some(({ isLive }) => isLive))
     return 'the members to leave ZooKeeper';
   if (isEmpty) await markOffsets(access, nodes, record, MARKS.finished);
-  else if (kafka?.mark === null) {
+  else if (!(await isRecognisable(nodes, record))) {
+    if (!marking.isOver && look.status.members.some(({ isMigrating }) => isMigrating))
+      return 'the members to mark their offsets';
     access.logger.warn(
-      'no offset in Kafka shows that the group has migrated, so a member with group.membership=migrating will refuse ' +
+      'no offset in Kafka shows that the migration is finished, so a member with group.membership=migrating will refuse ' +
         'to start: set group.membership=coordinator',
     );
   }
   await removeGroupNodes(nodes.session, group, zookeeper);
   return null;
+}
+
+/** Whether members can tell the finished migration from a wrong chroot, once the nodes are gone. */
+async function isRecognisable({ session }: MigrationNodes, { kafka }: GroupRecord): Promise<boolean> {
+  return (
+    kafka?.mark === 'finished' || (kafka?.mark === 'coordinator' && (await clusterOf(session, null)) !== null)
+  );
 }
 
 function assertMayFinish({ record, status: { group, phase, goal } }: Look): void {

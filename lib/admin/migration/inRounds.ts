@@ -1,6 +1,5 @@
 import { backoff } from '../../common/backoff';
-import { Deadline } from '../../common/Deadline';
-import { delay } from '../../common/delay';
+import { Deadline, retry } from '../../common/Deadline';
 import { ConnectorError } from '../../common/errors';
 import { LogDeduplicator } from '../../common/LogDeduplicator';
 import { isElection, kindOfFailure } from '../../group/attemptFailures';
@@ -17,29 +16,41 @@ type Round<T> = (access: ClusterAccess, isOver: () => boolean) => Promise<T | st
  */
 export async function inRounds<T extends object>(
   setup: AdminSetup,
-  limitMs: number,
+  deadline: Deadline,
   round: Round<T>,
 ): Promise<T> {
   const repeated = new LogDeduplicator(setup.logger);
   const { logger } = repeated;
-  const deadline = new Deadline(limitMs);
   const isOver = (): boolean => deadline.isOver;
-  for (let rounds = 0; ; rounds += 1) {
+  let { onProgress } = setup;
+  const attempt = async (): Promise<T | null> => {
     repeated.beginRound();
     try {
-      const result = await withCluster({ ...setup, logger }, (access) => round(access, isOver));
+      const result = await withCluster({ ...setup, logger, onProgress }, (access) => round(access, isOver));
       if (typeof result !== 'string') return result;
       repeated.endRound();
-      progressOf(setup, `waiting for ${result}`, 0);
+      showWaiting(setup, result);
+      // The steps of the next round would hide what the command is waiting for.
+      onProgress = (): void => undefined;
     } catch (error) {
       if (setup.signal.aborted || !ConnectorError.is(error) || !mayPass(error) || isOver()) throw error;
       logger.warn('an attempt has failed; trying again', { error });
     }
-    await delay(Math.min(backoff(rounds, BACKOFF), deadline.leftMs), setup.signal);
-  }
+    return null;
+  };
+  // One more round runs at the deadline, and it has a result.
+  return (await retry(new Deadline(Infinity, setup.signal), attempt, {
+    pauseMs: (result, rounds) =>
+      result === null ? Math.min(backoff(rounds, BACKOFF), deadline.leftMs) : null,
+  })) as T;
+}
+
+export function showWaiting(setup: AdminSetup, what: string): void {
+  progressOf(setup, `waiting for ${what}`, 0);
 }
 
 /** Whether an error may end without anybody's help. */
 export function mayPass(error: ConnectorError): boolean {
-  return isElection(error) || (kindOfFailure(error) !== 'permanent' && error.code !== 'GROUP_NOT_FOUND');
+  const isMistyped = error.code === 'GROUP_NOT_FOUND' || error.code === 'CHROOT_MISSING';
+  return isElection(error) || (kindOfFailure(error) !== 'permanent' && !isMistyped);
 }

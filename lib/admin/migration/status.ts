@@ -1,3 +1,5 @@
+import { Deadline } from '../../common/Deadline';
+import { ConnectorError } from '../../common/errors';
 import type { MigrationPhase } from '../../common/events';
 import { excerpt } from '../../common/excerpt';
 import { messagesOf, orNull } from '../../common/orError';
@@ -10,10 +12,16 @@ import { phaseWithoutState } from '../../group/migration/phaseWithoutState';
 import type { AdminSetup, ClusterAccess } from '../cluster/ClusterAccess';
 import { coordinatedGroupOf, hasMoved, validStoreOf } from '../groups/migrationState';
 import { byPartition, STORES } from '../groups/positions';
-import { assertComplete, assertExists, readGroup, type GroupRecord } from '../groups/readGroups';
+import {
+  assertComplete,
+  assertExists,
+  assertOneCluster,
+  readGroup,
+  type GroupRecord,
+} from '../groups/readGroups';
 import type { MigrationMember, MigrationOffset, MigrationStatus } from '../types';
 import { nodesOf, withKafkaGroup } from './groupSides';
-import { inRounds } from './inRounds';
+import { inRounds, mayPass } from './inRounds';
 
 /** A reason to refuse the next switch, in whichever direction. */
 interface Obstacle {
@@ -34,9 +42,10 @@ type StewardNode = Awaited<ReturnType<MigrationNodes['steward']>>;
 const NOT_MIGRATING = 'it does not have group.membership=migrating';
 
 export function migrationStatus(setup: AdminSetup, group: string, waitMs = 0): Promise<MigrationStatus> {
-  return inRounds(setup, waitMs, async (access, isOver) => {
+  return inRounds(setup, new Deadline(waitMs), async (access, isOver) => {
     const look = await lookAt(access, group);
-    return look.status.ok || isOver() ? reported(access, look) : awaitedBy(look.status);
+    const isHopeless = ConnectorError.is(access.zookeeper) && !mayPass(access.zookeeper);
+    return look.status.ok || isHopeless || isOver() ? reported(access, look) : awaitedBy(look.status);
   });
 }
 
@@ -51,16 +60,25 @@ export function reported({ logger, metadata }: ClusterAccess, { record, status }
 }
 
 /** What a group that is not `ok` is waiting for. */
-export function awaitedBy({ phase, goal, waitingFor }: MigrationStatus): string {
+export function awaitedBy({
+  phase,
+  goal,
+  waitingFor,
+}: Pick<MigrationStatus, 'phase' | 'goal' | 'waitingFor'>): string {
   if (phase === goal) return 'the members to be ready';
   return waitingFor ?? `the phase "${goal}", from "${phase}"`;
 }
 
-export async function lookAt(access: ClusterAccess, group: string): Promise<Look> {
+export async function lookAt(
+  access: ClusterAccess,
+  group: string,
+  { isFinishing = false } = {},
+): Promise<Look> {
+  await assertOneCluster(access, group);
   const record = await readGroup(access, group);
   assertExists(access, record);
   const state = record.zookeeper?.migration?.state;
-  const phase = state?.phase ?? (await unrecordedPhase(access, record));
+  const phase = state?.phase ?? (await unrecordedPhase(access, record, isFinishing));
   const steward = state === undefined ? null : await nodesOf(access, group).steward();
   return lookOf(access, record, phase, steward);
 }
@@ -77,7 +95,7 @@ export function lookOf(
   const members = membersOnBothSides(record, phase);
   // After `finish`, ZooKeeper may be gone for good.
   const errors = messagesOf(record.errors.filter((one) => phase !== 'finished' || one !== access.zookeeper));
-  const isAtRest = phase === 'finished' ? state === undefined : phase === goal;
+  const isAtRest = phase === 'finished' ? record.zookeeper === null : phase === goal;
   const isClear = obstacles.length + errors.length === 0 && members.every(({ problem }) => problem === null);
   const status: MigrationStatus = {
     group: record.group,
@@ -102,7 +120,11 @@ export function homeOf(record: GroupRecord): Store {
   return registeredIn(record).find(({ readiness }) => readiness !== null)?.readiness?.store ?? 'zookeeper';
 }
 
-async function unrecordedPhase(access: ClusterAccess, record: GroupRecord): Promise<MigrationPhase> {
+async function unrecordedPhase(
+  access: ClusterAccess,
+  record: GroupRecord,
+  isFinishing: boolean,
+): Promise<MigrationPhase> {
   const { group, zookeeper, kafka, hasNodes } = record;
   if (hasNodes === null && kafka?.mark != null) return kafka.mark;
   const nodes = nodesOf(access, group);
@@ -110,7 +132,9 @@ async function unrecordedPhase(access: ClusterAccess, record: GroupRecord): Prom
   // A look must not create the offsets topic.
   if (kafka === null && (zookeeper?.topicsWithNodes.length !== 0 || record.errors.length === 0))
     return 'zookeeper';
-  return withKafkaGroup(access, group, (one) => phaseWithoutState(nodes, one, { group, hasMoved: false }));
+  return withKafkaGroup(access, group, (one) =>
+    phaseWithoutState({ group, nodes, kafka: one, cluster: access.cluster, isFinishing }),
+  );
 }
 
 function waitingFor(phase: MigrationPhase, steward: StewardNode): string | null {
@@ -157,7 +181,8 @@ function registeredIn({ zookeeper }: GroupRecord): readonly RegisteredMember[] {
 }
 
 function membersOnBothSides(record: GroupRecord, phase: MigrationPhase): MigrationMember[] {
-  const joined = coordinatedGroupOf(record).members ?? [];
+  const { members, isConverted = false } = coordinatedGroupOf(record);
+  const joined = members ?? [];
   const inZookeeper = registeredIn(record).map(({ consumerId, readiness }): MigrationMember => ({
     consumerId,
     isInZookeeper: true,
@@ -168,14 +193,18 @@ function membersOnBothSides(record: GroupRecord, phase: MigrationPhase): Migrati
   }));
   const others = joined
     .filter((one) => !inZookeeper.some(({ consumerId }) => consumerId === one.consumerId))
-    .map(({ consumerId, memberId }): MigrationMember => ({
-      consumerId: consumerId ?? memberId,
-      isInZookeeper: false,
-      isAtCoordinator: true,
-      isMigrating: consumerId !== null,
-      store: null,
-      problem: consumerId === null && phase !== 'finished' ? NOT_MIGRATING : null,
-    }));
+    .map(({ consumerId, memberId, protocol }): MigrationMember => {
+      const isMigrating =
+        consumerId !== null || (isConverted && protocol === 'classic' && phase !== 'zookeeper');
+      return {
+        consumerId: consumerId ?? memberId,
+        isInZookeeper: false,
+        isAtCoordinator: true,
+        isMigrating,
+        store: null,
+        problem: isMigrating || phase === 'finished' ? null : NOT_MIGRATING,
+      };
+    });
   return [...inZookeeper, ...others.sort((a, b) => (a.consumerId < b.consumerId ? -1 : 1))];
 }
 

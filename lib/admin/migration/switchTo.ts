@@ -8,7 +8,7 @@ import type { AdminSetup, ClusterAccess } from '../cluster/ClusterAccess';
 import { coordinatedGroupOf, hasMoved } from '../groups/migrationState';
 import type { MigrationStatus } from '../types';
 import { nodesOf, withKafkaGroup } from './groupSides';
-import { inRounds, mayPass } from './inRounds';
+import { inRounds, mayPass, showWaiting } from './inRounds';
 import { awaitedBy, homeOf, lookAt, reported, type Look } from './status';
 
 const POLL_MS = 200;
@@ -31,13 +31,15 @@ export async function switchTo(
   let obstructed: Deadline | undefined;
   let isRecorded = false;
 
-  return inRounds(setup, Math.max(patienceMs, waitMs ?? 0), async (access, isOver) => {
+  return inRounds(setup, new Deadline(Math.max(patienceMs, waitMs ?? 0)), async (access, isOver) => {
     const nodes = nodesOf(access, group);
     while (!isRecorded) {
       const look = await lookAt(access, group);
       const state = look.record.zookeeper?.migration?.state;
       if (look.status.phase === 'finished' && goal === 'zookeeper')
-        throw blocked(`${what} is refused: its migration is finished`);
+        throw blocked(
+          `${what} is refused: its migration is finished. See "Going back after finish" in docs/migrating.md`,
+        );
       if (needsChecks(look.status, goal)) {
         const { obstacles, record } = look;
         const [error] = record.errors;
@@ -56,7 +58,12 @@ export async function switchTo(
     }
 
     if (waitMs !== undefined)
-      await whileUnderWay(access, nodes, goal, waiting.atMost(access.serverTimeoutMs));
+      await whileUnderWay(
+        { ...setup, signal: access.signal },
+        nodes,
+        goal,
+        waiting.atMost(access.serverTimeoutMs),
+      );
     const before = await lookAt(access, group);
     const hasStoodIn = goal === 'zookeeper' && isAbandoned(before) && (await standIn(access, group));
     if (!hasStoodIn && waitMs === undefined) return reported(access, before);
@@ -77,7 +84,7 @@ export async function switchTo(
 
 /** Reads only the state, because a look at the whole group would slow down the members in their pause. */
 async function whileUnderWay(
-  { signal }: ClusterAccess,
+  setup: AdminSetup,
   nodes: MigrationNodes,
   goal: GroupSide,
   deadline: Deadline,
@@ -86,7 +93,8 @@ async function whileUnderWay(
     const [state, steward] = await Promise.all([nodes.read(), nodes.steward()]);
     if (state?.goal !== goal || state.phase === goal || state.phase === 'finished' || steward === null)
       return;
-    await delay(POLL_MS, signal);
+    showWaiting(setup, awaitedBy({ ...state, ...steward }));
+    await delay(POLL_MS, setup.signal);
   }
 }
 

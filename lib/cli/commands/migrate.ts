@@ -11,6 +11,11 @@ const GROUP_ARGS = '--zookeeper zk1:2181/kafka --bootstrap-server kafka1:9092 --
 const WAITING_OPTIONS = ['group', 'wait', 'max-wait', 'timeout'] as const;
 const DEFAULT_MAX_WAIT = '10m';
 
+const ROLLBACK_ADVICE =
+  'Do not roll the deploy back now. Scala connectors and earlier releases find no offsets in ZooKeeper: they skip messages with ' +
+  'auto.offset.reset=largest, and repeat all with smallest. To go back, stop all members, run "export-offsets ' +
+  '--offsets-storage kafka", and give its output to "import-offsets --offsets-storage zookeeper --execute".';
+
 const STORE_NAMES = {
   zookeeper: 'in ZooKeeper',
   kafka: 'in Kafka',
@@ -73,8 +78,9 @@ export const migrateFinish: Command = {
   options: ['group', 'timeout'],
   examples: [GROUP_ARGS],
   async run(invocation) {
-    const { values, admin } = invocation;
-    await print(await admin().finishMigration(required('group', values.group)), invocation);
+    const { values, admin, terminal } = invocation;
+    const status = await admin().finishMigration(required('group', values.group));
+    await print(status, invocation, fitted(['', ROLLBACK_ADVICE], terminal.width));
     return EXIT.ok;
   },
 };
@@ -142,8 +148,12 @@ function nextStep(status: MigrationStatus): string {
   const old = members.filter(({ isMigrating, isInZookeeper }) => isInZookeeper && !isMigrating);
   const hasMigrating = members.some(({ isMigrating }) => isMigrating);
   if (phase === goal && errors.length > 0) return 'correct the errors, and look again.';
-  if (goal === 'coordinator' && (phase === goal || phase === 'finished') && old.length > 0)
-    return 'stop the members that are still in ZooKeeper.';
+  if (phase === 'finished' && old.length > 0)
+    return 'stop the members that are still in ZooKeeper, and run "migrate finish" again.';
+  if (phase === 'coordinator' && goal === phase && old.length > 0)
+    return old.length === members.length
+      ? 'nobody reads, because all members are locked out. Run "migrate back --wait", or deploy them with group.membership=migrating.'
+      : 'stop the members that are still in ZooKeeper. If you are rolling the deploy back, run "migrate back --wait".';
   if (phase === 'finished') {
     if (ok && members.length > 0 && !hasMigrating) return 'nothing, the migration is complete.';
     return ok

@@ -27,7 +27,7 @@ export const OFFSET_SETTINGS = {
     default: 60_000,
     min: 1,
     inCoordinatorGroups: { default: 5000, min: 0, raisedTo: 1 },
-    doc: 'Time between two automatic commits. Messages processed after the last commit are delivered again after a crash, so a shorter interval means fewer duplicates. With `auto.commit.enable=false`, it is the time between two renewals of the offsets in Kafka, and at least 1 s. Keep it well below `offsets.retention.minutes` of the brokers.',
+    doc: 'Time between two automatic commits. Messages processed after the last commit are delivered again after a crash, so a shorter interval means fewer duplicates. A migrating member has the default of coordinator groups while it reads through the coordinator. With `auto.commit.enable=false`, it is the time between two renewals of the offsets in Kafka, and at least 1 s. Keep it well below `offsets.retention.minutes` of the brokers.',
     source: 'kafka.consumer.ConsumerConfig',
   },
   'auto.offset.reset': {

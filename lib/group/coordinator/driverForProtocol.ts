@@ -1,7 +1,7 @@
 import type { ConnectorError } from '../../common/errors';
 import type { Context } from '../../config/Context';
 import type { Driver, DriverParts } from '../Driver';
-import { ClassicDriver, type CoordinatorMigration } from './classic/ClassicDriver';
+import { ClassicDriver, type ClassicHooks } from './classic/ClassicDriver';
 import { ConsumerDriver } from './consumer/ConsumerDriver';
 import { ActiveStreams } from './shared/ActiveStreams';
 import { MemberSubscription } from './shared/MemberSubscription';
@@ -11,11 +11,7 @@ const HAS_EAGER_LISTENER =
   'only those, then set rebalance.protocol=cooperative';
 
 /** The driver for a group that the brokers coordinate, by its `group.protocol`. */
-export function driverForProtocol(
-  context: Context,
-  given: DriverParts,
-  migration?: CoordinatorMigration,
-): Driver {
+export function driverForProtocol(context: Context, given: DriverParts, hooks?: ClassicHooks): Driver {
   const { config, logger } = context;
   const { callbacks, handover, runs, trigger } = given;
   const streams = new ActiveStreams({
@@ -29,7 +25,7 @@ export function driverForProtocol(
     given.onFenced(error);
   };
   const parts = { ...given, streams, subscription, onFenced };
-  const classic = (): Driver => new ClassicDriver(context, parts, migration);
+  const classic = (): Driver => new ClassicDriver(context, parts, hooks);
   const classicBecause = (why: string): Driver => {
     logger.warn(`group.protocol is consumer, but this member uses classic: ${why}`);
     return classic();

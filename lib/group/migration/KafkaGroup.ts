@@ -49,6 +49,8 @@ export interface CoordinatedMember {
   readonly host: string;
   /** Null unless it has `group.membership=migrating`. */
   readonly consumerId: string | null;
+  /** In a converted group, if the coordinator tells. */
+  readonly protocol?: 'classic' | 'consumer' | null;
 }
 
 export interface CoordinatedGroup {
@@ -195,12 +197,7 @@ export class KafkaGroup {
     return {
       isManaged: found?.errorCode === NONE,
       isConverted: true,
-      members: members.map(({ memberId, clientId, host }) => ({
-        memberId,
-        clientId,
-        host,
-        consumerId: null,
-      })),
+      members: members.map((member) => ({ ...member, consumerId: null })),
     };
   }
 

@@ -11,10 +11,10 @@ import { untilAnyAborted } from '../../common/signals';
 import type { Context } from '../../config/Context';
 import { configAtCoordinator } from '../../config/resolveConfig';
 import { kindOfFailure } from '../attemptFailures';
-import type { CoordinatorMigration } from '../coordinator/classic/ClassicDriver';
+import type { ClassicHooks } from '../coordinator/classic/ClassicDriver';
 import { driverForProtocol } from '../coordinator/driverForProtocol';
 import type { GroupMembership, GroupMembershipOptions, MigrationProgress } from '../GroupMembership';
-import { ZKRebalanceListener, type ZookeeperMigration } from '../zookeeper/ZKRebalanceListener';
+import { ZKRebalanceListener, type ZookeeperHooks } from '../zookeeper/ZKRebalanceListener';
 import { KafkaGroup } from './KafkaGroup';
 import { MarkedOffsets } from './MarkedOffsets';
 import { MARKS, withConsumerId } from './marks';
@@ -36,6 +36,7 @@ const LAST_COPY_MS = 2_000;
  */
 export class MigratingMembership implements GroupMembership {
   readonly #context: Context;
+  readonly #coordinatorCommitMs: number;
   readonly #options: GroupMembershipOptions;
   readonly #closing = new AbortController();
   /** Aborted after the last commit. */
@@ -62,11 +63,12 @@ export class MigratingMembership implements GroupMembership {
     const onChange = (): void => this.#follow();
     setMaxListeners(Infinity, this.#closing.signal); // one per waiting call, which is not a leak
     this.#options = options;
+    this.#coordinatorCommitMs = atCoordinator.config['auto.commit.interval.ms'];
     this.#log = new LogDeduplicator(logger);
     // The coordinator's side, and the marks in Kafka, must not depend on ZooKeeper.
     cluster.readsZookeeper = (session) => session?.error === null && this.#sides.zookeeper.turn !== 'waiting';
     this.#kafka = new KafkaGroup(cluster, config['group.id'], this.#closed.signal);
-    this.#readiness = new OwnReadiness(context, this.#kafka, home);
+    this.#readiness = new OwnReadiness(context, cluster, this.#kafka, home);
     this.#watch = new PhaseWatch(context, {
       openSession: options.openSession,
       home,
@@ -101,6 +103,10 @@ export class MigratingMembership implements GroupMembership {
     return { phase, readsThrough: readsThrough(phase), error };
   }
 
+  get commitIntervalMs(): number | undefined {
+    return this.#holder === this.#sides.coordinator ? this.#coordinatorCommitMs : undefined;
+  }
+
   get sessionState(): SessionState | null {
     const side = this.#holder;
     if (side !== undefined) return side.membership?.sessionState ?? null;
@@ -124,7 +130,6 @@ export class MigratingMembership implements GroupMembership {
     const { config, signal } = this.#context;
     const deadline = new Deadline(config['zookeeper.connection.timeout.ms']);
     this.#watch.start();
-    void this.#readiness.run(() => this.#watch.phase);
     while (this.#watch.phase === null && !signal.aborted) {
       const { error, nodes } = this.#watch;
       // Without ZooKeeper, the marks may still tell.
@@ -132,6 +137,7 @@ export class MigratingMembership implements GroupMembership {
       if (error !== null && (isFinal || deadline.isOver)) throw withAdvice(error, nodes);
       await this.#changed();
     }
+    void this.#readiness.run(() => this.#watch.phase);
     await this.#afterPause(() => this.#refusal !== null);
     if (signal.aborted) throw closedError();
     if (this.#refusal !== null) throw this.#refusal;
@@ -219,7 +225,7 @@ export class MigratingMembership implements GroupMembership {
       );
   }
 
-  #inZookeeper(): ZookeeperMigration {
+  #inZookeeper(): ZookeeperHooks {
     const group = this.#context.config['group.id'];
     const outdated = (): ConnectorError => {
       this.#watch.lookAgain();
@@ -235,20 +241,22 @@ export class MigratingMembership implements GroupMembership {
       },
       storeAfterClaim: async (session, offsets) => {
         const phase = (await new MigrationNodes(session, group).read())?.phase;
+        // The turn ends next, and that releases the claim.
         if (readsThrough(phase) !== 'zookeeper') throw outdated();
         return phase === 'zookeeper' ? offsets.store : offsets.inZookeeper;
       },
     };
   }
 
-  #atCoordinator(): CoordinatorMigration {
+  #atCoordinator(): ClassicHooks {
     const watch = this.#watch;
     /** While the coordinator knows this member id, its group has not been empty, and so cannot have gone back. */
     let confirmedId: string | null = null;
     return {
       report: (bytes) => withConsumerId(bytes, this.#options.consumerId),
+      // The group may have gone back. While a member is at the coordinator, brokers refuse the commits of the others.
       beforeJoining: () => watch.assertMoved({ orIsMoving: true }),
-      assertMoved: async (memberId) => {
+      beforeClaiming: async (memberId) => {
         if (memberId !== confirmedId) await watch.assertMoved();
         confirmedId = memberId;
       },

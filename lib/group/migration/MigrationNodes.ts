@@ -34,6 +34,7 @@ export interface RegisteredMember {
  * The nodes of a migration, in one session:
  *
  * - `migration`: the state.
+ * - `migration/cluster`: the id of a cluster that has none in ZooKeeper. The first member that knows it creates the node.
  * - `migration/members/[session id]`: the readiness of a member. It is created before the registration and in the same
  *   session, so a registration or owner node without one belongs to a member that cannot migrate.
  * - `migration/steward`: ephemeral. Its owner takes the next step, and writes into it what it is waiting for.
@@ -77,6 +78,11 @@ export class MigrationNodes {
   async create(home: Store): Promise<void> {
     const state = { phase: 'zookeeper', goal: 'zookeeper', store: home, home, calledOff: null } as const;
     await this.session.createWithParents(this.paths.migration, encodeState(state), 'persistent');
+  }
+
+  /** Does nothing if one is recorded already, or there is no state. */
+  async recordCluster(id: string): Promise<void> {
+    await this.session.create(this.paths.migrationCluster, encode({ id }), 'persistent');
   }
 
   /** Returns false if the state is no longer this one. Then it must be read again. */

@@ -12,7 +12,7 @@ import { largerOf } from '../../offsets/DualOffsetStore';
 import { ZookeeperOffsetStore } from '../../offsets/ZookeeperOffsetStore';
 import { encodeOffset, NO_OFFSET } from '../../zookeeper/offsetText';
 import type { KafkaGroup } from './KafkaGroup';
-import { markedPhase } from './marks';
+import { markedPhase, TRIAL_MARK } from './marks';
 import type { MigrationNodes } from './MigrationNodes';
 import { partitionsBelow } from './OwnerLocks';
 import { blocked, type Store } from './phases';
@@ -64,6 +64,21 @@ export class OffsetCopies {
           `topic, delete ${paths.ownersOf(topic)} and ${paths.offsetsOf(topic)} in ZooKeeper`,
       );
     });
+  }
+
+  /**
+   * Rejects unless the brokers accept a mark. Commits one offset as it is, so nobody else may commit to Kafka meanwhile, and the
+   * coordinator's group must be empty.
+   */
+  async tryMark([first]: readonly TopicPartition[]): Promise<void> {
+    if (first === undefined) return;
+    const { kafka } = this.#options;
+    const stored = byKey(await kafka.offsets({ requireStable: true })).get(keyOf(first));
+    const position = positionOf(first, stored === undefined ? null : positionIn(stored));
+    for (const metadata of [TRIAL_MARK, stored?.metadata]) {
+      this.#assertSteward();
+      await kafka.commit([{ ...position, metadata }]);
+    }
   }
 
   /** While nobody reads. */

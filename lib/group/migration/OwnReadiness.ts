@@ -1,3 +1,4 @@
+import type { Cluster } from '../../cluster/Cluster';
 import { backoff } from '../../common/backoff';
 import { delay } from '../../common/delay';
 import type { MigrationPhase } from '../../common/events';
@@ -17,14 +18,17 @@ const UNTIL_READY = { firstMs: 100, maxMs: 2_000 };
 /** Finds out whether the coordinator would serve this member, and tells the group. */
 export class OwnReadiness {
   readonly #context: Context;
+  readonly #cluster: Cluster;
   readonly #kafka: KafkaGroup;
+  #hasBootstrapped = false;
   #readiness: Readiness;
   /** In the session of the registration. */
   #nodes: MigrationNodes | null = null;
   #announced: Readiness | null = null;
 
-  constructor(context: Context, kafka: KafkaGroup, store: Store) {
+  constructor(context: Context, cluster: Cluster, kafka: KafkaGroup, store: Store) {
     this.#context = context;
+    this.#cluster = cluster;
     this.#kafka = kafka;
     this.#readiness = { store, problem: 'it has not reached the coordinator yet', isPermanent: false };
   }
@@ -57,13 +61,20 @@ export class OwnReadiness {
   }
 
   async #check(logger: Logger): Promise<void> {
-    const error = await this.#kafka.assertServed().then(() => null, asRebalanceError);
+    const error = await this.#assertServed().then(() => null, asRebalanceError);
     if (this.#context.signal.aborted) return;
     const isPermanent = error !== null && kindOfFailure(error) === 'permanent';
     if (isPermanent) logger.warn('this member is not ready to switch to the coordinator', { error });
     this.#readiness = { ...this.#readiness, problem: error?.message ?? null, isPermanent };
     // This fails only with the session, and the next one gets a new node.
     await this.#update().catch(() => undefined);
+  }
+
+  /** ZooKeeper's list of brokers would hide a wrong `bootstrap.servers` until a restart after the switch. */
+  async #assertServed(): Promise<void> {
+    if (!this.#hasBootstrapped) await this.#cluster.assertBootstrap(this.#context.signal);
+    this.#hasBootstrapped = true;
+    await this.#kafka.assertServed();
   }
 
   async #warnOfStrangers(logger: Logger): Promise<void> {

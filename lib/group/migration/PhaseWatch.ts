@@ -1,3 +1,4 @@
+import { isMismatch } from '../../cluster/assertBootstrap';
 import type { Cluster } from '../../cluster/Cluster';
 import { backoff } from '../../common/backoff';
 import { delay } from '../../common/delay';
@@ -9,6 +10,7 @@ import type { Context } from '../../config/Context';
 import type { ZookeeperSession } from '../../zookeeper/ZookeeperSession';
 import { asRebalanceError, kindOfFailure } from '../attemptFailures';
 import type { GroupMembershipOptions } from '../GroupMembership';
+import { clusterOf } from './groupCluster';
 import type { KafkaGroup } from './KafkaGroup';
 import { markedPhase } from './marks';
 import { MigrationNodes } from './MigrationNodes';
@@ -44,6 +46,9 @@ export class PhaseWatch {
   readonly #log: LogDeduplicator;
   readonly #wakeup = new Wakeup();
   #session: ZookeeperSession | null = null;
+  /** Whether ZooKeeper has named the cluster in this session. */
+  #isTied = false;
+  #hasSeenState = false;
   #steward: Steward | null = null;
   #calledOff: string | null = null;
   #running: Promise<unknown> = Promise.resolve();
@@ -125,12 +130,23 @@ export class PhaseWatch {
     const { config, logger, signal } = this.#context;
     const { kafka, cluster, generation, home } = this.#options;
     const nodes = this.#nodesOf(await this.#currentSession());
+    await this.#tie(nodes);
     const state = await nodes.read({ watch: true });
     if (state === null) {
-      const member = { group: config['group.id'], hasMoved: this.phase === 'coordinator' };
-      if ((await phaseWithoutState(nodes, kafka, member)) === 'finished') this.#enter('finished');
+      const member = {
+        group: config['group.id'],
+        hasMoved: this.phase === 'coordinator',
+        hasSeenState: this.#hasSeenState,
+      };
+      if ((await phaseWithoutState({ ...member, nodes, kafka, cluster })) === 'finished')
+        this.#enter('finished');
       else await nodes.create(home);
       return 0;
+    }
+    this.#hasSeenState = true;
+    if (!this.#isTied && cluster.id !== null && state.phase !== 'finished') {
+      await nodes.recordCluster(cluster.id);
+      await this.#tie(nodes); // another member may have been quicker
     }
     this.error = null;
     // A reason from before this member's time is no news.
@@ -143,10 +159,19 @@ export class PhaseWatch {
     return 0;
   }
 
+  /** Rejects if the brokers are not those of this group. */
+  async #tie(nodes: MigrationNodes): Promise<void> {
+    if (this.#isTied) return;
+    const named = await clusterOf(nodes.session, nodes.paths);
+    await this.#options.cluster.tieTo(named, this.#context.signal);
+    this.#isTied = named !== null;
+  }
+
   async #currentSession(): Promise<ZookeeperSession> {
     const last = this.#session;
     if (last?.error === null) return last;
     this.#steward = null;
+    this.#isTied = false;
     const { logger, signal } = this.#context;
     const { wake } = this.#wakeup;
     const options = { logger, signal, onWatch: wake, onState: wake };
@@ -171,6 +196,8 @@ export class PhaseWatch {
 
   #failed(error: ConnectorError): void {
     this.error = error;
+    // The marks that this member has followed may be those of another cluster.
+    if (isMismatch(error)) this.#enter(null);
     // While the member reads through ZooKeeper, its own session reports an outage.
     const isReported = readsThrough(this.phase) === 'zookeeper' && kindOfFailure(error) === 'outage';
     const text =

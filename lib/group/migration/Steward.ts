@@ -114,13 +114,17 @@ export class Steward {
       case 'zookeeper':
         if (goal === 'zookeeper') return this.#atGoal();
         await this.#assertReady(state);
-        await this.#assertNoStrangers();
-        return store === 'zookeeper' ? { phase: 'joining' } : this.#pause('preparing');
+        if ((await this.#assertNoStrangers())?.length !== 0)
+          return "the members of an earlier attempt to leave the coordinator's group";
+        if (store !== 'zookeeper') return this.#pause('preparing');
+        await this.#copies.tryMark(await this.#partitions(visit));
+        return { phase: 'joining' };
 
       case 'preparing': {
         if (goal === 'zookeeper') return { phase: 'unlocking' };
         const held = await this.#lock(visit);
         if (held.length > 0) return this.#waitForOwners(state, visit, held);
+        await this.#copies.tryMark(await this.#partitions(visit));
         await this.#copies.homeToZookeeper(home, await this.#partitions(visit));
         return { phase: 'unlocking', store: 'zookeeper' };
       }

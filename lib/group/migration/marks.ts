@@ -16,6 +16,9 @@ export const MARKS: Readonly<Record<MovedPhase, string>> = {
   finished: FINISHED_MARK,
 };
 
+/** As long as the longest mark. A real one would let members read before the group has moved. */
+export const TRIAL_MARK = 'migration:trial'.padEnd(COORDINATOR_MARK.length, '.');
+
 /** What the marks of these offsets show; null if there are none. */
 export function markedPhase(offsets: readonly { readonly metadata?: string }[]): MovedPhase | null {
   const phases = ['finished', 'coordinator'] as const;

@@ -1,6 +1,6 @@
 import { excerpt } from '../../common/excerpt';
 import { shortList } from '../../common/partitionNames';
-import type { CoordinatedGroup } from './KafkaGroup';
+import type { CoordinatedGroup, CoordinatedMember } from './KafkaGroup';
 import type { RegisteredMember } from './MigrationNodes';
 import type { Store } from './phases';
 
@@ -23,16 +23,20 @@ export function obstaclesAmong(members: readonly RegisteredMember[], home: Store
 }
 
 export function obstaclesAtCoordinator({ members, isConverted }: CoordinatedGroup): string[] {
-  const foreign = members?.filter(({ consumerId }) => consumerId === null) ?? [];
-  if (foreign.length === 0) return [];
-  const names = shortList(
-    foreign.map(({ clientId, host }) => `${excerpt(clientId)} at ${host.replace(/^\//, '')}`),
-  );
+  const unknown = members?.filter(({ consumerId }) => consumerId === null) ?? [];
+  if (unknown.length === 0) return [];
+  if (!isConverted)
+    return [`the coordinator's group has clients without group.membership=migrating: ${clientsIn(unknown)}`];
+  const foreign = unknown.filter(({ protocol }) => protocol !== 'classic');
   return [
-    isConverted
-      ? `the coordinator's group has a consumer with group.protocol=consumer, among these clients: ${names}`
-      : `the coordinator's group has clients without group.membership=migrating: ${names}`,
+    foreign.length > 0
+      ? `the coordinator's group has a consumer with group.protocol=consumer, among these clients: ${clientsIn(foreign)}`
+      : "the coordinator's group still uses group.protocol=consumer, which hides who its members are: stop all of them",
   ];
+}
+
+function clientsIn(members: readonly CoordinatedMember[]): string {
+  return shortList(members.map(({ clientId, host }) => `${excerpt(clientId)} at ${host.replace(/^\//, '')}`));
 }
 
 const STORE_NAMES: Readonly<Record<Store, string>> = {

@@ -1,24 +1,40 @@
 import { ConnectorError } from '../../common/errors';
 import { excerpt } from '../../common/excerpt';
+import { keyOf } from '../../common/partitionNames';
+import type { TopicPartition } from '../../common/types';
+import { isPosition } from '../../offsets/OffsetStore';
 import { kindOfFailure } from '../attemptFailures';
-import type { KafkaGroup } from './KafkaGroup';
+import { clusterOf, forgottenChroot } from './groupCluster';
 import { markedPhase } from './marks';
 import type { MigrationNodes } from './MigrationNodes';
+import { currentOffsetsIn, type OffsetCopiesOptions } from './OffsetCopies';
+import { partitionsBelow } from './OwnerLocks';
 import { blocked } from './phases';
 
+export interface Asker extends Omit<OffsetCopiesOptions, 'signal'> {
+  readonly group: string;
+  /** Whether it has been reading through the coordinator. */
+  readonly hasMoved?: boolean;
+  /** Whether it has seen the state in this ZooKeeper. */
+  readonly hasSeenState?: boolean;
+  /** Whether Kafka's offsets shall count, whatever old members have done since the migration was finished. */
+  readonly isFinishing?: boolean;
+}
+
 /**
- * ZooKeeper has no state before a migration, and after it. A wrong guess would skip or repeat messages, or have two groups
- * read at once. So this rejects with MIGRATION_BLOCKED unless both sides agree.
- *
- * @param hasMoved - whether the caller has been reading through the coordinator
+ * ZooKeeper has no state before a migration, after it, and under a wrong chroot. A wrong guess would skip or repeat
+ * messages, or have two groups read at once. So this rejects with MIGRATION_BLOCKED unless both sides agree.
  */
-export async function phaseWithoutState(
-  { session, paths }: MigrationNodes,
-  kafka: KafkaGroup,
-  { group, hasMoved }: { readonly group: string; readonly hasMoved: boolean },
-): Promise<'zookeeper' | 'finished'> {
-  const folders = (await session.children(paths.root)) ?? [];
+export async function phaseWithoutState(asker: Asker): Promise<'zookeeper' | 'finished'> {
+  const { nodes, kafka, cluster, hasMoved = false, hasSeenState = false, isFinishing = false } = asker;
+  const name = `group ${excerpt(asker.group)}`;
+  const folders = (await nodes.session.children(nodes.paths.root)) ?? [];
   const isInZookeeper = folders.includes('owners') || folders.includes('offsets');
+  const isRightPlace = hasSeenState || (await clusterOf(nodes.session, nodes.paths)) !== null;
+  const chroot = isRightPlace || isInZookeeper ? undefined : await forgottenChroot(nodes, cluster.id);
+  if (chroot !== undefined)
+    throw blocked(`the nodes of ${name} are below ${excerpt(chroot)}: add that chroot to zookeeper.connect`);
+
   let offsets, described;
   try {
     [offsets, described] = await Promise.all([kafka.offsets(), kafka.describe()]);
@@ -28,20 +44,36 @@ export async function phaseWithoutState(
     if (!hasMoved && (isRefused || isInZookeeper)) return 'zookeeper';
     throw error;
   }
+  const mark = markedPhase(offsets);
   const hasMembers = described.members?.length !== 0;
-  const name = `group ${excerpt(group)}`;
 
-  if (markedPhase(offsets) !== null) {
-    if (hasMembers || !isInZookeeper) return 'finished';
+  if (mark === null && !(hasMoved && hasMembers)) {
+    if (isInZookeeper || !(hasMembers || (described.isManaged && offsets.length > 0))) return 'zookeeper';
+  } else if (mark === 'finished' || isRightPlace) {
+    if (hasMembers || isFinishing || !isInZookeeper) return 'finished';
+    const isUsed = (await nodes.hasOldMembers()) || (await aheadInZookeeper(nodes, offsets)).length > 0;
+    if (!isUsed) return 'finished';
     throw blocked(
-      `${name} has moved to the coordinator, but members have used ZooKeeper since then. Set group.membership to coordinator or ` +
-        `zookeeper, whichever has the right offsets. To migrate again, first delete the group in Kafka`,
+      `the migration of ${name} was finished, but members have used ZooKeeper since then. Stop them. To go on at the ` +
+        'offsets in Kafka, repeat "migrate finish". To keep those in ZooKeeper, run "delete-group --offsets-storage kafka"',
     );
   }
-  if (hasMoved && hasMembers) return 'finished';
-  if (isInZookeeper || !(hasMembers || (described.isManaged && offsets.length > 0))) return 'zookeeper';
   throw blocked(
-    `${name} is a coordinator group, and nothing of it is in ZooKeeper. If its migration is finished, all its members ` +
-      'need group.membership=coordinator, and nothing else is left to do. Otherwise check zookeeper.connect and its chroot',
+    `${name} is a coordinator group, and this ZooKeeper knows nothing of its migration: check zookeeper.connect and its ` +
+      'chroot. If the migration is finished, all members need group.membership=coordinator, and nothing else is left to do',
   );
+}
+
+/** The partitions that have been read further through ZooKeeper than these offsets in Kafka show. */
+export async function aheadInZookeeper(
+  nodes: MigrationNodes,
+  inKafka: readonly (TopicPartition & { readonly offset: number })[],
+): Promise<TopicPartition[]> {
+  const partitions = await partitionsBelow(nodes.session, nodes.paths.offsets);
+  const stored = await currentOffsetsIn(nodes).read(partitions);
+  const offsets = new Map(inKafka.map((at) => [keyOf(at), at.offset]));
+  return partitions.filter((at) => {
+    const position = stored.get(keyOf(at));
+    return isPosition(position) && position.nextOffset > (offsets.get(keyOf(at)) ?? -1);
+  });
 }

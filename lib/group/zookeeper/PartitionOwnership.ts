@@ -248,7 +248,7 @@ export class PartitionOwnership {
     if (first === undefined) return null;
     const advice =
       first.owner === LOCK_OWNER
-        ? 'The group has moved to the coordinator, or is moving: see "zkconsumer migrate status". Only members with group.membership=migrating follow it'
+        ? 'The group has moved to the coordinator, or is moving: see "zkconsumer migrate status". Only members with group.membership=migrating follow it, and "migrate back" undoes it'
         : 'If that member has crashed, its partitions become free when its session ends';
     return new ConnectorError(
       'REBALANCE_FAILED',

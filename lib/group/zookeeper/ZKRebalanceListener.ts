@@ -18,10 +18,10 @@ import type { ClaimResult } from './PartitionOwnership';
 /** The pause if the conflicting owner node is already gone. */
 const MIN_BACKOFF_MS = 20;
 
-/** What a migration adds to the steps of a member. */
-export interface ZookeeperMigration {
+/** Where the driver's owner adds to its steps. */
+export interface ZookeeperHooks {
   /** See `GroupMemberOptions`. */
-  beforeRegistering(session: ZookeeperSession): Promise<void>;
+  readonly beforeRegistering?: (session: ZookeeperSession) => Promise<void>;
   /** Which store is valid. Called after each claim, and rejects if the partitions must not start. */
   storeAfterClaim(session: ZookeeperSession, offsets: SessionOffsets): Promise<OffsetStore>;
 }
@@ -42,20 +42,20 @@ export class ZKRebalanceListener implements Driver {
   readonly #sessions: MemberSessions;
   readonly #ages: NodeAges;
   readonly #move: PostponedMove;
-  readonly #migration: ZookeeperMigration | undefined;
+  readonly #hooks: ZookeeperHooks;
   /** The inputs of the current assignment. */
   #inputs: string | null = null;
   /** Aborted, with the reason, when the current attempt has lost its session, its cluster or an owner node. */
   #claimEnds = new AbortController();
 
-  constructor({ config }: Context, parts: DriverParts, migration?: ZookeeperMigration) {
+  constructor({ config }: Context, parts: DriverParts, hooks: ZookeeperHooks) {
     const { consumerId, subscription, cluster, oldPartitions, openSession, runs, trigger } = parts;
     this.isCooperative = isCooperative(config);
     this.connectLimitMs = config['zookeeper.connection.timeout.ms'];
     this.leaveLimitMs = config['zookeeper.session.timeout.ms'];
     this.#context = runs.context;
     this.#parts = parts;
-    this.#migration = migration;
+    this.#hooks = hooks;
     this.#sessions = new MemberSessions(this.#context, {
       consumerId,
       subscription,
@@ -63,7 +63,7 @@ export class ZKRebalanceListener implements Driver {
       oldPartitions,
       openSession,
       ownerNodesCreated: new Map(),
-      beforeRegistering: migration && ((session) => migration.beforeRegistering(session)),
+      beforeRegistering: hooks.beforeRegistering,
       onChange: {
         membersChanged: () => trigger('members-changed'),
         topicChanged: () => trigger('topic-changed'),
@@ -129,7 +129,7 @@ export class ZKRebalanceListener implements Driver {
 
     // 5. Read the offsets, which nobody else can change now, and start the fetchers.
     const partitions = without(plan.mine, handover.owned).filter((at) => tokens.has(keyOf(at)));
-    const store = await this.#storeOf(member);
+    const store = await this.#hooks.storeAfterClaim(member.session, member.offsets);
     const hasStarted = await handover.assign({
       partitions,
       ...(!this.isCooperative && { owners: plan.assignment }),
@@ -190,11 +190,6 @@ export class ZKRebalanceListener implements Driver {
     const assigned = [...mine, ...unread];
     if (this.isCooperative) return ownership.claimFree(assigned);
     return { tokens: await ownership.claim(assigned), conflict: null };
-  }
-
-  /** If a migration has stopped the group, the turn ends next, and that releases the claim. */
-  async #storeOf({ session, offsets }: GroupMember): Promise<OffsetStore> {
-    return (await this.#migration?.storeAfterClaim(session, offsets)) ?? offsets.store;
   }
 
   /** Whether nothing has changed for this member's topics, and its owner nodes still exist. */

@@ -50,3 +50,6 @@ export function findCoordinatorRequest(group: string): KafkaRequest<FoundCoordin
     coordinator: { id: nodeId, host, port },
   }));
 }
+
+/** The first request for any coordinator makes the brokers create it. */
+export const OFFSETS_TOPIC = '__consumer_offsets';

@@ -141,7 +141,7 @@ describe('switch', () => {
   });
 
   it.each(['0.8', '0.9'] as const)('refuses on Kafka %s', async (kafka) => {
-    await using group = await CommandedGroup.start({}, kafka);
+    await using group = await CommandedGroup.start({}, { kafka });
     await group.joinAndCommit(OLD);
     expect(await group.run('migrate switch')).toMatchObject({
       code: 1,

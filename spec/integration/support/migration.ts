@@ -1,5 +1,6 @@
 /** What the specs of the migration share. */
 import type { MigrationPhase } from '../../../lib';
+import type { EmbeddedCluster } from '../../../lib/testing';
 import type { TestCluster, TestClusterOptions } from '../../support/cluster/TestCluster';
 import { cluster, useCluster } from '../../support/cluster/useCluster';
 import { MigratingGroup, STORES, type MigratingGroupOptions } from '../../support/group/MigratingGroup';
@@ -56,7 +57,7 @@ export function newGroup(
 }
 
 /** A proxy in front of ZooKeeper, which ends with the group. */
-export async function tapFor(group: Group): Promise<ZookeeperTap> {
+export async function tapFor(group: Group | MigratingGroup<EmbeddedCluster>): Promise<ZookeeperTap> {
   const tap = await ZookeeperTap.start(group.cluster);
   group.defer(() => tap[Symbol.asyncDispose]());
   return tap;

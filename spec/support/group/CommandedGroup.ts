@@ -1,5 +1,5 @@
 import type { MigrationStatus } from '../../../lib/admin';
-import { EmbeddedCluster, type Generation } from '../../../lib/testing';
+import { EmbeddedCluster, type EmbeddedClusterOptions } from '../../../lib/testing';
 import { ZookeeperAdmin } from '../cluster/ZookeeperAdmin';
 import type { LocalMember } from '../members/LocalMember';
 import { startZkconsumer, zkconsumer, type RunningCommand } from '../zkconsumer';
@@ -11,9 +11,9 @@ export class CommandedGroup extends MigratingGroup<EmbeddedCluster> {
   /** Both partitions have three messages. */
   static async start(
     properties: MigratingGroupOptions['properties'] = {},
-    kafka: Generation = '3.9',
+    options: EmbeddedClusterOptions = {},
   ): Promise<CommandedGroup> {
-    const cluster = await EmbeddedCluster.start({ kafka });
+    const cluster = await EmbeddedCluster.start({ kafka: '3.9', ...options });
     const group = await new CommandedGroup(cluster, {
       name: 'g',
       topics: { t: 2 },

@@ -15,7 +15,7 @@ function parts(): { consumption: Consumption; warnings: string[]; end: () => voi
     signal: ending.signal,
   });
   const consumption = new Consumption(context, builtInCodecs);
-  startPeriodicTasks(context, consumption, () => undefined);
+  startPeriodicTasks(context, consumption, { check: () => undefined, commitIntervalMs: () => undefined });
   return { consumption, warnings, end: () => ending.abort() };
 }
 

@@ -29,14 +29,14 @@ const MAX_ROUNDS = 5;
 /** Short, because this check is optional. */
 const WITHHELD_CHECK_MS = 3_000;
 
-/** What a migration adds to the steps of a member. */
-export interface CoordinatorMigration {
+/** Where the driver's owner can add to its steps. */
+export interface ClassicHooks {
   /** Adds to what the member tells the leader. */
   report(bytes: Buffer): Buffer;
-  /** Rejects if the group has gone back. While a member is at the coordinator, brokers refuse the commits of the others. */
+  /** Called before a join as a new member, which it prevents by rejecting. */
   beforeJoining(): Promise<void>;
-  /** Called before an assignment is followed. Rejects unless the group has really moved to the coordinator. */
-  assertMoved(memberId: string): Promise<void>;
+  /** Called before an assignment is followed, which it prevents by rejecting. */
+  beforeClaiming(memberId: string): Promise<void>;
   /** Stored with each offset. */
   readonly metadata: () => string;
   /** The store for the member's own partitions. */
@@ -65,7 +65,7 @@ export class ClassicDriver extends CoordinatorDriver {
   protected readonly session: GroupSession;
   protected readonly store: KafkaOffsetStore;
   readonly #ownStore: OffsetStore;
-  readonly #migration: CoordinatorMigration | undefined;
+  readonly #hooks: ClassicHooks | undefined;
   readonly #leader: GroupLeader;
   readonly #reports: PartitionReports;
   readonly #inherited: InheritedAssignment;
@@ -83,11 +83,11 @@ export class ClassicDriver extends CoordinatorDriver {
   /** Resolves when the last join has ended, which may be after its attempt. */
   #joinEnded: Promise<unknown> = Promise.resolve();
 
-  constructor(context: Context, parts: CoordinatorParts, migration: CoordinatorMigration | undefined) {
+  constructor(context: Context, parts: CoordinatorParts, hooks: ClassicHooks | undefined) {
     super(parts);
     const { config } = context;
     const { cluster, handover, runs } = parts;
-    this.#migration = migration;
+    this.#hooks = hooks;
     this.isCooperative = isCooperative(config);
     this.#streamAssignor = new StreamAssignor(this.isCooperative);
     this.session = new GroupSession(this.context, {
@@ -107,9 +107,9 @@ export class ClassicDriver extends CoordinatorDriver {
       cluster,
       isValid: () => this.session.lease.isValid,
       member: this.session,
-      metadata: migration?.metadata,
+      metadata: hooks?.metadata,
     });
-    this.#ownStore = migration?.ownStore(this.store) ?? this.store;
+    this.#ownStore = hooks?.ownStore(this.store) ?? this.store;
     this.#reports = new PartitionReports(this.context, parts.oldPartitions, this.store);
     this.#leader = new GroupLeader(this.context, cluster, this.#reports);
     this.#inherited = new InheritedAssignment(this.context, this.session, cluster.metadata);
@@ -197,7 +197,7 @@ export class ClassicDriver extends CoordinatorDriver {
     const { signal } = this.#assignmentEnds;
     if (signal.aborted) return false;
     if (!handover.mayClaim) return true;
-    await this.#migration?.assertMoved(assigned.memberId);
+    await this.#hooks?.beforeClaiming(assigned.memberId);
     await this.recordOldPartitions(wanted); // it may have joined before it was allowed to claim
     const mine = this.#streamAssignor.assign(assigned.partitions, wanted);
     if (this.isCooperative) await handover.revoke(handover.allBut(mine), { reason: 'rebalance' });
@@ -277,7 +277,7 @@ export class ClassicDriver extends CoordinatorDriver {
         const report = this.#reports.report(topics);
         return protocolsOf(config, {
           topics,
-          report: this.#migration?.report(report) ?? report,
+          report: this.#hooks?.report(report) ?? report,
           owned,
           generation: this.session.lastGenerationId,
           last: last === null ? NO_CLAIMS : { owned: last.partitions, generation: last.generationId },
@@ -285,7 +285,7 @@ export class ClassicDriver extends CoordinatorDriver {
         });
       },
       hasPartitions,
-      beforeNewJoin: async () => this.#migration?.beforeJoining(),
+      beforeNewJoin: async () => this.#hooks?.beforeJoining(),
       sessionTimeoutMs: config['session.timeout.ms'],
       rebalanceTimeoutMs: rebalanceTimeoutOf(config),
       assign: (group) => this.#leader.assign(group),

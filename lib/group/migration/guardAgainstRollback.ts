@@ -1,0 +1,167 @@
+import { nullIfRefused } from '../../cluster/coordinatorErrors';
+import { Deadline } from '../../common/Deadline';
+import { ConnectorError } from '../../common/errors';
+import { excerpt } from '../../common/excerpt';
+import { keyOf } from '../../common/partitionNames';
+import { untilAnyAborted } from '../../common/signals';
+import type { TopicPartition } from '../../common/types';
+import type { Context } from '../../config/Context';
+import { OFFSETS_TOPIC } from '../../kafka/protocol/findCoordinator';
+import { positionIn } from '../../offsets/KafkaOffsetStore';
+import {
+  isPosition,
+  NotKnownYet,
+  type OffsetStore,
+  type Renewal,
+  type StoredPositions,
+} from '../../offsets/OffsetStore';
+import { asRebalanceError } from '../attemptFailures';
+import type { DriverParts } from '../Driver';
+import type { ZookeeperHooks } from '../zookeeper/ZKRebalanceListener';
+import { canMigrate, KafkaGroup } from './KafkaGroup';
+import { markedPhase } from './marks';
+
+/** How long a rebalance waits for the coordinator. After that, only the partitions without offsets do. */
+const WAIT_MS = 2_000;
+/** A group in ZooKeeper must also work in a cluster whose coordinators never do. */
+const PATIENCE_MS = 30_000;
+
+type Parts = Pick<DriverParts, 'cluster' | 'oldPartitions'>;
+
+/** The offsets in Kafka if they have a mark, otherwise null; or why that is unknown. */
+type Look = StoredPositions | null | ConnectorError;
+
+/** The hooks of a member with `group.membership=zookeeper`. */
+export function guardAgainstRollback(parts: DriverParts): ZookeeperHooks {
+  const guards = new WeakMap<OffsetStore, OffsetStore>();
+  return {
+    storeAfterClaim: (_, { store }) => {
+      const guard = guards.get(store) ?? new RolledBackOffsets(parts.runs.context, parts, store);
+      guards.set(store, guard);
+      return Promise.resolve(guard);
+    },
+  };
+}
+
+/**
+ * The offsets of an ordinary member in ZooKeeper, during one session. Its deploy may have been rolled back after `migrate
+ * finish`, which has deleted the offsets there. If the marks in Kafka show that, it warns, and copies those that it lacks.
+ */
+class RolledBackOffsets implements OffsetStore {
+  readonly forgets: boolean;
+  readonly #context: Context;
+  readonly #parts: Parts;
+  readonly #store: OffsetStore;
+  #group: 'unknown' | 'moved' | 'ordinary' = 'unknown';
+  #looking: Promise<Look> | null = null;
+  /** Runs while brokers respond, but the coordinator does not. */
+  #patience: Deadline | null = null;
+
+  constructor(context: Context, parts: Parts, store: OffsetStore) {
+    this.#context = context;
+    this.#parts = parts;
+    this.#store = store;
+    this.forgets = store.forgets;
+  }
+
+  /** Only for partitions that this member has claimed, and not started yet. */
+  async read(partitions: readonly TopicPartition[], signal: AbortSignal): Promise<StoredPositions> {
+    const { cluster, oldPartitions } = this.#parts;
+    const positions = new Map(await this.#store.read(partitions, signal));
+    if (this.#group === 'ordinary') return positions;
+    const looking = (this.#looking ??= this.#look().finally(() => (this.#looking = null)));
+    const missing = partitions.filter(
+      (at) => positions.get(keyOf(at)) === null && !cluster.metadata.topic(at.topic).identity.isRecreated,
+    );
+    if (missing.length === 0) return positions;
+
+    const late = (): Error => new ConnectorError('BROKER_UNREACHABLE', 'the coordinator has not responded');
+    const inKafka = await new Deadline(WAIT_MS, signal).run(() => looking, late).catch(asRebalanceError);
+    if (ConnectorError.is(inKafka)) {
+      const error = new NotKnownYet(
+        `the group has none, but a migration may have left one in Kafka: ${inKafka.message}`,
+      );
+      for (const at of missing) positions.set(keyOf(at), error);
+    } else if (inKafka !== null) {
+      // These offsets also show which partitions were added since.
+      await oldPartitions.checkCommits({ read: () => Promise.resolve(inKafka) }, signal);
+      const copies = missing.flatMap(({ topic, partition }) => {
+        const stored = inKafka.get(keyOf({ topic, partition }));
+        return isPosition(stored)
+          ? { nextOffset: stored.nextOffset, leaderEpoch: stored.leaderEpoch, topic, partition }
+          : [];
+      });
+      // Kafka will delete them, and a quiet partition gets no commit.
+      const [error] = (await this.#store.write(copies, { retryOnFailure: false })).values();
+      if (error !== undefined) throw error;
+      for (const key of copies.map(keyOf)) positions.set(key, inKafka.get(key) ?? null);
+    }
+    return positions;
+  }
+
+  readonly write: OffsetStore['write'] = (positions, options) => this.#store.write(positions, options);
+
+  async renew(partitions: readonly Renewal[], deadline: Deadline): Promise<void> {
+    await this.#store.renew?.(partitions, deadline);
+  }
+
+  close(): void {
+    this.#store.close();
+  }
+
+  /** Never rejects. */
+  async #look(): Promise<Look> {
+    const { config, logger } = this.#context;
+    const name = `group ${excerpt(config['group.id'])}`;
+    const look = await untilAnyAborted([this.#context.signal], (signal) => this.#markedOffsets(signal))
+      .catch(nullIfRefused)
+      .catch(asRebalanceError);
+    if (ConnectorError.is(look)) {
+      if (this.#patience?.isOver !== true) return look;
+      const text = `the coordinator does not tell whether ${name} has migrated, so partitions without an offset start as in a new group`;
+      logger.warn(text, { error: look });
+    } else if (look !== null) {
+      if (this.#group === 'unknown') logger.warn(movedText(name));
+      this.#group = 'moved';
+      this.#patience = null;
+      return look;
+    }
+    this.#group = 'ordinary';
+    return null;
+  }
+
+  async #markedOffsets(signal: AbortSignal): Promise<StoredPositions | null> {
+    const mayHaveMarks = await this.#mayHaveMarks(signal).catch((error: unknown) => {
+      this.#patience = null;
+      throw error;
+    });
+    if (!mayHaveMarks) return null;
+    if (this.#group === 'unknown') this.#patience ??= new Deadline(PATIENCE_MS);
+    const kafka = new KafkaGroup(this.#parts.cluster, this.#context.config['group.id'], signal);
+    const offsets = await kafka.offsets().finally(() => kafka.close());
+    return markedPhase(offsets) === null ? null : new Map(offsets.map((at) => [keyOf(at), positionIn(at)]));
+  }
+
+  /** A request for the coordinator would make the brokers create the offsets topic. */
+  async #mayHaveMarks(signal: AbortSignal): Promise<boolean> {
+    const { cluster } = this.#parts;
+    const [topic] = await cluster.existingTopics([OFFSETS_TOPIC]);
+    if (topic === undefined) return false;
+    const versions = await cluster.brokers.askAny(
+      (broker, ending) => cluster.pool.versionsOf(broker, ending),
+      { signal },
+    );
+    if (!canMigrate(versions)) return false;
+    if (topic.state !== 'assumed') return true;
+    const found = (await cluster.partitionsAtBrokers([OFFSETS_TOPIC], signal)).get(OFFSETS_TOPIC);
+    return ConnectorError.is(found) || found?.length !== 0;
+  }
+}
+
+function movedText(group: string): string {
+  return (
+    `${group} has moved to the coordinator, but this member reads through ZooKeeper. It starts at its own offsets, or else at ` +
+    "Kafka's, and members at the coordinator receive the same messages. Set group.membership=coordinator, and repeat " +
+    '"zkconsumer migrate finish". To stay in ZooKeeper, see "Going back after finish" in docs/migrating.md'
+  );
+}
