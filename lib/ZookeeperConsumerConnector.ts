@@ -454,6 +454,7 @@ export class ZookeeperConsumerConnector implements AsyncDisposable {
     loadSocketSource(); // before a session or a deadline starts
     this.#phase = 'connecting';
     this.#subscription = subscription;
+    for (const stream of streams) stream.isWithheld = true;
     for (const stream of streams) this.#consumption.streams.add(stream);
     const cluster = (this.#cluster = new Cluster(this.#context, this.#client));
     const options = {
@@ -486,6 +487,7 @@ export class ZookeeperConsumerConnector implements AsyncDisposable {
     }
     // A requested shutdown is not an error: the loops of these streams end at once.
     if (this.#shutdown !== null) return this.#shutdown;
+    for (const stream of streams) stream.isWithheld = false;
     this.#phase = 'active';
     this.#monitor.start();
     startPeriodicTasks(this.#context, this.#consumption, {

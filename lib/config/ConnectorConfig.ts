@@ -457,9 +457,10 @@ export interface ConnectorConfig {
 
   /**
    * Time between two automatic commits. Messages processed after the last commit are delivered again after a
-   * crash, so a shorter interval means fewer duplicates. With `auto.commit.enable=false`, it is the time
-   * between two renewals of the offsets in Kafka, and at least 1 s. Keep it well below
-   * `offsets.retention.minutes` of the brokers.
+   * crash, so a shorter interval means fewer duplicates. A migrating member has the default of coordinator
+   * groups while it reads through the coordinator. With `auto.commit.enable=false`, it is the time between
+   * two renewals of the offsets in Kafka, and at least 1 s. Keep it well below `offsets.retention.minutes` of
+   * the brokers.
    * - Allowed: a whole number from 1 to 2147483647 (ms)
    * - Default: 60000
    * - Default in coordinator groups: 5000

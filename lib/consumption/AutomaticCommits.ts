@@ -5,7 +5,7 @@ import { namesOf } from '../common/partitionNames';
 import type { TopicPartition } from '../common/types';
 import { Wakeup } from '../common/Wakeup';
 import type { Context } from '../config/Context';
-import type { WriteOptions } from '../offsets/OffsetStore';
+import { NotKnownYet, type WriteOptions } from '../offsets/OffsetStore';
 import type { PartitionTopicInfo } from '../stream/partition/PartitionTopicInfo';
 import type { ClaimedPartitions } from './ClaimedPartitions';
 import { wantedOf, type OffsetCommits } from './OffsetCommits';
@@ -139,7 +139,7 @@ export class AutomaticCommits {
   }
 
   #isPositioned({ failure, reader, commits }: PartitionTopicInfo): boolean {
-    if (failure !== null) return true;
+    if (failure !== null) return !(failure instanceof NotKnownYet);
     // The application's seek cannot be waited for.
     if (reader.processedOffset === null) return !this.#mayChoose;
     return !this.#isEnabled || !commits.isUnstored;

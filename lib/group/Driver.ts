@@ -35,8 +35,6 @@ export interface Driver extends Pick<
 
   /** Precedes the first rebalance. */
   connect(): Promise<void>;
-  /** The application gets its streams now. */
-  joined?(): void;
   /** One attempt. Rejects if it has failed. */
   rebalance(trigger: RebalanceTrigger): Promise<AttemptResult>;
   /** May shorten the pause after a failed attempt. */

@@ -77,7 +77,6 @@ export class Member implements GroupMembership {
 
   async join(): Promise<void> {
     await this.runs.join(() => this.driver.connect(), this.driver.connectLimitMs);
-    this.driver.joined?.();
   }
 
   async findUnowned(): Promise<TopicPartition[]> {

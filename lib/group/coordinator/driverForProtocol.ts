@@ -19,6 +19,7 @@ export function driverForProtocol(context: Context, given: DriverParts, hooks?: 
     limitMs: config['max.poll.interval.ms'],
     onChange: () => trigger('streams-changed'),
   });
+  void streams.watch(runs.context.signal);
   const subscription = new MemberSubscription(runs.context, { ...given, streams });
   const onFenced = (error: ConnectorError): void => {
     handover.abandon();

@@ -67,7 +67,7 @@ export class ActiveStreams {
     return result;
   }
 
-  /** Watches the streams until the signal is aborted. Called once the application has them. */
+  /** Watches the streams until the signal is aborted. */
   async watch(signal: AbortSignal): Promise<void> {
     const { streams, limitMs, onChange } = this.#options;
     const intervalMs = Math.min(MAX_INTERVAL_MS, Math.max(MIN_INTERVAL_MS, limitMs / 10));

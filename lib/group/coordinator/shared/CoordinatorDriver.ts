@@ -60,10 +60,6 @@ export abstract class CoordinatorDriver implements Driver {
     return assertServed(this.parts.cluster, this.context);
   }
 
-  joined(): void {
-    void this.parts.streams.watch(this.context.signal);
-  }
-
   rebalance(trigger: RebalanceTrigger): Promise<AttemptResult> {
     return this.parts.streams.include(() => this.attempt(trigger));
   }
