@@ -1,7 +1,7 @@
 import { backoff } from '../common/backoff';
-import { Deadline } from '../common/Deadline';
-import { delay } from '../common/delay';
+import { Deadline, retry } from '../common/Deadline';
 import { ConnectorError } from '../common/errors';
+import { orError, orThrow } from '../common/orError';
 import { brokerAddress, type BrokerEndpoint, type BrokerVersions } from '../kafka/connection/brokerVersions';
 import { mayCreateTopics, metadataRequest, type ClusterMetadata } from '../kafka/protocol/metadata';
 import type { BrokerPool } from './BrokerPool';
@@ -78,28 +78,32 @@ export async function requestMetadata(
 async function firstView(sources: MetadataSources, query: MetadataQuery): Promise<MetadataView> {
   const { brokers, startingMs, headStartMs } = sources;
   const { signal, isFirst } = query;
-  const deadline = new Deadline(startingMs);
+  const starting = new Set<string>();
+  const ask = async (endpoint: BrokerEndpoint, ending: AbortSignal): Promise<MetadataView> => {
+    const view = await viewOf(endpoint, sources, { ...query, signal: ending });
+    if (view.brokers.length > 0) return view;
+    const broker = brokerAddress(endpoint);
+    starting.add(broker);
+    const text = `broker ${broker} has no metadata yet: it has just started, or cannot reach its controller`;
+    throw new ConnectorError('BROKER_UNREACHABLE', text, { broker });
+  };
+  const attempt = (): Promise<MetadataView | ConnectorError> => {
+    starting.clear();
+    return orError(brokers.askAny(ask, { signal, headStartMs }));
+  };
+  const patience = new Deadline(startingMs);
   let withoutTopics = 0;
-  for (let retries = 0; ; retries += 1) {
-    const starting = new Set<string>();
-    try {
-      const attempt = async (endpoint: BrokerEndpoint, ending: AbortSignal): Promise<MetadataView> => {
-        const view = await viewOf(endpoint, sources, { ...query, signal: ending });
-        if (view.brokers.length > 0) return view;
-        const broker = brokerAddress(endpoint);
-        starting.add(broker);
-        const text = `broker ${broker} has no metadata yet: it has just started, or cannot reach its controller`;
-        throw new ConnectorError('BROKER_UNREACHABLE', text, { broker });
-      };
-      const view = await brokers.askAny(attempt, { signal, headStartMs });
-      // Later, the topics that we know show that a broker lacks them.
-      const hasTopics = view.topics.some(({ partitions }) => partitions.length > 0);
-      if (hasTopics || !isFirst || withoutTopics++ === RETRIES_WITHOUT_TOPICS) return view;
-    } catch (error) {
-      if (starting.size === 0 || signal.aborted || deadline.isOver) throw error;
-    }
-    await delay(backoff(retries, BACKOFF), signal);
-  }
+  const isFinal = (view: MetadataView | ConnectorError): boolean => {
+    if (ConnectorError.is(view)) return starting.size === 0 || signal.aborted || patience.isOver;
+    // Later, the topics that we know show that a broker lacks them.
+    const hasTopics = view.topics.some(({ partitions }) => partitions.length > 0);
+    return hasTopics || !isFirst || withoutTopics++ === RETRIES_WITHOUT_TOPICS;
+  };
+  // `isFinal` has the limits: a view without topics is checked again, however late it comes.
+  const last = await retry(new Deadline(Infinity, signal), attempt, {
+    pauseMs: (view, retries) => (isFinal(view) ? null : backoff(retries, BACKOFF)),
+  });
+  return orThrow(last);
 }
 
 async function viewOf(

@@ -1,5 +1,4 @@
-import { Deadline } from '../../common/Deadline';
-import { delay } from '../../common/delay';
+import { Deadline, retry } from '../../common/Deadline';
 import { ConnectorError } from '../../common/errors';
 import { inParallel } from '../../common/inParallel';
 import type { Logger } from '../../common/logger';
@@ -50,39 +49,45 @@ export class ConsumerRegistry {
    */
   async register(subscription: Subscription, signal: AbortSignal): Promise<void> {
     const path = this.#paths.id(this.#consumerId);
-    const { timeoutMs } = this.#session;
+    const { id, timeoutMs } = this.#session;
     const limitMs = timeoutMs + Math.max(timeoutMs, MIN_DELAY_MS);
-    const deadline = new Deadline(limitMs);
-    let isWaiting = false;
-    while (!signal.aborted) {
-      const data = encodeRegistration({ ...subscription, timestampMs: Date.now() });
-      if ((await this.#session.createWithParents(path, data, 'ephemeral')) === 'created') {
-        this.#registered = subscription;
-        this.#session.setHeartbeatPath(path);
-        return;
-      }
-      const there = await this.#session.exists(path);
-      if (there?.ephemeralOwner === this.#session.id) {
-        this.#session.setHeartbeatPath(path);
-        return;
-      }
-      if (deadline.isOver) {
-        throw new ConnectorError(
-          'CONSUMER_ID_IN_USE',
-          `${path} belongs to another session (${there?.ephemeralOwner ?? 'it keeps changing'}): each member of ` +
-            'a group needs a different consumer.id; leave consumer.id out to have one generated. If the member that used it ' +
-            'has crashed with a longer zookeeper.session.timeout.ms, try again',
-          { path },
-        );
-      }
-      if (!isWaiting) {
+    const attempt = async (retries: number): Promise<string | undefined> => {
+      signal.throwIfAborted();
+      const sessionId = await this.#create(path, subscription);
+      if (sessionId !== id && retries === 0) {
         const text = `${path} belongs to another session; waiting up to ${limitMs} ms for that session to end, in case its process has crashed`;
-        this.#logger.warn(text, { sessionId: there?.ephemeralOwner });
-        isWaiting = true;
+        this.#logger.warn(text, { sessionId });
       }
-      await delay(ID_RETRY_MS, signal);
+      return sessionId;
+    };
+    // With one more pause, the last attempt comes after the limit.
+    const owner = await retry(new Deadline(limitMs + ID_RETRY_MS, signal), attempt, {
+      pauseMs: (sessionId) => (sessionId === id ? null : ID_RETRY_MS),
+    }).catch((error: unknown) => {
+      if (error !== signal.reason) throw error;
+      throw new ConnectorError('CONNECTOR_CLOSED', 'the connector was shut down while it registered', {
+        path,
+      });
+    });
+    if (owner !== id) {
+      throw new ConnectorError(
+        'CONSUMER_ID_IN_USE',
+        `${path} belongs to another session (${owner ?? 'it keeps changing'}): each member of ` +
+          'a group needs a different consumer.id; leave consumer.id out to have one generated. If the member that used it ' +
+          'has crashed with a longer zookeeper.session.timeout.ms, try again',
+        { path },
+      );
     }
-    throw new ConnectorError('CONNECTOR_CLOSED', 'the connector was shut down while it registered', { path });
+    this.#session.setHeartbeatPath(path);
+  }
+
+  /** Returns the session that has the node afterwards, if any. */
+  async #create(path: string, subscription: Subscription): Promise<string | undefined> {
+    const data = encodeRegistration({ ...subscription, timestampMs: Date.now() });
+    if ((await this.#session.createWithParents(path, data, 'ephemeral')) !== 'created')
+      return (await this.#session.exists(path))?.ephemeralOwner;
+    this.#registered = subscription;
+    return this.#session.id;
   }
 
   /**

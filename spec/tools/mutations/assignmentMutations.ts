@@ -106,12 +106,12 @@ export const ASSIGNMENT_MUTATIONS: readonly Mutation[] = [
   },
   {
     fault: 'a registration does not wait for the node of an earlier session to be deleted',
-    edits: [{ file: REGISTRY, find: 'if (deadline.isOver) {', replace: 'if (Date.now() > 0) {' }],
+    edits: [{ file: REGISTRY, find: 'limitMs + ID_RETRY_MS', replace: '0' }],
     spec: SPECS.restartedMember,
   },
   {
     fault: 'a registration waits without a limit for a name that is in use',
-    edits: [{ file: REGISTRY, find: 'if (deadline.isOver) {', replace: 'if (Date.now() < 0) {' }],
+    edits: [{ file: REGISTRY, find: 'limitMs + ID_RETRY_MS', replace: 'Infinity' }],
     spec: SPECS.idInUse,
   },
 ];
