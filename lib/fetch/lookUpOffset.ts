@@ -3,10 +3,10 @@ import { orThrow } from '../common/orError';
 import type { LogPlace } from '../common/partitionArguments';
 import { keyOf } from '../common/partitionNames';
 import type { TopicPartition } from '../common/types';
-import { NONE, UNSUPPORTED_FOR_MESSAGE_FORMAT } from '../kafka/protocol/errorCodes';
+import { UNSUPPORTED_FOR_MESSAGE_FORMAT } from '../kafka/protocol/errorCodes';
 import { NO_EPOCH } from '../kafka/protocol/leaderEpoch';
 import type { MessageQuery, SearchEnd } from './findMessages';
-import type { OffsetSource } from './offsetSource';
+import { isNotFound, type OffsetSource } from './offsetSource';
 
 /** The first version of ListOffsets that finds the message with the largest timestamp (Kafka 3.0). */
 const FIRST_WITH_NEWEST = 7;
@@ -123,10 +123,8 @@ class TimeSearch<P extends TopicPartition> {
   async #listSince(timeMs: number): Promise<Position | null> {
     const found = await this.#source.list(this.#at, timeMs);
     if (!ConnectorError.is(found)) return found;
-    const { brokerCode, broker } = found.context;
-    // Metadata may also have no error code, for a partition whose leader is gone.
-    if (brokerCode === NONE && broker !== undefined) return null;
-    if (brokerCode !== UNSUPPORTED_FOR_MESSAGE_FORMAT) throw found;
+    if (isNotFound(found)) return null;
+    if (found.context.brokerCode !== UNSUPPORTED_FOR_MESSAGE_FORMAT) throw found;
     throw this.#impossible('its message.format.version is older than 0.10.0');
   }
 

@@ -34,21 +34,37 @@ export function lookUpResets(
       ? reset
       : Math.floor(Date.now() - (isoDurationMs(reset.slice(BY_DURATION.length)) ?? 0));
   return Promise.all(
-    partitions.map(async ({ partition, leader }) => {
-      const hasOlderMessages = await findOlderMessages(partition, source);
-      if (ConnectorError.is(hasOlderMessages)) return hasOlderMessages;
-      const { isAdded, provesOld } = partition.evidence;
-      const { at, reason } = startOf({
-        ...partition.evidence,
-        isAdded: isAdded && (await provesOld?.(signal)) !== true,
-        isOutOfRange: partition.fetch.outOfRangeOffset !== null,
-        isRecreated: leader.topic.isRecreated,
-        hasOlderMessages,
-      });
-      const found = await lookUpOffset(partition, at === 'first message' ? 'smallest' : place, source);
+    partitions.map(async (assigned) => {
+      const start = await findStart(assigned, source, signal);
+      if (ConnectorError.is(start)) return start;
+      const { at, reason } = start;
+      const found = await lookUpOffset(
+        assigned.partition,
+        at === 'first message' ? 'smallest' : place,
+        source,
+      );
       return ConnectorError.is(found) ? found : { ...found, reason };
     }),
   );
+}
+
+/** Asks for the age of the partition only if its start depends on that. */
+async function findStart(
+  { partition, leader }: AssignedPartition,
+  source: OffsetSource<PartitionTopicInfo>,
+  signal: AbortSignal,
+): Promise<Start | ConnectorError> {
+  const known = {
+    ...partition.evidence,
+    isOutOfRange: partition.fetch.outOfRangeOffset !== null,
+    isRecreated: leader.topic.isRecreated,
+  };
+  const start = startOf(known);
+  if (start.reason === 'out of range' || start.reason === 'recreated') return start;
+  if (start.reason === 'added' && (await known.provesOld?.(signal)) !== true) return start;
+  const hasOlderMessages = await findOlderMessages(partition, source);
+  if (ConnectorError.is(hasOlderMessages)) return hasOlderMessages;
+  return startOf({ ...known, isAdded: false, hasOlderMessages });
 }
 
 /** Whether the partition has messages from before the group began to read its topic, if that time is known. */

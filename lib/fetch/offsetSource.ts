@@ -7,15 +7,20 @@ import { orError } from '../common/orError';
 import { keyOf } from '../common/partitionNames';
 import type { TopicPartition } from '../common/types';
 import type { Codecs } from '../kafka/compression/codecs';
+import { NONE } from '../kafka/protocol/errorCodes';
 import { fetchRequest } from '../kafka/protocol/fetch';
 import type { IsolationLevel } from '../kafka/protocol/isolationLevel';
 import { NO_EPOCH } from '../kafka/protocol/leaderEpoch';
 import { LIST_OFFSETS, type OffsetQuery } from '../kafka/protocol/listOffsets';
 import { findMessages, type FoundMessage, type MessageQuery } from './findMessages';
 
-/** If the leader finds no offset, the error names that broker and has the `brokerCode` NONE. */
 type Listed =
   { readonly offset: number; readonly leaderEpoch: number; readonly timestampMs: number } | ConnectorError;
+
+/** Whether the leader has found no offset. Metadata may also have no error code, for a partition whose leader is gone. */
+export function isNotFound({ context }: ConnectorError): boolean {
+  return context.brokerCode === NONE && context.broker !== undefined;
+}
 
 /** The leaders of some partitions. */
 export interface OffsetSource<P> {

@@ -11,6 +11,7 @@ import type { Consumption, Loss } from '../consumption/Consumption';
 import { readPositions } from '../consumption/storedPositions';
 import { isPosition } from '../offsets/OffsetStore';
 import type { PartitionTopicInfo } from '../stream/partition/PartitionTopicInfo';
+import { NO_EVIDENCE } from '../stream/partition/startOf';
 import { ownersOf, type Assignment } from './Assignor';
 import type { GroupMembershipOptions } from './GroupMembership';
 import type { RebalanceCallbacks, UnfinishedCall } from './RebalanceCallbacks';
@@ -201,9 +202,10 @@ export class Handover {
       this.#consumption.claimed.all.some(({ commits }) => commits.storedOffset !== null);
     return new Map(
       missing.map((at) => {
-        const [own, more = own] = [this.#oldPartitions.evidenceFor(at), found?.get(keyOf(at))];
+        const [own, more = NO_EVIDENCE] = [this.#oldPartitions.evidenceFor(at), found?.get(keyOf(at))];
         const hasCommitted = hasOffsets || own.hasCommitted || more.hasCommitted;
-        return [keyOf(at), { ...more, isAdded: own.isAdded || more.isAdded, hasCommitted }];
+        // If the driver knows that it was added, no second look may make it old.
+        return [keyOf(at), { ...more, ...(!more.isAdded && own), hasCommitted }];
       }),
     );
   }

@@ -10,7 +10,7 @@ import type { ResolvedConfig } from '../config/configTable';
 import { UNSTABLE_OFFSET_COMMIT } from '../kafka/protocol/errorCodes';
 import { isPending, isPosition, type OffsetStore } from '../offsets/OffsetStore';
 import type { StartEvidence } from '../stream/partition/startOf';
-import { olderThanCommits } from './olderThanCommits';
+import { olderThanCommits, secondLook } from './olderThanCommits';
 
 /** How many partitions each topic had when the group began to read it. Those with higher numbers were added since. */
 export type PartitionCounts = ReadonlyMap<string, number>;
@@ -28,7 +28,7 @@ const MAX_LOOK_UP_MS = 5_000;
  * began earlier. It outlasts sessions, drivers and the sides of a migration.
  */
 export class OldPartitions {
-  /** Whether `auto.offset.reset` can skip messages. Otherwise nothing is recorded. */
+  /** Whether `auto.offset.reset` can skip messages, or other members need the counts. Otherwise nothing is recorded. */
   readonly isNeeded: boolean;
   readonly #config: ResolvedConfig;
   readonly #cluster: Cluster;
@@ -37,12 +37,15 @@ export class OldPartitions {
   /** The topics whose counts have not been compared with the group's commits yet. */
   readonly #unchecked = new Set<string>();
   /** For partitions that count as added only because their leaders did not respond, by {@link keyOf}. */
-  readonly #secondLooks = new Map<string, StartEvidence['provesOld']>();
+  readonly #secondLooks = new Map<string, TopicPartition & Pick<StartEvidence, 'provesOld'>>();
   #hasCommitted = false;
   #hasClaimed = false;
 
   constructor(config: ResolvedConfig, cluster: Cluster) {
-    this.isNeeded = config['auto.offset.reset'] !== 'smallest';
+    const { 'auto.offset.reset': reset, 'group.membership': membership } = config;
+    // With `none`, an added partition gets no offset. Only this member's report tells a successor with `largest` to read it.
+    const mayReport = membership !== 'zookeeper' && membership !== 'none';
+    this.isNeeded = reset === 'none' ? mayReport : reset !== 'smallest';
     this.#config = config;
     this.#cluster = cluster;
   }
@@ -92,8 +95,8 @@ export class OldPartitions {
     partlyRead?: ReadonlySet<string>,
   ): Promise<void> {
     const counts = this.countsOf([...this.#unchecked]);
-    for (const [topic, count] of await this.beforeCommits(counts, store, signal)) {
-      if (this.#unchecked.delete(topic) && partlyRead?.has(topic) !== true) this.lower(topic, count);
+    for (const [topic, count] of await this.beforeCommits(counts, store, signal, partlyRead)) {
+      if (this.#unchecked.delete(topic)) this.lower(topic, count);
     }
   }
 
@@ -105,6 +108,7 @@ export class OldPartitions {
     counts: PartitionCounts,
     store: OffsetStore,
     signal: AbortSignal,
+    partlyRead?: ReadonlySet<string>,
   ): Promise<PartitionCounts> {
     const topics = Array.from(counts, ([topic, count]) => ({
       topic,
@@ -131,16 +135,18 @@ export class OldPartitions {
             return;
           }
           this.#hasCommitted = true;
+          if (partlyRead?.has(topic) === true) {
+            before.set(topic, count);
+            return;
+          }
           const committed = rows.flatMap(({ at, stored }) =>
             isPosition(stored) ? { ...stored, ...at } : [],
           );
           const missing = rows.flatMap(({ at, stored }) => (stored === null || isUnknown(stored) ? at : []));
+          const provesOld = secondLook(committed, search);
           const onUnanswered = (at: TopicPartition): void => {
-            if (!missing.includes(at)) return;
-            this.#secondLooks.set(keyOf(at), async (later) => {
-              const again = { ...search, deadline: search.deadline.restarted(later) };
-              return (await olderThanCommits([at], committed, again)).length > 0;
-            });
+            if (missing.includes(at))
+              this.#secondLooks.set(keyOf(at), { ...at, provesOld: (later) => provesOld(at, later) });
           };
           const older = new Set(await olderThanCommits(missing, committed, { ...search, onUnanswered }));
           before.set(topic, missing[missing.findLastIndex((at) => older.has(at)) + 1]?.partition ?? count);
@@ -171,6 +177,12 @@ export class OldPartitions {
     }
   }
 
+  /** An older member has seen partitions being added beyond these counts. That outweighs the timestamps of their messages. */
+  confirm(counts: PartitionCounts): void {
+    for (const [key, { topic, partition }] of this.#secondLooks)
+      if (partition >= (counts.get(topic) ?? UNDESCRIBED)) this.#secondLooks.delete(key);
+  }
+
   claimed(): void {
     this.#hasClaimed = true;
   }
@@ -179,7 +191,7 @@ export class OldPartitions {
     const isAdded = this.#counts !== null && partition >= (this.#counts.get(topic) ?? 0);
     return {
       isAdded,
-      provesOld: this.#secondLooks.get(keyOf({ topic, partition })),
+      provesOld: this.#secondLooks.get(keyOf({ topic, partition }))?.provesOld,
       hasCommitted: this.#hasCommitted,
     };
   }

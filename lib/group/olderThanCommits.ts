@@ -4,7 +4,8 @@ import { backoff } from '../common/backoff';
 import { retry, type Deadline } from '../common/Deadline';
 import { ConnectorError } from '../common/errors';
 import type { TopicPartition } from '../common/types';
-import { NONE, UNSUPPORTED_FOR_MESSAGE_FORMAT } from '../kafka/protocol/errorCodes';
+import { askedTogether, isNotFound } from '../fetch/offsetSource';
+import { UNSUPPORTED_FOR_MESSAGE_FORMAT } from '../kafka/protocol/errorCodes';
 import { NO_EPOCH } from '../kafka/protocol/leaderEpoch';
 
 /** A member may go on committing for this long before it notices a new partition: the default of Java and librdkafka. */
@@ -54,6 +55,20 @@ export async function olderThanCommits(
   return firsts.slice(0, older).map(({ at }) => at);
 }
 
+/** Repeats the search later. A fetcher waits for it, so the partitions that ask at the same time share one, and its signal. */
+export function secondLook(
+  committed: readonly CommittedPartition[],
+  search: Search,
+): (at: TopicPartition, signal: AbortSignal) => Promise<boolean> {
+  return askedTogether<TopicPartition, AbortSignal, boolean>(async (questions) => {
+    const asked = [...questions.values()];
+    const again = { ...search, deadline: search.deadline.restarted(asked[0]?.query) };
+    const partitions = asked.map(({ at }) => at);
+    const older = new Set(await olderThanCommits(partitions, committed, again));
+    for (const { at, resolve } of asked) resolve(older.has(at));
+  });
+}
+
 /**
  * Whether the commit has no leader epoch although the brokers have them, like those of kafkajs. Any other may be from a
  * member that commits all partitions it knows, and has stopped before it noticed a new one.
@@ -65,7 +80,10 @@ function omitsEpoch(at: CommittedPartition, { cluster }: Search): boolean {
   );
 }
 
-/** Asks again after a failure, but leaves half of the time to the next look-ups. */
+/**
+ * Asks again after a failure, but leaves half of the time to the next look-ups. It takes only what the brokers find:
+ * `lookUpOffset` may settle for an offset that is too early, which would make an added partition look old.
+ */
 async function lookUp<P extends TopicPartition>(
   partitions: readonly P[],
   time: number | 'largest',
@@ -92,6 +110,5 @@ async function lookUp<P extends TopicPartition>(
 /** Whether the leader has no such message, or cannot search by time. */
 function isFinal(error: unknown): boolean {
   if (!ConnectorError.is(error) || !error.retriable) return true;
-  const { broker, brokerCode } = error.context;
-  return broker !== undefined && (brokerCode === NONE || brokerCode === UNSUPPORTED_FOR_MESSAGE_FORMAT);
+  return isNotFound(error) || error.context.brokerCode === UNSUPPORTED_FOR_MESSAGE_FORMAT;
 }

@@ -216,3 +216,21 @@ describe('an offset above 2^53', () => {
     ]);
   });
 });
+
+describe('the age of a partition', () => {
+  it.each([
+    { is: 'out of range', stored: 9, isAdded: false, to: 2 },
+    { is: 'known to be added', stored: null, isAdded: true, to: 0 },
+  ])('is not looked up if it is $is', async ({ stored, isAdded, to }) => {
+    await using broker = await ScriptedBroker.start({ kafka: '2.4' });
+    await using t = fetcherAt(broker, 1);
+    produce(broker, 1, 1);
+    jest
+      .spyOn(t.add(0, { stored }), 'evidence', 'get')
+      .mockReturnValue({ isAdded, hasCommitted: true, readSinceMs: 1 });
+    t.run();
+    await until('the reset', () => t.recorded.length > 0);
+    expect(t.recorded).toMatchObject([['offset:reset', { to }]]);
+    expect(broker.listed).toHaveLength(1);
+  });
+});

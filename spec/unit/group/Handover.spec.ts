@@ -1,5 +1,5 @@
 import { ConnectorError } from '../../../lib/common/errors';
-import { brokerWith, range } from '../fetch/support/consumption';
+import { brokerWith, range, until } from '../fetch/support/consumption';
 import { MemberUnderTest, Reader } from '../fetch/support/MemberUnderTest';
 import { clusterOf } from '../fetch/support/parts';
 
@@ -103,5 +103,26 @@ describe('assign', () => {
     expect(member.consumption.ownedPartitions()).toMatchObject([member.at(0)]);
     broker.produce('orders', 0, 'new');
     await reader.until(1);
+  });
+});
+
+describe('a partition that a second look finds old', () => {
+  it.each([
+    { isAdded: false, to: 3 },
+    { isAdded: true, to: 0 },
+  ])('starts at $to if the driver says isAdded: $isAdded', async ({ isAdded, to }) => {
+    await using broker = await brokerWith(3);
+    await using member = new MemberUnderTest(clusterOf([broker]), {
+      settings: { 'auto.offset.reset': 'largest' },
+    });
+    member.oldPartitions.evidenceFor = () => ({
+      isAdded: true,
+      hasCommitted: true,
+      provesOld: () => Promise.resolve(true),
+    });
+    const found = new Map([['orders/0', { isAdded, hasCommitted: true }]]);
+    await member.handover.assign({ ...member.claimOf([0]), findEvidence: () => Promise.resolve(found) });
+    await until('the reset', () => member.recorded.length > 0);
+    expect(member.recorded[0]).toMatchObject(['offset:reset', { to }]);
   });
 });

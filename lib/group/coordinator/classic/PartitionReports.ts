@@ -61,12 +61,18 @@ export class PartitionReports {
   /** As a static leader that has restarted: partitions that it had not assigned were added while it was away. */
   inherit(assigned: ReadonlyMap<string, readonly number[]>): void {
     // A topic without any may be an old one that the group did not subscribe to.
-    for (const [topic, { length }] of assigned) if (length > 0) this.#old.lower(topic, length);
+    const counts = new Map(
+      [...assigned].flatMap(([topic, { length }]) => (length > 0 ? [[topic, length]] : [])),
+    );
+    for (const [topic, count] of counts) this.#old.lower(topic, count);
+    this.#old.confirm(counts);
   }
 
   /** Takes what the leader has told this member, or the reports of all members. */
   adopt(reports: readonly Buffer[]): void {
-    const { known } = mergeReports(reports.flatMap((bytes) => decodeReport(bytes) ?? []));
+    const { known, hasJoinedBefore } = mergeReports(reports.flatMap((bytes) => decodeReport(bytes) ?? []));
+    // After its first claim, the older member may be this one.
+    if (hasJoinedBefore && !this.#old.hasClaimed) this.#old.confirm(known);
     this.#old.adopt(new Map([...known].filter(([topic]) => this.#topics.has(topic))));
   }
 

@@ -35,6 +35,7 @@ export class MemberUnderTest implements AsyncDisposable {
   readonly consumption: Consumption;
   readonly positions: ManualPositions;
   readonly runs: RebalanceRuns;
+  readonly oldPartitions: OldPartitions;
   readonly handover: Handover;
   readonly streams: readonly MessageStream<Buffer, Buffer>[];
   readonly store: MemoryOffsetStore;
@@ -78,11 +79,12 @@ export class MemberUnderTest implements AsyncDisposable {
       rebalance: () => Promise.resolve(),
       pauseFor: (ms) => Promise.resolve(ms),
     });
+    this.oldPartitions = new OldPartitions(config, cluster);
     this.handover = new Handover(this.runs, {
       consumption: this.consumption,
       callbacks,
       consumerId: 'g_a',
-      oldPartitions: new OldPartitions(config, cluster),
+      oldPartitions: this.oldPartitions,
     });
     const turn = new EventLoopTurn();
     this.streams = Array.from({ length: threads }, (_, thread) => {
