@@ -8,6 +8,7 @@ import {
   WITH_OFFSETS_IN_KAFKA,
   type Kind,
 } from '../../support/group/everyKind';
+import { KINDS_OF_TIER } from '../support/kindsOfTier';
 import { startScene, type Scene } from '../support/scene';
 
 const MAX_BESIDES_FETCHER = 3;
@@ -112,7 +113,7 @@ describe.each(BOTH_MEMBERSHIPS)('a member of a %s group', (kind) => {
 
 describe('behind a slow response', () => {
   it.concurrent.each([
-    ...BOTH_MEMBERSHIPS.map((kind) => ['Metadata', kind] as const),
+    ...KINDS_OF_TIER.map((kind) => ['Metadata', kind] as const),
     ...WITH_OFFSETS_IN_KAFKA.map((kind) => ['OffsetCommit', kind] as const),
   ])('to %s, fetches and heartbeats do not wait (%s)', async (api, kind) => {
     await using scene = await startScene({ properties: PATIENT });

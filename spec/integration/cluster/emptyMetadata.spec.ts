@@ -11,6 +11,7 @@ import {
   untilValue,
 } from '../../support/group/everyKind';
 import { columnsOf, LONG_TIMEOUT, zkconsumer } from '../../support/zkconsumer';
+import { KINDS_OF_TIER } from '../support/kindsOfTier';
 import { EMPTY_METADATA, emptyMetadata } from '../support/rewrites';
 import { startScene, type Scene } from '../support/scene';
 
@@ -22,7 +23,7 @@ const READINGS = [
 
 describe.each(EMPTY_METADATA)('a broker that knows $knows', ({ keepBrokers }) => {
   describe.each(READINGS)('and a subscription by $by', ({ reading }) => {
-    it.concurrent.each(BOTH_MEMBERSHIPS)(
+    it.concurrent.each(KINDS_OF_TIER)(
       'do not make a new %s group with "largest" read old messages',
       async (kind) => {
         await using scene = await startScene({
@@ -96,7 +97,7 @@ describe.each(EMPTY_METADATA)('a broker that knows $knows', ({ keepBrokers }) =>
     await using scene = await startScene({ kafka });
     const { cluster, group, taps } = scene;
     cluster.produce('t', OLD);
-    const members = await joinEach(group, kafka === '0.8' ? ['zookeeper'] : BOTH_MEMBERSHIPS, 'g');
+    const members = await joinEach(group, kafka === '0.8' ? ['zookeeper'] : KINDS_OF_TIER, 'g');
     await untilValue(members, 'old9');
     await cluster.stopBroker(1);
     await cluster.startBroker(1);

@@ -1,13 +1,13 @@
 import { numbered } from '../../support/group/embeddedGroup';
 import {
   alike,
-  BOTH_MEMBERSHIPS,
   joinEach,
   outcomesOf,
   stopEach,
   untilValue,
   WITH_OFFSETS_IN_KAFKA,
 } from '../../support/group/everyKind';
+import { KINDS_OF_TIER } from '../support/kindsOfTier';
 import { startScene } from '../support/scene';
 
 const [OLD, NEW] = [numbered(10, 'old'), numbered(5, 'new')];
@@ -30,7 +30,7 @@ describe.each([
       });
       const { cluster, group } = scene;
       cluster.produce('t', OLD);
-      const members = await joinEach(group, BOTH_MEMBERSHIPS, 'g');
+      const members = await joinEach(group, KINDS_OF_TIER, 'g');
       await untilValue(members, 'old9');
       cluster.isolateBroker(2);
       cluster.produce('t', NEW);
@@ -42,7 +42,7 @@ describe.each([
     await using scene = await startScene({ ...ON_2_AND_3, brokerProperties: RACKS, properties });
     const { cluster, group, taps } = scene;
     cluster.produce('t', OLD);
-    const members = await joinEach(group, BOTH_MEMBERSHIPS, 'g');
+    const members = await joinEach(group, KINDS_OF_TIER, 'g');
     await untilValue(members, 'old9');
     cluster.moveLeader('t', 0, 3);
     cluster.produce('t', NEW);

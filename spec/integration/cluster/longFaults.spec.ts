@@ -7,7 +7,6 @@ import { UNSTABLE_OFFSET_COMMIT } from '../../../lib/kafka/protocol/errorCodes';
 import { numbered } from '../../support/group/embeddedGroup';
 import {
   alike,
-  BOTH_MEMBERSHIPS,
   EVERY_KIND,
   joinAs,
   joinEach,
@@ -23,6 +22,7 @@ import { FaultProxy } from '../../support/proxy/FaultProxy';
 import type { KafkaTap, Rewrite } from '../../support/proxy/KafkaTap';
 import { WAIT_LIMIT_MS, withDeadline } from '../../support/waitFor';
 import { idleFetchBytes } from '../support/idleFetchBytes';
+import { KINDS_OF_TIER } from '../support/kindsOfTier';
 import { changeStored, EMPTY_METADATA } from '../support/rewrites';
 import { clusterIdOf, committedTo, redirect, startScene } from '../support/scene';
 
@@ -57,7 +57,7 @@ describe('a lasting fault:', () => {
       const { cluster, group } = scene;
       cluster.produce('t', OLD);
       // Without commits, a member that gave up its partition would read it again.
-      const members = await joinEach(group, BOTH_MEMBERSHIPS, 'g', {
+      const members = await joinEach(group, KINDS_OF_TIER, 'g', {
         properties: { 'metadata.max.age.ms': 2_000, 'auto.commit.enable': false },
       });
       await untilValue(members, 'old9');
@@ -221,7 +221,7 @@ describe('an idle fetch of 10,000 partitions', () => {
 describe('a script that uses GroupAdmin', () => {
   it('ends by itself after calls that succeed and fail', async () => {
     await using scene = await startScene({ brokers: 2, topics: { t: 2 } });
-    await stopEach(await joinEach(scene.group, BOTH_MEMBERSHIPS, 'g'));
+    await stopEach(await joinEach(scene.group, KINDS_OF_TIER, 'g'));
     const settings = { 'zookeeper.connect': scene.cluster.zookeeperConnect };
     const code = `
       const { GroupAdmin } = require('./lib/admin/index.ts');
@@ -246,7 +246,7 @@ describe('a script that uses GroupAdmin', () => {
         WAIT_LIMIT_MS,
         'the end of the script',
       );
-      expect([status, output]).toEqual([0, 'failed\n2\n']);
+      expect([status, output]).toEqual([0, `failed\n${KINDS_OF_TIER.length}\n`]);
     } finally {
       child.kill('SIGKILL');
     }

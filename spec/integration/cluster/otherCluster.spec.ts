@@ -4,7 +4,6 @@ import type { ServerAddress } from '../../support/cluster/clusterFiles';
 import { numbered } from '../../support/group/embeddedGroup';
 import {
   alike,
-  BOTH_MEMBERSHIPS,
   EVERY_KIND,
   IN_ZOOKEEPER,
   joinEach,
@@ -16,6 +15,7 @@ import {
 import { GroupOffsets } from '../../support/GroupOffsets';
 import { withKeywords } from '../../support/keywords';
 import { FaultProxy } from '../../support/proxy/FaultProxy';
+import { KINDS_OF_TIER } from '../support/kindsOfTier';
 import { clusterIdOf, committedTo, redirect, startScene, storedIn, type Scene } from '../support/scene';
 
 const [BLUE, LATER, GREEN] = [numbered(10, 'blue'), numbered(4, 'later'), numbered(13, 'green')];
@@ -173,7 +173,7 @@ describe('a cluster that is replaced', () => {
   it.concurrent('is not suspected when its brokers come back at other addresses', async () => {
     await using blue = await startScene({ brokers: 2, topics: { t: { assignment: [[2]] } } });
     blue.cluster.produce('t', BLUE);
-    const members = await joinEach(blue.group, BOTH_MEMBERSHIPS, 'g');
+    const members = await joinEach(blue.group, KINDS_OF_TIER, 'g');
     await untilValue(members, 'blue9');
     await blue.cluster.stopBroker(2);
     await blue.cluster.startBroker(2, { properties: {} });

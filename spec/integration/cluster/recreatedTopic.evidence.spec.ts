@@ -3,7 +3,6 @@ import { ZookeeperAdmin } from '../../support/cluster/ZookeeperAdmin';
 import { numbered } from '../../support/group/embeddedGroup';
 import {
   alike,
-  BOTH_MEMBERSHIPS,
   EVERY_KIND,
   joinAs,
   joinEach,
@@ -13,6 +12,7 @@ import {
   untilValue,
 } from '../../support/group/everyKind';
 import { withKeywords } from '../../support/keywords';
+import { KINDS_OF_TIER } from '../support/kindsOfTier';
 import { committedTo, startScene, storedIn, type Scene } from '../support/scene';
 
 const [OLD, NEW] = [numbered(10, 'old'), numbered(20, 'new')];
@@ -157,7 +157,7 @@ describe('a topic that is replaced between two requests', () => {
         topics: { t: 2 },
         properties: { ...OFTEN, 'auto.offset.reset': 'largest' },
       });
-      const members = await joinEach(scene.group, BOTH_MEMBERSHIPS, 'g');
+      const members = await joinEach(scene.group, KINDS_OF_TIER, 'g');
       scene.cluster.produce(
         't',
         OLD.map((value) => ({ value, partition: 0 })),

@@ -2,7 +2,6 @@ import type { EmbeddedCluster } from '../../../lib/testing';
 import { numbered } from '../../support/group/embeddedGroup';
 import {
   alike,
-  BOTH_MEMBERSHIPS,
   EVERY_KIND,
   joinAs,
   joinEach,
@@ -14,6 +13,7 @@ import {
 } from '../../support/group/everyKind';
 import { withKeywords } from '../../support/keywords';
 import type { LocalMember } from '../../support/members/LocalMember';
+import { KINDS_OF_TIER } from '../support/kindsOfTier';
 import { committedTo, startScene, storedIn } from '../support/scene';
 
 const T0 = { topic: 't', partition: 0 };
@@ -48,7 +48,7 @@ describe.each([
       });
       const { cluster, group } = scene;
       const running = await joinEach(group, EVERY_KIND, 'running');
-      const paused = await joinEach(group, BOTH_MEMBERSHIPS, 'paused');
+      const paused = await joinEach(group, KINDS_OF_TIER, 'paused');
       const stopped = await joinEach(group, WITH_OFFSETS_IN_KAFKA, 'restarted');
       produceOld(cluster);
       await untilValue([...running, ...paused, ...stopped], 'gone4');
@@ -76,7 +76,7 @@ describe.each([
 describe('a truncated log', () => {
   it.concurrent('is noticed if the same broker leads again', async () => {
     await using scene = await startScene();
-    const members = await joinEach(scene.group, BOTH_MEMBERSHIPS, 'g');
+    const members = await joinEach(scene.group, KINDS_OF_TIER, 'g');
     produceOld(scene.cluster);
     await untilValue(members, 'gone4');
     scene.cluster.electUncleanLeader('t', 0, 1, KEPT.length);
@@ -176,7 +176,7 @@ describe('a truncated log', () => {
   it.concurrent('is left to auto.offset.reset by brokers that do not tell their epochs', async () => {
     await using scene = await startScene({ kafka: '1.1', ...REPLICATED });
     produceOld(scene.cluster);
-    const members = await joinEach(scene.group, BOTH_MEMBERSHIPS, 'g');
+    const members = await joinEach(scene.group, KINDS_OF_TIER, 'g');
     await untilValue(members, 'gone4');
     scene.cluster.electUncleanLeader('t', 0, 2, KEPT.length);
     scene.cluster.produce('t', ['new']);

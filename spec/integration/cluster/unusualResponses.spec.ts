@@ -3,7 +3,6 @@ import { ZookeeperAdmin } from '../../support/cluster/ZookeeperAdmin';
 import { numbered } from '../../support/group/embeddedGroup';
 import {
   alike,
-  BOTH_MEMBERSHIPS,
   joinAs,
   joinEach,
   outcomesOf,
@@ -15,6 +14,7 @@ import { GroupOffsets } from '../../support/GroupOffsets';
 import { withKeywords } from '../../support/keywords';
 import type { KafkaTap, Rewrite } from '../../support/proxy/KafkaTap';
 import { LONG_TIMEOUT } from '../../support/zkconsumer';
+import { KINDS_OF_TIER } from '../support/kindsOfTier';
 import { startScene } from '../support/scene';
 import { changeFetched, changeStored } from '../support/rewrites';
 
@@ -24,7 +24,7 @@ const inPartition = (partition: number, values: readonly string[]) =>
   values.map((value) => ({ value, partition }));
 
 describe("a loop with until: 'end'", () => {
-  it.concurrent.each(BOTH_MEMBERSHIPS)('does not end at responses without messages (%s)', async (kind) => {
+  it.concurrent.each(KINDS_OF_TIER)('does not end at responses without messages (%s)', async (kind) => {
     await using scene = await startScene({ kafka: '4', properties: { 'fetch.wait.max.ms': 20 } });
     scene.cluster.produce('t', VALUES);
     const slow: Rewrite = changeFetched(scene.taps.of(1), (fetched) => ({
@@ -116,7 +116,7 @@ describe('a number above 2^53', () => {
     const reset = await admin.resetOffsets('other', { topics: ['t'], to: new Date(1), execute: true });
     expect(reset.partitions).toMatchObject([{ newOffset: 0 }]);
     expect(nanoseconds.count).toBeGreaterThan(0);
-    const members = await joinEach(scene.group, BOTH_MEMBERSHIPS, 'g');
+    const members = await joinEach(scene.group, KINDS_OF_TIER, 'g');
     expect(await outcomesOf(members, 'm9')).toEqual(alike(members, { values: VALUES }));
   });
 
@@ -128,7 +128,7 @@ describe('a number above 2^53', () => {
       const huge = changeFetched(scene.taps.of(1), (fetched) =>
         fetched.partitionIndex === 0 ? { ...fetched, [field]: HUGE } : fetched,
       );
-      const members = await joinEach(scene.group, BOTH_MEMBERSHIPS, 'g', { topics: { t: 2 } });
+      const members = await joinEach(scene.group, KINDS_OF_TIER, 'g', { topics: { t: 2 } });
       await untilEach(members, 'the other partition', ({ messages }) => messages.length === VALUES.length);
       expect(huge.count).toBeGreaterThanOrEqual(members.length);
       expect(members.flatMap((member) => member.eventsOf('fetch:failed'))).toEqual([]);
@@ -136,7 +136,7 @@ describe('a number above 2^53', () => {
   );
 
   it.concurrent.each([
-    { where: 'the first offset of its log', kinds: BOTH_MEMBERSHIPS, api: 'ListOffsets' },
+    { where: 'the first offset of its log', kinds: KINDS_OF_TIER, api: 'ListOffsets' },
     { where: 'its offset in Kafka', kinds: WITH_OFFSETS_IN_KAFKA, api: 'OffsetFetch' },
   ] as const)(
     'as $where stops a partition with an error that names it, and no other',

@@ -2,15 +2,12 @@ import { setTimeout as delay } from 'node:timers/promises';
 
 import * as codes from '../../../lib/kafka/protocol/errorCodes';
 import { UNKNOWN_SERVER_ERROR } from '../../../lib/kafka/protocol/errorNames';
-import { compareDeliveries } from '../../support/checker/deliveries';
 import { uncommitted } from '../../support/checker/excuses';
 import { KAFKA_4 } from '../../support/cluster/startKafka4';
 import { FLAWLESS } from '../../support/group/TestGroup';
 import { keywords, withKeywords } from '../../support/keywords';
-import type { LocalMember } from '../../support/members/LocalMember';
-import { Producer } from '../../support/produce/Producer';
-import type { ProducedAt } from '../../support/produce/SteadyLoad';
 import type { ResponseFields } from '../../support/proxy/kafkaFrames';
+import { commitWhileJoining } from '../support/commitWhileJoining';
 import { HEARTBEAT, LATEST, useKafka4 } from '../support/ConsumerScene';
 
 type Heartbeat = ResponseFields<typeof HEARTBEAT>;
@@ -27,29 +24,7 @@ describe.each(KAFKA_4)('on Kafka %s, a member with the consumer protocol', (kafk
       load: false,
       properties: { 'auto.commit.enable': false },
     });
-    const { group } = scene;
-    // Each message causes the next one. A steady load could outrun the commits.
-    await using producer = new Producer({ brokers: group.cluster.brokers, magic: 2 });
-    const produced: ProducedAt[] = [];
-    let isOver = false;
-    const send = async (partition: number, value: string): Promise<void> => {
-      if (isOver) return;
-      const offset = await producer.send(group.topic, partition, [{ value }]);
-      produced.push({ topic: group.topic, partition, offset, value });
-    };
-    await Promise.all(group.partitions.map((partition) => send(partition, 'first')));
-    for (let count = 0; count < 6; count += 1) {
-      const member: LocalMember = scene.prepare({
-        handle: ({ partition, offset }) =>
-          Promise.all([member.stream().commitOffsets(), send(partition, `after ${offset}`)]),
-      });
-      await member.start();
-      await group.settle();
-      await group.progress();
-    }
-    isOver = true;
-    await group.until('all messages', () => compareDeliveries(produced, group.members).missing.length === 0);
-    expect([await group.end(), scene.lost]).toEqual([FLAWLESS, []]);
+    expect([await commitWhileJoining(scene), scene.lost]).toEqual([FLAWLESS, []]);
   });
 
   it('releases no partition before a commit with a stale epoch has been repeated', async () => {

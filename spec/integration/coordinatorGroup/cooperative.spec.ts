@@ -2,12 +2,11 @@ import { setTimeout as delay } from 'node:timers/promises';
 
 import { Kafka, logLevel } from 'kafkajs';
 
-import { compareDeliveries, disorderOf, partitionOf } from '../../support/checker/deliveries';
+import { disorderOf, partitionOf } from '../../support/checker/deliveries';
 import { committedBy } from '../../support/checker/excuses';
 import { FLAWLESS } from '../../support/group/TestGroup';
 import type { LocalMember } from '../../support/members/LocalMember';
-import { Producer } from '../../support/produce/Producer';
-import type { ProducedAt } from '../../support/produce/SteadyLoad';
+import { commitWhileJoining } from '../support/commitWhileJoining';
 import {
   BOTH_STRATEGIES,
   COOPERATIVE,
@@ -166,32 +165,10 @@ describe('partitions that stay with a cooperative member', () => {
       load: false,
       properties: { 'auto.commit.enable': false },
     });
-    const { group } = scene;
-    // Each message causes the next one. A steady load could outrun the commits.
-    await using producer = new Producer({ brokers: group.cluster.brokers });
-    const produced: ProducedAt[] = [];
-    let isOver = false;
-    const send = async (partition: number, value: string): Promise<void> => {
-      if (isOver) return;
-      const offset = await producer.send(group.topic, partition, [{ value }]);
-      produced.push({ topic: group.topic, partition, offset, value });
-    };
-    await Promise.all(group.partitions.map((partition) => send(partition, 'first')));
-
-    for (let count = 0; count < 6; count += 1) {
-      const member: LocalMember = scene.prepare({
-        handle: ({ partition, offset }) =>
-          Promise.all([member.stream().commitOffsets(), send(partition, `after ${offset}`)]),
-      });
-      await member.start();
-      await group.settle();
-      await group.progress();
-      expect(scene.generation).toBe(1 + 2 * count);
-    }
-    isOver = true;
-    await group.until('all messages', () => compareDeliveries(produced, group.members).missing.length === 0);
-    expect(await group.end()).toEqual(FLAWLESS);
-    expect(scene.lost).toEqual([]);
+    const generations: number[] = [];
+    const flaws = await commitWhileJoining(scene, () => generations.push(scene.generation));
+    expect(generations).toEqual([1, 3, 5, 7, 9, 11]);
+    expect([flaws, scene.lost]).toEqual([FLAWLESS, []]);
   });
 });
 

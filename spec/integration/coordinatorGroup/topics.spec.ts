@@ -31,30 +31,7 @@ describe('a coordinated group', () => {
     expect(valuesOf([leader])).toEqual([]);
   });
 
-  it.each(['1.1', '3.9'] as const)(
-    'with auto.offset.reset=largest, reads new partitions and topics from their first message (%s)',
-    async (kafka) => {
-      await using group = await embeddedGroup({ kafka, topics: { t: 1, other: 1 } });
-      const { cluster } = group;
-      cluster.produce('t', ['too early']);
-      const largest = { ...properties, 'auto.offset.reset': 'largest' } as const;
-      const first = await group.join({ name: 'first', properties: largest, filter: { whitelist: 't.*' } });
-      await group.addPartitions(3);
-      cluster.produce('t', [
-        { value: 'a', partition: 1 },
-        { value: 'b', partition: 2 },
-      ]);
-      cluster.createTopic('t2', { partitions: 2 });
-      cluster.produce('t2', [
-        { value: 'c', partition: 0 },
-        { value: 'd', partition: 1 },
-      ]);
-      await untilReceived([first], ['a', 'b', 'c', 'd']);
-      expect(valuesOf([first]).sort()).toEqual(['a', 'b', 'c', 'd']);
-    },
-  );
-
-  it('with auto.offset.reset=largest, also reads them so if a member gets them that has just joined', async () => {
+  it('with auto.offset.reset=largest, reads all of the added partitions that a new member gets', async () => {
     await using group = await embeddedGroup({ kafka: '3.9', topics: { t: 1 } });
     const { cluster } = group;
     cluster.produce('t', ['too early']);

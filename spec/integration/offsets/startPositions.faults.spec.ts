@@ -1,7 +1,8 @@
 import type { KafkaStream, LoopOptions } from '../../../lib';
 import { numbered } from '../../support/group/embeddedGroup';
-import { BOTH_MEMBERSHIPS, EVERY_KIND, joinAs, WITH_OFFSETS_IN_KAFKA } from '../../support/group/everyKind';
+import { EVERY_KIND, joinAs, WITH_OFFSETS_IN_KAFKA } from '../../support/group/everyKind';
 import type { LocalMember } from '../../support/members/LocalMember';
+import { KINDS_OF_TIER } from '../support/kindsOfTier';
 import { readToEnd, resetting } from '../support/positions';
 import { startScene } from '../support/scene';
 import { untilError } from '../support/streams';
@@ -26,7 +27,7 @@ async function readAll(member: LocalMember): Promise<string[]> {
 }
 
 describe('with auto.offset.reset=none', () => {
-  it.concurrent.each(BOTH_MEMBERSHIPS)('deleted messages stop the partition (%s)', async (kind) => {
+  it.concurrent.each(KINDS_OF_TIER)('deleted messages stop the partition (%s)', async (kind) => {
     await using scene = await startScene();
     const { cluster, group } = scene;
     cluster.produce('t', numbered(2));
@@ -101,7 +102,7 @@ describe('with auto.offset.reset=none', () => {
     },
   );
 
-  it.concurrent.each(BOTH_MEMBERSHIPS)(
+  it.concurrent.each(KINDS_OF_TIER)(
     'an added partition stops until it gets a position (%s)',
     async (kind) => {
       await using scene = await startScene();
@@ -135,7 +136,7 @@ describe('with auto.offset.reset=none', () => {
 });
 
 describe('with auto.offset.reset=by_duration', () => {
-  it.concurrent.each(BOTH_MEMBERSHIPS)(
+  it.concurrent.each(KINDS_OF_TIER)(
     'an added partition is read from its first message (%s)',
     async (kind) => {
       await using scene = await startScene();

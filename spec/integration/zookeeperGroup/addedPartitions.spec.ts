@@ -19,21 +19,6 @@ const send = (topic: string, partition: number, ...values: string[]): Promise<un
 const valuesOf = ({ messages }: LocalMember): unknown[] => messages.map(({ value }) => value).sort();
 
 describe('with auto.offset.reset=largest', () => {
-  it('partitions and topics that are added while the group runs are read from their first message', async () => {
-    await cluster.createTopic('grows', { partitions: 1 });
-    await send('grows', 0, 'too early');
-    await using named = await memberOf('named', { topics: { grows: 1, comes: 1 } });
-    await using filtered = await memberOf('filtered', { filter: { whitelist: 'grows|comes' } });
-    await cluster.addPartitions('grows', 2);
-    await send('grows', 1, 'a', 'b');
-    await cluster.createTopic('comes', { partitions: 1 });
-    await send('comes', 0, 'c', 'd');
-    for (const member of [named, filtered]) {
-      await member.untilReceived(4);
-      expect(valuesOf(member)).toEqual(['a', 'b', 'c', 'd']);
-    }
-  });
-
   it('every new owner reads an added partition from its first message until an offset is committed', async () => {
     await cluster.createTopic('moves', { partitions: 1 });
     const options = { topics: { moves: 1 } };

@@ -60,7 +60,7 @@ export const COORDINATOR_MUTATIONS: readonly Mutation[] = [
     fault: 'new members of a coordinated group do not learn which partitions are new',
     edits: [inDriver('this.#reports.adopt([userData]);', '')],
     spec: topics(
-      'a coordinated group with auto.offset.reset=largest, also reads them so if a member gets them that has just joined',
+      'a coordinated group with auto.offset.reset=largest, reads all of the added partitions that a new member gets',
     ),
   },
   {
