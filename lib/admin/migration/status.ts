@@ -133,7 +133,14 @@ async function unrecordedPhase(
   if (kafka === null && (zookeeper?.topicsWithNodes.length !== 0 || record.errors.length === 0))
     return 'zookeeper';
   return withKafkaGroup(access, group, (one) =>
-    phaseWithoutState({ group, nodes, kafka: one, cluster: access.cluster, isFinishing }),
+    phaseWithoutState({
+      group,
+      nodes,
+      kafka: one,
+      cluster: access.cluster,
+      signal: access.signal,
+      isFinishing,
+    }),
   );
 }
 

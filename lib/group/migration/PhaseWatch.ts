@@ -8,7 +8,7 @@ import { LogDeduplicator } from '../../common/LogDeduplicator';
 import { Wakeup } from '../../common/Wakeup';
 import type { Context } from '../../config/Context';
 import type { ZookeeperSession } from '../../zookeeper/ZookeeperSession';
-import { asRebalanceError, kindOfFailure } from '../attemptFailures';
+import { asRebalanceError, isElection, kindOfFailure } from '../attemptFailures';
 import type { GroupMembershipOptions } from '../GroupMembership';
 import { clusterOf } from './groupCluster';
 import type { KafkaGroup } from './KafkaGroup';
@@ -138,7 +138,7 @@ export class PhaseWatch {
         hasMoved: this.phase === 'coordinator',
         hasSeenState: this.#hasSeenState,
       };
-      if ((await phaseWithoutState({ ...member, nodes, kafka, cluster })) === 'finished')
+      if ((await phaseWithoutState({ ...member, nodes, kafka, cluster, signal })) === 'finished')
         this.#enter('finished');
       else await nodes.create(home);
       return 0;
@@ -200,11 +200,13 @@ export class PhaseWatch {
     if (isMismatch(error)) this.#enter(null);
     // While the member reads through ZooKeeper, its own session reports an outage.
     const isReported = readsThrough(this.phase) === 'zookeeper' && kindOfFailure(error) === 'outage';
+    // The first request in a cluster creates the offsets topic. If that takes too long, the start fails.
+    const isRoutine = this.phase === null && isElection(error);
     const text =
       this.phase === 'coordinator'
         ? 'this member reads on through the coordinator, but cannot follow the migration. If that is finished, set group.membership=coordinator'
         : 'the phase of the migration cannot be read; trying again';
-    this.#log.logger[isReported ? 'debug' : 'warn'](text, { error });
+    this.#log.logger[isReported || isRoutine ? 'debug' : 'warn'](text, { error });
     this.#options.onChange();
   }
 

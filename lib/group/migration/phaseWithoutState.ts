@@ -11,7 +11,7 @@ import { currentOffsetsIn, type OffsetCopiesOptions } from './OffsetCopies';
 import { partitionsBelow } from './OwnerLocks';
 import { blocked } from './phases';
 
-export interface Asker extends Omit<OffsetCopiesOptions, 'signal'> {
+interface Asker extends OffsetCopiesOptions {
   readonly group: string;
   /** Whether it has been reading through the coordinator. */
   readonly hasMoved?: boolean;
@@ -26,7 +26,15 @@ export interface Asker extends Omit<OffsetCopiesOptions, 'signal'> {
  * messages, or have two groups read at once. So this rejects with MIGRATION_BLOCKED unless both sides agree.
  */
 export async function phaseWithoutState(asker: Asker): Promise<'zookeeper' | 'finished'> {
-  const { nodes, kafka, cluster, hasMoved = false, hasSeenState = false, isFinishing = false } = asker;
+  const {
+    nodes,
+    kafka,
+    cluster,
+    signal,
+    hasMoved = false,
+    hasSeenState = false,
+    isFinishing = false,
+  } = asker;
   const name = `group ${excerpt(asker.group)}`;
   const folders = (await nodes.session.children(nodes.paths.root)) ?? [];
   const isInZookeeper = folders.includes('owners') || folders.includes('offsets');
@@ -42,6 +50,9 @@ export async function phaseWithoutState(asker: Asker): Promise<'zookeeper' | 'fi
     // A client that the brokers refuse has not moved. And a group in ZooKeeper must not depend on them.
     const isRefused = ConnectorError.is(error) && kindOfFailure(error) === 'permanent';
     if (!hasMoved && (isRefused || isInZookeeper)) return 'zookeeper';
+    // The only bootstrap server may have just started. It names the others for the next try.
+    if (cluster.brokers.advertised.length === 0)
+      await cluster.refresh('all', { signal }).catch(() => undefined);
     throw error;
   }
   const mark = markedPhase(offsets);

@@ -7,8 +7,7 @@ import type { SessionState } from '../../common/lease';
 import type { Context } from '../../config/Context';
 import type { OffsetStore } from '../../offsets/OffsetStore';
 import { sessionOffsets, type SessionOffsets } from '../../offsets/sessionOffsets';
-import { GroupPaths } from '../../zookeeper/paths';
-import { KRAFT_MOVE_PATH } from '../../zookeeper/paths';
+import { GroupPaths, KRAFT_MOVE_PATH } from '../../zookeeper/paths';
 import type { ZookeeperSession } from '../../zookeeper/ZookeeperSession';
 import type { StandaloneAccess } from './StandaloneAccess';
 

@@ -313,7 +313,7 @@ it.concurrent(
   async () => {
     await using group = await CommandedGroup.start();
     await group.join({ properties: { 'auto.commit.interval.ms': 600_000 } });
-    const member = await group.join();
+    const member = await group.join({ properties: { 'auto.commit.interval.ms': undefined } });
     await group.switch();
     await group.settle();
     await group.until(

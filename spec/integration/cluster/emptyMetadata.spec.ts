@@ -115,7 +115,7 @@ describe.each(EMPTY_METADATA)('a broker that knows $knows', ({ keepBrokers }) =>
     cluster.produce('t', OLD);
     cluster.clearMetadata(2, { keepBrokers });
     const servers = [2, ...(keepBrokers ? [] : [1])].map((id) => taps.of(id).proxy.address).join();
-    const members = await joinEach(group, BOTH_MEMBERSHIPS, 'g', {
+    const members = await joinEach(group, [...BOTH_MEMBERSHIPS, 'migrating'], 'g', {
       properties: { 'bootstrap.servers': servers },
     });
     await untilEach(

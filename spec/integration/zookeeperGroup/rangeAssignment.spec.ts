@@ -380,7 +380,7 @@ describe.each([
     await cluster.createTopic('topic-1', { partitions: 12 });
     const group = newGroup();
     await using member = await start(group, 'w', { 'topic-1': 1 });
-    const paths = [`${CHROOT}/brokers/topics/topic-1`];
+    const paths = [`${CHROOT}/brokers/topics/topic-1`, `${CHROOT}/migration`];
     const sessionId = member.eventsOf('session:connected')[0]?.sessionId ?? '';
     await expect(dataWatchesOf(server, sessionId)).resolves.toEqual(paths);
 

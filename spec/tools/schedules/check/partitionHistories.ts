@@ -165,7 +165,8 @@ export function partitionHistories(history: History): PartitionHistory[] {
         // `finish` deletes the offsets in ZooKeeper.
         if (isCommand(member) && entry.store === 'zookeeper' && entry.offset < 0) break;
         const { commits, tenures } = of(entry.partition);
-        commits.push({ ...entry, isCopy: isCopy(history, tenures, entry) });
+        if (!isPartOfTrial(history, entry))
+          commits.push({ ...entry, isCopy: isCopy(history, tenures, entry) });
         break;
       }
       default:
@@ -200,6 +201,22 @@ function committedEarly(history: History, { name, deliveries }: PartitionHistory
     .filter((one) => one.member === member && one.offset < limit)
     .filter((one) => one.atMs <= (mayWait ? endMs : atMs) && one.processedMs > atMs)
     .map(({ offset }) => ({ cause: 'early commit', member, from: offset, to: offset + 1, atMs }));
+}
+
+/**
+ * Before a switch, the steward stores one offset as it is: with a trial mark, and then without. That must have no effect, so
+ * the rules neither see these commits nor excuse anything with them.
+ */
+function isPartOfTrial(history: History, commit: EntryOf<'commit'>): boolean {
+  const { member, partition, store, offset, sentMs, isTrial = false } = commit;
+  if (isTrial || store !== 'kafka' || history.rules.membership !== 'migrating') return isTrial;
+  const last = history
+    .all('commit')
+    .findLast(
+      (one) =>
+        one.member === member && one.partition === partition && one.store === store && one.sentMs < sentMs,
+    );
+  return last?.isTrial === true && last.offset === offset;
 }
 
 function isCopy(history: History, tenures: readonly Tenure[], commit: EntryOf<'commit'>): boolean {

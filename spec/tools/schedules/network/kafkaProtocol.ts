@@ -1,3 +1,4 @@
+import { TRIAL_MARK } from '../../../../lib/group/migration/marks';
 import type { PartitionsOfTopic } from '../../../../lib/kafka/protocol/consumerGroupHeartbeat';
 import { errorCodeOf, type KafkaErrorName } from '../../../../lib/testing/kafka/protocol/errorCodes';
 import { HANDLERS } from '../../../../lib/testing/kafka/requests/handlers';
@@ -107,7 +108,9 @@ export const kafkaProtocol: Protocol = {
           offset: committedOffset,
           ...journey,
           outcome,
-          ...(Boolean(committedMetadata) && { isMarked: true }),
+          ...(committedMetadata === TRIAL_MARK
+            ? { isTrial: true }
+            : Boolean(committedMetadata) && { isMarked: true }),
         };
       }),
     );
