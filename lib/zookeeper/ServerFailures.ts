@@ -15,13 +15,16 @@ export type AttemptStep = 'TLS handshake' | 'plain response' | 'encrypted respon
 
 export const CHECK_LOGIN = 'check the login for ZooKeeper in the file of java.security.auth.login.config';
 
+/** A server at this limit closes each further connection before it reads anything. */
+const CONNECTION_LIMIT = 'if this host has many connections to it, raise its maxClientCnxns (60 by default)';
+
 /** ZooKeeper often closes a connection without saying why. The step at which it does so is the only clue. */
 export const HANG_UPS: Readonly<Record<AttemptStep, ServerFailure>> = {
   'TLS handshake': {
-    why: 'it closed the connection during the TLS handshake; with zookeeper.ssl.client.enable=true, the port must be its secureClientPort',
+    why: `it closed the connection during the TLS handshake; ${CONNECTION_LIMIT}; with zookeeper.ssl.client.enable=true, the port must be its secureClientPort`,
   },
   'plain response': {
-    why: 'it closed the connection without a response; if this port requires TLS, set zookeeper.ssl.client.enable=true',
+    why: `it closed the connection without a response; ${CONNECTION_LIMIT}; if this port requires TLS, set zookeeper.ssl.client.enable=true`,
   },
   'encrypted response': {
     why: 'it closed the connection without a response; if it requires a client certificate, check zookeeper.ssl.keystore.location',
@@ -54,9 +57,10 @@ export class ServerFailures {
     this.#logger = logger;
   }
 
-  /** Such as `h1:2181: no response within 1500 ms`. */
-  get reasons(): string[] {
-    return Array.from(this.#last, ([server, { why }]) => `${server}: ${why}`);
+  /** For the end of a sentence, such as ` (h1:2181: no response within 1500 ms)`. Empty if no attempt has failed. */
+  get reasons(): string {
+    const all = Array.from(this.#last, ([server, { why }]) => `${server}: ${why}`);
+    return all.length === 0 ? '' : ` (${all.join('; ')})`;
   }
 
   get isRefusedByAny(): boolean {

@@ -2,7 +2,15 @@ import { ConnectorError } from '../common/errors';
 import type { Moment, SessionState } from '../common/lease';
 import { SessionLease } from '../common/SessionLease';
 import type { ServerAddress } from './serverSocket';
-import { chrootMissing, loginRequired, openError, refusal, sessionLost, whyExpired } from './sessionErrors';
+import {
+  chrootMissing,
+  loginRequired,
+  noConnection,
+  openError,
+  refusal,
+  sessionLost,
+  whyExpired,
+} from './sessionErrors';
 import { SessionRequests } from './sessionRequests';
 import {
   failureCode,
@@ -334,7 +342,7 @@ export class ZookeeperSession {
 
   #loseIfLeaseOver(): boolean {
     if (isFinal(this.#state) || !this.#isLeaseOver()) return false;
-    this.#enter('lost', sessionLost(this.#id, whyExpired(this.timeoutMs, this.lease)));
+    this.#enter('lost', sessionLost(this.#id, whyExpired(this.timeoutMs, this.lease, this.#client.failures)));
     this.#ending ??= this.#client.closeSession();
     return true;
   }
@@ -366,11 +374,7 @@ export class ZookeeperSession {
       const finalError = this.#finalError(path);
       if (finalError) throw finalError;
       if (this.#client.isConnected && this.isValid) return;
-      if (performance.now() >= deadlineMs) {
-        throw new ConnectorError('ZOOKEEPER_UNREACHABLE', `No connection to ZooKeeper, needed for ${path}.`, {
-          path,
-        });
-      }
+      if (performance.now() >= deadlineMs) throw noConnection(path, this.#client.failures);
       if (this.#client.isConnected) await this.#untilDropped();
       else await this.#client.untilConnected(deadlineMs);
     }

@@ -50,18 +50,23 @@ export function loginRequired({ servers, security }: SessionOptions): ConnectorE
 }
 
 export function refusal({ reasons }: ServerFailures): ConnectorError {
-  return new ConnectorError('NO_AUTH', `Authentication with ZooKeeper failed (${reasons.join('; ')}).`);
+  return new ConnectorError('NO_AUTH', `Authentication with ZooKeeper failed${reasons}.`);
+}
+
+export function noConnection(path: string, { reasons }: ServerFailures): ConnectorError {
+  const message = `No connection to ZooKeeper, needed for ${path}${reasons}.`;
+  return new ConnectorError('ZOOKEEPER_UNREACHABLE', message, { path });
 }
 
 export function sessionLost(sessionId: string, why: string, cause?: ConnectorError): ConnectorError {
   return new ConnectorError('SESSION_LOST', `The ZooKeeper session ${sessionId} is lost: ${why}.`, { cause });
 }
 
-export function whyExpired(timeoutMs: number, lease: SessionLease): string {
+export function whyExpired(timeoutMs: number, lease: SessionLease, { reasons }: ServerFailures): string {
   // The heartbeat copes with shorter blocks, however many there are.
   const busyMs = lease.blockedMs(timeoutMs / 6);
   const why = `it could not be renewed within its timeout of ${timeoutMs} ms`;
-  if (busyMs < timeoutMs / 2) return why;
+  if (busyMs < timeoutMs / 2) return why + reasons;
   return (
     `${why}, because this process was busy for ${(busyMs / 1000).toFixed(1)} s and could not respond: divide long work into ` +
     'smaller pieces, move it to a worker thread, or raise zookeeper.session.timeout.ms'
@@ -84,10 +89,8 @@ export function openError(
   if (!ConnectorError.is(error)) return error;
   if (error.code !== 'ZOOKEEPER_UNREACHABLE' && error.code !== 'SESSION_LOST') return error;
   if (failures.isRefusedByAny) return refusal(failures);
-  const { reasons } = failures;
   const message =
-    `No server of ${servers} opened a ZooKeeper session within ${connectionTimeoutMs} ms` +
-    (reasons.length === 0 ? '. ' : ` (${reasons.join('; ')}). `) +
+    `No server of ${servers} opened a ZooKeeper session within ${connectionTimeoutMs} ms${failures.reasons}. ` +
     `Check zookeeper.connect and the servers, or raise zookeeper.connection.timeout.ms.`;
   return new ConnectorError('ZOOKEEPER_UNREACHABLE', message, { cause: error });
 }

@@ -111,7 +111,7 @@ it('does not mistake a server with too many TLS connections for one that rejects
   const tls = await server.tls();
   const session = await open(tls);
   expect(await failureOf({ ...tls, 'zookeeper.connection.timeout.ms': 6000 })).toMatch(
-    /^ZOOKEEPER_UNREACHABLE: /,
+    /^ZOOKEEPER_UNREACHABLE: .*maxClientCnxns/,
   );
   await session.close();
 });

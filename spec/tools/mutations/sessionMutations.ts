@@ -23,8 +23,9 @@ export const SESSION_MUTATIONS: readonly Mutation[] = [
     edits: [
       {
         file: 'lib/zookeeper/ZookeeperSession.ts',
-        find: "this.#enter('lost', sessionLost(this.#id, whyExpired(this.timeoutMs, this.lease)));\n    this.#ending ??= this.#client.closeSession();",
-        replace: "this.#enter('lost', sessionLost(this.#id, whyExpired(this.timeoutMs, this.lease)));",
+        find: "this.#enter('lost', sessionLost(this.#id, whyExpired(this.timeoutMs, this.lease, this.#client.failures)));\n    this.#ending ??= this.#client.closeSession();",
+        replace:
+          "this.#enter('lost', sessionLost(this.#id, whyExpired(this.timeoutMs, this.lease, this.#client.failures)));",
       },
     ],
     spec: {

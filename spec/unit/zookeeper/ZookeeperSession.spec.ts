@@ -345,6 +345,23 @@ describe('a session that cannot be opened', () => {
   });
 });
 
+describe('a server that has too many connections from this host', () => {
+  it.each(['destroy', 'resetAndDestroy'] as const)(
+    'is a named cause when a session is lost, and when none opens (%s)',
+    async (hangUp) => {
+      const session = await open();
+      server.hangUp = hangUp;
+      server.cut();
+      await Promise.all([
+        expect(session.exists('/a')).rejects.toThrow('maxClientCnxns'),
+        expect(open()).rejects.toThrow('maxClientCnxns'),
+      ]);
+      await until(() => session.state === 'lost');
+      expect(session.error?.message).toContain('maxClientCnxns');
+    },
+  );
+});
+
 describe('callbacks that throw', () => {
   it('are logged and have no effect', async () => {
     const errors: string[] = [];

@@ -36,7 +36,10 @@ async function reasonWith(membership: 'zookeeper' | 'coordinator', turnMs: numbe
 
 describe('the reason for a lost session', () => {
   it.each([
-    ['zookeeper', /could not be renewed within its timeout of 3000 ms\.$/],
+    [
+      'zookeeper',
+      /could not be renewed within its timeout of 3000 ms( \([\d.:]+ no response within \d+ ms\))?\.$/,
+    ],
     ['coordinator', /^the coordinator has not confirmed this member/],
   ] as const)(
     'does not blame a process that is always busy, but in short turns (%s)',

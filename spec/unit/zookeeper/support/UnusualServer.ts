@@ -22,11 +22,15 @@ interface Request {
 export class UnusualServer {
   timeoutMs = 1_000;
   connectionCount = 0;
+  /** If set, each new connection is ended at once, with this method. */
+  hangUp: 'destroy' | 'resetAndDestroy' | undefined;
   connectResponse = (): Buffer => connectResponse(this.timeoutMs);
   readonly requests: Request[] = [];
   /** Decides the response to everything except pings and the end of the session. */
   respond: (request: Request) => Response = ({ type }) => (type === TYPE.multi ? CHECKED : stat());
-  readonly #server: Server = createServer((socket) => this.#serve(socket));
+  readonly #server: Server = createServer((socket) =>
+    this.hangUp ? socket[this.hangUp]() : this.#serve(socket),
+  );
   readonly #sockets = new Set<Socket>();
   #port = 0;
 
