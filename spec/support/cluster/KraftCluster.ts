@@ -180,7 +180,7 @@ function createTopicRequest(
   return topicRequest({ apiKey: 19, apiVersion: 2 }, body, timeoutMs);
 }
 
-function createPartitionsRequest(topic: string, total: number, timeoutMs: number): Request<number> {
+export function createPartitionsRequest(topic: string, total: number, timeoutMs: number): Request<number> {
   const body = new ByteWriter().int32(1).string(topic).int32(total).int32(-1); // no assignment
   return topicRequest({ apiKey: 37, apiVersion: 0 }, body, timeoutMs);
 }

@@ -114,7 +114,10 @@ export async function writeKraftFile(
   });
 }
 
-async function writeProperties(file: string, properties: Readonly<Record<string, string>>): Promise<void> {
+export async function writeProperties(
+  file: string,
+  properties: Readonly<Record<string, string>>,
+): Promise<void> {
   const lines = Object.entries(properties).map(
     ([name, value]) => `${name}=${value.replaceAll('\\', '\\\\')}`,
   );

@@ -42,7 +42,7 @@ final class Broker {
     Class<?>[] types = constructor.getParameterTypes();
     Object[] arguments = new Object[types.length];
     arguments[0] = config(properties);
-    for (int i = 1; i < types.length; i++) arguments[i] = defaultOf(types[i].getName());
+    for (int i = 1; i < types.length; i++) arguments[i] = argumentOf(types[i].getName(), properties);
     return constructor.newInstance(arguments);
   }
 
@@ -59,9 +59,10 @@ final class Broker {
     }
   }
 
-  private static Object defaultOf(String type) throws Exception {
+  private static Object argumentOf(String type, Properties properties) throws Exception {
     switch (type) {
-      case "boolean": return false;
+      // Whether to forward requests to a KRaft controller.
+      case "boolean": return Boolean.valueOf(properties.getProperty("zookeeper.metadata.migration.enable"));
       case "scala.Option": return Class.forName("scala.Option").getMethod("empty").invoke(null);
       case "scala.collection.Seq": return scalaObject("scala.collection.immutable.Nil$");
       case "kafka.utils.Time": return scalaObject("kafka.utils.SystemTime$");

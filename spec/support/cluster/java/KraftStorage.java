@@ -3,13 +3,14 @@ import java.io.PrintStream;
 import java.security.MessageDigest;
 import java.util.Base64;
 
-/** Prepares the data folders of a KRaft broker, which does not start with empty ones. */
+/** Prepares the data folder of a KRaft broker, which does not start with an empty one. */
 final class KraftStorage {
   private KraftStorage() {}
 
-  /** Does nothing if the folders are already formatted. */
+  /** Does nothing if the folder is already formatted, with whatever cluster id. */
   static void format(File settings) throws Exception {
-    String[] arguments = {"format", "--ignore-formatted", "--config", settings.getPath(), "--cluster-id", clusterId(settings)};
+    if (new File(ClusterMain.load(settings).getProperty("log.dirs"), "meta.properties").exists()) return;
+    String[] arguments = {"format", "--config", settings.getPath(), "--cluster-id", clusterId(settings)};
     Object code = Class.forName("kafka.tools.StorageTool")
         .getMethod("execute", String[].class, PrintStream.class)
         .invoke(null, arguments, System.err);
