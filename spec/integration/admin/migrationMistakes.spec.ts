@@ -12,6 +12,8 @@ import { tapFor } from '../support/migration';
 
 const OLD = { 'group.membership': 'zookeeper', 'auto.offset.reset': 'largest' } as const;
 const WAIT = { waitMs: 90_000 };
+/** Members of specs have a long one otherwise. */
+const DEFAULT_INTERVAL: object = { 'auto.commit.interval.ms': undefined };
 const MISMATCH = containing('do not belong together');
 
 function readBy({ messages }: LocalMember): string[] {
@@ -313,7 +315,7 @@ it.concurrent(
   async () => {
     await using group = await CommandedGroup.start();
     await group.join({ properties: { 'auto.commit.interval.ms': 600_000 } });
-    const member = await group.join({ properties: { 'auto.commit.interval.ms': undefined } });
+    const member = await group.join({ properties: DEFAULT_INTERVAL });
     await group.switch();
     await group.settle();
     await group.until(
