@@ -130,12 +130,15 @@ export class MessageDecoder<K, V> {
   /** undefined: the bytes are delivered without a decoder call, which is faster. */
   readonly #key: Decoder<K> | undefined;
   readonly #value: Decoder<V> | undefined;
+  /** Without any, `read` and `decode` stay small enough for V8 to inline. */
+  readonly #hasDecoders: boolean;
   readonly #borrowsKey: boolean;
   readonly #borrowsValue: boolean;
 
   constructor(given: StreamOptions<K, V>, isRaw = false) {
     const { keyDecoder, valueDecoder } = (this.#given = given);
     this.#isRaw = isRaw;
+    this.#hasDecoders = keyDecoder !== undefined || valueDecoder !== undefined;
     this.raw = (isRaw ? this : new MessageDecoder(given, true)) as MessageDecoder<Buffer, Buffer>;
     this.awaits = isAwaited(keyDecoder) || isAwaited(valueDecoder);
     this.#key = isRaw ? undefined : plainOf(keyDecoder);
@@ -146,14 +149,14 @@ export class MessageDecoder<K, V> {
 
   /** Creates the message at a cursor. */
   read(origin: Origin, cursor: CurrentMessage): Message<K, V> {
-    const key = !this.#borrowsKey ? cursor.key : this.#isRaw ? cursor.keptKey : cursor.lentKey;
-    const value = !this.#borrowsValue ? cursor.value : this.#isRaw ? cursor.keptValue : cursor.lentValue;
-    return this.#message(origin, cursor, key, value);
+    if (this.#hasDecoders) return this.#readForDecoders(origin, cursor);
+    return new PlainMessage(origin, cursor, cursor.key as K | null, cursor.value as V | null);
   }
 
   /** Creates a new message from a raw one. */
   decode(raw: Message): Message<K, V> {
-    return this.#message(raw, raw, raw.key, raw.value);
+    if (this.#hasDecoders) return this.#message(raw, raw, raw.key, raw.value);
+    return new PlainMessage(raw, raw, raw.key as K | null, raw.value as V | null);
   }
 
   /** Like `decode`, for a raw message that nobody needs afterwards. */
@@ -178,6 +181,12 @@ export class MessageDecoder<K, V> {
       }
     }
     return { messages, failure: null };
+  }
+
+  #readForDecoders(origin: Origin, cursor: CurrentMessage): Message<K, V> {
+    const key = !this.#borrowsKey ? cursor.key : this.#isRaw ? cursor.keptKey : cursor.lentKey;
+    const value = !this.#borrowsValue ? cursor.value : this.#isRaw ? cursor.keptValue : cursor.lentValue;
+    return this.#message(origin, cursor, key, value);
   }
 
   #message(origin: Origin, fields: MessageFields, key: Buffer | null, value: Buffer | null): Message<K, V> {

@@ -122,16 +122,22 @@ export class MessageCursor extends CurrentMessage {
   advance(): boolean {
     if (this.#failure !== null) throw this.#failure;
     try {
-      return this.#advance();
+      if (!this.#nextInEntry() && !this.#nextEntry()) return false;
+      this.#nextOffset = this.offset + 1;
+      return true;
     } catch (error) {
       throw error instanceof MessageReadError ? this.#fail(error) : error;
     }
   }
 
-  #advance(): boolean {
+  #nextInEntry(): boolean {
+    return this.#run?.next(this, this.#nextOffset) === true;
+  }
+
+  /** Moves to the first message after the current entry. */
+  #nextEntry(): boolean {
     for (;;) {
       if (this.#run !== null) {
-        if (this.#run.next(this, this.#nextOffset)) break;
         this.#inflating.spare = this.#run.set?.spare ?? null;
         this.#run = null;
         this.#clearFields();
@@ -151,13 +157,12 @@ export class MessageCursor extends CurrentMessage {
       this.#at = at + ENTRY_HEADER_BYTES + sizeBytes;
       if (view.getInt8(at + MAGIC_AT) === RECORD_BATCH) {
         this.#openBatch(at, offset);
-        continue;
+      } else {
+        if (offset > this.#lastOffset) this.#lastOffset = offset;
+        if (!this.#isOld(at, offset) && this.#open(at, offset)) return true;
       }
-      if (offset > this.#lastOffset) this.#lastOffset = offset;
-      if (!this.#isOld(at, offset) && this.#open(at, offset)) break;
+      if (this.#nextInEntry()) return true;
     }
-    this.#nextOffset = this.offset + 1;
-    return true;
   }
 
   #finish(): false {

@@ -175,7 +175,9 @@ export class RecordReader implements MessageRun {
     into.offset = this.#offset;
     // Storing a young object in an old one is slow, even if it is there already.
     if (into.source !== this.#source) into.source = this.#source;
-    into.timeMs = appendTimestamp ?? timestamp + timestampDelta;
+    // With `??`, V8 would allocate a number for the sum.
+    if (appendTimestamp === null) into.timeMs = timestamp + timestampDelta;
+    else into.timeMs = appendTimestamp;
     into.timestampType = appendTimestamp === null ? 'create' : 'append';
     into.headers = this.#at + 1 === end && this.#bytes[this.#at] === 0 ? NO_HEADERS : this.#headers(end);
     this.#at = end;

@@ -72,12 +72,8 @@ export class SetBytes {
 
   /** For fields that wait for their decoder. The message that the application gets has no view of them. */
   keep(at: number, sizeBytes: number): Buffer {
-    if (at + sizeBytes > this.#sharedTo || at < this.#sharedFrom) {
-      if (this.sharing === 'views') this.#open(this.bytes, 0);
-      else if (this.sharing === 'windows' && sizeBytes <= MAX_FIELD_IN_WINDOW)
-        this.#open(this.#copy(at, Math.min(WINDOW_BYTES, this.bytes.length - at)), at);
-      else return this.#copy(at, sizeBytes);
-    }
+    if ((at + sizeBytes > this.#sharedTo || at < this.#sharedFrom) && !this.#shareFrom(at, sizeBytes))
+      return this.#copy(at, sizeBytes);
     return bufferOver(this.#shared, this.#shift + at, sizeBytes);
   }
 
@@ -86,6 +82,15 @@ export class SetBytes {
     if (!this.#sharesValues || at + sizeBytes > this.#sharedTo || at < this.#sharedFrom)
       return this.#copy(at, sizeBytes);
     return bufferOver(this.#shared, this.#shift + at, sizeBytes);
+  }
+
+  /** Returns false if this field must be copied on its own. */
+  #shareFrom(at: number, sizeBytes: number): boolean {
+    if (this.sharing === 'views') this.#open(this.bytes, 0);
+    else if (this.sharing === 'windows' && sizeBytes <= MAX_FIELD_IN_WINDOW)
+      this.#open(this.#copy(at, Math.min(WINDOW_BYTES, this.bytes.length - at)), at);
+    else return false;
+    return true;
   }
 
   #open(shared: Buffer, from: number): void {

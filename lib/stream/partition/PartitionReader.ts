@@ -89,7 +89,7 @@ export class PartitionReader {
 
   /** Everything before this position is done. Default: everything that was delivered. */
   markProcessed(nextOffset = this.#deliveredOffset): void {
-    if (nextOffset !== null && nextOffset > (this.#processedOffset ?? Infinity))
+    if (nextOffset !== null && this.#processedOffset !== null && nextOffset > this.#processedOffset)
       this.#deliveredOffset = this.#processedOffset = nextOffset;
   }
 
@@ -195,12 +195,17 @@ export class PartitionReader {
     maxMessages: number,
     maxBytes: number,
   ): Message<K, V>[] | undefined {
-    let messages: Message<K, V>[] | undefined;
-    for (let bytes = 0; bytes < maxBytes && messages?.length !== maxMessages; bytes += this.#lastBytes) {
+    const first = this.read(decoder);
+    if (first === undefined) return undefined;
+    const messages = [first];
+    for (
+      let bytes = this.#lastBytes;
+      messages.length < maxMessages && bytes < maxBytes;
+      bytes += this.#lastBytes
+    ) {
       const message = this.read(decoder);
       if (message === undefined) break;
-      if (messages === undefined) messages = [message];
-      else messages.push(message);
+      messages.push(message);
     }
     return messages;
   }
