@@ -18,8 +18,8 @@ import { consumerIdString, threadId } from './group/consumerId';
 import { driverForProtocol } from './group/coordinator/driverForProtocol';
 import { currentKind, type GroupMembership } from './group/GroupMembership';
 import { Member, type CreateDriver } from './group/Member';
-import { guardAgainstRollback } from './group/migration/guardAgainstRollback';
 import { MigratingMembership } from './group/migration/MigratingMembership';
+import { ordinaryHooks } from './group/migration/ordinaryHooks';
 import { OldPartitions } from './group/OldPartitions';
 import { OwnSubscription } from './group/OwnSubscription';
 import { RebalanceCallbacks } from './group/RebalanceCallbacks';
@@ -41,7 +41,7 @@ import { assertStreamOptions } from './stream/streamOptions';
 import type { TopicFilter } from './topicFilter/TopicFilter';
 
 const DRIVERS = {
-  zookeeper: (context, parts) => new ZKRebalanceListener(context, parts, guardAgainstRollback(parts)),
+  zookeeper: (context, parts) => new ZKRebalanceListener(context, parts, ordinaryHooks(parts)),
   coordinator: driverForProtocol,
   none: (context, parts) => new StandaloneDriver(context, parts),
 } satisfies Record<string, CreateDriver>;

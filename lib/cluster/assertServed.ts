@@ -6,6 +6,7 @@ import { MechanismInterrupted } from '../kafka/connection/logIn';
 import { BROKER_IDS_PATH } from '../zookeeper/paths';
 import type { BrokerPool } from './BrokerPool';
 import type { Cluster } from './Cluster';
+import { ForeignBroker } from './ClusterIdentity';
 
 /** Enough brokers to tell wrong settings from a faulty broker. */
 const MAX_BROKERS_TO_TRY = 3;
@@ -38,9 +39,11 @@ export async function assertServed(cluster: Cluster, { config, logger, signal }:
   // A member that has known its cluster waits for it, or finds out that it was replaced.
   if (areRegistered || failures.length === 0 || (cluster.brokers.advertised.length > 0 && !refusal)) return;
   const where = usesZookeeper(config) ? `no broker is registered in ${BROKER_IDS_PATH}, and ` : '';
+  const isForeign = usesZookeeper(config) && failures.some((one) => one instanceof ForeignBroker);
+  const advice = isForeign ? '. If it is right, see "Wrong addresses" in docs/migrating.md' : '';
   throw new ConnectorError(
     refusal?.code ?? 'BROKER_UNREACHABLE',
-    `${where}none of bootstrap.servers accepts this client: ${failures.map(({ message }) => message).join('; ')}`,
+    `${where}none of bootstrap.servers accepts this client: ${failures.map(({ message }) => message).join('; ')}${advice}`,
     { cause: refusal ?? failures[0] },
   );
 }

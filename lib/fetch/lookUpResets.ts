@@ -43,7 +43,10 @@ export function lookUpResets(
         at === 'first message' ? 'smallest' : place,
         source,
       );
-      return ConnectorError.is(found) ? found : { ...found, reason };
+      if (ConnectorError.is(found)) return found;
+      const { endAtClaim = Infinity } = assigned.partition.evidence;
+      const isLate = at !== 'first message' && reason !== 'out of range' && endAtClaim < found.offset;
+      return { ...found, reason, ...(isLate && { offset: endAtClaim, leaderEpoch: NO_EPOCH }) };
     }),
   );
 }

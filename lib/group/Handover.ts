@@ -9,7 +9,7 @@ import type { Context } from '../config/Context';
 import type { Claim } from '../consumption/Claim';
 import type { Consumption, Loss } from '../consumption/Consumption';
 import { readPositions } from '../consumption/storedPositions';
-import { isPosition } from '../offsets/OffsetStore';
+import { isPosition, NotKnownYet } from '../offsets/OffsetStore';
 import type { PartitionTopicInfo } from '../stream/partition/PartitionTopicInfo';
 import { NO_EVIDENCE } from '../stream/partition/startOf';
 import { ownersOf, type Assignment } from './Assignor';
@@ -17,6 +17,9 @@ import type { GroupMembershipOptions } from './GroupMembership';
 import type { RebalanceCallbacks, UnfinishedCall } from './RebalanceCallbacks';
 import type { OldPartitions } from './OldPartitions';
 import type { RebalanceRuns } from './RebalanceRuns';
+
+/** How long a rebalance waits for the ends of logs. */
+const ENDS_LIMIT_MS = 1_000;
 
 /** Tells the group that the partitions are free, if it has to be told. */
 type Release = () => Promise<void>;
@@ -157,7 +160,7 @@ export class Handover {
       const offsets = await this.#runs.step('read-offsets', () =>
         untilAnyAborted([this.#context.signal, signal], (ended) => readPositions(claim, partitions, ended)),
       );
-      const evidence = await this.#evidenceFor(partitions, offsets, findEvidence);
+      const evidence = await this.#evidenceFor(claim, offsets, findEvidence);
       if (signal.aborted) return false;
       this.#consumption.claim({ ...claim, offsets, evidence });
       this.#oldPartitions.claimed();
@@ -190,13 +193,17 @@ export class Handover {
 
   /** For those of these partitions whose offset is missing, or not known yet. */
   async #evidenceFor(
-    partitions: readonly TopicPartition[],
+    { partitions, cluster }: Pick<Claim, 'partitions' | 'cluster'>,
     offsets: Claim['offsets'],
     find: NewClaim['findEvidence'],
   ): Promise<Claim['evidence']> {
     if (!this.#oldPartitions.isNeeded) return new Map();
     const missing = partitions.filter((at) => !isPosition(offsets.get(keyOf(at))));
     const found = await find?.(missing);
+    const ends = await this.#endsOf(
+      missing.filter((at) => offsets.get(keyOf(at)) instanceof NotKnownYet),
+      cluster,
+    );
     const hasOffsets =
       missing.length < partitions.length ||
       this.#consumption.claimed.all.some(({ commits }) => commits.storedOffset !== null);
@@ -205,9 +212,29 @@ export class Handover {
         const [own, more = NO_EVIDENCE] = [this.#oldPartitions.evidenceFor(at), found?.get(keyOf(at))];
         const hasCommitted = hasOffsets || own.hasCommitted || more.hasCommitted;
         // If the driver knows that it was added, no second look may make it old.
-        return [keyOf(at), { ...more, ...(!more.isAdded && own), hasCommitted }];
+        return [keyOf(at), { ...more, ...(!more.isAdded && own), hasCommitted, endAtClaim: ends.get(at) }];
       }),
     );
+  }
+
+  /** Of the logs whose leaders respond in time. */
+  async #endsOf(
+    partitions: readonly TopicPartition[],
+    cluster: Claim['cluster'],
+  ): Promise<ReadonlyMap<TopicPartition, number>> {
+    const ends = new Map<TopicPartition, number>();
+    if (partitions.length === 0) return ends;
+    const ignore = (): void => undefined;
+    const lookUp = (signal: AbortSignal): Promise<void> =>
+      cluster.lookUpOffsets(partitions, {
+        time: 'largest',
+        isolationLevel: this.#context.config['isolation.level'],
+        signal,
+        onOffset: (at, offset) => ends.set(at, offset),
+        onError: ignore,
+      });
+    await new Deadline(ENDS_LIMIT_MS, this.#context.signal).run(lookUp).catch(ignore);
+    return ends;
   }
 
   /** Whether this partition is being read by this thread, and the application's listener has not failed for it. */

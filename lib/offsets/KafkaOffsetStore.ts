@@ -272,7 +272,7 @@ export class KafkaOffsetStore implements OffsetStore {
     { maxTries, deadline }: Tries,
   ): Promise<{ results: PartitionResults<PartitionResponse>; generation: GenerationIdentity | null }> {
     const { group, member } = this.#options;
-    const mark = this.#isMigrated && member !== undefined ? FINISHED_MARK : this.#options.metadata?.();
+    const mark = this.#isMigrated ? FINISHED_MARK : this.#options.metadata?.();
     const metadataOf = ({ metadata }: Written): string | undefined =>
       metadata === COORDINATOR_MARK ? (mark ?? metadata) : (metadata ?? mark);
     let generation = first;

@@ -86,7 +86,7 @@ export function assertExists({ usesZookeeper }: ClusterAccess, record: GroupReco
   if (exists(record)) return;
   assertComplete(record);
   const where = usesZookeeper
-    ? 'neither in ZooKeeper nor known to the brokers'
+    ? 'neither in ZooKeeper nor known to the brokers; check its name, and the chroot in zookeeper.connect (--zookeeper)'
     : 'not known to the brokers; for a group in ZooKeeper, set zookeeper.connect (--zookeeper)';
   throw new ConnectorError('GROUP_NOT_FOUND', `group ${excerpt(record.group)} is ${where}`);
 }

@@ -3,7 +3,6 @@ import { ConnectorError } from '../../common/errors';
 import { excerpt } from '../../common/excerpt';
 import { orThrow } from '../../common/orError';
 import { keyOf, namesOf, shortList } from '../../common/partitionNames';
-import { clusterOf } from '../../group/migration/groupCluster';
 import { MARKS } from '../../group/migration/marks';
 import type { MigrationNodes } from '../../group/migration/MigrationNodes';
 import { currentOffsetsIn } from '../../group/migration/OffsetCopies';
@@ -71,23 +70,17 @@ async function tryToFinish(access: ClusterAccess, group: string, marking: Deadli
   if (!(await nodes.claimSteward()) || zookeeper.registrations.some(({ isLive }) => isLive))
     return 'the members to leave ZooKeeper';
   if (isEmpty) await markOffsets(access, nodes, record, MARKS.finished);
-  else if (!(await isRecognisable(nodes, record))) {
+  else if (kafka?.mark !== 'finished') {
+    // Once the nodes are gone, only that mark tells what has happened. Other members erase the earlier one.
     if (!marking.isOver && look.status.members.some(({ isMigrating }) => isMigrating))
       return 'the members to mark their offsets';
     access.logger.warn(
-      'no offset in Kafka shows that the migration is finished, so a member with group.membership=migrating will refuse ' +
-        'to start: set group.membership=coordinator',
+      'no offset in Kafka shows that the migration is finished, so a member with group.membership=migrating may refuse ' +
+        'to start, and one with the old settings ignores these offsets: set group.membership=coordinator',
     );
   }
   await removeGroupNodes(nodes.session, group, zookeeper);
   return null;
-}
-
-/** Whether members can tell the finished migration from a wrong chroot, once the nodes are gone. */
-async function isRecognisable({ session }: MigrationNodes, { kafka }: GroupRecord): Promise<boolean> {
-  return (
-    kafka?.mark === 'finished' || (kafka?.mark === 'coordinator' && (await clusterOf(session, null)) !== null)
-  );
 }
 
 function assertMayFinish({ record, status: { group, phase, goal } }: Look): void {

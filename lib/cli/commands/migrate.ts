@@ -179,6 +179,6 @@ function nextStep(status: MigrationStatus): string {
   if (members.some(({ isMigrating, isAtCoordinator }) => isAtCoordinator && !isMigrating))
     return 'stop the members at the coordinator. Before the switch, they read all messages a second time.';
   return old.length > 0 || !hasMigrating
-    ? 'run all members with group.membership=migrating. "migrate status --wait" waits for that.'
+    ? 'run all members with group.membership=migrating, if the group is to move. "migrate status --wait" waits for that.'
     : 'remove what is in the way, and look again.';
 }

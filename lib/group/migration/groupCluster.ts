@@ -23,7 +23,7 @@ export async function clusterOf(
   return null;
 }
 
-/** The node one level down that holds this group for this cluster, if there is one. */
+/** The node one level down that holds a group of this name, unless it names another cluster. */
 export async function forgottenChroot(
   { session, paths }: MigrationNodes,
   clusterId: string | null,
@@ -32,7 +32,9 @@ export async function forgottenChroot(
   const found = await inParallel(names.slice(0, MAX_CHROOTS), async (name) => {
     const chroot = `/${name}`;
     const hasGroup = (await session.exists(chroot + paths.root).catch(nullIfDenied)) !== null;
-    return hasGroup && (await clusterOf(session, paths, chroot))?.id === clusterId ? chroot : [];
+    return hasGroup && ((await clusterOf(session, paths, chroot))?.id ?? clusterId) === clusterId
+      ? chroot
+      : [];
   });
   return found.flat()[0];
 }

@@ -62,11 +62,14 @@ export async function phaseWithoutState(asker: Asker): Promise<'zookeeper' | 'fi
     if (isInZookeeper || !(hasMembers || (described.isManaged && offsets.length > 0))) return 'zookeeper';
   } else if (mark === 'finished' || isRightPlace) {
     if (hasMembers || isFinishing || !isInZookeeper) return 'finished';
-    const isUsed = (await nodes.hasOldMembers()) || (await aheadInZookeeper(nodes, offsets)).length > 0;
-    if (!isUsed) return 'finished';
+    const isAhead = (await aheadInZookeeper(nodes, offsets)).length > 0;
+    if (!isAhead && !(await nodes.hasOldMembers())) return 'finished';
+    const other = isAhead
+      ? 'To keep those in ZooKeeper, and miss what these members have skipped, run "delete-group --offsets-storage kafka"'
+      : 'To stay in ZooKeeper, see "Going back after finish" in docs/migrating.md';
     throw blocked(
       `the migration of ${name} was finished, but members have used ZooKeeper since then. Stop them. To go on at the ` +
-        'offsets in Kafka, repeat "migrate finish". To keep those in ZooKeeper, run "delete-group --offsets-storage kafka"',
+        `offsets in Kafka, which loses nothing, repeat "migrate finish". ${other}`,
     );
   }
   throw blocked(

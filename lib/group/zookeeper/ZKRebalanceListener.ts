@@ -21,7 +21,7 @@ const MIN_BACKOFF_MS = 20;
 /** Where the driver's owner adds to its steps. */
 export interface ZookeeperHooks {
   /** See `GroupMemberOptions`. */
-  readonly beforeRegistering?: (session: ZookeeperSession) => Promise<void>;
+  readonly beforeRegistering: (session: ZookeeperSession) => Promise<void>;
   /** Which store is valid. Called after each claim, and rejects if the partitions must not start. */
   storeAfterClaim(session: ZookeeperSession, offsets: SessionOffsets): Promise<OffsetStore>;
 }

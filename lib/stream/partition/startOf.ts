@@ -6,6 +6,8 @@ export interface StartEvidence {
   readonly provesOld?: ((signal: AbortSignal) => Promise<boolean>) | undefined;
   /** When that first reading was, in ms since 1970, if only the timestamps of its messages can tell its age. */
   readonly readSinceMs?: number;
+  /** The end of its log at the claim, if it had to wait for its offset. The wait must not make it skip more. */
+  readonly endAtClaim?: number | undefined;
   /** Whether the group is known to have stored any offset. */
   readonly hasCommitted: boolean;
 }

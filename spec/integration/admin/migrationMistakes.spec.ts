@@ -50,6 +50,8 @@ describe('the brokers of another cluster', () => {
     const properties = { 'bootstrap.servers': staging.bootstrapServers };
     const refusal = { code: 'CONFIG_INVALID', message: MISMATCH };
     await expect(group.join({ properties })).rejects.toMatchObject(refusal);
+    if (kafka === '4')
+      await expect(group.join({ properties: { ...properties, ...OLD } })).rejects.toMatchObject(refusal);
     const admin = new GroupAdmin(
       { ...properties, 'zookeeper.connect': group.zookeeperConnect },
       LONG_TIMEOUT,
@@ -140,12 +142,15 @@ describe('a wrong chroot', () => {
     expect(phasesOf(member)).toEqual(['coordinator']);
   });
 
-  it.concurrent('does not start a second group before the switch', async () => {
-    await using group = await CommandedGroup.start({}, { chroot: '/kafka' });
-    await group.joinAndCommit({ properties: { 'group.membership': 'zookeeper' } });
-    const zookeeperConnect = group.zookeeperConnect.replace('/kafka', '');
-    await expect(group.join({ zookeeperConnect })).rejects.toThrow('are below "/kafka"');
-  });
+  it.concurrent.each(['3.9', '4'] as const)(
+    'does not start a second group before the switch (Kafka %s)',
+    async (kafka) => {
+      await using group = await CommandedGroup.start({}, { kafka, chroot: '/kafka' });
+      await group.joinAndCommit({ properties: { 'group.membership': 'zookeeper' } });
+      const zookeeperConnect = group.zookeeperConnect.replace('/kafka', '');
+      await expect(group.join({ zookeeperConnect })).rejects.toThrow('are below "/kafka"');
+    },
+  );
 
   it.concurrent('that does not exist ends a wait', async () => {
     await using group = await CommandedGroup.start();
@@ -196,6 +201,30 @@ describe('a deploy that is rolled back after finish', () => {
     },
   );
 
+  it.concurrent('warns even if other members have erased the marks', async () => {
+    await using group = await CommandedGroup.start();
+    await group.leave(await group.joinAndSwitch());
+    const stranger = await group.joinStranger();
+    expect(await group.run('migrate finish')).toMatchObject({ code: 0, stderr: containing('old settings') });
+    await group.leave(stranger);
+    await untilWarned(group, await group.join({ properties: OLD }), 'only in Kafka');
+  });
+
+  it.concurrent('does not make a new group skip what arrives while the coordinator is loading', async () => {
+    await using group = await finishedGroup();
+    await group.admin.deleteGroup('g');
+    const loading = group.cluster.failNextRequest({
+      api: 'OffsetFetch',
+      errorCode: 'COORDINATOR_LOAD_IN_PROGRESS',
+      times: 1e6,
+    });
+    const member = await group.join({ properties: OLD });
+    group.produce(1);
+    loading.cancel();
+    await member.untilReceived(2);
+    expect(readBy(member)).toEqual(['0:5', '1:5']);
+  });
+
   it.concurrent('can be prepared with the commands that finish names', async () => {
     await using group = await finishedGroup();
     expect((await group.run('migrate finish')).stdout).toMatch(
@@ -214,6 +243,16 @@ describe('a deploy that is rolled back after finish', () => {
 });
 
 describe('an old member that has run after finish', () => {
+  it.concurrent.each(['kafka', 'both'] as const)('keeps the marks with its offsets in %s', async (store) => {
+    await using group = await finishedGroup(STORES[store]);
+    group.produce(1);
+    const old = await group.join({ properties: OLD });
+    await old.untilReceived(2);
+    await group.leave(old);
+    expect(await group.run('migrate finish')).toMatchObject({ code: 0 });
+    expect([group.inKafka, group.nodes]).toEqual([Array(2).fill('6 migration:finished'), []]);
+  });
+
   it.concurrent('does not keep migrating members from starting, if it has read nothing new', async () => {
     await using group = await finishedGroup();
     const old = await group.join({ properties: OLD });

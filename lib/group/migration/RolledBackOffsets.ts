@@ -2,7 +2,7 @@ import { nullIfRefused } from '../../cluster/coordinatorErrors';
 import { Deadline } from '../../common/Deadline';
 import { ConnectorError } from '../../common/errors';
 import { excerpt } from '../../common/excerpt';
-import { keyOf } from '../../common/partitionNames';
+import { keyOf, namesOf } from '../../common/partitionNames';
 import { untilAnyAborted } from '../../common/signals';
 import type { TopicPartition } from '../../common/types';
 import type { Context } from '../../config/Context';
@@ -17,7 +17,6 @@ import {
 } from '../../offsets/OffsetStore';
 import { asRebalanceError } from '../attemptFailures';
 import type { DriverParts } from '../Driver';
-import type { ZookeeperHooks } from '../zookeeper/ZKRebalanceListener';
 import { canMigrate, KafkaGroup } from './KafkaGroup';
 import { markedPhase } from './marks';
 
@@ -31,28 +30,18 @@ type Parts = Pick<DriverParts, 'cluster' | 'oldPartitions'>;
 /** The offsets in Kafka if they have a mark, otherwise null; or why that is unknown. */
 type Look = StoredPositions | null | ConnectorError;
 
-/** The hooks of a member with `group.membership=zookeeper`. */
-export function guardAgainstRollback(parts: DriverParts): ZookeeperHooks {
-  const guards = new WeakMap<OffsetStore, OffsetStore>();
-  return {
-    storeAfterClaim: (_, { store }) => {
-      const guard = guards.get(store) ?? new RolledBackOffsets(parts.runs.context, parts, store);
-      guards.set(store, guard);
-      return Promise.resolve(guard);
-    },
-  };
-}
-
 /**
  * The offsets of an ordinary member in ZooKeeper, during one session. Its deploy may have been rolled back after `migrate
  * finish`, which has deleted the offsets there. If the marks in Kafka show that, it warns, and copies those that it lacks.
  */
-class RolledBackOffsets implements OffsetStore {
+export class RolledBackOffsets implements OffsetStore {
   readonly forgets: boolean;
   readonly #context: Context;
   readonly #parts: Parts;
   readonly #store: OffsetStore;
   #group: 'unknown' | 'moved' | 'ordinary' = 'unknown';
+  /** The partitions that have offsets in Kafka, if none has a mark. By {@link keyOf}. */
+  readonly #unmarked = new Set<string>();
   #looking: Promise<Look> | null = null;
   /** Runs while brokers respond, but the coordinator does not. */
   #patience: Deadline | null = null;
@@ -68,21 +57,25 @@ class RolledBackOffsets implements OffsetStore {
   async read(partitions: readonly TopicPartition[], signal: AbortSignal): Promise<StoredPositions> {
     const { cluster, oldPartitions } = this.#parts;
     const positions = new Map(await this.#store.read(partitions, signal));
-    if (this.#group === 'ordinary') return positions;
-    const looking = (this.#looking ??= this.#look().finally(() => (this.#looking = null)));
+    const looking =
+      this.#group === 'ordinary'
+        ? null
+        : (this.#looking ??= this.#look().finally(() => (this.#looking = null)));
     const missing = partitions.filter(
       (at) => positions.get(keyOf(at)) === null && !cluster.metadata.topic(at.topic).identity.isRecreated,
     );
     if (missing.length === 0) return positions;
 
     const late = (): Error => new ConnectorError('BROKER_UNREACHABLE', 'the coordinator has not responded');
-    const inKafka = await new Deadline(WAIT_MS, signal).run(() => looking, late).catch(asRebalanceError);
+    const inKafka =
+      looking && (await new Deadline(WAIT_MS, signal).run(() => looking, late).catch(asRebalanceError));
     if (ConnectorError.is(inKafka)) {
       const error = new NotKnownYet(
         `the group has none, but a migration may have left one in Kafka: ${inKafka.message}`,
       );
       for (const at of missing) positions.set(keyOf(at), error);
-    } else if (inKafka !== null) {
+    } else if (inKafka === null) this.#warnOfUnmarked(missing);
+    else {
       // These offsets also show which partitions were added since.
       await oldPartitions.checkCommits({ read: () => Promise.resolve(inKafka) }, signal);
       const copies = missing.flatMap(({ topic, partition }) => {
@@ -107,6 +100,17 @@ class RolledBackOffsets implements OffsetStore {
 
   close(): void {
     this.#store.close();
+  }
+
+  /** Other clients erase the marks. But these offsets may also be leftovers, so they are not used. */
+  #warnOfUnmarked(missing: readonly TopicPartition[]): void {
+    const { config, logger } = this.#context;
+    const ignored = missing.filter((at) => this.#unmarked.delete(keyOf(at)));
+    if (ignored.length === 0 || config['offsets.storage'] === 'kafka') return;
+    logger.warn(
+      `the group has offsets for ${namesOf(ignored)} only in Kafka, and this member starts without them, so it may skip or repeat ` +
+        'messages. If the group has moved to the coordinator, stop this member, and see "Going back after finish" in docs/migrating.md',
+    );
   }
 
   /** Never rejects. */
@@ -139,7 +143,9 @@ class RolledBackOffsets implements OffsetStore {
     if (this.#group === 'unknown') this.#patience ??= new Deadline(PATIENCE_MS);
     const kafka = new KafkaGroup(this.#parts.cluster, this.#context.config['group.id'], signal);
     const offsets = await kafka.offsets().finally(() => kafka.close());
-    return markedPhase(offsets) === null ? null : new Map(offsets.map((at) => [keyOf(at), positionIn(at)]));
+    if (markedPhase(offsets) !== null) return new Map(offsets.map((at) => [keyOf(at), positionIn(at)]));
+    for (const at of offsets) if (at.offset >= 0) this.#unmarked.add(keyOf(at));
+    return null;
   }
 
   /** A request for the coordinator would make the brokers create the offsets topic. */

@@ -1,0 +1,27 @@
+import { clusterIdAt } from '../../cluster/ZookeeperRegistry';
+import type { OffsetStore } from '../../offsets/OffsetStore';
+import { GroupPaths } from '../../zookeeper/paths';
+import type { DriverParts } from '../Driver';
+import type { ZookeeperHooks } from '../zookeeper/ZKRebalanceListener';
+import { RolledBackOffsets } from './RolledBackOffsets';
+
+/** The hooks of a member with `group.membership=zookeeper`, whose group may be migrating or have migrated. */
+export function ordinaryHooks(parts: DriverParts): ZookeeperHooks {
+  const { cluster } = parts;
+  const { config, signal } = parts.runs.context;
+  const guards = new WeakMap<OffsetStore, OffsetStore>();
+  return {
+    beforeRegistering: async (session) => {
+      if (config['bootstrap.servers'] === undefined) return;
+      // `Cluster` itself follows the id that brokers have left in ZooKeeper.
+      const path = new GroupPaths(config['group.id']).migrationCluster;
+      const id = await clusterIdAt(session, path);
+      if (id !== null) await cluster.tieTo({ id, path }, signal);
+    },
+    storeAfterClaim: (_, { store }) => {
+      const guard = guards.get(store) ?? new RolledBackOffsets(parts.runs.context, parts, store);
+      guards.set(store, guard);
+      return Promise.resolve(guard);
+    },
+  };
+}
