@@ -3,7 +3,9 @@ import { orNull, orThrow } from '../common/orError';
 import { keyOf, namesOf } from '../common/partitionNames';
 import type { NextOffset } from '../common/types';
 import { wrongArguments } from '../common/wrongArguments';
+import { clusterOf, forgottenChroot } from '../group/migration/groupCluster';
 import { blocked } from '../group/migration/phases';
+import { CONSUMERS_PATH } from '../zookeeper/paths';
 import type { ClusterAccess } from './cluster/ClusterAccess';
 import { hasMoved, isUnderWay, phaseOf } from './groups/migrationState';
 import {
@@ -25,6 +27,7 @@ import {
 } from './groups/readGroups';
 import { writeOffsets } from './groups/writeOffsets';
 import { isNodeName } from './groups/zookeeperGroup';
+import { nodesOf } from './migration/groupSides';
 import { logRanges, selectedPartitions, targetOffsets, type LogRange } from './resetTargets';
 import type { OffsetChange, OffsetReset, OffsetsStorage, ResetOptions } from './types';
 
@@ -56,10 +59,8 @@ export async function importOffsets(
   execute: boolean,
 ): Promise<OffsetReset> {
   const found = await readStoppedGroup(access, group);
-  // The way back after `migrate finish`. Without its marks, it is an ordinary group again.
   const goesBack = access.storage === 'zookeeper' && phaseOf(found) === 'finished';
-  const record =
-    goesBack && found.kafka !== null ? { ...found, kafka: { ...found.kafka, mark: null } } : found;
+  const record = goesBack ? await withoutMarks(access, found) : found;
   const wanted = new Map(offsets.map((at) => [keyOf(at), at.nextOffset]));
   return change(
     access,
@@ -67,6 +68,20 @@ export async function importOffsets(
     await logRanges(access, offsets),
     (log) => wanted.get(keyOf(log)) ?? log.start,
     execute,
+  );
+}
+
+/** The way back after `migrate finish`. Under a wrong chroot, the members would find neither offsets nor marks. */
+async function withoutMarks(access: ClusterAccess, record: GroupRecord): Promise<GroupRecord> {
+  const { group, kafka } = record;
+  const nodes = nodesOf(access, group);
+  const isRightPlace =
+    (await clusterOf(nodes.session, null)) !== null ||
+    ((await nodes.session.exists(CONSUMERS_PATH)) !== null &&
+      (await forgottenChroot(nodes, access.cluster.id)) === undefined);
+  if (isRightPlace) return { ...record, kafka: kafka && { ...kafka, mark: null } };
+  throw blocked(
+    `group ${excerpt(group)} cannot have come from this ZooKeeper: check the chroot in zookeeper.connect. In a new ZooKeeper, first create ${CONSUMERS_PATH}`,
   );
 }
 

@@ -23,7 +23,7 @@ export async function clusterOf(
   return null;
 }
 
-/** The node one level down that holds a group of this name, unless it names another cluster. */
+/** The node one level down that names this cluster, or that names none and holds a group of this name. */
 export async function forgottenChroot(
   { session, paths }: MigrationNodes,
   clusterId: string | null,
@@ -31,10 +31,9 @@ export async function forgottenChroot(
   const names = (await session.children('/').catch(nullIfDenied)) ?? [];
   const found = await inParallel(names.slice(0, MAX_CHROOTS), async (name) => {
     const chroot = `/${name}`;
-    const hasGroup = (await session.exists(chroot + paths.root).catch(nullIfDenied)) !== null;
-    return hasGroup && ((await clusterOf(session, paths, chroot))?.id ?? clusterId) === clusterId
-      ? chroot
-      : [];
+    const named = await clusterOf(session, paths, chroot);
+    if (named !== null) return named.id === clusterId ? chroot : [];
+    return (await session.exists(chroot + paths.root).catch(nullIfDenied)) === null ? [] : chroot;
   });
   return found.flat()[0];
 }

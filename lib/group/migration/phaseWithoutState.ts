@@ -41,7 +41,7 @@ export async function phaseWithoutState(asker: Asker): Promise<'zookeeper' | 'fi
   const isRightPlace = hasSeenState || (await clusterOf(nodes.session, nodes.paths)) !== null;
   const chroot = isRightPlace || isInZookeeper ? undefined : await forgottenChroot(nodes, cluster.id);
   if (chroot !== undefined)
-    throw blocked(`the nodes of ${name} are below ${excerpt(chroot)}: add that chroot to zookeeper.connect`);
+    throw blocked(`${name} belongs below ${excerpt(chroot)}: add that chroot to zookeeper.connect`);
 
   let offsets, described;
   try {
@@ -69,7 +69,7 @@ export async function phaseWithoutState(asker: Asker): Promise<'zookeeper' | 'fi
       : 'To stay in ZooKeeper, see "Going back after finish" in docs/migrating.md';
     throw blocked(
       `the migration of ${name} was finished, but members have used ZooKeeper since then. Stop them. To go on at the ` +
-        `offsets in Kafka, which loses nothing, repeat "migrate finish". ${other}`,
+        `offsets in Kafka, so that nothing is lost but what they have read may come again, repeat "migrate finish". ${other}`,
     );
   }
   throw blocked(

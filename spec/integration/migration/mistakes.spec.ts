@@ -49,9 +49,9 @@ describe('the brokers of another cluster', () => {
     const before = [group.cluster.znodes('/consumers'), group.inKafka];
     const properties = { 'bootstrap.servers': staging.bootstrapServers };
     const refusal = { code: 'CONFIG_INVALID', message: MISMATCH };
-    await expect(group.join({ properties })).rejects.toMatchObject(refusal);
-    if (kafka === '4')
-      await expect(group.join({ properties: { ...properties, ...OLD } })).rejects.toMatchObject(refusal);
+    // An ordinary member can use the registered brokers instead, if there are any.
+    for (const kind of kafka === '4' ? [{}, OLD] : [{}])
+      await expect(group.join({ properties: { ...properties, ...kind } })).rejects.toMatchObject(refusal);
     const admin = new GroupAdmin(
       { ...properties, 'zookeeper.connect': group.zookeeperConnect },
       LONG_TIMEOUT,
@@ -148,7 +148,30 @@ describe('a wrong chroot', () => {
       await using group = await CommandedGroup.start({}, { kafka, chroot: '/kafka' });
       await group.joinAndCommit({ properties: { 'group.membership': 'zookeeper' } });
       const zookeeperConnect = group.zookeeperConnect.replace('/kafka', '');
-      await expect(group.join({ zookeeperConnect })).rejects.toThrow('are below "/kafka"');
+      await expect(group.join({ zookeeperConnect })).rejects.toThrow('belongs below "/kafka"');
+    },
+  );
+
+  it.concurrent.each(['3.9', '4'] as const)(
+    'does not get the offsets of a group that goes back (Kafka %s)',
+    async (kafka) => {
+      await using group = await finishedGroup({}, { kafka, chroot: '/kafka' });
+      const offsets = await group.admin.exportOffsets('g');
+      const importAt = (address: string): Promise<unknown> =>
+        new GroupAdmin(
+          {
+            'zookeeper.connect': address,
+            'bootstrap.servers': group.bootstrapServers,
+            'offsets.storage': 'zookeeper',
+          },
+          LONG_TIMEOUT,
+        ).importOffsets('g', offsets, { execute: true });
+      await expect(importAt(group.zookeeperConnect.replace('/kafka', ''))).rejects.toThrow(
+        'check the chroot',
+      );
+      expect(group.inKafka).toEqual(Array(2).fill('5 migration:finished'));
+      await importAt(group.zookeeperConnect);
+      expect([...(await group.stored()).values()]).toEqual([5, 5]);
     },
   );
 
