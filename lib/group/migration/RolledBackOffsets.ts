@@ -1,12 +1,15 @@
-import { nullIfRefused } from '../../cluster/coordinatorErrors';
+import { coordinatorFailure, nullIfRefused } from '../../cluster/coordinatorErrors';
+import { findCoordinator } from '../../cluster/findCoordinator';
 import { Deadline } from '../../common/Deadline';
 import { ConnectorError } from '../../common/errors';
 import { excerpt } from '../../common/excerpt';
 import { keyOf, namesOf } from '../../common/partitionNames';
-import { untilAnyAborted } from '../../common/signals';
 import type { TopicPartition } from '../../common/types';
 import type { Context } from '../../config/Context';
+import { brokerAddress } from '../../kafka/connection/brokerVersions';
+import { NONE } from '../../kafka/protocol/errorCodes';
 import { OFFSETS_TOPIC } from '../../kafka/protocol/findCoordinator';
+import { allOffsetsRequest, type StoredPartition } from '../../kafka/protocol/offsetFetch';
 import { positionIn } from '../../offsets/KafkaOffsetStore';
 import {
   isPosition,
@@ -17,11 +20,12 @@ import {
 } from '../../offsets/OffsetStore';
 import { asRebalanceError } from '../attemptFailures';
 import type { DriverParts } from '../Driver';
-import { canMigrate, KafkaGroup } from './KafkaGroup';
+import { canMigrate } from './KafkaGroup';
 import { markedPhase } from './marks';
 
 /** How long a rebalance waits for the coordinator. After that, only the partitions without offsets do. */
 const WAIT_MS = 2_000;
+const LOOK_LIMIT_MS = 10_000;
 /** A group in ZooKeeper must also work in a cluster whose coordinators never do. */
 const PATIENCE_MS = 30_000;
 
@@ -66,7 +70,6 @@ export class RolledBackOffsets implements OffsetStore {
     );
     if (missing.length === 0) return positions;
 
-    const late = (): Error => new ConnectorError('BROKER_UNREACHABLE', 'the coordinator has not responded');
     const inKafka =
       looking && (await new Deadline(WAIT_MS, signal).run(() => looking, late).catch(asRebalanceError));
     if (ConnectorError.is(inKafka)) {
@@ -87,7 +90,7 @@ export class RolledBackOffsets implements OffsetStore {
       // Kafka will delete them, and a quiet partition gets no commit.
       const [error] = (await this.#store.write(copies, { retryOnFailure: false })).values();
       if (error !== undefined) throw error;
-      for (const key of copies.map(keyOf)) positions.set(key, inKafka.get(key) ?? null);
+      for (const key of missing.map(keyOf)) positions.set(key, inKafka.get(key) ?? null);
     }
     return positions;
   }
@@ -117,7 +120,8 @@ export class RolledBackOffsets implements OffsetStore {
   async #look(): Promise<Look> {
     const { config, logger } = this.#context;
     const name = `group ${excerpt(config['group.id'])}`;
-    const look = await untilAnyAborted([this.#context.signal], (signal) => this.#markedOffsets(signal))
+    const look = await new Deadline(LOOK_LIMIT_MS, this.#context.signal)
+      .run((signal) => this.#markedOffsets(signal), late)
       .catch(nullIfRefused)
       .catch(asRebalanceError);
     if (ConnectorError.is(look)) {
@@ -141,9 +145,18 @@ export class RolledBackOffsets implements OffsetStore {
     });
     if (!mayHaveMarks) return null;
     if (this.#group === 'unknown') this.#patience ??= new Deadline(PATIENCE_MS);
-    const kafka = new KafkaGroup(this.#parts.cluster, this.#context.config['group.id'], signal);
-    const offsets = await kafka.offsets().finally(() => kafka.close());
-    if (markedPhase(offsets) !== null) return new Map(offsets.map((at) => [keyOf(at), positionIn(at)]));
+    const { cluster } = this.#parts;
+    const group = this.#context.config['group.id'];
+    const broker = await findCoordinator(cluster, group, { signal });
+    // On the shared connection: one request does not need another login.
+    const request = allOffsetsRequest(group, { requireStable: true });
+    const { errorCode, partitions: offsets } = await cluster.pool.request(broker, request, { signal });
+    const failure = (code: number, at?: TopicPartition): ConnectorError =>
+      coordinatorFailure(code, 'OffsetFetch', group, brokerAddress(broker), at);
+    if (errorCode !== NONE) throw failure(errorCode);
+    const storedIn = (at: StoredPartition): ReturnType<typeof positionIn> =>
+      at.errorCode === NONE ? positionIn(at) : failure(at.errorCode, at);
+    if (markedPhase(offsets) !== null) return new Map(offsets.map((at) => [keyOf(at), storedIn(at)]));
     for (const at of offsets) if (at.offset >= 0) this.#unmarked.add(keyOf(at));
     return null;
   }
@@ -162,6 +175,10 @@ export class RolledBackOffsets implements OffsetStore {
     const found = (await cluster.partitionsAtBrokers([OFFSETS_TOPIC], signal)).get(OFFSETS_TOPIC);
     return ConnectorError.is(found) || found?.length !== 0;
   }
+}
+
+function late(): Error {
+  return new ConnectorError('BROKER_UNREACHABLE', 'the coordinator has not responded');
 }
 
 function movedText(group: string): string {
