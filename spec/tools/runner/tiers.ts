@@ -55,6 +55,10 @@ export const TIERS = {
     'integration/zookeeperSession/flappingServer.spec.ts',
     'integration/fetch/brokenResponses.spec.ts',
     'integration/admin/faults.spec.ts',
+    'integration/zookeeperGroup/zookeeperFaults.spec.ts',
+    'integration/coordinatorGroup/faults.spec.ts',
+    'integration/fetch/brokerFaults.spec.ts',
+    'integration/monitoring/health.spec.ts',
     'integration/coordinatorGroup/stoppedMember.spec.ts',
     'integration/zookeeperGroup/crashingMembers.spec.ts',
     'integration/zookeeperGroup/stoppedMember.spec.ts',
@@ -89,7 +93,6 @@ export const TIERS = {
 
 /** The integration specs that `npm run test:ci` repeats on real servers. `npm run test:release` repeats the others. */
 export const REAL_IN_CI = [
-  'integration/zookeeperGroup/membersUnderLoad.spec.ts',
   'integration/zookeeperGroup/rebalanceOrder.spec.ts',
   'integration/zookeeperGroup/basics.spec.ts',
 ];
