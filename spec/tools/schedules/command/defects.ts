@@ -287,7 +287,7 @@ export const DEFECTS: readonly Defect[] = [
   },
   {
     name: 'marks not erased',
-    searchFrom: 40,
+    searchFrom: 145,
     rule: 'nothing is repeated',
     edits: [
       { file: COPIES, find: 'row.isMarked || row.kafka === null', replace: 'row.kafka === null' },
