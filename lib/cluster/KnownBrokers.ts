@@ -17,9 +17,10 @@ export interface AnyBrokerOptions {
 
 /** The brokers that this client can ask: from `bootstrap.servers`, from ZooKeeper, and from the last metadata. */
 export class KnownBrokers {
-  readonly bootstrap: readonly BrokerEndpoint[];
   readonly #pool: BrokerPool;
   readonly #registry: () => ZookeeperRegistry | null;
+  readonly #given: readonly BrokerEndpoint[];
+  #bootstrap: readonly BrokerEndpoint[];
   /** Those in ZooKeeper at the last look, after the bootstrap servers. */
   #configured: readonly BrokerEndpoint[];
   /** Those in the last metadata, by id. So the client finds its cluster when no bootstrap server is left. */
@@ -31,8 +32,12 @@ export class KnownBrokers {
     registry: () => ZookeeperRegistry | null,
   ) {
     this.#pool = pool;
-    this.bootstrap = this.#configured = bootstrap;
+    this.#given = this.#bootstrap = this.#configured = bootstrap;
     this.#registry = registry;
+  }
+
+  get bootstrap(): readonly BrokerEndpoint[] {
+    return this.#bootstrap;
   }
 
   get advertised(): BrokerEndpoint[] {
@@ -41,7 +46,7 @@ export class KnownBrokers {
 
   /** Whether brokers were registered in ZooKeeper at the last look. */
   get areRegistered(): boolean {
-    return this.#configured !== this.bootstrap;
+    return this.#configured !== this.#bootstrap;
   }
 
   /** The same object for each mention of a broker, until the next metadata. */
@@ -68,15 +73,15 @@ export class KnownBrokers {
    *
    * @throws ConnectorError if ZooKeeper cannot be read, or has no usable broker and there are no bootstrap servers
    */
-  async all(): Promise<BrokerEndpoint[]> {
-    const { bootstrap } = this;
-    const registered = (await this.#registry()?.brokers({ mayBeNone: bootstrap.length > 0 })) ?? [];
-    // Expect the behaviour of the oldest broker from those without a registration.
+  async all(registry = this.#registry()): Promise<BrokerEndpoint[]> {
+    const given = this.#given;
+    const registered = (await registry?.brokers({ mayBeNone: given.length > 0 })) ?? [];
+    // Expect the behaviour of the oldest broker from those without a registration, also while ZooKeeper is not read.
     const registrationVersion = Math.min(...registered.map((broker) => broker.registrationVersion));
-    this.#configured =
-      registered.length === 0
-        ? bootstrap
-        : [...bootstrap.map((broker) => ({ ...broker, registrationVersion })), ...registered];
+    if (registry !== null)
+      this.#bootstrap =
+        registered.length === 0 ? given : given.map((broker) => ({ ...broker, registrationVersion }));
+    this.#configured = registered.length === 0 ? this.#bootstrap : [...this.#bootstrap, ...registered];
     // A registration is newer than the last metadata, and a broker that has lost it may be cut off.
     const advertised = this.advertised.filter(
       ({ id }) => registered.length === 0 || registered.some((broker) => broker.id === id),

@@ -1,5 +1,6 @@
 import { isMismatch } from '../../cluster/assertBootstrap';
 import type { Cluster } from '../../cluster/Cluster';
+import { ZookeeperRegistry } from '../../cluster/ZookeeperRegistry';
 import { backoff } from '../../common/backoff';
 import { delay } from '../../common/delay';
 import { ConnectorError } from '../../common/errors';
@@ -163,7 +164,12 @@ export class PhaseWatch {
   async #tie(nodes: MigrationNodes): Promise<void> {
     if (this.#isTied) return;
     const named = await clusterOf(nodes.session, nodes.paths);
-    await this.#options.cluster.tieTo(named, this.#context.signal);
+    const { config, logger, signal } = this.#context;
+    const { cluster } = this.#options;
+    // Brokers without an id may run Kafka 0.9, which hangs if it is greeted like a later release.
+    if (named === null)
+      await cluster.brokers.all(new ZookeeperRegistry(nodes.session, config['security.protocol'], logger));
+    await cluster.tieTo(named, signal);
     this.#isTied = named !== null;
   }
 

@@ -142,7 +142,10 @@ describe('switch', () => {
 
   it.each(['0.8', '0.9'] as const)('refuses on Kafka %s', async (kafka) => {
     await using group = await CommandedGroup.start({}, { kafka });
-    await group.joinAndCommit(OLD);
+    await group.leave(await group.joinAndCommit(OLD));
+    const member = await group.join();
+    group.produce(1);
+    await member.untilReceived(2);
     expect(await group.run('migrate switch')).toMatchObject({
       code: 1,
       stderr: containing('older than Kafka 0.10.2'),
