@@ -84,8 +84,10 @@ function isStored(
   if (during.some(({ offset }) => offset === position)) return true;
   // The position of a seek replaces that of a commit which is still waiting. It may be stored already.
   const current = sent.findLast(({ outcome }) => outcome === 'stored')?.offset;
-  if (seek !== undefined && seek.atMs >= atMs && (during.length > 0 || current === seek.position))
-    return true;
+  const seeks = partition.seeks.filter(
+    (one) => one.tenure === owner && one.atMs >= atMs && one.atMs <= endMs,
+  );
+  if (seeks.some((one) => during.length > 0 || current === one.position)) return true;
   if (current === position) return true;
   const hasReadIt = sent.some(({ offset }) => offset === owner?.position);
   const last = stored.at(-1) ?? (hasReadIt && owner ? { offset: owner.position, sentMs: 0 } : undefined);
