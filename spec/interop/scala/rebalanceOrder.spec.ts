@@ -164,26 +164,28 @@ describe.each(['0.8.2.2', '0.10.2.2', '1.1.1'] as const)(
       }
     });
 
-    it('watches only the children of ids and the data of its topics', async () => {
+    it('watches only the children of ids, the data of its topics, and the move to KRaft', async () => {
       const topics = NAMES.map((topic) => `/brokers/topics/${topic}`);
       const [jvm = [], ours = []] = await each(({ group, tap }) => {
         const watches = tap.records.filter(({ watch }) => watch);
         const asked = watches.map(({ op, path }) => `${op} ${path?.replaceAll(group, 'GROUP') ?? ''}`);
         return [...new Set(asked)].sort();
       });
-      expect(ours).toEqual(
-        [...topics.map((path) => `getData ${path}`), 'getChildren /consumers/GROUP/ids'].sort(),
-      );
+      const shared = [...topics.map((path) => `getData ${path}`), 'getChildren /consumers/GROUP/ids'];
+      expect(ours).toEqual([...shared, 'exists /migration', 'getData /migration'].sort());
       // ZkClient also watches for each node's existence before it reads the children or the data.
       const more = [...topics, '/consumers/GROUP/ids'].map((path) => `exists ${path}`);
-      expect(jvm).toEqual([...ours, ...more].sort());
+      expect(jvm).toEqual([...shared, ...more].sort());
       // The server's view: it does not list watches on children, but it lists the JVM's watch on the existence of ids.
       const told = await each(async ({ group }) => {
         const node = await zookeeper.get(`/consumers/${group}/ids/${group}_me`);
         return dataWatchesOf(serverOf(cluster), node?.ephemeralOwner ?? '');
       });
       const data = topics.map((path) => `/kafka${path}`);
-      expect(told).toEqual([[...data, '/kafka/consumers/g-jvm/ids'], data]);
+      expect(told).toEqual([
+        [...data, '/kafka/consumers/g-jvm/ids'],
+        [...data, '/kafka/migration'],
+      ]);
     });
 
     it('also commits, releases and claims in this order when a member joins or leaves, but reads offsets after the claim, and releases before its session ends', async () => {

@@ -102,7 +102,7 @@ describe.each([
       expect(watchesOf(ourTap, ['getChildren'])).toEqual(children);
       expect(watchesOf(jvmTap, ['getChildren'])).toEqual(children.map((path) => path.replace(own, theirs)));
       const data = ['/brokers/topics/b.x', `/brokers/topics/${other}`].sort();
-      expect(watchesOf(ourTap, ['getData', 'exists'])).toEqual(data);
+      expect(watchesOf(ourTap, ['getData', 'exists'])).toEqual([...data, '/migration']);
       expect(watchesOf(jvmTap, ['getData'])).toEqual(readsItself ? data : [`/brokers/topics/${other}`]);
     });
 
