@@ -89,14 +89,14 @@ function isStored(
   );
   if (seeks.some((one) => during.length > 0 || current === one.position)) return true;
   if (current === position) return true;
-  // So does the position of a later commit.
+  // So does a later commit of a higher offset.
   const replacesIt = ({ request, ...other }: Call): boolean =>
     other.member === member &&
     other.atMs > atMs &&
     other.atMs < endMs &&
     request.kind === 'commit' &&
     request.positions[partition.name] === current;
-  if (current !== undefined && callsOf(history).some(replacesIt)) return true;
+  if (current !== undefined && current > position && callsOf(history).some(replacesIt)) return true;
   const hasReadIt = sent.some(({ offset }) => offset === owner?.position);
   const last = stored.at(-1) ?? (hasReadIt && owner ? { offset: owner.position, sentMs: 0 } : undefined);
   if (last === undefined) return false;
