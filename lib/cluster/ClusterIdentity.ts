@@ -12,7 +12,7 @@ export interface NamedCluster {
   readonly path: string;
 }
 
-/** The address may lead to one of our brokers again, so this is no permanent error. */
+/** The address may lead to one of our brokers again, so this is not a permanent error. */
 export class ForeignBroker extends ConnectorError {
   readonly clusterId: string;
 

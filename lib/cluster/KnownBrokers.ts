@@ -20,6 +20,7 @@ export class KnownBrokers {
   readonly #pool: BrokerPool;
   readonly #registry: () => ZookeeperRegistry | null;
   readonly #given: readonly BrokerEndpoint[];
+  /** The given ones, with the version of the oldest registration. */
   #bootstrap: readonly BrokerEndpoint[];
   /** Those in ZooKeeper at the last look, after the bootstrap servers. */
   #configured: readonly BrokerEndpoint[];

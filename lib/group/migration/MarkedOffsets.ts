@@ -6,6 +6,7 @@ import type { Cluster } from '../../cluster/Cluster';
 import { isPosition, type OffsetStore, type Renewal, type StoredPositions } from '../../offsets/OffsetStore';
 import { NO_OFFSET } from '../../zookeeper/offsetText';
 import type { MigrationNodes } from './MigrationNodes';
+import { missingOffsets } from './missingOffsets';
 import { currentOffsetsIn } from './OffsetCopies';
 
 export interface MarkedOffsetsOptions {
@@ -34,9 +35,7 @@ export class MarkedOffsets implements OffsetStore {
   async read(partitions: readonly TopicPartition[], signal: AbortSignal): Promise<StoredPositions> {
     const { kafka, cluster } = this.#options;
     const positions = new Map(await kafka.read(partitions, signal));
-    const missing = partitions.filter(
-      (at) => positions.get(keyOf(at)) === null && !cluster.metadata.topic(at.topic).identity.isRecreated,
-    );
+    const missing = missingOffsets(partitions, positions, cluster);
     const nodes = this.#options.nodes();
     if (nodes !== null)
       for (const [key, copy] of await currentOffsetsIn(nodes).read(missing))

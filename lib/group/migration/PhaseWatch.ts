@@ -166,7 +166,7 @@ export class PhaseWatch {
     const named = await clusterOf(nodes.session, nodes.paths);
     const { config, logger, signal } = this.#context;
     const { cluster } = this.#options;
-    // Brokers without an id may run Kafka 0.9, which hangs if it is greeted like a later release.
+    // Brokers without an id may run Kafka 0.9, which never responds to ApiVersions. Their registrations show that.
     if (named === null)
       await cluster.brokers.all(new ZookeeperRegistry(nodes.session, config['security.protocol'], logger));
     await cluster.tieTo(named, signal);

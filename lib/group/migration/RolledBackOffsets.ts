@@ -22,6 +22,7 @@ import { asRebalanceError } from '../attemptFailures';
 import type { DriverParts } from '../Driver';
 import { canMigrate } from './KafkaGroup';
 import { markedPhase } from './marks';
+import { missingOffsets } from './missingOffsets';
 
 /** How long a rebalance waits for the coordinator. After that, only the partitions without offsets do. */
 const WAIT_MS = 2_000;
@@ -65,9 +66,7 @@ export class RolledBackOffsets implements OffsetStore {
       this.#group === 'ordinary'
         ? null
         : (this.#looking ??= this.#look().finally(() => (this.#looking = null)));
-    const missing = partitions.filter(
-      (at) => positions.get(keyOf(at)) === null && !cluster.metadata.topic(at.topic).identity.isRecreated,
-    );
+    const missing = missingOffsets(partitions, positions, cluster);
     if (missing.length === 0) return positions;
 
     const inKafka =

@@ -11,7 +11,7 @@ import { currentOffsetsIn, type OffsetCopiesOptions } from './OffsetCopies';
 import { partitionsBelow } from './OwnerLocks';
 import { blocked } from './phases';
 
-interface Asker extends OffsetCopiesOptions {
+interface Caller extends OffsetCopiesOptions {
   readonly group: string;
   /** Whether it has been reading through the coordinator. */
   readonly hasMoved?: boolean;
@@ -25,7 +25,7 @@ interface Asker extends OffsetCopiesOptions {
  * ZooKeeper has no state before a migration, after it, and under a wrong chroot. A wrong guess would skip or repeat
  * messages, or have two groups read at once. So this rejects with MIGRATION_BLOCKED unless both sides agree.
  */
-export async function phaseWithoutState(asker: Asker): Promise<'zookeeper' | 'finished'> {
+export async function phaseWithoutState(caller: Caller): Promise<'zookeeper' | 'finished'> {
   const {
     nodes,
     kafka,
@@ -34,8 +34,8 @@ export async function phaseWithoutState(asker: Asker): Promise<'zookeeper' | 'fi
     hasMoved = false,
     hasSeenState = false,
     isFinishing = false,
-  } = asker;
-  const name = `group ${excerpt(asker.group)}`;
+  } = caller;
+  const name = `group ${excerpt(caller.group)}`;
   const folders = (await nodes.session.children(nodes.paths.root)) ?? [];
   const isInZookeeper = folders.includes('owners') || folders.includes('offsets');
   const isRightPlace = hasSeenState || (await clusterOf(nodes.session, nodes.paths)) !== null;

@@ -42,7 +42,7 @@ export interface GroupMemberOptions {
   readonly ownerNodesCreated: Map<string, number>;
   readonly onChange: GroupMemberEvents;
   /** Called in each session. If it rejects, the member does not register. */
-  readonly beforeRegistering?: ((session: ZookeeperSession) => Promise<void>) | undefined;
+  readonly beforeRegistering: (session: ZookeeperSession) => Promise<void>;
 }
 
 /** The assignment that results from one reading of ZooKeeper. */
@@ -137,7 +137,7 @@ export class GroupMember {
       await member.cluster.watchForKraft();
       // A member that no broker accepts would only take partitions away from the others.
       await assertServed(member.cluster, context);
-      await options.beforeRegistering?.(session);
+      await options.beforeRegistering(session);
       await member.#registry.register(options.subscription.current, signal);
     } catch (error) {
       session.end();

@@ -175,7 +175,7 @@ export class RecordReader implements MessageRun {
     into.offset = this.#offset;
     // Storing a young object in an old one is slow, even if it is there already.
     if (into.source !== this.#source) into.source = this.#source;
-    // With `??`, V8 would allocate a number for the sum.
+    // With `??`, V8 may allocate a number for the sum.
     if (appendTimestamp === null) into.timeMs = timestamp + timestampDelta;
     else into.timeMs = appendTimestamp;
     into.timestampType = appendTimestamp === null ? 'create' : 'append';

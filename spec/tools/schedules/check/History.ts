@@ -126,7 +126,7 @@ export type WireFact =
       readonly outcome: 'stored' | 'refused' | 'unknown';
       /** It has the metadata with which a migrating member commits at the coordinator. */
       readonly isMarked?: boolean;
-      /** It tries whether the brokers would accept that metadata. */
+      /** It tests whether the brokers would accept that metadata. */
       readonly isTrial?: boolean;
     }
   /** A JoinGroup, with the partitions that its sender says it owns. */
