@@ -46,6 +46,8 @@ export class KnownTopic {
   isRead = false;
   /** The newest leader epoch that we know of, by partition. Older metadata is ignored (KIP-320). */
   readonly #epochs = new Map<number, number>();
+  /** The epochs that all brokers have denied, by partition. The positions that have them must not start the wait again. */
+  #overruledEpochs: ReadonlyMap<number, number> = new Map();
   /** The ids that this name had before. A lagging broker may still report them. */
   #formerIds: readonly string[] = [];
   /** Since when the brokers have reported only other ids than ours. */
@@ -62,7 +64,7 @@ export class KnownTopic {
 
   /** A position shows that the partition has reached this epoch. */
   expectEpoch(partition: number, epoch: number): void {
-    if (epoch > (this.#epochs.get(partition) ?? NO_EPOCH)) this.#epochs.set(partition, epoch);
+    if (epoch > (this.#overruledEpochs.get(partition) ?? NO_EPOCH)) this.#reachEpoch(partition, epoch);
   }
 
   /** Whether this is about a former leader. */
@@ -118,12 +120,12 @@ export class KnownTopic {
 
     // 3. Take the newest state of each partition.
     if (ours.some((report) => !this.#isOlder(report))) this.#contradictedSinceMs = null;
-    else if (this.#isOverruled(isComplete)) this.#forgetPartitions();
+    else if (this.#isOverruled(isComplete)) this.#forgetPartitions(new Map(this.#epochs));
     const newest = new Map(this.identity.id === null ? this.#stillListed(ours) : this.partitions);
     for (const partition of ours.flatMap(({ partitions }) => partitions)) {
       if (this.isBehind(partition) && newest.has(partition.id)) continue;
       newest.set(partition.id, partition);
-      this.expectEpoch(partition.id, partition.leaderEpoch);
+      this.#reachEpoch(partition.id, partition.leaderEpoch);
     }
     this.partitions = newest;
     if (ours.length === reports.length) this.identity.report('confirmed');
@@ -173,7 +175,12 @@ export class KnownTopic {
     this.#formerIds = ids.filter((id) => id !== next).slice(-MAX_FORMER_IDS);
   }
 
-  #forgetPartitions(): void {
+  #reachEpoch(partition: number, epoch: number): void {
+    if (epoch > (this.#epochs.get(partition) ?? NO_EPOCH)) this.#epochs.set(partition, epoch);
+  }
+
+  #forgetPartitions(overruledEpochs = new Map<number, number>()): void {
+    this.#overruledEpochs = overruledEpochs;
     this.partitions = new Map();
     this.#epochs.clear();
     this.#contradictedSinceMs = null;

@@ -68,6 +68,19 @@ describe('the leaders of a topic', () => {
     expect(epochsOf(topic)).toEqual([epoch]);
   });
 
+  it('are not doubted again for the position that all brokers have overruled', () => {
+    const topic = knownAs(topicOf('A', [2]));
+    const isDoubted = (epoch: number): boolean => {
+      topic.expectEpoch(0, epoch);
+      return topic.isSurprisedBy(topicOf('A', [2]));
+    };
+    expect(isDoubted(5)).toBe(true);
+    tell(topic, [topicOf('A', [2])]);
+    jest.advanceTimersByTime(10_000);
+    tell(topic, [topicOf('A', [2])]);
+    expect([isDoubted(5), isDoubted(6)]).toEqual([false, true]);
+  });
+
   it('become fewer only without an id, because then it may be a new topic', () => {
     const after = (id: string | null): number[] => epochsOf(knownAs(topicOf(id, [0, 0]), topicOf(id, [0])));
     expect([after('A'), after(null)]).toEqual([[0, 0], [0]]);
