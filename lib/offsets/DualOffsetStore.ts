@@ -74,8 +74,13 @@ export class DualOffsetStore implements OffsetStore {
     return new Map([...failedInKafka, ...failedInZookeeper]);
   }
 
+  /** Leaves out the offsets of earlier topics, like `read`. */
   async renew(partitions: readonly Renewal[], deadline: Deadline): Promise<void> {
-    await this.#kafka.renew?.(partitions, deadline);
+    const current = partitions.map((at): Renewal => ({
+      ...at,
+      isDue: (found) => found.nextOffset !== this.#zookeeper.ignored?.get(keyOf(at)) && at.isDue(found),
+    }));
+    await this.#kafka.renew?.(current, deadline);
   }
 
   close(): void {

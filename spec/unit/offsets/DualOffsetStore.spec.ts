@@ -1,7 +1,9 @@
 import fc from 'fast-check';
 
+import { Deadline } from '../../../lib/common/Deadline';
 import { ConnectorError } from '../../../lib/common/errors';
 import { DualOffsetStore } from '../../../lib/offsets/DualOffsetStore';
+import type { Renewal } from '../../../lib/offsets/OffsetStore';
 import { AGAIN, NO_END, ONCE, positions } from './support/kafkaStoreOf';
 import { MemoryOffsetStore, withoutEpoch } from './support/MemoryOffsetStore';
 
@@ -147,4 +149,18 @@ it('deletes old offsets if Kafka does, and closes both stores', () => {
   expect(dual.forgets).toBe(true);
   dual.close();
   expect([kafka.isClosed, zookeeper.isClosed]).toEqual([true, true]);
+});
+
+it('does not renew the offset of an earlier topic in Kafka', async () => {
+  let renewed: number[] = [];
+  const renew = ([at]: readonly Renewal[]): Promise<void> => {
+    renewed = [3, 39].filter((nextOffset) => at?.isDue({ nextOffset, isStable: true }));
+    return Promise.resolve();
+  };
+  const dual = new DualOffsetStore(
+    Object.assign(new MemoryOffsetStore(), { renew }),
+    Object.assign(new MemoryOffsetStore(), { ignored: new Map([['t/0', 39]]) }),
+  );
+  await dual.renew([{ ...AT, isDue: () => true }], new Deadline(Infinity));
+  expect(renewed).toEqual([3]);
 });
