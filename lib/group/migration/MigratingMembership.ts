@@ -225,24 +225,25 @@ export class MigratingMembership implements GroupMembership {
       );
   }
 
+  #outdated(): ConnectorError {
+    this.#watch.lookAgain();
+    return new ConnectorError('REBALANCE_FAILED', 'the phase of the migration has changed meanwhile');
+  }
+
   #inZookeeper(): ZookeeperHooks {
     const group = this.#context.config['group.id'];
-    const outdated = (): ConnectorError => {
-      this.#watch.lookAgain();
-      return new ConnectorError('REBALANCE_FAILED', 'the phase of the migration has changed meanwhile');
-    };
     return {
       beforeRegistering: async (session) => {
         const nodes = new MigrationNodes(session, group);
         const state = await nodes.read();
         // What `finish` has deleted must not come back.
-        if (state === null || state.phase === 'finished') throw outdated();
+        if (state === null || state.phase === 'finished') throw this.#outdated();
         await this.#readiness.announceIn(nodes);
       },
       storeAfterClaim: async (session, offsets) => {
         const phase = (await new MigrationNodes(session, group).read())?.phase;
         // The turn ends next, and that releases the claim.
-        if (readsThrough(phase) !== 'zookeeper') throw outdated();
+        if (readsThrough(phase) !== 'zookeeper') throw this.#outdated();
         return phase === 'zookeeper' ? offsets.store : offsets.inZookeeper;
       },
     };
@@ -253,7 +254,12 @@ export class MigratingMembership implements GroupMembership {
     /** While the coordinator knows this member id, its group has not been empty, and so cannot have gone back. */
     let confirmedId: string | null = null;
     return {
-      report: (bytes) => withConsumerId(bytes, this.#options.consumerId),
+      report: (bytes) => {
+        // The group may have gone back since `beforeJoining`, while the coordinator was looked up.
+        const isAway = watch.phase === null || ROLES[watch.phase].coordinator === undefined;
+        if (isAway && this.#sides.coordinator.membership?.generation == null) throw this.#outdated();
+        return withConsumerId(bytes, this.#options.consumerId);
+      },
       // The group may have gone back. While a member is at the coordinator, brokers refuse the commits of the others.
       beforeJoining: () => watch.assertMoved({ orIsMoving: true }),
       beforeClaiming: async (memberId) => {

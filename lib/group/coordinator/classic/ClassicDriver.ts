@@ -31,7 +31,7 @@ const WITHHELD_CHECK_MS = 3_000;
 
 /** Where the driver's owner can add to its steps. */
 export interface ClassicHooks {
-  /** Adds to what the member tells the leader. */
+  /** Adds to what the member tells the leader. Called right before each JoinGroup, which it prevents by throwing. */
   report(bytes: Buffer): Buffer;
   /** Called before a join as a new member, which it prevents by rejecting. */
   beforeJoining(): Promise<void>;

@@ -148,8 +148,9 @@ export class MemberRequests {
     const isFirstJoin = name === 'JoinGroup' && this.#options.memberId() === '';
     const checked = (versions: BrokerVersions): KafkaRequest<R> => {
       if (versions.of(JOIN_GROUP) === null) throw tooOld(name);
+      const built = request();
       if (isFirstJoin) this.#abandoned.sent();
-      return request();
+      return built;
     };
     const result = await (name in HELD_BACK_IN
       ? this.#sendHeldBack(turn, name, checked, deadline)
