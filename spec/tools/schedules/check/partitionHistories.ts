@@ -223,9 +223,18 @@ function isCopy(history: History, tenures: readonly Tenure[], commit: EntryOf<'c
   const { member, store, sentMs, isMarked = false } = commit;
   // A command takes the steps itself if the group has no members.
   if (isCommand(member)) return true;
-  // Without ZooKeeper, a steward follows the marks in Kafka, while its step goes on in the phase that it has written.
+  // Without ZooKeeper, a steward follows the marks in Kafka, while its step goes on in the phase that ZooKeeper has.
   const state = history.all('state written').findLast(({ atMs }) => atMs < sentMs);
-  const phases = [history.phaseOf(member, sentMs), state?.member === member ? state.phase : undefined];
+  const hasRead = history
+    .all('phase')
+    .some(
+      (one) =>
+        one.member === member && one.phase === state?.phase && state.atMs <= one.atMs && one.atMs <= sentMs,
+    );
+  const phases = [
+    history.phaseOf(member, sentMs),
+    state?.member === member || hasRead ? state?.phase : undefined,
+  ];
   if (isMarked || !phases.some((phase) => COPYING[store].includes(phase))) return false;
   return !tenures.some(
     (one) => one.member === member && one.side === 'zookeeper' && one.fromMs <= sentMs && sentMs <= one.toMs,
