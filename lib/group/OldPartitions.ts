@@ -90,7 +90,7 @@ export class OldPartitions {
    * @param partlyRead - topics of which the application selects partitions. Their commits say nothing about the others.
    */
   async checkCommits(
-    store: Pick<OffsetStore, 'read'>,
+    store: Pick<OffsetStore, 'read' | 'mayHaveCopies'>,
     signal: AbortSignal,
     partlyRead?: ReadonlySet<string>,
   ): Promise<void> {
@@ -106,7 +106,7 @@ export class OldPartitions {
    */
   async beforeCommits(
     counts: PartitionCounts,
-    store: Pick<OffsetStore, 'read'>,
+    store: Pick<OffsetStore, 'read' | 'mayHaveCopies'>,
     signal: AbortSignal,
     partlyRead?: ReadonlySet<string>,
   ): Promise<PartitionCounts> {
@@ -126,7 +126,13 @@ export class OldPartitions {
     const before = new Map<string, number>();
     await untilAnyAborted([signal], (ending) => {
       setMaxListeners(Infinity, ending); // some per topic, which is not a leak
-      const search = { cluster: this.#cluster, maxAgeMs, deadline: new Deadline(waitMs, ending) };
+      const { mayHaveCopies = false } = store;
+      const search = {
+        cluster: this.#cluster,
+        maxAgeMs,
+        mayHaveCopies,
+        deadline: new Deadline(waitMs, ending),
+      };
       return Promise.all(
         topics.map(async ({ topic, count, partitions }) => {
           const rows = partitions.map((at) => ({ at, stored: offsets.get(keyOf(at)) ?? null }));

@@ -18,6 +18,8 @@ interface Search {
   readonly cluster: Pick<Cluster, 'lookUpOffsets' | 'metadata'>;
   /** `metadata.max.age.ms` */
   readonly maxAgeMs: number;
+  /** See `OffsetStore.mayHaveCopies`. */
+  readonly mayHaveCopies: boolean;
   /** Ends the search with what it has found. */
   readonly deadline: Deadline;
   /** Called for each partition whose leader has not responded in time. */
@@ -40,9 +42,10 @@ export async function olderThanCommits(
   // An offset beyond the end belongs to an earlier topic of this name.
   const ends = await lookUp(committed, 'largest', search);
   const valid = ends.filter(({ at, offset }) => at.nextOffset <= offset).map(({ at }) => at);
-  const marginMs = valid.every((at) => omitsEpoch(at, search))
-    ? 0
-    : Math.max(search.maxAgeMs, MIN_UNNOTICED_MS);
+  const marginMs =
+    !search.mayHaveCopies && valid.every((at) => omitsEpoch(at, search))
+      ? 0
+      : Math.max(search.maxAgeMs, MIN_UNNOTICED_MS);
 
   // A binary search, because each step asks the leaders.
   let [older, notOlder] = [0, firsts.length];

@@ -213,6 +213,10 @@ export class KafkaOffsetStore implements OffsetStore {
     this.#coordinator.close();
   }
 
+  get mayHaveCopies(): boolean {
+    return this.#isMigrated || this.#options.metadata !== undefined;
+  }
+
   get #maxTries(): number {
     return 1 + this.#context.config['offsets.commit.max.retries'];
   }

@@ -51,6 +51,8 @@ export interface WriteOptions {
 export interface OffsetStore {
   /** Whether the store deletes positions after a time, so that unchanged ones must be stored again, too. */
   readonly forgets: boolean;
+  /** Whether the positions that were read may be copies from ZooKeeper, which has no leader epochs. */
+  readonly mayHaveCopies?: boolean;
   /** Rejects if the store is unavailable, or soon after the signal is aborted. */
   read(partitions: readonly TopicPartition[], signal: AbortSignal): Promise<StoredPositions>;
   /**

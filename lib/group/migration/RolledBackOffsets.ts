@@ -79,7 +79,7 @@ export class RolledBackOffsets implements OffsetStore {
     } else if (inKafka === null) this.#warnOfUnmarked(missing);
     else {
       // These offsets also show which partitions were added since.
-      await oldPartitions.checkCommits({ read: () => Promise.resolve(inKafka) }, signal);
+      await oldPartitions.checkCommits({ read: () => Promise.resolve(inKafka), mayHaveCopies: true }, signal);
       const copies = missing.flatMap(({ topic, partition }) => {
         const stored = inKafka.get(keyOf({ topic, partition }));
         return isPosition(stored)
