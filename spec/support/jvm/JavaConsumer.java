@@ -28,6 +28,8 @@ public final class JavaConsumer {
   private static final long POLL_MS = 100;
 
   private static volatile boolean stopping = false;
+  /** close() commits by itself. The last poll before it may still give up partitions. */
+  private static boolean closing = false;
 
   private JavaConsumer() {}
 
@@ -44,6 +46,7 @@ public final class JavaConsumer {
     try (KafkaConsumer<byte[], byte[]> consumer = new KafkaConsumer<>(properties)) {
       consumer.subscribe(all.subList(end + 1, all.size()), new Listener(consumer, properties));
       read(consumer);
+      closing = true;
     } catch (Throwable failure) {
       failure.printStackTrace();
       JsonLines.print("error", "message", JsonLines.quote(failure.toString()));
@@ -114,7 +117,7 @@ public final class JavaConsumer {
 
     /** The automatic commit comes before the join, and a cooperative consumer reads on after that. */
     public void onPartitionsRevoked(Collection<TopicPartition> partitions) {
-      if (isCooperative && !stopping) consumer.commitSync();
+      if (isCooperative && !closing) consumer.commitSync();
       print("revoked", partitions);
     }
 
