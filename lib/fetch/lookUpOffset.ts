@@ -55,14 +55,17 @@ class TimeSearch<P extends TopicPartition> {
 
   async run(): Promise<Position> {
     const { list, version } = this.#source;
-    // The end comes first. Asked later, it could lie beyond a message that has arrived in between.
-    const end = orThrow(await list(this.#at, 'largest'));
-    if (version() === 0) throw this.#impossible('that needs Kafka 0.10.1 or later');
     const found = await this.#listSince(this.#timeMs);
+    if (version() === 0) throw this.#impossible('that needs Kafka 0.10.1 or later');
     if (found !== null) return found;
 
+    // A message may have arrived since. So the end counts only if a later search finds nothing before it.
+    const end = orThrow(await list(this.#at, 'largest'));
     const newest = await this.#newest();
     if (newest !== null && newest.timestampMs < this.#timeMs) return end;
+    const arrived = await this.#listSince(this.#timeMs);
+    if (arrived !== null) return arrived;
+
     const start = orThrow(await list(this.#at, 'smallest'));
     if (start.offset >= end.offset) return start;
     const hasNew = newest !== null && newest.offset >= start.offset;

@@ -59,7 +59,11 @@ describe.each([1, 7])('lookUpOffset, for the time 100, with ListOffsets v%d', (v
   it('needs few requests if all messages are older', async () => {
     const log = new SegmentedLog([[10, 20]], { version });
     expect(await lookUp(log)).toBe(2);
-    expect(log.requests).toEqual(['largest', 100, ...(version === 7 ? ['newest'] : ['smallest', 'fetch'])]);
+    expect(log.requests).toEqual([
+      100,
+      'largest',
+      ...(version === 7 ? ['newest'] : [100, 'smallest', 'fetch']),
+    ]);
   });
 
   it('does not read a long log, and shares its requests with other searches', async () => {
