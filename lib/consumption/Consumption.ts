@@ -92,7 +92,7 @@ export class Consumption {
     }));
   }
 
-  readonly wakeFetchers = (): void => this.#fetchers?.wake();
+  readonly wakeFetchers = (changed?: PartitionTopicInfo): void => this.#fetchers?.wake(changed);
 
   /** Adds partitions to those that this member owns. Their positions can now be moved and stored. They are not fetched yet. */
   claim(claim: Claim): void {

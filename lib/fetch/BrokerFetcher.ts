@@ -2,24 +2,19 @@ import type { Cluster, Leader } from '../cluster/Cluster';
 import type { TopicIdentity } from '../cluster/TopicIdentity';
 import { delay, type MonotonicMs } from '../common/delay';
 import { ConnectorError } from '../common/errors';
+import { keyOf } from '../common/partitionNames';
 import { Wakeup } from '../common/Wakeup';
 import type { Context } from '../config/Context';
 import type { Codecs } from '../kafka/compression/codecs';
 import { brokerAddress, type BrokerEndpoint } from '../kafka/connection/brokerVersions';
 import { NONE } from '../kafka/protocol/errorCodes';
 import { LAST_FOR_LEADERS, type FetchResponse } from '../kafka/protocol/fetch';
-import { NO_EPOCH } from '../kafka/protocol/leaderEpoch';
 import type { MemoryBudget } from '../stream/memory/MemoryBudget';
 import type { PartitionTopicInfo } from '../stream/partition/PartitionTopicInfo';
 import { BrokerLink } from './BrokerLink';
 import { EndOfLogProbe } from './EndOfLogProbe';
 import { fetchFailure, isUnauthorized, mayBeDeleted, type Failures } from './fetchErrors';
-import {
-  FetcherPartitions,
-  type AssignedPartition,
-  type FetchChoice,
-  type RequestedPartition,
-} from './FetcherPartitions';
+import { FetcherPartitions, type AssignedPartition, type FetchChoice } from './FetcherPartitions';
 import { FetchPositions } from './FetchPositions';
 import { FetchSession, withoutSession, type FetchContent } from './FetchSession';
 import { FetchPace, FetchTiming, SHORT_WAIT_MS } from './pacing';
@@ -103,8 +98,10 @@ export class BrokerFetcher {
   #pace: FetchPace | null = null;
   /** Wakes the loop when there is work: a new partition, space in a queue, or a resumed partition. */
   readonly #wakeup = new Wakeup();
-  /** The fetch that has no response yet, and when the broker stops waiting for messages. */
-  #pending: { readonly requested: readonly RequestedPartition[]; readonly dueMs: MonotonicMs } | null = null;
+  /** When the broker stops waiting for messages; Infinity unless a fetch has no response yet. */
+  #dueMs: MonotonicMs = Infinity;
+  /** The share of the memory with which the idle partitions were requested. */
+  #shareBytes = 0;
   #hasConnected = false;
 
   constructor(context: Context, settings: BrokerFetcherSettings) {
@@ -130,16 +127,13 @@ export class BrokerFetcher {
   /** The partitions whose response is overdue, or stays empty. A silent broker counts long before its connection times out. */
   get stalls(): Stall[] {
     const broker = this.#broker;
-    if (this.#pending === null || this.#pending.dueMs > performance.now()) return this.#endProbe.stalls;
-    const { requested, dueMs } = this.#pending;
+    const sinceMs = this.#dueMs;
+    if (sinceMs > performance.now()) return this.#endProbe.stalls;
     const error = new ConnectorError('BROKER_UNREACHABLE', `broker ${broker} has not responded to a fetch`, {
       broker,
     });
-    const overdue = requested.filter(({ assigned }) => this.#partitions.has(assigned));
-    return [
-      ...overdue.map(({ assigned: { partition } }) => ({ partition, error, sinceMs: dueMs })),
-      ...this.#endProbe.stalls,
-    ];
+    const overdue = this.#partitions.all.filter(({ requested }) => requested !== null);
+    return [...overdue.map(({ partition }) => ({ partition, error, sinceMs })), ...this.#endProbe.stalls];
   }
 
   get hasConnected(): boolean {
@@ -155,10 +149,13 @@ export class BrokerFetcher {
   /** A pending fetch no longer counts for this partition. */
   remove(partition: PartitionTopicInfo): void {
     this.#partitions.remove(partition);
+    this.#session.forget(keyOf(partition));
     this.#wakeup.wake();
   }
 
-  wake(): void {
+  /** See `BlockingQueueSettings.wakeFetchers`. */
+  wake(changed?: PartitionTopicInfo): void {
+    if (changed !== undefined) this.#partitions.activate(changed);
     this.#timing.onSpace();
     this.#wakeup.wake();
   }
@@ -205,32 +202,31 @@ export class BrokerFetcher {
 
   /** Does the first of these that is due: leaves topics that are gone, establishes positions, probes, fetches, waits. */
   async #round(link: BrokerLink): Promise<void> {
-    const { all } = this.#partitions;
-    const gone = all.filter(({ leader }) => leader.topic.isGone);
-    if (gone.length > 0) {
-      this.#settings.onDoubt(this.#release(gone));
+    const partitions = this.#partitions;
+    const session = this.#session;
+    if (partitions.leaders.topics.some(({ isGone }) => isGone)) {
+      this.#settings.onDoubt(this.#release(partitions.all.filter(({ leader }) => leader.topic.isGone)));
       return;
     }
-    const pending = this.#positions.pendingAmong(all, link);
+    const version = link.fetchVersion(this.#maxVersion());
+    const active = this.#activeFor(version);
+    const pending = this.#positions.pendingAmong(active, link);
     if (pending.length > 0) {
       this.#handleErrors(await this.#positions.establish(pending, link));
       this.#settings.onReset();
       return;
     }
-    const version = link.fetchVersion(this.#maxVersion(all));
     const pace = (this.#pace ??= new FetchPace(version, this.#context.config));
-    const limits = {
-      brokerLimits: version >= 3,
-      limitBytes: pace.limitBytes,
-      isInSession: this.#session.isOpen,
-    };
-    const probe = this.#partitions.choose(this.#endProbe.dueAmong(all), limits);
-    const choice = probe ?? this.#partitions.choose(all, limits);
+    const choose = (candidates: readonly AssignedPartition[], isInSession: boolean): FetchChoice | null =>
+      partitions.choose(candidates, { brokerLimits: version >= 3, limitBytes: pace.limitBytes, isInSession });
+    const probe = choose(this.#endProbe.dueAmong(active), false);
+    const choice = probe ?? choose(active, session.isOpen);
     if (choice === null) return this.#waitForWork();
 
     const { requested, leftOut } = choice;
     const content =
-      probe === null ? this.#session.contentFor(requested, version) : withoutSession(requested, version);
+      probe === null ? session.contentFor(active, requested) : withoutSession(requested, version);
+    if (probe === null && session.isOpen) partitions.deactivateQuiet();
     const waitMs = probe === null ? this.#timing.waitMs(leftOut) : SHORT_WAIT_MS;
     const startedMs = performance.now();
     const response = await this.#fetch(link, choice, {
@@ -238,19 +234,14 @@ export class BrokerFetcher {
       maxWaitMs: waitMs,
       maxBytes: pace.limitBytes,
     });
-    const isRepairable = probe === null && this.#session.advance(response);
+    const isRepairable = probe === null && session.advance(response);
     if (response.errorCode !== NONE && !isRepairable) throw fetchFailure(response.errorCode, this.#broker);
     const tookMs = performance.now() - startedMs;
     const throttledMs = this.#measure(response, pace, tookMs);
-    if (content.topicNames !== undefined) confirmTopics(requested, response);
+    if (probe === null && content.topicNames !== undefined) confirmTopics(session.topics, response);
     const hasMoved = await this.#accept(response, tookMs);
     if (probe !== null) await this.#endEmpty(this.#endProbe.count(response), link);
-    const hasBacklog =
-      hasMoved &&
-      requested.some(
-        ({ assigned: { partition } }) => partition.fetch.readableEnd > (partition.fetch.offset ?? 0),
-      );
-    const visited = this.#session.isOpen && !hasBacklog ? requested.length : 0;
+    const visited = hasMoved && partitions.active.some(hasBacklog) ? 0 : session.size;
     const pauseMs = Math.max(
       throttledMs,
       this.#timing.pauseMs(hasMoved, performance.now() - startedMs, visited),
@@ -258,22 +249,30 @@ export class BrokerFetcher {
     if (pauseMs > 0) await delay(pauseMs, this.#stopping.signal);
   }
 
+  /** The partitions that the next fetch must look at. */
+  #activeFor(version: number): AssignedPartition[] {
+    const { shareBytes } = this.#settings.budget;
+    this.#session.restartIfOutdated(this.#partitions.active, version);
+    if (!this.#session.isOpen || shareBytes !== this.#shareBytes) this.#partitions.activateAll();
+    this.#shareBytes = shareBytes;
+    return this.#partitions.active;
+  }
+
   /** A broker that has lost the leadership would serve later versions as a follower, unless the epoch stops it. */
-  #maxVersion(partitions: readonly AssignedPartition[]): number {
+  #maxVersion(): number {
     const { source } = this.#settings;
-    if (source === 'fallback') return LAST_FOR_LEADERS;
-    if (source === 'leader' && partitions.some(({ leader }) => leader.epoch === NO_EPOCH))
-      return LAST_FOR_LEADERS;
-    return partitions.some(({ leader }) => leader.topic.id === null) ? LAST_BY_NAME : Infinity;
+    const { topics, haveEpochs } = this.#partitions.leaders;
+    if (source === 'fallback' || (source === 'leader' && !haveEpochs)) return LAST_FOR_LEADERS;
+    return topics.some(({ id }) => id === null) ? LAST_BY_NAME : Infinity;
   }
 
   async #fetch(
     link: BrokerLink,
-    { requested, enoughBytes }: FetchChoice,
+    { enoughBytes }: FetchChoice,
     content: FetchContent & { readonly maxWaitMs: number; readonly maxBytes: number },
   ): Promise<FetchResponse> {
     const { config } = this.#context;
-    this.#pending = { requested, dueMs: performance.now() + config['fetch.wait.max.ms'] };
+    this.#dueMs = performance.now() + config['fetch.wait.max.ms'];
     const response = await link.fetch(
       {
         ...content,
@@ -284,7 +283,7 @@ export class BrokerFetcher {
       this.#buffers.allocate,
       () => this.#settings.onThrottled(this.#broker),
     );
-    this.#pending = null;
+    this.#dueMs = Infinity;
     return response;
   }
 
@@ -335,7 +334,7 @@ export class BrokerFetcher {
         givenBack.push(assigned);
         last = error;
       } else if (isUnauthorized(error)) {
-        this.#partitions.remove(partition);
+        this.remove(partition);
         this.#settings.onUnauthorized(partition, error);
       } else partition.fail(error);
     }
@@ -356,13 +355,13 @@ export class BrokerFetcher {
       error,
       retryInMs: config['refresh.leader.backoff.ms'],
     });
-    this.#settings.giveBack(released, error, this.#pending?.dueMs);
+    this.#settings.giveBack(released, error, this.#dueMs);
   }
 
   /** Removes and returns those of these partitions that are still here. */
   #release(partitions: readonly AssignedPartition[]): PartitionTopicInfo[] {
     const released = partitionsOf(partitions.filter((assigned) => this.#partitions.has(assigned)));
-    for (const partition of released) this.#partitions.remove(partition);
+    for (const partition of released) this.remove(partition);
     return released;
   }
 
@@ -380,13 +379,14 @@ function partitionsOf(partitions: readonly AssignedPartition[]): PartitionTopicI
   return partitions.map(({ partition }) => partition);
 }
 
+function hasBacklog({ requested, partition: { fetch } }: AssignedPartition): boolean {
+  return requested !== null && fetch.readableEnd > (fetch.offset ?? 0);
+}
+
 /** After a fetch by id. Even in a session, a response has all partitions with errors, unless it is throttled or cut. */
-function confirmTopics(requested: readonly RequestedPartition[], response: FetchResponse): void {
+function confirmTopics(topics: ReadonlyMap<string, TopicIdentity>, response: FetchResponse): void {
   const { errorCode, throttleMs, isCut, partitions } = response;
   if (errorCode !== NONE || throttleMs > 0 || isCut) return;
   const failed = new Set(partitions.filter((one) => one.errorCode !== NONE).map(({ topic }) => topic));
-  const topics = new Set<TopicIdentity>();
-  for (const { assigned } of requested)
-    if (!failed.has(assigned.partition.topic)) topics.add(assigned.leader.topic);
-  for (const topic of topics) topic.report('confirmed');
+  for (const [name, topic] of topics) if (!failed.has(name)) topic.report('confirmed');
 }

@@ -109,9 +109,9 @@ export class ConsumerFetcherManager {
     }
   }
 
-  /** Called when something that prevented fetching is gone. */
-  wake(): void {
-    for (const fetcher of this.#fetchers.values()) fetcher.wake();
+  /** See `BlockingQueueSettings.wakeFetchers`. */
+  wake(changed?: PartitionTopicInfo): void {
+    for (const fetcher of this.#fetchers.values()) fetcher.wake(changed);
   }
 
   /** Aborted by `stop`. */

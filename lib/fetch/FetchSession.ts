@@ -1,4 +1,5 @@
 import type { Cluster } from '../cluster/Cluster';
+import type { TopicIdentity } from '../cluster/TopicIdentity';
 import { Deadline } from '../common/Deadline';
 import { MAX_INT } from '../common/delay';
 import { brokerAddress, type BrokerEndpoint } from '../kafka/connection/brokerVersions';
@@ -14,7 +15,7 @@ import {
   type FetchPosition,
   type FetchResponse,
 } from '../kafka/protocol/fetch';
-import type { RequestedPartition } from './FetcherPartitions';
+import type { AssignedPartition, RequestedPartition } from './FetcherPartitions';
 
 const NO_SESSION = 0;
 /** A fetch with this epoch has all partitions. It closes the session that it names, and asks for a new one. */
@@ -80,7 +81,11 @@ export class FetchSession {
   #version = -1;
   /** By key. */
   readonly #sent = new Map<string, RequestedPartition>();
+  /** Those of them that the next request takes out of the session. */
+  readonly #leaving = new Set<RequestedPartition>();
   readonly #topicNames = new Map<string, string>();
+  /** Null after a partition has come or gone. */
+  #topics: ReadonlyMap<string, TopicIdentity> | null = null;
 
   constructor(abandoned: number[]) {
     this.#abandoned = abandoned;
@@ -91,29 +96,57 @@ export class FetchSession {
     return this.#epoch !== FULL;
   }
 
-  /** What to send, so that the broker fetches exactly these partitions. */
-  contentFor(requested: readonly RequestedPartition[], version: number): FetchContent {
-    if (version < FIRST_WITH_SESSIONS) return withoutSession(requested, version);
+  /** The number of partitions that the broker keeps. */
+  get size(): number {
+    return this.isOpen ? this.#sent.size : 0;
+  }
+
+  /** Those of the last fetch, by name. */
+  get topics(): ReadonlyMap<string, TopicIdentity> {
+    return (this.#topics ??= new Map(
+      Array.from(this.#sent.values(), ({ assigned }) => [assigned.partition.topic, assigned.leader.topic]),
+    ));
+  }
+
+  /** The broker would not repeat the watermarks of a partition that has been assigned again, and its id may be another. */
+  restartIfOutdated(active: readonly AssignedPartition[], version: number): void {
+    const isReassigned = (one: AssignedPartition): boolean =>
+      (this.#sent.get(one.key)?.assigned ?? one) !== one;
+    if (version !== this.#version || active.some(isReassigned)) this.#epoch = FULL;
+    this.#version = version;
+  }
+
+  /** The next request takes the partition with this key out of the session. */
+  forget(key: string): void {
+    const sent = this.#sent.get(key);
+    if (sent !== undefined) this.#leaving.add(sent);
+  }
+
+  /**
+   * What to send, so that the broker fetches the requested partitions, and no other active one. Unless the session is open,
+   * all partitions must be active.
+   */
+  contentFor(active: readonly AssignedPartition[], requested: readonly RequestedPartition[]): FetchContent {
+    if (this.#version < FIRST_WITH_SESSIONS) return withoutSession(requested, this.#version);
     const sent = this.#sent;
-    let changed = requested.filter((one) => sent.get(one.assigned.key) !== one);
-    // The broker would not repeat the watermarks of a partition that has been assigned again, and its id may be another.
-    const isReassigned = ({ assigned }: RequestedPartition): boolean =>
-      (sent.get(assigned.key)?.assigned ?? assigned) !== assigned;
-    if (version !== this.#version || changed.some(isReassigned)) this.#epoch = FULL;
     if (this.#epoch === FULL) {
       if (this.#id === NO_SESSION) this.#id = this.#abandoned.pop() ?? NO_SESSION;
-      this.#version = version;
       this.#topicNames.clear();
+      this.#leaving.clear();
       sent.clear();
-      changed = [...requested];
     }
+    const sizeBefore = sent.size;
+    const changed = requested.filter((one) => sent.get(one.assigned.key) !== one);
     for (const one of changed) sent.set(one.assigned.key, one);
-    const session = {
-      id: this.#id,
-      epoch: this.#epoch,
-      forgotten: this.#keepOnly(requested).map(positionOf),
-    };
-    return { ...withoutSession(changed, version, this.#topicNames), session };
+    for (const one of active) if (one.requested === null) this.forget(one.key);
+    const forgotten = [...this.#leaving];
+    if (sent.size > sizeBefore || forgotten.length > 0) this.#topics = null;
+    for (const one of forgotten) {
+      sent.delete(one.assigned.key);
+      this.#leaving.delete(one);
+    }
+    const session = { id: this.#id, epoch: this.#epoch, forgotten: forgotten.map(positionOf) };
+    return { ...withoutSession(changed, this.#version, this.#topicNames), session };
   }
 
   /** Follows the response to the last request. Returns true if it has an error that a full fetch will repair. */
@@ -132,15 +165,6 @@ export class FetchSession {
    */
   abandon(): void {
     if (this.#id !== NO_SESSION) this.#abandoned.push(this.#id);
-  }
-
-  /** Removes and returns the other partitions. */
-  #keepOnly(requested: readonly RequestedPartition[]): RequestedPartition[] {
-    if (this.#sent.size === requested.length) return [];
-    const kept = new Set(requested);
-    const others = [...this.#sent.values()].filter((one) => !kept.has(one));
-    for (const { assigned } of others) this.#sent.delete(assigned.key);
-    return others;
   }
 }
 

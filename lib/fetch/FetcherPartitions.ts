@@ -1,6 +1,9 @@
 import type { Leader } from '../cluster/Cluster';
+import type { TopicIdentity } from '../cluster/TopicIdentity';
 import { keyOf } from '../common/partitionNames';
 import type { TopicPartition } from '../common/types';
+import { NO_EPOCH } from '../kafka/protocol/leaderEpoch';
+import type { BlockingQueue } from '../stream/BlockingQueue';
 import type { FetchAllowance } from '../stream/memory/PartitionMemory';
 import type { PartitionTopicInfo } from '../stream/partition/PartitionTopicInfo';
 
@@ -31,20 +34,48 @@ export interface FetchLimits {
 }
 
 export interface FetchChoice {
+  /** Without the idle partitions, which the session has already. */
   readonly requested: readonly RequestedPartition[];
   readonly leftOut: LeftOut;
   /** The cap on `fetch.min.bytes`: the smallest request for a backlog that the memory limit has reduced. */
   readonly enoughBytes: number;
 }
 
-/** The partitions of one fetcher. Those that were fetched last are at the end, so that each gets its turn. */
+/** What the leaders of all partitions have in common. */
+interface Leaders {
+  readonly topics: readonly TopicIdentity[];
+  readonly haveEpochs: boolean;
+}
+
+/**
+ * The partitions of one fetcher. Those that were fetched last are at the end, so that each gets its turn.
+ *
+ * In a session, a fetch looks only at the active ones. The others are idle (they wait at the broker for messages) or
+ * halted (they are not in the session). A partition becomes active when a response mentions it, or its queue reports a change.
+ */
 export class FetcherPartitions {
   readonly #partitions = new Map<string, AssignedPartition>();
-  /** The partitions of the current fetch. */
+  #active = new Set<AssignedPartition>();
+  /** These have no chunks, so all of a queue have space, or none. */
+  readonly #idle = new Map<BlockingQueue, Set<AssignedPartition>>();
+  /** Null after a partition has come or gone. */
+  #leaders: Leaders | null = null;
+  /** The active partitions of the current fetch. */
   #requested: readonly RequestedPartition[] = [];
 
   get all(): AssignedPartition[] {
     return [...this.#partitions.values()];
+  }
+
+  get active(): AssignedPartition[] {
+    return [...this.#active];
+  }
+
+  get leaders(): Leaders {
+    return (this.#leaders ??= {
+      topics: [...new Set(this.all.map(({ leader }) => leader.topic))],
+      haveEpochs: this.all.every(({ leader }) => leader.epoch !== NO_EPOCH),
+    });
   }
 
   get isEmpty(): boolean {
@@ -61,11 +92,46 @@ export class FetcherPartitions {
 
   add(partition: PartitionTopicInfo, leader: Leader): void {
     const key = keyOf(partition);
+    this.remove(partition);
     this.#partitions.set(key, { partition, key, leader, requested: null });
+    this.activate(partition);
   }
 
   remove(partition: PartitionTopicInfo): void {
-    this.#partitions.delete(keyOf(partition));
+    this.#leaders = null;
+    const assigned = this.activate(partition);
+    if (assigned === undefined) return;
+    this.#partitions.delete(assigned.key);
+    this.#active.delete(assigned);
+  }
+
+  /** Lets the next fetch look at this partition. Returns it, if it is here. */
+  activate(at: TopicPartition): AssignedPartition | undefined {
+    const assigned = this.get(at);
+    if (assigned === undefined) return undefined;
+    const { queue } = assigned.partition;
+    const idle = this.#idle.get(queue);
+    if (idle?.delete(assigned) === true && idle.size === 0) this.#idle.delete(queue);
+    this.#active.add(assigned);
+    return assigned;
+  }
+
+  activateAll(): void {
+    this.#active = new Set(this.#partitions.values());
+    this.#idle.clear();
+  }
+
+  /** The session has taken the last choice. Leaves only those partitions active whose next request may differ. */
+  deactivateQuiet(): void {
+    for (const assigned of this.#active) {
+      const { partition, requested } = assigned;
+      const { queue, fetch, memory, reader } = partition;
+      const isCaughtUp = requested?.loanBytes === 0 && requested.offset >= fetch.readableEnd;
+      const isIdle = isCaughtUp && memory.isEmpty && reader.chunkCount === 0;
+      if (isIdle)
+        this.#idle.set(queue, (this.#idle.get(queue) ?? new Set<AssignedPartition>()).add(assigned));
+      if (isIdle || isHalted(partition)) this.#active.delete(assigned);
+    }
   }
 
   /**
@@ -83,9 +149,9 @@ export class FetcherPartitions {
     let enoughBytes = Infinity;
     for (const assigned of candidates) {
       const { partition, requested: last } = assigned;
-      const { offset, revision, endsInDamage, readableEnd, sizeBytes: wantedBytes } = partition.fetch;
+      const { offset, revision, readableEnd, sizeBytes: wantedBytes } = partition.fetch;
       assigned.requested = null;
-      if (partition.isFetchPaused || partition.failure !== null || offset === null || endsInDamage) continue;
+      if (offset === null || isHalted(partition)) continue;
       const unmoved = last?.offset === offset && last.revision === revision ? last : null;
       const isBehind = readableEnd > offset;
       const allowance = partition.queue.accepts(partition)
@@ -111,7 +177,7 @@ export class FetcherPartitions {
       requested.push(assigned.requested);
       partition.queue.budget.borrowedBytes += loanBytes;
     }
-    if (sizeBytes === 0) return null;
+    if (sizeBytes === 0 && !(isInSession && this.#idleHaveSpace())) return null;
     if (!brokerLimits) for (const { assigned } of requested) this.moveToEnd(assigned);
     this.#requested = requested;
     return { requested, leftOut, enoughBytes };
@@ -128,7 +194,18 @@ export class FetcherPartitions {
     if (!this.has(assigned)) return;
     this.#partitions.delete(assigned.key);
     this.#partitions.set(assigned.key, assigned);
+    if (this.#active.delete(assigned)) this.#active.add(assigned);
   }
+
+  #idleHaveSpace(): boolean {
+    for (const [queue, [first]] of this.#idle)
+      if (first !== undefined && queue.accepts(first.partition)) return true;
+    return false;
+  }
+}
+
+function isHalted({ isFetchPaused, failure, fetch }: PartitionTopicInfo): boolean {
+  return isFetchPaused || failure !== null || fetch.endsInDamage;
 }
 
 /** Whether the position has been moved since the request. */

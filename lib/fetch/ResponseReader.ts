@@ -70,7 +70,7 @@ export class ResponseReader {
     for (const fetched of partitions) {
       if (slice.isOver) await slice.next();
       if (this.#context.signal.aborted) break;
-      const requested = this.#partitions.get(fetched)?.requested ?? null;
+      const requested = this.#partitions.activate(fetched)?.requested ?? null;
       if (requested === null || requested.assigned.leader.topic.isGone) continue;
       if (fetched.errorCode !== NONE) this.#readError(requested, fetched.errorCode, outcome);
       else this.#readPartition(requested, fetched, isCut && fetched === partitions.at(-1), sizes, outcome);

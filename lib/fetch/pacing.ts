@@ -26,11 +26,13 @@ const MIN_ROUND_MS = 10;
 /** These pauses grow to the time that a fetch waits for messages by default. */
 const EMPTY_BACKOFF = { firstMs: MIN_ROUND_MS, maxMs: 100 };
 /**
- * A session makes fetches cheap for the client, but the broker still visits every partition in each of them. Without a
- * pause of 1 ms for this many partitions, it would get more fetches and work harder than without sessions.
+ * A session makes fetches cheap for the client, but the broker still visits every partition in each of them. Unless a fetch
+ * and its pause take 1 ms for this many partitions, it would get more fetches and work harder than without sessions.
  */
 const PARTITIONS_PER_MS = 100;
-/** After a response without messages, that pause is up to three times as long, but at most this much longer. */
+/** Time that earlier fetches have waited in excess lets this many follow without a pause. */
+const BURST_FETCHES = 8;
+/** After a response without messages, the pause alone is up to three times as long, but at most this much longer. */
 const MAX_IDLE_EXTRA_MS = 25;
 
 export interface PacedResponse {
@@ -129,6 +131,7 @@ export class FetchTiming {
   #instantRounds = 0;
   /** How many fetches have brought nothing since a stream last had space. While one is full, each waits longer. */
   #emptyRounds = 0;
+  #savedMs = 0;
 
   constructor(fullWaitMs: number) {
     this.#fullWaitMs = fullWaitMs;
@@ -155,7 +158,10 @@ export class FetchTiming {
   pauseMs(hasMoved: boolean, tookMs: number, caughtUpCount: number): number {
     this.#emptyRounds = hasMoved ? 0 : this.#emptyRounds + 1;
     const busyMs = Math.floor(caughtUpCount / PARTITIONS_PER_MS);
-    const restMs = hasMoved ? busyMs : busyMs + Math.min(2 * busyMs, MAX_IDLE_EXTRA_MS);
+    const savedMs = Math.min(this.#savedMs + tookMs, BURST_FETCHES * busyMs) - busyMs;
+    const owedMs = Math.max(0, Math.floor(-savedMs));
+    this.#savedMs = savedMs + owedMs;
+    const restMs = hasMoved ? owedMs : busyMs + Math.min(2 * busyMs, MAX_IDLE_EXTRA_MS);
     if (!hasMoved && tookMs < MIN_ROUND_MS)
       return Math.max(restMs, backoff(this.#instantRounds++, EMPTY_BACKOFF));
     this.#instantRounds = 0;

@@ -16,8 +16,8 @@ export interface BlockingQueueSettings {
   /** Whether a fast stream may exceed that. */
   readonly readsAhead: boolean;
   readonly budget: MemoryBudget;
-  /** Neither side does any work inside these calls. */
-  readonly wakeFetchers: () => void;
+  /** Neither side does any work inside these calls. The fetchers learn of a change to a partition, or else of free space. */
+  readonly wakeFetchers: (changed?: PartitionTopicInfo) => void;
   readonly wakeLoop: () => void;
 }
 
@@ -96,7 +96,7 @@ export class BlockingQueue {
     if (partition.isRunning && !this.#entries.has(partition))
       this.#entries.set(partition, { chunks: 0, hasTurn: false });
     this.added(partition);
-    this.#settings.wakeFetchers();
+    this.#settings.wakeFetchers(partition);
   }
 
   /** Forgets the partitions that have stopped. */

@@ -1,5 +1,6 @@
 import type { ConnectorConfig } from '../../../lib/config/ConnectorConfig';
 import { BrokerLink } from '../../../lib/fetch/BrokerLink';
+import { FetcherPartitions } from '../../../lib/fetch/FetcherPartitions';
 import { FetchTiming } from '../../../lib/fetch/pacing';
 import type { FetchArguments } from '../../../lib/kafka/protocol/fetch';
 import { EmbeddedCluster, type EmbeddedClusterOptions } from '../../../lib/testing';
@@ -59,6 +60,13 @@ class Sessions implements AsyncDisposable {
 
 const changes = (fetches: readonly string[]): string[] => fetches.filter((fetch) => fetch !== '');
 
+/** The partitions that fetches have looked at. Ends the spy. */
+function keysIn(looks: jest.SpiedFunction<FetcherPartitions['choose']>): Set<string> {
+  const keys = looks.mock.calls.flatMap(([candidates]) => candidates.map(({ key }) => key));
+  looks.mockRestore();
+  return new Set(keys);
+}
+
 describe('a fetch session', () => {
   it.each(['1.1', '3.9'] as const)(
     'names only the partitions that have changed (Kafka %s)',
@@ -99,6 +107,36 @@ describe('a fetch session', () => {
     for (const info of paused) info.setPaused(false);
     await t.until('its message', () => t.got.length > 0);
     expect(t.got).toEqual(['2@0']);
+  });
+
+  it('does not look at idle and paused partitions while another one gets messages', async () => {
+    await using s = await Sessions.start();
+    await using t = s.manager();
+    const infos = t.start(3);
+    infos[2]?.setPaused(true);
+    await s.next(t, 3);
+    const looks = jest.spyOn(FetcherPartitions.prototype, 'choose');
+    s.produce(0);
+    await t.until('the message', () => t.got.length > 0);
+    await s.next(t, 2);
+    expect(keysIn(looks)).toEqual(new Set(['t12/0']));
+  });
+
+  it('follows the seek and the removal of idle partitions, and a new share of the memory', async () => {
+    await using s = await Sessions.start();
+    await using t = s.manager();
+    s.produce(0);
+    const infos = t.start(3);
+    await s.next(t, 4);
+    infos[0]?.seek(0);
+    await t.until('the message again', () => t.got.length === 2);
+    await s.next(t, 3);
+    t.manager.remove(infos.slice(2));
+    expect(changes(await s.next(t, 2))).toEqual(['-2']);
+    const looks = jest.spyOn(FetcherPartitions.prototype, 'choose');
+    t.queue.budget.divideAmong(infos);
+    await s.next(t, 2);
+    expect(keysIn(looks)).toEqual(new Set(['t12/0', 't12/1']));
   });
 
   it('keeps the idle partitions of a full stream until each has brought one chunk', async () => {
@@ -179,8 +217,16 @@ describe('a fetch session', () => {
 describe('FetchTiming', () => {
   it('pauses between the fetches of a session only if it has many partitions, and longer with more', () => {
     const pausesMs = (hasMoved: boolean): number[] =>
-      [0, 50, 1_000, 10_000].map((count) => new FetchTiming(100).pauseMs(hasMoved, 100, count));
+      [0, 50, 1_000, 10_000].map((count) =>
+        new FetchTiming(100).pauseMs(hasMoved, hasMoved ? 0 : 100, count),
+      );
     expect(pausesMs(true)).toEqual([0, 0, 10, 100]);
     expect(pausesMs(false)).toEqual([0, 0, 30, 125]);
+  });
+
+  it('counts the wait at the broker as a pause, and saves it for a short burst', () => {
+    const timing = new FetchTiming(100);
+    const tookMs = [500, 0, 0, 0, 0, 0, 0, 0, 0, 4, 10];
+    expect(tookMs.map((ms) => timing.pauseMs(true, ms, 1_000))).toEqual([0, 0, 0, 0, 0, 0, 0, 0, 10, 6, 0]);
   });
 });

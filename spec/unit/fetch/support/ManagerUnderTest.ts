@@ -13,7 +13,7 @@ import { configOf, contextOf, recordedEvents, takeAll, type RecordedEvent } from
 export class ManagerUnderTest implements AsyncDisposable {
   readonly manager: ConsumerFetcherManager;
   readonly recorded: RecordedEvent[];
-  readonly queue: BlockingQueue = queueOf({ wakeFetchers: () => this.manager.wake() });
+  readonly queue: BlockingQueue = queueOf({ wakeFetchers: (changed) => this.manager.wake(changed) });
   readonly got: string[] = [];
   readonly warnings: string[] = [];
   readonly #cluster: Cluster;

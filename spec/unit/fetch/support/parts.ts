@@ -151,7 +151,7 @@ export class FetcherUnderTest implements AsyncDisposable {
   newQueue(): BlockingQueue {
     return queueOf({
       maxChunks: this.config['queued.max.message.chunks'],
-      wakeFetchers: () => this.fetcher.wake(),
+      wakeFetchers: (changed) => this.fetcher.wake(changed),
       wakeLoop: () => this.onWakeLoop(),
     });
   }
