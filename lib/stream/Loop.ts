@@ -62,6 +62,8 @@ export abstract class Loop<K, V> {
   protected waitsForTurn = false;
   /** Whether it has just turned. One delivery follows then, even if other streams have already used up the time. */
   protected hasTurn = false;
+  /** Date.now() in the last call of `mayDeliver`. */
+  protected checkedMs = 0;
   readonly #signals: readonly AbortSignal[];
   readonly #isUntilEnd: boolean;
   /** What the monotonic clock has said about the lease since the last wake-up. Each turn of the event loop brings one. */
@@ -164,7 +166,7 @@ export abstract class Loop<K, V> {
     if (this.waitsForTurn) return false;
     const { lease, isPaused, settings, wake } = this.source;
     // Check the clock at each delivery: when a stopped process resumes, no timer may have fired yet.
-    const nowMs = Date.now();
+    const nowMs = (this.checkedMs = Date.now());
     if (!this.hasTurn && settings.turn.isDue(nowMs)) {
       this.waitsForTurn = true;
       settings.turn.schedule(this.#afterTurn);

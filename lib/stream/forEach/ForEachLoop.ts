@@ -11,6 +11,9 @@ import { runTask } from './runTask';
 import { oldestTasksOf, SLOW_CHECK_MS, SlowTasks, type TaskPlace } from './SlowTasks';
 import type { Outcome, Task } from './Task';
 
+/** While other partitions wait, one keeps its turn for at most this many calls, which all start in the same millisecond. */
+const MAX_RUN_CALLS = 64;
+
 /**
  * - `running`: starts tasks
  * - `failing`: starts only tasks that come before a failed one, and ends when none runs
@@ -89,10 +92,12 @@ export class ForEachLoop<K, V, Item, Raw> extends Loop<K, V> implements TaskOwne
     this.source.poll();
     this.wake();
     const slow = new SlowTasks(this.logger);
-    const checks = setInterval(
-      () => this.#partitions.forEach((one) => slow.check(one)),
-      SLOW_CHECK_MS,
-    ).unref();
+    const checks = setInterval(() => {
+      for (const work of this.#partitions.values()) {
+        slow.check(work);
+        work.unpinWaiting();
+      }
+    }, SLOW_CHECK_MS).unref();
     try {
       await Promise.resolve();
       for (;;) {
@@ -101,7 +106,9 @@ export class ForEachLoop<K, V, Item, Raw> extends Loop<K, V> implements TaskOwne
         if (this.isWoken) continue;
         this.source.checkDrain();
         if (this.#isOver()) break;
+        const isIdle = this.#runningCount === 0;
         await this.sleep();
+        this.hasTurn ||= isIdle; // live messages must not wait for a second one
       }
     } finally {
       clearInterval(checks);
@@ -170,13 +177,21 @@ export class ForEachLoop<K, V, Item, Raw> extends Loop<K, V> implements TaskOwne
     this.source.poll();
   }
 
-  /** The short way to the next task of a partition, if nothing else is waiting for the loop. */
-  renew(task: Task, work: PartitionWork): boolean {
-    if (this.#state !== 'running' || this.isWoken || this.#ready.length > 0) return false;
-    if (!this.mayDeliver() || !work.renew(task)) return false;
+  /** The short way to the next task of a partition, if nothing else has happened and its turn is not over. */
+  renew(task: Task, work: PartitionWork): Task | undefined {
+    if (this.#state !== 'running' || this.isWoken || !work.mayRenew(task) || !this.mayDeliver())
+      return undefined;
+    const { startedMs, callNumber } = task;
+    // Other keys may be waiting among the messages that have not been read yet.
+    const othersWait = this.#ready.length > 0 || this.#plan.order === 'key';
+    if (othersWait && (callNumber >= MAX_RUN_CALLS || startedMs !== this.checkedMs)) return undefined;
+    const next = work.renew(task);
+    if (next === undefined) return undefined;
+    next.startedMs = startedMs;
+    next.callNumber = callNumber + 1;
     this.delivering();
     this.source.poll();
-    return true;
+    return next;
   }
 
   taskEnded(task: Task, work: PartitionWork, outcome: Outcome): void {
@@ -239,6 +254,7 @@ export class ForEachLoop<K, V, Item, Raw> extends Loop<K, V> implements TaskOwne
       }
       if (this.#plan.order !== 'partition') this.#enqueue(work);
       this.#runningCount += 1;
+      task.startedMs = this.checkedMs;
       this.delivering();
       void runTask(task, work, this.#plan, this);
     }

@@ -11,6 +11,9 @@ export class KeyOrder {
   /** Tasks that have waited, and now hold their key. */
   readonly #ready: Task[] = [];
   #waitingBytes = 0;
+  /** Since the last `unpin`: the first task that has had to wait, and the bytes of the tasks that have passed it. */
+  #pinningIndex = Infinity;
+  #passedBytes = 0;
 
   get isFull(): boolean {
     return this.#waitingBytes >= MAX_WAITING_BYTES;
@@ -21,12 +24,27 @@ export class KeyOrder {
     const waiting = this.#waiting.get(task.key);
     if (waiting === undefined) {
       this.#waiting.set(task.key, []);
+      if (this.#pinningIndex < task.index && (this.#passedBytes += bytesOf(task)) >= MAX_WAITING_BYTES)
+        this.unpin();
       return true;
     }
-    task.messages = task.messages.map(detached);
+    this.#pinningIndex = Math.min(this.#pinningIndex, task.index);
     this.#waitingBytes += bytesOf(task);
     waiting.push(task);
     return false;
+  }
+
+  /** Copies the messages that wait, because views keep the bytes around them in memory. Most have their turn before that. */
+  unpin(): void {
+    if (this.#pinningIndex === Infinity) return;
+    for (const task of [this.#ready, ...this.#waiting.values()].flat())
+      if (task.index >= this.#pinningIndex) task.messages = task.messages.map(detached);
+    this.#pinningIndex = Infinity;
+    this.#passedBytes = 0;
+  }
+
+  isAwaited({ key }: Task): boolean {
+    return (this.#waiting.get(key)?.length ?? 0) > 0;
   }
 
   release({ key }: Task): void {
@@ -51,7 +69,6 @@ export class KeyOrder {
   }
 }
 
-/** With copies of its bytes, because views would keep the messages around them in memory. */
 function detached(message: Message): Message {
   const { key, value, headers } = message;
   return {
@@ -68,9 +85,9 @@ function copyOf(bytes: Buffer | null): Buffer | null {
 
 function bytesOf({ messages }: Task): number {
   let bytes = 0;
-  for (const message of messages) {
-    for (const { key, value } of [message, ...message.headers])
-      bytes += (key?.length ?? 0) + (value?.length ?? 0);
+  for (const { key, value, headers } of messages) {
+    bytes += (key?.length ?? 0) + (value?.length ?? 0);
+    for (const header of headers) bytes += header.key.length + (header.value?.length ?? 0);
   }
   return bytes;
 }

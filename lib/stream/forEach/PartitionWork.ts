@@ -167,20 +167,25 @@ export class PartitionWork {
     return task;
   }
 
-  /**
-   * `end` and `startNext` in one step, for a task that is done and is the partition's only one. Returns false if there is no
-   * next message at hand; the task must then end.
-   */
-  renew(task: Task): boolean {
-    const { reader } = this.#partition;
-    if (this.#schedule.order !== 'partition' || task !== this.#oldest || reader.jumps !== this.#jumps)
-      return false;
+  /** Whether the next task of the partition, or of this key, waits only for this one. */
+  mayRenew(task: Task): boolean {
+    if (task.isVoid || this.#partition.reader.jumps !== this.#jumps) return false;
+    if (this.#keys !== null) return this.#keys.isAwaited(task) && !this.#partition.isFetchPaused;
+    return this.#schedule.order === 'partition' && task === this.#oldest;
+  }
+
+  /** `end` and `startNext` in one step, for such a task. Does nothing if there is no next message at hand. */
+  renew(task: Task): Task | undefined {
+    if (this.#keys !== null) {
+      this.end(task, 'done');
+      return this.startNext(false);
+    }
     const position = this.#nextOffset;
     const messages = this.#take();
-    if (messages === undefined) return false;
-    reader.markProcessed(position);
+    if (messages === undefined) return undefined;
+    this.#partition.reader.markProcessed(position);
     task.renew(messages, (this.#startedIndex = this.#nextIndex++));
-    return true;
+    return task;
   }
 
   /** Called when a task no longer runs. */
@@ -198,6 +203,11 @@ export class PartitionWork {
     else if (outcome === 'left') this.#unmarked.add(task);
     else this.#unfinishedIndex = Math.min(this.#unfinishedIndex, task.index);
     this.#movePosition();
+  }
+
+  /** See `KeyOrder.unpin`. */
+  unpinWaiting(): void {
+    this.#keys?.unpin();
   }
 
   /** Ends the retries of the running tasks from this index on. */

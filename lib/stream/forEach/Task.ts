@@ -45,6 +45,9 @@ export class Task {
   next: Task | null = null;
   /** Its index among the running tasks. */
   slot = 0;
+  /** Date.now() when its partition got the turn, and the number of this call in that turn. */
+  startedMs = 0;
+  callNumber = 1;
   /** What the last attempt threw. */
   lastError: unknown;
   /** Whether the position has left it behind, by a seek or with the loss of the partition. Its result is ignored. */
@@ -139,7 +142,8 @@ export class Task {
 
 /** Removes and returns the first of these tasks whose index is below this one. */
 export function takeBelow(tasks: Task[], belowIndex: number): Task | undefined {
-  const at = tasks.length === 0 ? -1 : tasks.findIndex(({ index }) => index < belowIndex);
+  if (belowIndex === Infinity) return tasks.shift();
+  const at = tasks.findIndex(({ index }) => index < belowIndex);
   return at < 0 ? undefined : tasks.splice(at, 1)[0];
 }
 

@@ -35,8 +35,8 @@ export interface TaskOwner {
   readonly holdsBack: boolean;
   /** Called for a failed attempt and for a mark. Both show that the application is not stuck. */
   countAsPoll(): void;
-  /** Called when the task is done. Returns true if it has been given the next messages, and runs on. */
-  renew(task: Task, work: PartitionWork): boolean;
+  /** Called when the task is done. Returns the task that runs in its place, if there is one. Otherwise it must end. */
+  renew(task: Task, work: PartitionWork): Task | undefined;
   taskEnded(task: Task, work: PartitionWork, outcome: Outcome): void;
 }
 

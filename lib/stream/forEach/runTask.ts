@@ -13,13 +13,14 @@ const LEASE_CHECK_MS = 100;
  * that cannot be decoded splits its batch. Retries and `onFailure` start after the last mark. Never rejects.
  */
 export async function runTask<Item, Raw>(
-  task: Task,
+  first: Task,
   work: PartitionWork,
   plan: Plan<Item, Raw>,
   owner: TaskOwner,
 ): Promise<void> {
   const { call, onFailure, decodeAwaited } = plan;
-  const context = TaskContext.for(task, work.spareContexts.pop());
+  let task = first;
+  let context = TaskContext.for(task, work.spareContexts.pop());
   let outcome: Outcome = 'interrupted';
   try {
     for (let retries = 0; ;) {
@@ -75,7 +76,12 @@ export async function runTask<Item, Raw>(
       }
       const isDone = size === task.messages.length;
       retries = 0;
-      if (isDone && owner.renew(task, work)) continue;
+      const next = isDone ? owner.renew(task, work) : undefined;
+      if (next !== undefined) {
+        task = next;
+        context = TaskContext.for(task, context);
+        continue;
+      }
       if (!isDone) task.messages = task.messages.slice(size);
       outcome = isDone ? 'done' : 'split';
       break;

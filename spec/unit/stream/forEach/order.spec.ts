@@ -30,6 +30,42 @@ describe('forEach', () => {
     expect(await calls.settled()).toEqual(running);
   });
 
+  it.each([
+    { order: 'partition', workMs: 0, turn: 64 },
+    { order: 'partition', workMs: 1, turn: 1 },
+    { order: 'key', workMs: 1, turn: 1 },
+  ] as const)(
+    'gives each partition $turn calls of $workMs ms in turn, by $order',
+    async ({ order, workMs, turn }) => {
+      let nowMs = Date.now();
+      using clock = jest.spyOn(Date, 'now');
+      clock.mockImplementation(() => nowMs);
+      for (const info of [a, b]) feedKeys(info, 'x'.repeat(2 * turn));
+      let partitions = '';
+      await new Promise<void>((resolve) => {
+        const work = ({ partition }: { partition: number }): void => {
+          nowMs += workMs;
+          if ((partitions += String(partition)).length === 4 * turn) resolve();
+        };
+        void stream.forEach(work, { order });
+      });
+      expect(partitions).toBe(('0'.repeat(turn) + '1'.repeat(turn)).repeat(2));
+    },
+  );
+
+  it('reads on to other keys while a hot key has messages that wait', async () => {
+    feedKeys(a, `${'x'.repeat(300)}y`);
+    const offsets: number[] = [];
+    void stream.forEach(({ offset }) => offsets.push(offset), {
+      concurrency: 2,
+      order: 'key',
+      maxAhead: 200,
+    });
+    await waitFor(() => a.reader.processedOffset === 301, { description: 'all messages' });
+    expect(offsets.filter((offset) => offset < 300)).toEqual([...Array(300).keys()]);
+    expect(offsets.indexOf(300)).toBeLessThan(170);
+  });
+
   it('keeps the position at the oldest unfinished message, also at the end of a chunk', async () => {
     feedRecords(a, messageSet([{ offset: 0 }, { offset: 1 }, { offset: 4 }]), 9);
     void stream.forEach(calls.work, { concurrency: 10, order: 'none' });
