@@ -1,5 +1,6 @@
 import { zookeeper } from '../../support/cluster/useCluster';
 import { FLAWLESS } from '../../support/group/TestGroup';
+import { GroupOffsets } from '../../support/GroupOffsets';
 import type { LocalMember } from '../../support/members/LocalMember';
 import { offsetsIn } from '../../support/members/readOn';
 import {
@@ -55,6 +56,33 @@ async function forgottenGroup(): Promise<Group> {
 }
 
 onEachRelease(() => {
+  it.concurrent.each(['migrating', 'coordinator'] as const)(
+    'a partition that was added just before the last copied commit is read from its start by a %s member',
+    async (membership) => {
+      await using group = await newGroup({ partitions: 1 });
+      const first = await group.join();
+      await group.switch();
+      await group.leave(first);
+      await group.addPartitions(2);
+      await group.until('new messages', async () => ((await endsOf(group))[1] ?? 0) > 0);
+      const [end = 0] = await endsOf(group);
+      await group.until('later messages', async () => ((await endsOf(group))[0] ?? 0) > end + STALE);
+      // Like a copy from ZooKeeper, it has no epoch.
+      await new GroupOffsets(group.cluster.brokers, group.name).store(group.topic, 0, end + STALE);
+      if (membership === 'coordinator') await group.finish();
+
+      const { messages } = await group.join({
+        properties: {
+          'auto.offset.reset': 'largest',
+          'group.membership': membership,
+          'offsets.storage': 'kafka',
+        },
+      });
+      await group.until('a message', () => offsetsIn(messages, 1).length > 0);
+      expect(offsetsIn(messages, 1)[0]).toBe(0);
+    },
+  );
+
   describe('offsets that were rewound count, although the other store has larger ones,', () => {
     it.concurrent.each(['zookeeper', 'kafka'] as const)('in a switch from %s', async (store) => {
       await using group = await newGroup({ store, partitions: 2 });

@@ -1,5 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 
+import { GroupSession } from '../../../lib/group/coordinator/classic/GroupSession';
 import { useCluster } from '../../support/cluster/useCluster';
 import { FLAWLESS } from '../../support/group/TestGroup';
 import { newGroup, reach, tapFor, ZOOKEEPER_PROPERTIES } from '../support/migration';
@@ -21,5 +22,27 @@ it('max.poll.interval.ms does not run while createMessageStreams waits for the e
   await group.untilPhase('coordinator');
   await group.settle();
   expect(late.logged.warnings.filter((text) => text.includes('max.poll.interval.ms'))).toEqual([]);
+  expect(await group.end()).toEqual(FLAWLESS);
+});
+
+it('a member that reaches the coordinator only after the group has gone back does not join there', async () => {
+  await using group = await newGroup({ store: 'kafka', partitions: 2 });
+  const first = await group.join();
+  await group.switch();
+  await group.leave(first);
+  const late = group.prepare();
+  const joining = new Promise((resolve) => {
+    const slow = jest.spyOn(GroupSession.prototype, 'request');
+    slow.mockImplementation(function (this: GroupSession, ...request) {
+      slow.mockRestore();
+      const response = group.back(late).then(() => this.request(...request));
+      resolve(response);
+      return response;
+    });
+  });
+  const starting = late.start();
+  await expect(joining).rejects.toThrow('the phase of the migration has changed');
+  await starting;
+  await group.settle();
   expect(await group.end()).toEqual(FLAWLESS);
 });
