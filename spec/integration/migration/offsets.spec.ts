@@ -3,6 +3,7 @@ import { FLAWLESS } from '../../support/group/TestGroup';
 import { GroupOffsets } from '../../support/GroupOffsets';
 import type { LocalMember } from '../../support/members/LocalMember';
 import { offsetsIn } from '../../support/members/readOn';
+import { Producer } from '../../support/produce/Producer';
 import {
   endsOf,
   inKafka,
@@ -59,16 +60,16 @@ onEachRelease(() => {
   it.concurrent.each(['migrating', 'coordinator'] as const)(
     'a partition that was added just before the last copied commit is read from its start by a %s member',
     async (membership) => {
-      await using group = await newGroup({ partitions: 1 });
+      await using group = await newGroup({ partitions: 1, load: false });
+      await using producer = new Producer({ brokers: group.cluster.brokers, magic: 2 });
       const first = await group.join();
       await group.switch();
       await group.leave(first);
       await group.addPartitions(2);
-      await group.until('new messages', async () => ((await endsOf(group))[1] ?? 0) > 0);
-      const [end = 0] = await endsOf(group);
-      await group.until('later messages', async () => ((await endsOf(group))[0] ?? 0) > end + STALE);
+      await producer.send(group.topic, 1, [{ value: 'first', timestamp: Date.now() - 1_000 }]);
+      await producer.send(group.topic, 0, [{ value: 'committed' }]);
       // Like a copy from ZooKeeper, it has no epoch.
-      await new GroupOffsets(group.cluster.brokers, group.name).store(group.topic, 0, end + STALE);
+      await new GroupOffsets(group.cluster.brokers, group.name).store(group.topic, 0, 1);
       if (membership === 'coordinator') await group.finish();
 
       const { messages } = await group.join({
@@ -78,6 +79,7 @@ onEachRelease(() => {
           'offsets.storage': 'kafka',
         },
       });
+      await producer.send(group.topic, 1, [{ value: 'second' }]);
       await group.until('a message', () => offsetsIn(messages, 1).length > 0);
       expect(offsetsIn(messages, 1)[0]).toBe(0);
     },
