@@ -26,8 +26,8 @@ export interface OwnedPartition extends NextOffset {
 /**
  * A message as a stream delivers it (Scala's MessageAndMetadata).
  *
- * With the default decoder, `key` and `value` are views that keep the messages around them in memory. Use
- * `decoders.copy` for messages that you keep.
+ * With the default decoder, `key` and `value` are views that keep the messages around them in memory. Copy
+ * those that you keep for long into a `Buffer.allocUnsafeSlow`.
  */
 export interface Message<K = Buffer, V = Buffer> extends TopicPartition {
   /** Always a safe integer. Larger offsets are rejected. */

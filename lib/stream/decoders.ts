@@ -1,4 +1,4 @@
-import { isPromise } from 'node:util/types';
+import { isAsyncFunction, isPromise } from 'node:util/types';
 
 import { ConnectorError } from '../common/errors';
 import type { Logger } from '../common/logger';
@@ -19,13 +19,18 @@ export interface JsonDecoder {
 
 /**
  * The built-in decoders. The default, `view`, returns a part of a larger buffer, so a buffer that you keep also keeps the messages
- * around it in memory. `copy` returns an independent copy.
+ * around it in memory. `copy` keeps less: a small copy shares a block of `Buffer.poolSize` bytes with other Buffers.
  */
 export const decoders: {
   readonly view: Decoder<Buffer>;
   readonly copy: Decoder<Buffer>;
   readonly utf8: Decoder<string>;
   readonly json: JsonDecoder;
+  /**
+   * For a function that needs its bytes only until it returns, which saves a copy of them. They are overwritten later, so no part
+   * of its result may be a view of them. It must not modify them, or return a promise.
+   */
+  readonly borrowing: <T>(decode: Decoder<T>) => Decoder<T>;
   /** For a function that returns a promise, such as one that asks a schema registry. Messages wait for it, and keep their order. */
   readonly awaited: <T>(decode: (bytes: Buffer, at: DecodedField) => T | PromiseLike<T>) => AwaitedDecoder<T>;
 } = {
@@ -33,6 +38,7 @@ export const decoders: {
   copy: (bytes) => Buffer.from(bytes),
   utf8: (bytes) => bytes.toString('utf8'),
   json: json as JsonDecoder,
+  borrowing,
   awaited: (decode) => {
     const decoder = { awaited: decode };
     if (isAwaited(decoder)) return decoder;
@@ -55,8 +61,8 @@ const CHECK_ADVICE =
   'decoders.json takes a function that returns true or false; for a parser such as schema.parse, ' +
   'use the decoder (bytes, at) => schema.parse(decoders.json(bytes, at))';
 
-/** The check is wrong, not the message. */
-class WrongCheck extends TypeError {}
+/** The decoder is wrong, not the message. */
+class WrongDecoder extends TypeError {}
 
 function json(given?: Buffer | string | ((value: unknown) => unknown)): unknown {
   if (given === undefined) return json;
@@ -67,11 +73,43 @@ function json(given?: Buffer | string | ((value: unknown) => unknown)): unknown 
     const verdict = given(value);
     if (verdict === true) return value;
     catchIfPromise(verdict);
-    if (verdict === undefined || Boolean(verdict)) throw new WrongCheck(CHECK_ADVICE);
+    if (verdict === undefined || Boolean(verdict)) throw new WrongDecoder(CHECK_ADVICE);
     throw new TypeError('the value does not pass the check of decoders.json');
   };
   BORROWERS.add(checked);
   return checked;
+}
+
+const PROMISE_ADVICE =
+  'the function of decoders.borrowing must not return a promise, because its bytes are overwritten later; ' +
+  'use decoders.awaited instead';
+const VIEW_ADVICE =
+  'the function of decoders.borrowing must not return a view of its bytes, because they are overwritten later; ' +
+  'return a copy, or use the function without decoders.borrowing';
+
+/** Finds the two mistakes that are cheap to find. A search for views inside a result would cost more than the copy. */
+function borrowing<T>(decode: Decoder<T>): Decoder<T> {
+  if (typeof decode !== 'function' || isAsyncFunction(decode)) {
+    throw wrongArguments([
+      isAwaited(decode) || isAsyncFunction(decode)
+        ? PROMISE_ADVICE
+        : `decoders.borrowing takes a function, as in decoders.borrowing((bytes) => ...), not ${shownValue(decode)}`,
+    ]);
+  }
+  const borrower: Decoder<T> = (bytes, at) => {
+    const result = decode(bytes, at);
+    if (catchIfPromise(result)) throw new WrongDecoder(PROMISE_ADVICE);
+    if (ArrayBuffer.isView(result) && overlap(result, bytes)) throw new WrongDecoder(VIEW_ADVICE);
+    return result;
+  };
+  BORROWERS.add(borrower);
+  return borrower;
+}
+
+/** A copy may be in the same block of Node's pool as its original. */
+function overlap(a: ArrayBufferView, b: ArrayBufferView): boolean {
+  const end = Math.min(a.byteOffset + a.byteLength, b.byteOffset + b.byteLength);
+  return Math.max(a.byteOffset, b.byteOffset) < end && a.buffer === b.buffer;
 }
 
 /** Whether a decoder has failed in a way that would send every valid message to `onFailure`. */
@@ -235,7 +273,7 @@ async function decodeAnyField<T>(
 }
 
 function decodeError(cause: unknown, { topic, partition, offset, field }: DecodedField): ConnectorError {
-  if (cause instanceof WrongCheck) return wrongArguments([cause.message]);
+  if (cause instanceof WrongDecoder) return wrongArguments([cause.message]);
   return new ConnectorError(
     'DECODE_FAILED',
     `the ${field} decoder threw at ${topic}/${partition}, offset ${offset}: ${thrownText(cause)}; ` +

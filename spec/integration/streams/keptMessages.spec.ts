@@ -1,12 +1,17 @@
 import { createHash } from 'node:crypto';
+import { readFileSync } from 'node:fs';
+import path from 'node:path';
+import { runInNewContext } from 'node:vm';
 
 import {
   decoders,
   ZookeeperConsumerConnector,
+  type ConnectorError,
   type Decoder,
   type KafkaStream,
   type Message,
 } from '../../../lib';
+import { silentLogger } from '../../../lib/common/logger';
 import { EmbeddedCluster } from '../../../lib/testing';
 import { waitFor } from '../../support/waitFor';
 
@@ -61,6 +66,17 @@ describe.each([
 
   afterAll(() => cluster.stop());
 
+  const newConnector = (): ZookeeperConsumerConnector =>
+    new ZookeeperConsumerConnector(
+      {
+        'zookeeper.connect': cluster.zookeeperConnect,
+        'group.id': `group-${(groups += 1)}`,
+        'auto.offset.reset': 'smallest',
+        'fetch.message.max.bytes': FETCH_BYTES,
+      },
+      { logger: silentLogger },
+    );
+
   it.each<[keyof typeof LOOPS, string, Decoder<Buffer>]>([
     ['for await', 'view', decoders.view],
     ['batches', 'view', decoders.view],
@@ -68,13 +84,9 @@ describe.each([
     ['for await', 'of its own', (bytes) => bytes],
     ['for await, then forEach', 'view', decoders.view],
     ['for await, then forEach', 'copy', decoders.copy],
+    ['for await, then forEach', 'that borrows', decoders.borrowing((bytes) => Buffer.from(bytes))],
   ])('finds them unchanged at the end, with %s and the decoder %s', async (loop, _, valueDecoder) => {
-    await using connector = new ZookeeperConsumerConnector({
-      'zookeeper.connect': cluster.zookeeperConnect,
-      'group.id': `group-${(groups += 1)}`,
-      'auto.offset.reset': 'smallest',
-      'fetch.message.max.bytes': FETCH_BYTES,
-    });
+    await using connector = newConnector();
     const streams = await connector.createMessageStreams({ orders: 1 }, { valueDecoder });
     const kept: Message[] = [];
     for (const stream of streams.get('orders') ?? []) await LOOPS[loop](stream, kept);
@@ -87,6 +99,38 @@ describe.each([
     });
     expect(intact).toHaveLength(kept.length);
     expect(new Set(intact).size).toBe(VALUES.length);
+  });
+
+  it('finds the bytes unchanged that the errors of a borrowing decoder carry', async () => {
+    await using connector = newConnector();
+    const poisoned = [1, 141, 321];
+    const valueDecoder = decoders.borrowing((bytes, { partition, offset }) => {
+      if (partition === 0 && poisoned.includes(offset)) throw new Error('poison', { cause: bytes });
+      return Buffer.from(bytes);
+    });
+    const streams = await connector.createMessageStreams({ orders: 1 }, { valueDecoder });
+    const [stream] = streams.get('orders') as [Stream];
+    const carried: unknown[] = [];
+    for (const offset of poisoned) {
+      const error = await LOOPS.batches(stream, []).catch((thrown: unknown) => thrown);
+      carried.push(((error as ConnectorError).cause as Error).cause);
+      await connector.seek({ topic: 'orders', partition: 0, nextOffset: offset + 1 });
+    }
+    await LOOPS.batches(stream, []);
+    expect(carried).toEqual(poisoned.map((offset) => VALUES[offset * PARTITIONS]));
+  });
+
+  it('holds only the bytes of its cache with the recipe in memory.md', async () => {
+    const page = readFileSync(path.join(__dirname, '../../../docs/memory.md'), 'utf8');
+    const [recipe = ''] = /function ownCopy[^`]+/.exec(page) ?? [];
+    await using connector = newConnector();
+    const [stream] = (await connector.createMessageStreams({ orders: 1 })).get('orders') as [Stream];
+    const cache = new Map<string, Buffer>();
+    const isWanted = (id: string): boolean => id.endsWith('99');
+    const scope = { Buffer, cache, isWanted, stream: stream.messages({ until: 'end' }) };
+    await runInNewContext(`(async () => { ${recipe} })()`, scope);
+    expect(cache.size).toBe(VALUES.length / 100);
+    for (const [id, { buffer }] of cache) expect(Buffer.from(buffer)).toEqual(VALUES[Number(id.slice(4))]);
   });
 });
 

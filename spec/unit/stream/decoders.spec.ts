@@ -1,5 +1,7 @@
-import type { Decoder } from '../../../lib/common/types';
+import type { Decoder, Message } from '../../../lib/common/types';
+import { MessageCursor } from '../../../lib/kafka/records/MessageCursor';
 import { decoders, MessageDecoder } from '../../../lib/stream/decoders';
+import { encodeBatch } from '../../support/records/encodeBatch';
 
 const AT = { topic: 'orders', partition: 0, offset: 7, field: 'value' } as const;
 
@@ -48,6 +50,52 @@ describe('decoders.json', () => {
     const later = (): boolean => Promise.resolve(false) as never;
     expect(() => decoded(decoders.json(later))).toThrow('returns true or false');
     expect(() => decoders.json({} as never)).toThrow('takes a function');
+  });
+});
+
+describe('decoders.borrowing', () => {
+  const ORIGIN = { topic: 'orders', partition: 0, highWatermark: 1 };
+  const records = [{ offsetDelta: 0, key: Buffer.from('key'), value: Buffer.from('value') }];
+
+  function read<K, V>(decoder: MessageDecoder<K, V>): Message<K, V> {
+    const response = encodeBatch({ baseOffset: 0, records });
+    const cursor = new MessageCursor(response, 0, 'orders', 0, { isBorrowed: true });
+    cursor.advance();
+    const message = decoder.read(ORIGIN, cursor);
+    response.fill('#');
+    return message;
+  }
+
+  it('lends the response only to the declared decoder, and never to a message that waits undecoded', () => {
+    const keeping = (bytes: Buffer): Buffer[] => [bytes];
+    const borrowing = decoders.borrowing(keeping);
+    const texts = ({ key, value }: Message<unknown, unknown>): string[] => [key, value].map(String);
+    const forKeys = new MessageDecoder({ keyDecoder: borrowing, valueDecoder: keeping });
+    const forValues = new MessageDecoder({ keyDecoder: keeping, valueDecoder: borrowing });
+    expect(texts(read(forKeys))).toEqual(['###', 'value']);
+    expect(texts(read(forValues))).toEqual(['key', '#####']);
+    for (const { raw } of [forKeys, forValues]) expect(texts(read(raw))).toEqual(['key', 'value']);
+  });
+
+  it.each<[string, Decoder<unknown>]>([
+    ['a promise', () => Promise.reject(new Error('too late'))],
+    ['a view', decoders.view],
+    ['a view', (bytes) => new DataView(bytes.buffer, bytes.byteOffset + 4, 1)],
+  ])('blames the decoder, not the message, for %s', (what, decode) => {
+    const reading = (): unknown => read(new MessageDecoder({ valueDecoder: decoders.borrowing(decode) }));
+    expect(reading).toThrow(`must not return ${what}`);
+    expect(reading).toThrow(expect.objectContaining({ code: 'CONFIG_INVALID' }));
+  });
+
+  it('accepts a copy that lies next to the bytes', () => {
+    const pool = Buffer.from('abab');
+    expect(String(decoders.borrowing(() => pool.subarray(2))(pool.subarray(0, 2), AT))).toBe('ab');
+  });
+
+  it('takes only a function that does not wait', () => {
+    expect(() => decoders.borrowing(async () => await Promise.resolve(1))).toThrow('use decoders.awaited');
+    expect(() => decoders.borrowing(decoders.awaited(String) as never)).toThrow('use decoders.awaited');
+    expect(() => decoders.borrowing('utf8' as never)).toThrow('takes a function');
   });
 });
 
