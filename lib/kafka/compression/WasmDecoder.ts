@@ -1,5 +1,6 @@
 import { readFileSync } from 'node:fs';
 
+import { bufferOver } from './bufferOver';
 import { Library } from './Library';
 
 /** The types of Node 20 do not have it. */
@@ -45,8 +46,11 @@ const MAX_KEPT_BYTES = 4 * 1024 * 1024;
 /** Runs sets through a library in WebAssembly, and keeps its memory small. */
 export class WasmDecoder {
   readonly #library: Library<WasmInstance>;
-  /** The memory for the latest input and its output; 0 if the instance has none. */
+  /** The memory for an input and its output; 0 if the instance has none. */
   #blockAt = 0;
+  #blockBytes = 0;
+  /** The instance's memory and its buffer, whose getter is slow. */
+  #memory: { readonly bytes: Uint8Array; readonly buffer: ArrayBufferLike } | null = null;
 
   constructor(name: string, codec: string, start: (require: NodeJS.Require) => WasmInstance) {
     this.#library = new Library(name, codec, start);
@@ -54,14 +58,14 @@ export class WasmDecoder {
 
   /**
    * Returns a view of the output that is valid until the next call. Returns null if the library is missing, if it rejects the
-   * input, or if the output exceeds `maxBytes`.
+   * input, or if the output exceeds `maxBytes`. The input is `compressed[from..)`.
    */
-  decode(compressed: Buffer, maxBytes: number): Buffer | null {
+  decode(compressed: Buffer, maxBytes: number, from = 0): Buffer | null {
     const instance = compressed.length > MAX_SET_BYTES ? null : this.#library.get();
     if (instance === null) return null;
     const boundBytes = Math.min(maxBytes, MAX_SET_BYTES);
     try {
-      const output = this.#run(instance, compressed, boundBytes);
+      const output = this.#run(instance, compressed, from, boundBytes);
       if (compressed.length + (output?.length ?? boundBytes) > MAX_KEPT_BYTES) this.#dropInstance();
       return output;
     } catch {
@@ -72,20 +76,31 @@ export class WasmDecoder {
 
   #dropInstance(): void {
     this.#library.forget();
-    this.#blockAt = 0;
+    this.#blockAt = this.#blockBytes = 0;
+    this.#memory = null;
   }
 
-  #run(instance: WasmInstance, compressed: Buffer, maxBytes: number): Buffer | null {
+  #run(instance: WasmInstance, compressed: Buffer, from: number, maxBytes: number): Buffer | null {
     // lz4 stops without an error when the room is full. The spare byte shows that.
     const roomBytes = maxBytes + 1;
-    instance.free(this.#blockAt);
-    const inputAt = instance.malloc(compressed.length + roomBytes);
-    this.#blockAt = inputAt;
+    const inputAt = this.#reserve(instance, compressed.length + roomBytes);
     if (inputAt === 0) return null;
     const outputAt = inputAt + compressed.length;
     instance.memory().set(compressed, inputAt);
-    const sizeBytes = instance.decode(outputAt, roomBytes, inputAt, compressed.length);
+    const sizeBytes = instance.decode(outputAt, roomBytes, inputAt + from, compressed.length - from);
     if (sizeBytes < 0 || sizeBytes > maxBytes) return null;
-    return Buffer.from(instance.memory().buffer, outputAt, sizeBytes);
+    const bytes = instance.memory();
+    if (this.#memory?.bytes !== bytes) this.#memory = { bytes, buffer: bytes.buffer };
+    return bufferOver(this.#memory.buffer, outputAt, sizeBytes);
+  }
+
+  /** Returns 0 if there is no memory. */
+  #reserve(instance: WasmInstance, sizeBytes: number): number {
+    if (sizeBytes > this.#blockBytes) {
+      instance.free(this.#blockAt);
+      this.#blockAt = instance.malloc(sizeBytes);
+      this.#blockBytes = this.#blockAt === 0 ? 0 : sizeBytes;
+    }
+    return this.#blockAt;
   }
 }

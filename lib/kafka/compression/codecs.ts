@@ -91,6 +91,7 @@ export function inflaterOf(codecs: Codecs, codec: number, magic: 0 | 1 | 2): Inf
       return (compressed, maxBytes) => inflateSnappyWith(inflateBlock, compressed, maxBytes);
     }
     case 'lz4': {
+      if (codecs.lz4 === lz4Frame && magic !== 0) return lz4Frame;
       const inflateFrame: Inflate = codecs.lz4 === lz4Frame ? lz4Frame : checkedCodec(name, codecs.lz4);
       return (compressed, maxBytes, allocate) =>
         inflateFrame(withValidHeader(compressed, magic), maxBytes, allocate);

@@ -1,5 +1,8 @@
 import { gunzipSync } from 'node:zlib';
 
+import { gunzipSmall, MAX_SMALL_BYTES } from './gzipLibrary';
+import { type Allocate, resultOf } from './outputBuffer';
+
 const MIN_CHUNK_BYTES = 1024;
 /** Node keeps the last chunk of each call for a while, so chunks as large as their sets would defeat `queued.max.bytes`. */
 const MAX_CHUNK_BYTES = 1024 * 1024;
@@ -10,8 +13,10 @@ const MAX_BYTES_PER_BYTE = 1032;
  * gzip data ends with the decompressed size. It is only a hint, but with an output chunk of that size plus one byte, most sets are
  * decompressed in one step into a buffer of the right size.
  */
-export function gunzip(compressed: Buffer, maxBytes: number): Buffer {
+export function gunzip(compressed: Buffer, maxBytes: number, allocate?: Allocate): Buffer {
   const hintBytes = compressed.length >= 4 ? compressed.readUInt32LE(compressed.length - 4) + 1 : 0;
+  const small = hintBytes <= MAX_SMALL_BYTES ? gunzipSmall(compressed) : null;
+  if (small !== null && small.length <= maxBytes) return resultOf(small, allocate);
   const plausibleBytes = Math.min(hintBytes, maxBytes + 1, compressed.length * MAX_BYTES_PER_BYTE);
   const chunkSize = Math.min(Math.max(plausibleBytes, MIN_CHUNK_BYTES), MAX_CHUNK_BYTES);
   return gunzipSync(compressed, { maxOutputLength: maxBytes, chunkSize });

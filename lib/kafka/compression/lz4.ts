@@ -13,6 +13,7 @@ const MAX_BYTES_PER_BYTE = 255;
 
 /** What liblz4 writes at least for a match with the distance 0. */
 const ZEROS = Buffer.alloc(4);
+const SEARCH_FROM_BYTES = 1024;
 
 /**
  * Decompresses one frame. Further bytes are an error; the JVM's reader would silently lose them. Whatever the library does not
@@ -46,14 +47,14 @@ export function lz4Frame(compressed: Buffer, maxBytes: number, allocate?: Alloca
   return finishedOutput(output, sizeBytes, allocate);
 }
 
-/** liblz4 accepts the distance 0, which the format forbids. A search for its zeros is faster than a walk through the blocks. */
+/** liblz4 accepts the distance 0, which the format forbids. In all but small frames, a search for its zeros is faster than a walk through the blocks. */
 function hasMatchWithoutSource(compressed: Buffer, header: Lz4Header, decoded: Buffer): boolean {
-  if (!decoded.includes(ZEROS)) return false;
+  if (compressed.length >= SEARCH_FROM_BYTES && !decoded.includes(ZEROS)) return false;
   for (let at = header.endAt; ;) {
     const size = compressed.readUInt32LE(at);
     if (size === 0) return false;
     const start = at + SIZE_BYTES;
-    const end = start + (size % STORED);
+    const end = start + (size & ~STORED);
     if (size < STORED && hasZeroDistance(compressed, start, end)) return true;
     at = header.blockChecksums ? end + CHECKSUM_BYTES : end;
   }
@@ -70,7 +71,7 @@ function boundOf(compressed: Buffer, header: Lz4Header): number {
       throw new DamagedError('an lz4 frame ends without its end mark', at);
     const size = compressed.readUInt32LE(at);
     if (size === 0) break;
-    const blockBytes = size % STORED;
+    const blockBytes = size & ~STORED;
     if (blockBytes > maxBlockBytes) {
       throw new DamagedError(
         `an lz4 block of ${blockBytes} bytes exceeds the maximum of ${maxBlockBytes}`,
@@ -101,7 +102,7 @@ function decodeBlocks(compressed: Buffer, header: Lz4Header, output: Buffer, max
     const size = compressed.readUInt32LE(at);
     at += SIZE_BYTES;
     if (size === 0) return out;
-    const end = at + (size % STORED);
+    const end = at + (size & ~STORED);
     if (header.blockChecksums && xxHash32(compressed, at, end) !== compressed.readUInt32LE(end)) {
       throw new DamagedError('an lz4 block with a wrong checksum', sizeAt);
     }
@@ -178,7 +179,7 @@ function readLz4Header(frame: Buffer): Lz4Header {
     contentChecksum: (flags & CONTENT_CHECKSUM) !== 0,
     contentBytes: (flags & CONTENT_SIZE) === 0 ? null : Number(frame.readBigUInt64LE(CONTENT_SIZE_AT)),
     // 4 to 7 stand for 64 KiB, 256 KiB, 1 MiB and 4 MiB.
-    maxBlockBytes: 2 ** (2 * (blockSize >>> 4) + 8),
+    maxBlockBytes: 1 << (2 * (blockSize >>> 4) + 8),
     endAt: checksumAt + 1,
   };
 }

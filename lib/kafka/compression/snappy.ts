@@ -36,14 +36,18 @@ function decodeBlocks(
   maxBytes: number,
   allocate?: Allocate,
 ): Buffer {
-  const sizes = blocks.map(({ start, end }) => snappyBlockSize(compressed, start, end));
-  const sizeBytes = sizes.reduce((sum, size) => sum + size, 0);
+  let sizeBytes = 0;
+  for (const { start, end } of blocks) sizeBytes += snappyBlockSize(compressed, start, end);
   if (sizeBytes > maxBytes) throw new TooLargeError(maxBytes);
   const output = resultBuffer(sizeBytes, allocate);
   let out = 0;
-  for (const [index, { start, end }] of blocks.entries()) {
-    const outEnd = out + (sizes[index] ?? 0);
-    const decoded = snappyLibrary.decode(compressed.subarray(start, end), outEnd - out);
+  for (const { start, end } of blocks) {
+    const outEnd = out + snappyBlockSize(compressed, start, end);
+    // Copying the framing before the only block is faster than making a view without it.
+    const decoded =
+      blocks.length === 1 && end === compressed.length
+        ? snappyLibrary.decode(compressed, sizeBytes, start)
+        : snappyLibrary.decode(compressed.subarray(start, end), outEnd - out);
     if (decoded === null) decodeSnappyBlock(compressed, start, end, output, out, outEnd);
     else output.set(decoded, out);
     out = outEnd;
@@ -66,7 +70,8 @@ export function inflateSnappyWith(inflateBlock: Inflate, compressed: Buffer, max
 }
 
 function hasHeader(bytes: Buffer, at: number): boolean {
-  return MAGIC.every((byte, index) => bytes[at + index] === byte);
+  for (let index = 0; index < MAGIC.length; index++) if (bytes[at + index] !== MAGIC[index]) return false;
+  return true;
 }
 
 /** The raw blocks inside the framing. Streams may be concatenated, so another header can follow a block. */

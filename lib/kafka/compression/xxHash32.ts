@@ -7,11 +7,11 @@ const STRIPE_BYTES = 16;
 
 /** The checksum of lz4 frames: 32-bit xxHash of `bytes[start..end)` with seed 0, unsigned. */
 export function xxHash32(bytes: Buffer, start: number, end: number): number {
-  const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
   const length = end - start;
   let at = start;
   let hash = PRIME_5;
   if (length >= STRIPE_BYTES) {
+    const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
     let a = (PRIME_1 + PRIME_2) | 0;
     let b = PRIME_2 | 0;
     let c = 0;
@@ -26,10 +26,10 @@ export function xxHash32(bytes: Buffer, start: number, end: number): number {
   }
   hash = (hash + length) | 0;
   for (const last = end - 4; at <= last; at += 4) {
-    hash = Math.imul(rotated((hash + Math.imul(view.getInt32(at, true), PRIME_3)) | 0, 17), PRIME_4);
+    hash = Math.imul(rotated((hash + Math.imul(bytes.readInt32LE(at), PRIME_3)) | 0, 17), PRIME_4);
   }
   for (; at < end; at++) {
-    hash = Math.imul(rotated((hash + Math.imul(view.getUint8(at), PRIME_5)) | 0, 11), PRIME_1);
+    hash = Math.imul(rotated((hash + Math.imul(bytes.readUInt8(at), PRIME_5)) | 0, 11), PRIME_1);
   }
   hash = Math.imul(hash ^ (hash >>> 15), PRIME_2);
   hash = Math.imul(hash ^ (hash >>> 13), PRIME_3);

@@ -123,7 +123,8 @@ function contentSize(bytes: Buffer, at: number, sizeBytes: number): number {
 
 /** The window size has a 5-bit exponent and a 3-bit mantissa in eighths. */
 function windowSize(descriptor: number): number {
-  const base = 2 ** (10 + (descriptor >>> 3));
+  // `**` would be a slow call.
+  const base = 1024 * ((1 << (descriptor >>> 3)) >>> 0);
   return base + (base / 8) * (descriptor & 7);
 }
 

@@ -1,3 +1,6 @@
+// The global of this name is a getter, which each use would call.
+import { Buffer } from 'node:buffer';
+
 import type { Allocate } from '../compression/outputBuffer';
 import { inflateSet, type Inflating, type SetHeader } from './inflateSet';
 import { SetBytes } from './SetBytes';

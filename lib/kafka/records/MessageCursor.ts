@@ -142,9 +142,9 @@ export class MessageCursor extends CurrentMessage {
         this.#run = null;
         this.#clearFields();
       }
-      const { view } = this.#set;
+      const { bytes, view } = this.#set;
       const at = this.#at;
-      const leftBytes = view.byteLength - at - ENTRY_HEADER_BYTES;
+      const leftBytes = bytes.length - at - ENTRY_HEADER_BYTES;
       if (leftBytes < 0) return this.#finish();
       const sizeBytes = view.getInt32(at + SIZE_AT);
       if (sizeBytes < MIN_MESSAGE_BYTES)
@@ -200,7 +200,7 @@ export class MessageCursor extends CurrentMessage {
     }
     const end = this.#at;
     const from = this.#nextOffset;
-    const lastOffset = checkedLastOffset(this.#set.view, at, end, from);
+    const lastOffset = checkedLastOffset(this.#set, at, end, from);
     if (lastOffset === null) return;
     this.#lastOffset = lastOffset;
     this.#run = openRecordBatch(this.#set, at, end, from, this.#inflating, this.#aborted);

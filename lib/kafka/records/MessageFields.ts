@@ -50,7 +50,7 @@ export class CurrentMessage implements MessageFields {
     return this.valueBytes === MISSING ? null : this.source.share(this.valueAt, this.valueBytes);
   }
 
-  /** This and the next may change after the next message, so they must not reach the application. */
+  /** This and the next may change after the next message, so they are only for a decoder that keeps no view. */
   get lentKey(): Buffer | null {
     return this.keyBytes === MISSING ? null : this.source.lend(this.keyAt, this.keyBytes);
   }

@@ -1,3 +1,4 @@
+import { headerName } from './headerName';
 import type { InflatedSet } from './InflatedSet';
 import {
   MISSING,
@@ -77,15 +78,15 @@ export class RecordReader implements MessageRun {
 
   /** Fills in the next record at or after offset `from`. Returns false after the last one. */
   next(into: CurrentMessage, from: number): boolean {
-    return this.#readUsual(into, from) || this.#readAny(into, from);
+    return this.#left > 0 && (this.#readUsual(into, from) || this.#readAny(into, from));
   }
 
   /**
-   * The fast path, for a well-formed record in the middle of a batch whose numbers have at most two bytes. For any other
+   * The fast path, for a well-formed record whose numbers have at most two bytes. For any other
    * record, it changes nothing and returns false.
    */
   #readUsual(into: CurrentMessage, from: number): boolean {
-    if (this.#left < 2 || !this.#isSettled) return false;
+    if (!this.#isSettled) return false;
     const bytes = this.#bytes;
     let at = this.#at;
     const lengthBytes = shortVarint(bytes, at);
@@ -104,7 +105,8 @@ export class RecordReader implements MessageRun {
     at = valueAt + Math.max(0, valueBytes);
     if (timestampDelta === LONG || keyBytes < MISSING || valueBytes < MISSING) return false;
     if (at >= end || end > this.#end) return false;
-    if (offset <= this.#offset || offset >= this.#base.lastOffset || offset < from) return false;
+    if (offset <= this.#offset || offset > this.#base.lastOffset || offset < from) return false;
+    if (this.#left === 1 ? end !== this.#end : offset === this.#base.lastOffset) return false;
     this.#left -= 1;
     this.#offset = offset;
     into.keyAt = keyAt;
@@ -202,15 +204,15 @@ export class RecordReader implements MessageRun {
     if (count < 0 || count * MIN_HEADER_BYTES > end - this.#at) {
       throw this.#brokenRecord(`it claims ${count} headers, but ${end - this.#at} bytes are left`);
     }
-    const headers: MessageHeader[] = [];
+    const headers = new Array<MessageHeader>(count);
     for (let index = 0; index < count; index++) {
       const keyBytes = this.#skipField(end);
       if (keyBytes === MISSING) throw this.#brokenRecord('a header without a key');
-      const key = this.#bytes.toString('utf8', this.#at - keyBytes, this.#at);
+      const key = headerName(this.#bytes, this.#at - keyBytes, this.#at);
       const valueBytes = this.#skipField(end);
       const value =
         valueBytes === MISSING ? null : this.#source.shareSmall(this.#at - valueBytes, valueBytes);
-      headers.push({ key, value });
+      headers[index] = { key, value };
     }
     if (this.#at !== end) throw this.#brokenRecord(`${end - this.#at} bytes follow its last field`);
     return count === 0 ? NO_HEADERS : headers;

@@ -1,4 +1,7 @@
-import { viewOf } from './messageFormat';
+// The global of this name is a getter, which each use would call.
+import { Buffer } from 'node:buffer';
+
+import { bufferOver } from '../compression/bufferOver';
 
 /**
  * What the application gets of the bytes:
@@ -13,28 +16,19 @@ export type Sharing = 'views' | 'windows' | 'copies';
 const WINDOW_BYTES = 64 * 1024;
 /** The field at the end of a window is copied twice, so larger ones are copied on their own. */
 const MAX_FIELD_IN_WINDOW = WINDOW_BYTES / 8;
-
-type ViewClass = new (buffer: ArrayBufferLike, byteOffset: number, length: number) => Buffer;
-
-/** The class behind Node's Buffers. Its constructor is several times as fast as `subarray`. Other runtimes lack it. */
-const View = (Buffer as { readonly [Symbol.species]?: ViewClass })[Symbol.species];
-
-export const bufferOver: (buffer: ArrayBufferLike, byteOffset: number, length: number) => Buffer =
-  View === undefined || View === Buffer || View.prototype !== Buffer.prototype
-    ? (buffer, byteOffset, length) => Buffer.from(buffer, byteOffset, length)
-    : (buffer, byteOffset, length) => new View(buffer, byteOffset, length);
+/** Up to this size, a loop is faster than making the view that a native copy needs. */
+const MAX_LOOP_BYTES = 40;
 
 /**
- * The bytes of a fetched or decompressed set. Every Buffer that reaches the application comes from `share`,
+ * The bytes of a fetched or decompressed set. Every Buffer that the application may keep comes from `share`,
  * `shareSmall` or `keep`, and never changes.
  */
 export class SetBytes {
   readonly bytes: Buffer;
-  /** The fastest way to read integers. */
-  readonly view: DataView;
   readonly sharing: Sharing;
-  /** The messages of format 0 or 1 that were last checked together, and whether all of them were valid. */
+  /** The entries that were last checked together, and whether all of them were valid. */
   readonly checked = { from: 0, to: 0, isValid: false };
+  #view: DataView | null = null;
   /* The getters of a Buffer are slow. */
   readonly #buffer: ArrayBufferLike;
   readonly #byteOffset: number;
@@ -42,16 +36,20 @@ export class SetBytes {
   #shared: ArrayBufferLike;
   #sharedFrom = 0;
   #sharedTo = -1;
-  #shift = 0;
+  #shift: number;
   /** Whether the application gets views of the values. */
   #sharesValues = false;
 
   constructor(bytes: Buffer, sharing: Sharing = 'views') {
     this.bytes = bytes;
-    this.view = viewOf(bytes);
     this.sharing = sharing;
     this.#shared = this.#buffer = bytes.buffer;
-    this.#byteOffset = bytes.byteOffset;
+    this.#shift = this.#byteOffset = bytes.byteOffset;
+  }
+
+  /** The fastest way to read integers. It is slow to create, and the records of a batch need none. */
+  get view(): DataView {
+    return (this.#view ??= new DataView(this.#buffer, this.#byteOffset, this.bytes.length));
   }
 
   /** Whether the application may have a view of these bytes. */
@@ -86,23 +84,24 @@ export class SetBytes {
 
   /** Returns false if this field must be copied on its own. */
   #shareFrom(at: number, sizeBytes: number): boolean {
-    if (this.sharing === 'views') this.#open(this.bytes, 0);
-    else if (this.sharing === 'windows' && sizeBytes <= MAX_FIELD_IN_WINDOW)
-      this.#open(this.#copy(at, Math.min(WINDOW_BYTES, this.bytes.length - at)), at);
-    else return false;
+    if (this.sharing === 'views') {
+      this.#sharedTo = this.bytes.length;
+      return true;
+    }
+    if (this.sharing === 'copies' || sizeBytes > MAX_FIELD_IN_WINDOW) return false;
+    const window = this.#copy(at, Math.min(WINDOW_BYTES, this.bytes.length - at));
+    this.#shared = window.buffer;
+    this.#shift = window.byteOffset - at;
+    this.#sharedFrom = at;
+    this.#sharedTo = at + window.length;
     return true;
-  }
-
-  #open(shared: Buffer, from: number): void {
-    this.#shared = shared.buffer;
-    this.#shift = shared.byteOffset - from;
-    this.#sharedFrom = from;
-    this.#sharedTo = from + shared.length;
   }
 
   #copy(at: number, sizeBytes: number): Buffer {
     const copy = Buffer.allocUnsafe(sizeBytes);
-    copy.set(this.lend(at, sizeBytes));
+    const { bytes } = this;
+    if (sizeBytes > MAX_LOOP_BYTES) copy.set(this.lend(at, sizeBytes));
+    else for (let index = 0; index < sizeBytes; index++) copy[index] = bytes[at + index] ?? 0;
     return copy;
   }
 }

@@ -33,23 +33,37 @@ export interface Inflating {
 /** Decompresses a set. If that fails, the messages from `firstOffset` to `lastOffset` are lost. */
 export function inflateSet(
   { codecs, maxBytes }: Inflating,
-  { codec, magic, firstOffset, lastOffset }: SetHeader,
+  header: SetHeader,
   compressed: Buffer,
   allocate?: Allocate,
 ): Buffer {
+  const { codec, magic } = header;
   const inflate = inflaterOf(codecs, codec, magic);
-  const readError = (code: MessageReadError['code'], why: string, cause?: unknown): MessageReadError =>
-    new MessageReadError(code, why, firstOffset, lastOffset, cause);
-  if (inflate === null) throw readError('CODEC_UNSUPPORTED', `unknown compression codec ${codecName(codec)}`);
+  if (inflate === null)
+    throw readError(header, 'CODEC_UNSUPPORTED', `unknown compression codec ${codecName(codec)}`);
   try {
     return inflate(compressed, maxBytes, allocate);
   } catch (error) {
     if (isTooLarge(error)) {
       const why = `the decompressed set exceeds the limit of ${maxBytes} bytes`;
-      throw readError('MESSAGE_TOO_LARGE', why, error);
+      throw readError(header, 'MESSAGE_TOO_LARGE', why, error);
     }
     if (error instanceof CustomCodecError)
-      throw readError('DECODE_FAILED', error.message, error.cause ?? error);
-    throw readError('MESSAGE_CORRUPT', `invalid ${codecName(codec)} data: ${errorText(error)}`, error);
+      throw readError(header, 'DECODE_FAILED', error.message, error.cause ?? error);
+    throw readError(
+      header,
+      'MESSAGE_CORRUPT',
+      `invalid ${codecName(codec)} data: ${errorText(error)}`,
+      error,
+    );
   }
+}
+
+function readError(
+  { firstOffset, lastOffset }: SetHeader,
+  code: MessageReadError['code'],
+  why: string,
+  cause?: unknown,
+): MessageReadError {
+  return new MessageReadError(code, why, firstOffset, lastOffset, cause);
 }

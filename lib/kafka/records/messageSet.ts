@@ -1,4 +1,5 @@
 import { NO_EPOCH } from '../protocol/leaderEpoch';
+import { hasValidBatchCrc } from './messageChecksums';
 import {
   ENTRY_HEADER_BYTES,
   MIN_MESSAGE_BYTES,
@@ -9,13 +10,8 @@ import {
   SIZE_AT,
   viewOf,
 } from './messageFormat';
-import {
-  hasValidChecksum,
-  LEADER_EPOCH_AT,
-  nextEntryOffset,
-  lastOffsetOfBatch,
-  RECORDS_AT,
-} from './recordBatch';
+import { LEADER_EPOCH_AT, nextEntryOffset, lastOffsetOfBatch, RECORDS_AT } from './recordBatch';
+import { SetBytes } from './SetBytes';
 
 /** Consecutive entries that one leader has written. Formats 0 and 1 have `NO_EPOCH`. */
 export interface EpochRange {
@@ -56,7 +52,8 @@ export interface MessageSetScan {
  * may arrive immediately and repeatedly, so back off.
  */
 export function scanMessageSet(records: Buffer, highWatermark = Infinity): MessageSetScan {
-  const view = viewOf(records);
+  const source = new SetBytes(records);
+  const { view } = source;
   const length = records.length;
   let at = 0;
   let lastOffset = -1;
@@ -77,7 +74,7 @@ export function scanMessageSet(records: Buffer, highWatermark = Infinity): Messa
     }
     const offset = readInt64(view, at);
     const isBatch = view.getInt8(at + MAGIC_AT) === RECORD_BATCH;
-    const last = isBatch ? lastOffsetOf(view, at, at + entryBytes, highWatermark) : offset;
+    const last = isBatch ? lastOffsetOf(source, at, at + entryBytes, highWatermark) : offset;
     if (offset < 0 || offset > MAX_OFFSET || last < 0 || (isBatch && offset <= lastOffset)) {
       damaged = true;
       break;
@@ -105,11 +102,11 @@ export function scanMessageSet(records: Buffer, highWatermark = Infinity): Messa
  * Returns the last offset of a batch, or -1 if it is damaged. A last offset beyond the high watermark or the next batch is only
  * trusted if the checksum is correct. Otherwise the batch ends before the next one, since the cursor may skip it entirely.
  */
-function lastOffsetOf(view: DataView, at: number, end: number, highWatermark: number): number {
-  const last = lastOffsetOfBatch(view, at);
-  const next = nextEntryOffset(view, end);
+function lastOffsetOf(source: SetBytes, at: number, end: number, highWatermark: number): number {
+  const last = lastOffsetOfBatch(source.view, at);
+  const next = nextEntryOffset(source, end);
   if (last >= 0 && last < highWatermark && last < next) return last;
-  if (hasValidChecksum(view, at, end)) return last;
+  if (hasValidBatchCrc(source, at, end)) return last;
   return next === Infinity ? -1 : next - 1;
 }
 

@@ -1,7 +1,7 @@
 import type { AbortedTransactions } from './AbortedTransactions';
-import { crc32c } from './crc32c';
 import { InflatedSet } from './InflatedSet';
 import type { Inflating } from './inflateSet';
+import { hasValidBatchCrc } from './messageChecksums';
 import { CurrentMessage } from './MessageFields';
 import {
   ENTRY_HEADER_BYTES,
@@ -21,9 +21,7 @@ import type { SetBytes } from './SetBytes';
  * (int32), base and max timestamp (int64), producer id (int64) and epoch (int16), base sequence (int32), count (int32), records.
  */
 export const LEADER_EPOCH_AT = 12;
-const CHECKSUM_AT = 17;
-/** Start of the bytes that the checksum covers, followed by the low byte of the attributes. */
-const CHECKED_FROM = 21;
+/** Their low byte. */
 const BATCH_ATTRIBUTES_AT = 22;
 const LAST_OFFSET_DELTA_AT = 23;
 const BASE_TIMESTAMP_AT = 27;
@@ -48,39 +46,40 @@ export function lastOffsetOfBatch(view: DataView, at: number): number {
 
 const OFFSET_BYTES = 8;
 
-/** Whether the record batch in the complete entry at `view[at..end)` has a correct checksum. */
-export function hasValidChecksum(view: DataView, at: number, end: number): boolean {
-  return crc32c(view, at + CHECKED_FROM, end) === view.getInt32(at + CHECKSUM_AT);
-}
-
 /** Offset of the entry at `at`, or Infinity if no entry fits there. */
-export function nextEntryOffset(view: DataView, at: number): number {
-  const offset = at + OFFSET_BYTES <= view.byteLength ? readInt64(view, at) : -1;
+export function nextEntryOffset({ bytes, view }: SetBytes, at: number): number {
+  const offset = at + OFFSET_BYTES <= bytes.length ? readInt64(view, at) : -1;
   return offset > 0 && offset <= MAX_OFFSET ? offset : Infinity;
 }
 
 /**
- * Returns the last offset of the record batch in the complete entry at `view[at..end)` after checking its checksum. Throws
+ * Returns the last offset of the record batch in the complete entry at `source[at..end)` after checking its checksum. Throws
  * MessageReadError for a damaged batch. Returns null if the whole batch is below `from`; for a damaged batch the next
  * entry must confirm that, because its own header may be wrong.
  */
-export function checkedLastOffset(view: DataView, at: number, end: number, from: number): number | null {
-  const firstOffset = readInt64(view, at);
+export function checkedLastOffset(source: SetBytes, at: number, end: number, from: number): number | null {
+  const { view } = source;
   const lastOffset = lastOffsetOfBatch(view, at);
-  if (lastOffset >= 0 && hasValidChecksum(view, at, end)) return lastOffset;
-  if (nextEntryOffset(view, end) <= from) return null;
+  if (lastOffset >= 0 && hasValidBatchCrc(source, at, end)) return lastOffset;
+  if (nextEntryOffset(source, end) <= from) return null;
   const why = lastOffset < 0 ? 'the header of its batch is malformed' : 'its checksum is wrong';
-  throw new MessageReadError('MESSAGE_CORRUPT', why, firstOffset, lastOffsetOfDamaged(view, at, end, from));
+  throw new MessageReadError(
+    'MESSAGE_CORRUPT',
+    why,
+    readInt64(view, at),
+    lastOffsetOfDamaged(source, at, end, from),
+  );
 }
 
 /**
  * Returns the last offset that is lost with a damaged batch. The last offset in its header is only trusted up to the start of the
  * next batch and up to its number of records, unless `from` shows that its offsets have gaps (compaction).
  */
-function lastOffsetOfDamaged(view: DataView, at: number, end: number, from: number): number {
+function lastOffsetOfDamaged(source: SetBytes, at: number, end: number, from: number): number {
+  const { view } = source;
   const firstOffset = readInt64(view, at);
   if (end - at < RECORDS_AT) return firstOffset;
-  const declared = Math.min(lastOffsetOfBatch(view, at), nextEntryOffset(view, end) - 1);
+  const declared = Math.min(lastOffsetOfBatch(view, at), nextEntryOffset(source, end) - 1);
   const counted = firstOffset + view.getInt32(at + RECORD_COUNT_AT) - 1;
   return Math.max(firstOffset, counted >= from ? Math.min(declared, counted) : declared);
 }
@@ -103,34 +102,45 @@ export function openRecordBatch(
   aborted: AbortedTransactions | null,
 ): RecordReader | null {
   const { view } = source;
-  const firstOffset = readInt64(view, at);
+  if (at + RECORDS_AT === end && view.getInt32(at + RECORD_COUNT_AT) === 0) return null;
   const lastOffset = lastOffsetOfBatch(view, at);
+  const attributes = view.getUint8(at + BATCH_ATTRIBUTES_AT);
+  if ((attributes & CONTROL_BIT) !== 0) {
+    // This also applies below `from`; otherwise later batches would count as part of its transaction.
+    if (aborted !== null && isAbortMarker(readerOf(source, at, end, lastOffset, inflating)))
+      aborted.abortMarker(readInt64(view, at + PRODUCER_ID_AT), lastOffset);
+    return null;
+  }
+  if (
+    (attributes & TRANSACTIONAL_BIT) !== 0 &&
+    aborted?.covers(readInt64(view, at + PRODUCER_ID_AT), lastOffset)
+  )
+    return null;
+  return lastOffset < from ? null : readerOf(source, at, end, lastOffset, inflating);
+}
+
+function readerOf(
+  source: SetBytes,
+  at: number,
+  end: number,
+  lastOffset: number,
+  inflating: Inflating,
+): RecordReader {
+  const { view } = source;
   const attributes = view.getUint8(at + BATCH_ATTRIBUTES_AT);
   const count = view.getInt32(at + RECORD_COUNT_AT);
   const recordsAt = at + RECORDS_AT;
-  const producerId = readInt64(view, at + PRODUCER_ID_AT);
-  const isAppendTime = (attributes & APPEND_TIME_BIT) !== 0;
-  const base = {
-    firstOffset,
+  const header = {
+    codec: attributes & CODEC_BITS,
+    magic: 2,
+    firstOffset: readInt64(view, at),
     lastOffset,
     timestamp: readInt64(view, at + BASE_TIMESTAMP_AT),
-    appendTimestamp: isAppendTime ? readInt64(view, at + MAX_TIMESTAMP_AT) : null,
-  };
-  if (count === 0 && recordsAt === end) return null;
-  const codec = attributes & CODEC_BITS;
-  const open = (): RecordReader => {
-    if (codec === 0) return new RecordReader(source, recordsAt, end, count, base);
-    const header = { codec, magic: 2, firstOffset, lastOffset } as const;
-    const set = new InflatedSet(inflating, header, source.lend(recordsAt, end - recordsAt));
-    return new RecordReader(set.source, 0, set.source.bytes.length, count, base, set);
-  };
-  if ((attributes & CONTROL_BIT) !== 0) {
-    // This also applies below `from`; otherwise later batches would count as part of its transaction.
-    if (aborted !== null && isAbortMarker(open())) aborted.abortMarker(producerId, lastOffset);
-    return null;
-  }
-  if ((attributes & TRANSACTIONAL_BIT) !== 0 && aborted?.covers(producerId, lastOffset)) return null;
-  return lastOffset < from ? null : open();
+    appendTimestamp: (attributes & APPEND_TIME_BIT) === 0 ? null : readInt64(view, at + MAX_TIMESTAMP_AT),
+  } as const;
+  if (header.codec === 0) return new RecordReader(source, recordsAt, end, count, header);
+  const set = new InflatedSet(inflating, header, source.lend(recordsAt, end - recordsAt));
+  return new RecordReader(set.source, 0, set.source.bytes.length, count, header, set);
 }
 
 /** Whether a control batch marks its producer's transaction as aborted. */

@@ -1,6 +1,7 @@
 import { gzipSync } from 'node:zlib';
 import fc from 'fast-check';
 import { isTooLarge } from '../../../../lib/kafka/compression/codecs';
+import { gunzipSmall, MAX_SMALL_BYTES } from '../../../../lib/kafka/compression/gzipLibrary';
 import { errorOf, inflate } from './support/inflate';
 
 const ABC = gzipSync('abc');
@@ -36,7 +37,30 @@ describe('gzip', () => {
     ['a wrong size, however large', Buffer.concat([ABC.subarray(0, -4), Buffer.alloc(4, 0xff)])],
   ])('rejects %s', (_name, compressed) => {
     expect(isTooLarge(errorOf(() => inflate('gzip', compressed)))).toBe(false);
+    expect(gunzipSmall(ABC)?.toString()).toBe('abc');
   });
+
+  it('reuses one stream for small sets, and returns bytes that do not change', () => {
+    const first = inflate('gzip', gzipSync('first'));
+    const [one, other] = [gunzipSmall(ABC), gunzipSmall(ABC)];
+
+    expect(one?.toString()).toBe('abc');
+    expect(one?.buffer).toBe(other?.buffer);
+    expect(first.toString()).toBe('first');
+  });
+
+  it.each([-4, -3, -2, 100_000])(
+    'reads a set whose last member is small, with %d bytes more than the stream takes before it',
+    (more) => {
+      const text = 'x'.repeat(MAX_SMALL_BYTES + more);
+      const compressed = Buffer.concat([gzipSync(text), ABC]);
+
+      expect(inflate('gzip', compressed).toString()).toBe(`${text}abc`);
+      expect(isTooLarge(errorOf(() => inflate('gzip', compressed, { maxBytes: text.length + 2 })))).toBe(
+        true,
+      );
+    },
+  );
 
   it('returns a buffer that keeps little other memory alive', () => {
     const bytes = inflate('gzip', gzipSync(Buffer.alloc(100_000, 'abc')));

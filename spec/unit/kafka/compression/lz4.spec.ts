@@ -58,6 +58,8 @@ describe.each(PATHS)('lz4 %s', (path) => {
 
       expect(inflate('lz4', frameWith(3)).toString('latin1', 1219)).toBe(`abcabca${'z'.repeat(12)}`);
       expect(() => inflate('lz4', frameWith(0))).toThrow('match starts before its window');
+      const large = lz4FrameOf([1, 1, 1, 1, 0].map(blockWith), Buffer.alloc(0), options);
+      expect(() => inflate('lz4', large)).toThrow('match starts before its window');
     },
   );
 

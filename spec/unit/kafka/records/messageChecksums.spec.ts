@@ -1,17 +1,40 @@
 import fc from 'fast-check';
 
-import { hasValidCrc } from '../../../../lib/kafka/records/messageChecksums';
+import { hasValidBatchCrc, hasValidCrc } from '../../../../lib/kafka/records/messageChecksums';
 import { SetBytes } from '../../../../lib/kafka/records/SetBytes';
+import { BATCH_CRC_AT, encodeBatch } from '../../../support/records/encodeBatch';
 import { CRC_AT, damaged, entry } from '../support/encodeMessageSet';
 
-/** Whether each of these entries counts as valid. */
-function verdictsOf(entries: readonly Buffer[], set = new SetBytes(Buffer.concat(entries))): boolean[] {
-  let at = 0;
-  return entries.map(({ length }) => hasValidCrc(set, at, (at += length)));
-}
+const FORMATS = [
+  {
+    name: 'messages of format 0',
+    crcAt: CRC_AT,
+    check: hasValidCrc,
+    of: (offset: number, value: Buffer) => entry({ offset, magic: 0, value }),
+  },
+  {
+    name: 'messages of format 1',
+    crcAt: CRC_AT,
+    check: hasValidCrc,
+    of: (offset: number, value: Buffer) => entry({ offset, magic: 1, value }),
+  },
+  {
+    name: 'record batches',
+    crcAt: BATCH_CRC_AT,
+    check: hasValidBatchCrc,
+    of: (baseOffset: number, value: Buffer) =>
+      encodeBatch({ baseOffset, records: [{ offsetDelta: 0, value }] }),
+  },
+];
 
-describe('messages of formats 0 and 1', () => {
-  const small = [0, 1, 2, 3].map((offset) => entry({ offset, value: Buffer.alloc(offset * 30, offset) }));
+describe.each(FORMATS)('$name', ({ crcAt, check, of }) => {
+  const small = [0, 1, 2, 3].map((offset) => of(offset, Buffer.alloc(offset * 30, offset)));
+
+  /** Whether each of these entries counts as valid. */
+  function verdictsOf(entries: readonly Buffer[], set = new SetBytes(Buffer.concat(entries))): boolean[] {
+    let at = 0;
+    return entries.map(({ length }) => check(set, at, (at += length)));
+  }
 
   it('are checked together', () => {
     const set = new SetBytes(Buffer.concat(small));
@@ -21,27 +44,34 @@ describe('messages of formats 0 and 1', () => {
 
   it('are rejected for each single wrong bit, and their neighbours are not', () => {
     const missed = small.flatMap((one, index) =>
-      Array.from({ length: (one.length - CRC_AT) * 8 }, (_, bit) => bit).filter((bit) => {
-        const verdicts = verdictsOf(small.with(index, damaged(one, CRC_AT + (bit >> 3), 1 << (bit & 7))));
+      Array.from({ length: (one.length - crcAt) * 8 }, (_, bit) => bit).filter((bit) => {
+        const verdicts = verdictsOf(small.with(index, damaged(one, crcAt + (bit >> 3), 1 << (bit & 7))));
         return verdicts.some((isValid, at) => isValid === (at === index));
       }),
     );
     expect(missed).toEqual([]);
   });
+});
 
-  it('get their own verdicts, whatever their sizes are and however many are damaged', () => {
+describe('entries', () => {
+  it('get their own verdicts, whatever their formats and sizes are and however many are damaged', () => {
     const message = fc.record({
-      magic: fc.constantFrom<0 | 1>(0, 1),
+      format: fc.constantFrom(...FORMATS),
       sizeBytes: fc.oneof({ arbitrary: fc.nat(200), weight: 10 }, fc.nat(40_000)),
       damageAt: fc.oneof({ arbitrary: fc.constant(null), weight: 10 }, fc.nat()),
     });
     fc.assert(
       fc.property(fc.array(message, { maxLength: 30, size: 'max' }), (messages) => {
-        const entries = messages.map(({ magic, sizeBytes, damageAt }, offset) => {
-          const one = entry({ offset, magic, value: Buffer.alloc(sizeBytes, offset) });
-          return damageAt === null ? one : damaged(one, CRC_AT + (damageAt % (one.length - CRC_AT)));
+        const entries = messages.map(({ format: { crcAt, of }, sizeBytes, damageAt }, offset) => {
+          const one = of(offset, Buffer.alloc(sizeBytes, offset));
+          return damageAt === null ? one : damaged(one, crcAt + (damageAt % (one.length - crcAt)));
         });
-        expect(verdictsOf(entries)).toEqual(messages.map(({ damageAt }) => damageAt === null));
+        const set = new SetBytes(Buffer.concat(entries));
+        let at = 0;
+        const verdicts = entries.map(({ length }, index) =>
+          messages[index]?.format.check(set, at, (at += length)),
+        );
+        expect(verdicts).toEqual(messages.map(({ damageAt }) => damageAt === null));
       }),
       { numRuns: 50 },
     );
