@@ -1,4 +1,4 @@
-import { constants, createGunzip, gzipSync, type Gunzip } from 'node:zlib';
+import { constants, createGunzip, gzipSync, type Gunzip, type ZlibReset } from 'node:zlib';
 
 import { Library } from './Library';
 
@@ -6,7 +6,7 @@ import { Library } from './Library';
 export const MAX_SMALL_BYTES = 32 * 1024;
 
 /** Not documented, but Node keeps them for packages such as minizlib, with which npm unpacks. */
-interface SyncGunzip extends Gunzip {
+interface SyncGunzip extends Gunzip, ZlibReset {
   _handle: { close(): void };
   /** Does the work of `gunzipSync`. It also adds a listener for errors, and closes and removes the handle. */
   _processChunk(input: Buffer, flush: number): Buffer;

@@ -84,7 +84,7 @@ describe('decoders.borrowing', () => {
   ])('blames the decoder, not the message, for %s', (what, decode) => {
     const reading = (): unknown => read(new MessageDecoder({ valueDecoder: decoders.borrowing(decode) }));
     expect(reading).toThrow(`must not return ${what}`);
-    expect(reading).toThrow(expect.objectContaining({ code: 'CONFIG_INVALID' }));
+    expect(reading).toThrow(expect.objectContaining({ code: 'CONFIG_INVALID' }) as Error);
   });
 
   it('accepts a copy that lies next to the bytes', () => {
