@@ -12,7 +12,7 @@ export const CLIENTS_FOLDER = path.join(__dirname, 'build', 'bench', 'clients');
 const JAVA_FOLDER = path.join(__dirname, 'java');
 /** The programs that a release cannot compile: `poll(Duration)` exists since Kafka 2.0, and `poll(long)` until 3.9. */
 const LEFT_OUT: Readonly<Record<string, readonly string[]>> = {
-  '0.10.2.2': ['Group.java'],
+  '0.10.2.2': ['Group.java', 'HeaderLoader.java'],
   '4.4.0': ['ConsumerClient.java', 'Member.java'],
 };
 const TSC = path.join(ROOT, 'node_modules', 'typescript', 'bin', 'tsc');

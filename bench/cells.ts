@@ -1,4 +1,4 @@
-/** Kafka releases to test: the last one with the old message format, and the last one with ZooKeeper. */
+/** Kafka releases to test: the last one with ZooKeeper, and the last one with the old message format. */
 export const KAFKAS = ['3.9.1', '0.10.2.2'] as const;
 export const SIZES = [100, 1024] as const;
 export const CODECS = ['none', 'gzip', 'snappy', 'lz4', 'zstd'] as const;
@@ -6,80 +6,90 @@ export const CODECS = ['none', 'gzip', 'snappy', 'lz4', 'zstd'] as const;
 export const LATENCIES = [0, 20] as const;
 
 export type KafkaVersion = (typeof KAFKAS)[number];
-export type ValueBytes = (typeof SIZES)[number];
 export type Codec = (typeof CODECS)[number];
-export type LatencyMs = (typeof LATENCIES)[number];
 
 export const PARTITIONS = 12;
 
-/** One kind of topic and network, with which the clients are compared. */
+/** One kind of work, with which the clients are compared. */
 export interface Cell {
+  /** For --cells and the tables. */
+  readonly name: string;
+  /** throughput/markdown.ts describes them. */
+  readonly kind: 'backlog' | 'tiny' | 'headers' | 'large' | 'keys' | 'live' | 'seeks' | 'require';
   readonly kafka: KafkaVersion;
-  readonly sizeBytes: ValueBytes;
+  readonly sizeBytes: number;
   readonly codec: Codec;
   readonly partitions: number;
-  readonly latencyMs: LatencyMs;
-  /** Number of messages for fast clients. Slow clients read a share of it. */
+  readonly latencyMs: (typeof LATENCIES)[number];
+  /** Number of messages for fast clients. Slow clients read a share of a backlog. */
   readonly messages: number;
+  /** The rate of live traffic. */
+  readonly perSecond?: number;
 }
 
-export interface CellChoice {
-  readonly kafkas: readonly KafkaVersion[];
-  readonly sizes: readonly ValueBytes[];
-  readonly codecs: readonly Codec[];
-  readonly latencies: readonly LatencyMs[];
-  /** null: each cell's default. */
-  readonly messages: number | null;
+/** The other cells are variations of this one. Its release is the last one that has both ZooKeeper and coordinators. */
+export const TOPIC_KIND = {
+  name: 'backlog-100-none',
+  kind: 'backlog',
+  kafka: '3.9.1',
+  sizeBytes: 100,
+  codec: 'none',
+  partitions: PARTITIONS,
+  latencyMs: 0,
+} as const satisfies Partial<Cell>;
+
+function cell(kind: Cell['kind'], messages: number, changes: Partial<Cell> = {}): Cell {
+  return { ...TOPIC_KIND, name: kind, kind, messages, ...changes };
 }
 
-/** Chosen so that the fastest client takes about a second. Kafka 0.10 has no zstd. */
-const MESSAGES: Readonly<Record<KafkaVersion, Record<ValueBytes, Partial<Record<Codec, number>>>>> = {
-  '3.9.1': {
-    100: { none: 5_000_000, gzip: 3_000_000, snappy: 4_000_000, lz4: 4_000_000, zstd: 3_000_000 },
-    1024: { none: 1_000_000, gzip: 600_000, snappy: 800_000, lz4: 800_000, zstd: 400_000 },
-  },
-  '0.10.2.2': {
-    100: { none: 3_000_000, gzip: 2_000_000, snappy: 2_500_000, lz4: 2_500_000 },
-    1024: { none: 1_000_000, gzip: 400_000, snappy: 600_000, lz4: 600_000 },
-  },
-};
+/** `thousands` has the number of messages for each of CODECS. Kafka 0.10 lacks the last one. */
+function byCodec(name: string, changes: Partial<Cell>, thousands: readonly number[]): Cell[] {
+  return CODECS.flatMap((codec, at) =>
+    thousands[at] === undefined
+      ? []
+      : cell('backlog', thousands[at] * 1000, { name: `${name}-${codec}`, codec, ...changes }),
+  );
+}
 
-const CELLS: readonly Cell[] = [
-  ...KAFKAS.flatMap((kafka) =>
-    SIZES.flatMap((sizeBytes) =>
-      CODECS.flatMap((codec): Cell[] => {
-        const messages = MESSAGES[kafka][sizeBytes][codec];
-        if (messages === undefined) return [];
-        return [{ kafka, sizeBytes, codec, partitions: PARTITIONS, latencyMs: 0, messages }];
-      }),
-    ),
-  ),
+function live(partitions: number, perSecond: number, seconds: number): Cell {
+  return cell('live', perSecond * seconds, {
+    name: `live-${partitions}-${perSecond}`,
+    partitions,
+    perSecond,
+  });
+}
+
+/** A backlog takes the fastest client about a second. */
+export const CELLS: readonly Cell[] = [
+  // First, before the system has gigabytes to write to disk. Clients commit every 5 s, so equally often in these times.
+  ...[12, 500].flatMap((partitions) => [live(partitions, 2000, 5), live(partitions, 100, 10)]),
+  cell('require', 1),
+  ...byCodec('tiny', { kind: 'tiny' }, [2000, 400, 800, 800, 500]),
+  cell('headers', 1_500_000, { sizeBytes: 300 }),
+  cell('large', 1500, { sizeBytes: 1_000_000 }),
+  cell('keys', 1_000_000, { partitions: 1 }),
+  ...byCodec('backlog-100', {}, [5000, 3000, 4000, 4000, 3000]),
+  ...byCodec('backlog-1024', { sizeBytes: 1024 }, [1000, 600, 800, 800, 400]),
+  // The last on its broker, which so many partitions slow down.
+  cell('seeks', 10_000, { partitions: 10_000 }),
   // With one partition, the round trip sets the limit, and not the processor.
-  { kafka: '3.9.1', sizeBytes: 1024, codec: 'none', partitions: 1, latencyMs: 20, messages: 200_000 },
+  cell('backlog', 200_000, { name: 'distant', sizeBytes: 1024, partitions: 1, latencyMs: 20 }),
+  ...byCodec('old-100', { kafka: '0.10.2.2' }, [3000, 2000, 2500, 2500]),
+  ...byCodec('old-1024', { kafka: '0.10.2.2', sizeBytes: 1024 }, [1000, 400, 600, 600]),
 ];
 
-export function cellsOf({ kafkas, sizes, codecs, latencies, messages }: CellChoice): Cell[] {
-  return CELLS.filter(
-    (cell) =>
-      kafkas.includes(cell.kafka) &&
-      sizes.includes(cell.sizeBytes) &&
-      codecs.includes(cell.codec) &&
-      latencies.includes(cell.latencyMs),
-  ).map((cell) => ({ ...cell, messages: messages ?? cell.messages }));
+/** "live-500" selects "live-500-100" and "live-500-2000". */
+export function isNamed({ name }: Cell, start: string): boolean {
+  return `${name}-`.startsWith(`${start}-`);
 }
 
-/** Whether this is one of the cells that most targets and the chart are about. */
-export function isMainCell({ kafka, latencyMs }: Cell): boolean {
-  return kafka === '3.9.1' && latencyMs === 0;
+export function scaled(whole: Cell, percent: number): Cell {
+  if (whole.kind === 'require') return whole;
+  const messages = Math.ceil((whole.messages * percent) / 100);
+  return { ...whole, messages, ...(whole.kind === 'seeks' && { partitions: messages }) };
 }
 
-export function cellName(cell: Cell): string {
-  return `Kafka ${cell.kafka}, ${contentsName(cell)}`;
-}
-
-/** The name of a cell without its release. */
-export function contentsName({ sizeBytes, codec, partitions, latencyMs }: Cell): string {
-  const size = sizeBytes < 1024 ? `${sizeBytes} B` : `${sizeBytes / 1024} KiB`;
-  const network = latencyMs === 0 ? '' : `, ${partitions} partition, ${latencyMs} ms`;
-  return `${size} ${codec === 'none' ? 'plain' : codec}${network}`;
+/** Whether this is one of the cells that the chart is about. */
+export function isMainCell(one: Cell): boolean {
+  return isNamed(one, 'backlog');
 }

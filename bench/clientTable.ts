@@ -1,57 +1,51 @@
 import type { Cell, Codec } from './cells';
-import type { Job } from './clients/job';
+import type { Job, Manner } from './clients/job';
+import { CONFLUENT_VERSION } from './peers';
 
-export const CLIENT_NAMES = [
-  'connector-batches',
-  'connector-node24',
-  'connector-await',
-  'connector-foreach',
-  'baseline-batches',
-  'baseline-await',
-  'baseline-foreach',
-  'bare',
-  'bare-await',
-  'franz-go',
-  'java',
-  'platformatic',
-  'kafkajs',
-  'kafka-node',
-] as const;
-
-/** Clients that run only in the comparisons of targets/. */
-export const TARGET_CLIENT_NAMES = ['connector-coordinator', 'kafkajs-message'] as const;
-
-export type ThroughputClientName = (typeof CLIENT_NAMES)[number];
-export type ClientName = ThroughputClientName | (typeof TARGET_CLIENT_NAMES)[number];
-
-export interface Client {
-  readonly name: ClientName;
+interface Traits extends Manner {
   /** Name in the tables. */
   readonly title: string;
   /** A file in clients/, or the program in java/ or go/. */
-  readonly program: 'connector' | 'bare' | 'java' | 'go' | 'platformatic' | 'kafkajs' | 'kafkaNode';
-  readonly delivery: Job['delivery'];
-  /** Default: 'zookeeper'. */
+  readonly program:
+    'connector' | 'require' | 'bare' | 'java' | 'go' | 'confluent' | 'platformatic' | 'kafkajs' | 'kafkaNode';
+  /** Default: 'zookeeper' in cells of the kind 'backlog', and otherwise 'coordinator'. */
   readonly membership?: Job['membership'];
-  /** Runs the build that --baseline names. */
-  readonly isBaseline?: true;
   /** Runs on the Node of bench/package.json, and not on the one that runs the benchmark. */
   readonly isOnNode24?: true;
-  /** Default: all. */
+  /** Reads a topic in which all messages have the same key. */
+  readonly hasHotKey?: true;
+  /** Default: BACKLOGS. */
+  readonly kinds?: readonly Cell['kind'][];
+  /** Default: all cells of these kinds. */
   readonly supports?: (cell: Cell) => boolean;
 }
+
+export interface Client extends Traits {
+  readonly name: ClientName;
+}
+
+const BACKLOGS = ['backlog', 'tiny', 'headers', 'large'] as const;
+const ALSO_LIVE = [...BACKLOGS, 'live'] as const;
 
 const only =
   (...codecs: Codec[]) =>
   ({ codec }: Cell): boolean =>
     codecs.includes(codec);
 
-const CONNECTOR = { program: 'connector', delivery: 'batches' } as const;
-const BASELINE = { ...CONNECTOR, isBaseline: true } as const;
+const CONNECTOR = { program: 'connector', delivery: 'batches', kinds: ALSO_LIVE } as const;
+const BY_KEY = {
+  program: 'connector',
+  delivery: 'forEach',
+  forEachOptions: { concurrency: 100, order: 'key' },
+  kinds: ['keys'],
+} as const;
+const SEEKS = { program: 'connector', kinds: ['seeks'] } as const;
+const REQUIRE = { program: 'require', delivery: 'batches', kinds: ['require'] } as const;
+const BARE = { program: 'bare', kinds: ['backlog'] } as const;
 /** kafkajs-snappy is plain JavaScript. The other codecs of kafkajs and kafka-node need native packages. */
 const KAFKAJS = { program: 'kafkajs', supports: only('none', 'gzip', 'snappy') } as const;
 
-const CLIENTS: Readonly<Record<ClientName, Omit<Client, 'name'>>> = {
+const CLIENTS = {
   'connector-batches': { ...CONNECTOR, title: 'connector, batches()' },
   'connector-node24': { ...CONNECTOR, title: 'connector, batches(), Node 24', isOnNode24: true },
   'connector-coordinator': {
@@ -60,14 +54,31 @@ const CLIENTS: Readonly<Record<ClientName, Omit<Client, 'name'>>> = {
     membership: 'coordinator',
   },
   'connector-await': { ...CONNECTOR, title: 'connector, for await', delivery: 'messages' },
-  'connector-foreach': { ...CONNECTOR, title: 'connector, forEach(), concurrency 100', delivery: 'forEach' },
-  'baseline-batches': { ...BASELINE, title: 'baseline, batches()' },
-  'baseline-await': { ...BASELINE, title: 'baseline, for await', delivery: 'messages' },
-  'baseline-foreach': { ...BASELINE, title: 'baseline, forEach(), concurrency 100', delivery: 'forEach' },
-  bare: { title: 'bare loop', program: 'bare', delivery: 'batches' },
-  'bare-await': { title: 'bare loop, one await a message', program: 'bare', delivery: 'messages' },
-  'franz-go': { title: 'franz-go', program: 'go', delivery: 'batches' },
+  'connector-foreach': { ...CONNECTOR, title: 'connector, forEach()', delivery: 'forEach' },
+  'connector-foreach-100': {
+    ...CONNECTOR,
+    title: 'connector, forEach(), concurrency 100',
+    delivery: 'forEach',
+    forEachOptions: { concurrency: 100 },
+  },
+  'connector-decoder': { ...CONNECTOR, title: 'connector, decoder that keeps no view', delivery: 'decoder' },
+  'hot-key': { ...BY_KEY, title: 'one key', hasHotKey: true },
+  'many-keys': { ...BY_KEY, title: 'distinct keys' },
+  'seek-time': { ...SEEKS, title: 'seeks to a time', delivery: 'seekToTime' },
+  'seek-offset': { ...SEEKS, title: 'seeks to offsets', delivery: 'seekToOffset' },
+  'require-connector': { ...REQUIRE, title: 'connector' },
+  'require-kafkajs': { ...REQUIRE, title: 'kafkajs', module: 'kafkajs' },
+  bare: { ...BARE, title: 'bare loop', delivery: 'batches' },
+  'bare-await': { ...BARE, title: 'bare loop, one await a message', delivery: 'messages' },
+  'franz-go': { title: 'franz-go', program: 'go', delivery: 'batches', kinds: ALSO_LIVE },
   java: { title: 'KafkaConsumer (Java)', program: 'java', delivery: 'batches' },
+  confluent: {
+    title: '@confluentinc/kafka-javascript, eachBatch',
+    program: 'confluent',
+    delivery: 'batches',
+    kinds: ALSO_LIVE,
+    supports: ({ kafka }) => kafka === '3.9.1' && CONFLUENT_VERSION !== null,
+  },
   platformatic: {
     title: '@platformatic/kafka, Node 24',
     program: 'platformatic',
@@ -83,12 +94,15 @@ const CLIENTS: Readonly<Record<ClientName, Omit<Client, 'name'>>> = {
     delivery: 'messages',
     supports: only('none', 'gzip'),
   },
-};
+} satisfies Record<string, Traits>;
+
+export type ClientName = keyof typeof CLIENTS;
+export const CLIENT_NAMES = Object.keys(CLIENTS) as readonly ClientName[];
 
 export function clientNamed(name: ClientName): Client {
   return { name, ...CLIENTS[name] };
 }
 
-export function canRead({ supports }: Client, cell: Cell): boolean {
-  return supports?.(cell) ?? true;
+export function canRead({ kinds = BACKLOGS, supports }: Client, cell: Cell): boolean {
+  return kinds.includes(cell.kind) && (supports?.(cell) ?? true);
 }

@@ -7,7 +7,7 @@ import { EmbeddedTestCluster } from '../spec/support/cluster/EmbeddedTestCluster
 import { RealCluster } from '../spec/support/cluster/RealCluster';
 import type { TestCluster, TestClusterOptions } from '../spec/support/cluster/TestCluster';
 import { buildClients, javaClasspath } from './build';
-import { KAFKAS, PARTITIONS, type Cell, type KafkaVersion } from './cells';
+import { KAFKAS, TOPIC_KIND, type Cell, type KafkaVersion } from './cells';
 import { clientNamed, type Client } from './clientTable';
 import { isRed, medianOf } from './figures';
 import { loadTopic, type LoadedTopic } from './loadTopic';
@@ -62,7 +62,7 @@ async function servedTo(client: Client, { cluster, pid, loaded }: Served, cell: 
   const rates: number[] = [];
   for (let round = 0; round < ROUNDS; round++) {
     const job = jobFor(cluster, cell, client, loaded);
-    const run = await runClient({ client, job, loaded, brokerPid: pid, javaClasspath: classpath });
+    const run = await runClient({ cell, client, job, loaded, brokerPid: pid, javaClasspath: classpath });
     if (isRed(run)) throw new Error(`${client.name}: ${run.red}`);
     rates.push(run.messagesPerSecond);
   }
@@ -70,14 +70,7 @@ async function servedTo(client: Client, { cluster, pid, loaded }: Served, cell: 
 }
 
 async function measureServed(kafka: KafkaVersion): Promise<void> {
-  const cell: Cell = {
-    kafka,
-    sizeBytes: 100,
-    codec: 'none',
-    partitions: PARTITIONS,
-    latencyMs: 0,
-    messages: MESSAGES,
-  };
+  const cell: Cell = { ...TOPIC_KIND, kafka, messages: MESSAGES };
   await using embedded = await EmbeddedTestCluster.start({ kafka });
   await using real = await RealCluster.start({ kafka, jvmFlags: ['-Xmx1g', '-XX:TieredStopAtLevel=4'] });
   const classpath = await javaClasspath(kafka);

@@ -1,7 +1,8 @@
-import type { EventLoopFigures } from './clients/job';
+import type { EventLoopFigures, Percentiles } from './clients/job';
 
 /** Figures of one run of one client. */
 export interface RunFigures {
+  readonly tookMs: number;
   readonly messagesPerSecond: number;
   /** User and system time of the process from its first message to its last. */
   readonly steadyCpuMicros: number;
@@ -12,8 +13,10 @@ export interface RunFigures {
   readonly brokerCpuMicros: number;
   /** How many cores all other processes on the machine kept busy during the run. */
   readonly otherCores: number;
-  /** Only for clients that run in Node. */
-  readonly eventLoop?: EventLoopFigures;
+  /** Only for clients that run in Node, and not with live traffic. */
+  readonly eventLoop?: EventLoopFigures | undefined;
+  /** From sending to delivery. Only with live traffic. */
+  readonly latencyMs?: Percentiles | undefined;
 }
 
 /** The reason why a run does not count. */

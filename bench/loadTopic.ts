@@ -7,6 +7,8 @@ import { javaCommand } from './commands';
 import type { Contents } from './figures';
 
 const LIMIT_MS = 600_000;
+/** More partitions at once could take the broker longer than the wait for a topic. */
+const PARTITION_STEP = 3_000;
 const run = promisify(execFile);
 
 /** A topic that was filled with messages of the cell's kind. */
@@ -14,20 +16,45 @@ export interface LoadedTopic extends Contents {
   readonly topic: string;
 }
 
-/** Creates the topic and fills it with the Java producer of the same release (java/Loader.java). */
+/** Creates the topic and writes its backlog, if the cell has one, with the Java producer of the same release (java/Loader.java). */
 export async function loadTopic(
   cluster: TestCluster,
   javaClasspath: string,
-  { sizeBytes, codec, partitions }: Cell,
+  { name, kind, sizeBytes, codec, partitions }: Cell,
   messages: number,
+  hasHotKey = false,
 ): Promise<LoadedTopic> {
-  const topic = `bench-${sizeBytes}-${codec}-${messages}-${Date.now().toString(36)}`;
-  await cluster.createTopic(topic, { partitions });
+  const topic = `bench-${name}-${Date.now().toString(36)}`;
+  await cluster.createTopic(topic, { partitions: Math.min(partitions, PARTITION_STEP) });
+  await growTopic(cluster, topic, PARTITION_STEP, partitions);
+  if (kind === 'live' || kind === 'require') return { topic, messages: 0, checksum: 0 };
   const [broker] = cluster.brokers;
   if (broker === undefined) throw new Error('the cluster has no broker');
-  const args = [`${broker.host}:${broker.port}`, topic, partitions, messages, sizeBytes, codec];
-  const { stdout } = await run(...javaCommand(javaClasspath, 'Loader', args), { timeout: LIMIT_MS });
+  const keys = hasHotKey ? 1 : kind === 'keys' || kind === 'headers' ? messages : 0;
+  const batches = kind === 'tiny' ? 'tiny' : 'full';
+  const args = [
+    `${broker.host}:${broker.port}`,
+    topic,
+    partitions,
+    messages,
+    sizeBytes,
+    codec,
+    keys,
+    batches,
+  ];
+  const loader = kind === 'headers' ? 'HeaderLoader' : 'Loader';
+  const { stdout } = await run(...javaCommand(javaClasspath, loader, args), { timeout: LIMIT_MS });
   const loaded = JSON.parse(stdout.trim().split('\n').at(-1) ?? '{}') as Contents;
   if (loaded.messages !== messages) throw new Error(`${loaded.messages} of ${messages} messages were loaded`);
   return { topic, ...loaded };
+}
+
+export async function growTopic(
+  cluster: TestCluster,
+  topic: string,
+  from: number,
+  to: number,
+): Promise<void> {
+  for (let count = from; count < to; count += PARTITION_STEP)
+    await cluster.addPartitions(topic, Math.min(to, count + PARTITION_STEP));
 }

@@ -1,8 +1,6 @@
 import { execFile } from 'node:child_process';
-import { existsSync } from 'node:fs';
 import { readdir, readFile } from 'node:fs/promises';
 import os from 'node:os';
-import path from 'node:path';
 import { promisify } from 'node:util';
 
 import { findJavaTool } from '../spec/support/cluster/javaTools';
@@ -42,12 +40,6 @@ export async function currentCommit(root: string): Promise<string> {
   return `${commit.trim()}${changes.trim() === '' ? '' : '+'}`;
 }
 
-/** A baseline that was exported from git has no commit, so the name of its folder stands in for it. */
-export async function baselineCommit(folder: string | null): Promise<string | null> {
-  if (folder === null) return null;
-  return existsSync(path.join(folder, '.git')) ? currentCommit(folder) : path.basename(folder);
-}
-
 /** Processor time of all processes on the machine since it booted. */
 export function machineCpuMs(): number {
   return os.cpus().reduce((sum, { times }) => sum + times.user + times.nice + times.sys + times.irq, 0);
@@ -63,10 +55,15 @@ export async function processCpuMs(pid: number): Promise<number> {
 /** The same for its running threads, except the compilers of a JVM, whose work depends on what has run before. */
 export async function workingCpuMs(pid: number): Promise<number> {
   const threads = await readdir(`/proc/${pid}/task`).catch(() => []);
-  const stats = await Promise.all(
-    threads.map((id) => readFile(`/proc/${pid}/task/${id}/stat`, 'utf8').catch(() => '')),
+  const times = await Promise.all(
+    threads.map(async (id) => {
+      const read = (file: string) => readFile(`/proc/${pid}/task/${id}/${file}`, 'utf8').catch(() => '0');
+      // In nanoseconds. Ticks are too coarse for many threads with little work.
+      const [name, schedule] = await Promise.all([read('comm'), read('schedstat')]);
+      return name.includes('CompilerThre') ? 0 : parseInt(schedule) / 1e6;
+    }),
   );
-  return stats.reduce((sum, text) => (text.includes('CompilerThre') ? sum : sum + cpuMsIn(text)), 0);
+  return times.reduce((sum, ms) => sum + ms, 0);
 }
 
 function cpuMsIn(text: string): number {

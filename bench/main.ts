@@ -1,9 +1,9 @@
-import { mkdir, writeFile } from 'node:fs/promises';
+import { writeFile } from 'node:fs/promises';
 import os from 'node:os';
 import path from 'node:path';
 
 import { buildClients, javaClasspath, ROOT } from './build';
-import { cellName, cellsOf, KAFKAS, LATENCIES } from './cells';
+import { KAFKAS, LATENCIES, TOPIC_KIND } from './cells';
 import { canRead, clientNamed, type Client } from './clientTable';
 import { isRed } from './figures';
 import { loadMarkdown } from './load/markdown';
@@ -11,7 +11,7 @@ import { measureConnections } from './load/measureConnections';
 import { measureFetches } from './load/measureFetches';
 import { KAFKA, loadPlanOf } from './load/plan';
 import { loadVerdictsOf } from './load/verdicts';
-import { baselineCommit, currentCommit, machineFacts } from './machine';
+import { currentCommit, machineFacts } from './machine';
 import { measureCell } from './measureCell';
 import { migrationMarkdown } from './migration/markdown';
 import { measureMigrations } from './migration/measureMigrations';
@@ -29,12 +29,12 @@ import type { BenchResults, CellResult, RunFacts } from './results';
 import { withCluster } from './surroundings';
 import { compare } from './targets/compare';
 import { targetsMarkdown } from './targets/markdown';
-import { DEFAULT_ROUNDS as TARGET_ROUNDS, TOPIC_KIND } from './targets/plan';
+import { DEFAULT_ROUNDS as TARGET_ROUNDS } from './targets/plan';
 import { verdictsOf, type Verdict } from './targets/verdicts';
 import { CHART_FILE, chartSvg, hasChart } from './throughput/chart';
 import { throughputMarkdown } from './throughput/markdown';
-import { DEFAULT_ROUNDS as THROUGHPUT_ROUNDS, entriesOf } from './throughput/plan';
-import { throughputVerdictsOf } from './throughput/verdicts';
+import { entriesOf } from './throughput/plan';
+import { MIN_ROUNDS, throughputVerdictsOf } from './throughput/verdicts';
 
 const RESULTS = path.join(__dirname, 'results');
 
@@ -63,32 +63,26 @@ async function beginRun(rounds: number): Promise<() => Promise<RunFacts>> {
   });
 }
 
-/** Without the baseline's folder, which means nothing on another machine. */
 function commandText(args: readonly string[]): string {
-  const shown = args.map((arg, at) =>
-    args[at - 1] === '--baseline' ? 'FOLDER' : arg.replace(/^(--baseline=).*/, '$1FOLDER'),
-  );
-  return ['npm run bench', ...(shown.length > 0 ? ['--', ...shown] : [])].join(' ');
+  return ['npm run bench', ...(args.length > 0 ? ['--', ...args] : [])].join(' ');
 }
 
 async function measureThroughput(options: BenchOptions): Promise<boolean> {
-  const { baseline, clients } = options;
-  const choice = { baseline, clients, rounds: options.rounds ?? THROUGHPUT_ROUNDS };
-  const planned = cellsOf(options).filter((cell) => entriesOf(cell, choice).length > 0);
+  const planned = options.cells.filter((cell) => entriesOf(cell, options).length > 0);
   if (planned.length === 0)
     throw new UsageError('These options leave no cell that one of the clients can read');
-  if (clients?.includes('franz-go') ?? true) await buildGoClient();
-  const facts = await beginRun(choice.rounds);
+  if (options.clients?.includes('franz-go') ?? true) await buildGoClient();
+  const facts = await beginRun(options.rounds ?? MIN_ROUNDS);
   const cells: CellResult[] = [];
-  const measured = { baseline: await baselineCommit(baseline), peers: peerVersions(), cells };
+  const measured = { peers: peerVersions(), cells };
   for (const kafka of KAFKAS) {
     for (const latencyMs of LATENCIES) {
       const here = planned.filter((cell) => cell.kafka === kafka && cell.latencyMs === latencyMs);
       if (here.length === 0) continue;
-      await withCluster({ kafka, latencyMs }, { baseline, log }, async (surroundings) => {
+      await withCluster({ kafka, latencyMs }, log, async (surroundings) => {
         for (const cell of here) {
-          log(cellName(cell));
-          cells.push(await measureCell(surroundings, cell, entriesOf(cell, choice)));
+          log(cell.name);
+          cells.push(await measureCell(surroundings, cell, entriesOf(cell, options)));
           // A full run takes long. Save after each cell, so that an interrupted run keeps its results.
           if (options.isSaved) await saveThroughput({ ...(await facts()), ...measured });
         }
@@ -97,42 +91,40 @@ async function measureThroughput(options: BenchOptions): Promise<boolean> {
   }
   process.stdout.write(throughputMarkdown({ ...(await facts()), ...measured }));
   if (cells.some((cell) => cell.clients.some(({ runs }) => runs.some(isRed)))) return false;
-  // The targets are for topics of the default size.
-  return options.messages !== null || areMet(throughputVerdictsOf(cells));
+  return areMet(throughputVerdictsOf(cells));
 }
 
 async function saveThroughput(results: BenchResults): Promise<void> {
-  await save('latest.md', throughputMarkdown(results), `${results.date}-${results.commit}.json`, results);
+  await save('latest', throughputMarkdown(results), results);
   if (hasChart(results.cells)) await writeFile(path.join(RESULTS, CHART_FILE), chartSvg(results));
 }
 
 async function measureTargets(options: BenchOptions): Promise<boolean> {
   const rounds = options.rounds ?? TARGET_ROUNDS;
   const facts = await beginRun(rounds);
-  const comparisons = await withCluster(TOPIC_KIND, { baseline: null, log }, (surroundings) =>
-    compare(surroundings, rounds, options.messages),
+  const comparisons = await withCluster(TOPIC_KIND, log, (surroundings) =>
+    compare(surroundings, rounds, options.percent),
   );
   const results = { ...(await facts()), ...comparisons };
   const page = targetsMarkdown(results);
   process.stdout.write(page);
-  if (options.isSaved) await save('targets.md', page, 'targets.json', results);
+  if (options.isSaved) await save('targets', page, results);
   return areMet(verdictsOf(results));
 }
 
 async function measureLoad(options: BenchOptions): Promise<boolean> {
-  const plan = loadPlanOf(options.isQuick, options.baseline);
+  const plan = loadPlanOf(options.isQuick);
   const facts = await beginRun(plan.rounds);
   const surroundings = { plan, javaClasspath: await javaClasspath(KAFKA), log };
   const figures = {
     windowMs: plan.windowMs,
-    baseline: await baselineCommit(plan.baseline),
     connections: await measureConnections(surroundings),
     fetches: await measureFetches(surroundings),
   };
   const results = { ...(await facts()), ...figures };
   const page = loadMarkdown(results);
   process.stdout.write(page);
-  if (options.isSaved) await save('load.md', page, 'load.json', results);
+  if (options.isSaved) await save('load', page, results);
   return areMet(loadVerdictsOf(results));
 }
 
@@ -144,7 +136,7 @@ async function measureRebalances(options: BenchOptions): Promise<boolean> {
   const results = { ...(await facts()), plan, groups, assignor };
   const page = rebalanceMarkdown(results);
   process.stdout.write(page);
-  if (options.isSaved) await save('rebalance.md', page, 'rebalance.json', results);
+  if (options.isSaved) await save('rebalance', page, results);
   // The targets are for groups of the full size.
   return options.isQuick ? !Object.values(groups).some(isRed) : areMet(rebalanceVerdictsOf(results));
 }
@@ -153,37 +145,35 @@ async function measureMigration(options: BenchOptions): Promise<boolean> {
   const rounds = options.rounds ?? MIGRATION_ROUNDS;
   const facts = await beginRun(rounds);
   const kind = { ...TOPIC_KIND, hasInitialDelay: true };
-  const groups = await withCluster(kind, { baseline: null, log }, (surroundings) =>
-    measureMigrations(surroundings, rounds),
-  );
+  const groups = await withCluster(kind, log, (surroundings) => measureMigrations(surroundings, rounds));
   const results = { ...(await facts()), groups };
   const page = migrationMarkdown(results);
   process.stdout.write(page);
-  if (options.isSaved) await save('migration.md', page, 'migration.json', results);
+  if (options.isSaved) await save('migration', page, results);
   // A quick run must also pass on a busy machine.
   return areMet(options.isQuick ? deliveryVerdictsOf(groups) : migrationVerdictsOf(groups));
 }
 
 /** Logs those that are not. */
 function areMet(verdicts: readonly Verdict[]): boolean {
-  const missed = verdicts.filter(({ isMet }) => !isMet);
+  const missed = verdicts.filter(({ isMet }) => isMet === false);
   for (const { target, measured } of missed) log(`MISSED: ${target} (${measured})`);
   return missed.length === 0;
 }
 
-async function save(pageFile: string, page: string, runsFile: string, results: RunFacts): Promise<void> {
-  await mkdir(RESULTS, { recursive: true });
-  await writeFile(path.join(RESULTS, runsFile), `${JSON.stringify(results, null, 1)}\n`);
-  await writeFile(path.join(RESULTS, pageFile), `${page}\nEach single run: [${runsFile}](${runsFile}).\n`);
+/** The single runs go to build/, which git ignores. */
+async function save(name: string, page: string, results: RunFacts): Promise<void> {
+  await writeFile(path.join(__dirname, 'build', `${name}.json`), `${JSON.stringify(results, null, 1)}\n`);
+  await writeFile(path.join(RESULTS, `${name}.md`), page);
 }
 
 async function profileOne(options: BenchOptions, client: Client): Promise<number> {
-  const cell = cellsOf(options).find((one) => canRead(client, one));
+  const cell = options.cells.find((one) => canRead(client, one));
   if (cell === undefined) throw new UsageError(`--profile: ${client.name} can read none of the chosen cells`);
   if (client.program === 'java' || client.program === 'go')
     throw new UsageError('--profile: only clients that run in Node can be profiled');
-  await withCluster(cell, { baseline: options.baseline, log }, async (surroundings) => {
-    log(cellName(cell));
+  await withCluster(cell, log, async (surroundings) => {
+    log(cell.name);
     process.stdout.write(`${await profile(surroundings, cell, client)}\n`);
   });
   return 0;

@@ -28,12 +28,14 @@ export function othersText(cells: readonly CellResult[]): string {
 const CELL_HEADINGS = [
   'client',
   'messages × rounds',
+  'ms',
   'msg/s, median',
   'min to max',
   'CPU µs/msg, steady',
   'min to max',
   'with start',
   'peak MiB',
+  'latency ms: p50, p99, max',
   'delay ms: p50, p99, max',
   'work ms',
   'broker µs/msg',
@@ -41,7 +43,9 @@ const CELL_HEADINGS = [
 ];
 
 export function cellTable({ clients }: CellResult): string[] {
-  return table(CELL_HEADINGS, clients.map(clientRow));
+  const rows = clients.map(clientRow);
+  const filled = (row: readonly string[]): string[] => row.filter((_, at) => rows.some((one) => one[at]));
+  return table(filled(CELL_HEADINGS), rows.map(filled));
 }
 
 /** The row of a client: its figures, or the reason why there are none. */
@@ -57,12 +61,14 @@ function clientRow(result: ClientResult): string[] {
   const cpu = spread((run) => run.steadyCpuMicros);
   return [
     ...start,
+    spread((run) => run.tookMs).median.toFixed(0),
     rate(speed.median),
     `${rate(speed.min)} to ${rate(speed.max)}`,
     cpu.median.toFixed(2),
     `${cpu.min.toFixed(2)} to ${cpu.max.toFixed(2)}`,
     spread((run) => run.cpuMicros).median.toFixed(2),
     (spread((run) => run.maxRssBytes).median / 2 ** 20).toFixed(0),
+    percentilesText(good.flatMap((run) => run.latencyMs ?? [])),
     percentilesText(good.flatMap((run) => run.eventLoop?.delayMs ?? [])),
     percentilesText(good.flatMap((run) => run.eventLoop?.workMs ?? [])),
     spread((run) => run.brokerCpuMicros).median.toFixed(2),
@@ -96,6 +102,7 @@ const loads = (values: readonly number[]): string => values.map((value) => value
 
 /** Formats a rate with three digits: 3.87M, 412k. */
 export function rate(perSecond: number): string {
+  if (perSecond < 1e3) return perSecond.toFixed(0);
   if (perSecond >= 1e6) return `${(perSecond / 1e6).toFixed(2)}M`;
   return `${(perSecond / 1e3).toFixed(perSecond < 1e5 ? 1 : 0)}k`;
 }

@@ -9,20 +9,18 @@ import type { CellResult } from './results';
 import { runClient } from './runClient';
 import type { Surroundings } from './surroundings';
 
-/** What a client has to do in a cell. Clients with the same number of messages read the same topic. */
+const BROKER_WARM_UP = { messages: 40_000, perSecond: 2000 } as const;
+const warmBrokers = new WeakSet<TestCluster>();
+
+/** What a client has to do in a cell. Clients with the same number of messages and keys read the same topic. */
 export interface Entry {
   readonly client: Client;
   readonly messages: number;
   readonly rounds: number;
 }
 
-/** The job for a client that reads this topic from the start. */
-export function jobFor(
-  cluster: TestCluster,
-  cell: Cell,
-  client: Client,
-  { topic, messages }: LoadedTopic,
-): Job {
+/** The job for a client that reads this topic. */
+export function jobFor(cluster: TestCluster, cell: Cell, client: Client, { topic }: LoadedTopic): Job {
   const [broker] = cluster.brokers;
   if (broker === undefined) throw new Error('the cluster has no broker');
   return {
@@ -31,11 +29,13 @@ export function jobFor(
     topic,
     partitions: cell.partitions,
     group: `bench-${client.name}-${Date.now().toString(36)}`,
-    messages,
+    messages: cell.messages,
+    isLive: cell.kind === 'live',
     delivery: client.delivery,
-    membership: client.membership ?? 'zookeeper',
+    forEachOptions: client.forEachOptions,
+    module: client.module,
+    membership: client.membership ?? (cell.kind === 'backlog' ? 'zookeeper' : 'coordinator'),
     fetchVersion: cell.kafka === '3.9.1' ? 10 : 2,
-    library: null,
     profileFile: null,
   };
 }
@@ -69,20 +69,28 @@ async function runRounds(
   entries: readonly Entry[],
 ): Promise<ReadonlyMap<Entry, readonly Run[]>> {
   const { cluster, javaClasspath, log } = surroundings;
-  const topics = new Map<number, LoadedTopic>();
+  const topics = new Map<string, LoadedTopic>();
   const turns: { entry: Entry; loaded: LoadedTopic; runs: Run[] }[] = [];
   for (const entry of entries) {
-    const { messages } = entry;
-    if (!topics.has(messages)) log(`  loading ${messages} messages`);
-    const loaded = topics.get(messages) ?? (await loadTopic(cluster, javaClasspath, cell, messages));
-    topics.set(messages, loaded);
+    const { messages, client } = entry;
+    const contents = `${messages} messages${client.hasHotKey ? ' with one key' : ''}`;
+    if (!topics.has(contents)) log(`  preparing ${contents}`);
+    const loaded =
+      topics.get(contents) ?? (await loadTopic(cluster, javaClasspath, cell, messages, client.hasHotKey));
+    topics.set(contents, loaded);
     turns.push({ entry, loaded, runs: [] });
+  }
+  const [first] = turns;
+  // While a new broker compiles its code, it delays messages more than any client does.
+  if (cell.kind === 'live' && first !== undefined && !warmBrokers.has(cluster)) {
+    warmBrokers.add(cluster);
+    await measure(surroundings, { ...cell, ...BROKER_WARM_UP }, first.entry.client, first.loaded);
   }
   const rounds = Math.max(...entries.map((entry) => entry.rounds));
   for (let round = 0; round < rounds; round++) {
     const taking = turns.filter(({ entry }) => round >= rounds - entry.rounds);
     for (const { entry, loaded, runs } of rotated(taking, round)) {
-      const run = await measure(surroundings, cell, entry.client, loaded);
+      const run = await measure(surroundings, { ...cell, messages: entry.messages }, entry.client, loaded);
       runs.push(run);
       log(`  round ${round + 1}, ${entry.client.name}: ${runText(run)}`);
     }
@@ -92,7 +100,7 @@ async function runRounds(
 
 /** Runs a client once. The cell's latency applies only meanwhile, because it would make loading slow. */
 export async function measure(
-  { cluster, proxy, javaClasspath, baseline }: Surroundings,
+  { cluster, proxy, javaClasspath }: Surroundings,
   cell: Cell,
   client: Client,
   loaded: LoadedTopic,
@@ -101,12 +109,11 @@ export async function measure(
   const job = {
     ...jobFor(cluster, cell, client, loaded),
     ...(proxy !== null && { broker: { host: proxy.host, port: proxy.port } }),
-    library: client.isBaseline ? baseline : null,
     profileFile,
   };
   if (proxy !== null) proxy.delayMs = cell.latencyMs / 2;
   try {
-    return await runClient({ client, job, loaded, brokerPid: cluster.pid, javaClasspath });
+    return await runClient({ cell, client, job, loaded, brokerPid: cluster.pid, javaClasspath });
   } finally {
     if (proxy !== null) proxy.delayMs = 0;
   }
@@ -121,6 +128,10 @@ export function rotated<T>(list: readonly T[], by: number): T[] {
 /** Describes a run in one line. */
 export function runText(run: Run): string {
   if (isRed(run)) return `RED: ${run.red}`;
-  const { messagesPerSecond, steadyCpuMicros, otherCores } = run;
-  return `${rate(messagesPerSecond)} msg/s, ${steadyCpuMicros.toFixed(2)} µs (other processes: ${otherCores.toFixed(1)} cores)`;
+  const { tookMs, messagesPerSecond, steadyCpuMicros, brokerCpuMicros, latencyMs, otherCores } = run;
+  const pace =
+    latencyMs === undefined
+      ? `${tookMs.toFixed(0)} ms, ${rate(messagesPerSecond)} msg/s`
+      : `p50 ${latencyMs.p50.toFixed(2)} ms, p99 ${latencyMs.p99.toFixed(2)} ms`;
+  return `${pace}, ${steadyCpuMicros.toFixed(2)} µs (broker: ${brokerCpuMicros.toFixed(2)} µs, other processes: ${otherCores.toFixed(1)} cores)`;
 }

@@ -11,6 +11,10 @@ const GO_FOLDER = path.join(__dirname, 'go');
 export const NODE_24 = path.join(MODULES, 'node', 'bin', 'node');
 export const GO_CLIENT = path.join(__dirname, 'build', 'franz-go');
 
+const CONFLUENT = '@confluentinc/kafka-javascript';
+/** Null unless it was installed by hand. Without access to GitHub, `npm ci` would compile all of librdkafka for it. */
+export const CONFLUENT_VERSION = installedVersion(CONFLUENT);
+
 const run = promisify(execFile);
 
 /** Installs the packages of package.json, unless they are there in these versions. */
@@ -38,5 +42,8 @@ export async function buildGoClient(): Promise<void> {
 /** "NAME VERSION" of each. */
 export function peerVersions(): string[] {
   const [, franzGo = ''] = /franz-go v(\S+)/.exec(readFileSync(path.join(GO_FOLDER, 'go.mod'), 'utf8')) ?? [];
-  return Object.entries({ 'franz-go': franzGo, ...devDependencies }).map((entry) => entry.join(' '));
+  const confluent = CONFLUENT_VERSION === null ? {} : { [CONFLUENT]: CONFLUENT_VERSION };
+  return Object.entries({ 'franz-go': franzGo, ...confluent, ...devDependencies }).map((entry) =>
+    entry.join(' '),
+  );
 }

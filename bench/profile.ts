@@ -17,7 +17,7 @@ const FUNCTIONS = 30;
  */
 export async function profile(surroundings: Surroundings, cell: Cell, client: Client): Promise<string> {
   const { cluster, javaClasspath } = surroundings;
-  const loaded = await loadTopic(cluster, javaClasspath, cell, cell.messages);
+  const loaded = await loadTopic(cluster, javaClasspath, cell, cell.messages, client.hasHotKey);
   const folder = await mkdtemp(path.join(tmpdir(), 'bench-profile-'));
   const file = path.join(folder, `${client.name}.cpuprofile`);
   const run = (profileFile: string | null) => measure(surroundings, cell, client, loaded, profileFile);

@@ -25,10 +25,7 @@ export interface RunFacts {
   readonly machine: MachineFacts;
 }
 
-/** The format of the dated files in results/. */
 export interface BenchResults extends RunFacts {
-  /** The commit of the baseline; null if there is none. */
-  readonly baseline: string | null;
   /** Names and versions of what is installed for the benchmark. */
   readonly peers: readonly string[];
   readonly cells: readonly CellResult[];

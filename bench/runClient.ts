@@ -1,9 +1,12 @@
 import { spawn } from 'node:child_process';
 
+import { cpuMs } from '../spec/support/cpuMs';
+import type { Cell } from './cells';
 import type { Client } from './clientTable';
 import type { ClientReport, Job } from './clients/job';
 import { javaCommand, nodeCommand, type Command } from './commands';
 import { faultOf, type Contents, type Run } from './figures';
+import { writeLiveTraffic } from './liveTraffic';
 import { machineCpuMs, processCpuMs } from './machine';
 import { GO_CLIENT, NODE_24 } from './peers';
 
@@ -11,6 +14,7 @@ import { GO_CLIENT, NODE_24 } from './peers';
 const LIMIT_MS = 240_000;
 
 export interface RunSettings {
+  readonly cell: Cell;
   readonly client: Client;
   readonly job: Job;
   readonly loaded: Contents;
@@ -21,29 +25,43 @@ export interface RunSettings {
 
 /** Runs a client once in a separate process. */
 export async function runClient(settings: RunSettings): Promise<Run> {
-  const { brokerPid, job, loaded } = settings;
-  const startedMs = performance.now();
-  const [machineMs, brokerMs] = [machineCpuMs(), await processCpuMs(brokerPid)];
-  let report: ClientReport;
+  const ended = new AbortController();
   try {
-    report = await reportOf(...commandOf(settings));
+    return await figuresOf(settings, ended.signal);
   } catch (error) {
     return { red: error instanceof Error ? error.message : String(error) };
+  } finally {
+    // If the producer has failed, the client is still waiting.
+    ended.abort();
   }
+}
+
+async function figuresOf(settings: RunSettings, signal: AbortSignal): Promise<Run> {
+  const { cell, brokerPid, job, loaded } = settings;
+  const startedMs = performance.now();
+  const [machineMs, brokerMs] = [machineCpuMs() - cpuMs(), await processCpuMs(brokerPid)];
+  let isStarting = true;
+  const started = (): void => void (isStarting = false);
+  const reporting = reportOf(commandOf(settings), signal, started);
+  void reporting.then(started, started);
+  const live = await writeLiveTraffic(cell, job, brokerPid, () => isStarting);
+  const report = await reporting;
   const tookMs = performance.now() - startedMs;
   const brokerCpuMs = (await processCpuMs(brokerPid)) - brokerMs;
-  const otherMs = machineCpuMs() - machineMs - brokerCpuMs - report.cpuMs;
-  const fault = faultOf(report, loaded);
+  const otherMs = machineCpuMs() - cpuMs() - machineMs - brokerCpuMs - report.cpuMs;
+  const fault = faultOf(report, live ?? loaded);
   if (fault !== null) return { red: fault };
   const perMessage = (ms: number): number => (ms * 1000) / job.messages;
   return {
+    tookMs: report.tookMs,
     messagesPerSecond: (job.messages / report.tookMs) * 1000,
     steadyCpuMicros: perMessage(report.steadyCpuMs),
     cpuMicros: perMessage(report.cpuMs),
     maxRssBytes: report.maxRssBytes,
-    brokerCpuMicros: perMessage(brokerCpuMs),
+    brokerCpuMicros: perMessage(live?.brokerCpuMs ?? brokerCpuMs),
     otherCores: Math.max(0, otherMs / tookMs),
-    ...(report.eventLoop === undefined ? {} : { eventLoop: report.eventLoop }),
+    eventLoop: report.eventLoop,
+    latencyMs: report.latencyMs,
   };
 }
 
@@ -54,7 +72,7 @@ function commandOf({ client, job, javaClasspath }: RunSettings): Command {
     case 'java':
       return javaCommand(javaClasspath, 'ConsumerClient', args);
     case 'go':
-      return [GO_CLIENT, args];
+      return [GO_CLIENT, [...args, job.isLive ? 'live' : 'backlog']];
     case 'bare':
       return nodeCommand(job.fetchVersion === 2 ? 'bareLoop' : 'bareBatchLoop', job);
     default:
@@ -63,9 +81,14 @@ function commandOf({ client, job, javaClasspath }: RunSettings): Command {
 }
 
 /** Runs a client to its end, and parses the last line of its output. */
-async function reportOf(command: string, args: readonly string[]): Promise<ClientReport> {
+async function reportOf(
+  [command, args]: Command,
+  ended: AbortSignal,
+  onOutput: () => void,
+): Promise<ClientReport> {
   const child = spawn(command, args, {
     stdio: ['ignore', 'pipe', 'pipe'],
+    signal: ended,
     timeout: LIMIT_MS,
     killSignal: 'SIGKILL',
   });
@@ -73,6 +96,7 @@ async function reportOf(command: string, args: readonly string[]): Promise<Clien
   process.once('exit', end);
   let [output, errors] = ['', ''];
   child.stdout.setEncoding('utf8').on('data', (text: string) => (output += text));
+  child.stdout.once('data', onOutput);
   child.stderr.setEncoding('utf8').on('data', (text: string) => (errors += text));
   try {
     const how = await new Promise<string>((resolve, reject) => {

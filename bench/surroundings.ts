@@ -5,8 +5,8 @@ import { FaultProxy } from '../spec/support/proxy/FaultProxy';
 import { javaClasspath } from './build';
 import type { Cell } from './cells';
 
-/** Compile fully, and leave room for the producer's load. Specs need less. */
-export const BROKER_FLAGS = ['-Xmx1g', '-XX:TieredStopAtLevel=4'];
+/** Compile fully, and leave room for 10,000 partitions. Specs need less. */
+export const BROKER_FLAGS = ['-Xmx4g', '-XX:TieredStopAtLevel=4'];
 
 /** What the clients of a cell run in. */
 export interface Surroundings {
@@ -14,8 +14,6 @@ export interface Surroundings {
   /** Null without latency. The broker advertises its address, so no client can avoid it. */
   readonly proxy: FaultProxy | null;
   readonly javaClasspath: string;
-  /** The folder of another build of this package; null if there is none. */
-  readonly baseline: string | null;
   readonly log: (line: string) => void;
 }
 
@@ -27,7 +25,7 @@ interface ClusterKind extends Pick<Cell, 'kafka' | 'latencyMs'> {
 /** Runs the work with a cluster for cells of this release and latency. */
 export async function withCluster<T>(
   { kafka, latencyMs, hasInitialDelay = false }: ClusterKind,
-  given: Pick<Surroundings, 'baseline' | 'log'>,
+  log: Surroundings['log'],
   work: (surroundings: Surroundings) => Promise<T>,
 ): Promise<T> {
   const classpath = await javaClasspath(kafka);
@@ -43,7 +41,7 @@ export async function withCluster<T>(
       });
     },
   });
-  return await work({ ...given, cluster, proxy, javaClasspath: classpath });
+  return await work({ log, cluster, proxy, javaClasspath: classpath });
 }
 
 export function bootstrapServersOf({ brokers }: Pick<RealCluster, 'brokers'>): string {

@@ -1,7 +1,7 @@
 import { monitorEventLoopDelay } from 'node:perf_hooks';
 
 import { cpuMs } from '../../spec/support/cpuMs';
-import type { EventLoopFigures, Percentiles } from './job';
+import { percentilesOf, type EventLoopFigures, type Percentiles } from './job';
 
 const RESOLUTION_MS = 1;
 
@@ -22,9 +22,7 @@ export class EventLoopWatch {
     clearInterval(this.#timer);
     this.#sample();
     this.#delays.disable();
-    const sorted = this.#worksMs.sort((a, b) => a - b);
-    const shareOf = (share: number): number => sorted[Math.floor((sorted.length - 1) * share)] ?? NaN;
-    return { delayMs: this.#delayMs(), workMs: { p50: shareOf(0.5), p99: shareOf(0.99), max: shareOf(1) } };
+    return { delayMs: this.#delayMs(), workMs: percentilesOf(this.#worksMs) };
   }
 
   #sample(): void {

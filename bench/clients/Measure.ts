@@ -6,7 +6,7 @@ import { EventLoopWatch } from './EventLoopWatch';
 import type { ClientReport, Job } from './job';
 import { startProfile } from './steadyProfile';
 
-type MeasuredJob = Pick<Job, 'messages' | 'profileFile'>;
+type MeasuredJob = Pick<Job, 'messages' | 'profileFile' | 'isLive'>;
 
 /** Each value starts with {"id":"0000001234". These are the positions of the two halves of the last eight digits. */
 const HIGH_AT = 9;
@@ -21,7 +21,8 @@ export class Measure {
   /** Number of messages in the topic. */
   readonly #target: number;
   readonly #profileFile: string | null;
-  readonly #eventLoop = new EventLoopWatch();
+  /** Null with live traffic, where its timers would cost more than the messages. */
+  readonly #eventLoop: EventLoopWatch | null;
   /** The checksum so far, as an int32. */
   #sum = 0;
   /** When the clock started, and the processor time used before it. */
@@ -30,7 +31,8 @@ export class Measure {
   /** Ends the profile, if there is one. */
   #endProfile: () => void = () => undefined;
 
-  constructor({ messages, profileFile }: MeasuredJob) {
+  constructor({ messages, profileFile, isLive }: MeasuredJob) {
+    this.#eventLoop = isLive ? null : new EventLoopWatch();
     this.#target = messages;
     this.#profileFile = profileFile;
   }
@@ -39,9 +41,7 @@ export class Measure {
   add(value: Buffer | null): boolean {
     if (this.messages === 0) this.begin();
     if (value === null) throw new Error('a message without a value');
-    const mixed = Math.imul(Math.imul(int32At(value, HIGH_AT), 31) + int32At(value, LOW_AT), 0x9e3779b1);
-    const at = (mixed >>> 8) % (value.length - 3);
-    this.#sum = (this.#sum + (mixed ^ int32At(value, at)) + value.length) | 0;
+    this.#sum = (this.#sum + checksumOf(value)) | 0;
     this.messages += 1;
     return this.messages >= this.#target;
   }
@@ -50,7 +50,7 @@ export class Measure {
   report(): ClientReport {
     const tookMs = performance.now() - this.#firstMs;
     const endCpuMs = cpuMs();
-    const eventLoop = this.#eventLoop.end();
+    const eventLoop = this.#eventLoop?.end();
     this.#endProfile();
     return {
       messages: this.messages,
@@ -67,10 +67,16 @@ export class Measure {
   begin(): void {
     if (this.#firstMs > 0) return;
     if (this.#profileFile !== null) this.#endProfile = startProfile(this.#profileFile);
-    this.#eventLoop.begin();
+    this.#eventLoop?.begin();
     this.#firstMs = performance.now();
     this.#firstCpuMs = cpuMs();
   }
+}
+
+export function checksumOf(value: Buffer): number {
+  const mixed = Math.imul(Math.imul(int32At(value, HIGH_AT), 31) + int32At(value, LOW_AT), 0x9e3779b1);
+  const at = (mixed >>> 8) % (value.length - 3);
+  return ((mixed ^ int32At(value, at)) + value.length) | 0;
 }
 
 /** `readInt32LE` checks its argument, which would make the checksum a tenth of the work for a small message. */

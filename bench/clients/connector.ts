@@ -1,45 +1,77 @@
-import { createRequire } from 'node:module';
+import {
+  decoders,
+  ZookeeperConsumerConnector,
+  type KafkaStream,
+  type Message,
+  type StreamOptions,
+} from '../../lib';
+import { failAndExit, readJob, reportAndExit, type Job } from './job';
+import { measureFor } from './LiveMeasure';
 
-import type * as Library from '../../lib';
-import { failAndExit, readJob, reportAndExit } from './job';
-import { Measure } from './Measure';
+const job = readJob();
+const measure = measureFor(job);
+/** Has the default settings of the job's kind of group. */
+const connector = new ZookeeperConsumerConnector({
+  ...(job.membership === 'zookeeper'
+    ? { 'zookeeper.connect': job.zookeeper }
+    : { 'group.membership': 'coordinator', 'bootstrap.servers': `${job.broker.host}:${job.broker.port}` }),
+  'group.id': job.group,
+  'auto.offset.reset': job.isLive ? 'largest' : 'smallest',
+});
 
-/** This package with the default settings of the job's kind of group. */
-async function main(): Promise<void> {
-  const job = readJob();
-  const measure = new Measure(job);
-  // Loads only one build, because a second one would count towards the memory.
-  const { ZookeeperConsumerConnector } = createRequire(__filename)(
-    job.library ?? '../../lib',
-  ) as typeof Library;
-  const connector = new ZookeeperConsumerConnector({
-    ...(job.membership === 'zookeeper'
-      ? { 'zookeeper.connect': job.zookeeper }
-      : { 'group.membership': 'coordinator', 'bootstrap.servers': `${job.broker.host}:${job.broker.port}` }),
-    'group.id': job.group,
-    'auto.offset.reset': 'smallest',
-  });
-  const streams = await connector.createMessageStreams({ [job.topic]: 1 });
-  const stream = streams.get(job.topic)?.[0];
-  if (stream === undefined) throw new Error('no stream');
-  if (job.delivery === 'batches') {
-    for await (const { messages } of stream.batches()) {
+/** Each resolves after the last message. */
+const READ: Readonly<Record<Job['delivery'], () => Promise<void>>> = {
+  async batches() {
+    for await (const { messages } of (await openStream()).batches()) {
       let isLast = false;
       for (const message of messages) isLast = measure.add(message.value);
       if (isLast) break;
     }
-  } else if (job.delivery === 'forEach') {
+  },
+  async messages() {
+    for await (const message of await openStream()) if (measure.add(message.value)) break;
+  },
+  async forEach() {
+    const stream = await openStream();
     // forEach itself only resolves on shutdown, which is not part of the measurement.
     await new Promise<void>((resolve, reject) => {
       // eslint-disable-next-line @typescript-eslint/require-await -- the cost of an async function is measured
-      const work = async ({ value }: Library.Message): Promise<void> => {
+      const work = async ({ value }: Message): Promise<void> => {
         if (measure.add(value)) resolve();
       };
-      stream.forEach(work, { concurrency: 100 }).catch(reject);
+      stream.forEach(work, job.forEachOptions).catch(reject);
     });
-  } else {
-    for await (const message of stream) if (measure.add(message.value)) break;
+  },
+  async decoder() {
+    const stream = await openStream({ valueDecoder: decoders.borrowing((bytes) => measure.add(bytes)) });
+    for await (const { messages } of stream.batches()) if (messages.some(({ value }) => value)) break;
+  },
+  seekToOffset: () => replayFrom(0),
+  seekToTime: () => replayFrom(new Date(1000)),
+};
+
+async function openStream<V = Buffer>(options?: StreamOptions<Buffer, V>): Promise<KafkaStream<Buffer, V>> {
+  const stream = (await connector.createMessageStreams({ [job.topic]: 1 }, options)).get(job.topic)?.[0];
+  if (stream === undefined) throw new Error('no stream');
+  return stream;
+}
+
+/** Reads the topic twice. The clock starts in between, with a seek of each partition. */
+async function replayFrom(nextOffset: number | Date): Promise<void> {
+  const { topic, partitions, messages } = job;
+  let read = 0;
+  for await (const { value } of await openStream()) {
+    if (++read > messages && measure.add(value)) break;
+    if (read !== messages) continue;
+    measure.begin();
+    await Promise.all(
+      Array.from({ length: partitions }, (_, partition) => connector.seek({ topic, partition, nextOffset })),
+    );
   }
+}
+
+async function main(): Promise<void> {
+  await READ[job.delivery]();
   const report = measure.report();
   await connector.shutdown();
   reportAndExit(report);

@@ -1,14 +1,10 @@
-import { createRequire } from 'node:module';
-
-import * as thisBuild from '../../lib';
+import { ZookeeperConsumerConnector } from '../../lib';
 import { failAndExit } from './job';
 import { readMemberJob, startReporting } from './member';
 
 async function main(): Promise<void> {
   const job = readMemberJob();
   const report = startReporting();
-  const { ZookeeperConsumerConnector } =
-    job.library === undefined ? thisBuild : (createRequire(__filename)(job.library) as typeof thisBuild);
   const connector = new ZookeeperConsumerConnector({
     'group.membership': 'coordinator',
     'bootstrap.servers': job.broker,

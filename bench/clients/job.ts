@@ -1,5 +1,16 @@
+import type { ForEachOptions } from '../../lib';
+
+/** What the clients that share a program differ in. */
+export interface Manner {
+  /** All but the first two are for the connector. */
+  readonly delivery: 'batches' | 'messages' | 'forEach' | 'decoder' | 'seekToOffset' | 'seekToTime';
+  readonly forEachOptions?: Pick<ForEachOptions, 'concurrency' | 'order'> | undefined;
+  /** What require.ts loads. Default: this package. */
+  readonly module?: string | undefined;
+}
+
 /** What a client has to read. It gets this as JSON in its first argument. */
-export interface Job {
+export interface Job extends Manner {
   /** Includes the chroot. */
   readonly zookeeper: string;
   readonly broker: { readonly host: string; readonly port: number };
@@ -9,14 +20,12 @@ export interface Job {
   readonly group: string;
   /** Number of messages in the topic. */
   readonly messages: number;
-  /** Batches, single messages, or the connector's `forEach`, for clients that have a choice. */
-  readonly delivery: 'batches' | 'messages' | 'forEach';
+  /** Whether to start at the end of the topic, and wait for the messages. */
+  readonly isLive: boolean;
   /** The kind of group, for the connector. */
   readonly membership: 'zookeeper' | 'coordinator';
   /** Fetch version, for clients that do not negotiate it. */
   readonly fetchVersion: 2 | 10;
-  /** The folder of another build of this package, for the connector; null for this build. */
-  readonly library: string | null;
   /** File for a CPU profile from the first message to the last; null for no profile. */
   readonly profileFile: string | null;
 }
@@ -26,6 +35,12 @@ export interface Percentiles {
   readonly p50: number;
   readonly p99: number;
   readonly max: number;
+}
+
+export function percentilesOf(values: readonly number[]): Percentiles {
+  const sorted = [...values].sort((a, b) => a - b);
+  const shareOf = (share: number): number => sorted[Math.floor((sorted.length - 1) * share)] ?? NaN;
+  return { p50: shareOf(0.5), p99: shareOf(0.99), max: shareOf(1) };
 }
 
 /** How long a client blocks its event loop. */
@@ -47,8 +62,10 @@ export interface ClientReport {
   /** Processor time of the process since its start. */
   readonly cpuMs: number;
   readonly maxRssBytes: number;
-  /** Only from clients that run in Node. */
-  readonly eventLoop?: EventLoopFigures;
+  /** Only from clients that run in Node, and not with live traffic. */
+  readonly eventLoop?: EventLoopFigures | undefined;
+  /** From sending to delivery. Only with live traffic. */
+  readonly latencyMs?: Percentiles | undefined;
 }
 
 export function readJob(): Job {

@@ -8,8 +8,6 @@ export interface MemberJob {
   readonly sessionMs: number;
   /** Further settings, by the names of the Java consumer. */
   readonly settings?: Readonly<Record<string, string>>;
-  /** The folder of another build of this package, to use instead of this one. */
-  readonly library?: string;
 }
 
 /** A write for each message would slow the member down. */

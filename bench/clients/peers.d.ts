@@ -13,3 +13,16 @@ declare module '@platformatic/kafka' {
     consume(options: { topics: string[]; mode: 'earliest' }): Promise<Readable>;
   }
 }
+
+declare module '@confluentinc/kafka-javascript' {
+  interface Consumer {
+    connect(): Promise<void>;
+    subscribe(options: { topics: string[] }): Promise<void>;
+    run(options: {
+      eachBatch: (given: { batch: { messages: { value: Buffer | null }[] } }) => void;
+    }): Promise<void>;
+    disconnect(): Promise<void>;
+  }
+
+  export const KafkaJS: { Kafka: new () => { consumer(settings: Record<string, string>): Consumer } };
+}

@@ -1,5 +1,5 @@
 // Reads COUNT messages with franz-go and prints a report, like java/ConsumerClient.java.
-// Arguments: BROKER TOPIC GROUP COUNT.
+// Arguments: BROKER TOPIC GROUP COUNT backlog|live.
 package main
 
 import (
@@ -24,6 +24,8 @@ type report struct {
 	SteadyCpuMs float64 `json:"steadyCpuMs"`
 	CpuMs       float64 `json:"cpuMs"`
 	MaxRssBytes int64   `json:"maxRssBytes"`
+
+	LatencyMs map[string]float64 `json:"latencyMs,omitempty"`
 }
 
 // Counts a value and adds it to the checksum, like clients/Measure.ts.
@@ -45,40 +47,58 @@ type start struct {
 	cpuMs float64
 }
 
+func (s *start) begin() {
+	s.once.Do(func() { s.at, s.cpuMs = time.Now(), cpuMs() })
+}
+
 func (s *start) OnBrokerRead(_ kgo.BrokerMetadata, key int16, _ int, _, _ time.Duration, _ error) {
 	if key == fetchKey {
-		s.once.Do(func() { s.at, s.cpuMs = time.Now(), cpuMs() })
+		s.begin()
 	}
 }
 
 func run(args []string) error {
-	if len(args) != 4 {
-		return errors.New("expected the arguments BROKER TOPIC GROUP COUNT")
+	if len(args) != 5 {
+		return errors.New("expected the arguments BROKER TOPIC GROUP COUNT backlog|live")
 	}
 	count, err := strconv.Atoi(args[3])
 	if err != nil {
 		return err
 	}
 	var first start
+	var result report
+	var live latencies
 	// By default, a new group starts at the first message.
+	option, add := kgo.WithHooks(&first), func(record *kgo.Record) { result.add(record.Value) }
+	if args[4] == "live" {
+		option = kgo.ConsumeStartOffset(kgo.NewOffset().AtEnd())
+		add = func(record *kgo.Record) {
+			if live.add(record.Value) {
+				first.begin()
+				result.add(record.Value)
+			}
+		}
+	}
 	client, err := kgo.NewClient(
-		kgo.SeedBrokers(args[0]), kgo.ConsumeTopics(args[1]), kgo.ConsumerGroup(args[2]), kgo.WithHooks(&first))
+		kgo.SeedBrokers(args[0]), kgo.ConsumeTopics(args[1]), kgo.ConsumerGroup(args[2]), option)
 	if err != nil {
 		return err
 	}
 	defer client.Close()
-	var result report
 	for result.Messages < count {
 		fetches := client.PollFetches(context.Background())
 		if err := fetches.Err(); err != nil {
 			return err
 		}
-		fetches.EachRecord(func(record *kgo.Record) { result.add(record.Value) })
+		fetches.EachRecord(add)
 	}
 	result.TookMs = time.Since(first.at).Seconds() * 1000
 	result.CpuMs = cpuMs()
 	result.SteadyCpuMs = result.CpuMs - first.cpuMs
 	result.MaxRssBytes = maxRssBytes()
+	if live.isReading {
+		result.LatencyMs = live.percentiles()
+	}
 	return json.NewEncoder(os.Stdout).Encode(result)
 }
 

@@ -1,21 +1,29 @@
 import java.nio.charset.StandardCharsets;
 import java.util.Properties;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Consumer;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 
 /**
- * Writes COUNT messages of SIZE bytes with null keys to a topic, and prints their count and checksum. Message i goes to
- * partition i % PARTITIONS. Arguments: BROKER TOPIC PARTITIONS COUNT SIZE CODEC.
+ * Writes COUNT messages of SIZE bytes to the partitions of a topic in turn, and prints their count and checksum.
+ * Arguments: BROKER TOPIC PARTITIONS COUNT SIZE CODEC KEYS full|tiny. KEYS is the number of different keys, and 0 for
+ * null keys. Tiny batches have 1 to 3 messages.
  */
 public class Loader {
     private static final String[] ACTIONS = {"view", "add-to-cart", "remove", "checkout", "search", "login", "logout"};
 
     public static void main(String[] args) throws Exception {
+        load(args, record -> {});
+    }
+
+    static void load(String[] args, Consumer<ProducerRecord<byte[], byte[]>> complete) throws Exception {
         String topic = args[1];
         int partitions = Integer.parseInt(args[2]);
         int count = Integer.parseInt(args[3]);
         int size = Integer.parseInt(args[4]);
+        int keys = Integer.parseInt(args[6]);
+        boolean isTiny = args[7].equals("tiny");
         Properties properties = new Properties();
         properties.put("bootstrap.servers", args[0]);
         properties.put("compression.type", args[5]);
@@ -30,7 +38,13 @@ public class Loader {
             for (int id = 0; id < count && failure.get() == null; id++) {
                 byte[] value = value(id, size);
                 checksum.add(value);
-                producer.send(new ProducerRecord<>(topic, id % partitions, null, value), (metadata, exception) -> {
+                byte[] key = keys == 0 ? null : ("key-" + (1_000_000_000 + id % keys)).getBytes();
+                ProducerRecord<byte[], byte[]> record = new ProducerRecord<>(topic, id % partitions, key, value);
+                complete.accept(record);
+                // Divides six turns into batches of one, two and three.
+                int turn = id / partitions % 6;
+                if (isTiny && id % partitions == 0 && (turn == 0 || turn == 1 || turn == 3)) producer.flush();
+                producer.send(record, (metadata, exception) -> {
                     if (exception != null) failure.compareAndSet(null, exception);
                 });
             }

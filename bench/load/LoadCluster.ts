@@ -1,13 +1,12 @@
 import { RealCluster } from '../../spec/support/cluster/RealCluster';
 import { waitFor } from '../../spec/support/waitFor';
+import { BROKER_FLAGS } from '../surroundings';
 import { MemberProcess } from '../targets/MemberProcess';
 import { BrokerTraffic } from './BrokerTraffic';
 import { KAFKA, LOAD, type LoadClient, type LoadPlan } from './plan';
 
 export const TOPIC = 'bench-load';
 
-/** 1 GB is too little for 10,000 partitions. */
-const BROKER_FLAGS = ['-Xmx4g', '-XX:TieredStopAtLevel=4'];
 const START_LIMIT_MS = 90_000;
 
 export interface LoadSurroundings {
@@ -51,7 +50,7 @@ export class LoadCluster implements AsyncDisposable {
 
   /** The only member of a new group, whose name is also its client id. */
   startMember(client: LoadClient, group: string, settings: Readonly<Record<string, string>>): MemberProcess {
-    const { plan, javaClasspath } = this.#surroundings;
+    const { javaClasspath } = this.#surroundings;
     const job = {
       broker: this.traffic.bootstrap,
       topic: TOPIC,
@@ -59,9 +58,8 @@ export class LoadCluster implements AsyncDisposable {
       heartbeatMs: 3_000,
       sessionMs: 45_000,
       settings: { 'client.id': group, 'fetch.max.wait.ms': String(LOAD.fetchWaitMs), ...settings },
-      ...(client === 'baseline' && plan.baseline !== null && { library: plan.baseline }),
     };
-    return new MemberProcess(client === 'java' ? 'java' : 'connector', job, javaClasspath);
+    return new MemberProcess(client, job, javaClasspath);
   }
 
   /** Waits until a member has fetched from every broker. */

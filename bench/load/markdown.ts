@@ -8,7 +8,7 @@ type Column = readonly [heading: string, figure: (run: FetchRun) => number];
 
 /** Formats the targets, the method and the figures as a Markdown page. */
 export function loadMarkdown(results: LoadResults): string {
-  const { baseline, connections, rounds, windowMs } = results;
+  const { connections, rounds, windowMs } = results;
   const seconds = windowMs / 1_000;
   const lines = [
     '# Load on the brokers',
@@ -16,7 +16,6 @@ export function loadMarkdown(results: LoadResults): string {
     ...factLines(results),
     `- ZooKeeper and the brokers of Kafka ${KAFKA} run in one JVM, on the same cores as the clients. The Java client is of the same release. A proxy in front of each broker counts connections and bytes.`,
     `- Each client is the only member of a new coordinator group, with a fetch wait of ${LOAD.fetchWaitMs} ms.`,
-    ...(baseline === null ? [] : [`- The baseline is this package at commit ${baseline}.`]),
     '',
     ...verdictTable(loadVerdictsOf(results)),
     '',

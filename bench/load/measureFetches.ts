@@ -2,15 +2,13 @@ import { setTimeout as delay } from 'node:timers/promises';
 
 import { waitFor } from '../../spec/support/waitFor';
 import { medianOf } from '../figures';
+import { growTopic } from '../loadTopic';
 import { workingCpuMs } from '../machine';
 import { rotated } from '../measureCell';
+import { RandomProducer } from '../RandomProducer';
 import { LoadCluster, TOPIC, type LoadSurroundings } from './LoadCluster';
 import { LOAD, type LoadClient } from './plan';
-import { RandomProducer } from './RandomProducer';
 import type { FetchRun, WindowFigures } from './results';
-
-/** More partitions at once could take the broker longer than the wait for a topic. */
-const PARTITION_STEP = 3_000;
 
 /** Lets the clients take turns reading all partitions of one broker: idle, and then with a few messages. */
 export async function measureFetches(surroundings: LoadSurroundings): Promise<FetchRun[]> {
@@ -23,11 +21,9 @@ export async function measureFetches(surroundings: LoadSurroundings): Promise<Fe
   const runs: FetchRun[] = [];
   let created = 1;
   for (const partitions of plan.partitionCounts) {
-    while (created < partitions) {
-      created = Math.min(partitions, created + PARTITION_STEP);
-      await servers.addPartitions(TOPIC, created);
-    }
-    using producer = new RandomProducer(broker, partitions);
+    await growTopic(servers, TOPIC, created, partitions);
+    created = partitions;
+    using producer = new RandomProducer(broker, TOPIC, partitions, LOAD.messageBytes);
     await producer.writeToAll();
     for (let round = 0; round < plan.rounds; round++) {
       for (const client of rotated(plan.clients, round)) {
@@ -73,7 +69,9 @@ async function measureOnce(
   };
   await cluster.untilFetching(member, group);
   const idle = await measure((ms) => delay(ms));
-  const busy = await measure((ms) => producer.writeFor(ms));
+  const busy = await measure((ms) =>
+    producer.write((ms / 1_000) * LOAD.messagesPerSecond, LOAD.messagesPerSecond),
+  );
   const delaysMs = (): number[] =>
     member.deliveries.flatMap(({ partition, offset, atMs }) => {
       const sentAtMs = producer.sentAtMs.get(`${partition}@${offset}`);

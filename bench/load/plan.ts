@@ -1,9 +1,7 @@
 export const KAFKA = '3.9.1';
 
-/** The baseline is another build of this package. */
 export const LOAD_TITLES = {
   connector: 'connector',
-  baseline: 'baseline',
   java: 'KafkaConsumer (Java)',
 } as const;
 
@@ -11,8 +9,6 @@ export type LoadClient = keyof typeof LOAD_TITLES;
 
 export interface LoadPlan {
   readonly clients: readonly LoadClient[];
-  /** The folder of the baseline package; null if there is none. */
-  readonly baseline: string | null;
   readonly partitionCounts: readonly number[];
   readonly rounds: number;
   /** How long each figure is measured. */
@@ -32,10 +28,9 @@ export const LOAD = {
 
 export const LOAD_TARGETS = { otherConnections: 3, idleBytes: 200 } as const;
 
-export function loadPlanOf(isQuick: boolean, baseline: string | null): LoadPlan {
+export function loadPlanOf(isQuick: boolean): LoadPlan {
   return {
-    clients: baseline === null ? ['connector', 'java'] : ['connector', 'baseline', 'java'],
-    baseline,
+    clients: ['connector', 'java'],
     ...(isQuick
       ? { partitionCounts: [100], rounds: 1, windowMs: 2_000 }
       : { partitionCounts: [1_000, 10_000], rounds: 2, windowMs: 6_000 }),

@@ -30,8 +30,6 @@ export interface FetchRun {
 
 export interface LoadFigures {
   readonly windowMs: number;
-  /** The commit of the baseline; null if there is none. */
-  readonly baseline: string | null;
   readonly connections: readonly ConnectionResult[];
   readonly fetches: readonly FetchRun[];
 }

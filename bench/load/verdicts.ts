@@ -1,6 +1,6 @@
 import { medianOf } from '../figures';
 import type { Verdict } from '../targets/verdicts';
-import { LOAD, LOAD_TARGETS, type LoadClient } from './plan';
+import { LOAD_TARGETS, type LoadClient } from './plan';
 import type { FetchRun, LoadFigures } from './results';
 
 /** The median of a figure over the rounds. */
@@ -36,17 +36,6 @@ export function loadVerdictsOf(results: LoadFigures): Verdict[] {
     const of = `${partitions.toLocaleString('en-US')} partitions`;
     const bytes = figureOf(results, 'connector', partitions, ({ idle }) => idle.bytesPerFetch);
     verdicts.push(atMost(`An idle fetch of ${of} has at most ${idleBytes} bytes`, bytes, idleBytes));
-    if (results.baseline === null) continue;
-    for (const [state, when] of [
-      ['idle', 'idle'],
-      ['busy', `at ${LOAD.messagesPerSecond} messages/s`],
-    ] as const) {
-      const brokerMs = (client: LoadClient): number =>
-        figureOf(results, client, partitions, (run) => run[state].brokerMsPerSecond);
-      const ratio = brokerMs('connector') / brokerMs('baseline');
-      const target = `The broker needs no more processor time than for the baseline: ${of}, ${when}`;
-      verdicts.push({ target, measured: `${ratio.toFixed(2)} times`, isMet: ratio <= 1 });
-    }
   }
   return verdicts;
 }

@@ -1,7 +1,7 @@
+import { TOPIC_KIND } from '../cells';
 import { isRed, medianOf, spreadOf } from '../figures';
 import { factLines, spreadText, table } from '../markdown';
 import { verdictTable } from '../targets/markdown';
-import { TOPIC_KIND } from '../targets/plan';
 import { DIRECTIONS, MIGRATION, STORE_TITLES, STORES } from './plan';
 import type { MigrationResults, MigrationRuns, SwitchFigures } from './results';
 import { migrationVerdictsOf } from './verdicts';

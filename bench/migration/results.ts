@@ -16,7 +16,6 @@ export type MigrationRun = { readonly switches: readonly SwitchFigures[] } | Red
 
 export type MigrationRuns = Readonly<Record<Store, MigrationRun>>;
 
-/** The format of results/migration.json. */
 export interface MigrationResults extends RunFacts {
   readonly groups: MigrationRuns;
 }

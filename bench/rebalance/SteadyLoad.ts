@@ -1,7 +1,7 @@
 import { LineProcess } from '../../spec/support/LineProcess';
+import { TOPIC_KIND } from '../cells';
 import { javaCommand } from '../commands';
 import { bootstrapServersOf } from '../surroundings';
-import { TOPIC_KIND } from '../targets/plan';
 import type { Stage } from './stages';
 
 /** In each interval, one of the slices of the partitions gets a message. */

@@ -1,7 +1,7 @@
+import { TOPIC_KIND } from '../cells';
 import { isRed } from '../figures';
 import { factLines, spreadText, table } from '../markdown';
 import { verdictTable } from '../targets/markdown';
-import { TOPIC_KIND } from '../targets/plan';
 import {
   CHANGES,
   changesOf,

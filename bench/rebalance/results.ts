@@ -25,7 +25,6 @@ export interface RebalanceFigures {
   readonly assignor: readonly AssignorFigures[];
 }
 
-/** The format of results/rebalance.json. */
 export interface RebalanceResults extends RunFacts, RebalanceFigures {
   readonly plan: RebalancePlan;
 }

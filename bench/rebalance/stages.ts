@@ -1,12 +1,12 @@
 import { KraftCluster } from '../../spec/support/cluster/KraftCluster';
 import { RealCluster } from '../../spec/support/cluster/RealCluster';
 import { javaClasspath } from '../build';
+import { TOPIC_KIND } from '../cells';
 import { BROKER_FLAGS } from '../surroundings';
-import { TOPIC_KIND } from '../targets/plan';
 import { CONSUMER_KAFKA } from './plan';
 
 /** The serial collector of the specs stops the broker every few seconds, for as long as the targets allow or longer. */
-const jvmFlags = [...BROKER_FLAGS, '-Xms1g', '-XX:-UseSerialGC', '-XX:+UseZGC'];
+const jvmFlags = [...BROKER_FLAGS, '-Xms1g', '-Xmx1g', '-XX:-UseSerialGC', '-XX:+UseZGC'];
 
 /** A running cluster, and the Java clients of its release. */
 export interface Stage {

@@ -1,21 +1,22 @@
+import { scaled, TOPIC_KIND } from '../cells';
 import { clientNamed } from '../clientTable';
 import { measureCell } from '../measureCell';
 import type { Surroundings } from '../surroundings';
 import { measureJoins } from './measureJoins';
-import { JOIN, SPEED_TARGETS, TOPIC_KIND } from './plan';
+import { JOIN, SPEED_TARGETS } from './plan';
 import type { Comparisons, JoinResult, SpeedResult } from './results';
 
 /** Runs all comparisons that have a target. */
 export async function compare(
   surroundings: Surroundings,
   rounds: number,
-  messages: number | null,
+  percent: number,
 ): Promise<Comparisons> {
   // These come first, because they also warm up the broker for the joins, where milliseconds count.
   const speeds: SpeedResult[] = [];
   for (const target of SPEED_TARGETS) {
     surroundings.log(target.title);
-    const planned = { ...TOPIC_KIND, messages: messages ?? target.messages };
+    const planned = scaled({ ...TOPIC_KIND, messages: target.messages }, percent);
     const entries = [target.ours, target.theirs].map((name) => ({
       client: clientNamed(name),
       messages: planned.messages,

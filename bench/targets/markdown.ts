@@ -1,6 +1,7 @@
+import { TOPIC_KIND } from '../cells';
 import { isRed } from '../figures';
 import { cellTable, factLines, othersText, table } from '../markdown';
-import { JOIN, MEMBER_TITLES, MEMBERS, TOPIC_KIND } from './plan';
+import { JOIN, MEMBER_TITLES, MEMBERS } from './plan';
 import type { JoinResult, JoinRun, TargetResults } from './results';
 import { silenceOf, verdictsOf, type Verdict } from './verdicts';
 
@@ -41,7 +42,7 @@ export function verdictTable(verdicts: readonly Verdict[]): string[] {
   const rows = verdicts.map(({ target, measured, isMet }) => [
     target,
     measured,
-    isMet ? 'met' : '**MISSED**',
+    isMet === null ? 'too short to tell' : isMet ? 'met' : '**MISSED**',
   ]);
   return table(['target', 'measured', 'result'], rows);
 }

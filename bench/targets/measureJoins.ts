@@ -2,12 +2,13 @@ import { setTimeout as delay } from 'node:timers/promises';
 
 import { LineProcess } from '../../spec/support/LineProcess';
 import { waitFor } from '../../spec/support/waitFor';
+import { TOPIC_KIND } from '../cells';
 import { javaCommand } from '../commands';
 import { isRed } from '../figures';
 import { rotated } from '../measureCell';
 import type { Surroundings } from '../surroundings';
 import { MemberProcess } from './MemberProcess';
-import { JOIN, MEMBERS, TOPIC_KIND, type MemberName } from './plan';
+import { JOIN, MEMBERS, type MemberName } from './plan';
 import type { JoinFigures, JoinResult, JoinRun } from './results';
 import { maxSilenceMs } from './silence';
 

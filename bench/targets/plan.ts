@@ -1,14 +1,4 @@
-import { PARTITIONS, type Cell } from '../cells';
 import type { ClientName } from '../clientTable';
-
-/** The release is the last one that has both ZooKeeper and coordinators. */
-export const TOPIC_KIND = {
-  kafka: '3.9.1',
-  sizeBytes: 100,
-  codec: 'none',
-  partitions: PARTITIONS,
-  latencyMs: 0,
-} as const satisfies Partial<Cell>;
 
 export const DEFAULT_ROUNDS = 5;
 
@@ -55,7 +45,7 @@ export const SPEED_TARGETS: readonly SpeedTarget[] = [
   },
   {
     title: "`forEach` with an async function is faster than kafkajs's `eachMessage`",
-    ours: 'connector-foreach',
+    ours: 'connector-foreach-100',
     theirs: 'kafkajs-message',
     atLeast: 3,
     messages: 2_000_000,

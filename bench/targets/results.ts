@@ -28,5 +28,4 @@ export interface Comparisons {
   readonly speeds: readonly SpeedResult[];
 }
 
-/** The format of results/targets.json. */
 export type TargetResults = RunFacts & Comparisons;

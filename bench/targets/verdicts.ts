@@ -6,7 +6,8 @@ import type { Comparisons, JoinFigures, JoinResult, JoinRun, SpeedResult } from 
 export interface Verdict {
   readonly target: string;
   readonly measured: string;
-  readonly isMet: boolean;
+  /** Null if the run was too short to tell. */
+  readonly isMet: boolean | null;
 }
 
 /** A target that could not be measured counts as missed, whichever client failed. */

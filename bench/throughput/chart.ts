@@ -1,4 +1,4 @@
-import { CODECS, contentsName, isMainCell, SIZES } from '../cells';
+import { CODECS, isMainCell, SIZES } from '../cells';
 import type { ClientName } from '../clientTable';
 import { rate } from '../markdown';
 import type { BenchResults, CellResult } from '../results';
@@ -11,6 +11,7 @@ const LABELS: readonly (readonly [ClientName, string])[] = [
   [OURS, 'this package'],
   ['franz-go', 'franz-go'],
   ['java', 'Java'],
+  ['confluent', 'Confluent (Node)'],
   ['platformatic', '@platformatic/kafka'],
   ['kafkajs', 'kafkajs'],
   ['kafka-node', 'kafka-node'],
@@ -77,10 +78,11 @@ export function chartSvg({ cells, machine }: BenchResults): string {
 }
 
 function panel(cell: CellResult, fastest: number, left: number, top: number): string[] {
+  const size = cell.sizeBytes < 1024 ? `${cell.sizeBytes} B` : `${cell.sizeBytes / 1024} KiB`;
   const start = left + SIZE.label;
   const baselineOf = (line: number): number => top + (line + 1) * SIZE.line - 4;
   return [
-    `<text class="strong" x="${start}" y="${baselineOf(0)}">${contentsName(cell)}</text>`,
+    `<text class="strong" x="${start}" y="${baselineOf(0)}">${size} ${cell.codec === 'none' ? 'plain' : cell.codec}</text>`,
     ...barsOf(cell).flatMap(({ client, label, perSecond }, at) => {
       const y = baselineOf(at + 1);
       const length = Math.max(1, Math.round((perSecond / fastest) * SIZE.bar));

@@ -1,47 +1,62 @@
-import { cellName, PARTITIONS } from '../cells';
+import { PARTITIONS } from '../cells';
 import type { ClientName } from '../clientTable';
+import { WARM_UP } from '../liveTraffic';
 import { cellTable, factLines, othersText, table } from '../markdown';
 import type { BenchResults, CellResult } from '../results';
 import { verdictTable } from '../targets/markdown';
 import { CHART_FILE, hasChart } from './chart';
 import { processorTime, ratioIn, speed } from './medians';
-import { throughputVerdictsOf } from './verdicts';
+import { MIN_ROUNDS, throughputVerdictsOf } from './verdicts';
 
 type Column = readonly [heading: string, ours: ClientName, theirs: ClientName];
 
 const PEERS: readonly Column[] = [
   ['franz-go', 'connector-batches', 'franz-go'],
   ['Java', 'connector-batches', 'java'],
+  ['Confluent (Node)', 'connector-batches', 'confluent'],
   ['@platformatic/kafka', 'connector-batches', 'platformatic'],
   ['kafkajs', 'connector-batches', 'kafkajs'],
   ['kafka-node', 'connector-batches', 'kafka-node'],
 ];
 
 const OWN: readonly Column[] = [
-  ['`batches()` / baseline', 'connector-batches', 'baseline-batches'],
-  ['`for await` / baseline', 'connector-await', 'baseline-await'],
-  ['`forEach` / baseline', 'connector-foreach', 'baseline-foreach'],
   ['`batches()` / bare', 'connector-batches', 'bare'],
   ['`for await` / bare', 'connector-await', 'bare-await'],
   ['Node 24 / default Node', 'connector-node24', 'connector-batches'],
 ];
+
+const CELL_TEXTS = {
+  'live-PARTITIONS-RATE': 'Waits for single messages, which go to random partitions at this rate per second',
+  'backlog-BYTES-CODEC': 'Values of this size, with this codec',
+  'old-BYTES-CODEC': 'The same from Kafka 0.10.2.2',
+  distant: 'Values of 1 KiB in one partition, with a round trip of 20 ms',
+  'tiny-CODEC': 'Batches of 1 to 3 messages',
+  headers: 'Values of 300 bytes, with a key and four headers that nobody reads',
+  large: 'Values of 1 MB',
+  keys: "One partition, and `forEach` with `order: 'key'` and a concurrency of 100",
+  seeks: 'Seeks 10,000 partitions back at once, and reads the only message of each again',
+  require: 'Only loads the package in a new process',
+};
 
 /** Formats the results as a Markdown page: the conclusions first, then the method and all figures. */
 export function throughputMarkdown(results: BenchResults): string {
   const { cells } = results;
   const verdicts = throughputVerdictsOf(cells);
   const lines = [
-    '# Throughput',
+    '# Throughput and latency',
     ...section(
       '## Targets',
-      'Unless a target says otherwise, it is about messages per second with `batches()` and Kafka 3.9.1. "Measured" is our median divided by theirs.',
+      `Each target names its [cells](#cells) and limits the ratio of two medians. Speed is messages per second. A verdict needs all of these cells at full size, and ${MIN_ROUNDS} rounds of both sides.`,
       verdicts.length === 0 ? [] : verdictTable(verdicts),
     ),
     ...(hasChart(cells) ? ['', `![Messages per second of each client](${CHART_FILE})`] : []),
     ...section(
       '## Compared with other clients',
       'How many times as many messages per second `batches()` reads. In parentheses: the same for each second of processor time. Higher is better for us.',
-      ratioTable(cells, PEERS),
+      ratioTable(
+        cells.filter(({ kind }) => kind !== 'live'),
+        PEERS,
+      ),
     ),
     ...section(
       '## Compared with our own code',
@@ -49,12 +64,18 @@ export function throughputMarkdown(results: BenchResults): string {
       ratioTable(cells, OWN),
     ),
     '',
+    '## Cells',
+    '',
+    `Unless this table says otherwise, a client reads a backlog from ${PARTITIONS} partitions of Kafka 3.9.1: null keys and JSON values of 100 bytes, in plain batches of 16 KiB from the Java producer.`,
+    '',
+    ...table(['cells', 'work'], Object.entries(CELL_TEXTS)),
+    '',
     '## Method',
     '',
     ...methodLines(results),
     '',
     '## All figures',
-    ...cells.flatMap((cell) => ['', `### ${cellName(cell)}`, '', ...cellTable(cell)]),
+    ...cells.flatMap((cell) => ['', `### ${cell.name}`, '', ...cellTable(cell)]),
   ];
   return `${lines.join('\n')}\n`;
 }
@@ -65,18 +86,18 @@ function section(heading: string, text: string, tableLines: readonly string[]): 
 }
 
 function methodLines(results: BenchResults): string[] {
-  const { cells, rounds, baseline, peers } = results;
+  const { cells, rounds, peers } = results;
   return [
     ...factLines(results),
     `- Installed for the benchmark: ${peers.join(', ')}. The Java clients are those of the broker's release.`,
-    ...(baseline === null ? [] : [`- The baseline is this package at ${baseline}.`]),
-    `- ZooKeeper and one broker run in one JVM, on the same cores as the clients. Topics have ${PARTITIONS} partitions, null keys and JSON values, in batches of 16 KiB from the Java producer.`,
-    '- In the cell with latency, the broker advertises a proxy that delays each direction by half the round trip. It does not imitate TCP windows, and does not delay ZooKeeper.',
-    '- Each client runs in a separate process with its default settings. The connector is in a ZooKeeper group, and the other libraries are in coordinator groups. Every client must read its whole topic, which is checked by count and checksum. Otherwise it is marked RED.',
-    `- The clients take turns, and the figures are medians. \`batches()\`, Java and franz-go read the same topics, in ${rounds} ${rounds === 1 ? 'round' : 'rounds'}; the baseline reads the same topics as its counterpart. To keep a full run short, the others have smaller topics, fewer cells or one round, as the tables show. A smaller topic gives a client less time to warm up, and a single round is less exact.`,
-    "- The clock runs from the arrival of the first fetch response to the last message. franz-go and the other Node clients decode a whole response before they deliver from it, so their sockets tell when it arrives. The connector, the bare loop and Java decode as they deliver, so their first message does. Processor time is the user and system time of all of a client's threads.",
-    '- @platformatic/kafka, kafkajs and kafka-node verify no checksums, which favours them. The last two run only with the codecs that need no native package.',
-    "- The event loop's delay is how late a timer of 1 ms fires. Work is the processor time between two turns of the loop, which other processes cannot add to. These timers run in every Node client.",
+    '- ZooKeeper and one broker run in one JVM, on the same cores as the clients.',
+    '- In the cell distant, the broker advertises a proxy that delays each direction by half the round trip. It does not imitate TCP windows, and does not delay ZooKeeper.',
+    '- Each client runs in a separate process with its default settings. The connector is in a ZooKeeper group in the cells backlog, old and distant. All other groups are coordinator groups. Every client must read its whole topic, which is checked by count and checksum. Otherwise it is marked RED.',
+    `- The clients take turns, and the figures are medians. Both sides of a target run in ${rounds} ${rounds === 1 ? 'round' : 'rounds'}. To keep a full run short, the others have smaller topics, fewer cells or one round, as the tables show. A smaller topic gives a client less time to warm up, and a single round is less exact.`,
+    "- The clock runs from the arrival of the first fetch response to the last message. franz-go and the other Node clients decode a whole response before they deliver from it, so their sockets tell when it arrives. The connector, the bare loop and Java decode as they deliver, so their first message does. It also does for Confluent's client, whose sockets Node cannot see, which favours it. Processor time is the user and system time of all of a client's threads.",
+    `- With live traffic, a client first gets ${WARM_UP.messages} messages at ${WARM_UP.perSecond} per second, which do not count. Latency is the time from sending to delivery. The broker's processor time includes writing the messages, and leaves out its compiler threads.`,
+    '- @confluentinc/kafka-javascript, @platformatic/kafka, kafkajs and kafka-node verify no checksums, which favours them. The last two run only with the codecs that need no native package.',
+    "- The event loop's delay is how late a timer of 1 ms fires. Work is the processor time between two turns of the loop, which other processes cannot add to. These timers run in every Node client, except with live traffic.",
     `- ${othersText(cells)}`,
   ];
 }
@@ -86,7 +107,7 @@ function ratioTable(cells: readonly CellResult[], all: readonly Column[]): strin
   const columns = all.filter((column) => cells.some((cell) => ratioText(cell, column) !== ''));
   const rows = cells
     .filter((cell) => columns.some((column) => ratioText(cell, column) !== ''))
-    .map((cell) => [cellName(cell), ...columns.map((column) => ratioText(cell, column))]);
+    .map((cell) => [cell.name, ...columns.map((column) => ratioText(cell, column))]);
   return rows.length === 0 ? [] : table(['', ...columns.map(([heading]) => heading)], rows);
 }
 

@@ -6,8 +6,6 @@ export type Figure = (run: RunFigures) => number;
 
 export const speed: Figure = (run) => run.messagesPerSecond;
 export const processorTime: Figure = (run) => run.steadyCpuMicros;
-export const memory: Figure = (run) => run.maxRssBytes;
-export const delay: Figure = (run) => run.eventLoop?.delayMs.p99 ?? NaN;
 
 /** The median over the rounds. Null if the client did not run in this cell, and NaN if one of its runs failed. */
 export function medianIn(cell: CellResult, client: ClientName, figure: Figure): number | null {

@@ -1,68 +1,50 @@
-import { isMainCell, type Cell } from '../cells';
-import { canRead, CLIENT_NAMES, clientNamed, type ThroughputClientName } from '../clientTable';
+import { isMainCell, isNamed, type Cell } from '../cells';
+import { canRead, CLIENT_NAMES, clientNamed, type ClientName } from '../clientTable';
 import type { Entry } from '../measureCell';
+import type { BenchOptions } from '../options';
+import { MIN_ROUNDS, pairsIn } from './verdicts';
 
-export const DEFAULT_ROUNDS = 3;
-
-/** How much of a full run a client gets. All clients in all cells and rounds would take over an hour. */
+/** Where a client gets one round although no target needs it. All clients in all cells and rounds would take hours. */
 interface Allowance {
-  /** The share of a cell's messages that it reads. */
+  /** The share of a backlog that it reads. */
   readonly share: number;
-  readonly roundsIn: (cell: Cell) => 'all' | 'one' | 'none';
+  readonly runsIn: (cell: Cell) => boolean;
 }
 
-const isPlain = ({ codec }: Cell): boolean => codec === 'none';
+const isMainOrPlain = (cell: Cell): boolean => isMainCell(cell) || cell.codec === 'none';
 
-const EVERYWHERE: Allowance = { share: 1, roundsIn: () => 'all' };
+const EVERYWHERE: Allowance = { share: 1, runsIn: () => true };
+const OWN: Allowance = { share: 1, runsIn: (cell) => cell.kind === 'backlog' && isMainOrPlain(cell) };
 /** The cost of delivering a single message shows with small ones. In a shorter run, compiling would hide it. */
-const SINGLE_MESSAGES: Allowance = {
-  share: 1,
-  roundsIn: (cell) => (isMainCell(cell) && cell.sizeBytes === 100 ? 'all' : 'none'),
-};
-/** For clients that no target depends on. */
-const once = (share: number): Allowance => ({
-  share,
-  roundsIn: (cell) => (isMainCell(cell) || isPlain(cell) ? 'one' : 'none'),
-});
+const SINGLE_MESSAGES: Allowance = { share: 1, runsIn: (cell) => isNamed(cell, 'backlog-100') };
+const NODE_PEER: Allowance = { share: 0.2, runsIn: isMainOrPlain };
 
-const ALLOWANCES: Readonly<Record<ThroughputClientName, Allowance>> = {
+const ALLOWANCES: Readonly<Partial<Record<ClientName, Allowance>>> = {
   'connector-batches': EVERYWHERE,
-  'connector-node24': once(1),
+  'connector-node24': OWN,
   'connector-await': SINGLE_MESSAGES,
   'connector-foreach': SINGLE_MESSAGES,
-  'baseline-batches': {
-    share: 1,
-    roundsIn: (cell) => (isMainCell(cell) ? 'all' : isPlain(cell) ? 'one' : 'none'),
-  },
-  'baseline-await': SINGLE_MESSAGES,
-  'baseline-foreach': SINGLE_MESSAGES,
-  bare: once(1),
-  'bare-await': {
-    ...SINGLE_MESSAGES,
-    roundsIn: (cell) => (SINGLE_MESSAGES.roundsIn(cell) === 'all' ? 'one' : 'none'),
-  },
+  bare: OWN,
+  'bare-await': SINGLE_MESSAGES,
   'franz-go': EVERYWHERE,
   java: EVERYWHERE,
-  platformatic: once(0.2),
-  kafkajs: once(0.2),
-  'kafka-node': { share: 0.05, roundsIn: (cell) => (isMainCell(cell) ? 'one' : 'none') },
+  confluent: NODE_PEER,
+  platformatic: NODE_PEER,
+  kafkajs: NODE_PEER,
+  'kafka-node': { share: 0.05, runsIn: isMainCell },
 };
 
-export interface ClientChoice {
-  /** Clients that are asked for by name run in every cell and round. Null: all, each within its allowance. */
-  readonly clients: readonly ThroughputClientName[] | null;
-  readonly baseline: string | null;
-  readonly rounds: number;
-}
-
-export function entriesOf(cell: Cell, { clients, baseline, rounds }: ClientChoice): Entry[] {
-  return (clients ?? CLIENT_NAMES).flatMap((name) => {
-    const client = clientNamed(name);
-    const { share, roundsIn } = ALLOWANCES[name];
-    const allowed = clients === null ? roundsIn(cell) : 'all';
-    if (allowed === 'none' || !canRead(client, cell) || (client.isBaseline && baseline === null)) return [];
+/** Both sides of a target run in every round, as do clients that are asked for by name. */
+export function entriesOf(cell: Cell, { clients, isCore, rounds }: BenchOptions): Entry[] {
+  const pairs = pairsIn(cell).filter((pair) => !isCore || !pair.includes('java'));
+  const needed = clients ?? pairs.flat();
+  return CLIENT_NAMES.flatMap((name) => {
+    const [client, allowance] = [clientNamed(name), ALLOWANCES[name]];
+    const isExtra = clients === null && !isCore && allowance?.runsIn(cell) === true;
+    if (!canRead(client, cell) || !(needed.includes(name) || isExtra)) return [];
     // A small topic can fit into one response, which would hide the latency.
-    const messages = Math.max(1, Math.round(cell.messages * (cell.latencyMs > 0 ? 1 : share)));
-    return [{ client, messages, rounds: allowed === 'all' ? rounds : 1 }];
+    const share = cell.latencyMs > 0 || cell.kind === 'live' ? 1 : (allowance?.share ?? 1);
+    const messages = Math.ceil(cell.messages * share);
+    return [{ client, messages, rounds: needed.includes(name) ? (rounds ?? MIN_ROUNDS) : 1 }];
   });
 }

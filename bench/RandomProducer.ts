@@ -1,12 +1,10 @@
 import { randomInt } from 'node:crypto';
 import { setTimeout as delay } from 'node:timers/promises';
 
-import { inParallel } from '../../lib/common/inParallel';
-import { BrokerConnection, type BrokerAddress } from '../../spec/support/produce/BrokerConnection';
-import { encodeMessageSet } from '../../spec/support/produce/messageSet';
-import { produceRequest } from '../../spec/support/produce/requests';
-import { TOPIC } from './LoadCluster';
-import { LOAD } from './plan';
+import { inParallel } from '../lib/common/inParallel';
+import { BrokerConnection, type BrokerAddress } from '../spec/support/produce/BrokerConnection';
+import { encodeMessageSet } from '../spec/support/produce/messageSet';
+import { produceRequest } from '../spec/support/produce/requests';
 
 const TIMEOUT_MS = 60_000;
 
@@ -15,11 +13,15 @@ export class RandomProducer implements Disposable {
   /** The wall clock time of each message, by "partition@offset". */
   readonly sentAtMs = new Map<string, number>();
   readonly #connection: BrokerConnection;
+  readonly #topic: string;
   readonly #partitions: number;
+  readonly #sizeBytes: number;
 
-  constructor(broker: BrokerAddress, partitions: number) {
+  constructor(broker: BrokerAddress, topic: string, partitions: number, sizeBytes: number) {
     this.#connection = new BrokerConnection(broker, { timeoutMs: TIMEOUT_MS });
+    this.#topic = topic;
     this.#partitions = partitions;
+    this.#sizeBytes = sizeBytes;
   }
 
   /** The first message of a partition costs the broker more than later ones. */
@@ -27,14 +29,14 @@ export class RandomProducer implements Disposable {
     await inParallel(Array(this.#partitions).keys(), (partition) => this.#send(partition));
   }
 
-  /** Writes to random partitions at a steady rate. */
-  async writeFor(ms: number): Promise<void> {
+  /** Writes to random partitions at a steady rate. A value has only zeros, unless `fill` changes it. */
+  async write(count: number, perSecond: number, fill?: (value: Buffer) => void): Promise<void> {
     const startMs = performance.now();
     const sends: Promise<unknown>[] = [];
-    for (let dueMs = 0; dueMs < ms; dueMs += 1_000 / LOAD.messagesPerSecond) {
-      const waitMs = startMs + dueMs - performance.now();
+    for (let sent = 0; sent < count; sent++) {
+      const waitMs = startMs + (sent * 1_000) / perSecond - performance.now();
       if (waitMs > 0) await delay(waitMs);
-      sends.push(this.#send(randomInt(this.#partitions)).catch((error: unknown) => error));
+      sends.push(this.#send(randomInt(this.#partitions), fill).catch((error: unknown) => error));
     }
     const failure = (await Promise.all(sends)).find((result) => result instanceof Error);
     if (failure !== undefined) throw failure;
@@ -44,11 +46,13 @@ export class RandomProducer implements Disposable {
     this.#connection.close();
   }
 
-  async #send(partition: number): Promise<void> {
+  async #send(partition: number, fill?: (value: Buffer) => void): Promise<void> {
+    const value = Buffer.alloc(this.#sizeBytes);
+    fill?.(value);
     const timestamp = Date.now();
-    const set = encodeMessageSet([{ value: Buffer.alloc(LOAD.messageBytes), timestamp }], { magic: 2 });
+    const set = encodeMessageSet([{ value, timestamp }], { magic: 2 });
     const { errorCode, baseOffset } = await this.#connection.ask(
-      produceRequest(3, TOPIC, partition, set, TIMEOUT_MS),
+      produceRequest(3, this.#topic, partition, set, TIMEOUT_MS),
     );
     if (errorCode !== 0)
       throw new Error(`partition ${partition} has refused a message with error ${errorCode}`);

@@ -1,0 +1,37 @@
+import { setTimeout as delay } from 'node:timers/promises';
+
+import type { Cell } from './cells';
+import type { Job } from './clients/job';
+import { SENT_AT, wallClockMs } from './clients/LiveMeasure';
+import { checksumOf } from './clients/Measure';
+import type { Contents } from './figures';
+import { workingCpuMs } from './machine';
+import { RandomProducer } from './RandomProducer';
+
+/** A service has run for long. At a low rate, a client would need minutes until its code is compiled. */
+export const WARM_UP = { messages: 5000, perSecond: 2000 } as const;
+/** Lets the client catch up after that. */
+const PAUSE_MS = 300;
+
+/** Warms up a client that has just been started, and then writes the messages that count. Null for other cells. */
+export async function writeLiveTraffic(
+  { sizeBytes, perSecond }: Cell,
+  job: Job,
+  brokerPid: number,
+  isStarting: () => boolean,
+): Promise<(Contents & { readonly brokerCpuMs: number }) | null> {
+  if (perSecond === undefined) return null;
+  using producer = new RandomProducer(job.broker, job.topic, job.partitions, sizeBytes);
+  await producer.writeToAll();
+  while (isStarting()) await producer.write(10, 100);
+  await producer.write(WARM_UP.messages, WARM_UP.perSecond);
+  await delay(PAUSE_MS);
+  const brokerMs = await workingCpuMs(brokerPid);
+  let [messages, checksum] = [0, 0];
+  await producer.write(job.messages, perSecond, (value) => {
+    value.write(`{"id":"${String(messages++).padStart(10, '0')}"`);
+    value.writeDoubleLE(wallClockMs(), SENT_AT);
+    checksum = (checksum + checksumOf(value)) | 0;
+  });
+  return { messages, checksum, brokerCpuMs: (await workingCpuMs(brokerPid)) - brokerMs };
+}
