@@ -9,6 +9,8 @@ import type { Contents } from './figures';
 const LIMIT_MS = 600_000;
 /** More partitions at once could take the broker longer than the wait for a topic. */
 const PARTITION_STEP = 3_000;
+/** Room for two messages. A flush after each few would make loading much slower. */
+const TINY_BATCH_BYTES = 310;
 const run = promisify(execFile);
 
 /** A topic that was filled with messages of the cell's kind. */
@@ -31,7 +33,7 @@ export async function loadTopic(
   const [broker] = cluster.brokers;
   if (broker === undefined) throw new Error('the cluster has no broker');
   const keys = hasHotKey ? 1 : kind === 'keys' || kind === 'headers' ? messages : 0;
-  const batches = kind === 'tiny' ? 'tiny' : 'full';
+  const batchBytes = kind === 'tiny' ? TINY_BATCH_BYTES : 16_384;
   const args = [
     `${broker.host}:${broker.port}`,
     topic,
@@ -40,7 +42,7 @@ export async function loadTopic(
     sizeBytes,
     codec,
     keys,
-    batches,
+    batchBytes,
   ];
   const loader = kind === 'headers' ? 'HeaderLoader' : 'Loader';
   const { stdout } = await run(...javaCommand(javaClasspath, loader, args), { timeout: LIMIT_MS });

@@ -7,8 +7,8 @@ import org.apache.kafka.clients.producer.ProducerRecord;
 
 /**
  * Writes COUNT messages of SIZE bytes to the partitions of a topic in turn, and prints their count and checksum.
- * Arguments: BROKER TOPIC PARTITIONS COUNT SIZE CODEC KEYS full|tiny. KEYS is the number of different keys, and 0 for
- * null keys. Tiny batches have 1 to 3 messages.
+ * Arguments: BROKER TOPIC PARTITIONS COUNT SIZE CODEC KEYS BATCH_BYTES. KEYS is the number of different keys, and 0
+ * for null keys.
  */
 public class Loader {
     private static final String[] ACTIONS = {"view", "add-to-cart", "remove", "checkout", "search", "login", "logout"};
@@ -23,11 +23,10 @@ public class Loader {
         int count = Integer.parseInt(args[3]);
         int size = Integer.parseInt(args[4]);
         int keys = Integer.parseInt(args[6]);
-        boolean isTiny = args[7].equals("tiny");
         Properties properties = new Properties();
         properties.put("bootstrap.servers", args[0]);
         properties.put("compression.type", args[5]);
-        properties.put("batch.size", "16384");
+        properties.put("batch.size", args[7]);
         properties.put("linger.ms", "50");
         properties.put("acks", "1");
         properties.put("key.serializer", "org.apache.kafka.common.serialization.ByteArraySerializer");
@@ -41,9 +40,6 @@ public class Loader {
                 byte[] key = keys == 0 ? null : ("key-" + (1_000_000_000 + id % keys)).getBytes();
                 ProducerRecord<byte[], byte[]> record = new ProducerRecord<>(topic, id % partitions, key, value);
                 complete.accept(record);
-                // Divides six turns into batches of one, two and three.
-                int turn = id / partitions % 6;
-                if (isTiny && id % partitions == 0 && (turn == 0 || turn == 1 || turn == 3)) producer.flush();
                 producer.send(record, (metadata, exception) -> {
                     if (exception != null) failure.compareAndSet(null, exception);
                 });

@@ -30,7 +30,7 @@ const CELL_TEXTS = {
   'backlog-BYTES-CODEC': 'Values of this size, with this codec',
   'old-BYTES-CODEC': 'The same from Kafka 0.10.2.2',
   distant: 'Values of 1 KiB in one partition, with a round trip of 20 ms',
-  'tiny-CODEC': 'Batches of 1 to 3 messages',
+  'tiny-CODEC': 'Batches of two messages',
   headers: 'Values of 300 bytes, with a key and four headers that nobody reads',
   large: 'Values of 1 MB',
   keys: "One partition, and `forEach` with `order: 'key'` and a concurrency of 100",
