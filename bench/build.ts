@@ -26,6 +26,7 @@ const run = promisify(execFile);
 export async function buildClients(): Promise<void> {
   try {
     await run(process.execPath, [TSC, '-p', path.join(__dirname, 'tsconfig.build.json')], { cwd: ROOT });
+    await run(process.execPath, ['etc/bundleEntry.js', 'bench/build/lib'], { cwd: ROOT });
   } catch (error) {
     throw new Error(`the build failed:\n${(error as { stdout?: string }).stdout ?? ''}`, { cause: error });
   }

@@ -1,13 +1,13 @@
 /**
- * Joins the modules of dist/index.js into that file, because Node takes longer to find and open 400 files than to run them.
- * The other entry points use the single files. All share the class of their errors.
+ * `node bundleEntry.js FOLDER`: joins the modules of the compiled index.js into that file, because Node takes longer to
+ * open 400 files than to run them. The other entry points use the single files. All share the class of their errors.
  */
 const path = require('node:path');
 
 const { buildSync } = require('esbuild');
 
 buildSync({
-  absWorkingDir: path.join(__dirname, '..', 'dist'),
+  absWorkingDir: path.resolve(process.argv[2]),
   entryPoints: ['index.js'],
   outfile: 'index.js',
   allowOverwrite: true,

@@ -4,11 +4,14 @@
  */
 import { Registry } from 'prom-client';
 
-import { registerMetrics, ZookeeperConsumerConnector, type KafkaStream } from '../../lib';
+// The built entry point has its own copies of these classes.
+import type { KafkaStream } from '../../lib';
 import { Events } from '../../lib/common/events';
 import { HealthCheck } from '../../lib/monitoring/HealthCheck';
 import { Metrics } from '../../lib/monitoring/Metrics';
+import { registerMetrics } from '../../lib/registerMetrics';
 import { BlockingQueue } from '../../lib/stream/BlockingQueue';
+import { ZookeeperConsumerConnector } from '../../lib/ZookeeperConsumerConnector';
 
 export interface OverheadJob {
   readonly zookeeperConnect: string;
