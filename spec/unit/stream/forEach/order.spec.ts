@@ -38,8 +38,7 @@ describe('forEach', () => {
     'gives each partition $turn calls of $workMs ms in turn, by $order',
     async ({ order, workMs, turn }) => {
       let nowMs = Date.now();
-      using clock = jest.spyOn(Date, 'now');
-      clock.mockImplementation(() => nowMs);
+      const clock = jest.spyOn(Date, 'now').mockImplementation(() => nowMs);
       for (const info of [a, b]) feedKeys(info, 'x'.repeat(2 * turn));
       let partitions = '';
       await new Promise<void>((resolve) => {
@@ -49,6 +48,7 @@ describe('forEach', () => {
         };
         void stream.forEach(work, { order });
       });
+      clock.mockRestore();
       expect(partitions).toBe(('0'.repeat(turn) + '1'.repeat(turn)).repeat(2));
     },
   );
