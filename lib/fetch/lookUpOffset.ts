@@ -55,8 +55,9 @@ class TimeSearch<P extends TopicPartition> {
 
   async run(): Promise<Position> {
     const { list, version } = this.#source;
-    const found = await this.#listSince(this.#timeMs);
+    if (version() === undefined) orThrow(await list(this.#at, 'largest'));
     if (version() === 0) throw this.#impossible('that needs Kafka 0.10.1 or later');
+    const found = await this.#listSince(this.#timeMs);
     if (found !== null) return found;
 
     // A message may have arrived since. So the end counts only if a later search finds nothing before it.
