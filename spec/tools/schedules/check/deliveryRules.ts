@@ -153,6 +153,8 @@ function firstRepeatable(
       (one) =>
         one.outcome === 'stored' &&
         (isMigrating || one.store === (store === 'kafka' ? 'kafka' : 'zookeeper')) &&
+        // ZooKeeper's copy lags behind Kafka, so after a seek it may be the larger one.
+        !(one.isCopy && one.store === 'zookeeper' && before.side === 'coordinator') &&
         one.atMs < Math.min(before.toMs, readMs) &&
         !isLate(history, partition, one),
     );
