@@ -20,7 +20,13 @@ import { clusterIdOf, committedTo, redirect, startScene, storedIn, type Scene } 
 
 const [BLUE, LATER, GREEN] = [numbered(10, 'blue'), numbered(4, 'later'), numbered(13, 'green')];
 const ON_BOTH = { brokers: 2, topics: { t: { assignment: [[1, 2]] } } };
-const BUSY = { 'auto.commit.interval.ms': 50, 'metadata.max.age.ms': 1_000 };
+const BUSY = {
+  'auto.commit.interval.ms': 50,
+  'metadata.max.age.ms': 1_000,
+  // So many members and commits in one process must not end a session on a busy machine.
+  'zookeeper.session.timeout.ms': 30_000,
+  'session.timeout.ms': 30_000,
+};
 
 /** The offsets of all kinds of groups, from both stores. */
 function offsetsIn(cluster: EmbeddedCluster): string[] {

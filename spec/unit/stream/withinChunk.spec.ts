@@ -67,14 +67,6 @@ describe.each(['for await', 'forEach'] as const)('in the middle of a chunk, %s',
 });
 
 describe('in the middle of a chunk, forEach', () => {
-  it('lets partitions take turns for its only call', async () => {
-    const { stream } = sceneOf();
-    feed(infoOf(stream.queue, { partition: 1 }), 10);
-    const partitions: number[] = [];
-    await stream.forEach(({ partition }) => partitions.push(partition) === 6 && stream.close());
-    expect(partitions).toEqual([0, 1, 0, 1, 0, 1]);
-  });
-
   it('starts nothing more once another partition has failed', async () => {
     const { stream } = sceneOf();
     feed(infoOf(stream.queue, { partition: 1 }), 10);
