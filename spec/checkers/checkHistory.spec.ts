@@ -907,6 +907,9 @@ const ALLOWED: Cases = {
   ],
   'a loss while the leader does not assign, with Kafka 1.1': [LONG_JOIN, { ...COORDINATED, kafka: '1.1' }],
   'streams that end after their commit': [{ ...COOPERATIVE, ...REMOVED }, COORDINATED],
+  'a renewal at the release of a claim that has not started': [
+    { renewal: [commit(950, 'C', 2), event(960, 'C', 'released')] },
+  ],
   'a switch, with its copies and marks': [SWITCHED, MIGRATING],
   'a cooperative member that releases its partition for a switch': [
     { ...SWITCHED, ...COOPERATIVE, assignedB: { ...assigned(1000, 'B', 2, 'A-0'), side: 'coordinator' } },

@@ -92,7 +92,7 @@ function isStored(
   // So does a later commit of a higher offset.
   const replacesIt = ({ request, ...other }: Call): boolean =>
     other.member === member &&
-    other.atMs > atMs &&
+    other.id > call.id &&
     other.atMs < endMs &&
     request.kind === 'commit' &&
     request.positions[partition.name] === current;

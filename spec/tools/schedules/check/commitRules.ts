@@ -30,13 +30,28 @@ export function* onlyOwnersCommit(
     const node = nodes.findLast((one) => one.member === member && one.atMs < sentMs);
     if (isFirstMark(history, commit, tenure)) continue;
     if (tenure === undefined || sentMs > tenure.toMs + marginMs) {
-      yield violation('only owners commit', commit, 'without owning it');
+      if (!isRenewalBeforeStart(history, commit, commits))
+        yield violation('only owners commit', commit, 'without owning it');
     } else if (tenure.side === 'zookeeper' && node?.change === 'deleted' && node.atMs > tenure.fromMs) {
       yield violation('only owners commit', commit, 'after deleting its owner node');
     } else if (oustedBefore(history, commit, sentMs) !== undefined && !wasEvicted(history, commit, sentMs)) {
       yield violation('only owners commit', commit, 'long after its owner node was deleted');
     }
   }
+}
+
+/** A tenure begins with the listener's call. A shutdown before that releases the claim, and renews its offset. */
+function isRenewalBeforeStart(history: History, commit: Commit, commits: readonly Commit[]): boolean {
+  const { member, partition, store, offset, sentMs } = commit;
+  const isNext = (one: EntryOf<'released' | 'assigned'>): boolean =>
+    one.member === member && one.atMs >= sentMs;
+  const release = history.all('released').find(isNext);
+  if (release?.partitions.includes(partition) !== true) return false;
+  if (history.all('assigned').some((one) => isNext(one) && one.atMs <= release.atMs)) return false;
+  return (
+    commits.findLast((one) => one.store === store && one.outcome === 'stored' && one.atMs < sentMs)
+      ?.offset === offset
+  );
 }
 
 /** A migrating member marks the offsets of its new partitions before it starts them. */
