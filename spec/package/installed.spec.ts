@@ -38,7 +38,7 @@ const COMPILERS = [
 /** What the programs of fixture/ print that load the package. */
 const LOADED = {
   code: 'CONFIG_INVALID',
-  decoders: ['view', 'copy', 'utf8', 'json', 'awaited'],
+  decoders: ['view', 'copy', 'utf8', 'json', 'borrowing', 'awaited'],
   received: 'hello',
 };
 const copyPrograms = async (folder: string): Promise<void> => {

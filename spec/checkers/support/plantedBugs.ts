@@ -33,6 +33,7 @@ export const PLANTED_BUGS: readonly PlantedBug[] = [
         find: 'count < 0 || count * MIN_HEADER_BYTES',
         replace: 'count * MIN_HEADER_BYTES',
       },
+      { file: `${RECORDS}RecordReader.ts`, find: '<MessageHeader>(count)', replace: '<MessageHeader>()' },
     ],
     found: /instead of {2}nothing|instead of MESSAGE_CORRUPT|for MESSAGE_CORRUPT/,
   },
