@@ -69,7 +69,12 @@ const CLIENTS = {
   'require-connector': { ...REQUIRE, title: 'connector' },
   'require-kafkajs': { ...REQUIRE, title: 'kafkajs', module: 'kafkajs' },
   bare: { ...BARE, title: 'bare loop', delivery: 'batches' },
-  'bare-await': { ...BARE, title: 'bare loop, one await a message', delivery: 'messages' },
+  'bare-await': {
+    ...BARE,
+    title: 'bare loop, one await a message',
+    delivery: 'messages',
+    kinds: ['backlog', 'live'],
+  },
   'franz-go': { title: 'franz-go', program: 'go', delivery: 'batches', kinds: ALSO_LIVE },
   java: { title: 'KafkaConsumer (Java)', program: 'java', delivery: 'batches' },
   confluent: {

@@ -2,7 +2,7 @@ import { connect, type Socket } from 'node:net';
 
 import { readInt64, viewOf } from '../../lib/kafka/records/messageFormat';
 import { scanMessageSet } from '../../lib/kafka/records/messageSet';
-import { SetBytes } from '../../lib/kafka/records/SetBytes';
+import { NO_BYTES, SetBytes } from '../../lib/kafka/records/SetBytes';
 import { bareRequest } from './bareRequest';
 import { failAndExit, type Job } from './job';
 
@@ -25,6 +25,7 @@ export class BareFetcher {
   #filling = Buffer.allocUnsafeSlow(BUFFER_BYTES);
   #reading = Buffer.allocUnsafeSlow(BUFFER_BYTES);
   #filledBytes = 0;
+  #responses = 0;
   #onResponse: () => void = () => undefined;
   #response: Promise<void>;
 
@@ -45,6 +46,7 @@ export class BareFetcher {
     await this.#response;
     const { topic, fetchVersion } = this.#job;
     const isNew = fetchVersion === 10;
+    const skipsToEnd = this.#job.isLive && this.#responses++ === 0;
     const view = viewOf(this.#reading);
     let at = (isNew ? 28 : 22) + topic.length;
     const chunks = this.#positions.map((): BareChunk => {
@@ -54,6 +56,10 @@ export class BareFetcher {
       at += isNew ? 38 : 18;
       const records = this.#reading.subarray(at, (at += Math.max(0, view.getInt32(at - SIZE_BYTES))));
       const { validBytes, nextOffset } = scanMessageSet(records);
+      if (skipsToEnd) {
+        this.#positions[partition] = highWatermark;
+        return { partition, highWatermark, set: NO_BYTES };
+      }
       if (validBytes > 0) this.#positions[partition] = nextOffset;
       return { partition, highWatermark, set: new SetBytes(records.subarray(0, validBytes), 'windows') };
     });

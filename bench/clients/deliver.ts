@@ -1,7 +1,8 @@
 import type { Message } from '../../lib';
 import { BareFetcher, type BareChunk } from './BareFetcher';
 import { failAndExit, reportAndExit, type Job } from './job';
-import { Measure } from './Measure';
+import { measureFor } from './LiveMeasure';
+import type { Measure } from './Measure';
 
 /** Decodes messages. */
 export interface BareLoop {
@@ -12,7 +13,7 @@ export interface BareLoop {
 
 /** Reads all messages, in a plain loop or with one await per message, and prints the report. */
 export function deliver(job: Job, loop: BareLoop): void {
-  const measure = new Measure(job);
+  const measure = measureFor(job);
   const delivery = (job.delivery === 'batches' ? byPlainLoop : byForAwait)(
     new BareFetcher(job),
     loop,

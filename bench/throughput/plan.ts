@@ -25,7 +25,7 @@ const ALLOWANCES: Readonly<Partial<Record<ClientName, Allowance>>> = {
   'connector-await': SINGLE_MESSAGES,
   'connector-foreach': SINGLE_MESSAGES,
   bare: OWN,
-  'bare-await': SINGLE_MESSAGES,
+  'bare-await': { share: 1, runsIn: (cell) => SINGLE_MESSAGES.runsIn(cell) || isNamed(cell, 'live-12') },
   'franz-go': EVERYWHERE,
   java: EVERYWHERE,
   confluent: NODE_PEER,
