@@ -19,7 +19,7 @@ import { FetchPositions } from './FetchPositions';
 import { FetchSession, withoutSession, type FetchContent } from './FetchSession';
 import { FetchPace, FetchTiming, SHORT_WAIT_MS } from './pacing';
 import { LINGER_MS, ResponseBuffers } from './ResponseBuffers';
-import { ResponseReader } from './ResponseReader';
+import { ResponseReader, type ResponseOutcome } from './ResponseReader';
 import type { Stall } from './StalledPartitions';
 
 /** If a connection takes longer to open, its partitions count as stalled. */
@@ -217,10 +217,8 @@ export class BrokerFetcher {
       return;
     }
     const pace = (this.#pace ??= new FetchPace(version, this.#context.config));
-    const choose = (candidates: readonly AssignedPartition[], isInSession: boolean): FetchChoice | null =>
-      partitions.choose(candidates, { brokerLimits: version >= 3, limitBytes: pace.limitBytes, isInSession });
-    const probe = choose(this.#endProbe.dueAmong(active), false);
-    const choice = probe ?? choose(active, session.isOpen);
+    const probe = partitions.choose(this.#endProbe.dueAmong(active), pace, false);
+    const choice = probe ?? partitions.choose(active, pace, session.isOpen);
     if (choice === null) return this.#waitForWork();
 
     const { requested, leftOut } = choice;
@@ -229,22 +227,21 @@ export class BrokerFetcher {
     if (probe === null && session.isOpen) partitions.deactivateQuiet();
     const waitMs = probe === null ? this.#timing.waitMs(leftOut) : SHORT_WAIT_MS;
     const startedMs = performance.now();
-    const response = await this.#fetch(link, choice, {
-      ...content,
-      maxWaitMs: waitMs,
-      maxBytes: pace.limitBytes,
-    });
+    this.#dueMs = startedMs + this.#context.config['fetch.wait.max.ms'];
+    const response = await this.#fetch(link, content, choice, pace, waitMs);
+    this.#dueMs = Infinity;
     const isRepairable = probe === null && session.advance(response);
     if (response.errorCode !== NONE && !isRepairable) throw fetchFailure(response.errorCode, this.#broker);
     const tookMs = performance.now() - startedMs;
     const throttledMs = this.#measure(response, pace, tookMs);
     if (probe === null && content.topicNames !== undefined) confirmTopics(session.topics, response);
-    const hasMoved = await this.#accept(response, tookMs);
+    const outcome = await this.#reader.read(response, tookMs);
+    this.#follow(outcome);
     if (probe !== null) await this.#endEmpty(this.#endProbe.count(response), link);
-    const visited = hasMoved && partitions.active.some(hasBacklog) ? 0 : session.size;
+    const visited = outcome.hasMoved && partitions.hasBacklog ? 0 : session.size;
     const pauseMs = Math.max(
       throttledMs,
-      this.#timing.pauseMs(hasMoved, performance.now() - startedMs, visited),
+      this.#timing.pauseMs(outcome.hasMoved, performance.now() - startedMs, visited),
     );
     if (pauseMs > 0) await delay(pauseMs, this.#stopping.signal);
   }
@@ -252,9 +249,11 @@ export class BrokerFetcher {
   /** The partitions that the next fetch must look at. */
   #activeFor(version: number): AssignedPartition[] {
     const { shareBytes } = this.#settings.budget;
-    this.#session.restartIfOutdated(this.#partitions.active, version);
-    if (!this.#session.isOpen || shareBytes !== this.#shareBytes) this.#partitions.activateAll();
+    const { active } = this.#partitions;
+    this.#session.restartIfOutdated(active, version);
+    if (this.#session.isOpen && shareBytes === this.#shareBytes) return active;
     this.#shareBytes = shareBytes;
+    this.#partitions.activateAll();
     return this.#partitions.active;
   }
 
@@ -266,16 +265,23 @@ export class BrokerFetcher {
     return topics.some(({ id }) => id === null) ? LAST_BY_NAME : Infinity;
   }
 
-  async #fetch(
+  #fetch(
     link: BrokerLink,
+    { partitions, session, topicNames, maxVersion }: FetchContent,
     { enoughBytes }: FetchChoice,
-    content: FetchContent & { readonly maxWaitMs: number; readonly maxBytes: number },
+    { limitBytes }: FetchPace,
+    maxWaitMs: number,
   ): Promise<FetchResponse> {
     const { config } = this.#context;
-    this.#dueMs = performance.now() + config['fetch.wait.max.ms'];
-    const response = await link.fetch(
+    return link.fetch(
       {
-        ...content,
+        // Adding fields to a spread object is slow, and live traffic has a fetch for each message.
+        partitions,
+        session,
+        topicNames,
+        maxVersion,
+        maxWaitMs,
+        maxBytes: limitBytes,
         minBytes: Math.min(config['fetch.min.bytes'], enoughBytes),
         isolationLevel: config['isolation.level'],
         rack: config['client.rack'] ?? '',
@@ -283,8 +289,6 @@ export class BrokerFetcher {
       this.#buffers.allocate,
       () => this.#settings.onThrottled(this.#broker),
     );
-    this.#dueMs = Infinity;
-    return response;
   }
 
   /** Returns how long the broker will still ignore requests. */
@@ -295,17 +299,14 @@ export class BrokerFetcher {
     return pace.adapt({ throttleMs, tookMs: durationMs, bytes });
   }
 
-  /** Returns true if there was anything new. */
-  async #accept(response: FetchResponse, tookMs: number): Promise<boolean> {
-    const { hasMoved, failures, doubted, referred } = await this.#reader.read(response, tookMs);
+  #follow({ failures, doubted, referred }: ResponseOutcome): void {
     this.#partitions.settle();
-    if (this.#stopping.signal.aborted) return hasMoved;
+    if (failures.size + doubted.length + referred.size === 0 || this.#stopping.signal.aborted) return;
     for (const [assigned, brokerId] of referred) this.#refer(assigned, brokerId);
     for (const { leader } of doubted) leader.topic.report('missing');
     const partitions = this.#release(doubted);
     if (partitions.length > 0) this.#settings.onDoubt(partitions);
     this.#handleErrors(failures);
-    return hasMoved;
   }
 
   /** Only a leader can tell whether messages are left. */
@@ -379,14 +380,13 @@ function partitionsOf(partitions: readonly AssignedPartition[]): PartitionTopicI
   return partitions.map(({ partition }) => partition);
 }
 
-function hasBacklog({ requested, partition: { fetch } }: AssignedPartition): boolean {
-  return requested !== null && fetch.readableEnd > (fetch.offset ?? 0);
-}
-
 /** After a fetch by id. Even in a session, a response has all partitions with errors, unless it is throttled or cut. */
 function confirmTopics(topics: ReadonlyMap<string, TopicIdentity>, response: FetchResponse): void {
   const { errorCode, throttleMs, isCut, partitions } = response;
   if (errorCode !== NONE || throttleMs > 0 || isCut) return;
-  const failed = new Set(partitions.filter((one) => one.errorCode !== NONE).map(({ topic }) => topic));
-  for (const [name, topic] of topics) if (!failed.has(name)) topic.report('confirmed');
+  const failed = new Set<string>();
+  for (const one of partitions) if (one.errorCode !== NONE) failed.add(one.topic);
+  topics.forEach((topic, name) => {
+    if (!failed.has(name)) topic.report('confirmed');
+  });
 }

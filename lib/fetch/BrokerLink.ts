@@ -52,6 +52,7 @@ export class BrokerLink {
     const request = fetchRequest(args);
     const startedMs = performance.now();
     const isHeldBack = async (): Promise<boolean> => {
+      if (!holdsBack(this.fetchVersion(args.maxVersion))) return false;
       if (performance.now() - startedMs > MAX_HOLD_MS || !(await this.#isAlive(args))) return false;
       onHeldBack();
       return true;
@@ -60,7 +61,7 @@ export class BrokerLink {
       signal,
       allocate,
       timeoutMs: config['socket.timeout.ms'],
-      ...(holdsBack(this.fetchVersion(args.maxVersion)) && { isHeldBack }),
+      isHeldBack,
     });
   }
 

@@ -111,7 +111,7 @@ export class ConsumerFetcherManager {
 
   /** See `BlockingQueueSettings.wakeFetchers`. */
   wake(changed?: PartitionTopicInfo): void {
-    for (const fetcher of this.#fetchers.values()) fetcher.wake(changed);
+    this.#fetchers.forEach((fetcher) => fetcher.wake(changed));
   }
 
   /** Aborted by `stop`. */

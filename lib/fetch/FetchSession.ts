@@ -146,7 +146,8 @@ export class FetchSession {
       this.#leaving.delete(one);
     }
     const session = { id: this.#id, epoch: this.#epoch, forgotten: forgotten.map(positionOf) };
-    return { ...withoutSession(changed, this.#version, this.#topicNames), session };
+    const { partitions, maxVersion, topicNames } = withoutSession(changed, this.#version, this.#topicNames);
+    return { partitions, maxVersion, topicNames, session };
   }
 
   /** Follows the response to the last request. Returns true if it has an error that a full fetch will repair. */

@@ -6,9 +6,7 @@ import { NO_EPOCH } from '../kafka/protocol/leaderEpoch';
 import type { BlockingQueue } from '../stream/BlockingQueue';
 import type { FetchAllowance } from '../stream/memory/PartitionMemory';
 import type { PartitionTopicInfo } from '../stream/partition/PartitionTopicInfo';
-
-/** Which partitions a fetch leaves out: those of full streams, or also those that did not fit into the size limit. */
-export type LeftOut = 'nothing' | 'full' | 'too-much';
+import type { FetchPace, LeftOut } from './pacing';
 
 /** A partition from its assignment to a fetcher until it leaves. Responses for an earlier assignment do not count. */
 export interface AssignedPartition {
@@ -26,13 +24,6 @@ export interface RequestedPartition extends FetchAllowance {
   readonly offset: number;
 }
 
-export interface FetchLimits {
-  /** Whether the broker limits the size of the whole response. */
-  readonly brokerLimits: boolean;
-  readonly limitBytes: number;
-  readonly isInSession: boolean;
-}
-
 export interface FetchChoice {
   /** Without the idle partitions, which the session has already. */
   readonly requested: readonly RequestedPartition[];
@@ -41,7 +32,7 @@ export interface FetchChoice {
   readonly enoughBytes: number;
 }
 
-/** What the leaders of all partitions have in common. */
+/** The topics of all partitions, and whether the epoch of each leader is known. */
 interface Leaders {
   readonly topics: readonly TopicIdentity[];
   readonly haveEpochs: boolean;
@@ -76,6 +67,16 @@ export class FetcherPartitions {
       topics: [...new Set(this.all.map(({ leader }) => leader.topic))],
       haveEpochs: this.all.every(({ leader }) => leader.epoch !== NO_EPOCH),
     });
+  }
+
+  /** Whether a partition of the last fetch has more messages at the broker. */
+  get hasBacklog(): boolean {
+    for (const {
+      requested,
+      partition: { fetch },
+    } of this.#active)
+      if (requested !== null && fetch.readableEnd > (fetch.offset ?? 0)) return true;
+    return false;
   }
 
   get isEmpty(): boolean {
@@ -141,8 +142,11 @@ export class FetcherPartitions {
    * and every requested partition moves to the end of the queue. From version 3 on, all partitions are requested and
    * the broker serves the first ones first, so only partitions that returned messages move to the end.
    */
-  choose(candidates: readonly AssignedPartition[], limits: FetchLimits): FetchChoice | null {
-    const { brokerLimits, limitBytes, isInSession } = limits;
+  choose(
+    candidates: readonly AssignedPartition[],
+    { brokerLimits, limitBytes }: FetchPace,
+    isInSession: boolean,
+  ): FetchChoice | null {
     const requested: RequestedPartition[] = [];
     let leftOut: LeftOut = 'nothing';
     let sizeBytes = 0;

@@ -53,6 +53,7 @@ export class ResponseBuffers {
   /** The buffer for the next response. */
   readonly allocate = (sizeBytes: number): Buffer => {
     this.#pinning.sinceMs = -Infinity;
+    if (isFree(this.#pinning)) this.#pinning.cursors = [];
     this.#current = sizeBytes < MIN_POOLED_BYTES ? null : this.#take(sizeBytes);
     if (this.#current === null) return Buffer.allocUnsafeSlow(sizeBytes);
     this.#current.cursors = [];
@@ -102,6 +103,6 @@ export class ResponseBuffers {
   }
 }
 
-function isFree({ cursors }: Pooled): boolean {
+function isFree({ cursors }: Response): boolean {
   return cursors.every(({ isDone }) => isDone);
 }

@@ -61,11 +61,12 @@ export class ResponseReader {
       doubted: [],
       referred: new Map(),
     };
-    const withMessages = partitions.flatMap((one) =>
-      one.records.length === 0 ? [] : (this.#partitions.get(one)?.partition ?? []),
-    );
+    const withMessages = partitions
+      .map((one) => (one.records.length === 0 ? undefined : this.#partitions.get(one)?.partition))
+      .filter((partition) => partition !== undefined);
     const sizes = new FetchSizes(this.#context.config, withMessages, { throttleMs, tookMs });
-    await this.#settings.buffers.release();
+    const { buffers } = this.#settings;
+    if (!buffers.isEmpty) await buffers.release();
     const slice = new WorkSlice();
     for (const fetched of partitions) {
       if (slice.isOver) await slice.next();

@@ -3,7 +3,6 @@ import { backoff } from '../common/backoff';
 import type { ResolvedConfig } from '../config/configTable';
 import type { FetchResponse } from '../kafka/protocol/fetch';
 import type { PartitionTopicInfo } from '../stream/partition/PartitionTopicInfo';
-import type { LeftOut } from './FetcherPartitions';
 
 /**
  * We request only as much as a byte quota delays for about this long: the smaller the response, the sooner it arrives. A quota
@@ -30,10 +29,13 @@ const EMPTY_BACKOFF = { firstMs: MIN_ROUND_MS, maxMs: 100 };
  * and its pause take 1 ms for this many partitions, it would get more fetches and work harder than without sessions.
  */
 const PARTITIONS_PER_MS = 100;
-/** Time that earlier fetches have waited in excess lets this many follow without a pause. */
+/** After a quiet time, this many fetches in a row need no pause. */
 const BURST_FETCHES = 8;
 /** After a response without messages, the pause alone is up to three times as long, but at most this much longer. */
 const MAX_IDLE_EXTRA_MS = 25;
+
+/** Which partitions a fetch leaves out: those of full streams, or also those that did not fit into the size limit. */
+export type LeftOut = 'nothing' | 'full' | 'too-much';
 
 export interface PacedResponse {
   /** How long the broker says that it throttles this client. */
@@ -48,11 +50,14 @@ export interface PacedResponse {
  * larger response for longer (up to 2.0), or returns nothing and ignores requests for a time (since then).
  */
 export class FetchPace {
+  /** Whether the broker limits the size of the whole response. */
+  readonly brokerLimits: boolean;
   readonly #holdsBack: boolean;
   readonly #maxBytes: number;
   #limitBytes: number;
 
   constructor(version: number, config: ResolvedConfig) {
+    this.brokerLimits = version >= 3;
     this.#holdsBack = holdsBack(version);
     this.#maxBytes = config['fetch.max.bytes'];
     // A large response could be delayed for minutes.
@@ -92,8 +97,8 @@ export function holdsBack(version: number): boolean {
 export class FetchSizes {
   readonly #minBytes: number;
   readonly #maxBytes: number;
-  /** The partitions whose streams had read everything when the response arrived. */
-  readonly #waiting: ReadonlySet<PartitionTopicInfo>;
+  /** The partitions whose streams had read everything when the response arrived. Sizes grow only if there are few. */
+  readonly #waiting: readonly PartitionTopicInfo[];
 
   /** @param partitions - the partitions with messages in the response, before any of them is queued */
   constructor(
@@ -109,16 +114,14 @@ export class FetchSizes {
       : Math.min(MAX_PARTITION_BYTES, Math.floor(responseBytes / partitions.length));
     // Less than twice the size is not worth larger buffers.
     const mayGrow = this.#maxBytes >= 2 * this.#minBytes && tookMs <= MAX_RESPONSE_MS;
-    this.#waiting = new Set(
-      mayGrow ? partitions.filter(({ queue, memory }) => queue.isDry && memory.isEmpty) : [],
-    );
+    this.#waiting = mayGrow ? partitions.filter(({ queue, memory }) => queue.isDry && memory.isEmpty) : [];
   }
 
   /** The size of the partition's next fetch, which starts at this offset. */
   nextFor(partition: PartitionTopicInfo, offset: number): number {
     const { readableEnd, sizeBytes } = partition.fetch;
     if (offset >= readableEnd) return this.#minBytes;
-    const wantedBytes = this.#waiting.has(partition) ? sizeBytes * 2 : sizeBytes >> 1;
+    const wantedBytes = this.#waiting.includes(partition) ? sizeBytes * 2 : sizeBytes >> 1;
     return Math.max(this.#minBytes, Math.min(this.#maxBytes, wantedBytes));
   }
 }

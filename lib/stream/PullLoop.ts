@@ -37,12 +37,12 @@ export class PullLoop<K, V, Item extends Message<K, V> | MessageBatch<K, V>>
   }
 
   get isWaiting(): boolean {
-    return this.#state === 'waiting' && !this.#isDecoding;
+    return this.#state === 'waiting' && !this.#isDecoding();
   }
 
   get oldestTasks(): TaskPlace[] {
     const current = this.#awaited?.decoding.current;
-    return this.#isDecoding && current !== undefined ? [placeOf(current)] : [];
+    return this.#isDecoding() && current !== undefined ? [placeOf(current)] : [];
   }
 
   next(): Promise<IteratorResult<Item, undefined>> {
@@ -79,11 +79,11 @@ export class PullLoop<K, V, Item extends Message<K, V> | MessageBatch<K, V>>
     if (this.#awaited?.partition.isRunning === false) this.#cancelDecoding();
   }
 
-  get #hasBegun(): boolean {
+  #hasBegun(): boolean {
     return this.#state === 'running' || this.#state === 'waiting';
   }
 
-  get #isDecoding(): boolean {
+  #isDecoding(): boolean {
     return this.#awaited?.decoding.result === null;
   }
 
@@ -108,10 +108,10 @@ export class PullLoop<K, V, Item extends Message<K, V> | MessageBatch<K, V>>
         if (source.closed !== null || this.isAborted) break;
         if (!this.isWoken) {
           if (!this.waitsForTurn && source.ends.areReached()) break;
-          if (!this.waitsForTurn) this.checkTimeout(() => this.#isDecoding);
+          if (!this.waitsForTurn) this.checkTimeout(() => this.#isDecoding());
           this.#state = 'waiting';
           await this.sleep();
-          if (!this.#hasBegun) break;
+          if (!this.#hasBegun()) break;
           this.#state = 'running';
           this.hasTurn = true; // live messages must not wait for a second one
         }
@@ -128,7 +128,7 @@ export class PullLoop<K, V, Item extends Message<K, V> | MessageBatch<K, V>>
   }
 
   #leave(state: 'idle' | 'done'): void {
-    const hasBegun = this.#hasBegun;
+    const hasBegun = this.#hasBegun();
     if (this.#state !== 'done') this.#state = state;
     if (!hasBegun) return;
     this.#following = null;

@@ -144,10 +144,10 @@ export interface FetchArguments {
   readonly rack?: string;
   readonly partitions: readonly FetchPosition[];
   /** Default: none. */
-  readonly session?: FetchSessionArguments;
+  readonly session?: FetchSessionArguments | undefined;
   /** By id, the names of all topics that the response may have. Without them, version 13 is not used. */
-  readonly topicNames?: ReadonlyMap<string, string>;
-  readonly maxVersion?: number;
+  readonly topicNames?: ReadonlyMap<string, string> | undefined;
+  readonly maxVersion?: number | undefined;
 }
 
 export interface FetchedPartition {

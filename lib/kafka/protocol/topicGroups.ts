@@ -21,12 +21,10 @@ export function byTopic<P extends { readonly topic: string; readonly topicId?: s
   partitions: readonly P[],
   fieldsOf: (partition: P) => F,
 ): TopicGroup<F>[] {
-  return Array.from(
-    groupBy(partitions, ({ topic }) => topic),
-    ([name, group]) => ({
-      name,
-      topicId: group[0].topicId ?? NO_UUID,
-      partitions: group.map(fieldsOf),
-    }),
+  const groups: TopicGroup<F>[] = [];
+  if (partitions.length === 0) return groups;
+  groupBy(partitions, ({ topic }) => topic).forEach((group, name) =>
+    groups.push({ name, topicId: group[0].topicId ?? NO_UUID, partitions: group.map(fieldsOf) }),
   );
+  return groups;
 }

@@ -60,17 +60,19 @@ export class MemoryBudget {
 
   /** What a fetch may borrow now. */
   get loanBytes(): number {
-    return Math.floor(Math.max(0, Math.min(this.#freeBytes, this.#limitBytes * LOANS - this.borrowedBytes)));
+    return Math.floor(
+      Math.max(0, Math.min(this.#freeBytes(), this.#limitBytes * LOANS - this.borrowedBytes)),
+    );
   }
 
   /** Whether there is room for another reused buffer. Without one, reading is only slower. */
   mayPool(bytes: number): boolean {
-    return bytes <= Math.min(this.#freeBytes, this.#limitBytes * BUFFERS - this.pooledBytes);
+    return bytes <= Math.min(this.#freeBytes(), this.#limitBytes * BUFFERS - this.pooledBytes);
   }
 
   /** How much of a decompressed set may be kept by a cursor that gives up these bytes for it. */
   setBytesFor(freedBytes: number): number {
-    return Math.max(0, this.#freeBytes + freedBytes) / Math.min(EXPECTED_SETS, this.#partitionCount);
+    return Math.max(0, this.#freeBytes() + freedBytes) / Math.min(EXPECTED_SETS, this.#partitionCount);
   }
 
   warnOfParts(partitionName: string, setBytes: number): void {
@@ -83,7 +85,7 @@ export class MemoryBudget {
     );
   }
 
-  get #freeBytes(): number {
+  #freeBytes(): number {
     return this.#limitBytes * POOL - this.borrowedBytes - this.inflatedBytes - this.pooledBytes;
   }
 }

@@ -122,7 +122,7 @@ export class ByteReader {
 
   /** Reads the tagged fields that end a structure in flexible versions. Without `onField`, they are skipped. */
   tags(onField?: (tag: number, bytes: Buffer) => void): void {
-    if (!this.isFlexible || this.#isAtCut) return;
+    if (!this.isFlexible || this.#isAtCut()) return;
     for (let left = this.unsignedVarint(); left > 0; left -= 1) {
       const tag = this.unsignedVarint();
       const bytes = this.raw(this.unsignedVarint());
@@ -130,7 +130,7 @@ export class ByteReader {
     }
   }
 
-  get #isAtCut(): boolean {
+  #isAtCut(): boolean {
     return this.isCut && this.remainingBytes === 0;
   }
 
@@ -143,7 +143,7 @@ export class ByteReader {
       throw this.malformed(`array of ${count} entries, ${this.remainingBytes} bytes left`);
     }
     const entries: T[] = [];
-    for (let i = 0; i < count && !this.#isAtCut; i++) entries.push(readEntry(this));
+    for (let i = 0; i < count && !this.#isAtCut(); i++) entries.push(readEntry(this));
     return entries;
   }
 
