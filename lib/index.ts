@@ -11,6 +11,7 @@ export type {
   RebalanceStep,
   RebalanceTrigger,
 } from './common/events';
+export type { GroupMetadata } from './common/GroupMetadata';
 export type { CodecName, Codecs, Decompressor } from './kafka/compression/codecs';
 export type { PauseTarget, SeekTarget } from './common/positionTypes';
 export type { CommitTrace, RebalanceTrace, WorkTrace } from './common/tracing';
@@ -24,6 +25,7 @@ export { registerMetrics, type MetricsRegistry } from './registerMetrics';
 export { decoders, type JsonDecoder } from './stream/decoders';
 export { Blacklist, TopicFilter, Whitelist } from './topicFilter/TopicFilter';
 export type {
+  AttemptContext,
   AwaitedDecoder,
   BatchContext,
   BatchOptions,

@@ -101,17 +101,23 @@ export interface BatchOptions {
   maxWaitMs?: number;
 }
 
-/** The second argument of the function that `forEach` calls. */
+/** The part of a context that work passes on to its requests. */
 export interface WorkContext {
   /** Aborted when the partition is gone. The result of the call is then ignored, and the message is repeated. */
   readonly signal: AbortSignal;
 }
 
+/** The second argument of the function that `forEach` calls. */
+export interface AttemptContext extends WorkContext {
+  /** 1 for the first call, 2 for the first retry, and so on. Starts again after a mark, and with each new delivery. */
+  readonly attempt: number;
+}
+
 /** Processes a message or a batch. It is done when the function has returned, and its promise has resolved. */
-export type Work<Item> = (item: Item, context: WorkContext) => unknown;
+export type Work<Item> = (item: Item, context: AttemptContext) => unknown;
 
 /** The second argument of the function that `forEachBatch` calls. */
-export interface BatchContext extends WorkContext {
+export interface BatchContext extends AttemptContext {
   /**
    * Aborted when a rebalance, a shutdown or the loop's `signal` waits for this call. Marks still count, so a long batch can
    * stop early.
@@ -130,7 +136,7 @@ export interface BatchContext extends WorkContext {
 export type BatchWork<K = Buffer, V = Buffer> = (batch: MessageBatch<K, V>, context: BatchContext) => unknown;
 
 /** The third argument of `onFailure`. */
-export interface FailureContext<Raw = Message> extends WorkContext {
+export interface FailureContext<Raw = Message> extends AttemptContext {
   /** The message or batch with its original bytes, for example for a dead-letter topic. */
   readonly raw: Raw;
 }
@@ -151,6 +157,11 @@ export interface ForEachOptions<Item = Message, Raw = Message> extends LoopOptio
   maxAhead?: number;
   /** How often failed work is tried again: after 100 ms, then about twice as long each time, up to 30 s. Default: 0. */
   retries?: number;
+  /**
+   * The delay after a failed attempt, in place of the default one; null makes that attempt the last. Needs `retries`, and
+   * is not called once they are used up. If it throws, the loop rejects with its error.
+   */
+  retryDelayMs?: (error: unknown, attempt: number) => number | null;
   /**
    * Called when the last attempt has failed, or with the raw message if a decoder throws. If it resolves, the message
    * counts as done. If it throws, the loop rejects with its error.
