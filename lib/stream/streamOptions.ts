@@ -1,6 +1,6 @@
 import { MAX_INT } from '../common/delay';
 import { shownValue } from '../common/shownValue';
-import type { BatchOptions, KafkaStream, StreamOptions } from '../common/types';
+import type { BatchOptions, ForEachOptions, KafkaStream, StreamOptions } from '../common/types';
 import { unknownNameProblems, wrongArguments } from '../common/wrongArguments';
 import { isAwaited } from './decoders';
 
@@ -26,6 +26,7 @@ const STREAM_OPTION_NAMES = Object.keys({
 } satisfies Record<keyof StreamOptions<unknown, unknown>, true>);
 
 const until = oneOf('end');
+const aFunction: Rule = (value) => (typeof value === 'function' ? null : 'a function');
 const BATCH_RULES = {
   maxMessages: wholeFrom(1),
   minMessages: wholeFrom(1),
@@ -38,7 +39,8 @@ const FOR_EACH_RULES = {
   order: oneOf('partition', 'key', 'none'),
   maxAhead: wholeFrom(1),
   retries: (value: unknown) => (value === Infinity ? null : wholeFrom(0)(value)),
-  onFailure: (value: unknown) => (typeof value === 'function' ? null : 'a function'),
+  retryDelayMs: aFunction,
+  onFailure: aFunction,
 };
 
 /** All of them also take a signal. */
@@ -84,7 +86,7 @@ export function assertLoopOptions(loop: keyof OptionsOfLoops, options: object): 
       `${loop}: ${name} must be ${valid}, not ${typeof value === 'number' ? value : shownValue(value)}`,
     );
   }
-  if (problems.length === 0) problems.push(...fillProblems(loop, options));
+  if (problems.length === 0) problems.push(...fillProblems(loop, options), ...retryProblems(loop, options));
   const wrongSignal = signalProblem(Reflect.get(options, 'signal'));
   if (wrongSignal !== null) problems.push(wrongSignal);
   if (problems.length > 0) throw wrongArguments(problems);
@@ -98,6 +100,12 @@ function fillProblems(loop: string, { minMessages, maxMessages, maxWaitMs }: Bat
   }
   return minMessages > (maxMessages ?? minMessages)
     ? [`${loop}: minMessages (${minMessages}) must not be more than maxMessages (${String(maxMessages)})`]
+    : [];
+}
+
+function retryProblems(loop: string, { retries, retryDelayMs }: ForEachOptions): string[] {
+  return retryDelayMs !== undefined && retries === undefined
+    ? [`${loop}: retryDelayMs needs retries, which limits the attempts and may be Infinity`]
     : [];
 }
 

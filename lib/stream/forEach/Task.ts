@@ -1,6 +1,6 @@
 import { delay } from '../../common/delay';
 import type { ConnectorError } from '../../common/errors';
-import type { Message, WorkContext } from '../../common/types';
+import type { AttemptContext, Message, WorkContext } from '../../common/types';
 import type { Decoding } from '../Decoding';
 
 export const RETRY_BACKOFF = { firstMs: 100, maxMs: 30_000 };
@@ -148,7 +148,7 @@ export function takeBelow(tasks: Task[], belowIndex: number): Task | undefined {
 }
 
 /** What the application sees of a task. Creating one is slow, so later tasks of the partition use it again. */
-export class TaskContext implements WorkContext {
+export class TaskContext implements AttemptContext {
   /** An own property, so that `{ ...context }` keeps the signal. */
   static readonly #SIGNAL: PropertyDescriptor = {
     enumerable: true,
@@ -158,6 +158,7 @@ export class TaskContext implements WorkContext {
   };
 
   declare readonly signal: AbortSignal;
+  attempt = 1;
   #task: Task;
 
   private constructor(task: Task) {

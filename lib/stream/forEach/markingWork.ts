@@ -18,9 +18,9 @@ export function markingWork<K, V>(work: BatchWork<K, V>, logger: Logger): Call<M
     );
   };
 
-  return (batch, _, task, partition, owner) => {
+  return (batch, { attempt }, task, partition, owner) => {
     const range = rangeOf(batch); // the work may change the batch
-    const context: BatchContext = new CallContext(task, (message) => {
+    const context: BatchContext = new CallContext(task, attempt, (message) => {
       if (task.call !== context) {
         warnOfLateMark(keyOf(range));
         return;
@@ -53,11 +53,13 @@ class CallContext implements BatchContext {
 
   declare readonly signal: AbortSignal;
   declare readonly draining: AbortSignal;
+  readonly attempt: number;
   readonly markProcessed: BatchContext['markProcessed'];
   readonly #task: Task;
 
-  constructor(task: Task, markProcessed: BatchContext['markProcessed']) {
+  constructor(task: Task, attempt: number, markProcessed: BatchContext['markProcessed']) {
     this.#task = task;
+    this.attempt = attempt;
     this.markProcessed = markProcessed;
     Object.defineProperty(this, 'signal', CallContext.#SIGNAL);
     Object.defineProperty(this, 'draining', CallContext.#DRAINING);

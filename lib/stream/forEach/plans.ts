@@ -1,10 +1,10 @@
 import type { Logger } from '../../common/logger';
 import type {
+  AttemptContext,
   ForEachBatchOptions,
   ForEachOptions,
   Message,
   MessageBatch,
-  WorkContext,
 } from '../../common/types';
 import type { Decoded, MessageDecoder } from '../decoders';
 import { Decoding } from '../Decoding';
@@ -43,7 +43,7 @@ export interface TaskOwner {
 /** Calls the application's function once. */
 export type Call<Item> = (
   item: Item,
-  context: WorkContext,
+  context: AttemptContext,
   task: Task,
   work: PartitionWork,
   owner: TaskOwner,
@@ -53,6 +53,7 @@ export type Call<Item> = (
 export interface Plan<Item, Raw> extends Schedule {
   readonly call: Call<Item>;
   readonly retries: number;
+  readonly retryDelayMs: ForEachOptions['retryDelayMs'];
   readonly onFailure: ForEachOptions<Item, Raw>['onFailure'];
   /**
    * The item of these messages, up to the first one that cannot be decoded.
@@ -109,9 +110,9 @@ export function batchPlan<K, V>(
 
 function withDefaults<Item, Raw>(
   options: ForEachOptions<Item, Raw>,
-): Pick<Plan<Item, Raw>, 'concurrency' | 'order' | 'retries' | 'onFailure'> {
-  const { concurrency = 1, order = 'partition', retries = 0, onFailure } = options;
-  return { concurrency, order, retries, onFailure };
+): Pick<Plan<Item, Raw>, 'concurrency' | 'order' | 'retries' | 'retryDelayMs' | 'onFailure'> {
+  const { concurrency = 1, order = 'partition', retries = 0, retryDelayMs, onFailure } = options;
+  return { concurrency, order, retries, retryDelayMs, onFailure };
 }
 
 function awaitedDecodeOf<K, V, Item>(

@@ -1,5 +1,9 @@
 import { backoff } from '../../common/backoff';
+import { MAX_INT } from '../../common/delay';
+import { errorText } from '../../common/errorText';
 import { keyOf } from '../../common/partitionNames';
+import { shownValue } from '../../common/shownValue';
+import { wrongArguments } from '../../common/wrongArguments';
 import { isWrongDecoder } from '../decoders';
 import type { PartitionWork } from './PartitionWork';
 import type { Plan, TaskOwner } from './plans';
@@ -39,6 +43,7 @@ export async function runTask<Item, Raw>(
           }
         }
         size = plan.sizeOf(item);
+        context.attempt = retries + 1;
         await call(item, context, task, work, owner);
         task.call = null;
         if (task.markedCount > 0 || task.needsMarks || !plan.autoMark) {
@@ -63,15 +68,17 @@ export async function runTask<Item, Raw>(
         if (size === 0) {
           if (onFailure === undefined && plan.retries === 0) throw error;
           warnOfLateError(task, work, owner);
-        } else if (item !== undefined && retries < plan.retries) {
-          const delayMs = backoff(retries++, RETRY_BACKOFF);
-          if ((await task.waitForRetry(delayMs)) && (await untilValid(task, owner))) continue;
-          break;
         } else {
+          const attempt = ++retries;
+          const delayMs = item === undefined ? null : delayAfter(attempt, error, plan);
+          if (delayMs !== null) {
+            if ((await task.waitForRetry(delayMs)) && (await untilValid(task, owner))) continue;
+            break;
+          }
           if (onFailure === undefined || (item === undefined && isWrongDecoder(error))) throw error;
           if (!(await untilValid(task, owner))) break;
           const raw = plan.rawOf(task.messages.slice(0, size));
-          await onFailure(item ?? raw, error, { raw, signal: task.signal });
+          await onFailure(item ?? raw, error, { raw, signal: task.signal, attempt });
         }
       }
       const isDone = size === task.messages.length;
@@ -92,6 +99,23 @@ export async function runTask<Item, Raw>(
   }
   work.spareContexts.push(context);
   owner.taskEnded(task, work, outcome);
+}
+
+/** Null if this attempt was the last. */
+function delayAfter(
+  attempt: number,
+  error: unknown,
+  { retries, retryDelayMs }: Pick<Plan<unknown, unknown>, 'retries' | 'retryDelayMs'>,
+): number | null {
+  if (attempt > retries) return null;
+  if (retryDelayMs === undefined) return backoff(attempt - 1, RETRY_BACKOFF);
+  const ms: unknown = retryDelayMs(error, attempt);
+  if (ms === null) return null;
+  // Node would fire a longer timer at once.
+  if (typeof ms === 'number' && !Number.isNaN(ms)) return Math.min(Math.max(ms, 0), MAX_INT);
+  throw wrongArguments([
+    `retryDelayMs must return a number or null, not ${shownValue(ms)}. The work had failed with: ${errorText(error)}`,
+  ]);
 }
 
 /** Anything may have happened while the decoders were awaited. A retry continues during a pause, as it always does. */
