@@ -297,8 +297,12 @@ export interface ConnectorConfig {
    * - Allowed: host1:port1,host2:port2 (IPv6 addresses in brackets)
    * - Default: none
    * - Default in coordinator groups: none, this setting is required
+   * - Where it is needed and missing, librdkafka's `metadata.broker.list` is used
    */
   readonly 'bootstrap.servers'?: string;
+
+  /** The name of `bootstrap.servers` in librdkafka. */
+  readonly 'metadata.broker.list'?: string;
 
   /**
    * How long to wait for a connection to a broker, or for its response. While a large response is still
@@ -736,8 +740,12 @@ export interface ConnectorConfig {
    * a custom mechanism.
    * - Allowed: "PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512", "GSSAPI" or "OAUTHBEARER"
    * - Default: none
+   * - Where it is needed and missing, librdkafka's `sasl.mechanisms` is used
    */
   readonly 'sasl.mechanism'?: 'PLAIN' | 'SCRAM-SHA-256' | 'SCRAM-SHA-512' | 'GSSAPI' | 'OAUTHBEARER';
+
+  /** The name of `sasl.mechanism` in librdkafka. */
+  readonly 'sasl.mechanisms'?: 'PLAIN' | 'SCRAM-SHA-256' | 'SCRAM-SHA-512' | 'GSSAPI' | 'OAUTHBEARER';
 
   /**
    * The user name for PLAIN and the SCRAM mechanisms, as in librdkafka. With `sasl.password`, it is a shorter
@@ -853,11 +861,6 @@ export type ConnectorSettings = Omit<
         readonly 'zookeeper.connect': string;
       }
     | {
-        readonly 'group.membership': 'coordinator';
-        readonly 'group.id': string;
-        readonly 'zookeeper.connect'?: string;
-      }
-    | {
         readonly 'group.membership': 'migrating';
         readonly 'group.id': string;
         readonly 'zookeeper.connect': string;
@@ -865,6 +868,11 @@ export type ConnectorSettings = Omit<
     | {
         readonly 'group.membership': 'none';
         readonly 'group.id'?: string;
+        readonly 'zookeeper.connect'?: string;
+      }
+    | {
+        readonly 'group.membership': 'coordinator';
+        readonly 'group.id': string;
         readonly 'zookeeper.connect'?: string;
       }
   );

@@ -1,5 +1,6 @@
 import { appliesTo, CONFIG_TABLE, settingsFor, type SettingsByName } from './configTable';
 import { hasJavaRules, type MemberKind } from './memberKinds';
+import { unusedSettings } from './security/brokerSecurity';
 import { noEffectText } from './settingText';
 import type { Setting } from './settingTypes';
 import { readSettingValue } from './settingValue';
@@ -19,7 +20,7 @@ export interface GivenSettings {
   readonly warnings: readonly string[];
 }
 
-/** Recognises settings by both of their names, and sets aside those for other kinds of member. */
+/** Recognises settings by all of their names, and sets aside those for other kinds of member. */
 export function givenSettings(properties: ReadonlyMap<string, unknown>): GivenSettings {
   const kind = kindIn(properties);
   const settings = settingsFor(kind, properties.has('group.id'));
@@ -28,7 +29,7 @@ export function givenSettings(properties: ReadonlyMap<string, unknown>): GivenSe
   const names = new Map<string, string>();
   const warnings: string[] = [];
   for (const [name, setting] of settings) {
-    const { javaName } = setting;
+    const { javaName, librdkafkaName } = setting;
     if (javaName !== undefined) {
       const [own, other] = hasJavaRules(kind) ? [javaName, name] : [name, javaName];
       const used = properties.has(own) || !properties.has(other) ? own : other;
@@ -38,6 +39,11 @@ export function givenSettings(properties: ReadonlyMap<string, unknown>): GivenSe
       if (used === own && differ(setting, properties, own, other)) {
         warnings.push(`${other} has no effect: ${own} has another value, and is used instead.`);
       }
+    }
+    if (librdkafkaName !== undefined && given.has(librdkafkaName) && isMissing(name, setting, given)) {
+      names.set(name, librdkafkaName);
+      given.set(name, given.get(librdkafkaName));
+      given.delete(librdkafkaName);
     }
     if (setting.needs !== undefined && given.get(name) === null) given.delete(name);
     if (setting.emptyIsUnset && isBlank(given.get(name))) given.delete(name);
@@ -56,6 +62,14 @@ function kindIn(properties: ReadonlyMap<string, unknown>): MemberKind | undefine
   const read = readSettingValue(setting, properties.get('group.membership'));
   const membership = setting.choices.find((choice) => 'value' in read && read.value === choice);
   return membership === 'none' && properties.has('zookeeper.connect') ? 'none with ZooKeeper' : membership;
+}
+
+/** Whether it is needed, but not given. In the file of a ZooKeeper group, `metadata.broker.list` is meant for Scala's producer. */
+function isMissing(name: string, setting: Setting, given: ReadonlyMap<string, unknown>): boolean {
+  if (given.has(name)) return false;
+  return name.startsWith('sasl.')
+    ? !unusedSettings(given.get('security.protocol')).includes(name)
+    : setting.default === 'required';
 }
 
 function isBlank(value: unknown): boolean {

@@ -19,6 +19,7 @@ export const NOT_NEEDED: ReadonlyMap<string, string> = new Map([
   ['reconnect.backoff.ms', '`retry.backoff.ms` applies to connecting, too.'],
   ['reconnect.backoff.max.ms', '`retry.backoff.ms` applies to connecting, too.'],
   ['retry.backoff.max.ms', 'The maximum backoff is fixed.'],
+  ['socket.keepalive.enable', 'From librdkafka. Requests have time limits, which reveal a dead connection.'],
   ['send.buffer.bytes', 'Requests of a consumer are small.'],
   ['metadata.cluster.check.enable', 'The client finds brokers again by itself.'],
   [

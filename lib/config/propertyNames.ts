@@ -1,5 +1,6 @@
 import { nameMatcher } from '../common/unknownNames';
-import { CONFIG_TABLE, type ConfigKey } from './configTable';
+import { CONFIG_TABLE, type ConfigKey, type SettingsByName } from './configTable';
+import type { GivenSettings } from './givenSettings';
 import { looksStray, shownName } from './misplacedSecrets';
 import { NOT_NEEDED, NOT_SUPPORTED } from './otherProperties';
 import { expectedText } from './settingText';
@@ -7,13 +8,19 @@ import type { Setting } from './settingTypes';
 
 /** The settings by all of their names. */
 const SETTINGS_BY_NAME: ReadonlyMap<string, ConfigKey> = new Map(
-  Object.entries<Setting>(CONFIG_TABLE).flatMap(([name, { javaName = name }]) => [
+  Object.entries<Setting>(CONFIG_TABLE).flatMap(([name, { javaName = name, librdkafkaName = name }]) => [
     [name, name as ConfigKey],
     [javaName, name as ConfigKey],
+    [librdkafkaName, name as ConfigKey],
   ]),
 );
 
-const nearestSetting = nameMatcher([...SETTINGS_BY_NAME.keys()]);
+/** Never one of librdkafka's names, because they do not count everywhere. */
+const nearestSetting = nameMatcher(
+  Object.entries<Setting>(CONFIG_TABLE).flatMap(([name, { javaName }]) =>
+    javaName === undefined ? name : [name, javaName],
+  ),
+);
 
 const NOT_NEEDED_PREFIXES = [...NOT_NEEDED.keys()].flatMap((key) =>
   key.endsWith('*') ? key.slice(0, -1) : [],
@@ -58,6 +65,10 @@ const FOREIGN_OPTIONS: ReadonlyMap<string, ConfigKey> = new Map([
   ['autoCommitInterval', 'auto.commit.interval.ms'],
 ]);
 
+const TLS_ADVICE =
+  'With SSL or SASL_SSL in security.protocol, certificates are always checked. Trust your own with ssl.truststore.location; ' +
+  'an empty ssl.endpoint.identification.algorithm accepts any host name.';
+
 /** Options of the consumers of kafka-node and kafkajs that are not settings here, and what to do instead. */
 const FOREIGN_ADVICE: ReadonlyMap<string, string> = new Map([
   ['encoding', 'Pass { valueDecoder: decoders.utf8 } to createMessageStreams to get strings, not Buffers.'],
@@ -76,7 +87,12 @@ const FOREIGN_ADVICE: ReadonlyMap<string, string> = new Map([
     'sasl',
     'Set security.protocol and sasl.mechanism, and sasl.username with sasl.password, or sasl.jaas.config.',
   ],
-  ['retry', 'Requests are retried until they succeed. To retry your work, pass { retries } to forEach.'],
+  ['ssl', TLS_ADVICE],
+  ['sslOptions', TLS_ADVICE],
+  [
+    'retry',
+    'Requests are retried until they succeed. To retry your work, pass { retries, retryDelayMs } to forEach.',
+  ],
   ['partitionsConsumedConcurrently', 'Pass { concurrency } to forEach.'],
   ['eachBatchAutoResolve', 'Pass { autoMark } to forEachBatch.'],
   ['logLevel', 'Pass { logger } as the second argument of the constructor.'],
@@ -87,7 +103,7 @@ export function isExternalName(name: string): boolean {
   return name.startsWith('external');
 }
 
-/** Whether it is either name of a setting. */
+/** Whether it is any name of a setting. */
 export function isSettingName(name: string): boolean {
   return SETTINGS_BY_NAME.has(name);
 }
@@ -118,7 +134,7 @@ export const MAX_WARNINGS = 100;
 /** Warnings about properties that have no effect. */
 export function unknownNameWarnings(
   names: readonly string[],
-  given: ReadonlyMap<string, unknown>,
+  { given, settings }: GivenSettings,
   strays: ReadonlySet<string>,
 ): string[] {
   const reportable = names.filter(
@@ -126,7 +142,7 @@ export function unknownNameWarnings(
   );
   const warnings = reportable
     .slice(0, MAX_WARNINGS)
-    .map((name) => unknownNameWarning(name, strays.has(name) || looksStray(name, given.get(name))));
+    .map((name) => unknownNameWarning(name, strays.has(name) || looksStray(name, given.get(name)), settings));
   const more = reportable.length - warnings.length;
   return more === 0 ? warnings : [...warnings, `${more} more unknown properties have no effect.`];
 }
@@ -145,7 +161,7 @@ export function similarName(name: string): ConfigKey | undefined {
 }
 
 function suggestedName(name: string): string | undefined {
-  return FOREIGN_OPTIONS.get(name) ?? nearestSetting(name);
+  return FOREIGN_OPTIONS.get(name) ?? SETTINGS_BY_NAME.get(name) ?? nearestSetting(name);
 }
 
 function isNotNeeded(name: string): boolean {
@@ -153,20 +169,18 @@ function isNotNeeded(name: string): boolean {
 }
 
 /** Not an error, because properties files are shared with other clients. The JVM connector only warns, too. */
-function unknownNameWarning(name: string, isStray: boolean): string {
+function unknownNameWarning(name: string, isStray: boolean, settings: SettingsByName): string {
   const consequence = NOT_SUPPORTED.get(name);
   if (consequence !== undefined) {
     return `The property "${name}" is not supported and has no effect${consequence === '' ? '' : `: ${consequence}`}.`;
   }
-  const advice = adviceAbout(name);
+  const advice = adviceAbout(name, settings);
   return `The property ${shownName(name, isStray)} is unknown and has no effect.${advice === undefined ? '' : ` ${advice}`}`;
 }
 
-function adviceAbout(name: string): string | undefined {
+function adviceAbout(name: string, settings: SettingsByName): string | undefined {
   const instead = FOREIGN_ADVICE.get(name);
   const suggested = instead === undefined ? suggestedName(name) : undefined;
-  const setting = SETTINGS_BY_NAME.get(suggested ?? '');
-  return setting === undefined
-    ? instead
-    : `Did you mean "${suggested}"? It takes ${expectedText(CONFIG_TABLE[setting])}.`;
+  const setting = settings.get(SETTINGS_BY_NAME.get(suggested ?? '') ?? '');
+  return setting === undefined ? instead : `Did you mean "${suggested}"? It takes ${expectedText(setting)}.`;
 }

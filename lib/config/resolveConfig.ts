@@ -68,7 +68,7 @@ export function resolveConfig(
   const problems: string[] = [];
   const warnings = [
     ...readingWarnings(input as object),
-    ...unknownNameWarnings(unknown, given, strayNames(input as object)),
+    ...unknownNameWarnings(unknown, givenParts, strayNames(input as object)),
     ...givenParts.warnings,
   ];
   const values = readValues({ givenParts, outcomes, problems, warnings }, (name, setting) => {

@@ -16,6 +16,8 @@ interface SettingBase {
     | 'this package';
   /** The name of the same setting in the Java consumer. Both names work in all groups. */
   readonly javaName?: string;
+  /** Its name in librdkafka, which counts only where the setting is needed and missing. */
+  readonly librdkafkaName?: string;
   /** The kinds of member that it applies to. In others, its value is not even checked. Default: all. */
   readonly kinds?: readonly MemberKind[];
   /** A boolean setting. Unless it is true, this one has no effect and is not checked. Null counts as not given. */

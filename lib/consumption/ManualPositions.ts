@@ -45,6 +45,7 @@ export class ManualPositions {
   readonly #offsetSources = new WeakMap<Cluster, OffsetSource<TopicPartition>>();
   /** The partitions for which an ignored commit has been logged. */
   readonly #ignored = new WeakSet<PartitionTopicInfo>();
+  #hasWarnedOfMetadata = false;
 
   constructor(context: Context, options: ManualPositionsOptions) {
     this.#context = context;
@@ -88,6 +89,7 @@ export class ManualPositions {
   async commitExactly(offsets: Iterable<NextOffset>): Promise<void> {
     const given = partitionsGiven(offsets, 'commitOffsets takes a list of { topic, partition, nextOffset }');
     for (const at of given) assertOffset('commitOffsets', at, at.nextOffset);
+    this.#warnOfMetadata(given);
     if (this.#consumption.claimed.claim === null) await this.#untilClaimed();
     const positions = new Map(given.map((at) => [this.#owned(at), at.nextOffset]));
     const wanted = [...positions].flatMap(([partition, nextOffset]) => {
@@ -193,6 +195,15 @@ export class ManualPositions {
       onIgnored: (why: string) => this.#warnOfIgnored(one.source, one.nextOffset, why),
     }));
     return commits.commit(claimed.claim, told, { retryOnFailure: true });
+  }
+
+  /** kafkajs stores such a text with an offset. */
+  #warnOfMetadata(given: readonly NextOffset[]): void {
+    if (this.#hasWarnedOfMetadata || !given.some((at) => 'metadata' in at && Boolean(at.metadata))) return;
+    this.#hasWarnedOfMetadata = true;
+    this.#context.logger.warn(
+      'commitOffsets stores only the offsets, not their metadata. Keep that elsewhere',
+    );
   }
 
   #warnOfMistakes(to: SeekTarget): void {

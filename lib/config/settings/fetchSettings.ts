@@ -10,6 +10,7 @@ export const FETCH_SETTINGS = {
     default: 'none',
     secretWithAt: true,
     takesArray: true,
+    librdkafkaName: 'metadata.broker.list',
     expected: 'host1:port1,host2:port2 (IPv6 addresses in brackets)',
     problem: problemOf(parseBootstrapServers),
     inCoordinatorGroups: { default: 'required' },

@@ -15,6 +15,7 @@ const OPTIONAL_TEXT = {
 export const SASL_SETTINGS = {
   'sasl.mechanism': {
     type: 'choice',
+    librdkafkaName: 'sasl.mechanisms',
     choices: ['PLAIN', 'SCRAM-SHA-256', 'SCRAM-SHA-512', 'GSSAPI', 'OAUTHBEARER'],
     default: 'none',
     hints: {

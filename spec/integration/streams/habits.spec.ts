@@ -69,4 +69,14 @@ describe('a habit from another client', () => {
     await connector.seek({ ...AT, nextOffset: Date.now() - 60_000 });
     expect(warnings).toContainEqual(expect.stringContaining('pass a Date'));
   });
+
+  it('gets one warning for metadata in commits', async () => {
+    const counts: number[] = [];
+    for (const metadata of [null, 'checkpoint', 'checkpoint']) {
+      const offset = { ...AT, nextOffset: 0, metadata };
+      await connector.commitOffsets([offset]);
+      counts.push(warnings.filter((text) => text.includes('not their metadata')).length);
+    }
+    expect(counts).toEqual([0, 1, 1]);
+  });
 });

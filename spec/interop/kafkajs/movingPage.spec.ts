@@ -1,7 +1,4 @@
 // The patterns of docs/moving-from-kafkajs.md. Both sides of each run on the same messages, and must do the same.
-import { readFileSync } from 'node:fs';
-import path from 'node:path';
-
 import * as nest from '@nestjs/common';
 import { NestFactory } from '@nestjs/core';
 import { transformSync } from 'esbuild';
@@ -11,22 +8,10 @@ import * as library from '../../../lib';
 import { silentLogger } from '../../../lib/common/logger';
 import { resolveConfig } from '../../../lib/config/resolveConfig';
 import { EmbeddedCluster } from '../../../lib/testing';
+import { blocksOf, run } from '../../support/pageCode';
 import { waitFor } from '../../support/waitFor';
 
-const PAGE = readFileSync(path.join(__dirname, '../../../docs/moving-from-kafkajs.md'), 'utf8');
 const VALUES = ['a', 'b', 'c'];
-
-function blocksOf(heading: string): string[] {
-  const section = PAGE.split(/^#+ /m).find((text) => text.startsWith(`${heading}\n`)) ?? '';
-  return Array.from(section.matchAll(/^```[jt]s\n(.*?)^```$/gms), ([, code = '']) => code);
-}
-
-function run(code: string, variables: Readonly<Record<string, unknown>>): Promise<unknown> {
-  // node:vm would compile it in another realm, whose regexes kafkajs refuses.
-  // eslint-disable-next-line @typescript-eslint/no-implied-eval
-  const program = new Function(...Object.keys(variables), `return (async () => {${code}})()`);
-  return (program as (...values: unknown[]) => Promise<unknown>)(...Object.values(variables));
-}
 
 /** Work that fails once for the second message, if asked to. */
 function saverOf(failsOnce: boolean): { saved: string[]; save: (value: unknown) => Promise<void> } {
@@ -66,7 +51,7 @@ describe.each([
   ['Regexes', true],
   ['Headers', false],
 ])('the pattern "%s" saves each message once, and commits', (heading, failsOnce) => {
-  const [theirs = '', ours = ''] = blocksOf(heading);
+  const [theirs = '', ours = ''] = blocksOf('moving-from-kafkajs.md', heading);
   const subscribes = heading === 'Regexes';
   const topic = subscribes ? 'orders-eu' : 'orders';
 
@@ -112,7 +97,7 @@ describe.each([
 
 it('the settings for SASL give the same login as the syntax of the JVM', async () => {
   let settings: Record<string, unknown> = {};
-  await run(blocksOf('SASL')[1] ?? '', {
+  await run(blocksOf('moving-from-kafkajs.md', 'SASL')[1] ?? '', {
     process: { env: { KAFKA_PASSWORD: 'se"cret' } },
     ZookeeperConsumerConnector: function (given: Record<string, unknown>) {
       settings = given;
@@ -128,7 +113,10 @@ it('the settings for SASL give the same login as the syntax of the JVM', async (
 });
 
 it('the provider for NestJS consumes while the application runs, and commits when it closes', async () => {
-  const source = (blocksOf('NestJS')[0] ?? '').replace('kafka1:9092,kafka2:9092', cluster.bootstrapServers);
+  const source = (blocksOf('moving-from-kafkajs.md', 'NestJS')[0] ?? '').replace(
+    'kafka1:9092,kafka2:9092',
+    cluster.bootstrapServers,
+  );
   const tsconfigRaw = { compilerOptions: { experimentalDecorators: true } };
   const { code } = transformSync(source, { loader: 'ts', format: 'cjs', target: 'node20', tsconfigRaw });
   const { saved, save } = saverOf(true);

@@ -19,7 +19,8 @@ const SETTINGS = Object.entries<Setting>(CONFIG_TABLE);
 export function connectorConfigSource(): string {
   const properties = SETTINGS.flatMap(([name, setting]) => [
     property(name, setting),
-    ...(setting.javaName === undefined ? [] : [javaProperty(setting.javaName, name, setting)]),
+    ...aliasProperty(setting.javaName, `\`${name}\` in the Java consumer`, setting),
+    ...aliasProperty(setting.librdkafkaName, `\`${name}\` in librdkafka`, setting),
   ]);
   return `${HEAD}${properties.join('\n')}}\n\n${connectorSettings()}`;
 }
@@ -39,6 +40,7 @@ function connectorSettings(): string {
       ),
       '      }',
     ].join('\n');
+  // If no variant fits, TypeScript asks for the last. With `none`, every process would read everything.
   return `/**
  * The settings that a connector takes: those of {@link ConnectorConfig}, and the values of the Java consumer.
  * \`zookeeper.connect\` is required, except with \`group.membership=coordinator\`, which requires \`bootstrap.servers\`.
@@ -51,9 +53,9 @@ ${['group.membership', ...changed].map((name) => `  | '${name}'`).join('\n')}
 ${wider.map(([name, setting]) => widerProperty(name, setting)).join('\n')}
 } & (
 ${variant('zookeeper', '?', ['group.id', 'zookeeper.connect'])}
-${variant('coordinator', '', ['group.id'])}
 ${variant('migrating', '', ['group.id', 'zookeeper.connect'])}
 ${variant('none', '', [])}
+${variant('coordinator', '', ['group.id'])}
   );
 `;
 }
@@ -85,12 +87,9 @@ function widerTypes(setting: Setting): string[] {
   ];
 }
 
-function javaProperty(javaName: string, name: string, setting: Setting): string {
-  return [
-    `  /** The name of \`${name}\` in the Java consumer. */`,
-    `  readonly '${javaName}'?: ${typeText(setting)};`,
-    '',
-  ].join('\n');
+function aliasProperty(alias: string | undefined, of: string, setting: Setting): string[] {
+  if (alias === undefined) return [];
+  return [`  /** The name of ${of}. */\n  readonly '${alias}'?: ${typeText(setting)};\n`];
 }
 
 function property(name: string, setting: Setting): string {

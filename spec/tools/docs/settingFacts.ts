@@ -4,7 +4,7 @@ import type { Setting } from '../../../lib/config/settingTypes';
 
 /** What a page and a comment say about a setting after its description, one fact a line. */
 export function settingFacts(setting: Setting): string[] {
-  const { javaName } = setting;
+  const { javaName, librdkafkaName } = setting;
   const only = onlyGroupOf(setting);
   const there = only === undefined ? ({ ...setting, ...setting.inCoordinatorGroups } as Setting) : setting;
   const given = defaultText(setting);
@@ -16,6 +16,9 @@ export function settingFacts(setting: Setting): string[] {
     ...(givenThere === given ? [] : [`Default in coordinator groups: ${givenThere}`]),
     ...(only === undefined ? [] : [`Only for ${only === 'zookeeper' ? 'ZooKeeper' : 'coordinator'} groups`]),
     ...(javaName === undefined ? [] : [`Name in the Java consumer: \`${javaName}\``]),
+    ...(librdkafkaName === undefined
+      ? []
+      : [`Where it is needed and missing, librdkafka's \`${librdkafkaName}\` is used`]),
   ];
 }
 

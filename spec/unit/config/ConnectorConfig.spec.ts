@@ -1,6 +1,8 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 
+import ts from 'typescript';
+
 import type { CONFIG_TABLE } from '../../../lib/config/configTable';
 import type { ConnectorConfig, ConnectorSettings } from '../../../lib/config/ConnectorConfig';
 import { connectorConfigSource } from '../../tools/docs/connectorConfigSource';
@@ -18,7 +20,10 @@ type FromTable = { readonly [K in RequiredKey]: GivenValue<Table[K]> } & {
   readonly [K in Exclude<keyof Table, RequiredKey>]?: GivenValue<Table[K]>;
 } & {
   readonly [
-    K in keyof Table as Table[K] extends { javaName: infer N extends string } ? N : never
+    K in keyof Table as Table[K] extends
+      { javaName: infer N extends string } | { librdkafkaName: infer N extends string }
+      ? N
+      : never
   ]?: GivenValue<Table[K]>;
 };
 type Same<A, B> = [A, B] extends [B, A] ? true : false;
@@ -70,6 +75,18 @@ describe('ConnectorSettings', () => {
     // @ts-expect-error a misspelt strategy
     { ...loaded, 'partition.assignment.strategy': 'rang' },
   ];
+
+  it('makes TypeScript ask for a coordinator group if there are only brokers and a group', () => {
+    const code = `${connectorConfigSource()}
+      const settings: ConnectorSettings = { 'bootstrap.servers': 'h:9092', 'group.id': 'g' };`;
+    const options = { strict: true, lib: ['lib.es5.d.ts'], types: [] };
+    const host = ts.createCompilerHost(options);
+    host.readFile = (name) => (name === 'user.ts' ? code : ts.sys.readFile(name));
+    const program = ts.createProgram(['user.ts'], options, host);
+    const text = ts.formatDiagnostics(program.getSemanticDiagnostics(program.getSourceFile('user.ts')), host);
+    expect(text).toContain('"coordinator"');
+    expect(text).not.toContain('"none"');
+  });
 
   it('takes settings of both kinds of groups, and no misspelt ones', () => {
     expect([good.length, bad.length]).toEqual([7, 6]);

@@ -24,10 +24,16 @@ describe("kafkajs's options", () => {
     ['maxWaitTimeInMs', 1, 'fetch.wait.max.ms'],
     ['autoCommitInterval', 1, 'auto.commit.interval.ms'],
     ['partitionsConsumedConcurrently', 3, 'concurrency'],
+    ['partitionAssigners', [], 'cooperative-sticky'],
     ['sasl', false, 'sasl.username'],
   ])('%s gets a warning that names ours', (name, value, ours) => {
     const { warnings } = resolveConfig({ ...REQUIRED, [name]: value });
     expect(warnings).toEqual([expect.stringMatching(`"${name}".*${ours}`)]);
+  });
+
+  it.each(['ssl', 'sslOptions'])('%s points to the trust store if TLS is on', (name) => {
+    const settings = { ...REQUIRED, 'security.protocol': 'SSL', [name]: { rejectUnauthorized: false } };
+    expect(resolveConfig(settings).warnings).toEqual([expect.stringContaining('ssl.truststore.location')]);
   });
 
   it('lead to the right kind of group if they are all that is given', () => {
@@ -68,8 +74,8 @@ describe('sasl.username and sasl.password', () => {
     [{ 'sasl.username': undefined }, /sasl\.username: is missing/],
     [{ 'sasl.password': 'p4ss\0' }, /sasl\.password: .*U\+0000/],
     [
-      { 'sasl.mechanism': undefined, 'sasl.mechanisms': 'PLAIN' },
-      /sasl\.mechanism: is missing \(found "sasl\.mechanisms"/,
+      { 'sasl.mechanism': undefined, 'sasl.mechansim': 'PLAIN' },
+      /sasl\.mechanism: is missing \(found "sasl\.mechansim"/,
     ],
   ])('are refused with %j', (change, problem) => {
     const problems = problemsOf({ ...REQUIRED, ...LOGIN, ...USER, ...change });

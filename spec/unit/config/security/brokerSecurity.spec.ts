@@ -69,8 +69,8 @@ describe('A login', () => {
   });
 
   it('points to a misspelt setting', () => {
-    expect(problemsOf({ 'security.protocol': 'SASL_SSL', 'sasl.mechanisms': 'PLAIN' })[0]).toContain(
-      'sasl.mechanism is missing (found "sasl.mechanisms" instead)',
+    expect(problemsOf({ 'security.protocol': 'SASL_SSL', 'sasl.mechansim': 'PLAIN' })[0]).toContain(
+      'sasl.mechanism is missing (found "sasl.mechansim" instead)',
     );
   });
 

@@ -34,7 +34,7 @@ describe('An unsupported property', () => {
     ['ssl.certificate.location', '/client.pem', TLS],
     ['security.protocl', 'SASL_PLAINTEXT', {}],
     ['sasl', { mechanism: 'plain' }, TLS],
-    ['sasl.mechanisms', 'SCRAM-SHA-512', KERBEROS],
+    ['sasl.mechansim', 'SCRAM-SHA-512', KERBEROS],
     ['sasl.jaas.conf', 'x', KERBEROS],
     ['java.security.auth.login.conf', '/jaas.conf', {}],
     ['zookeeper.set.acls', 'true', {}],

@@ -1,0 +1,16 @@
+import { readFileSync } from 'node:fs';
+import path from 'node:path';
+
+/** The code blocks between this heading of a page in docs/ and the next one. */
+export function blocksOf(page: string, heading: string): string[] {
+  const text = readFileSync(path.join(__dirname, '../../docs', page), 'utf8');
+  const section = text.split(/^#+ /m).find((one) => one.startsWith(`${heading}\n`)) ?? '';
+  return Array.from(section.matchAll(/^```[jt]s\n(.*?)^```$/gms), ([, code = '']) => code);
+}
+
+export function run(code: string, variables: Readonly<Record<string, unknown>>): Promise<unknown> {
+  // node:vm would compile it in another realm, whose regexes kafkajs refuses.
+  // eslint-disable-next-line @typescript-eslint/no-implied-eval
+  const program = new Function(...Object.keys(variables), `return (async () => {${code}})()`);
+  return (program as (...values: unknown[]) => Promise<unknown>)(...Object.values(variables));
+}
