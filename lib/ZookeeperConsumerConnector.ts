@@ -5,6 +5,7 @@ import { assertRebalanceListener, type ConsumerRebalanceListener } from './commo
 import { closedError, ConnectorError } from './common/errors';
 import { logEvents } from './common/eventLog';
 import { Events, type ConnectorEvents } from './common/events';
+import type { GroupMetadata } from './common/GroupMetadata';
 import type { PauseTarget, SeekTarget } from './common/positionTypes';
 import type { ConnectorState, KafkaStream, NextOffset, OwnedPartition, StreamOptions } from './common/types';
 import { wrongArguments } from './common/wrongArguments';
@@ -263,6 +264,20 @@ export class ZookeeperConsumerConnector implements AsyncDisposable {
   /** The partitions that this member currently owns, with the position after the last delivered message. */
   ownedPartitions(): readonly OwnedPartition[] {
     return this.#consumption.ownedPartitions();
+  }
+
+  /**
+   * For a producer that commits offsets in its transactions. Null outside a coordinator group, which includes the time
+   * between two generations in which this member has no partitions.
+   *
+   * Call it when the work on a message starts, before the first `await`. Later, the member may have lost the partition
+   * and joined again, and brokers would accept the old work with the new generation.
+   */
+  groupMetadata(): GroupMetadata | null {
+    const generation = this.#membership?.generation ?? null;
+    if (generation === null) return null;
+    const { group, memberId, generationId, instanceId } = generation;
+    return { groupId: group, memberId, generationId, groupInstanceId: instanceId };
   }
 
   /** Lag, rates, times and queue sizes, with the names of the Java consumer. See also `registerMetrics`. */

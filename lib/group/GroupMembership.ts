@@ -7,6 +7,7 @@ import type { SessionState } from '../common/lease';
 import type { TopicPartition } from '../common/types';
 import type { ResolvedConfig } from '../config/configTable';
 import type { Consumption } from '../consumption/Consumption';
+import type { GenerationIdentity } from '../kafka/protocol/groupRequests';
 import type { OldPartitions } from './OldPartitions';
 import type { OwnSubscription } from './OwnSubscription';
 import type { RebalanceCallbacks } from './RebalanceCallbacks';
@@ -38,6 +39,8 @@ export interface MigrationProgress {
 export interface GroupMembership {
   /** Null while there is no session. */
   readonly sessionState: SessionState | null;
+  /** Null unless the member is in a coordinator's group. */
+  readonly generation: GenerationIdentity | null;
   /** When the last confirmed heartbeat was sent. */
   readonly lastHeartbeatMs: MonotonicMs | null;
   /** The topics that this member subscribes to by name, but that did not exist at the last check. */

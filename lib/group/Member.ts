@@ -5,6 +5,7 @@ import type { SessionState } from '../common/lease';
 import type { TopicPartition } from '../common/types';
 import type { Context } from '../config/Context';
 import type { Consumption } from '../consumption/Consumption';
+import type { GenerationIdentity } from '../kafka/protocol/groupRequests';
 import type { Driver, DriverParts } from './Driver';
 import type { GroupMembership, GroupMembershipOptions } from './GroupMembership';
 import { Handover } from './Handover';
@@ -57,6 +58,10 @@ export class Member implements GroupMembership {
 
   get sessionState(): SessionState | null {
     return this.driver.sessionState;
+  }
+
+  get generation(): GenerationIdentity | null {
+    return this.driver.generation ?? null;
   }
 
   get lastHeartbeatMs(): number | null {

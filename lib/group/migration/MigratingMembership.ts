@@ -10,6 +10,7 @@ import type { TopicPartition } from '../../common/types';
 import { untilAnyAborted } from '../../common/signals';
 import type { Context } from '../../config/Context';
 import { configAtCoordinator } from '../../config/resolveConfig';
+import type { GenerationIdentity } from '../../kafka/protocol/groupRequests';
 import { kindOfFailure } from '../attemptFailures';
 import type { ClassicHooks } from '../coordinator/classic/ClassicDriver';
 import { driverForProtocol } from '../coordinator/driverForProtocol';
@@ -111,6 +112,10 @@ export class MigratingMembership implements GroupMembership {
     const side = this.#holder;
     if (side !== undefined) return side.membership?.sessionState ?? null;
     return this.#watch.nodes === null ? null : 'connected';
+  }
+
+  get generation(): GenerationIdentity | null {
+    return this.#holder?.membership?.generation ?? null;
   }
 
   get lastHeartbeatMs(): number | null {

@@ -2,7 +2,6 @@ import type { RebalanceTrigger } from '../../common/events';
 import type { OwnedPartition, TopicPartition } from '../../common/types';
 import type { Context } from '../../config/Context';
 import type { Consumption, Loss } from '../../consumption/Consumption';
-import type { GenerationIdentity } from '../../kafka/protocol/groupRequests';
 import type { GroupMembershipOptions } from '../GroupMembership';
 import { Handover, type FinishedAttempt, type RevokeOptions } from '../Handover';
 import { Member, type CreateDriver } from '../Member';
@@ -41,10 +40,6 @@ export class MemberInTurn extends Member {
     super(context, options, createDriver, (runs) => new HandoverInTurn(runs, options, turn));
     this.#consumption = options.consumption;
     this.#turn = turn;
-  }
-
-  get generation(): GenerationIdentity | null {
-    return this.driver.generation ?? null;
   }
 
   protected override async rebalance(trigger: RebalanceTrigger): Promise<void> {

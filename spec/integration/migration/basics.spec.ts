@@ -52,6 +52,9 @@ describe('a running group', () => {
         for (const { connector } of members) {
           expect(connector.state).toBe('running');
           expect(connector.health()).toEqual({ ok: true, problems: [], migrationPhase });
+          expect(connector.groupMetadata()?.groupId).toBe(
+            migrationPhase === 'zookeeper' ? undefined : group.name,
+          );
         }
       };
       await thereAndBack(group, () => expectPhase(group.membership));

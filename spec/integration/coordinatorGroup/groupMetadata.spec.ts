@@ -1,0 +1,40 @@
+import { ZookeeperConsumerConnector } from '../../../lib';
+import { EmbeddedCluster } from '../../../lib/testing';
+
+describe('groupMetadata', () => {
+  let cluster: EmbeddedCluster;
+
+  beforeAll(async () => {
+    cluster = await EmbeddedCluster.start({ kafka: '3.9', topics: { orders: 1 } });
+  });
+  afterAll(() => cluster.stop());
+
+  it.each([null, 'one'])(
+    'is what the coordinator knows of a member with the instance id %s',
+    async (groupInstanceId) => {
+      const groupId = `g-${groupInstanceId}`;
+      await using connector = new ZookeeperConsumerConnector({
+        'group.membership': 'coordinator',
+        'bootstrap.servers': cluster.bootstrapServers,
+        'group.id': groupId,
+        ...(groupInstanceId !== null && { 'group.instance.id': groupInstanceId }),
+      });
+      expect(connector.groupMetadata()).toBeNull();
+      await connector.createMessageStreams({ orders: 1 });
+      const memberId = cluster.describeGroup(groupId).members[0]?.memberId;
+      expect(connector.groupMetadata()).toEqual({ groupId, memberId, generationId: 1, groupInstanceId });
+      await connector.shutdown();
+      expect(connector.groupMetadata()).toBeNull();
+    },
+  );
+
+  it.each(['zookeeper', 'none'] as const)('is null with group.membership=%s', async (membership) => {
+    await using connector = new ZookeeperConsumerConnector({
+      'group.membership': membership,
+      'zookeeper.connect': cluster.zookeeperConnect,
+      'group.id': membership,
+    });
+    await connector.createMessageStreams({ orders: 1 });
+    expect(connector.groupMetadata()).toBeNull();
+  });
+});
