@@ -20,7 +20,10 @@ const WORD = 0x1_0000_0000;
 
 /** Reads an int64 as a number. Values beyond 2^53 are approximate, so compare with `MAX_OFFSET` before use. */
 export function readInt64(view: DataView, at: number): number {
-  return view.getInt32(at) * WORD + view.getUint32(at + 4);
+  const high = view.getInt32(at);
+  const low = view.getUint32(at + 4);
+  // For V8, the sum is a float even if it is small. Each message would then have its offsets in objects of their own.
+  return high === 0 ? low : high * WORD + low;
 }
 
 /** The largest offset whose successor is still an exact number. */

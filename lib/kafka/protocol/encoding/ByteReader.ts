@@ -1,3 +1,5 @@
+import { readInt64 } from '../../records/messageFormat';
+
 const WORD = 0x1_0000_0000;
 const NULL = -1;
 const UUID_BYTES = 16;
@@ -57,8 +59,7 @@ export class ByteReader {
   }
 
   roundedInt64(): number {
-    const at = this.#take(8);
-    return this.#view.getInt32(at) * WORD + this.#view.getUint32(at + 4);
+    return readInt64(this.#view, this.#take(8));
   }
 
   unsignedVarint(): number {
