@@ -9,7 +9,7 @@ import { workingCpuMs } from './machine';
 import { RandomProducer } from './RandomProducer';
 
 /** A service has run for long. At a low rate, a client would need minutes until its code is compiled. */
-export const WARM_UP = { messages: 5000, perSecond: 2000 } as const;
+export const WARM_UP = { messages: 15_000, perSecond: 2000 } as const;
 /** Lets the client catch up after that. */
 const PAUSE_MS = 300;
 
