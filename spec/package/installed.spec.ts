@@ -7,12 +7,11 @@ import path from 'node:path';
 import { build } from 'esbuild';
 
 import { EmbeddedCluster } from '../../lib/testing';
-import { report } from '../support/report';
 import { waitFor } from '../support/waitFor';
-import { gitAddress } from './support/gitAddress';
-import { LIMIT_MS, npmInstall, ROOT, run } from './support/commands';
+import { npmInstall, ROOT, run } from './support/commands';
+import { installedIn } from './support/installedIn';
 import { allReadWithout, NATIVE_LIBRARIES, READ_CODECS, WASM_LIBRARIES } from './support/readCodecs';
-import { filesIn, packedFiles, TARBALL } from './support/tarball';
+import { TARBALL } from './support/tarball';
 
 /** The oldest that is supported, and the newest of each line. */
 const NODES = ['20.0.0', '20.20.2', '22.23.5', '24.22.3'];
@@ -47,55 +46,32 @@ const copyPrograms = async (folder: string): Promise<void> => {
   await copyFile(READ_CODECS, path.join(folder, 'readCodecs.cjs'));
 };
 
-const MAX_PACKAGES = 50;
-const MANIFEST = /(^|\/)node_modules\/(@[^/]+\/)?[^/]+\/package\.json$/;
-
-/** The packages in a project, this one included, and the dependencies that would run something when installed. */
-async function installedIn(project: string): Promise<{ count: number; withScripts: string[] }> {
-  const files = await filesIn(project);
-  const manifests = files.filter((file) => MANIFEST.test(file));
-  const withScripts = files.filter((file) => file.endsWith('/binding.gyp'));
-  for (const file of manifests) {
-    const { scripts = {} } = JSON.parse(await readFile(path.join(project, file), 'utf8')) as {
-      scripts?: object;
-    };
-    if (['preinstall', 'install', 'postinstall'].some((name) => name in scripts)) withScripts.push(file);
-  }
-  const bundled = manifests.filter((file) => file.includes('/zookeeper-consumer-connector/node_modules/'));
-  report(`${manifests.length} packages are installed, ${bundled.length} of them inside this one`);
-  return { count: manifests.length, withScripts };
-}
-
 describe('the package, installed in an empty folder', () => {
   let folder: string;
   /** Beside the other one, whose packages would be found from inside it. */
-  let folderForGit: string;
-  let fromTarball: Awaited<ReturnType<typeof installedIn>>;
+  let folderApart: string;
   const nodeBinary = (version: string): string =>
-    path.join(folder, 'nodes', 'node_modules', `node-${version}`, 'bin', 'node');
+    path.join(folderApart, 'nodes', 'node_modules', `node-${version}`, 'bin', 'node');
 
   beforeAll(async () => {
     folder = await mkdtemp(path.join(tmpdir(), 'package-'));
-    folderForGit = await mkdtemp(path.join(tmpdir(), 'package-git-'));
-    await npmInstall(folder, [TARBALL]);
-    // With a lock file, npm looks again for optional dependencies that are missing.
-    await npmInstall(folder, []);
-    fromTarball = await installedIn(folder);
-    await npmInstall(folder, TYPES);
+    folderApart = await mkdtemp(path.join(tmpdir(), 'package-apart-'));
+    await npmInstall(folder, ['--ignore-scripts', TARBALL, ...TYPES]);
     const platform = `${process.platform}-${process.arch}`;
-    await mkdir(path.join(folder, 'nodes'));
+    await mkdir(path.join(folderApart, 'nodes'));
     const nodes = NODES.map((version) => `node-${version}@npm:node-${platform}@${version}`);
-    await npmInstall(path.join(folder, 'nodes'), nodes);
+    await npmInstall(path.join(folderApart, 'nodes'), nodes);
     await copyPrograms(folder);
   });
 
   afterAll(async () => {
-    for (const made of [folder, folderForGit]) await rm(made, { recursive: true, force: true });
+    for (const made of [folder, folderApart]) await rm(made, { recursive: true, force: true });
   });
 
-  it('brings at most 50 packages, bundled ones included, and no install script', () => {
-    expect(fromTarball.count).toBeLessThanOrEqual(MAX_PACKAGES);
-    expect(fromTarball.withScripts).toEqual([]);
+  it("brings at most 140 packages, and no install script but that of kafka-node's snappy", async () => {
+    const { count, withScripts } = await installedIn(folder);
+    expect(count).toBeLessThanOrEqual(140);
+    expect(withScripts).toEqual(['snappy']);
   });
 
   it.each(['', '/admin', '/testing'])(
@@ -110,7 +86,7 @@ describe('the package, installed in an empty folder', () => {
   );
 
   it('works in a bundle, far from any node_modules', async () => {
-    const outfile = path.join(folderForGit, 'bundle.cjs');
+    const outfile = path.join(folderApart, 'bundle.cjs');
     await build({
       entryPoints: [path.join(folder, 'load.cjs')],
       outfile,
@@ -118,7 +94,7 @@ describe('the package, installed in an empty folder', () => {
       platform: 'node',
       logLevel: 'error',
     });
-    expect(JSON.parse(await run(process.execPath, [outfile], folderForGit))).toEqual(LOADED);
+    expect(JSON.parse(await run(process.execPath, [outfile], folderApart))).toEqual(LOADED);
   });
 
   describe('reads all codecs, and logs which libraries are missing,', () => {
@@ -131,7 +107,7 @@ describe('the package, installed in an empty folder', () => {
         js: "import { createRequire } from 'node:module'; const require = createRequire(import.meta.url);",
       },
     ] as const)('in a bundle of the format $format', async ({ format, file, js }) => {
-      const outfile = path.join(folderForGit, file);
+      const outfile = path.join(folderApart, file);
       const entryPoints = [path.join(folder, 'readCodecs.cjs')];
       await build({
         entryPoints,
@@ -142,7 +118,7 @@ describe('the package, installed in an empty folder', () => {
         platform: 'node',
         logLevel: 'error',
       });
-      expect(await run(process.execPath, [outfile], folderForGit)).toBe(
+      expect(await run(process.execPath, [outfile], folderApart)).toBe(
         allReadWithout(...NATIVE_LIBRARIES, ...WASM_LIBRARIES),
       );
     });
@@ -156,9 +132,12 @@ describe('the package, installed in an empty folder', () => {
 
     // npm installs the same on a platform for which there are no native modules.
     it('after an installation with --omit=optional', async () => {
-      const project = path.join(folderForGit, 'without-optional');
+      const project = path.join(folderApart, 'without-optional');
       await mkdir(project);
       await npmInstall(project, ['--omit=optional', TARBALL]);
+      const { count, withScripts } = await installedIn(project);
+      expect(count).toBeLessThanOrEqual(50);
+      expect(withScripts).toEqual([]);
       await copyPrograms(project);
       expect(await run(process.execPath, ['readCodecs.cjs'], project)).toBe(
         allReadWithout(...NATIVE_LIBRARIES),
@@ -257,20 +236,4 @@ describe('the package, installed in an empty folder', () => {
       }
     });
   });
-
-  it(
-    'comes from a git address with the same files, which npm builds, and as few packages, and works',
-    async () => {
-      const project = path.join(folderForGit, 'project');
-      await mkdir(project);
-      // npm 12 installs from git only with this option. Older versions do not know it and ignore it.
-      await npmInstall(project, ['--allow-git=root', await gitAddress(folderForGit)]);
-      const installed = path.join(project, 'node_modules', 'zookeeper-consumer-connector');
-      expect(await filesIn(installed)).toEqual(await packedFiles());
-      expect(await installedIn(project)).toEqual(fromTarball);
-      await copyPrograms(project);
-      expect(JSON.parse(await run(process.execPath, ['load.mjs'], project))).toEqual(LOADED);
-    },
-    LIMIT_MS,
-  );
 });

@@ -25,13 +25,12 @@ const EXAMPLES = [
 describe('the tarball', () => {
   let folder: string;
   let unpacked: string;
-  /** Without the bundled packages. */
   let contents: string[];
 
   beforeAll(async () => {
     folder = await mkdtemp(path.join(tmpdir(), 'package-'));
     unpacked = await unpackInto(folder);
-    contents = (await packedFiles()).filter((file) => !file.startsWith('node_modules/'));
+    contents = await packedFiles();
   });
 
   afterAll(() => rm(folder, { recursive: true, force: true }));
@@ -49,6 +48,13 @@ describe('the tarball', () => {
     expect(contents).toEqual(
       [...top, ...docs, ...EXAMPLES, 'examples/grafana-dashboard.json', ...built, ...page].sort(),
     );
+  });
+
+  it('has no code of other packages in its joined entry point, which would need their licences', async () => {
+    const entry = await readFile(path.join(unpacked, 'dist', 'index.js'), 'utf8');
+    // esbuild names each file that it has joined.
+    expect(entry).toContain('\n// ZookeeperConsumerConnector.js\n');
+    expect(entry.match(/^\/\/ .*node_modules.*/gm)).toBeNull();
   });
 
   it('contains what its pages link to, or they say that it is "in the repository"', async () => {

@@ -40,6 +40,14 @@ describe('node-zookeeper-client', () => {
   });
 });
 
+it("the monitor's page imports no package but uPlot, whose licence its bundle carries", () => {
+  const page = 'lib/cli/monitor/page';
+  const imported = readdirSync(path.join(ROOT, page), { recursive: true, encoding: 'utf8' })
+    .filter((file) => /\.(ts|css)$/.test(file))
+    .flatMap((file) => read(`${page}/${file}`).match(/(?<=(?:from|import) ')[@\w][^'/]*/g) ?? []);
+  expect(new Set(imported)).toEqual(new Set(['uplot']));
+});
+
 describe('kafka-node', () => {
   it('is imported by one file', () => {
     expect(importersOf('kafka-node')).toEqual(['lib/kafka/connection/brokerSocket.ts']);

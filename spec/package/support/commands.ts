@@ -6,10 +6,22 @@ export const ROOT = path.resolve(__dirname, '../../..');
 /** Only ends what hangs: on a busy machine, an installation from git takes minutes. */
 export const LIMIT_MS = 1_500_000;
 
+/** The install script of kafka-node's optional snappy then downloads nothing, and fails as it does without a compiler. */
+const NO_NATIVE_BUILDS = {
+  npm_config_build_from_source: 'snappy',
+  npm_config_nodedir: path.join(ROOT, 'no-headers'),
+};
+
 /** Stdout of a command; the error contains all that it printed. */
-export async function run(command: string, args: readonly string[], cwd: string): Promise<string> {
+export async function run(
+  command: string,
+  args: readonly string[],
+  cwd: string,
+  variables: NodeJS.ProcessEnv = {},
+): Promise<string> {
   return new Promise((resolve, reject) => {
-    const options = { cwd, timeout: LIMIT_MS, maxBuffer: 64 << 20 };
+    const env = { ...process.env, ...NO_NATIVE_BUILDS, ...variables };
+    const options = { cwd, env, timeout: LIMIT_MS, maxBuffer: 64 << 20 };
     const child = execFile(command, args, options, (error, stdout, stderr) => {
       if (error === null) resolve(stdout);
       else reject(new Error(`${command} ${args.join(' ')}: ${error.message}\n${stdout}${stderr}`.trim()));

@@ -13,5 +13,5 @@ export async function gitAddress(folder: string): Promise<string> {
   await git('init', '--quiet');
   await git('add', '--all');
   await git('commit', '--quiet', '--no-verify', '--message=package');
-  return `git+${pathToFileURL(repository).href}`;
+  return `git+${pathToFileURL(repository).href}#${(await git('rev-parse', 'HEAD')).trim()}`;
 }

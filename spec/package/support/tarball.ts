@@ -21,7 +21,7 @@ export async function filesIn(folder: string): Promise<string[]> {
     .sort();
 }
 
-/** Puts the package into a project without npm: what it does not bundle is linked from this clone. Returns its folder. */
+/** Puts the package into a project without npm: its dependencies are linked from this clone. Returns its folder. */
 export async function unpackInto(project: string): Promise<string> {
   const modules = path.join(project, 'node_modules');
   const unpacked = path.join(modules, name);

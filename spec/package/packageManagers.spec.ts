@@ -1,0 +1,97 @@
+import { copyFile, mkdtemp, realpath, rm, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import path from 'node:path';
+
+import { name } from '../../package.json';
+import { report } from '../support/report';
+import { LIMIT_MS, npmInstall, ROOT, run } from './support/commands';
+import { gitAddress } from './support/gitAddress';
+import { installedIn } from './support/installedIn';
+import { allReadWithout, READ_CODECS } from './support/readCodecs';
+import { filesIn, packedFiles, TARBALL } from './support/tarball';
+
+const MANAGERS = {
+  pnpm10: { release: 'pnpm@10.34.10', bin: 'pnpm.cjs' },
+  pnpm12: { release: 'pnpm@12.31.0', bin: 'pnpm.mjs' },
+  yarn1: { release: 'yarn@1.22.22', bin: 'yarn.js' },
+  yarn4: { release: '@yarnpkg/cli-dist@4.19.0', bin: 'yarn.js' },
+};
+
+jest.setTimeout(LIMIT_MS);
+
+let folder: string;
+let tools: string;
+let project: string;
+let registry: string;
+let git: string;
+
+beforeAll(async () => {
+  folder = await mkdtemp(path.join(tmpdir(), 'managers-'));
+  tools = await mkdtemp(path.join(folder, 'tools-'));
+  const releases = Object.entries(MANAGERS).map(([alias, { release }]) => `${alias}@npm:${release}`);
+  await npmInstall(tools, ['--ignore-scripts', '--no-bin-links', ...releases]);
+  registry = (await run('npm', ['config', 'get', 'registry'], ROOT)).trim();
+  git = await gitAddress(folder);
+});
+
+beforeEach(async () => {
+  project = await mkdtemp(path.join(folder, 'project-'));
+  await writeFile(path.join(project, 'package.json'), '{ "private": true }');
+  await copyFile(READ_CODECS, path.join(project, 'readCodecs.cjs'));
+});
+
+afterAll(() => rm(folder, { recursive: true, force: true }));
+
+function runManager(manager: keyof typeof MANAGERS, ...args: string[]): Promise<string> {
+  const bin = path.join(tools, 'node_modules', manager, 'bin', MANAGERS[manager].bin);
+  return run(process.execPath, [bin, ...args], project, {
+    // Yarn has its own default registry, and Yarn 1 would take an earlier tarball of this name from its cache.
+    [manager === 'yarn4' ? 'YARN_NPM_REGISTRY_SERVER' : 'YARN_REGISTRY']: registry,
+    YARN_CACHE_FOLDER: path.join(folder, 'cache'),
+    YARN_GLOBAL_FOLDER: path.join(folder, 'global'),
+    YARN_ENABLE_TELEMETRY: 'false',
+  });
+}
+
+async function expectToWork(): Promise<void> {
+  const installed = await filesIn(await realpath(path.join(project, 'node_modules', name)));
+  expect(installed.filter((file) => !file.startsWith('node_modules/'))).toEqual(await packedFiles());
+  expect(await run(process.execPath, ['readCodecs.cjs'], project)).toBe(allReadWithout());
+  const command = path.join(project, 'node_modules', '.bin', 'zkconsumer');
+  expect(await run(command, ['--help'], project)).toContain('Usage: zkconsumer');
+  report(`${expect.getState().currentTestName}: ${(await installedIn(project)).count} packages`);
+}
+
+describe.each(['the tarball', 'git'])('the package from %s', (source) => {
+  const isGit = source === 'git';
+
+  it('works with npm, although snappy cannot be built', async () => {
+    // npm 12 installs from git only with this option. Older versions do not know it and ignore it.
+    await npmInstall(project, isGit ? ['--allow-git=root', git] : [TARBALL]);
+    await expectToWork();
+  });
+
+  it.each(['pnpm10', 'pnpm12'] as const)('works with %s and the settings in the README', async (manager) => {
+    const settings = ["overrides: { 'kafka-node>snappy': '-' }"];
+    if (isGit) settings.push(`allowBuilds: { '${name}@${git}': true }`);
+    await writeFile(path.join(project, 'pnpm-workspace.yaml'), settings.join('\n'));
+    await runManager(manager, 'add', isGit ? git : TARBALL);
+    await expectToWork();
+    const { count, withScripts } = await installedIn(project);
+    expect(count).toBeLessThanOrEqual(50);
+    expect(withScripts).toEqual([]);
+  });
+});
+
+describe('the tarball', () => {
+  it('works with Yarn 1, although snappy cannot be built', async () => {
+    await runManager('yarn1', 'add', '--non-interactive', `${name}@file:${TARBALL}`);
+    await expectToWork();
+  });
+
+  it('works with Yarn 4, which has no node_modules', async () => {
+    await runManager('yarn4', 'add', `${name}@file:${TARBALL}`);
+    expect(await runManager('yarn4', 'node', 'readCodecs.cjs')).toBe(allReadWithout());
+    expect(await runManager('yarn4', 'zkconsumer', '--help')).toContain('Usage: zkconsumer');
+  });
+});
