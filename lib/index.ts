@@ -15,6 +15,7 @@ export type { CodecName, Codecs, Decompressor } from './kafka/compression/codecs
 export type { PauseTarget, SeekTarget } from './common/positionTypes';
 export type { CommitTrace, RebalanceTrace, WorkTrace } from './common/tracing';
 export type { Logger } from './common/logger';
+export type { SocketFactory } from './common/socketFactory';
 export { oauthBearer } from './security/sasl/oauthBearer';
 export type { OAuthToken } from './security/sasl/OAuthToken';
 export type { SaslContext, SaslExchange, SaslLogin } from './security/sasl/SaslExchange';

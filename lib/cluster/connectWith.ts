@@ -1,3 +1,4 @@
+import type { SocketFactory } from '../common/socketFactory';
 import type { ResolvedConfig } from '../config/configTable';
 import { BrokerConnection } from '../kafka/connection/BrokerConnection';
 import type { BrokerEndpoint } from '../kafka/connection/brokerVersions';
@@ -11,7 +12,11 @@ export type Connect = (broker: BrokerEndpoint, signal: AbortSignal) => Promise<B
 const MIN_FRAME_LIMIT_BYTES = 128 * 1024 * 1024;
 
 /** How a connector opens connections to brokers. */
-export function connectWith(config: ResolvedConfig, security: BrokerSecurity): Connect {
+export function connectWith(
+  config: ResolvedConfig,
+  security: BrokerSecurity,
+  socketFactory: SocketFactory | undefined,
+): Connect {
   const memory = new BrokerVersionsMemory();
   return (broker, signal) =>
     BrokerConnection.connect(broker, {
@@ -20,6 +25,7 @@ export function connectWith(config: ResolvedConfig, security: BrokerSecurity): C
       maxFrameBytes: Math.max(MIN_FRAME_LIMIT_BYTES, 2 * config['fetch.max.bytes']),
       memory,
       security,
+      socketFactory,
       signal,
     });
 }

@@ -1,3 +1,4 @@
+import type { SocketFactory } from '../common/socketFactory';
 import type { ConfigResult } from '../config/resolveConfig';
 import { parseZookeeperAuth } from '../config/zookeeperAuth';
 import { parseConnectString } from '../zookeeper/connectString';
@@ -11,7 +12,10 @@ export type OpenSession = (
 ) => Promise<ZookeeperSession>;
 
 /** How sessions are opened with these settings. */
-export function openSessionWith({ config, zookeeper: security }: ConfigResult): OpenSession {
+export function openSessionWith(
+  { config, zookeeper: security }: ConfigResult,
+  socketFactory: SocketFactory | undefined,
+): OpenSession {
   return (options, last) => {
     const { hosts: servers, chroot } = parseConnectString(config['zookeeper.connect']);
     const auth = config['zookeeper.auth'];
@@ -23,6 +27,7 @@ export function openSessionWith({ config, zookeeper: security }: ConfigResult): 
       connectionTimeoutMs: config['zookeeper.connection.timeout.ms'],
       credentials: auth === undefined ? undefined : parseZookeeperAuth(auth),
       security,
+      socketFactory,
       // As in Kafka, everyone may create groups below the common parent.
       accessOf: (path) => (config['zookeeper.set.acl'] && path !== CONSUMERS_PATH ? 'creator' : 'open'),
     };

@@ -79,6 +79,7 @@ const FOREIGN_ADVICE: ReadonlyMap<string, string> = new Map([
   ['retry', 'Requests are retried until they succeed. To retry your work, pass { retries } to forEach.'],
   ['partitionsConsumedConcurrently', 'Pass { concurrency } to forEach.'],
   ['eachBatchAutoResolve', 'Pass { autoMark } to forEachBatch.'],
+  ['socketFactory', 'Pass { socketFactory } as the second argument of the constructor.'],
   ['logLevel', 'Pass { logger } as the second argument of the constructor.'],
 ]);
 
