@@ -1,4 +1,5 @@
 import type { Logger } from './common/logger';
+import type { SocketFactory } from './common/socketFactory';
 import { unknownNameProblems, wrongArguments } from './common/wrongArguments';
 import { loginProblems } from './config/security/loginOptions';
 import { codecProblems, type Codecs } from './kafka/compression/codecs';
@@ -26,12 +27,20 @@ export interface ConnectorOptions {
    * `security.protocol` must be `SASL_SSL` or `SASL_PLAINTEXT`. If the login throws, the error is BROKER_ERROR.
    */
   readonly sasl?: SaslLogin;
+  /**
+   * Opens all connections to brokers and ZooKeeper, for example through a proxy or a tunnel. TLS and SASL run on top of
+   * its sockets, and check the name that it was given. If it throws, the server counts as unreachable.
+   */
+  readonly socketFactory?: SocketFactory;
 }
 
-const OPTION_NAMES = Object.keys({ logger: true, signal: true, codecs: true, sasl: true } satisfies Record<
-  keyof ConnectorOptions,
-  true
->);
+const OPTION_NAMES = Object.keys({
+  logger: true,
+  signal: true,
+  codecs: true,
+  sasl: true,
+  socketFactory: true,
+} satisfies Record<keyof ConnectorOptions, true>);
 
 /** Rejects options that would fail later or silently have no effect. The logger is checked where it is used. */
 export function assertConnectorOptions(options: ConnectorOptions): void {
@@ -39,5 +48,8 @@ export function assertConnectorOptions(options: ConnectorOptions): void {
   const wrongSignal = signalProblem(options.signal);
   if (wrongSignal !== null) problems.push(wrongSignal);
   problems.push(...codecProblems(options.codecs), ...loginProblems(options.sasl));
+  const factoryType = typeof options.socketFactory;
+  if (factoryType !== 'undefined' && factoryType !== 'function')
+    problems.push(`socketFactory must be a function, not ${factoryType}`);
   if (problems.length > 0) throw wrongArguments(problems);
 }

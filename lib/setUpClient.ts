@@ -25,8 +25,8 @@ export function setUpClient(settings: unknown, options: ConnectorOptions): Clien
   return {
     config,
     logger,
-    connect: withEachKey(security.tls, connectWith(config, security)),
-    openSession: withEachKey(zookeeper.tls, openSessionWith(resolved)),
+    connect: withEachKey(security.tls, connectWith(config, security, options.socketFactory)),
+    openSession: withEachKey(zookeeper.tls, openSessionWith(resolved, options.socketFactory)),
   };
 }
 

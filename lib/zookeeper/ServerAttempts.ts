@@ -1,9 +1,11 @@
 import { setMaxListeners } from 'node:events';
 
 import { backoff } from '../common/backoff';
-import { addressAttempts, type AddressAttempts } from '../common/hosts';
+import { errorText } from '../common/errorText';
+import { addressAttempts } from '../common/hosts';
 import { thisMoment, type Moment } from '../common/lease';
 import type { Logger } from '../common/logger';
+import { socketFrom, type SocketFactory } from '../common/socketFactory';
 import { ConnectionLogin } from './ConnectionLogin';
 import { probeServer } from './probeServer';
 import {
@@ -13,7 +15,7 @@ import {
   type AttemptStep,
   type ServerFailure,
 } from './ServerFailures';
-import { openServerSocket, type ServerAddress } from './serverSocket';
+import { openServerSocket, type ServerAddress, type ServerRoute } from './serverSocket';
 import { attachSocket, replaceConnect, type ConnectionManager } from './sessionGuards';
 import type { ZookeeperSecurity } from './sessionTypes';
 
@@ -27,6 +29,7 @@ export interface ServerAttemptsOptions {
   readonly connections: ConnectionManager;
   readonly servers: readonly ServerAddress[];
   readonly security: ZookeeperSecurity;
+  readonly socketFactory?: SocketFactory | undefined;
   /** The time from the start of an attempt to the server's response. Then the next server is tried. */
   readonly attemptTimeoutMs: number;
   /** The pause between two rounds. Each round tries every server once. */
@@ -61,8 +64,10 @@ export class ServerAttempts {
   #count = 0;
   /** The pause before the next attempt, or the deadline of the current one. */
   #timer: NodeJS.Timeout | undefined;
-  /** Starts the next attempt at once. Set while there is no socket: in a pause, or while a host name is looked up. */
+  /** Starts the next attempt at once. Set while there is no socket: in a pause, or while a route is being found. */
   #beginNext: (() => void) | undefined;
+  /** Set while a route is being found. */
+  #routing: AbortController | undefined;
   /** Probes the servers while a connection attempt is pending. */
   #probeTimer: NodeJS.Timeout | undefined;
   #probes = new AbortController();
@@ -188,7 +193,7 @@ export class ServerAttempts {
     if (server === undefined) return;
     this.#serving = undefined;
     this.#count += 1;
-    const started = (this.started = thisMoment());
+    this.started = thisMoment();
     this.server = server;
     this.#isSettled = false;
     this.#timer = setTimeout(() => {
@@ -197,18 +202,29 @@ export class ServerAttempts {
     }, attemptTimeoutMs);
     // If the server serves clients and still does not respond, it is slow, and another attempt would not be faster.
     if (!isKnownToServe) this.#probeTimer = setInterval(() => this.#probeAll(), PROBE_INTERVAL_MS);
-    const { host, address } = server;
-    const attempts = address === undefined ? await addressAttempts(host, attemptTimeoutMs) : {};
-    if (this.#stopped || started !== this.started) return;
+    const { signal } = (this.#routing = new AbortController());
+    const route = await this.#routeTo(server, signal).catch((error: unknown) => ({ why: errorText(error) }));
+    if (signal.aborted) return;
+    this.#routing = undefined;
     this.#beginNext = undefined;
-    this.#connect(server, attempts);
+    if ('why' in route) {
+      this.failed(route);
+      // As after a refused connection, the package asks for the next attempt.
+      this.#options.connections.onSocketClosed();
+    } else this.#connect(server, route);
   }
 
-  #connect(server: ServerAddress, attempts: AddressAttempts): void {
+  async #routeTo(server: ServerAddress, signal: AbortSignal): Promise<ServerRoute> {
+    const { socketFactory, attemptTimeoutMs } = this.#options;
+    if (socketFactory) return { socket: await socketFrom(socketFactory, server, signal) };
+    return server.address === undefined ? addressAttempts(server.host, attemptTimeoutMs) : {};
+  }
+
+  #connect(server: ServerAddress, route: ServerRoute): void {
     const { connections, security } = this.#options;
     const { tls } = security;
     this.#step = tls ? 'TLS handshake' : 'plain response';
-    const socket = openServerSocket(server, { tls, ...attempts }, () => {
+    const socket = openServerSocket(server, { tls, ...route }, () => {
       if (tls) this.#step = 'encrypted response';
       this.server = { ...server, address: socket.remoteAddress };
       connections.onSocketConnected();
@@ -228,11 +244,12 @@ export class ServerAttempts {
   }
 
   #probeAll(): void {
+    const { security, socketFactory } = this.#options;
     this.#probes.abort();
     const { signal } = (this.#probes = new AbortController());
     setMaxListeners(Infinity, signal); // one per server, which is not a leak
     for (const server of this.#servers) {
-      void probeServer(server, this.#options.security.tls, signal).then((serving) => {
+      void probeServer(server, { tls: security.tls, socketFactory }, signal).then((serving) => {
         if (serving && !signal.aborted) this.prefer(serving);
       });
     }
@@ -241,6 +258,7 @@ export class ServerAttempts {
   #endAttempt(): void {
     clearTimeout(this.#timer);
     clearInterval(this.#probeTimer);
+    this.#routing?.abort();
     this.#probes.abort();
   }
 

@@ -12,6 +12,7 @@ import {
 
 import { errorText } from '../common/errorText';
 import type { Logger } from '../common/logger';
+import type { SocketFactory } from '../common/socketFactory';
 import { parseConnectString } from './connectString';
 import { PendingRequests, type Callback } from './PendingRequests';
 import { ServerAttempts } from './ServerAttempts';
@@ -77,6 +78,7 @@ export interface ZookeeperClientOptions {
   readonly attemptTimeoutMs: number;
   readonly credentials: Credentials | undefined;
   readonly security: ZookeeperSecurity;
+  readonly socketFactory?: SocketFactory | undefined;
   readonly logger: Logger;
   readonly events: ClientEvents;
 }
@@ -122,6 +124,7 @@ export class ZookeeperClient {
       connections: this.#connections,
       servers: parseConnectString(options.servers).servers,
       security: options.security,
+      socketFactory: options.socketFactory,
       attemptTimeoutMs,
       logger,
       pauseMs: Math.min(MAX_PAUSE_MS, sessionTimeoutMs / 20),

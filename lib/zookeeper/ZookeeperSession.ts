@@ -90,6 +90,7 @@ export class ZookeeperSession {
       sessionTimeoutMs,
       credentials,
       security: options.security ?? {},
+      socketFactory: options.socketFactory,
       logger,
       // Every server is tried before the time is over.
       attemptTimeoutMs:

@@ -1,3 +1,4 @@
+import { socketFrom, type SocketFactory } from '../common/socketFactory';
 import type { TlsSettings } from '../security/connectionSecurity';
 import { ResponseFrames } from './ResponseFrames';
 import { checkConnectResponse } from './responseLayout';
@@ -17,13 +18,20 @@ PROBE.writeInt32BE(16, 28);
  * Returns the server with its address if it serves clients; null if it does not, or if the signal is aborted before it
  * has responded.
  */
-export function probeServer(
+export async function probeServer(
   server: ServerAddress,
-  tls: TlsSettings | undefined,
+  {
+    tls,
+    socketFactory,
+  }: { readonly tls: TlsSettings | undefined; readonly socketFactory: SocketFactory | undefined },
   signal: AbortSignal,
 ): Promise<ServerAddress | null> {
+  const given = socketFactory && (await socketFrom(socketFactory, server, signal).catch(() => null));
+  if (given === null || signal.aborted) return null;
   return new Promise((resolve) => {
-    const socket = openServerSocket(server, { tls }, () => socket.write(PROBE));
+    const socket = openServerSocket(server, { tls, ...(given && { socket: given }) }, () =>
+      socket.write(PROBE),
+    );
     const frames = new ResponseFrames();
     const settle = (serving: ServerAddress | null): void => {
       signal.removeEventListener('abort', onAbort);

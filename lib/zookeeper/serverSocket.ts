@@ -10,6 +10,9 @@ export interface ServerAddress extends ZooKeeperServer {
   readonly address?: string | undefined;
 }
 
+/** How to reach a server: by its addresses, or through a connected socket from the user's factory. */
+export type ServerRoute = AddressAttempts & { readonly socket?: Socket };
+
 /**
  * Every connection to ZooKeeper starts here, so that none can miss TLS.
  *
@@ -17,14 +20,19 @@ export interface ServerAddress extends ZooKeeperServer {
  */
 export function openServerSocket(
   { host, port, address = host }: ServerAddress,
-  { tls, ...attempts }: AddressAttempts & { readonly tls: TlsSettings | undefined },
+  { tls, ...route }: ServerRoute & { readonly tls: TlsSettings | undefined },
   onReady: () => void,
 ): Socket {
-  const target = { host: address, port, ...attempts };
+  const target = { host: address, port, ...route };
   // The certificate must match the host name, even if its address is already known.
-  const socket = tls ? connectWithTls({ ...tlsOptions(host, tls), ...target }) : net.connect(target);
+  const socket = tls
+    ? connectWithTls({ ...tlsOptions(host, tls), ...target })
+    : (route.socket ?? net.connect(target));
   tls?.contexts.watch(socket);
-  return socket.setNoDelay().once(tls ? 'secureConnect' : 'connect', () => {
+  const ready = (): void => {
     if (!socket.destroyed) onReady();
-  });
+  };
+  if (socket === route.socket) queueMicrotask(ready);
+  else socket.once(tls ? 'secureConnect' : 'connect', ready);
+  return socket.setNoDelay();
 }

@@ -1,5 +1,6 @@
 import type { SessionState, Moment } from '../common/lease';
 import type { Logger } from '../common/logger';
+import type { SocketFactory } from '../common/socketFactory';
 import type { TlsSettings } from '../security/connectionSecurity';
 import type { SaslLogin } from '../security/sasl/SaslExchange';
 
@@ -62,6 +63,7 @@ export interface SessionOptions {
   readonly connectionTimeoutMs: number;
   readonly credentials?: Credentials | undefined;
   readonly security?: ZookeeperSecurity;
+  readonly socketFactory?: SocketFactory | undefined;
   /** The access to a node that is created at this path; default: open. */
   readonly accessOf?: ((path: string) => ZnodeAccess) | undefined;
   readonly logger: Logger;

@@ -31,6 +31,10 @@ describe('the options of a connector', () => {
     ]);
   });
 
+  it('must have a function as socketFactory', () => {
+    expect(faultsOf({ socketFactory: 'proxy' })).toEqual(['socketFactory must be a function, not string']);
+  });
+
   it.each([null, 5, 'x', (): void => undefined])('must be an object, not %p', (options) => {
     expect(faultsOf(options)).toEqual([
       expect.stringMatching(/^the options of the connector must be an object, not /),

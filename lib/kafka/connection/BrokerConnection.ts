@@ -1,4 +1,5 @@
 import { ConnectorError } from '../../common/errors';
+import type { SocketFactory } from '../../common/socketFactory';
 import { PLAINTEXT, type BrokerSecurity } from '../../security/connectionSecurity';
 import { apiVersionsRequest, type ApiVersionsResponse } from '../protocol/apiVersions';
 import { heartbeatRequest } from '../protocol/groupRequests';
@@ -27,6 +28,7 @@ export interface BrokerConnectionOptions {
   readonly maxFrameBytes: number;
   /** Default: plaintext without authentication. */
   readonly security?: BrokerSecurity;
+  readonly socketFactory?: SocketFactory | undefined;
   /** Aborts `connect`. Has no effect once connected. */
   readonly signal?: AbortSignal;
   /** Remembers which brokers do not respond to ApiVersions. */
@@ -173,6 +175,7 @@ async function open(broker: BrokerEndpoint, options: BrokerConnectionOptions): P
       port,
       timeoutMs,
       tls: security.tls,
+      socketFactory: options.socketFactory,
       ...(signal && { signal }),
     });
     return new BrokerRequests(socket, {

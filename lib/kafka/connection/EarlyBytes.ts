@@ -27,15 +27,18 @@ export class EarlyBytes {
   /** The `onread` option for the socket. */
   readonly onread: OnReadOpts = {
     buffer: () => this.#sink?.room() ?? this.#room,
-    callback: (bytes, buffer) => {
-      if (this.#sink === null) {
-        this.#held.push(Buffer.from(this.#room.subarray(0, bytes)));
-        return false;
-      }
-      this.#sink.filled(buffer as Buffer, bytes);
-      return true;
-    },
+    callback: (bytes, buffer) => this.take(buffer as Buffer, bytes),
   };
+
+  /** `bytes` bytes have arrived at the start of `buffer`. Returns false if the socket must pause. */
+  take(buffer: Buffer, bytes: number): boolean {
+    if (this.#sink === null) {
+      this.#held.push(Buffer.from(buffer.subarray(0, bytes)));
+      return false;
+    }
+    this.#sink.filled(buffer, bytes);
+    return true;
+  }
 
   /** Sends all bytes to `sink` from now on, starting with those kept. Afterwards the socket must be resumed. */
   goTo(sink: BytesSink): void {

@@ -1,11 +1,12 @@
 import type { LookupAddress } from 'node:dns';
 import type { OnReadOpts, Socket, TcpNetConnectOpts } from 'node:net';
-import type { ConnectionOptions } from 'node:tls';
+import { connect as connectWithTls, type ConnectionOptions } from 'node:tls';
 
 import { Deadline } from '../../common/Deadline';
 import { ConnectorError } from '../../common/errors';
 import { errorText, isHangUp } from '../../common/errorText';
 import { addressesOf } from '../../common/hosts';
+import { socketFrom, type SocketFactory } from '../../common/socketFactory';
 import { tlsOptions, type TlsSettings } from '../../security/connectionSecurity';
 import { tlsAdvice } from '../../security/tlsAdvice';
 import { brokerAddress } from './brokerVersions';
@@ -19,12 +20,13 @@ export interface BrokerSocketOptions {
   readonly timeoutMs: number;
   /** Without it, the connection is plaintext. */
   readonly tls?: TlsSettings | undefined;
+  readonly socketFactory?: SocketFactory | undefined;
   readonly signal?: AbortSignal;
 }
 
 /** An open connection. */
 export interface BrokerSocket {
-  /** Always has an 'error' listener, and never emits 'data'. */
+  /** Always has an 'error' listener. Read it only with `readInto`. */
   readonly socket: Socket;
   /** Starts reading. */
   readonly readInto: (sink: BytesSink) => void;
@@ -67,6 +69,8 @@ type SocketSourceClass = new (options: {
 const MAX_PORT = 65_535;
 /** If an address has not connected after this time, the host's next address is tried in parallel. */
 const HEAD_START_MS = 250;
+/** As kafka-node sets it for its sockets. */
+const KEEP_ALIVE_MS = 60_000;
 
 const noop = (): void => undefined;
 
@@ -85,41 +89,66 @@ export function loadSocketSource(): SocketSourceClass {
  * other and allow each but the last only 250 ms, whatever the timeout is.
  */
 export async function openBrokerSocket(options: BrokerSocketOptions): Promise<BrokerSocket> {
+  if (options.socketFactory) return openWithFactory(options.socketFactory, options);
   const Source = loadSocketSource();
   const { host, timeoutMs: limitMs, signal } = options;
   const addresses = await new Deadline(limitMs, signal).run(() => addressesOf(host)).catch(() => []);
-  if (addresses.length < 2) return openSocket(Source, options);
+  if (addresses.length < 2)
+    return openSocket(options, ({ onread }) => createSocket(Source, options, { onread }));
   return firstToConnect({
     among: addresses,
     headStartMs: HEAD_START_MS,
     signal,
-    attempt: (address, ending) => openSocket(Source, { ...options, signal: ending }, address),
+    attempt: (address, ending) =>
+      openSocket({ ...options, signal: ending }, ({ onread }) =>
+        createSocket(Source, options, { onread, lookup: alwaysTo(address) }),
+      ),
     discard: ({ socket }) => socket.destroy(),
   });
 }
 
-/**
- * Opens a connection to a broker through kafka-node, which creates the plaintext or TLS socket.
- * After that, kafka-node no longer touches the socket: it neither writes to it, reads from it nor reconnects. Its parser does
- * not limit the length of a response and fails on malformed ones, and its retries would continue unnoticed.
- */
+async function openWithFactory(factory: SocketFactory, options: BrokerSocketOptions): Promise<BrokerSocket> {
+  const { host, timeoutMs, tls, signal } = options;
+  let given: Socket;
+  try {
+    given = await new Deadline(timeoutMs, signal).run(
+      (ending) => socketFrom(factory, options, ending),
+      () => new Error(`socketFactory has not connected within ${timeoutMs} ms`),
+    );
+  } catch (error) {
+    throw failure(options, errorText(error), error);
+  }
+  try {
+    return await openSocket(options, (bytes) => {
+      given.setKeepAlive(true, KEEP_ALIVE_MS);
+      const socket: Socket = tls ? connectWithTls({ ...tlsOptions(host, tls), socket: given }) : given;
+      // Node takes `onread` only for a socket that it creates, so these bytes are copied once more.
+      return socket.on('data', (chunk) => bytes.take(chunk, chunk.length));
+    });
+  } catch (error) {
+    given.destroy();
+    throw error;
+  }
+}
+
+function failure(options: BrokerSocketOptions, why: string, cause: unknown): ConnectorError {
+  const broker = brokerAddress(options);
+  const advice = options.tls && tlsAdvice(cause);
+  // Node's message about a certificate for another host may end with an empty list.
+  const what = advice === undefined ? why : `${why.replace(/[: ]+$/, '')}: ${advice}`;
+  const text = `cannot connect to broker ${broker}: ${what}`;
+  return new ConnectorError(advice === undefined ? 'BROKER_UNREACHABLE' : 'BROKER_ERROR', text, {
+    broker,
+    cause,
+  });
+}
+
+/** Creates a socket that reads into `bytes`, and waits until it is open. */
 function openSocket(
-  Source: SocketSourceClass,
   options: BrokerSocketOptions,
-  address?: LookupAddress,
+  create: (bytes: EarlyBytes) => Socket,
 ): Promise<BrokerSocket> {
   const { timeoutMs, tls, signal } = options;
-  const broker = brokerAddress(options);
-  const failure = (why: string, cause?: unknown): ConnectorError => {
-    const advice = tls && tlsAdvice(cause);
-    // Node's message about a certificate for another host may end with an empty list.
-    const what = advice === undefined ? why : `${why.replace(/[: ]+$/, '')}: ${advice}`;
-    const text = `cannot connect to broker ${broker}: ${what}`;
-    return new ConnectorError(advice === undefined ? 'BROKER_UNREACHABLE' : 'BROKER_ERROR', text, {
-      broker,
-      cause,
-    });
-  };
   /** A plaintext listener reads the first bytes of TLS as the length of a huge request, and closes the connection. */
   const hint = tls
     ? '; if this happens every time, the listener does not use TLS: check security.protocol'
@@ -127,20 +156,20 @@ function openSocket(
   const opened = tls ? 'secureConnect' : 'connect';
   return new Promise((resolve, reject) => {
     if (signal?.aborted) {
-      reject(failure('aborted', signal.reason));
+      reject(failure(options, 'aborted', signal.reason));
       return;
     }
     const bytes = new EarlyBytes();
     let socket: Socket;
     try {
-      socket = createSocket(Source, options, {
-        onread: bytes.onread,
-        ...(address && { lookup: alwaysTo(address) }),
-      });
+      socket = create(bytes);
     } catch (error) {
-      reject(failure(errorText(error), error));
+      reject(failure(options, errorText(error), error));
       return;
     }
+    socket.on('error', noop);
+    tls?.contexts.watch(socket);
+    socket.pause();
     const settle = (): void => {
       clearTimeout(timer);
       signal?.removeEventListener('abort', onAbort);
@@ -149,7 +178,7 @@ function openSocket(
     const fail = (why: string, cause?: unknown): void => {
       settle();
       socket.destroy();
-      reject(failure(why, cause));
+      reject(failure(options, why, cause));
     };
     const onConnect = (): void => {
       settle();
@@ -168,6 +197,7 @@ function openSocket(
     const timer = setTimeout(() => fail(`not open within ${timeoutMs} ms${hint}`), timeoutMs);
     signal?.addEventListener('abort', onAbort);
     socket.on(opened, onConnect).on('error', onError).on('close', onClose);
+    if (options.socketFactory && !tls) onConnect();
   });
 }
 
@@ -179,6 +209,11 @@ function alwaysTo({ address, family }: LookupAddress): NonNullable<TcpNetConnect
   };
 }
 
+/**
+ * kafka-node creates the plaintext or TLS socket. After that, it no longer touches it: it neither writes to it, reads from it
+ * nor reconnects. Its parser does not limit the length of a response and fails on malformed ones, and its retries would
+ * continue unnoticed.
+ */
 function createSocket(
   Source: SocketSourceClass,
   { host, port, tls }: BrokerSocketOptions,
@@ -196,8 +231,5 @@ function createSocket(
   const { socket } = source.createBroker(host, tls ? port : { host, port, ...connecting }, true);
   socket.closing = true;
   socket.removeAllListeners('data');
-  socket.on('error', noop);
-  tls?.contexts.watch(socket);
-  socket.pause();
   return socket;
 }
