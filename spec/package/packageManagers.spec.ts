@@ -53,13 +53,14 @@ function runManager(manager: keyof typeof MANAGERS, ...args: string[]): Promise<
   });
 }
 
-async function expectToWork(): Promise<void> {
+/** Checks the installed files and the command. Returns what the program prints that reads all codecs. */
+async function tryInstalled(): Promise<string> {
   const installed = await filesIn(await realpath(path.join(project, 'node_modules', name)));
   expect(installed.filter((file) => !file.startsWith('node_modules/'))).toEqual(await packedFiles());
-  expect(await run(process.execPath, ['readCodecs.cjs'], project)).toBe(allReadWithout());
   const command = path.join(project, 'node_modules', '.bin', 'zkconsumer');
   expect(await run(command, ['--help'], project)).toContain('Usage: zkconsumer');
   report(`${expect.getState().currentTestName}: ${(await installedIn(project)).count} packages`);
+  return run(process.execPath, ['readCodecs.cjs'], project);
 }
 
 describe.each(['the tarball', 'git'])('the package from %s', (source) => {
@@ -68,7 +69,7 @@ describe.each(['the tarball', 'git'])('the package from %s', (source) => {
   it('works with npm, although snappy cannot be built', async () => {
     // npm 12 installs from git only with this option. Older versions do not know it and ignore it.
     await npmInstall(project, isGit ? ['--allow-git=root', git] : [TARBALL]);
-    await expectToWork();
+    expect(await tryInstalled()).toBe(allReadWithout());
   });
 
   it.each(['pnpm10', 'pnpm12'] as const)('works with %s and the settings in the README', async (manager) => {
@@ -76,7 +77,7 @@ describe.each(['the tarball', 'git'])('the package from %s', (source) => {
     if (isGit) settings.push(`allowBuilds: { '${name}@${git}': true }`);
     await writeFile(path.join(project, 'pnpm-workspace.yaml'), settings.join('\n'));
     await runManager(manager, 'add', isGit ? git : TARBALL);
-    await expectToWork();
+    expect(await tryInstalled()).toBe(allReadWithout());
     const { count, withScripts } = await installedIn(project);
     expect(count).toBeLessThanOrEqual(50);
     expect(withScripts).toEqual([]);
@@ -86,7 +87,7 @@ describe.each(['the tarball', 'git'])('the package from %s', (source) => {
 describe('the tarball', () => {
   it('works with Yarn 1, although snappy cannot be built', async () => {
     await runManager('yarn1', 'add', '--non-interactive', `${name}@file:${TARBALL}`);
-    await expectToWork();
+    expect(await tryInstalled()).toBe(allReadWithout());
   });
 
   it('works with Yarn 4, which has no node_modules', async () => {
