@@ -95,6 +95,7 @@ const FOREIGN_ADVICE: ReadonlyMap<string, string> = new Map([
   ],
   ['partitionsConsumedConcurrently', 'Pass { concurrency } to forEach.'],
   ['eachBatchAutoResolve', 'Pass { autoMark } to forEachBatch.'],
+  ['socketFactory', 'Pass { socketFactory } as the second argument of the constructor.'],
   ['logLevel', 'Pass { logger } as the second argument of the constructor.'],
 ]);
 
