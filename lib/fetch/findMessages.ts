@@ -60,6 +60,8 @@ interface Search extends MessageQuestion {
 interface LeaderAccess {
   readonly broker: BrokerEndpoint;
   readonly codecs: Codecs;
+  /** Skips aborted messages. A search that comes to an open transaction ends there, `unfinished`. */
+  readonly isCommittedOnly?: boolean;
   /** An error that it returns is the result of the request's questions. One that it throws ends them all. */
   readonly fetch: (args: FetchArguments) => Promise<FetchResponse | ConnectorError>;
 }
@@ -112,7 +114,8 @@ async function fetchFor(leader: LeaderAccess, searches: readonly Search[], maxBy
     maxBytes,
   }));
   const limits = { maxWaitMs: 0, minBytes: 0, maxBytes: RESPONSE_BYTES, maxVersion: LAST_FOR_LEADERS };
-  const response = await leader.fetch({ ...limits, isolationLevel: 'read_uncommitted', partitions });
+  const isolationLevel = leader.isCommittedOnly ? 'read_committed' : 'read_uncommitted';
+  const response = await leader.fetch({ ...limits, isolationLevel, partitions });
   if (ConnectorError.is(response)) {
     for (const search of searches) search.time = response;
     return;
@@ -121,7 +124,7 @@ async function fetchFor(leader: LeaderAccess, searches: readonly Search[], maxBy
   const byKey = new Map(response.partitions.map((fetched) => [keyOf(fetched), fetched]));
   for (const search of searches) {
     const fetched = byKey.get(keyOf(search.at));
-    if (fetched?.errorCode === NONE) continueSearch(search, fetched, leader.codecs);
+    if (fetched?.errorCode === NONE) continueSearch(search, fetched, leader);
     else if (fetched !== undefined) search.time = refusal(fetched, broker);
     else if (maxBytes === FETCH_SIZES.at(-1)) {
       const text = `broker ${broker} responds to fetches without their partitions, perhaps because of a quota`;
@@ -141,11 +144,18 @@ function refusal(fetched: FetchedPartition, broker: string): ConnectorError {
   );
 }
 
-function continueSearch(search: Search, fetched: FetchedPartition, codecs: Codecs): void {
-  const { topic, partition, records, highWatermark } = fetched;
+function continueSearch(
+  search: Search,
+  fetched: FetchedPartition,
+  { codecs, isCommittedOnly }: LeaderAccess,
+): void {
+  const { topic, partition, records, highWatermark, lastStableOffset, abortedTransactions } = fetched;
   const { to = highWatermark, sinceMs = -Infinity } = search.query;
-  if (records.length === 0) return;
-  const cursor = new MessageCursor(records, search.offset, topic, partition, { codecs });
+  if (records.length === 0) {
+    if (isCommittedOnly && search.offset >= lastStableOffset) search.time = 'unfinished';
+    return;
+  }
+  const cursor = new MessageCursor(records, search.offset, topic, partition, { codecs, abortedTransactions });
   try {
     let isFound = false;
     while (!isFound && cursor.advance()) isFound = (cursor.timestamp ?? -Infinity) >= sinceMs;
