@@ -7,7 +7,7 @@ import { wrongArguments } from '../common/wrongArguments';
 import { assertGroup, assertOptions } from './arguments';
 import { withCluster, type AdminSetup, type ClusterAccess } from './cluster/ClusterAccess';
 import { deleteGroup } from './deleteGroup';
-import { describeGroup, listGroups } from './describe';
+import { listOf, readList, readOne } from './describe';
 import { LagHistory } from './LagHistory';
 import { finishMigration } from './migration/finish';
 import { migrationStatus } from './migration/status';
@@ -20,6 +20,7 @@ import type {
   AdminSettings,
   DeletedGroup,
   GroupDescription,
+  GroupFilter,
   GroupList,
   MigrationStatus,
   OffsetReset,
@@ -48,10 +49,10 @@ export class GroupAdmin {
     this.#setup = setUpAdmin(settings, options);
   }
 
-  /** All groups, the largest lag first. With `topic`, only those that read it, with their lag in it. */
-  async listGroups(options: { readonly topic?: string | undefined } = {}): Promise<GroupList> {
-    assertOptions('listGroups', options, ['topic']);
-    return withCluster(this.#setup, (access) => listGroups(access, options.topic));
+  /** All groups, or those of the filter, the worst first. */
+  async listGroups(options: GroupFilter = {}): Promise<GroupList> {
+    assertOptions('listGroups', options, ['group', 'topic']);
+    return listOf(await withCluster(this.#setup, (access) => readList(access, options)));
   }
 
   /**
@@ -60,17 +61,17 @@ export class GroupAdmin {
    * @throws ConnectorError GROUP_NOT_FOUND
    */
   describeGroup(group: string): Promise<GroupDescription> {
-    return this.#call(group, describeGroup);
+    return this.#call(group, async (access) => (await readOne(access, group)).description);
   }
 
-  /** Repeats `listGroups`, and adds the trend. After the first round, failures are logged and the watch continues. */
+  /** Repeats `listGroups`, and adds trend and verdict. After the first round, failures are logged and the watch continues. */
   async *watchGroups(
-    options: { readonly topic?: string | undefined; readonly intervalMs?: number | undefined } = {},
+    options: GroupFilter & { readonly intervalMs?: number | undefined } = {},
   ): AsyncIterableIterator<GroupList> {
-    assertOptions('watchGroups', options, ['topic', 'intervalMs']);
-    const history = new LagHistory();
+    assertOptions('watchGroups', options, ['group', 'topic', 'intervalMs']);
+    const history = new LagHistory(this.#setup.commitIntervalMs);
     yield* this.#watch(
-      async (access) => history.ofList(await listGroups(access, options.topic), performance.now()),
+      async (access) => listOf(history.ofAll(await readList(access, options), performance.now())),
       options.intervalMs,
     );
   }
@@ -84,7 +85,7 @@ export class GroupAdmin {
     assertOptions('watchGroup', options, ['intervalMs']);
     const history = new LagHistory(this.#setup.commitIntervalMs);
     yield* this.#watch(
-      async (access) => history.ofGroup(await describeGroup(access, group), performance.now()),
+      async (access) => history.ofGroup(await readOne(access, group), performance.now()),
       options.intervalMs,
     );
   }
@@ -95,10 +96,10 @@ export class GroupAdmin {
    *
    * @internal
    */
-  watchCluster(intervalMs: number): AsyncIterableIterator<Survey | ConnectorError> {
+  watchCluster(intervalMs: number, filter: GroupFilter): AsyncIterableIterator<Survey | ConnectorError> {
     const history = new LagHistory(this.#setup.commitIntervalMs);
     return this.#watch<Survey | ConnectorError>(
-      async (access) => history.ofSurvey(await surveyGroups(access), performance.now()),
+      async (access) => history.ofAll(await surveyGroups(access, filter), performance.now()),
       intervalMs,
       (error) => error,
     );

@@ -22,6 +22,9 @@ export function assertMilliseconds(name: string, ms: unknown): void {
 }
 
 const OPTIONS = {
+  group: (value: unknown) => {
+    if (value !== undefined) assertGroup(value);
+  },
   topic: (value: unknown) =>
     check(value === undefined || typeof value === 'string', 'topic', value, 'the name of a topic'),
   intervalMs: (value: unknown) => assertMilliseconds('intervalMs', value ?? 1),

@@ -6,6 +6,7 @@ export type {
   DeletedGroup,
   Finding,
   GroupDescription,
+  GroupFilter,
   GroupList,
   GroupSummary,
   MemberDescription,
@@ -20,6 +21,7 @@ export type {
   Progress,
   ResetOptions,
   ResetTarget,
+  Verdict,
   Verification,
   WaitOptions,
 } from './types';

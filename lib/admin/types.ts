@@ -23,6 +23,18 @@ export interface Progress {
 /** Where offsets are stored. */
 export type OffsetsStorage = 'zookeeper' | 'kafka';
 
+/** How a group is doing, by how its commits and the ends of its logs move. docs/monitor-page.md explains each verdict. */
+export type Verdict =
+  'stalled' | 'falling-behind' | 'behind' | 'catching-up' | 'unknown' | 'keeping-up' | 'stopped';
+
+/** Which groups to list. */
+export interface GroupFilter {
+  /** Only the group of this name. */
+  readonly group?: string | undefined;
+  /** Only the groups that read this topic, with their lag in it. */
+  readonly topic?: string | undefined;
+}
+
 /** A group with its total lag. */
 export interface GroupSummary {
   readonly group: string;
@@ -41,9 +53,15 @@ export interface GroupSummary {
   readonly lagSeconds: number | null;
   /** In a watch: by how many messages per second the lag has grown. Otherwise null. */
   readonly trend: number | null;
+  /** Null outside a watch. */
+  readonly verdict: Verdict | null;
   /** How many partitions `lag` includes, and whether these are all. */
   readonly countedPartitions: number;
   readonly isLagComplete: boolean;
+  /** False if the age is unknown in some partitions, so that the true one may be larger. */
+  readonly isLagSecondsComplete: boolean;
+  /** In how many partitions the log does not contain the offset, usually because retention has deleted unread messages. */
+  readonly outOfRange: number;
   /** Whether ZooKeeper and Kafka hold different offsets, and neither `offsets.storage` nor a migration says which ones count. */
   readonly storesDiffer: boolean;
 }
@@ -79,7 +97,7 @@ export interface PartitionDescription extends TopicPartition {
   readonly currentOffset: number | null;
   readonly logEndOffset: number | null;
   readonly lag: number | null;
-  /** The age of the first unread message. */
+  /** The age of the first unread message that was not aborted. It is 0 only if there is none. */
   readonly lagSeconds: number | null;
   /** A consumer thread in ZooKeeper groups, a member id in coordinator groups. */
   readonly owner: string | null;

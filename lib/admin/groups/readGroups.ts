@@ -38,7 +38,7 @@ interface AllGroups {
 
 export async function readAllGroups(
   access: ClusterAccess,
-  scope: Omit<Scope, 'isOverview'>,
+  { group: only, ...scope }: Omit<Scope, 'isOverview'> & { readonly group?: string | undefined },
 ): Promise<AllGroups> {
   const zookeeper = orNull(access.zookeeper);
   const coordinators = coordinatorsOf(access);
@@ -54,8 +54,9 @@ export async function readAllGroups(
       'these brokers are older than Kafka 0.10.2, and may not list stopped coordinator groups; describe finds them',
     );
   }
-  const withNodes = orNull(inZookeeper) ?? [];
-  const groups = [...new Set([...withNodes, ...atBrokers.map(([group]) => group)])];
+  const isWanted = (group: string): boolean => (only ?? group) === group;
+  const withNodes = orNull(inZookeeper)?.filter(isWanted) ?? [];
+  const groups = [...new Set([...withNodes, ...atBrokers.map(([group]) => group).filter(isWanted)])];
   const recordOf = await read(access, coordinators, { groups, withNodes }, { ...scope, isOverview: true });
   const { unread, errors } = failuresOf(
     [access.zookeeper, inZookeeper],
