@@ -1,114 +1,107 @@
+import { groupBy } from '../common/groupBy';
 import { keyOf } from '../common/partitionNames';
-import type { Survey } from './survey';
-import type { GroupDescription, GroupList, GroupSummary, PartitionDescription } from './types';
+import { worstFirst, type Reading, type Readings } from './describe';
+import { judge, type Judgement, type Look } from './judge';
+import type { GroupDescription, PartitionDescription } from './types';
 
 /** Two automatic commits of a ZooKeeper group, between which its lag always grows. */
 const WINDOW_MS = 120_000;
-/** The longest of the usual defaults: of ZooKeeper groups and Kafka Connect. ZooKeeper and brokers do not know it. */
-const DEFAULT_COMMIT_INTERVAL_MS = 60_000;
-/** A rebalance or a large batch delays a commit, however short the interval is. */
-const MIN_STILL_MS = 30_000;
+/** How long a group that is out of sight is remembered. */
+const OUTAGE_MS = 3_600_000;
 
-interface Series {
-  /** The lag within the window, oldest first. */
-  readonly samples: { readonly atMs: number; readonly lag: number }[];
-  /** The offset at which messages were first seen waiting. */
-  waiting: { readonly sinceMs: number; readonly offset: number | null } | null;
-  /** How long they had waited for the last commit. */
-  lastWaitMs: number;
+/** The lag within the window, oldest first. An object for each round would take much more memory. */
+interface Samples {
+  readonly times: readonly number[];
+  readonly lags: readonly number[];
+}
+
+interface Past {
+  readonly atMs: number;
+  readonly judgement: Judgement | undefined;
+  /** As of the last round in which the group was stable, unless it has been empty since. */
+  readonly unsubscribed: readonly string[];
+  readonly series: ReadonlyMap<string, Samples>;
 }
 
 /** Adds to each round of a watch what the earlier rounds show. */
 export class LagHistory {
-  /** Those of the last round and of this one. What a round does not have is forgotten. */
-  #before = new Map<string, Series>();
-  #series = new Map<string, Series>();
-  readonly #commitIntervalMs: number;
+  readonly #groups = new Map<string, Past>();
+  readonly #givenIntervalMs: number | undefined;
 
-  constructor(commitIntervalMs = DEFAULT_COMMIT_INTERVAL_MS) {
-    this.#commitIntervalMs = commitIntervalMs;
+  constructor(commitIntervalMs?: number) {
+    this.#givenIntervalMs = commitIntervalMs;
   }
 
-  ofList(list: GroupList, nowMs: number): GroupList {
-    this.#nextRound();
-    return { ...list, groups: list.groups.map((group) => this.#ofSummary(group, nowMs)) };
+  ofGroup(reading: Reading, atMs: number): GroupDescription {
+    return this.#add(reading, atMs).description;
   }
 
-  ofGroup(group: GroupDescription, nowMs: number): GroupDescription {
-    this.#nextRound();
-    return this.#ofDescription(group, nowMs);
+  ofAll<All extends Readings>(all: All, atMs: number): All {
+    const reports = all.reports.map((one) => this.#add(one, atMs));
+    const keptMs = all.unlisted.length > 0 ? OUTAGE_MS : 0;
+    for (const [group, past] of this.#groups) if (atMs - past.atMs > keptMs) this.#groups.delete(group);
+    return { ...all, reports: reports.sort((a, b) => worstFirst(a.description, b.description)) };
   }
 
-  ofSurvey(survey: Survey, nowMs: number): Survey {
-    this.#nextRound();
-    return {
-      ...survey,
-      reports: survey.reports.map((one) => ({
-        ...one,
-        description: this.#ofDescription(one.description, nowMs),
-      })),
+  #add(reading: Reading, atMs: number): Reading {
+    const { description } = reading;
+    const { group, state, members, lag, countedPartitions } = description;
+    const past = this.#groups.get(group);
+    const hasMembers = members > 0;
+    const unsubscribed = reading.unsubscribed ?? (state === 'Empty' ? [] : (past?.unsubscribed ?? []));
+    // Members do not commit to the store of a second row, nor to that of a stale offset.
+    const inUse = groupBy(
+      description.partitions.filter(({ marks }) => !marks.includes('stale-offset')),
+      keyOf,
+    );
+    const looks = new Map<string, Look>();
+    for (const [key, [row]] of inUse) {
+      const isSubscribed = hasMembers && !unsubscribed.includes(row.topic);
+      looks.set(key, { topic: row.topic, isSubscribed, position: positionOf(row, reading) });
+    }
+    const round = { atMs, hasMembers, looks, givenIntervalMs: this.#givenIntervalMs };
+    const judgement = state === 'Unknown' ? undefined : judge(past?.judgement, round);
+
+    const series = new Map<string, Samples>();
+    const trendAt = (key: string, value: number | null): number | null => {
+      if (value === null) return null;
+      const samples = withSample(past?.series.get(key) ?? { times: [], lags: [] }, value, atMs);
+      series.set(key, samples);
+      return trendOf(samples);
     };
-  }
-
-  #ofDescription(group: GroupDescription, nowMs: number): GroupDescription {
-    return {
-      ...this.#ofSummary(group, nowMs),
-      partitions: group.partitions.map((row, n, rows) => {
-        // Members do not commit to the store of a second row, nor to that of a stale offset.
-        const before = rows[n - 1];
-        const isSecond = before !== undefined && keyOf(before) === keyOf(row);
-        return this.#ofPartition(row, !isSecond && !row.marks.includes('stale-offset'), nowMs);
-      }),
-    };
-  }
-
-  #nextRound(): void {
-    this.#before = this.#series;
-    this.#series = new Map();
-  }
-
-  /** A total of more or fewer partitions cannot be compared with the earlier ones, so it starts a new series. */
-  #ofSummary<G extends GroupSummary>(group: G, nowMs: number): G {
-    if (group.lag === null) return group;
-    return {
-      ...group,
-      trend: trendOf(this.#add(`group ${group.countedPartitions} ${group.group}`, group.lag, nowMs)),
-    };
-  }
-
-  #ofPartition(row: PartitionDescription, isInUse: boolean, nowMs: number): PartitionDescription {
-    const { lag, currentOffset: offset, store, marks } = row;
-    if (lag === null) return row;
-    const series = this.#add(`partition ${keyOf(row)} ${store} ${row.group}`, lag, nowMs);
-    const { waiting } = series;
-    if (waiting !== null && waiting.offset !== offset) series.lastWaitMs = nowMs - waiting.sinceMs;
-    // The markers at the ends of transactions count as lag, but are not messages, and have no age.
-    if (lag === 0 || row.lagSeconds === 0) series.waiting = null;
-    else if (waiting?.offset !== offset) series.waiting = { sinceMs: nowMs, offset };
-    const stillMs = nowMs - (series.waiting?.sinceMs ?? nowMs);
-    const thresholdMs = Math.max(MIN_STILL_MS, 2 * this.#commitIntervalMs, 2 * series.lastWaitMs);
-    return {
-      ...row,
-      trend: trendOf(series),
-      stillSeconds: Math.round(stillMs / 1000),
-      marks: isInUse && stillMs > thresholdMs ? [...marks, 'standing-still'] : marks,
-    };
-  }
-
-  #add(key: string, lag: number, atMs: number): Series {
-    const series = this.#before.get(key) ?? { samples: [], waiting: null, lastWaitMs: 0 };
-    this.#series.set(key, series);
-    const { samples } = series;
-    samples.push({ atMs, lag });
-    while ((samples[1]?.atMs ?? atMs) <= atMs - WINDOW_MS) samples.shift();
-    // After an outage, the figure from before it must not stand for the last two minutes.
-    if (samples.length > 2 && (samples[0]?.atMs ?? atMs) < atMs - 2 * WINDOW_MS) samples.shift();
-    return series;
+    const partitions = description.partitions.map((row): PartitionDescription => {
+      const key = keyOf(row);
+      const track = inUse.get(key)?.[0] === row ? judgement?.tracks.get(key) : undefined;
+      return {
+        ...row,
+        trend: trendAt(`${key} ${row.store}`, row.lag),
+        stillSeconds: track === undefined ? null : Math.round((atMs - (track.waitingSinceMs ?? atMs)) / 1000),
+        marks: track?.verdict === 'stalled' ? [...row.marks, 'standing-still'] : row.marks,
+      };
+    });
+    // A total of more or fewer partitions cannot be compared with the earlier ones, so it starts a new series.
+    const trend = trendAt(`total of ${countedPartitions}`, lag);
+    this.#groups.set(group, { atMs, judgement: judgement ?? past?.judgement, unsubscribed, series });
+    const verdict = judgement?.verdict ?? 'unknown';
+    return { ...reading, unsubscribed, description: { ...description, trend, verdict, partitions } };
   }
 }
 
-function trendOf({ samples }: Series): number | null {
-  const [first, last] = [samples[0], samples.at(-1)];
-  if (first === undefined || last === undefined || first.atMs === last.atMs) return null;
-  return Number((((last.lag - first.lag) * 1000) / (last.atMs - first.atMs)).toPrecision(3));
+function positionOf(row: PartitionDescription, { isPartial }: Reading): Look['position'] {
+  const { currentOffset: offset, logEndOffset: end, lag, lagSeconds, error } = row;
+  const isKnown = offset === null ? error === null && !isPartial : lag !== null;
+  return end !== null && isKnown ? { offset, end, isDone: lag === 0 || lagSeconds === 0 } : null;
+}
+
+function withSample({ times, lags }: Samples, lag: number, atMs: number): Samples {
+  let first = 0;
+  while ((times[first + 1] ?? atMs) <= atMs - WINDOW_MS) first += 1;
+  // After an outage, the figure from before it must not stand for the last two minutes.
+  if (times.length > first + 1 && (times[first] ?? atMs) < atMs - 2 * WINDOW_MS) first += 1;
+  return { times: times.slice(first).concat(atMs), lags: lags.slice(first).concat(lag) };
+}
+
+function trendOf({ times, lags }: Samples): number | null {
+  const changeOf = (values: readonly number[]): number => (values.at(-1) ?? 0) - (values[0] ?? 0);
+  return changeOf(times) === 0 ? null : Number(((changeOf(lags) * 1000) / changeOf(times)).toPrecision(3));
 }

@@ -1,8 +1,10 @@
 import { ConnectorError } from '../common/errors';
+import { excerpt } from '../common/excerpt';
 import { messagesOf, orNull } from '../common/orError';
 import { keyOf, shortList } from '../common/partitionNames';
 import type { NextOffset, TopicPartition } from '../common/types';
 import { readsThrough } from '../group/migration/phases';
+import { TOPIC_AUTHORIZATION_FAILED } from '../kafka/protocol/errorCodes';
 import { progressOf, type ClusterAccess } from './cluster/ClusterAccess';
 import { logBounds, unknownTopic, type LogBounds } from './cluster/logOffsets';
 import { messageTimes, type MessageTime } from './cluster/messageTimes';
@@ -23,7 +25,42 @@ import {
   subscribedTopics,
   type GroupRecord,
 } from './groups/readGroups';
-import type { GroupDescription, GroupList, GroupSummary, PartitionDescription, PartitionMark } from './types';
+import { VERDICTS } from './judge';
+import type {
+  GroupDescription,
+  GroupFilter,
+  GroupList,
+  GroupSummary,
+  OffsetsStorage,
+  PartitionDescription,
+  PartitionMark,
+} from './types';
+
+/** A timestamp that lies further in the future tells nothing about the age. */
+const CLOCK_SKEW_MS = 10_000;
+
+/** A description, and what else a watch needs for its verdict. */
+export interface Reading {
+  readonly description: GroupDescription;
+  /** Its topics that no member subscribes to, sorted. Null if that is unknown: only a stable group shows all subscriptions. */
+  readonly unsubscribed: readonly string[] | null;
+  /** ZooKeeper or the coordinator could not be read, so an offset that is missing may exist. */
+  readonly isPartial: boolean;
+}
+
+export interface Readings {
+  readonly reports: readonly Reading[];
+  /** The sides whose groups may be missing. */
+  readonly unlisted: readonly OffsetsStorage[];
+  /** Why something is missing, in any group or in the list. */
+  readonly errors: readonly string[];
+}
+
+/** The groups that pass a filter. */
+interface Selection extends Omit<Readings, 'reports'> {
+  readonly records: readonly GroupRecord[];
+  readonly describe: (record: GroupRecord) => Reading;
+}
 
 /** A partition of a group, with none, one or two positions. The first one counts. */
 interface Entry extends TopicPartition {
@@ -42,52 +79,89 @@ interface Logs extends LogBounds {
 
 type Lag = Pick<PartitionDescription, 'currentOffset' | 'logEndOffset' | 'lag' | 'lagSeconds'>;
 
-/** @param topic - only the groups that read this topic, with their lag in it */
-export async function listGroups(access: ClusterAccess, topic: string | undefined): Promise<GroupList> {
-  const { records, errors } = await readAllGroups(access, { topic, readsOwners: false });
-  const all = records.map((record) => ({
-    record,
-    entries: entriesOf(access, record).filter((at) => (topic ?? at.topic) === at.topic),
-  }));
-  const shown = all.filter(({ entries }) => topic === undefined || entries.length > 0);
-  if (topic !== undefined && orNull(access.metadata)?.hasTopic(topic) === false)
-    access.logger.warn(unknownTopic(topic).message);
-  const logs = await readLogs(
-    access,
-    shown.flatMap(({ entries }) => entries),
-  );
+/** Without the owners in ZooKeeper, which a list does not show. */
+export async function readList(access: ClusterAccess, { group, topic }: GroupFilter): Promise<Readings> {
+  const all = await readAllGroups(access, { group, topic, readsOwners: false });
+  const { records, describe, ...gaps } = await describeAll(access, all, { group, topic });
+  return { ...gaps, reports: records.map(describe) };
+}
+
+export function listOf({ reports, errors }: Readings): GroupList {
+  return { groups: reports.map(({ description }) => summaryOf(description)).sort(worstFirst), errors };
+}
+
+/** What `listGroups` says about the group. */
+export function summaryOf(description: GroupDescription): GroupSummary {
+  const { group, kind, protocol, migrationPhase, state, members, lag, lagSeconds, trend } = description;
+  const { countedPartitions, isLagComplete, isLagSecondsComplete, outOfRange, storesDiffer, verdict } =
+    description;
   return {
-    groups: shown.map(({ record, entries }) => summaryOf(record, entries, logs)).sort(worstFirst),
-    errors: messagesOf([...errors, ...all.flatMap(({ record, entries }) => errorsOf(record, entries, logs))]),
+    group,
+    kind,
+    protocol,
+    migrationPhase,
+    state,
+    members,
+    lag,
+    lagSeconds,
+    trend,
+    verdict,
+    countedPartitions,
+    isLagComplete,
+    isLagSecondsComplete,
+    outOfRange,
+    storesDiffer,
   };
 }
 
-export async function describeGroup(access: ClusterAccess, group: string): Promise<GroupDescription> {
+export async function readOne(access: ClusterAccess, group: string): Promise<Reading> {
   const record = await readGroup(access, group);
   assertExists(access, record);
   const entries = entriesOf(access, record).sort(byPartition);
   warnOfIgnoredStorage(access, record);
   if (entries.length === 0 && access.storage !== null)
     access.logger.warn(`the group has no offsets in ${access.storage}, the only store that is shown`);
-  return descriptionOf(record, entries, await readLogs(access, entries));
+  return readingOf(record, entries, await readLogs(access, entries));
 }
 
-/** Reads the logs of all these groups at once. Returns the function that describes one of them. */
+/** Reads the logs of all these groups at once. */
 export async function describeAll(
   access: ClusterAccess,
-  records: readonly GroupRecord[],
-): Promise<(record: GroupRecord) => GroupDescription> {
-  const entries = new Map(records.map((record) => [record, entriesOf(access, record).sort(byPartition)]));
-  const logs = await readLogs(access, [...entries.values()].flat());
-  return (record) => descriptionOf(record, entries.get(record) ?? [], logs);
+  { records, unlisted, errors }: Awaited<ReturnType<typeof readAllGroups>>,
+  { group, topic }: GroupFilter,
+): Promise<Selection> {
+  if (topic !== undefined && orNull(access.metadata)?.hasTopic(topic) === false)
+    access.logger.warn(unknownTopic(topic).message);
+  if (group !== undefined && records.length === 0)
+    access.logger.warn(`group ${excerpt(group)} was not found`);
+  const shown = new Map<GroupRecord, Entry[]>();
+  for (const record of records) {
+    const entries = entriesOf(access, record).filter((at) => (topic ?? at.topic) === at.topic);
+    if (topic === undefined || entries.length > 0) shown.set(record, entries.sort(byPartition));
+  }
+  const logs = await readLogs(access, [...shown.values()].flat());
+  return {
+    records: [...shown.keys()],
+    describe: (record) => readingOf(record, shown.get(record) ?? [], logs),
+    // A group that could not be read may be one that reads the topic.
+    unlisted: [...new Set([...unlisted, ...records.flatMap((one) => (shown.has(one) ? [] : one.unread))])],
+    errors: messagesOf([...errors, ...records.flatMap((one) => errorsOf(one, shown.get(one) ?? [], logs))]),
+  };
 }
 
-function descriptionOf(record: GroupRecord, entries: readonly Entry[], logs: Logs): GroupDescription {
-  return {
-    ...summaryOf(record, entries, logs),
+function readingOf(record: GroupRecord, entries: readonly Entry[], logs: Logs): Reading {
+  const description = {
+    ...totalsOf(record, entries, logs),
     consumers: membersOf(record),
     partitions: rowsOf(record, entries, logs),
     errors: messagesOf(errorsOf(record, entries, logs)),
+  };
+  const subscribed = new Set(subscribedTopics(record));
+  const topics = [...new Set(entries.map(({ topic }) => topic))].sort();
+  return {
+    description,
+    unsubscribed: description.state === 'Stable' ? topics.filter((topic) => !subscribed.has(topic)) : null,
+    isPartial: record.errors.length > 0,
   };
 }
 
@@ -119,10 +193,26 @@ async function readLogs(access: ClusterAccess, entries: readonly Entry[]): Promi
   const nowMs = Date.now();
   const unread = entries.flatMap(({ positions }) => positions.flatMap((at) => firstUnread(at, bounds) ?? []));
   const timeAt = await messageTimes(access, unread);
-  // Not an error, because the lag in messages needs no permission to read them.
-  const failures = messagesOf(unread.map(timeAt));
+  const failures = messagesOf(unread.map(timeAt).filter(isForbidden));
   if (failures.length > 0) access.logger.warn(`the lag in seconds is incomplete: ${shortList(failures)}`);
   return { ...bounds, timeAt, nowMs };
+}
+
+/** Only worth a warning, because the lag in messages needs no permission to read them. */
+function isForbidden(time: MessageTime): boolean {
+  return ConnectorError.is(time) && time.context.brokerCode === TOPIC_AUTHORIZATION_FAILED;
+}
+
+function timeOf(position: Position, logs: Logs): MessageTime {
+  const unread = firstUnread(position, logs);
+  const time = unread === null ? 'no message' : logs.timeAt(unread);
+  return isForbidden(time) ? null : time;
+}
+
+function isOutOfRange(position: Position | undefined, { starts, ends }: LogBounds): boolean {
+  if (position === undefined || ConnectorError.is(position.offset)) return false;
+  const [key, offset] = [keyOf(position), position.offset];
+  return offset < (orNull(starts.get(key)) ?? 0) || offset > (orNull(ends.get(key)) ?? Infinity);
 }
 
 /** Null if no message is waiting, or that is unknown. Retention may have deleted the message at the committed offset. */
@@ -146,29 +236,27 @@ function lagOf(at: TopicPartition, position: Position | undefined, logs: Logs): 
   ) {
     return { currentOffset, logEndOffset, lag: null, lagSeconds: null };
   }
-  const unread = firstUnread(position, logs);
-  const time = unread === null ? 'no message' : logs.timeAt(unread);
   return {
     currentOffset,
     logEndOffset,
     lag: logEndOffset - currentOffset,
-    lagSeconds: ageOf(time, logs.nowMs),
+    lagSeconds: ageOf(timeOf(position, logs), logs.nowMs),
   };
 }
 
 function ageOf(time: MessageTime, nowMs: number): number | null {
   if (time === 'no message') return 0;
-  return typeof time === 'number' ? Math.max(0, Math.round((nowMs - time) / 1000)) : null;
+  if (typeof time !== 'number' || time > nowMs + CLOCK_SKEW_MS) return null;
+  // 0 says that nothing is waiting.
+  return Math.max(1, Math.round((nowMs - time) / 1000));
 }
 
-function summaryOf(record: GroupRecord, entries: readonly Entry[], logs: Logs): GroupSummary {
-  const known = entries
-    .filter(({ isLeftover }) => !isLeftover)
-    .map((at) => lagOf(at, at.positions[0], logs))
-    .filter(({ lag }) => lag !== null);
+function totalsOf(record: GroupRecord, entries: readonly Entry[], logs: Logs): GroupSummary {
+  const inUse = entries.filter(({ isLeftover }) => !isLeftover);
+  const known = inUse.map((at) => lagOf(at, at.positions[0], logs)).filter(({ lag }) => lag !== null);
   const oldest = known.reduce((max, { lagSeconds }) => Math.max(max, lagSeconds ?? 0), 0);
-  // If the waiting messages have no timestamps, the age is unknown, even if other partitions are up to date.
-  const hasAge = oldest > 0 || (known.length > 0 && known.every(({ lagSeconds }) => lagSeconds !== null));
+  const hasAllAges = known.length > 0 && known.every(({ lagSeconds }) => lagSeconds !== null);
+  const isLagComplete = known.length === entries.length && record.errors.length === 0;
   return {
     group: record.group,
     kind: kindOf(record),
@@ -177,10 +265,14 @@ function summaryOf(record: GroupRecord, entries: readonly Entry[], logs: Logs): 
     state: stateOf(record, entries),
     members: membersOf(record).length,
     lag: known.length === 0 ? null : known.reduce((sum, { lag }) => sum + (lag ?? 0), 0),
-    lagSeconds: hasAge ? oldest : null,
+    // If the waiting messages have no timestamps, the age is unknown, even if other partitions are up to date.
+    lagSeconds: oldest > 0 || hasAllAges ? oldest : null,
     trend: null,
+    verdict: null,
     countedPartitions: known.length,
-    isLagComplete: known.length === entries.length && record.errors.length === 0,
+    isLagComplete,
+    isLagSecondsComplete: isLagComplete && hasAllAges,
+    outOfRange: inUse.filter(({ positions }) => isOutOfRange(positions[0], logs)).length,
     storesDiffer: entries.some(({ positions }) => positions.length > 1),
   };
 }
@@ -223,16 +315,17 @@ function rowsOf(record: GroupRecord, entries: readonly Entry[], logs: Logs): Par
     const owner = members.get(key) ?? (node?.isLock === false ? node.threadId : null);
     return (positions.length === 0 ? [undefined] : positions).map((position) => {
       const lag = lagOf(at, position, logs);
-      const { currentOffset: offset, logEndOffset } = lag;
       const marks: PartitionMark[] = [];
       if (owner === null && !isGone) marks.push('unowned');
       if (node !== undefined && node.staleness !== null) marks.push('stale-owner');
       if ((isGone || at.isLeftover) && position !== undefined) marks.push('stale-offset');
-      const start = orNull(logs.starts.get(key)) ?? 0;
-      if (offset !== null && (offset < start || offset > (logEndOffset ?? Infinity)))
-        marks.push('out-of-range');
+      if (isOutOfRange(position, logs)) marks.push('out-of-range');
       if (positions.length > 1) marks.push('stores-differ');
-      const [error = null] = messagesOf([position?.offset, logs.ends.get(key)]);
+      const [error = null] = messagesOf([
+        position?.offset,
+        logs.ends.get(key),
+        position && timeOf(position, logs),
+      ]);
       return {
         group,
         topic,
@@ -252,18 +345,24 @@ function rowsOf(record: GroupRecord, entries: readonly Entry[], logs: Logs): Par
 function errorsOf(
   { errors, zookeeper }: GroupRecord,
   entries: readonly Entry[],
-  { ends }: Logs,
+  logs: Logs,
 ): ConnectorError[] {
   const ofPartitions = entries.flatMap((at) => [
-    ends.get(keyOf(at)),
-    ...at.positions.map(({ offset }) => offset),
+    logs.ends.get(keyOf(at)),
+    ...at.positions.flatMap((position) => [position.offset, timeOf(position, logs)]),
   ]);
   return [...errors, zookeeper?.subscribed, ...ofPartitions].filter((one) => ConnectorError.is(one));
 }
 
-/** By the lag in messages, which all groups have. One that could not be read may be the worst of all. */
+/** Lost messages first, then by the verdict, then by the lag. A lag that is unknown may be the worst, unless the group is empty. */
 export function worstFirst(a: GroupSummary, b: GroupSummary): number {
-  const rankOf = ({ lag, state }: GroupSummary): number =>
-    lag ?? (state === 'Unknown' ? Number.MAX_VALUE : -1);
-  return rankOf(b) - rankOf(a) || (b.lagSeconds ?? 0) - (a.lagSeconds ?? 0) || (a.group < b.group ? -1 : 1);
+  const placeOf = ({ verdict }: GroupSummary): number => VERDICTS.indexOf(verdict ?? 'unknown');
+  const rankOf = ({ lag, state }: GroupSummary): number => lag ?? (state === 'Empty' ? -1 : Number.MAX_VALUE);
+  return (
+    Math.sign(b.outOfRange) - Math.sign(a.outOfRange) ||
+    placeOf(a) - placeOf(b) ||
+    rankOf(b) - rankOf(a) ||
+    (b.lagSeconds ?? 0) - (a.lagSeconds ?? 0) ||
+    (a.group < b.group ? -1 : 1)
+  );
 }

@@ -59,9 +59,9 @@ it('shows a group when its first member joins, then a second member, and that th
   await changes.getByText('left b').first().waitFor();
 });
 
-it('moves a group to the top while its lag grows, and says when it has caught up', async () => {
+it('tells a stopped group from one that commits, and says when it has caught up', async () => {
   await page.goto(monitor.url);
-  await page.getByText('This cluster has no consumer groups yet.').waitFor();
+  await page.getByText('There are no consumer groups to show yet.').waitFor();
   produce(10);
   await commit('billing', 10);
   await commit('shipping', 10);
@@ -69,12 +69,12 @@ it('moves a group to the top while its lag grows, and says when it has caught up
 
   produce(1_500);
   await commit('billing', 1_510);
-  await expectTexts(cells('lag'), ['1,500', '0']);
-  await expectTexts(groupLinks(), ['shipping', 'billing']);
-  await expectTexts(cells('catch-up'), [/^Falling behind \+\S+\/s$/, /^Caught up/]);
-  await cells('curve').first().getByRole('img', { name: 'to 1.5K' }).waitFor();
+  await expectTexts(cells('lag'), ['0', '1,500']);
+  await expectTexts(groupLinks(), ['billing', 'shipping']);
+  await expectTexts(cells('catch-up'), [/^Caught up/, /^Stopped \+\S+\/s$/]);
+  await cells('curve').last().getByRole('img', { name: 'to 1.5K' }).waitFor();
 
-  await groupLinks().first().click();
+  await groupLinks().last().click();
   await page.locator('.chart[aria-label*="to 1.5K"] canvas').waitFor();
   await expectTexts(cells('offset'), ['10']);
   await expectTexts(cells('log-end'), ['1,510']);

@@ -31,35 +31,45 @@ const focused = () => page.locator(':focus');
 const query = (): string => new URL(page.url()).search;
 const scrollY = (): Promise<number> => page.evaluate('scrollY');
 
+/** From the search, past the six titles that sort. */
+async function tabToRow(row: number): Promise<void> {
+  for (let n = 0; n < 6 + row; n += 1) await page.keyboard.press('Tab');
+}
+
 describe('the list', () => {
   it('says that it waits for the cluster, and then shows what is known of each group', async () => {
     await page.goto(monitor.url);
     await page.getByText('Reading the cluster…').waitFor();
     monitor.show(exampleGroups(), ['broker 2 is silent']);
     await expectTexts(page.locator('tbody tr'), [
-      /^billing 2 stalled Coordinator · orders, refunds [\d,]+ \d+ min Falling behind \+\d+\/s 3 Stable$/,
+      /^billing 2 stalled Coordinator · orders, refunds [\d,]+ \d+ min Stalled \+\d+\/s 3 Stable$/,
       /^search-index ZooKeeper · products, prices [\d,]+ \d+ s Catches up in \d+ min −\d+\/s 4 Stable$/,
-      'archive ZooKeeper · audit-log 55,000 11 min Falling behind +4.7/s 0 Empty',
       /^shipping migration: coordinator .* \d s Keeping up 6 Stable$/,
       'notifications Coordinator · orders, refunds, shipments 0 0 s Caught up 2 Stable',
+      'archive ZooKeeper · audit-log 55,000 11 min Stopped +4.7/s 0 Empty',
     ]);
     await page.getByText('Some figures are missing or old.').click();
     await page.getByText('broker 2 is silent').waitFor();
   });
 
   it('does not pass off figures that are incomplete or old as good ones', async () => {
-    await open([madeUpGroup('g', { summary: { isLagComplete: false, staleSinceMs: Date.now() - 600_000 } })]);
-    await expectTexts(page.locator('tbody :is(.badge, .lag, .outlook)'), [
+    await open([
+      madeUpGroup('g', {
+        summary: { isLagComplete: false, isLagSecondsComplete: false, staleSinceMs: Date.now() - 600_000 },
+      }),
+    ]);
+    await expectTexts(page.locator('tbody :is(.badge, .lag, .age, .outlook)'), [
       /^1\d min old$/,
       '≥ 0',
+      '≥ 0 s',
       'No known lag',
     ]);
   });
 
   it('tells a group that waits for its next commit from one that is stalled', async () => {
     await open([
-      madeUpGroup('stuck', { lagOf: () => 5, stalled: [0], summary: { isKeepingUp: false } }),
-      madeUpGroup('healthy', { lagOf: (time) => 2000 * time, summary: { isKeepingUp: true } }),
+      madeUpGroup('stuck', { lagOf: () => 5, stalled: [0] }),
+      madeUpGroup('healthy', { lagOf: (time) => 2000 * time, summary: { verdict: 'keeping-up' } }),
     ]);
     await expectTexts(cells('catch-up'), ['Stalled', 'Keeping up']);
   });
@@ -93,6 +103,21 @@ describe('the list', () => {
     await page.getByRole('link', { name: 'Show all groups' }).click();
     expect(await groupLinks().count()).toBe(5);
     expect(await page.getByRole('searchbox').inputValue()).toBe('');
+  });
+
+  it('counts stalled groups, hides stopped ones, and is sorted by its titles', async () => {
+    await open(exampleGroups());
+    await expectTexts(page.locator('.overview'), [/ 1 stalled · none falling behind · hide 1 stopped$/]);
+    await page.getByRole('link', { name: 'hide 1 stopped' }).click();
+    for (const [sort, members] of [
+      ['sort=-members&', '6 4 3 2'],
+      ['sort=members&', '2 3 4 6'],
+      ['', '3 4 6 2'],
+    ] as const) {
+      await page.getByRole('link', { name: 'Members' }).click();
+      await expectTexts(cells('size'), members.split(' '));
+      expect(query()).toBe(`?${sort}hide=stopped`);
+    }
   });
 
   it('comes in pages, and a search starts at the first', async () => {
@@ -137,6 +162,15 @@ describe('a group', () => {
       'orders 2 unowned',
       'orders 0',
     ]);
+  });
+
+  it('sorts its partitions, and does not say "Findings: none" while it is stalled', async () => {
+    await open([madeUpGroup('g', { lagOf: (_, n) => n })], '?group=g&sort=lag');
+    await expectTexts(cells('lag'), ['0', '1', '2']);
+    await region('Setup').getByText('Findings').waitFor();
+    monitor.show([madeUpGroup('g', { stalled: [0] })]);
+    await expectTexts(page.locator('.outlook'), ['Stalled']);
+    expect(await region('Setup').getByText('Findings').count()).toBe(0);
   });
 
   it('tells who owns a partition, and what a member owns', async () => {
@@ -187,7 +221,7 @@ describe('a group', () => {
     expect(await page.evaluate(isEndVisible)).toBe(true);
 
     await page.keyboard.type('/');
-    await page.keyboard.press('Tab');
+    await tabToRow(1);
     expect(await textsOf(focused())).toEqual([id]);
     expect(await heightOf(id)).toBeGreaterThan(lineHeight);
     await page.keyboard.press('Enter');
@@ -200,7 +234,7 @@ describe('the keyboard', () => {
   it('leads from the search to a group, and back to the same place', async () => {
     await open(groupsOf([...numbered('group', 40), 'other']));
     await page.keyboard.type('/group');
-    for (let n = 0; n < 20; n += 1) await page.keyboard.press('Tab');
+    await tabToRow(20);
     await expectTexts(focused(), ['group-20']);
     const before = await scrollY();
     expect(before).toBeGreaterThan(0);
@@ -240,7 +274,7 @@ describe('the keyboard', () => {
     const group = madeUpGroup('g', { topics: { t: 2 }, members: ['a', 'b'], lagOf: (_, n) => 7 * n });
     await open([madeUpGroup('g', { topics: { t: 2 }, members: ['a', 'b'] })], '?group=g');
     await page.keyboard.type('/');
-    await page.keyboard.press('Tab');
+    await tabToRow(1);
     monitor.show([group]);
     await expectTexts(cells('lag'), ['0', '7']);
     expect(await textsOf(focused())).toEqual(['a']);
@@ -311,6 +345,22 @@ describe('the connection', () => {
     proxy.heal();
     await expectTexts(groupLinks(), ['after']);
     await expectTexts(freshness(), ['Live']);
+  });
+
+  it('may be lost, and the other views still have their figures', async () => {
+    await open(groupsOf(['seen', 'unseen'], 2), '?group=seen');
+    await page.getByRole('link', { name: 'All groups' }).click();
+    await expectTexts(cells('lag'), ['6', '6']);
+    await page.route('**/events*', (route) => route.abort());
+    await groupLinks().first().click();
+    await expectTexts(cells('lag'), ['2', '2', '2']);
+    await page.goBack();
+    await expectTexts(cells('lag'), ['6', '6']);
+    await groupLinks().last().click();
+    await expectTexts(page.locator('.figures .value').first(), ['6']);
+    await expectTexts(page.locator('.freshness'), [/^Offline \d+ s old$/]);
+    await page.unrouteAll();
+    await expectTexts(cells('lag'), ['2', '2', '2']);
   });
 
   it('is tried again after a refusal', async () => {

@@ -1,8 +1,10 @@
 import type { Message } from '../../lib';
+import { GroupAdmin } from '../../lib/admin';
 import type { JvmProducer } from '../support/jvm/JvmProducer';
 import { OneBroker } from '../support/OneBroker';
 import { offsetsIn, range } from '../support/members/readOn';
 import { waitFor } from '../support/waitFor';
+import { LONG_TIMEOUT } from '../support/zkconsumer';
 
 // Real servers: the embedded brokers do not support transactions.
 
@@ -73,6 +75,24 @@ describe.each(['0.11.0.3', '2.8.2', '3.9.1'])('transactions of Kafka %s', (kafka
     await using next = await scene.reader(topic, { properties: COMMITTED });
     expect(namesOf(await next.untilRead(1))).toEqual(['later 0']);
     await next.untilAtEnd(12);
+  });
+
+  it('count as waiting for a group while they are open, but not once they are aborted', async () => {
+    const topic = await scene.newTopic();
+    const admin = new GroupAdmin({ 'zookeeper.connect': scene.cluster.zookeeperConnect }, LONG_TIMEOUT);
+    const age = async (): Promise<number | null> => (await admin.describeGroup(`group-${topic}`)).lagSeconds;
+    await scene.store(topic, 0);
+    await first.begin();
+    await first.send(topic, 0, values('aborted', 2));
+    expect(await age()).toBeGreaterThan(0);
+    await first.abort();
+    await waitFor(async () => (await age()) === 0, { description: 'nothing to wait' });
+    await second.begin();
+    await second.send(topic, 0, values('open', 1));
+    expect(await age()).toBeGreaterThan(0);
+    await second.commit();
+    await scene.untilEnd(topic, 5);
+    expect(await age()).toBeGreaterThan(0);
   });
 
   it('leave no lag behind manual commits, also if a marker is written after the commit', async () => {

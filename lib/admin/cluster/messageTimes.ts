@@ -5,11 +5,11 @@ import { keyOf } from '../../common/partitionNames';
 import type { NextOffset } from '../../common/types';
 import { findMessages, type MessageQuestion } from '../../fetch/findMessages';
 import type { BrokerEndpoint } from '../../kafka/connection/brokerVersions';
-import { FETCH, fetchRequest } from '../../kafka/protocol/fetch';
+import { FETCH, fetchRequest, type FetchArguments } from '../../kafka/protocol/fetch';
 import { progressOf, type ClusterAccess } from './ClusterAccess';
 import { leaderOf } from './logOffsets';
 
-/** `no message`: only transaction markers follow. Null: the message has no timestamp. */
+/** `no message`: only aborted messages and transaction markers follow. Null: the message has no timestamp. */
 export type MessageTime = number | 'no message' | null | ConnectorError;
 
 /** Finds the timestamp of the first message at or after each position. Returns the function that looks it up. */
@@ -46,12 +46,24 @@ async function searchAt(
     for (const { resolve } of questions) resolve(versions);
     return;
   }
-  // Timestamps came with version 2.
-  if ((versions.of(FETCH) ?? 0) < 2) return;
+  // Timestamps came with version 2, and transactions with version 4.
+  const version = versions.of(FETCH) ?? 0;
+  if (version < 2) return;
   const broker = orThrow(leader);
-  await findMessages(
-    questions,
-    { broker, codecs, fetch: (args) => orError(pool.request(broker, fetchRequest(args))) },
-    report,
-  );
+  const source = {
+    broker,
+    codecs,
+    fetch: (args: FetchArguments) => orError(pool.request(broker, fetchRequest(args))),
+  };
+  // The messages of an open transaction are waiting, too, but only a second search sees them.
+  const open: MessageQuestion[] = [];
+  const committed = questions.map((question): MessageQuestion => ({
+    ...question,
+    resolve: (found) => {
+      if (ConnectorError.is(found) || found.time !== 'unfinished') question.resolve(found);
+      else open.push({ ...question, query: { from: found.offset } });
+    },
+  }));
+  await findMessages(committed, { ...source, isCommittedOnly: version >= 4 }, report);
+  await findMessages(open, source);
 }

@@ -1,4 +1,10 @@
-import type { GroupDescription, GroupList, GroupSummary, PartitionDescription } from '../../admin/types';
+import type {
+  GroupDescription,
+  GroupFilter,
+  GroupList,
+  GroupSummary,
+  PartitionDescription,
+} from '../../admin/types';
 import { shortList } from '../../common/partitionNames';
 import { EXIT, type Command, type Invocation } from '../Command';
 import { required, usageError, type Values } from '../options';
@@ -20,6 +26,8 @@ const PROTOCOL: Column<GroupSummary> = {
   cell: ({ protocol }) => protocol,
 };
 
+const VERDICT: Column<GroupSummary> = { title: 'VERDICT', cell: ({ verdict }) => verdict };
+
 /** What one round prints without `--json`, and what it notes in any case. */
 interface Page {
   readonly lines: readonly string[];
@@ -28,14 +36,13 @@ interface Page {
 
 export const groups: Command = {
   summary: 'list all groups with their members, state and lag, the worst first',
-  options: ['topic', 'watch', 'interval', 'offsets-storage', 'timeout'],
+  options: ['group', 'topic', 'watch', 'interval', 'offsets-storage', 'timeout'],
   examples: ['--zookeeper zk1:2181/kafka', '--bootstrap-server kafka1:9092 --topic orders --watch'],
   async run(invocation) {
     const { values, admin } = invocation;
-    const [topic, second] = values.topic ?? [];
-    if (second !== undefined) throw usageError('--topic can be given only once');
+    const filter = filterOf(values);
     const watch = watchOf(values);
-    const rounds = watch ? admin().watchGroups({ topic, ...watch }) : [await admin().listGroups({ topic })];
+    const rounds = watch ? admin().watchGroups({ ...filter, ...watch }) : [await admin().listGroups(filter)];
     return show(rounds, invocation, (list) => listPage(list, invocation));
   },
 };
@@ -55,6 +62,12 @@ export const describe: Command = {
     return show(rounds, invocation, (description) => groupPage(description, invocation));
   },
 };
+
+export function filterOf({ group, topic: [topic, second] = [] }: Values): GroupFilter {
+  if (second !== undefined) throw usageError('--topic can be given only once');
+  if (group === '' || topic === '') throw usageError(`--${group === '' ? 'group' : 'topic'} needs a name`);
+  return { group, topic };
+}
 
 function watchOf({ watch, interval }: Values): { readonly intervalMs?: number } | null {
   if (interval === undefined) return watch ? {} : null;
@@ -87,13 +100,18 @@ function listPage({ groups: summaries }: GroupList, { values, settings, terminal
     { title: 'MEMBERS', dropped: 'last', isNumber: true, cell: ({ members }) => members },
     { title: 'LAG', isNumber: true, cell: ({ lag }) => lag },
     ...timeColumns(values),
+    ...(values.watch ? [VERDICT] : []),
     ...(summaries.some(({ migrationPhase }) => migrationPhase !== null) ? [PHASE] : []),
     {
       title: 'MARKS',
       overflow: 'below',
       cell: (one) =>
         [
+          ...(one.outOfRange > 0 ? ['out-of-range'] : []),
           ...(one.isLagComplete ? [] : ['lag-incomplete']),
+          ...(one.isLagComplete && one.lagSeconds !== null && !one.isLagSecondsComplete
+            ? ['age-incomplete']
+            : []),
           ...(one.storesDiffer ? ['stores-differ'] : []),
         ].join(),
     },
@@ -177,19 +195,22 @@ function marksOf({ marks, stillSeconds, error }: PartitionDescription): string {
 function totalOf(description: GroupDescription): string {
   const { kind, protocol, migrationPhase, state, members, lag, lagSeconds, trend, isLagComplete } =
     description;
+  const { isLagSecondsComplete, outOfRange, verdict } = description;
   const name = {
     zookeeper: 'ZooKeeper group',
     coordinator: 'Coordinator group',
     both: 'Group of both kinds',
   }[kind];
   const figures = [lag === null ? 'unknown' : counted(lag, 'message')];
-  if (lagSeconds !== null) figures.push(`${lagSeconds} s`);
+  if (lagSeconds !== null) figures.push(`${isLagSecondsComplete ? '' : 'at least '}${lagSeconds} s`);
   if (trend !== null) figures.push(trendText(trend));
   const gap =
     isLagComplete || lag === null
       ? ''
       : ' The total is incomplete: it leaves out partitions whose lag is unknown.';
   const phase = migrationPhase === null ? '' : ` Migration: phase ${migrationPhase}.`;
+  const lost = outOfRange === 0 ? '' : ` Out of range: ${counted(outOfRange, 'partition')}.`;
+  const judged = verdict === null ? '' : ` Verdict: ${verdict}.`;
   const setting = protocol === 'consumer' ? ' (group.protocol=consumer)' : '';
-  return `${name}${setting}, ${state}, ${counted(members, 'member')}.${phase} Lag: ${figures.join(', ')}.${gap}`;
+  return `${name}${setting}, ${state}, ${counted(members, 'member')}.${phase} Lag: ${figures.join(', ')}.${gap}${lost}${judged}`;
 }

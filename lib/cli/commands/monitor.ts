@@ -2,6 +2,7 @@ import { lookup } from 'node:dns/promises';
 import { isIPv6 } from 'node:net';
 import { hostname } from 'node:os';
 
+import type { GroupFilter } from '../../admin/types';
 import { errorCode, errorText } from '../../common/errorText';
 import { excerpt } from '../../common/excerpt';
 import { EXIT, type Command, type Invocation } from '../Command';
@@ -13,6 +14,7 @@ import { MonitorServer } from '../monitor/MonitorServer';
 import { loadPassword, PASSWORD_VARIABLE } from '../monitor/password';
 import { usageError } from '../options';
 import { hostName, intervalMs, portNumber } from '../optionValues';
+import { filterOf } from './lag';
 
 const DEFAULT_HOST = '127.0.0.1';
 /** That of kafka_exporter. */
@@ -35,20 +37,31 @@ const LISTEN_PROBLEMS = new Map<unknown, string>([
 
 export const monitor: Command = {
   summary: 'serve a live page of all groups, their JSON, and metrics for Prometheus',
-  options: ['port', 'host', 'password-file', 'allow-host', 'interval', 'offsets-storage', 'timeout'],
+  options: [
+    'group',
+    'topic',
+    'port',
+    'host',
+    'password-file',
+    'allow-host',
+    'interval',
+    'offsets-storage',
+    'timeout',
+  ],
   examples: [
     '--zookeeper zk1:2181/kafka',
     '--bootstrap-server kafka1:9092 --host 0.0.0.0 --password-file password.txt --allow-host lag.example.com',
   ],
   async run(invocation) {
     const { values, settings, admin, terminal } = invocation;
+    const filter = filterOf(values);
     const port = portNumber(values.port ?? DEFAULT_PORT);
     const pauseMs = intervalMs(values.interval ?? DEFAULT_INTERVAL, MAX_INTERVAL_SECONDS);
     const host = hostName('host', values.host ?? DEFAULT_HOST);
     const address = await addressOf(host);
     const accessCheck = await accessCheckOf(host, address, invocation);
-    const rounds = admin({ onProgress: () => undefined }).watchCluster(pauseMs);
-    const board = new Board({ cluster: clusterOf(settings), intervalMs: pauseMs });
+    const rounds = admin({ onProgress: () => undefined }).watchCluster(pauseMs, filter);
+    const board = new Board({ cluster: clusterOf(settings, filter), intervalMs: pauseMs });
     const server = new MonitorServer({
       board,
       accessCheck,
@@ -102,10 +115,11 @@ async function accessCheckOf(
   return new AccessCheck(address, [...names, hostname().toLowerCase()], password);
 }
 
-function clusterOf(settings: Invocation['settings']): string {
-  return [settings['zookeeper.connect'], settings['bootstrap.servers']]
+function clusterOf(settings: Invocation['settings'], { group, topic }: GroupFilter): string {
+  const servers = [settings['zookeeper.connect'], settings['bootstrap.servers']]
     .filter((one) => typeof one === 'string')
     .join(' and ');
+  return [servers, group && `only group ${group}`, topic && `only topic ${topic}`].filter(Boolean).join(', ');
 }
 
 async function listen(server: MonitorServer, address: string, port: number): Promise<number> {

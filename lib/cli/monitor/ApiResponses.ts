@@ -1,5 +1,5 @@
-import { summaryOf, type Survey } from '../../admin/survey';
-import type { GroupList } from '../../admin/types';
+import { listOf } from '../../admin/describe';
+import type { Survey } from '../../admin/survey';
 import { ConnectorError } from '../../common/errors';
 import { excerpt } from '../../common/excerpt';
 import { METRICS_TYPE, metricsOf } from './metrics';
@@ -30,10 +30,7 @@ export class ApiResponses {
   groups(): Reply {
     const survey = this.#result;
     if (ConnectorError.is(survey)) return refusal(503, [survey.message]);
-    return this.#json('groups', survey, (): GroupList => ({
-      groups: survey.reports.map(({ description }) => summaryOf(description)),
-      errors: survey.errors,
-    }));
+    return this.#json('groups', survey, () => listOf(survey));
   }
 
   group(name: string): Reply {

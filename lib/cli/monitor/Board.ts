@@ -5,7 +5,7 @@ import { ConnectorError } from '../../common/errors';
 import { withOptionNames } from '../optionSettings';
 import { spanAt } from './Curve';
 import { axisOf, shownErrors, TrackedGroup, type Round } from './TrackedGroup';
-import type { Events, GroupRow, GroupsView, Status } from './views';
+import { needsHelp, type Events, type GroupsView, type Status } from './views';
 
 const CHART_POINTS = 360;
 const SPARKLINE_POINTS = 60;
@@ -61,7 +61,7 @@ export class Board {
   groupsView(): GroupsView | null {
     if (this.#round === null) return null;
     const groups = Array.from(this.#groups.values(), (group) => group.row());
-    groups.sort((a, b) => Number(isStuck(b)) - Number(isStuck(a)) || worstFirst(a, b));
+    groups.sort((a, b) => Number(needsHelp(b)) - Number(needsHelp(a)) || worstFirst(a, b));
     return { groups, axis: axisOf(this.#round.coarse) };
   }
 
@@ -69,9 +69,4 @@ export class Board {
     if (this.#round === null) return null;
     return this.#groups.get(name)?.view(this.#round) ?? { exists: false };
   }
-}
-
-/** It needs help, however small its lag is. A stopped group stalls, too, but that is often intended. */
-function isStuck({ members, stalled }: GroupRow): boolean {
-  return members > 0 && stalled > 0;
 }

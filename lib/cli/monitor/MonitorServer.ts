@@ -1,6 +1,7 @@
 import { once } from 'node:events';
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
+import { gzipSync } from 'node:zlib';
 
 import type { Survey } from '../../admin/survey';
 import { ConnectorError } from '../../common/errors';
@@ -13,7 +14,10 @@ import type { AccessCheck } from './AccessCheck';
 import { EVENTS_PATH, GROUP_PARAMETER } from './views';
 
 const API_PATH = '/api/groups';
+/** It tells only that the process answers, so anybody may ask. */
+const HEALTH_PATH = '/healthz';
 const MAX_CONNECTIONS = 500;
+const MIN_GZIP_BYTES = 500;
 /** How long a client may take to send a request, and to read a response. */
 const REQUEST_MS = 10_000;
 const REPLY_MS = 60_000;
@@ -95,12 +99,16 @@ export class MonitorServer {
     await closed;
   }
 
-  #handle(request: IncomingMessage, response: ServerResponse): void {
-    const refusal = this.#parts.accessCheck.refusalOf(request);
-    // Not with `URL`, which would drop the names `.` and `..` from the path.
-    const [, path = '', query] = /^([^?]*)(.*)$/s.exec(request.url ?? '') ?? [];
+  #handle({ method, headers, url = '' }: IncomingMessage, response: ServerResponse): void {
+    // Not with `URL`, which would drop the names `.` and `..` from the path. An absolute target overrides the header Host.
+    const [, host = headers.host, given = '', query] =
+      /^(?:https?:\/\/([^/?]*))?([^?]*)(.*)$/is.exec(url) ?? [];
+    const path = given || '/';
+    const refusal = this.#parts.accessCheck.refusalOf({ method, headers: { ...headers, host } });
     const asset = this.#parts.assets.get(path);
-    if (refusal !== null) send(response, refusal);
+    if (path === HEALTH_PATH && (method === 'GET' || method === 'HEAD'))
+      send(response, plainReply(200, 'ok'));
+    else if (refusal !== null) send(response, refusal);
     else if (asset !== undefined) send(response, { ...asset, status: 200 });
     else if (path === EVENTS_PATH) this.#stream(response, new URLSearchParams(query).get(GROUP_PARAMETER));
     else if (path === '/metrics') this.#reply(response, (api) => api.metrics());
@@ -143,10 +151,29 @@ export class MonitorServer {
   }
 }
 
-function send(response: ServerResponse, { status, type, body, headers }: Reply): void {
+function acceptsGzip({ headers }: IncomingMessage): boolean {
+  const found = /(?:^|,)\s*gzip\s*(?:;\s*q=([\d.]+)\s*)?(?:,|$)/i.exec(headers['accept-encoding'] ?? '');
+  return found !== null && Number(found[1] ?? 1) > 0;
+}
+
+/** The answers of a round are shared buffers, so each is compressed once. */
+const compressed = new WeakMap<Buffer, Buffer>();
+
+function gzipped(body: Reply['body']): Buffer {
+  const bytes = typeof body === 'string' ? Buffer.from(body) : body;
+  const result = compressed.get(bytes) ?? gzipSync(bytes, { level: 1 });
+  compressed.set(bytes, result);
+  return result;
+}
+
+function send(response: ServerResponse, { status, type, body: plain, headers }: Reply): void {
+  const isGzip = plain.length >= MIN_GZIP_BYTES && acceptsGzip(response.req);
+  const body = isGzip ? gzipped(plain) : plain;
   response.writeHead(status, {
     ...HEADERS,
     ...headers,
+    ...(isGzip && { 'Content-Encoding': 'gzip' }),
+    Vary: 'Accept-Encoding',
     'Content-Type': type,
     'Content-Length': Buffer.byteLength(body),
   });

@@ -1,4 +1,5 @@
-import { summaryOf, type GroupReport, type Source, type Survey } from '../../admin/survey';
+import { summaryOf } from '../../admin/describe';
+import type { GroupReport, Source, Survey } from '../../admin/survey';
 import type { GroupDescription, GroupSummary, PartitionDescription, PartitionMark } from '../../admin/types';
 import { groupBy } from '../../common/groupBy';
 import { keyOf } from '../../common/partitionNames';
@@ -6,7 +7,6 @@ import { consumerOfThread } from '../../group/consumerId';
 import { withOptionNames } from '../optionSettings';
 import { Curve, HISTORY_MS, type Span } from './Curve';
 import { OwnerLog } from './OwnerLog';
-import { Pace } from './Pace';
 import { sparklineOf, type GroupRow, type GroupView, type PartitionRow, type TimeAxis } from './views';
 
 const MAX_ERRORS = 20;
@@ -28,10 +28,7 @@ export class TrackedGroup {
   #staleness: readonly string[] | null = null;
   readonly #chart: Curve;
   readonly #sparkline: Curve;
-  #partitions = new Map<string, { readonly curve: Curve; readonly pace: Pace }>();
-  #isKeepingUp = false;
-  /** As of the last round in which the group was stable, unless it has been empty since. */
-  #unsubscribed: readonly string[] = [];
+  #partitions = new Map<string, Curve>();
   readonly #owners = new OwnerLog();
 
   constructor(report: GroupReport, round: Round) {
@@ -68,24 +65,23 @@ export class TrackedGroup {
   interrupt(): void {
     this.#chart.interrupt();
     this.#sparkline.interrupt();
-    for (const { curve } of this.#partitions.values()) curve.interrupt();
+    for (const curve of this.#partitions.values()) curve.interrupt();
   }
 
   row(): GroupRow {
     const { description, verification, topics } = this.#report;
-    const unsubscribed = this.#unsubscribed;
+    const unsubscribed = this.#report.unsubscribed ?? [];
     const wanted = description.partitions.filter(({ topic }) => !unsubscribed.includes(topic));
     const marked = (mark: PartitionMark): number =>
       new Set(wanted.filter(({ marks }) => marks.includes(mark)).map(keyOf)).size;
-    const stalled = marked('standing-still');
     return {
       ...summaryOf(description),
       topics,
       unsubscribed,
-      isKeepingUp: this.#isKeepingUp && stalled === 0,
-      catchUpSeconds: stalled === 0 ? catchUpSeconds(description) : null,
+      isKeepingUp: description.verdict === 'keeping-up',
+      catchUpSeconds: catchUpSeconds(description),
       unowned: marked('unowned'),
-      stalled,
+      stalled: marked('standing-still'),
       findings: verification.findings.length,
       staleSinceMs: this.#staleness === null ? null : this.#readAtMs,
       curve: sparklineOf(this.#sparkline.lags),
@@ -112,7 +108,7 @@ export class TrackedGroup {
         .flatMap(([key, rows]) =>
           // The curve is that of the offset that counts.
           rows.map((row, n) =>
-            partitionRow(row, owners.get(row.owner), n === 0 ? this.#partitions.get(key)?.curve : undefined),
+            partitionRow(row, owners.get(row.owner), n === 0 ? this.#partitions.get(key) : undefined),
           ),
         ),
       axis: axisOf(coarse),
@@ -128,23 +124,18 @@ export class TrackedGroup {
     return sources.some((source) => this.#report.sources.includes(source));
   }
 
-  #record({ survey, fine, coarse }: Round): void {
-    const { description, unsubscribed } = this.#report;
-    this.#unsubscribed = unsubscribed ?? (description.members > 0 ? this.#unsubscribed : []);
+  #record({ fine, coarse }: Round): void {
+    const { description } = this.#report;
     const lagOf = ({ lag }: Pick<GroupSummary, 'lag'>): number | null =>
       this.#staleness === null ? lag : null;
     this.#chart.record(fine, lagOf(description));
     this.#sparkline.record(coarse, lagOf(description));
     const before = this.#partitions;
     this.#partitions = new Map();
-    this.#isKeepingUp = description.members > 0 && description.lag !== null;
     for (const [key, [row]] of groupBy(description.partitions, keyOf)) {
-      const partition = before.get(key) ?? { curve: new Curve(coarse), pace: new Pace() };
-      this.#partitions.set(key, partition);
-      partition.curve.record(coarse, lagOf(row));
-      if (this.#staleness === null) partition.pace.record(row, description.kind, survey.atMs);
-      if (row.lag !== null && !row.marks.includes('stale-offset'))
-        this.#isKeepingUp &&= partition.pace.isKeepingUp;
+      const curve = before.get(key) ?? new Curve(coarse);
+      this.#partitions.set(key, curve);
+      curve.record(coarse, lagOf(row));
     }
   }
 }
@@ -162,15 +153,16 @@ function seesMore(one: GroupReport, other: GroupReport): boolean {
   return one.sources.some((source) => source !== 'logs' && other.silent.includes(source));
 }
 
-function catchUpSeconds({ lag, trend }: GroupSummary): number | null {
+function catchUpSeconds({ lag, trend, verdict }: GroupSummary): number | null {
   if (lag === 0) return 0;
-  return lag !== null && trend !== null && trend < 0 ? Math.ceil(lag / -trend) : null;
+  return verdict === 'catching-up' && lag !== null && trend !== null && trend < 0
+    ? Math.ceil(lag / -trend)
+    : null;
 }
 
 function urgencyOf({ marks }: PartitionDescription): number {
-  return Number(
-    marks.some((mark) => mark === 'unowned' || mark === 'stale-owner' || mark === 'standing-still'),
-  );
+  // All partitions of a job without members are unowned, so each further mark counts.
+  return marks.filter((mark) => mark !== 'stale-offset' && mark !== 'stores-differ').length;
 }
 
 function partitionRow(

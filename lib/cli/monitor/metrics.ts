@@ -1,3 +1,4 @@
+import { VERDICTS } from '../../admin/judge';
 import type { Survey } from '../../admin/survey';
 import type { GroupDescription } from '../../admin/types';
 import { groupBy } from '../../common/groupBy';
@@ -9,6 +10,11 @@ const HELP = {
   zkconsumer_errors: 'The number of reasons why figures of the last round are missing.',
   zkconsumer_read_timestamp_seconds: 'When the figures were read.',
   zkconsumer_group_lag_seconds: 'The age of the oldest message that a group has not committed.',
+  zkconsumer_group_lag_complete: 'Whether the lag of a group is known in all its partitions.',
+  zkconsumer_group_age_complete: 'Whether the lag in seconds of a group is known in all its partitions.',
+  zkconsumer_group_verdict: 'How a group is doing: 1 for its verdict, and 0 for the others.',
+  zkconsumer_group_out_of_range_partitions:
+    'The number of partitions whose log does not contain the offset of a group.',
   kafka_brokers: 'The number of live brokers.',
   kafka_topic_partitions: 'The number of partitions of a topic.',
   kafka_topic_partition_current_offset: 'The end of the log of a partition that a group reads.',
@@ -54,12 +60,20 @@ function addCluster(add: Add, { atMs, errors, brokers, partitionCounts, reports 
     add('kafka_topic_partition_current_offset', labelsOf({ partition, topic }), logEndOffset);
 }
 
-function addGroup(
-  add: Add,
-  { group: consumergroup, state, members, lagSeconds, partitions }: GroupDescription,
-): void {
-  add('kafka_consumergroup_members', labelsOf({ consumergroup }), state === 'Unknown' ? null : members);
-  add('zkconsumer_group_lag_seconds', labelsOf({ consumergroup }), lagSeconds);
+function addGroup(add: Add, description: GroupDescription): void {
+  const { group: consumergroup, state, members, lagSeconds, partitions } = description;
+  const ofGroup = labelsOf({ consumergroup });
+  add('kafka_consumergroup_members', ofGroup, state === 'Unknown' ? null : members);
+  add('zkconsumer_group_lag_seconds', ofGroup, lagSeconds);
+  add('zkconsumer_group_lag_complete', ofGroup, Number(description.isLagComplete));
+  add('zkconsumer_group_age_complete', ofGroup, Number(description.isLagSecondsComplete));
+  add('zkconsumer_group_out_of_range_partitions', ofGroup, description.outOfRange);
+  for (const verdict of VERDICTS)
+    add(
+      'zkconsumer_group_verdict',
+      labelsOf({ consumergroup, verdict }),
+      Number(verdict === description.verdict),
+    );
   const current = partitions.filter(({ marks }) => !marks.includes('stale-offset'));
   for (const [topic, ofTopic] of groupBy(current, (row) => row.topic)) {
     // If the stores differ, a partition has two rows, and the first one counts.

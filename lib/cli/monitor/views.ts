@@ -27,7 +27,7 @@ export interface Status {
   readonly readAtMs: number | null;
   /** The pause between two rounds. */
   readonly intervalMs: number;
-  /** The addresses of ZooKeeper and the brokers, as they were given. */
+  /** The addresses of ZooKeeper and the brokers, as they were given, and the filters. */
   readonly cluster: string;
   /** Why the last round has brought nothing; null if it has brought figures. */
   readonly failure: string | null;
@@ -47,11 +47,11 @@ export type Sparkline = readonly [max: number, levels: string];
 
 export interface GroupRow extends GroupSummary {
   readonly topics: readonly string[];
-  /** Those that a running group has offsets in, but that no member subscribes to. They count only for the lag. */
+  /** Those that a running group has offsets in, but that no member subscribes to. */
   readonly unsubscribed: readonly string[];
-  /** It has members, and its lag is only what arrives between two commits. Then the trend says nothing. */
+  /** Its lag is only what arrives between two commits. Then the trend says nothing. */
   readonly isKeepingUp: boolean;
-  /** When the lag will be 0 at the present trend. 0 without lag; null unless it shrinks and no partition is stalled. */
+  /** When the lag will be 0 at the present trend. 0 without lag; null unless the group is catching up. */
   readonly catchUpSeconds: number | null;
   /** How many partitions have the marks `unowned` and `standing-still`, and how many findings `verify` has. */
   readonly unowned: number;
@@ -62,8 +62,18 @@ export interface GroupRow extends GroupSummary {
   readonly curve: Sparkline;
 }
 
+/** Whether the page shows something of the group in red. */
+export function needsHelp({ verdict, outOfRange, unowned, state }: GroupRow): boolean {
+  return (
+    verdict === 'stalled' ||
+    verdict === 'falling-behind' ||
+    outOfRange > 0 ||
+    (unowned > 0 && state === 'Stable')
+  );
+}
+
 export interface GroupsView {
-  /** Running groups with stalled partitions first, then the largest lag. */
+  /** The worst first. */
   readonly groups: readonly GroupRow[];
   readonly axis: TimeAxis;
 }
@@ -119,7 +129,7 @@ export interface GroupView {
   readonly history: TimeAxis & { readonly lags: readonly (number | null)[] };
   readonly members: readonly MemberDescription[];
   readonly owners: readonly Owner[];
-  /** The unowned and stalled ones first, then the largest lag. If the stores differ, a partition has a row for each. */
+  /** Those that are unowned, stalled or out of range first, then the largest lag. If the stores differ, a partition has a row for each. */
   readonly partitions: readonly PartitionRow[];
   /** Of the sparklines. */
   readonly axis: TimeAxis;

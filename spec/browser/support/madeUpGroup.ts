@@ -56,6 +56,9 @@ export function madeUpGroup(group: string, plan: GroupPlan = {}): GroupView {
   const [lag, endMs] = [totalAt(1), Date.now()];
   const trend = (lag - totalAt(0.95)) / ((0.05 * HOUR_MS) / 1000);
   const lagSeconds = Math.max(0, ...partitions.map((row) => row[6] ?? 0));
+  const moving = lagSeconds < 10 ? 'keeping-up' : trend < 0 ? 'catching-up' : 'falling-behind';
+  const verdict =
+    plan.summary?.verdict ?? (members.length === 0 ? 'stopped' : stalled.length > 0 ? 'stalled' : moving);
   return {
     exists: true,
     summary: {
@@ -70,10 +73,13 @@ export function madeUpGroup(group: string, plan: GroupPlan = {}): GroupView {
       lag,
       lagSeconds,
       trend,
-      isKeepingUp: members.length > 0 && lagSeconds < 10,
+      verdict,
+      isKeepingUp: verdict === 'keeping-up',
       catchUpSeconds: lag === 0 ? 0 : trend < 0 ? lag / -trend : null,
       countedPartitions: all.length,
       isLagComplete: true,
+      isLagSecondsComplete: true,
+      outOfRange: 0,
       storesDiffer: false,
       unowned: partitions.filter((row) => row[2] === null).length,
       stalled: stalled.length,

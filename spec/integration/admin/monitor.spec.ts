@@ -14,10 +14,14 @@ beforeAll(async () => {
 });
 afterAll(() => monitor.command.stop());
 
-/** Without the fields that depend on the time, or on earlier rounds. */
+/** Without what depends on the time, or on earlier rounds, as the order of the groups does. */
 function timeless(json: string): unknown {
   return JSON.parse(json, (name, value: unknown) =>
-    ['lagSeconds', 'trend', 'stillSeconds'].includes(name) ? 'varies' : value,
+    ['lagSeconds', 'trend', 'verdict', 'stillSeconds'].includes(name)
+      ? 'varies'
+      : name === 'groups'
+        ? new Set(value as unknown[])
+        : value,
   );
 }
 

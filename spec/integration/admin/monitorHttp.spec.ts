@@ -71,7 +71,24 @@ it('checks the header Host of every request', async () => {
     expect((await monitor.request('/', { headers: { host } })).status).toBe(200);
 });
 
-it('on all addresses, asks for the password on every path, and never prints it', async () => {
+it('takes an absolute target, and checks its host instead', async () => {
+  const targets = [`${monitor.url}/metrics`, monitor.url, 'http://other.example/metrics'];
+  const replies = await Promise.all(targets.map((target) => monitor.request(target)));
+  expect(replies.map(({ status }) => status)).toEqual([200, 200, 403]);
+});
+
+it.each([
+  ['gzip', 'gzip'],
+  ['br, GZIP;q=0.5', 'gzip'],
+  ['gzip;q=0', null],
+  ['identity', null],
+])('answers Accept-Encoding: %s with %s', async (accepted, encoding) => {
+  const response = await fetch(`${monitor.url}/metrics`, { headers: { 'accept-encoding': accepted } });
+  expect(response.headers.get('content-encoding')).toBe(encoding);
+  expect(await response.text()).toBe((await monitor.request('/metrics')).body);
+});
+
+it('on all addresses, asks for the password on every path but /healthz, and never prints it', async () => {
   const password = randomUUID();
   const folder = await mkdtemp(path.join(tmpdir(), 'monitor-'));
   try {
@@ -85,6 +102,7 @@ it('on all addresses, asks for the password on every path, and never prints it',
     expect(await statusesOf(locked, { auth: `me:${password}`, method: 'HEAD' })).toEqual([
       200, 200, 200, 200, 404, 200, 404,
     ]);
+    expect(await locked.request('/healthz')).toMatchObject({ status: 200, body: 'ok\n' });
     expect(locked.url).toMatch(/^http:\/\/127\.0\.0\.1:\d+$/);
     expect(locked.command.stderr).toMatch(
       /^Warning: the password and the figures are not encrypted;[^\d\n]*\n$/,

@@ -38,12 +38,6 @@ export function exampleGroups(): GroupView[] {
       lagOf: (time, n) => 150 * ripple(time, n) + 40_000 * after(0.15, time) - 54_000 * after(0.45, time),
       summary: { kind: 'zookeeper' },
     }),
-    madeUpGroup('archive', {
-      topics: { 'audit-log': 2 },
-      members: [],
-      lagOf: (time) => 19_000 + 8_500 * time,
-      summary: { kind: 'zookeeper' },
-    }),
     madeUpGroup('shipping', {
       topics: { orders: 12 },
       members: numbered('shipping', 6),
@@ -55,6 +49,12 @@ export function exampleGroups(): GroupView[] {
       members: numbered('mailer', 2),
       lagOf: (time, n) => 9 * (ripple(time, n) - 1) * (1 - time ** 30),
       summary: { protocol: 'consumer' },
+    }),
+    madeUpGroup('archive', {
+      topics: { 'audit-log': 2 },
+      members: [],
+      lagOf: (time) => 19_000 + 8_500 * time,
+      summary: { kind: 'zookeeper' },
     }),
   ];
 }

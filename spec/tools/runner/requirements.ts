@@ -4,7 +4,8 @@ import { whatKerberosLacks } from '../../support/kerberos/kerberosTools';
 import type { Run } from './plan';
 
 const WITH_JAVA = /^(real|interop|differential)\//;
-const WITHOUT_JAVA = /^(interop\/(kafkajs|kcat)\/group|differential\/clients\/(kafkajs|kcat))\./;
+const WITHOUT_JAVA =
+  /^(interop\/(kafkajs|kcat)\/group|interop\/promtool|differential\/clients\/(kafkajs|kcat))\./;
 const WITH_GO = /^interop\/go\//;
 const WITH_KCAT = /kcat|mixedClients/;
 const WITH_KERBEROS = /^real\/.*kerberos/i;
@@ -19,6 +20,8 @@ export function whatLacks(run: Run): string | null {
   if (WITH_KCAT.test(run.file) && !isInPath('kcat')) {
     return '"kcat" is not in PATH. Install it, e.g. "apt-get install kcat".';
   }
+  if (run.file.includes('promtool') && !isInPath('promtool'))
+    return '"promtool" is not in PATH. Install it, e.g. "apt-get install prometheus".';
   if (WITH_GO.test(run.file) && !isInPath('go'))
     return '"go" is not in PATH. Install the version in spec/support/go/go.mod.';
   if (!usesJava(run)) return null;

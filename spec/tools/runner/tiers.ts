@@ -83,11 +83,12 @@ export const TIERS = {
     'unit/cli/monitor/memory.spec.ts',
     'unit/testing/',
   ],
-  /** Exceptions from the entries above, which wait for many sessions to end. */
+  /** Exceptions from the entries above, which wait for many sessions to end, or play many seeds. */
   release: [
     'integration/migration/',
     'integration/consumerProtocol/',
     'integration/coordinatorGroup/lateAssignment.spec.ts',
+    'unit/admin/judge.model.spec.ts',
   ],
 };
 

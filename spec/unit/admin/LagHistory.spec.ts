@@ -1,34 +1,16 @@
-import type { GroupDescription, PartitionDescription } from '../../../lib/admin';
+import type { PartitionDescription, Verdict } from '../../../lib/admin';
 import { LagHistory } from '../../../lib/admin/LagHistory';
+import type { GroupReport } from '../../../lib/admin/survey';
+import { report, row, survey } from '../../support/madeUpSurvey';
+import { play, STORIES } from './support/modelGroup';
 
-function round(currentOffset: number, logEndOffset: number, errors: string[] = []): GroupDescription {
-  const lag = { group: 'g', lag: logEndOffset - currentOffset, lagSeconds: null, trend: null };
-  const row: PartitionDescription = {
-    ...lag,
-    topic: 't',
-    partition: 0,
-    currentOffset,
-    logEndOffset,
-    owner: 'a',
-    store: 'kafka',
-    stillSeconds: null,
-    marks: [],
-    error: null,
-  };
-  return {
-    ...lag,
-    kind: 'coordinator',
-    protocol: 'classic',
-    migrationPhase: null,
-    state: 'Stable',
-    members: 1,
-    countedPartitions: 2 - errors.length,
-    isLagComplete: errors.length === 0,
-    storesDiffer: false,
-    consumers: [],
-    partitions: [row],
-    errors,
-  };
+function round(
+  currentOffset: number | null,
+  logEndOffset: number,
+  fields: Parameters<typeof report>[0] = {},
+): GroupReport {
+  const lag = currentOffset === null ? null : logEndOffset - currentOffset;
+  return report({ lag, members: 1, partitions: [row(0, { currentOffset, logEndOffset, lag })], ...fields });
 }
 
 it('has the trend of the last two minutes', () => {
@@ -49,7 +31,7 @@ it('has the present trend from the second round after an outage', () => {
 it('does not take a total with missing partitions for a falling lag', () => {
   const history = new LagHistory();
   history.ofGroup(round(0, 500), 0);
-  expect(history.ofGroup(round(0, 100, ['t/1 has no leader']), 1000).trend).toBeNull();
+  expect(history.ofGroup(round(0, 100, { countedPartitions: 0 }), 1000).trend).toBeNull();
 });
 
 it('counts a standstill from when messages wait, until the next commit', () => {
@@ -96,14 +78,76 @@ it.each([
 });
 
 it('marks neither transaction markers nor offsets that the members do not use', () => {
-  const group = round(5, 7);
-  const partitions = group.partitions.flatMap((row): PartitionDescription[] => [
-    { ...row, lagSeconds: 0 },
-    { ...row, store: 'zookeeper' },
-    { ...row, partition: 1, marks: ['stale-offset'] },
-  ]);
+  const behind = { currentOffset: 5, logEndOffset: 7, lag: 2 };
+  const partitions: PartitionDescription[] = [
+    row(0, { ...behind, lagSeconds: 0, store: 'kafka' }),
+    row(0, behind),
+    row(1, { ...behind, marks: ['stale-offset'] }),
+  ];
   const history = new LagHistory();
-  history.ofGroup({ ...group, partitions }, 0);
-  const later = history.ofGroup({ ...group, partitions }, 600_000);
+  history.ofGroup(report({ partitions }), 0);
+  const later = history.ofGroup(report({ partitions }), 600_000);
   expect(later.partitions.map(({ marks }) => marks)).toEqual([[], [], ['stale-offset']]);
+});
+
+const EMPTY = { members: 0, state: 'Empty' } as const;
+
+it.each<[string, GroupReport[], Verdict[]]>([
+  [
+    'may have started at the end',
+    [round(null, 9), round(null, 9), round(null, 9)],
+    ['unknown', 'unknown', 'unknown'],
+  ],
+  [
+    'hangs on its first message',
+    [round(null, 8), round(null, 9), round(null, 9)],
+    ['unknown', 'unknown', 'stalled'],
+  ],
+  [
+    'is a job that ends',
+    [round(1, 5, EMPTY), round(5, 9, EMPTY), round(5, 9, EMPTY)],
+    ['stopped', 'keeping-up', 'stalled'],
+  ],
+  [
+    'starts, and crashes again and again',
+    [round(1, 5, EMPTY), round(1, 5, EMPTY), round(1, 5), round(1, 5, EMPTY), round(1, 5)],
+    ['stopped', 'stopped', 'unknown', 'stopped', 'stalled'],
+  ],
+  [
+    'cannot be read for a while',
+    [round(1, 5, EMPTY), round(null, 5, { ...EMPTY, state: 'Unknown' }), round(1, 5, EMPTY)],
+    ['stopped', 'unknown', 'stopped'],
+  ],
+])('judges a group that %s', (_, rounds, verdicts) => {
+  const history = new LagHistory();
+  expect(rounds.map((one, n) => history.ofGroup(one, n * 900_000).verdict)).toEqual(verdicts);
+});
+
+it('calls a group stalled after 30 s if it has seen it commit every 5 s', () => {
+  const history = new LagHistory();
+  const seconds = Array.from({ length: 40 }, (_, n) => 5 * n);
+  const isStalled = (second: number): boolean =>
+    history.ofGroup(round(Math.min(second, 100), second + 1), second * 1000).verdict === 'stalled';
+  expect(seconds.find(isStalled)).toBe(135);
+});
+
+it('leaves out a topic that the group had given up, also during a rebalance', () => {
+  const partitions = [row(0), row(0, { topic: 'removed', logEndOffset: 5, lag: 5 })];
+  const history = new LagHistory();
+  history.ofGroup(report({ members: 1, partitions }, { unsubscribed: ['removed'] }), 0);
+  const rebalancing = report({ members: 2, state: 'Rebalancing', partitions }, { unsubscribed: null });
+  expect(history.ofAll(survey([rebalancing]), 600_000).reports).toMatchObject([
+    { unsubscribed: ['removed'], description: { verdict: 'keeping-up' } },
+  ]);
+});
+
+it('remembers a group while its coordinator is away', () => {
+  const history = new LagHistory();
+  history.ofAll(survey([round(1, 5)]), 0);
+  history.ofAll(survey([], { unlisted: ['kafka'] }), 100_000);
+  expect(history.ofGroup(round(1, 5), 200_000).verdict).toBe('stalled');
+});
+
+it.each(['bursty', 'too slow', 'replaying'] as const)('judges a model group that is %s', (name) => {
+  expect(play(STORIES[name], 1)).toMatchObject({ wrong: 0, falseAlarms: 0 });
 });

@@ -51,7 +51,7 @@ it.each([
   ['monitor -b unused:9092 --interval 901', '--interval: got "901"; expected seconds from 0.1 to 900'],
   ['monitor -b unused', 'bootstrap.servers (--bootstrap-server): '],
   ['monitor --zookeeper unused:port', 'zookeeper.connect (--zookeeper): '],
-  [`monitor ${GROUP}`, 'monitor has no option --group'],
+  [`monitor ${GROUP} -t a -t b`, '--topic can be given only once'],
   [`delete-group ${GROUP} --group h`, '--group can be given only once'],
   [`delete-group ${GROUP} --dry-run`, 'delete-group has no option --dry-run'],
   [`delete-group ${GROUP} --topic t`, 'delete-group has no option --topic'],

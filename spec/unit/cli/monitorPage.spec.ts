@@ -21,7 +21,7 @@ it('shortens only large lags, and rounds trends', () => {
 });
 
 it.each([null, '', '..', 'a/b?c=d&e#f +%2F'])('keeps the group %j in a URL', (group) => {
-  const route = { group, search: '&search= ü', pages: { members: 2 } };
+  const route = { group, search: '&search= ü', sort: '-lag', hidesStopped: true, pages: { members: 2 } };
   expect(routeOf(queryOf(route))).toEqual(route);
 });
 

@@ -1,14 +1,16 @@
 import type { GroupRow } from '../views';
 import { h, type Child } from './dom/markup';
 import { patch } from './dom/patch';
-import { groupTitle, groupView, missingGroup } from './group/groupView';
+import { groupOutline, groupTitle, groupView, missingGroup } from './group/groupView';
 import { LagChart } from './group/LagChart';
 import type { Partition } from './group/partitions';
 import { GROUPS_TITLE, groupsView } from './groups/groupsView';
+import { GROUP_KEYS } from './groups/groupTable';
 import { Feed } from './live/Feed';
 import { Figures } from './live/Figures';
 import { header, warnings } from './live/header';
 import { Navigation } from './Navigation';
+import { sorted } from './parts/sorting';
 import { SteadyOrder } from './parts/SteadyOrder';
 import { emptyState } from './parts/text';
 
@@ -17,7 +19,7 @@ export class Page {
   readonly #root: Element;
   readonly #content = document.createElement('div');
   readonly #navigation = new Navigation(() => this.#navigate());
-  readonly #figures = new Figures();
+  readonly #figures = new Figures(this.#navigation.route.group);
   readonly #groupOrder = new SteadyOrder<GroupRow>('groups', ({ group }) => group);
   readonly #partitionOrder = new SteadyOrder<Partition>('partitions', (at) => `${at.topic}/${at.partition}`);
   readonly #chart = new LagChart();
@@ -32,8 +34,9 @@ export class Page {
 
   #follow(): Feed {
     return new Feed(this.#navigation.route.group, (event) => {
+      const { hasView } = this.#figures;
       this.#figures.take(event);
-      if (event.name === 'groups' || event.name === 'group' || !this.#figures.hasView) this.#draw();
+      if (event.name === 'groups' || event.name === 'group' || !hasView) this.#draw();
       else this.#drawFrame();
     });
   }
@@ -41,7 +44,7 @@ export class Page {
   #navigate(): void {
     if (this.#navigation.route.group !== this.#feed.group) {
       this.#feed.end();
-      this.#figures.forgetView();
+      this.#figures.turnTo(this.#navigation.route.group);
       this.#feed = this.#follow();
     }
     this.#draw();
@@ -68,11 +71,16 @@ export class Page {
 
   #view(): Child[] {
     const { route } = this.#navigation;
-    const { groups, group, status } = this.#figures;
+    const { groups, group, outline, status } = this.#figures;
     const nowMs = status?.nowMs ?? Date.now();
     if (groups !== null)
-      return groupsView(this.#groupOrder.arrange(groups.groups), groups.axis, route, nowMs);
-    if (group === null) return this.#waiting();
+      return groupsView(
+        this.#groupOrder.arrange(sorted(groups.groups, GROUP_KEYS, route)),
+        groups.axis,
+        route,
+        nowMs,
+      );
+    if (group === null) return outline === null ? this.#waiting() : groupOutline(outline, nowMs);
     if (!group.exists) return missingGroup(route.group ?? '');
     this.#chart.show(group);
     return groupView(group, route, nowMs, { chart: this.#chart, order: this.#partitionOrder });

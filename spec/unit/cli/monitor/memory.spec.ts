@@ -32,12 +32,18 @@ it('keeps the history within its limit, and forgets groups that are gone', async
     const reports = Array.from({ length: GROUPS }, (_, n) => {
       const group = `${prefix}-${n}`;
       const partitions = Array.from({ length: 20 }, (_, partition) =>
-        row(partition, { group, lag: 7, currentOffset: turn, owner: `${group}-host-${turn}-${partition}` }),
+        row(partition, {
+          group,
+          lag: 7,
+          currentOffset: turn,
+          logEndOffset: turn + 7,
+          owner: `${group}-host-${turn}-${partition}`,
+        }),
       );
       return report({ group, lag: 140, partitions });
     });
     jest.advanceTimersByTime(INTERVAL_MS);
-    board.update(history.ofSurvey(survey(reports), performance.now()));
+    board.update(history.ofAll(survey(reports), performance.now()));
   };
   const beforeMb = await usedMb();
   for (let turn = 0; turn < 10; turn += 1) round(`passing-${turn}`, turn);

@@ -1,6 +1,5 @@
 import { PassThrough, Writable } from 'node:stream';
 
-import type { GroupDescription } from '../../../../lib/admin';
 import type { GroupReport, Survey } from '../../../../lib/admin/survey';
 import { Board } from '../../../../lib/cli/monitor/Board';
 import { ErrorNotes } from '../../../../lib/cli/monitor/ErrorNotes';
@@ -98,11 +97,11 @@ it.each([
   [100, 5, null],
   [null, null, null],
 ])('with a lag of %s and a trend of %s, the time to catch up is %s', (lag, trend, seconds) => {
-  round([report({ lag, trend })]);
+  round([report({ lag, trend, verdict: 'catching-up' })]);
   expect(view().summary.catchUpSeconds).toBe(seconds);
 });
 
-it('counts a topic that no member subscribes to as neither unowned nor stalled, also during a rebalance', () => {
+it('counts a topic that no member subscribes to as neither unowned nor stalled', () => {
   const partitions = [row(0, { topic: 'removed', lag: 5, marks: ['unowned', 'standing-still'] })];
   const summaryAfter = (members: number, unsubscribed: string[] | null): object => {
     round([report({ members, lag: 5, partitions }, { unsubscribed })]);
@@ -110,68 +109,29 @@ it('counts a topic that no member subscribes to as neither unowned nor stalled, 
   };
   const labelled = { unsubscribed: ['removed'], unowned: 0, stalled: 0, lag: 5 };
   expect(summaryAfter(1, ['removed'])).toMatchObject(labelled);
-  expect(summaryAfter(2, null)).toMatchObject(labelled);
   expect(summaryAfter(0, null)).toMatchObject({ unsubscribed: [], unowned: 1, stalled: 1 });
 });
 
 it('promises no time to catch up while a partition is stalled', () => {
   const partitions = [row(0, { lag: 99 }), row(1, { lag: 1, marks: ['standing-still'] })];
-  round([report({ lag: 100, trend: -8, partitions })]);
+  round([report({ lag: 100, trend: -8, verdict: 'stalled', partitions })]);
   expect(view().summary.catchUpSeconds).toBeNull();
 });
 
-it('lists running groups with stalled partitions before those with a larger lag', () => {
-  const partitions = [row(0, { lag: 1, marks: ['standing-still'] })];
-  round([
-    report({ group: 'stopped', lag: 9, partitions }),
-    report({ group: 'busy', lag: 5000, members: 1 }),
-    report({ group: 'stuck', lag: 1, members: 1, partitions }),
-  ]);
-  expect(board.groupsView()?.groups.map(({ group }) => group)).toEqual(['stuck', 'busy', 'stopped']);
-});
-
-describe.each([true, false])('a group that keeps up (timestamps: %s)', (hasTimestamps) => {
-  interface Reader extends Partial<Pick<GroupDescription, 'kind' | 'members'>> {
-    readonly commitSeconds: number;
-    readonly offsetAt?: (second: number) => number;
-  }
-
-  /** The seconds of ten minutes in which it does not keep up with one message per second. */
-  function secondsBehind({ commitSeconds, offsetAt = (second) => second, ...fields }: Reader): number[] {
-    return Array.from({ length: 120 }, (_, n) => 5 * n + 2).filter((second) => {
-      const currentOffset = offsetAt(second - (second % commitSeconds));
-      const lag = second - currentOffset;
-      const figures = { lag, lagSeconds: hasTimestamps ? lag : null };
-      const partitions = [row(0, { ...figures, currentOffset, logEndOffset: second })];
-      round([report({ members: 1, ...figures, ...fields, partitions })]);
-      return !view().summary.isKeepingUp;
-    });
-  }
-
-  it.each([
-    ['zookeeper', 60, 0, 60],
-    ['coordinator', 5, 0, 5],
-    ['coordinator', 60, 120, 120],
-  ] as const)('may be a %s group that commits every %d s', (kind, commitSeconds, knownAt, estimatedAt) => {
-    const seconds = secondsBehind({ kind, commitSeconds });
-    expect(seconds.filter((second) => second > (hasTimestamps ? knownAt : estimatedAt))).toEqual([]);
-  });
-
-  it.each([
-    [5, 322],
-    [60, 372],
-  ])('and commits every %d s no longer does so when it hangs', (commitSeconds, noticedAt) => {
-    const seconds = secondsBehind({ commitSeconds, offsetAt: (second) => Math.min(second, 300) });
-    const late = seconds.filter((second) => second > 60);
-    expect([late[0], late.length]).toEqual([noticedAt, (602 - noticedAt) / 5]);
-  });
-
-  it.each<[string, Partial<Reader>]>([
-    ['stays two minutes behind', { offsetAt: (second) => second - 120 }],
-    ['has no members', { members: 0 }],
-  ])('is not one that %s', (_, reader) => {
-    expect(secondsBehind({ commitSeconds: 60, ...reader })).toHaveLength(120);
-  });
+it('lists red groups before green ones, and stopped ones last, whatever their lag', () => {
+  const reports = [
+    report({ group: 'lost', lag: 1, verdict: 'stopped', outOfRange: 1 }),
+    report({ group: 'stuck', lag: null, verdict: 'stalled' }),
+    report({ group: 'slow', lag: 2, verdict: 'falling-behind' }),
+    report({ group: 'unowned', verdict: 'keeping-up', partitions: [row(0, { marks: ['unowned'] })] }),
+    report({ group: 'recovering', lag: 50, verdict: 'catching-up' }),
+    report({ group: 'busy', lag: 5000, verdict: 'keeping-up' }),
+    report({ group: 'stopped', lag: 9000, verdict: 'stopped' }),
+  ];
+  round(reports.toReversed());
+  expect(board.groupsView()?.groups.map(({ group }) => group)).toEqual(
+    reports.map(({ description }) => description.group),
+  );
 });
 
 it('lists unowned and stalled partitions first, and finds the member of a thread', () => {

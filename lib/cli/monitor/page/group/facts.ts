@@ -1,8 +1,8 @@
 import type { MigrationPhase } from '../../../../common/events';
-import type { GroupRow, GroupView } from '../../views';
+import { needsHelp, type GroupRow, type GroupView } from '../../views';
 import { h, type Child, type Markup } from '../dom/markup';
-import { count, counted, duration, UNKNOWN } from '../format';
-import { KINDS, lagText, outlook, trendText } from '../parts/groupFacts';
+import { count, counted, UNKNOWN } from '../format';
+import { ageText, KINDS, lagText, outlook, trendText } from '../parts/groupFacts';
 import { section } from '../parts/section';
 import { someOf } from '../parts/text';
 
@@ -33,7 +33,7 @@ const PHASES: Readonly<Record<MigrationPhase, string>> = {
 };
 
 /** The four figures at the top. */
-export function keyFigures({ summary }: GroupView): Markup {
+export function keyFigures(summary: GroupRow): Markup {
   const figure = (title: string, value: Child, detail: string): Markup =>
     h('div.panel', {}, h('dt', {}, title), h('dd.value', {}, value), h('dd.detail', {}, detail));
   const trend = trendText(summary);
@@ -42,7 +42,7 @@ export function keyFigures({ summary }: GroupView): Markup {
     'dl.figures',
     {},
     figure('Lag', lagText(summary), summary.isLagComplete ? counts : `${counts}; the rest is unknown`),
-    figure('Behind by', duration(summary.lagSeconds), 'the oldest uncommitted message'),
+    figure('Behind by', ageText(summary), 'the oldest uncommitted message'),
     figure('Outlook', outlook(summary), trend === '' ? '' : `the lag changes by ${trend}`),
     figure('Members', count(summary.members), `on ${counted(summary.topics.length, 'topic')}`),
   );
@@ -67,7 +67,8 @@ export function setup({ summary, store, assignor, findings, errors }: GroupView)
       assignor === null ? null : fact('Assignor', assignor),
       fact('Topics', ...(topics.length === 0 ? [UNKNOWN] : someOf(topics, TOPICS_SHOWN))),
       phase === null ? null : fact('Migration', phase, h('div.detail', {}, PHASES[phase])),
-      isVerified ? fact('Findings', 'none') : null,
+      // The owners of a group in trouble may be right, but "none" would read as if all were well.
+      isVerified && !needsHelp(summary) ? fact('Findings', 'none') : null,
     ),
   );
 }

@@ -1,8 +1,9 @@
-import type { GroupView } from '../../views';
+import type { GroupRow, GroupView } from '../../views';
 import { h, type Child, type Markup } from '../dom/markup';
 import { errorList } from '../parts/errorList';
 import { badges, state } from '../parts/groupFacts';
 import { section } from '../parts/section';
+import { sorted } from '../parts/sorting';
 import { spanText } from '../parts/sparkline';
 import type { SteadyOrder } from '../parts/SteadyOrder';
 import { emptyState, name } from '../parts/text';
@@ -13,7 +14,7 @@ import { findings } from './findings';
 import type { LagChart } from './LagChart';
 import { memberPicture } from './memberPicture';
 import { partitionsOf, type Partition } from './partitions';
-import { partitionTable } from './partitionTable';
+import { PARTITION_KEYS, partitionTable } from './partitionTable';
 
 /** What outlasts an update. */
 interface Lasting {
@@ -34,12 +35,25 @@ export function groupView(view: GroupView, route: Route, nowMs: number, { chart,
   return [
     groupTitle(summary.group, [state(summary), ...badges(summary, nowMs)], shortcuts(route)),
     errorList(view.errors),
-    keyFigures(view),
+    keyFigures(summary),
     h('div.pair', {}, section('lag', chartTitle, legend, chart.element), setup(view)),
     findings(view),
     memberPicture(view, partitions, route),
-    partitionTable(view, order.arrange(partitions), route),
+    partitionTable(view, order.arrange(sorted(partitions, PARTITION_KEYS, route)), route),
     changes(view, route, nowMs),
+  ];
+}
+
+/** What the list has told about a group. */
+export function groupOutline(summary: GroupRow, nowMs: number): Child[] {
+  return [
+    groupTitle(summary.group, [state(summary), ...badges(summary, nowMs)]),
+    keyFigures(summary),
+    h(
+      'div.panel',
+      {},
+      emptyState('No members and partitions yet.', 'They will appear as soon as they can be read.'),
+    ),
   ];
 }
 

@@ -5,6 +5,7 @@ import { count, duration, lagCount, UNKNOWN } from '../format';
 import { pageOf } from '../parts/paging';
 import { searchBox } from '../parts/search';
 import { section } from '../parts/section';
+import type { SortKeys } from '../parts/sorting';
 import { spanText, sparkline } from '../parts/sparkline';
 import { table, type Column } from '../parts/table';
 import { badge, emptyState, name, unit } from '../parts/text';
@@ -30,6 +31,15 @@ const BADGES: Readonly<Record<PartitionMark, (partition: Partition) => Markup>> 
     ),
 };
 
+export const PARTITION_KEYS: SortKeys<Partition> = {
+  partition: ({ topic, partition }) => `${topic} ${partition}`,
+  owner: ({ owner }) => owner,
+  offset: ({ offset }) => offset,
+  end: ({ logEnd }) => logEnd,
+  lag: ({ lag }) => lag,
+  age: ({ lagSeconds }) => lagSeconds,
+};
+
 export function partitionTable(view: GroupView, partitions: readonly Partition[], route: Route): Markup {
   const found = searchPartitions(partitions, view, route.search);
   const { items, pager } = pageOf('partitions', found, route);
@@ -37,24 +47,33 @@ export function partitionTable(view: GroupView, partitions: readonly Partition[]
     'partitions',
     'Partitions',
     searchBox('Search by topic, number or owner', route.search, found.length, partitions.length, 'partition'),
-    found.length === 0 ? nothing(partitions, route) : table('partitions', columnsOf(view, route), items),
+    found.length === 0
+      ? nothing(partitions, route)
+      : table({ list: 'partitions', route }, columnsOf(view, route), items),
     pager,
   );
 }
 
 function columnsOf({ summary, axis }: GroupView, route: Route): Column<Partition>[] {
   return [
-    { title: 'Partition', classes: 'subject', cell: subject },
+    { title: 'Partition', sort: 'partition', classes: 'subject', cell: subject },
     {
       title: 'Owner',
+      sort: 'owner',
       classes: 'owner',
       cell: (partition) => [unit('Owner: '), ownerLink(partition, summary.group, route)],
     },
-    { title: 'Offset', classes: 'offset.number', cell: ({ offset }) => [unit('Offset '), count(offset)] },
-    { title: 'Log end', classes: 'log-end.number', cell: ({ logEnd }) => [count(logEnd)] },
-    { title: 'Lag', classes: 'lag.number', cell: ({ lag }) => [lagCount(lag)] },
+    {
+      title: 'Offset',
+      sort: '-offset',
+      classes: 'offset.number',
+      cell: ({ offset }) => [unit('Offset '), count(offset)],
+    },
+    { title: 'Log end', sort: '-end', classes: 'log-end.number', cell: ({ logEnd }) => [count(logEnd)] },
+    { title: 'Lag', sort: '-lag', classes: 'lag.number', cell: ({ lag }) => [lagCount(lag)] },
     {
       title: 'Behind by',
+      sort: '-age',
       classes: 'age.number',
       cell: ({ lagSeconds }) => [duration(lagSeconds), unit(' behind')],
     },

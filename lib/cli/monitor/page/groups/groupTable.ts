@@ -1,28 +1,36 @@
 import type { GroupRow, TimeAxis } from '../../views';
 import { h, type Child, type Markup } from '../dom/markup';
-import { count, duration } from '../format';
-import { badges, KINDS, lagText, outlook, state, trendText } from '../parts/groupFacts';
+import { count } from '../format';
+import { ageText, badges, KINDS, lagText, outlook, state, trendText } from '../parts/groupFacts';
+import { wordsOf } from '../parts/search';
+import type { SortKeys } from '../parts/sorting';
 import { spanText, sparkline } from '../parts/sparkline';
 import { table, type Column } from '../parts/table';
 import { name, someOf, unit } from '../parts/text';
-import { routeTo, urlOf } from '../route';
+import { routeTo, urlOf, type Route } from '../route';
 
 const TOPICS_SHOWN = 3;
 
-/** @param words - those of the search */
-export function groupTable(
-  groups: readonly GroupRow[],
-  axis: TimeAxis,
-  words: readonly string[],
-  nowMs: number,
-): Markup {
+export const GROUP_KEYS: SortKeys<GroupRow> = {
+  group: ({ group }) => group,
+  lag: ({ lag }) => lag,
+  age: ({ lagSeconds }) => lagSeconds,
+  // The server sends the worst first.
+  outlook: (_, index) => index,
+  members: ({ members }) => members,
+  state: (group) => group.state,
+};
+
+export function groupTable(groups: readonly GroupRow[], axis: TimeAxis, route: Route, nowMs: number): Markup {
+  const words = wordsOf(route.search);
   const columns: Column<GroupRow>[] = [
-    { title: 'Group', classes: 'subject', cell: (group) => subject(group, words, nowMs) },
-    { title: 'Lag', classes: 'lag.number', cell: (group) => [lagText(group)] },
+    { title: 'Group', sort: 'group', classes: 'subject', cell: (group) => subject(group, words, nowMs) },
+    { title: 'Lag', sort: '-lag', classes: 'lag.number', cell: (group) => [lagText(group)] },
     {
       title: 'Behind by',
+      sort: '-age',
       classes: 'age.number',
-      cell: ({ lagSeconds }) => [duration(lagSeconds), unit(' behind')],
+      cell: (group) => [ageText(group), unit(' behind')],
     },
     {
       title: spanText(axis, groups[0]?.curve[1].length ?? 0),
@@ -31,17 +39,19 @@ export function groupTable(
     },
     {
       title: 'Outlook',
+      sort: 'outlook',
       classes: 'catch-up',
       cell: (group) => [outlook(group), ' ', h('span.trend', {}, trendText(group))],
     },
     {
       title: 'Members',
+      sort: '-members',
       classes: 'size.number',
       cell: ({ members }) => [count(members), unit(members === 1 ? ' member' : ' members')],
     },
-    { title: 'State', classes: 'status', cell: (group) => [state(group)] },
+    { title: 'State', sort: 'state', classes: 'status', cell: (group) => [state(group)] },
   ];
-  return table('groups', columns, groups, ({ group }) => group);
+  return table({ list: 'groups', route }, columns, groups, ({ group }) => group);
 }
 
 function subject(group: GroupRow, words: readonly string[], nowMs: number): Child[] {

@@ -1,7 +1,6 @@
 import type { GroupRow, TimeAxis } from '../../views';
 import { h, type Child, type Markup } from '../dom/markup';
 import { count, counted, lagCount } from '../format';
-import { isFallingBehind } from '../parts/groupFacts';
 import { pageOf } from '../parts/paging';
 import { searchBox, wordsOf } from '../parts/search';
 import { emptyState } from '../parts/text';
@@ -17,8 +16,10 @@ export function groupsView(
   nowMs: number,
 ): Child[] {
   const words = wordsOf(route.search);
-  const found = groups.filter(({ group, topics }) =>
-    words.every((word) => [group, ...topics].some((text) => text.toLowerCase().includes(word))),
+  const found = groups.filter(
+    ({ group, topics, verdict }) =>
+      !(route.hidesStopped && verdict === 'stopped') &&
+      words.every((word) => [group, ...topics].some((text) => text.toLowerCase().includes(word))),
   );
   const { items, pager } = pageOf('groups', found, route);
   return [
@@ -29,26 +30,34 @@ export function groupsView(
         'div',
         {},
         h('h1', { id: 'groups', tabindex: -1 }, GROUPS_TITLE),
-        h('p.overview', {}, ...overview(groups)),
+        h('p.overview', {}, ...overview(groups, route)),
       ),
       searchBox('Search by group or topic', route.search, found.length, groups.length, 'group'),
     ),
-    h('div.panel', {}, found.length === 0 ? nothing(groups) : groupTable(items, axis, words, nowMs), pager),
+    h('div.panel', {}, found.length === 0 ? nothing(groups) : groupTable(items, axis, route, nowMs), pager),
   ];
 }
 
-function overview(groups: readonly GroupRow[]): Child[] {
+function overview(groups: readonly GroupRow[], route: Route): Child[] {
   if (groups.length === 0) return [];
-  const behind = groups.filter(isFallingBehind).length;
-  const hasTrend = groups.some(({ trend }) => trend !== null);
+  const judged = (verdict: GroupRow['verdict']): number =>
+    groups.filter((one) => one.verdict === verdict).length;
+  const tally = (n: number, text: string): string => `${n === 0 ? 'none' : count(n)} ${text}`;
+  const ifAny = (n: number, text: string): string[] => (n === 0 ? [] : [tally(n, text)]);
   const lag = groups.reduce((sum, group) => sum + (group.lag ?? 0), 0);
-  return [
-    h('span', {}, `${counted(groups.length, 'group')} ·`),
-    ' ',
-    h('span', {}, `total lag ${lagCount(lag)} ·`),
-    ' ',
-    h('span', {}, hasTrend ? `${behind === 0 ? 'none' : count(behind)} falling behind` : 'no trend yet'),
+  const href = urlOf({ ...route, hidesStopped: !route.hidesStopped, pages: {} });
+  const parts = [
+    counted(groups.length, 'group'),
+    `total lag ${groups.every(({ isLagComplete }) => isLagComplete) ? '' : '≥ '}${lagCount(lag)}`,
+    ...ifAny(groups.filter(({ outOfRange }) => outOfRange > 0).length, 'out of range'),
+    tally(judged('stalled'), 'stalled'),
+    tally(judged('falling-behind'), 'falling behind'),
+    ...ifAny(judged('unknown'), 'not known yet'),
+    ...ifAny(judged('stopped'), 'stopped').map((text) =>
+      h('a', { href }, `${route.hidesStopped ? 'show' : 'hide'} ${text}`),
+    ),
   ];
+  return parts.flatMap((part, n) => [h('span', {}, part, n < parts.length - 1 ? ' ·' : null), ' ']);
 }
 
 function nothing(groups: readonly GroupRow[]): Markup {
@@ -59,7 +68,7 @@ function nothing(groups: readonly GroupRow[]): Markup {
     );
   }
   return emptyState(
-    'This cluster has no consumer groups yet.',
+    'There are no consumer groups to show yet.',
     'A group appears here when a member joins it. To see the groups in ZooKeeper, start the monitor with ',
     h('code', {}, '--zookeeper'),
     ', including the chroot.',

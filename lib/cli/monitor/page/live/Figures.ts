@@ -1,8 +1,15 @@
-import type { Events, Status } from '../../views';
+import type { Events, GroupRow, Status } from '../../views';
 import type { Ending, FeedEvent } from './Feed';
 
 /** A round may take this much longer than two intervals before the figures count as late. */
 const PATIENCE_MS = 15_000;
+/** How many groups are kept for a time without the server. */
+const KEPT_GROUPS = 10;
+
+interface Kept<View> {
+  readonly view: View;
+  readonly readAtMs: number | null;
+}
 
 export type Condition = 'connecting' | 'reading' | 'live' | 'late' | 'unreachable' | Ending;
 
@@ -11,14 +18,25 @@ export class Figures {
   status: Status | null = null;
   groups: Events['groups'] | null = null;
   group: Events['group'] | null = null;
+  /** The group's row in the list, if the page is offline and has nothing better. */
+  outline: GroupRow | null = null;
+  /** Of the current view; null for the list. */
+  #name: string | null;
+  #keptList: Kept<Events['groups']> | undefined;
+  readonly #keptGroups = new Map<string, Kept<Events['group']>>();
   #ending: Ending | null = null;
   /** On the browser's clock, which may differ from the server's. */
   #readAtMs: number | null = null;
+
+  constructor(name: string | null) {
+    this.#name = name;
+  }
 
   take(event: FeedEvent): void {
     this.#ending = event.name === 'lost' || event.name === 'refused' ? event.name : null;
     if (event.name === 'groups') this.groups = event.data;
     if (event.name === 'group') this.group = event.data;
+    this.#recall();
     if (event.name !== 'status') return;
     this.status = event.data;
     const { nowMs, readAtMs } = event.data;
@@ -26,12 +44,32 @@ export class Figures {
     if (readAtMs !== null) this.#readAtMs = Date.now() - (nowMs - readAtMs);
   }
 
-  forgetView(): void {
-    this.groups = this.group = null;
+  turnTo(name: string | null): void {
+    const readAtMs = this.#readAtMs;
+    if (this.groups !== null) this.#keptList = { view: this.groups, readAtMs };
+    if (this.group !== null && this.#name !== null) {
+      this.#keptGroups.delete(this.#name);
+      this.#keptGroups.set(this.#name, { view: this.group, readAtMs });
+      for (const old of [...this.#keptGroups.keys()].slice(0, -KEPT_GROUPS)) this.#keptGroups.delete(old);
+    }
+    this.#name = name;
+    this.groups = this.group = this.outline = null;
+    this.#recall();
+  }
+
+  /** Falls back on earlier figures, with their own age, if the server has none to send. */
+  #recall(): void {
+    if (this.hasView || (this.#ending === null && this.status?.readAtMs !== null)) return;
+    const list = this.#keptList;
+    const kept = this.#name === null ? undefined : this.#keptGroups.get(this.#name);
+    if (this.#name === null) this.groups = list?.view ?? null;
+    else if (kept !== undefined) this.group = kept.view;
+    else this.outline = list?.view.groups.find(({ group }) => group === this.#name) ?? null;
+    this.#readAtMs = (kept ?? list)?.readAtMs ?? null;
   }
 
   get hasView(): boolean {
-    return this.groups !== null || this.group !== null;
+    return this.groups !== null || this.group !== null || this.outline !== null;
   }
 
   /** Null without figures. */

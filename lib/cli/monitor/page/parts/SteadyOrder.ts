@@ -5,25 +5,24 @@ const AIMING_MS = 2_000;
 
 /** Keeps the rows of a table in their places while somebody aims at one, or walks through them with the keyboard. */
 export class SteadyOrder<Row> {
-  readonly #table: string;
+  readonly #body: string;
   readonly #keyOf: (row: Row) => string;
   #shown: readonly Row[] = [];
   #pointedAtMs = -Infinity;
 
   constructor(list: List, keyOf: (row: Row) => string) {
-    this.#table = `table.${list}`;
+    this.#body = `table.${list} tbody`;
     this.#keyOf = keyOf;
     document.addEventListener('pointermove', ({ target }) => {
-      if (target instanceof Element && target.closest(`${this.#table} tbody`) !== null)
+      if (target instanceof Element && target.closest(this.#body) !== null)
         this.#pointedAtMs = performance.now();
     });
   }
 
-  /** @param rows - the worst first */
   arrange(rows: readonly Row[]): readonly Row[] {
     const isInUse =
-      document.querySelector(`${this.#table} :focus-visible`) !== null ||
-      (document.querySelector(`${this.#table}:hover`) !== null &&
+      document.querySelector(`${this.#body} :focus-visible`) !== null ||
+      (document.querySelector(`${this.#body}:hover`) !== null &&
         performance.now() - this.#pointedAtMs < AIMING_MS);
     return (this.#shown = isInUse ? this.#asShown(rows) : rows);
   }

@@ -1,6 +1,7 @@
+import type { Verdict } from '../../../../admin/types';
 import type { GroupRow } from '../../views';
 import { h, type Child, type Markup } from '../dom/markup';
-import { count, counted, duration, lagCount, rate, UNKNOWN } from '../format';
+import { count, counted, duration, lagCount, rate } from '../format';
 import { badge, type Tone } from './text';
 
 /* What both views say about a group. */
@@ -9,6 +10,16 @@ export const KINDS: Readonly<Record<GroupRow['kind'], string>> = {
   zookeeper: 'ZooKeeper',
   coordinator: 'Coordinator',
   both: 'ZooKeeper and coordinator',
+};
+
+const OUTLOOKS: Readonly<Record<Verdict, readonly [string, Tone]>> = {
+  stalled: ['Stalled', 'bad'],
+  'falling-behind': ['Falling behind', 'bad'],
+  behind: ['Behind', 'warning'],
+  'catching-up': ['Catching up', 'good'],
+  unknown: ['Not known yet', 'plain'],
+  'keeping-up': ['Keeping up', 'plain'],
+  stopped: ['Stopped', 'plain'],
 };
 
 /** Without a color, which would stand for health: a stable group can be stuck. */
@@ -20,38 +31,45 @@ export function lagText({ lag, isLagComplete }: GroupRow): string {
   return lag === null || isLagComplete ? lagCount(lag) : `≥ ${lagCount(lag)}`;
 }
 
-export function isFallingBehind(group: GroupRow): boolean {
-  return group.lag !== 0 && (group.trend ?? 0) > 0 && !group.isKeepingUp;
+export function ageText({ lagSeconds, isLagSecondsComplete }: GroupRow): string {
+  return lagSeconds === null || isLagSecondsComplete ? duration(lagSeconds) : `≥ ${duration(lagSeconds)}`;
 }
 
-/** When the group will have caught up. */
-export function outlook(group: GroupRow): Markup {
-  const { catchUpSeconds, trend } = group;
+export function outlook({ verdict, isKeepingUp, lag, isLagComplete, catchUpSeconds }: GroupRow): Markup {
   const say = (text: string, tone: Tone): Markup => h('span.outlook', { 'data-tone': tone }, text);
-  if (group.lag === 0) return say(group.isLagComplete ? 'Caught up' : 'No known lag', 'plain');
-  if (group.isKeepingUp) return say('Keeping up', 'plain');
-  if (catchUpSeconds !== null) return say(`Catches up in ${duration(Math.max(1, catchUpSeconds))}`, 'good');
-  if (trend === null) return say(UNKNOWN, 'plain');
-  if (isFallingBehind(group)) return say('Falling behind', 'bad');
-  return group.stalled > 0 && group.members > 0 ? say('Stalled', 'bad') : say('Not shrinking', 'plain');
+  if (isKeepingUp && lag === 0) return say(isLagComplete ? 'Caught up' : 'No known lag', 'plain');
+  if (verdict === 'catching-up' && catchUpSeconds !== null)
+    return say(`Catches up in ${duration(Math.max(1, catchUpSeconds))}`, 'good');
+  return say(...OUTLOOKS[verdict ?? 'unknown']);
 }
 
-export function trendText(group: GroupRow): string {
-  const { lag, trend } = group;
-  return lag === 0 || trend === null || trend === 0 || group.isKeepingUp ? '' : rate(trend);
+/** The trend swings with the commits, so it is shown only where it agrees with the verdict. */
+export function trendText({ trend, verdict, isKeepingUp }: GroupRow): string {
+  if (trend === null || isKeepingUp || verdict === 'behind') return '';
+  return (verdict === 'catching-up' ? trend < 0 : trend > 0) ? rate(trend) : '';
 }
 
 /** What is unusual about a group. */
 export function badges(group: GroupRow, nowMs: number): Child[] {
-  const { staleSinceMs, unowned, stalled, findings, migrationPhase, unsubscribed } = group;
-  // It is no news that a stopped group reads nothing.
+  const { staleSinceMs, unowned, stalled, findings, migrationPhase, unsubscribed, outOfRange, verdict } =
+    group;
+  // It is no news that a group without members has no owners.
   const isRunning = group.state !== 'Empty';
   return [
     staleSinceMs === null
       ? null
       : badge(`${duration((nowMs - staleSinceMs) / 1000)} old`, 'warning', 'The group cannot be read now.'),
-    isRunning && unowned > 0 ? badge(`${count(unowned)} unowned`, 'bad') : null,
-    isRunning && stalled > 0 ? badge(`${count(stalled)} stalled`, 'warning') : null,
+    outOfRange === 0
+      ? null
+      : badge(
+          `${count(outOfRange)} out of range`,
+          'bad',
+          'The log does not contain the offset, so unread messages may be lost.',
+        ),
+    isRunning && unowned > 0
+      ? badge(`${count(unowned)} unowned`, group.state === 'Stable' ? 'bad' : 'warning')
+      : null,
+    verdict === 'stalled' && stalled > 0 ? badge(`${count(stalled)} stalled`, 'warning') : null,
     unsubscribed.length === 0
       ? null
       : badge(

@@ -1,10 +1,13 @@
 import { h, type Child, type Markup } from '../dom/markup';
-import type { List } from '../route';
+import type { List, Route } from '../route';
+import { sortingTitle } from './sorting';
 
 export interface Column<Row> {
   readonly title: string;
   /** The classes of its cells, such as `lag.number`. */
   readonly classes: string;
+  /** The route's `sort` after a click on the title. */
+  readonly sort?: string;
   readonly cell: (row: Row) => readonly Child[];
 }
 
@@ -13,12 +16,16 @@ export interface Column<Row> {
  * @param keyOf - lets a row take the focus along when it moves. Without it, rows are filled in place, which is faster.
  */
 export function table<Row>(
-  list: List,
+  { list, route }: { readonly list: List; readonly route: Route },
   columns: readonly Column<Row>[],
   rows: readonly Row[],
   keyOf: (row: Row) => string | null = () => null,
 ): Markup {
-  const titles = columns.map(({ title, classes }) => h(`th.${classes}`, { scope: 'col' }, title));
+  const titles = columns.map(({ title, classes, sort }) =>
+    sort === undefined
+      ? h(`th.${classes}`, { scope: 'col' }, title)
+      : sortingTitle(`th.${classes}`, title, sort, list, route),
+  );
   const cellsOf = (row: Row): Markup[] =>
     columns.map(({ classes, cell }, index) =>
       index === 0 ? h(`th.${classes}`, { scope: 'row' }, ...cell(row)) : h(`td.${classes}`, {}, ...cell(row)),
