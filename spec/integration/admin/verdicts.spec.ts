@@ -76,6 +76,7 @@ it.each(['groups', 'describe'])(
       waitFor(() => (watch.stdout + watch.stderr).includes(verdict), { description: verdict });
     try {
       await until('stopped');
+      expect(watch.stdout + watch.stderr).not.toContain('keeping-up');
       await admin.resetOffsets('one', { topics: ['fresh'], to: 'latest', execute: true });
       await until('keeping-up');
     } finally {
