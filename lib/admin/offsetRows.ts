@@ -1,4 +1,5 @@
 import { excerpt } from '../common/excerpt';
+import { columnsOf, type Columns } from './offsetColumns';
 
 /* Rows are read one by one, so that a wrong file is refused at its first wrong row, and never fills the memory. */
 
@@ -11,19 +12,44 @@ const NODE_LINE = /^\/consumers\/([^/]+)\/offsets\/([^/]+)\/([^/:]+):(.*)$/;
 /** Blank lines, comments, empty rows of spreadsheets, and Excel's line about its separator. */
 const NOTHING = /^([\s,;"]*|#.*|"?sep=.?"?)$/;
 const ENTRY = '{ topic, partition, nextOffset }';
+/** What kafka-consumer-groups.sh prints between the tables of several groups. */
+const GROUP_NOTE = /^(Warning: )?Consumer group '.*' (has no active members|is rebalancing)\.$/;
+/** How the tables of tools say that nothing is committed. */
+const NO_OFFSET = /^(-|-1|unknown)$/;
 
 export interface Row {
   readonly where: string;
   readonly text: string;
   /** `[group,] topic, partition, offset`, if the file is right. */
   readonly fields: readonly string[];
+  /** Why it has no offset, if that is not a mistake. Titles and totals have no fields then. */
+  readonly leftOut?: string;
 }
 
-/** The rows of an offsets file in any of its formats, without title and header. */
-export function rowsIn(text: string): Iterable<Row> {
+export interface Table extends Pick<Columns, 'unknownTitles'> {
+  /** Without the header. Each call starts at the first one. */
+  readonly rows: () => Iterable<Row>;
+}
+
+interface Line extends Pick<Row, 'where' | 'text'> {
+  /** Not trimmed: a tab at its start follows an empty cell. */
+  readonly raw: string;
+}
+
+interface Header extends Columns {
+  readonly titles: readonly string[];
+  /** Undefined for spaces. */
+  readonly separator: string | undefined;
+  readonly rowsAbove: number;
+}
+
+/** An offsets file in any of its formats. */
+export function tableIn(text: string): Table {
   const start = text.search(/\S/);
   if (text[start] === '{') throw new Error(`it contains a JSON object; expected a list of ${ENTRY}`);
-  return text[start] === '[' ? jsonRows(text, start + 1) : byHeader(text);
+  if (text[start] === '[') return { unknownTitles: [], rows: () => jsonRows(text, start + 1) };
+  const header = headerOf(text);
+  return { unknownTitles: header?.unknownTitles ?? [], rows: () => textRows(text, header) };
 }
 
 /** Whether it has a number where the partition belongs. A title has none. */
@@ -31,70 +57,88 @@ export function mayBeOffset({ fields }: Row): boolean {
   return fields.length <= 4 && /^-?\d+$/.test(fields.at(-2) ?? '');
 }
 
-function* textRows(text: string): Generator<Row> {
+function* linesOf(text: string): Generator<Line> {
   const lineEnd = /\r\n?|\n/g;
   for (let start = 0, number = 1; start < text.length; number += 1) {
     const end = lineEnd.test(text) ? lineEnd.lastIndex : text.length;
     if (end - start > MAX_ROW_CHARS)
       throw new Error(`line ${number} is too long; expected topic,partition,offset`);
-    const line = text.slice(start, end).trim();
+    const raw = text.slice(start, end);
+    const line = raw.trim();
     start = end;
-    if (line !== '' && !NOTHING.test(line))
-      yield { where: `line ${number}`, text: line, fields: fieldsOf(line) };
+    if (line !== '' && !NOTHING.test(line)) yield { where: `line ${number}`, text: line, raw };
   }
 }
 
-function fieldsOf(line: string): string[] {
-  const parts = NODE_LINE.exec(line)?.slice(1) ?? cellsOf(line);
-  const fields = parts.map((field) => field.trim().replace(/^"(.*)"$/, '$1'));
+/** Only one separator counts, and not within quotes, so that `orders;0;1,200` is refused and not misread. */
+function separatorOf({ text }: Line): string | undefined {
+  return /[,;\t]/.exec(text.replace(/"[^"]*"/g, ''))?.[0];
+}
+
+function cellsOf(line: string, separator: string | undefined): string[] {
+  const cells: string[] = [];
+  let isQuoted = false;
+  for (const piece of separator === undefined ? line.trim().split(/\s+/) : line.split(separator)) {
+    cells.push(isQuoted ? `${cells.pop() ?? ''}${separator ?? ' '}${piece}` : piece);
+    isQuoted = isQuoted ? !piece.includes('"') : /^\s*"[^"]*$/.test(piece);
+  }
+  const fields = cells.map((cell) => cell.trim().replace(/^"(.*)"$/, '$1'));
   while (fields.at(-1) === '') fields.pop();
   return fields;
 }
 
-/** Only one separator counts, and not within quotes, so that `orders;0;1,200` is refused and not misread. */
-function cellsOf(line: string): string[] {
-  const separator = /[,;\t]/.exec(line.replace(/"[^"]*"/g, ''))?.[0];
-  const cells: string[] = [];
-  let isQuoted = false;
-  for (const piece of line.split(separator ?? /\s+/)) {
-    cells.push(isQuoted ? `${cells.pop() ?? ''}${separator ?? ' '}${piece}` : piece);
-    isQuoted = isQuoted ? !piece.includes('"') : /^\s*"[^"]*$/.test(piece);
+function headerOf(text: string): Header | null {
+  let rowsAbove = 0;
+  for (const line of linesOf(text)) {
+    const separator = separatorOf(line);
+    const titles = cellsOf(line.raw, separator);
+    const columns = columnsOf(titles, line.where);
+    if (columns !== null) return { ...columns, titles, separator, rowsAbove };
+    if (mayBeOffset(plainRow(line)) || ++rowsAbove > MAX_TITLE_ROWS) break;
   }
-  return cells;
+  return null;
+}
+
+function* textRows(text: string, header: Header | null): Generator<Row> {
+  let index = 0;
+  for (const line of linesOf(text)) {
+    if (header === null) yield plainRow(line);
+    else if (index < header.rowsAbove || GROUP_NOTE.test(line.text))
+      yield { ...line, fields: [], leftOut: 'with a title' };
+    else if (index > header.rowsAbove) yield rowBelow(header, line);
+    index += 1;
+  }
+}
+
+function plainRow(line: Line): Row {
+  const { where, text } = line;
+  const parts = NODE_LINE.exec(text)?.slice(1);
+  return { where, text, fields: parts?.map((part) => part.trim()) ?? cellsOf(text, separatorOf(line)) };
 }
 
 /** A header decides which columns count, and their order. */
-function* byHeader(text: string): Generator<Row> {
-  const rows = textRows(text);
-  const header = headerOf(rows);
-  if (header === null) {
-    yield* textRows(text);
-    return;
+function rowBelow({ titles, separator, used }: Header, { where, text, raw }: Line): Row {
+  // The last columns of these tables may contain spaces, or run together.
+  const isOfTool =
+    separator === undefined && titles.includes('CURRENT-OFFSET') && titles.includes('LOG-END-OFFSET');
+  const cells = cellsOf(raw, separator);
+  if (titles.every((title, n) => cells[n] === title))
+    return { where, text, fields: [], leftOut: 'with the header again' };
+  // Between spaces, an empty cell or a title of two words would shift the columns.
+  const fits = separator === undefined ? cells.length === titles.length : cells.length <= titles.length;
+  if (!fits && !isOfTool) {
+    const advice = separator === undefined ? '. Separate the columns with commas' : '';
+    throw new Error(
+      `${where} has ${cells.length} fields; expected ${titles.length}, as in the header${advice}`,
+    );
   }
-  const titles = header.fields;
-  const offsets = titles.filter((title) => title.endsWith('offset'));
-  if (offsets.length !== 1)
-    throw new Error(`${header.where} names ${offsets.length} columns of offsets; expected one`);
-  const columns = ['group', 'topic', 'partition', ...offsets]
-    .map((title) => titles.indexOf(title))
-    .filter((n) => n >= 0);
-  for (const { where, text: line, fields } of rows) {
-    if (fields.length > titles.length)
-      throw new Error(`${where} has ${fields.length} fields; expected ${titles.length}, as in the header`);
-    yield { where, text: line, fields: columns.map((n) => fields[n] ?? '') };
-  }
-}
-
-/** Reads up to the header, and returns it in lower case. */
-function headerOf(rows: Iterator<Row, void>): Row | null {
-  for (let titles = 0; titles <= MAX_TITLE_ROWS; titles += 1) {
-    const { done, value: row } = rows.next();
-    if (done === true) break;
-    const fields = row.fields.map((field) => field.toLowerCase());
-    if (fields.includes('topic') && fields.includes('partition')) return { ...row, fields };
-    if (mayBeOffset(row)) break;
-  }
-  return null;
+  const fields = used.map((n) => cells[n] ?? '');
+  return {
+    where,
+    text,
+    fields,
+    ...(NO_OFFSET.test(fields.at(-1) ?? '') && { leftOut: 'without a committed offset' }),
+  };
 }
 
 function* jsonRows(text: string, first: number): Generator<Row> {

@@ -10,7 +10,8 @@ import type { NextOffset } from '../common/types';
 import { wrongArguments } from '../common/wrongArguments';
 import { readProblem } from '../config/readProblem';
 import { isLegalTopicName } from '../zookeeper/paths';
-import { mayBeOffset, rowsIn, type Row } from './offsetRows';
+import { LeftOutRows } from './LeftOutRows';
+import { mayBeOffset, tableIn, type Row, type Table } from './offsetRows';
 import type { AdminOptions } from './types';
 
 /** More than half a million partitions. */
@@ -30,10 +31,12 @@ export function formatOffsets(offsets: Iterable<NextOffset>): string {
 }
 
 /**
- * Reads a file of `zkconsumer export-offsets` (also with `--json`), `kafka-consumer-groups.sh --export` or ExportZkOffsets.
+ * Reads a file of `zkconsumer export-offsets` (also with `--json`), `kafka-consumer-groups.sh --export` or ExportZkOffsets,
+ * or a table with a header.
  *
  * @param group - whose offsets to take, if the file has those of several groups
- * @param options - `logger` is warned if the file names only another group. Default: the console.
+ * @param options - `logger` is warned of unknown columns, of rows that are left out, and if the file names only another
+ * group. Default: the console.
  * @throws ConnectorError CONFIG_INVALID with the file and the line
  */
 export async function loadOffsets(
@@ -53,9 +56,13 @@ export async function readOffsets(
   logger: Logger,
 ): Promise<NextOffset[]> {
   try {
-    const text = await textOf(open);
-    const chosen = groupToTake(checkedRows(text), group);
-    const offsets = offsetsIn(checkedRows(text), chosen);
+    const table = tableIn(await textOf(open));
+    const chosen = groupToTake(checkedRows(table), group);
+    const leftOut = new LeftOutRows();
+    const offsets = offsetsIn(checkedRows(table), chosen, leftOut);
+    if (table.unknownTitles.length > 0)
+      logger.warn(`${name}: unknown columns are ignored: ${table.unknownTitles.join(', ')}`);
+    if (leftOut.summary !== null) logger.warn(`${name}: ${leftOut.summary}`);
     if (chosen !== null && group !== undefined && chosen !== group)
       logger.warn(`${name} has the offsets of group ${excerpt(chosen)}; they are used for ${excerpt(group)}`);
     return offsets;
@@ -82,12 +89,15 @@ async function textOf(open: () => AsyncIterable<Buffer>): Promise<string> {
   return new TextDecoder(encoding).decode(bytes);
 }
 
-/** The rows with offsets: at least one, and all with a group or all without. */
-function* checkedRows(text: string): Generator<Row> {
+/** Those with offsets must all have a group, or all have none. */
+function* checkedRows({ rows }: Table): Generator<Row> {
   let length: number | undefined;
-  for (const row of rowsIn(text)) {
+  for (const row of rows()) {
     const { where, fields } = row;
-    if (length !== undefined && isTotal(row)) continue;
+    if (row.leftOut !== undefined || (length !== undefined && isTotal(row))) {
+      yield row.leftOut === undefined ? { ...row, fields: [], leftOut: 'with a total' } : row;
+      continue;
+    }
     const expected = `expected ${length === 4 ? 'group,' : ''}topic,partition,offset`;
     if (fields.length === 1 || (length === undefined && !mayBeOffset(row) && fields.length !== 3)) {
       throw new Error(
@@ -107,8 +117,6 @@ function* checkedRows(text: string): Generator<Row> {
     }
     yield row;
   }
-  if (length === undefined)
-    throw new Error('it contains no offsets; expected lines of topic,partition,offset');
 }
 
 /** A row of sums that leaves the partition empty, so it is not meant as an offset. */
@@ -120,7 +128,8 @@ function isTotal({ fields }: Row): boolean {
 function groupToTake(rows: Iterable<Row>, wanted: string | undefined): string | null {
   const groups = new Set<string>();
   for (const { fields } of rows) {
-    const [group = ''] = fields;
+    const [group] = fields;
+    if (group === undefined) continue;
     if (fields.length === 3) return null;
     if (group === wanted) return group;
     if (groups.size <= MAX_NAMED_GROUPS) groups.add(group);
@@ -131,12 +140,16 @@ function groupToTake(rows: Iterable<Row>, wanted: string | undefined): string | 
   throw new Error(`it contains several groups; choose one of ${names.join(', ')}`);
 }
 
-function offsetsIn(rows: Iterable<Row>, group: string | null): NextOffset[] {
+function offsetsIn(rows: Iterable<Row>, group: string | null, leftOut: LeftOutRows): NextOffset[] {
   const offsets = new Map<string, NextOffset>();
   let sum = 0;
   for (const row of rows) {
     const { where, fields } = row;
-    if (group !== null && fields[0] !== group) continue;
+    const reason = row.leftOut ?? (group === null || fields[0] === group ? null : 'of another group');
+    if (reason !== null) {
+      leftOut.add(reason, where);
+      continue;
+    }
     const at = offsetOf(row);
     const key = keyOf(at);
     // A topic may have this name, too. Its rows would start with partition 0.
@@ -148,10 +161,15 @@ function offsetsIn(rows: Iterable<Row>, group: string | null): NextOffset[] {
       throw new Error(
         `${where}: ${key} already has the offset ${earlier}; expected one offset per partition`,
       );
+    if (offsets.has(key)) leftOut.add('repeating an earlier row', where);
     offsets.set(key, at);
     if (offsets.size > MAX_OFFSETS) throw new Error(`it has more than the limit of ${MAX_OFFSETS} offsets`);
     sum += at.nextOffset;
   }
+  if (offsets.size === 0)
+    throw new Error(
+      `it contains no offsets; ${leftOut.summary ?? 'expected lines of topic,partition,offset'}`,
+    );
   return [...offsets.values()];
 }
 

@@ -53,6 +53,21 @@ it.each([
   ['a,orders,0,1\nb,orders,0,2', 'several groups; choose one of "a", "b"'],
   ['topic,partition,offset\norders,0,1,200', 'line 2 has 4 fields; expected 3'],
   ['TOPIC PARTITION CURRENT-OFFSET NEW-OFFSET', 'names 2 columns of offsets'],
+  [
+    'TOPIC,PARTITION,LOG-END-OFFSET,LAG\norders,0,100,90',
+    'no column of committed offsets, only "LOG-END-OFFSET", "LAG"',
+  ],
+  ['topic,partition,Last offset\norders,0,100', 'no column of committed offsets'],
+  ['topic,partition,Committed,Offset\norders,0,1,2', '"Committed", "Offset". Which one counts?'],
+  ['topic,partition,Offset,Offset (fixed)\norders,0,1,2', 'names 2 columns of offsets'],
+  ['topic,Topic name,partition,offset\na,b,0,1', 'names 2 columns of topics'],
+  ['Topic Partition End offset Lag\norders 0 100 90', 'Separate the columns with commas'],
+  ['Topic Partition Committed End\norders 0           100', 'line 2 has 3 fields; expected 4'],
+  ['topic,partition,committed,end\norders,0,,100', 'the offset is ""'],
+  [
+    'group,topic,partition,offset\nbilling,orders,0,-\nother,orders,0,9',
+    'it contains no offsets; 2 rows are left out',
+  ],
   ['orders,0,"1,156"', 'line 1: the offset is "1,156"'],
   [
     'orders,0,5\norders,1,1,156',
@@ -70,15 +85,57 @@ it.each([
   await expect(load(content)).rejects.toThrow(reason);
 });
 
+it.each([
+  ['Topic,Partition,Committed,End offset,Lag', 'orders,0,12,100,88'],
+  ['topic_name;partition_id;log_end_offset;offset_committed', 'orders;0;100;12'],
+  ['groupId,topic,partition,startOffset,currentOffset', 'billing,orders,0,3,12'],
+  ['Owner\tTopic\tPartition\tOffset\tEnd', '\torders\t0\t12\t100'],
+  ['Group Topic Pid Offset logSize Lag Owner', 'billing orders 0 12 100 88 none'],
+  [
+    'GROUP, TOPIC, PARTITION, CURRENT OFFSET, LOG END OFFSET, LAG, OWNER',
+    'billing, orders, 0, 12, 100, 88, a',
+  ],
+  ['GROUP TOPIC PARTITION NEW-OFFSET', 'billing orders 0 12'],
+  [
+    'TOPIC PARTITION CURRENT-OFFSET LOG-END-OFFSET LAG CONSUMER-ID HOST CLIENT-ID',
+    'orders 0 12 100 88 a-1/10.0.0.1 a',
+  ],
+  [
+    'GROUP TOPIC PARTITION CURRENT-OFFSET LOG-END-OFFSET LAG OWNER STORE LAG-SECONDS MARKS',
+    'billing orders 0 12 - - - kafka - unowned,out-of-range (no leader)',
+  ],
+  ['TOPIC PART OFFSET END LAG OWNER LAG-S MARKS', 'orders 0 12 100 88 - 5 unowned,out-of-range'],
+])('understands each column of %j', async (header, row) => {
+  const warn = jest.fn();
+  expect(await load(`${header}\n${row}`, warn)).toEqual(OFFSETS.slice(0, 1));
+  expect(warn).not.toHaveBeenCalled();
+});
+
 it('reads a topic that is called total', async () => {
   expect(await load('orders,0,5\ntotal,0,5\ntotal,1,10')).toHaveLength(3);
 });
 
 it.each([
   ['old,orders,0,1', [expect.stringContaining('of group "old"; they are used for "billing"')]],
-  ['old,orders,0,1\nbilling,orders,0,1', []],
+  [
+    'old,orders,0,1\nbilling,orders,0,1',
+    [expect.stringContaining('1 row is left out: 1 of another group (line 1)')],
+  ],
+  [
+    'topic,partition,offset,Note,Commit time\norders,0,1',
+    [expect.stringContaining('unknown columns are ignored: "Note", "Commit time"')],
+  ],
+  [
+    `Offsets\ntopic,partition,offset\n${CLEAN}${CLEAN}orders,2,-\nTotal,,24`,
+    [
+      expect.stringContaining(
+        '5 rows are left out: 1 with a title (line 1), 2 repeating an earlier row (first in line 5), ' +
+          '1 without a committed offset (line 7), 1 with a total (line 8)',
+      ),
+    ],
+  ],
   [CLEAN, []],
-])('warns only if it takes the offsets of another group: %j', async (content, expected) => {
+])('warns of what it leaves out, or takes from another group: %j', async (content, expected) => {
   const warnings: string[] = [];
   await load(content, (message) => warnings.push(message));
   expect(warnings).toEqual(expected);

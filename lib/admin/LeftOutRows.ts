@@ -1,0 +1,21 @@
+/** Counts the rows of an offsets file that are not imported, by their reason. */
+export class LeftOutRows {
+  readonly #reasons = new Map<string, { readonly first: string; readonly count: number }>();
+  #total = 0;
+
+  /** Null if there are none. */
+  get summary(): string | null {
+    if (this.#total === 0) return null;
+    const parts = Array.from(
+      this.#reasons,
+      ([reason, { first, count }]) => `${count} ${reason} (${count === 1 ? '' : 'first in '}${first})`,
+    );
+    return `${this.#total} ${this.#total === 1 ? 'row is' : 'rows are'} left out: ${parts.join(', ')}`;
+  }
+
+  add(reason: string, where: string): void {
+    const { first = where, count = 0 } = this.#reasons.get(reason) ?? {};
+    this.#reasons.set(reason, { first, count: count + 1 });
+    this.#total += 1;
+  }
+}

@@ -1,0 +1,57 @@
+import { excerpt } from '../common/excerpt';
+import { shortList } from '../common/partitionNames';
+
+/** What a title means, in lower case and with only its letters and digits. The first match counts. */
+const MEANINGS = [
+  ['group', /^(consumer)?group(id|name)?$/],
+  ['topic', /^(kafka)?topic(name)?$/],
+  ['partition', /^(partition(id|index|no|nr|num|number)?|part|pid)$/],
+  ['offset', /^(current|consumer|group|consumergroup|next|new|target|stored|saved)?(offsets?|position)$/],
+  ['offset', /^(current|(last|current)?commit(t?ed)?(offset)?|offset(committed|current))$/],
+  ['other', /^(log)?(end|start|begin|beginning|earliest|oldest)(offset)?$/],
+  ['other', /^(logsize|leo|hwm?|(high|low)watermark(offset)?|leaderepoch|metadata)$/],
+  ['other', /^((new|consumer|offset)?lag(s|seconds)?|messagesbehind|trend|store|marks)$/],
+  ['other', /^(owner|host|(consumer|client|member|instance|groupinstance)(id)?)$/],
+  ['unknown', /(time|timestamp|date|committed(at|by))$/],
+  // "Last offset" is the group's in one tool, and the log's in another.
+  ['doubtful', /offset|commit|position|^(new|next|target|resetto)$/],
+] as const;
+
+type Meaning = (typeof MEANINGS)[number][0];
+
+export interface Columns {
+  /** The indexes of `[group,] topic, partition, offset`. */
+  readonly used: readonly number[];
+  readonly unknownTitles: readonly string[];
+}
+
+/** Null if these cells are not a header. Throws rather than guess, because the end of the log would skip all messages. */
+export function columnsOf(titles: readonly string[], where: string): Columns | null {
+  const meanings = titles.map(meaningOf);
+  if (!meanings.includes('topic') || !meanings.includes('partition')) return null;
+  const titlesOf = (...wanted: Meaning[]): string[] =>
+    titles.filter((title) => wanted.includes(meaningOf(title))).map((title) => excerpt(title));
+  const names = ['group', 'topic', 'partition', 'offset'] as const;
+  for (const name of names) {
+    const rivals = name === 'offset' ? titlesOf(name, 'doubtful') : titlesOf(name);
+    if (rivals.length > 1)
+      throw new Error(
+        `${where} names ${rivals.length} columns of ${name}s: ${shortList(rivals)}. Which one counts? Call it "${name}", and the rest "unused"`,
+      );
+  }
+  if (!meanings.includes('offset')) {
+    const others = shortList(titlesOf('doubtful', 'other', 'unknown'));
+    const advice =
+      others === '' ? '' : `, only ${others}. If the group shall continue at one of these, call it "offset"`;
+    throw new Error(`${where} names no column of committed offsets${advice}`);
+  }
+  return {
+    used: names.map((name) => meanings.indexOf(name)).filter((n) => n >= 0),
+    unknownTitles: titlesOf('unknown'),
+  };
+}
+
+function meaningOf(title: string): Meaning {
+  const plain = title.toLowerCase().replace(/[^\p{L}\d]/gu, '');
+  return MEANINGS.find(([, pattern]) => pattern.test(plain))?.[0] ?? 'unknown';
+}
