@@ -38,6 +38,7 @@ export const OFFSET_NOT_AVAILABLE = 78;
 export const MEMBER_ID_REQUIRED = 79;
 export const GROUP_MAX_SIZE_REACHED = 81;
 export const FENCED_INSTANCE_ID = 82;
+export const GROUP_SUBSCRIBED_TO_TOPIC = 86;
 export const UNSTABLE_OFFSET_COMMIT = 88;
 export const UNKNOWN_TOPIC_ID = 100;
 export const INCONSISTENT_TOPIC_ID = 103;

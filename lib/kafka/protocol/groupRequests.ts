@@ -1,7 +1,7 @@
 import { field, struct } from './encoding/struct';
 import { array, bool, bytes, int16, int32, lenientBytes, nullableString, string } from './encoding/types';
 import { NONE } from './errorCodes';
-import { type Api, declaredRequest, type KafkaRequest } from './wire';
+import { type Api, declaredRequest, type KafkaRequest, type ResponseOf } from './wire';
 
 /* The requests of a member whose group the brokers coordinate. */
 
@@ -218,7 +218,21 @@ export function leaveGroupRequest({
   memberId,
 }: MemberIdentity): KafkaRequest<{ readonly errorCode: number }> {
   const fields = { groupId: group, memberId, members: [{ memberId }] };
-  return declaredRequest(LEAVE_GROUP, fields, ({ errorCode, members }) => ({
-    errorCode: errorCode === NONE ? (members[0]?.errorCode ?? NONE) : errorCode,
-  }));
+  return declaredRequest(LEAVE_GROUP, fields, leaveResult);
+}
+
+/** The first version of LeaveGroup that can name a static member (Kafka 2.4). */
+export const LEAVE_BY_INSTANCE_ID = 3;
+
+/** Removes a static member from outside, whichever protocol it uses. */
+export function removeMemberRequest(
+  group: string,
+  instanceId: string,
+): KafkaRequest<{ readonly errorCode: number }> {
+  const fields = { groupId: group, members: [{ memberId: '', groupInstanceId: instanceId }] };
+  return { ...declaredRequest(LEAVE_GROUP, fields, leaveResult), minVersion: LEAVE_BY_INSTANCE_ID };
+}
+
+function leaveResult({ errorCode, members }: ResponseOf<typeof LEAVE_GROUP>): { readonly errorCode: number } {
+  return { errorCode: errorCode === NONE ? (members[0]?.errorCode ?? NONE) : errorCode };
 }

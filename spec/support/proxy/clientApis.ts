@@ -11,6 +11,7 @@ import { LIST_GROUPS } from '../../../lib/kafka/protocol/listGroups';
 import { LIST_OFFSETS } from '../../../lib/kafka/protocol/listOffsets';
 import { METADATA } from '../../../lib/kafka/protocol/metadata';
 import { OFFSET_COMMIT } from '../../../lib/kafka/protocol/offsetCommit';
+import { OFFSET_DELETE } from '../../../lib/kafka/protocol/offsetDelete';
 import { OFFSET_FETCH } from '../../../lib/kafka/protocol/offsetFetch';
 import { OFFSET_FOR_LEADER_EPOCH } from '../../../lib/kafka/protocol/offsetForLeaderEpoch';
 import { SASL_AUTHENTICATE, SASL_HANDSHAKE } from '../../../lib/kafka/protocol/saslRequests';
@@ -33,6 +34,7 @@ export const CLIENT_APIS = {
   ListOffsets: LIST_OFFSETS,
   Metadata: METADATA,
   OffsetCommit: OFFSET_COMMIT,
+  OffsetDelete: OFFSET_DELETE,
   OffsetFetch: OFFSET_FETCH,
   OffsetForLeaderEpoch: OFFSET_FOR_LEADER_EPOCH,
   SaslAuthenticate: SASL_AUTHENTICATE,

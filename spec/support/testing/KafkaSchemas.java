@@ -33,6 +33,7 @@ public class KafkaSchemas {
     ApiMessageType.DESCRIBE_GROUPS, ApiMessageType.LIST_GROUPS, ApiMessageType.API_VERSIONS,
     ApiMessageType.INIT_PRODUCER_ID, ApiMessageType.DELETE_GROUPS, ApiMessageType.OFFSET_FOR_LEADER_EPOCH,
     ApiMessageType.SASL_HANDSHAKE, ApiMessageType.SASL_AUTHENTICATE, ApiMessageType.CONSUMER_GROUP_DESCRIBE,
+    ApiMessageType.OFFSET_DELETE,
   };
 
   /** Counts the values of a sample, so that all of them differ. */

@@ -12,6 +12,7 @@ import { listGroups } from '../../../lib/testing/kafka/requests/listGroups';
 import { listOffsets } from '../../../lib/testing/kafka/requests/listOffsets';
 import { metadata } from '../../../lib/testing/kafka/requests/metadata';
 import { offsetCommit } from '../../../lib/testing/kafka/requests/offsetCommit';
+import { offsetDelete } from '../../../lib/testing/kafka/requests/offsetDelete';
 import { offsetFetch } from '../../../lib/testing/kafka/requests/offsetFetch';
 import { produce } from '../../../lib/testing/kafka/requests/produce';
 import { syncGroup } from '../../../lib/testing/kafka/requests/syncGroup';
@@ -41,4 +42,5 @@ export const ALL_APIS: readonly TwoWayApi[] = [
   apiVersions,
   initProducerId,
   deleteGroups,
+  offsetDelete,
 ];

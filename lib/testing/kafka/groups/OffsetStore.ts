@@ -41,13 +41,20 @@ export class OffsetStore {
     return this.#groups.get(group) ?? new Map<string, Partitions>();
   }
 
+  remove(group: string, topic: string, partition: number): void {
+    const topics = this.#groups.get(group);
+    const partitions = topics?.get(topic);
+    partitions?.delete(partition);
+    if (partitions?.size === 0) topics?.delete(topic);
+    if (topics?.size === 0) this.removeGroup(group);
+  }
+
   removeIf(group: string, isDue: (topic: string, stored: StoredOffset) => boolean): void {
-    const topics = this.#groups.get(group) ?? new Map<string, Partitions>();
-    for (const [topic, partitions] of topics) {
-      for (const [partition, stored] of partitions) if (isDue(topic, stored)) partitions.delete(partition);
-      if (partitions.size === 0) topics.delete(topic);
+    for (const [topic, partitions] of this.topicsOf(group)) {
+      for (const [partition, stored] of partitions)
+        if (isDue(topic, stored)) this.remove(group, topic, partition);
     }
-    if (topics.size === 0) this.removeGroup(group);
+    if (this.topicsOf(group).size === 0) this.removeGroup(group);
   }
 
   removeGroup(group: string): void {

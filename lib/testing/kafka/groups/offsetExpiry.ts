@@ -16,9 +16,7 @@ export function expiryOf(
   retentionMs: number,
 ): number {
   const byCommit = stored.commitTimestamp + (stored.retentionMs ?? retentionMs);
-  if (group?.type === 'consumer') {
-    return group.members.some(({ topics }) => topics.has(topic)) ? Infinity : byCommit;
-  }
+  if (group?.type === 'consumer') return mayRead(group, topic) ? Infinity : byCommit;
   if (group?.traits.keepsOffsetsInUse !== true || group.protocolType === null) return byCommit;
   if (group.state !== 'Empty') return mayRead(group, topic) ? Infinity : byCommit;
   // An empty group was stored when its last member left. Commits since then do not count.
@@ -26,8 +24,11 @@ export function expiryOf(
   return emptySince === undefined ? byCommit : emptySince + retentionMs;
 }
 
-/** The coordinator knows the subscriptions only of a stable group of consumers. */
-function mayRead({ state, protocolType, protocolName, roster }: Group, topic: string): boolean {
+/** The coordinator knows the subscriptions of a classic group only if it is a stable group of consumers. */
+export function mayRead(group: Group | ConsumerGroup, topic: string): boolean {
+  if (group.type === 'consumer') return group.members.some(({ topics }) => topics.has(topic));
+  const { state, protocolType, protocolName, roster } = group;
+  if (state === 'Empty') return false;
   if (state !== 'Stable' || protocolType !== 'consumer' || protocolName === null) return true;
   return roster.all.some(
     (member) => subscriptionIn(member.metadata(protocolName))?.topics.includes(topic) ?? true,

@@ -39,6 +39,7 @@ export const UNKNOWN_LEADER_EPOCH = 75;
 export const MEMBER_ID_REQUIRED = 79;
 export const GROUP_MAX_SIZE_REACHED = 81;
 export const FENCED_INSTANCE_ID = 82;
+export const GROUP_SUBSCRIBED_TO_TOPIC = 86;
 export const INVALID_RECORD = 87;
 export const UNKNOWN_TOPIC_ID = 100;
 export const INCONSISTENT_TOPIC_ID = 103;

@@ -14,6 +14,7 @@ import { listGroupsHandler } from './listGroups';
 import { listOffsetsHandler } from './listOffsets';
 import { metadataHandler } from './metadata';
 import { offsetCommitHandler } from './offsetCommit';
+import { offsetDeleteHandler } from './offsetDelete';
 import { offsetFetchHandler } from './offsetFetch';
 import { offsetForLeaderEpochHandler } from './offsetForLeaderEpoch';
 import { produceHandler } from './produce';
@@ -40,6 +41,7 @@ export const HANDLERS = {
   OffsetForLeaderEpoch: offsetForLeaderEpochHandler,
   DescribeConfigs: describeConfigsHandler,
   DeleteGroups: deleteGroupsHandler,
+  OffsetDelete: offsetDeleteHandler,
   ConsumerGroupHeartbeat: consumerGroupHeartbeatHandler,
   ConsumerGroupDescribe: consumerGroupDescribeHandler,
 };

@@ -57,8 +57,16 @@ async function deleted(
 ): Promise<void> {
   const { length } = stage.versions('DeleteGroups');
   if (length === 0) return;
-  for (const note of notes)
+  const topics = [
+    { name: 'missing', partitions: [{ partitionIndex: 0 }] },
+    { name: TOPIC, partitions: [{ partitionIndex: 0 }] },
+  ];
+  for (const note of notes) {
+    // Only in some groups, because a group may go with its last offset.
+    for (const version of join % 2 === 0 ? stage.versions('OffsetDelete') : [])
+      await group.requestFromAll('OffsetDelete', version, note, { groupId: group.group, topics });
     await group.requestFromAll('DeleteGroups', join % length, note, { groupsNames: [group.group] });
+  }
 }
 
 /** Joins without an id. Returns the id with which to join again, or '' if the version does not require it. */

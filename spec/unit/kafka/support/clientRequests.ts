@@ -16,6 +16,7 @@ import { listGroupsRequest } from '../../../../lib/kafka/protocol/listGroups';
 import { listOffsetsRequest } from '../../../../lib/kafka/protocol/listOffsets';
 import { metadataRequest } from '../../../../lib/kafka/protocol/metadata';
 import { offsetCommitRequest } from '../../../../lib/kafka/protocol/offsetCommit';
+import { offsetDeleteRequest } from '../../../../lib/kafka/protocol/offsetDelete';
 import { offsetFetchRequest } from '../../../../lib/kafka/protocol/offsetFetch';
 import { offsetForLeaderEpochRequest } from '../../../../lib/kafka/protocol/offsetForLeaderEpoch';
 import { saslAuthenticateRequest, saslHandshakeRequest } from '../../../../lib/kafka/protocol/saslRequests';
@@ -59,6 +60,7 @@ export const CLIENT_REQUESTS: readonly KafkaRequest<unknown>[] = [
   listOffsetsRequest([{ ...AT, time: 'largest' }], 'read_committed'),
   metadataRequest(['t']),
   offsetCommitRequest('g', [{ ...AT, nextOffset: 1 }], MEMBER),
+  offsetDeleteRequest('g', [AT]),
   offsetFetchRequest('g', [AT], { requireStable: true }),
   offsetForLeaderEpochRequest([{ ...AT, currentLeaderEpoch: 2, leaderEpoch: 1 }]),
   saslAuthenticateRequest(BYTES),

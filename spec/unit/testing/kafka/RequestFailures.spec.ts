@@ -151,7 +151,7 @@ describe('requests with a planned failure', () => {
     ['a string', 'Fetch', 'failure … an object'],
     ['a misspelled request', { api: 'Fetsch' }, 'api with Kafka 3.9 … "Fetsch" … "Fetch"'],
     ['an unknown request', { api: 'X' }, 'api with Kafka 3.9 must be "Produce", "Fetch", "ListOffsets", '],
-    ['no request', {}, 'or "DeleteGroups" … not undefined'],
+    ['no request', {}, 'or "OffsetDelete" … not undefined'],
     ['no error', { errorCode: 0 }, '-1 or 1 to 136 … not 0'],
     ['NONE', { errorCode: 'NONE' }, '-1 or 1 to 136 … not "NONE"'],
     ['an unknown code', { errorCode: 137 }, '-1 or 1 to 136 … not 137'],
