@@ -2,13 +2,15 @@ import { delay } from '../common/delay';
 import { ConnectorError } from '../common/errors';
 import { LogDeduplicator } from '../common/LogDeduplicator';
 import { assertOffset, partitionsGiven } from '../common/partitionArguments';
-import type { NextOffset } from '../common/types';
+import type { NextOffset, TopicPartition } from '../common/types';
 import { wrongArguments } from '../common/wrongArguments';
-import { assertGroup, assertOptions } from './arguments';
+import { assertGroup, assertInstanceId, assertOptions, assertTopics } from './arguments';
 import { withCluster, type AdminSetup, type ClusterAccess } from './cluster/ClusterAccess';
 import { deleteGroup } from './deleteGroup';
+import { deleteOffsets } from './deleteOffsets';
 import { describeGroup, listGroups } from './describe';
 import { LagHistory } from './LagHistory';
+import { listMembers, removeMember } from './members';
 import { finishMigration } from './migration/finish';
 import { migrationStatus } from './migration/status';
 import { switchTo } from './migration/switchTo';
@@ -21,7 +23,10 @@ import type {
   DeletedGroup,
   GroupDescription,
   GroupList,
+  MemberList,
+  MemberRemoval,
   MigrationStatus,
+  OffsetDeletion,
   OffsetReset,
   ResetOptions,
   Verification,
@@ -121,12 +126,7 @@ export class GroupAdmin {
    */
   async resetOffsets(group: string, options: ResetOptions): Promise<OffsetReset> {
     assertOptions('resetOffsets', options, ['topics', 'to', 'execute']);
-    if (options.topics !== 'all') {
-      partitionsGiven(
-        options.topics.filter((one) => typeof one !== 'string'),
-        'topics takes names and { topic, partition }',
-      );
-    }
+    if (options.topics !== 'all') assertTopics(options.topics);
     return this.#call(group, (access) => resetOffsets(access, group, options));
   }
 
@@ -149,6 +149,47 @@ export class GroupAdmin {
     const given = partitionsGiven(offsets, 'importOffsets takes a list of { topic, partition, nextOffset }');
     for (const at of given) assertOffset('importOffsets', at, at.nextOffset);
     return this.#call(group, (access) => importOffsets(access, group, given, options.execute ?? true));
+  }
+
+  /**
+   * Plans to delete the offsets of topics, or single partitions, that no member subscribes to. With `execute`, deletes
+   * them: from both stores, or only from that of `offsets.storage`.
+   *
+   * @throws ConnectorError GROUP_NOT_FOUND, GROUP_ACTIVE, MIGRATION_BLOCKED; CONFIG_INVALID for a topic without offsets
+   */
+  async deleteOffsets(
+    group: string,
+    topics: readonly (string | TopicPartition)[],
+    options: { readonly execute?: boolean } = {},
+  ): Promise<OffsetDeletion> {
+    assertTopics(topics);
+    assertOptions('deleteOffsets', options, ['execute']);
+    return this.#call(group, (access) => deleteOffsets(access, group, topics, options.execute ?? false));
+  }
+
+  /**
+   * The members of a group with their partitions.
+   *
+   * @throws ConnectorError GROUP_NOT_FOUND
+   */
+  listMembers(group: string): Promise<MemberList> {
+    return this.#call(group, listMembers);
+  }
+
+  /**
+   * Finds the static member with this `group.instance.id`. With `execute`, removes it, so that the others get its
+   * partitions before its session has expired.
+   *
+   * @throws ConnectorError GROUP_NOT_FOUND; CONFIG_INVALID if the group has no such member
+   */
+  async removeMember(
+    group: string,
+    instanceId: string,
+    options: { readonly execute?: boolean } = {},
+  ): Promise<MemberRemoval> {
+    assertInstanceId(instanceId);
+    assertOptions('removeMember', options, ['execute']);
+    return this.#call(group, (access) => removeMember(access, group, instanceId, options.execute ?? false));
   }
 
   /**

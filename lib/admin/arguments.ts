@@ -1,7 +1,9 @@
 import { types } from 'node:util';
 
 import { MAX_INT } from '../common/delay';
+import { partitionsGiven } from '../common/partitionArguments';
 import { shownValue } from '../common/shownValue';
+import type { TopicPartition } from '../common/types';
 import { unknownNameProblems, wrongArguments } from '../common/wrongArguments';
 
 /* JavaScript callers can pass anything. */
@@ -15,6 +17,23 @@ function check(isRight: boolean, name: string, value: unknown, expected: string)
 export function assertGroup(group: unknown): void {
   const isName = typeof group === 'string' && group !== '' && Buffer.byteLength(group) <= MAX_GROUP_BYTES;
   check(isName, 'group', group, 'the name of a group');
+}
+
+export function assertInstanceId(id: unknown): void {
+  check(typeof id === 'string' && id !== '', 'instanceId', id, 'the group.instance.id of a member');
+}
+
+export function assertTopics(topics: readonly (string | TopicPartition)[]): void {
+  check(
+    Array.isArray(topics) && topics.length > 0,
+    'topics',
+    topics,
+    'a list of topics and { topic, partition }',
+  );
+  partitionsGiven(
+    topics.filter((one) => typeof one !== 'string'),
+    'topics takes names and { topic, partition }',
+  );
 }
 
 export function assertMilliseconds(name: string, ms: unknown): void {

@@ -169,6 +169,45 @@ export interface OffsetReset {
   readonly partitions: readonly OffsetChange[];
 }
 
+/** An offset to delete. A partition is listed once for each store. */
+export interface DeletedOffset extends TopicPartition {
+  readonly group: string;
+  /** Null if what is stored cannot be read as an offset. */
+  readonly currentOffset: number | null;
+  readonly store: OffsetsStorage;
+}
+
+/** A plan to delete offsets. */
+export interface OffsetDeletion {
+  readonly group: string;
+  /** Whether the offsets were deleted. */
+  readonly executed: boolean;
+  readonly stores: readonly OffsetsStorage[];
+  readonly partitions: readonly DeletedOffset[];
+}
+
+/** A member with its partitions. */
+export interface AssignedMember extends MemberDescription {
+  /** Empty while a classic coordinator group rebalances. */
+  readonly partitions: readonly TopicPartition[];
+}
+
+/** The members of a group, ordered by their ids. */
+export interface MemberList {
+  readonly group: string;
+  readonly members: readonly AssignedMember[];
+  /** Why something is missing. */
+  readonly errors: readonly string[];
+}
+
+/** A plan to remove a static member. */
+export interface MemberRemoval {
+  readonly group: string;
+  /** Whether it was removed. */
+  readonly executed: boolean;
+  readonly member: AssignedMember;
+}
+
 /** Where a group was deleted. */
 export interface DeletedGroup {
   readonly group: string;

@@ -19,7 +19,7 @@ export interface Invocation {
   readonly settings: Readonly<Record<string, unknown>>;
   readonly admin: (options?: AdminOptions) => GroupAdmin;
   readonly terminal: Terminal;
-  /** Aborted by Ctrl-C. */
+  /** Aborted by Ctrl-C, and when printed text finds the pipe closed. */
   readonly signal: AbortSignal;
 }
 

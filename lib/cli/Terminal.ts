@@ -2,6 +2,7 @@ import { addAbortSignal, type Readable, type Writable } from 'node:stream';
 
 import type { Progress } from '../admin/types';
 import { messageLine } from '../common/consoleLogger';
+import { errorCode } from '../common/errorText';
 import { silentLogger, type Logger } from '../common/logger';
 import { printable } from '../common/printable';
 import { withOptionNames } from './optionSettings';
@@ -32,6 +33,7 @@ export class Terminal {
   readonly #streams: Pick<Streams, 'stdin'>;
   readonly #stdout: Output;
   readonly #stderr: Output;
+  readonly #closedPipe = new AbortController();
   #progress = '';
   #timer: NodeJS.Timeout | undefined;
   /** Whether the cursor is at the end of the progress line. */
@@ -44,6 +46,11 @@ export class Terminal {
     this.#stderr = stderr;
     // `write` rejects with the same error.
     for (const output of [stdout, stderr]) output.on('error', () => undefined);
+  }
+
+  /** Aborted when printed text finds that its reader has gone. */
+  get closedPipe(): AbortSignal {
+    return this.#closedPipe.signal;
   }
 
   get isInteractive(): boolean {
@@ -70,7 +77,7 @@ export class Terminal {
   }
 
   print(lines: readonly string[]): Promise<void> {
-    return this.write(lines.map((line) => `${printable(line)}\n`).join(''));
+    return this.#show(lines.map((line) => `${printable(line)}\n`).join(''));
   }
 
   /** On one line, so that the rounds of a watch can be read line by line. */
@@ -80,7 +87,7 @@ export class Terminal {
 
   /** Starts the next round of a watch. */
   newPage(): Promise<void> {
-    return this.write(`${this.isInteractive ? CLEAR_SCREEN : '\n'}${new Date().toISOString()}\n`);
+    return this.#show(`${this.isInteractive ? CLEAR_SCREEN : '\n'}${new Date().toISOString()}\n`);
   }
 
   note(line: string): void {
@@ -117,6 +124,17 @@ export class Terminal {
     clearInterval(this.#timer);
     this.#timer = undefined;
     this.#clearLine();
+  }
+
+  /** Unlike `write`, this resolves if the reader has closed the pipe, as `head` does. */
+  async #show(text: string): Promise<void> {
+    if (this.closedPipe.aborted) return;
+    try {
+      await this.write(text);
+    } catch (error) {
+      if (errorCode(error) !== 'EPIPE') throw error;
+      this.#closedPipe.abort();
+    }
   }
 
   #clearLine(): void {

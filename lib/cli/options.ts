@@ -59,7 +59,8 @@ export const OPTIONS = {
     value: 'FILE',
     help: 'take the offsets from lines of topic,partition,offset; - is standard input',
   },
-  execute: { help: 'write the offsets' },
+  'instance-id': { value: 'ID', help: 'the group.instance.id of a static member' },
+  execute: { help: 'carry out the plan' },
   'dry-run': { help: 'only print the plan' },
   'from-beginning': { help: 'start at the oldest message where the group has no offset' },
   partition: {
@@ -112,6 +113,11 @@ export function usageError(text: string): Error {
 export function required<T>(name: OptionName, value: T | undefined): T {
   if (value === undefined) throw usageError(`--${name} is missing`);
   return value;
+}
+
+export function executeOf({ execute, 'dry-run': dryRun }: Values): boolean | undefined {
+  if (execute && dryRun) throw usageError('Give --execute or --dry-run, not both');
+  return dryRun ? false : execute;
 }
 
 /** Not in the strict mode of parseArgs, which refuses `--shift-by -5` and lets a second `--group` replace the first. */

@@ -3,16 +3,18 @@ import path from 'node:path';
 
 import { GroupAdmin } from '../admin/GroupAdmin';
 import { ConnectorError } from '../common/errors';
-import { errorCode, errorText } from '../common/errorText';
+import { errorText } from '../common/errorText';
 import { excerpt } from '../common/excerpt';
+import { untilAnyAborted } from '../common/signals';
 import { rightNames } from '../common/wrongArguments';
 import { loadConsumerProperties } from '../config/loadConsumerProperties';
 import { EXIT, type Command, type Invocation } from './Command';
 import { consume } from './commands/consume';
 import { describe, groups } from './commands/lag';
+import { members, removeMember } from './commands/members';
 import { migrateBack, migrateFinish, migrateStatus, migrateSwitch } from './commands/migrate';
 import { monitor } from './commands/monitor';
-import { deleteGroup, exportOffsets, importOffsets, resetOffsets } from './commands/offsets';
+import { deleteGroup, deleteOffsets, exportOffsets, importOffsets, resetOffsets } from './commands/offsets';
 import { verify } from './commands/verify';
 import { commandHelp, generalHelp } from './help';
 import { COMMON_OPTIONS, parseCommandLine, usageError, type Values } from './options';
@@ -23,12 +25,15 @@ import { Terminal, type Streams } from './Terminal';
 const COMMANDS: ReadonlyMap<string, Command> = new Map([
   ['groups', groups],
   ['describe', describe],
+  ['members', members],
   ['verify', verify],
   ['monitor', monitor],
   ['reset-offsets', resetOffsets],
   ['export-offsets', exportOffsets],
   ['import-offsets', importOffsets],
+  ['delete-offsets', deleteOffsets],
   ['delete-group', deleteGroup],
+  ['remove-member', removeMember],
   ['migrate status', migrateStatus],
   ['migrate switch', migrateSwitch],
   ['migrate back', migrateBack],
@@ -39,8 +44,10 @@ const COMMANDS: ReadonlyMap<string, Command> = new Map([
 /** In kafka-consumer-groups.sh, the commands are options. */
 const JVM_COMMANDS = new Map([
   ['--list', 'groups'],
+  ['--members', 'members'],
   ['--describe', 'describe'],
   ['--reset-offsets', 'reset-offsets'],
+  ['--delete-offsets', 'delete-offsets'],
   ['--delete', 'delete-group'],
 ]);
 
@@ -52,10 +59,9 @@ export async function runCommandLine(
 ): Promise<number> {
   const terminal = new Terminal(streams);
   try {
-    return await run(args, terminal, signal);
+    // A watch ends with its reader. Other commands have done their work when they print, and keep their exit code.
+    return await untilAnyAborted([signal, terminal.closedPipe], (ending) => run(args, terminal, ending));
   } catch (error) {
-    // The reader has closed the pipe, as `head` does.
-    if (errorCode(error) === 'EPIPE') return EXIT.ok;
     if (signal.aborted && error === signal.reason) return EXIT.interrupted;
     if (ConnectorError.is(error) && error.code === 'CONFIG_INVALID') {
       for (const line of `Error: ${error.message}`.split('\n')) terminal.noteProblem(line);

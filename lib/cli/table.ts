@@ -1,4 +1,4 @@
-import type { OffsetChange, PartitionDescription } from '../admin/types';
+import type { DeletedOffset, OffsetChange, PartitionDescription } from '../admin/types';
 import { printable } from '../common/printable';
 import { shortened, textWidth, wrapped } from './textWidth';
 
@@ -117,7 +117,7 @@ export function counted(count: number, noun: string): string {
 }
 
 /** The first columns of each table that has a row per partition. */
-export const OFFSET_COLUMNS: readonly Column<OffsetChange | PartitionDescription>[] = [
+export const OFFSET_COLUMNS: readonly Column<DeletedOffset | OffsetChange | PartitionDescription>[] = [
   { title: 'GROUP', dropped: 'first', cell: ({ group }) => group },
   { title: 'TOPIC', overflow: 'above', cell: ({ topic }) => topic },
   { title: 'PARTITION', shortTitle: 'PART', isNumber: true, cell: ({ partition }) => partition },

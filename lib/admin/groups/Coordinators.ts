@@ -15,6 +15,13 @@ import { OFFSETS_TOPIC } from '../../kafka/protocol/findCoordinator';
 import { LIST_GROUPS, listGroupsRequest } from '../../kafka/protocol/listGroups';
 import { OFFSET_FETCH } from '../../kafka/protocol/offsetFetch';
 
+/** For the requests that need more than Describe for the group. */
+const PERMISSIONS: Readonly<Record<string, string>> = {
+  DeleteGroups: 'Delete',
+  OffsetDelete: 'Delete',
+  LeaveGroup: 'Read',
+};
+
 interface Listing {
   readonly groups: ReadonlyMap<string, { readonly broker: BrokerEndpoint; readonly protocolType: string }>;
   /** Why groups may be missing. */
@@ -131,7 +138,7 @@ export function groupError(
   if (brokerCode === CLUSTER_AUTHORIZATION_FAILED)
     text += ': the client needs Describe permission for the cluster';
   if (brokerCode === GROUP_AUTHORIZATION_FAILED) {
-    text += `: the client needs ${request === 'DeleteGroups' ? 'Delete' : 'Describe'} permission for the group`;
+    text += `: the client needs ${PERMISSIONS[request] ?? 'Describe'} permission for the group`;
   }
   return new ConnectorError('BROKER_ERROR', text, { broker, brokerCode });
 }

@@ -118,13 +118,20 @@ export async function readStoppedGroup(access: ClusterAccess, group: string): Pr
     throw new ConnectorError('GROUP_ACTIVE', text);
   }
   assertComplete(record);
-  if (!access.usesZookeeper && record.kafka?.isManaged === false) {
-    access.logger.warn(
+  warnOfUnseenMembers(access, record);
+  return record;
+}
+
+export function warnOfUnseenMembers(
+  { usesZookeeper, logger }: ClusterAccess,
+  { group, kafka }: GroupRecord,
+): void {
+  if (!usesZookeeper && kafka?.isManaged === false) {
+    logger.warn(
       `group ${excerpt(group)} only stores its offsets in Kafka. If it is a ZooKeeper group, set zookeeper.connect ` +
         '(--zookeeper): without it, its offsets in ZooKeeper stay, and members that still run are not seen and undo the change',
     );
   }
-  return record;
 }
 
 /** The live members of both kinds, each once. */

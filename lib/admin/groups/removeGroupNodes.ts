@@ -1,4 +1,5 @@
 import { inParallel } from '../../common/inParallel';
+import type { TopicPartition } from '../../common/types';
 import { GroupPaths } from '../../zookeeper/paths';
 import type { ZookeeperSession } from '../../zookeeper/ZookeeperSession';
 import type { ZookeeperGroup } from './zookeeperGroup';
@@ -21,6 +22,20 @@ export async function removeGroupNodes(
   // Only this node explains what is left after an interruption.
   await removeTrees(session, [migration]);
   await session.remove(root);
+}
+
+/** Deletes these offsets, and the empty folders of their topics, for which a migration would need permissions. */
+export async function removeOffsetNodes(
+  session: ZookeeperSession,
+  group: string,
+  partitions: readonly TopicPartition[],
+): Promise<void> {
+  const paths = new GroupPaths(group);
+  await inParallel(partitions, ({ topic, partition }) => session.remove(paths.offset(topic, partition)));
+  const folders = new Set(partitions.flatMap(({ topic }) => [paths.offsetsOf(topic), paths.ownersOf(topic)]));
+  await inParallel(folders, async (path) => {
+    if ((await session.children(path))?.length === 0) await session.remove(path);
+  });
 }
 
 /** Level by level, the deepest first. */

@@ -1,4 +1,5 @@
 import { assertTopicsExist } from '../../admin/assertTopicsExist';
+import { errorCode } from '../../common/errorText';
 import type { KafkaStream, Message } from '../../common/types';
 import { ONLY_FOR_MEMBERS } from '../../config/configTable';
 import type { ConnectorSettings } from '../../config/ConnectorConfig';
@@ -72,6 +73,9 @@ export const consume: Command = {
       );
       terminal.endProgress();
       await Promise.all([...streams.values()].flat().map(print));
+    } catch (error) {
+      // The reader has closed the pipe, as `head` does.
+      if (errorCode(error) !== 'EPIPE') throw error;
     } finally {
       await connector.shutdown();
     }

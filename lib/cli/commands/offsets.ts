@@ -1,8 +1,15 @@
 import { formatOffsets, loadOffsets, readOffsets } from '../../admin/offsetsFile';
-import type { OffsetChange, OffsetReset, OffsetsStorage, ResetOptions, ResetTarget } from '../../admin/types';
+import type {
+  DeletedOffset,
+  OffsetChange,
+  OffsetReset,
+  OffsetsStorage,
+  ResetOptions,
+  ResetTarget,
+} from '../../admin/types';
 import type { NextOffset } from '../../common/types';
 import { EXIT, type Command, type Invocation } from '../Command';
-import { required, usageError, type Values } from '../options';
+import { executeOf, required, usageError, type Values } from '../options';
 import { dateTime, durationMs, topicSelection, wholeNumber } from '../optionValues';
 import { OFFSET_COLUMNS, counted, tableLines, type Column } from '../table';
 
@@ -23,6 +30,11 @@ const PLAN: readonly Column<OffsetChange>[] = [
   { title: 'NEW-LAG', isNumber: true, cell: ({ newLag }) => newLag },
 ];
 
+const DELETION: readonly Column<DeletedOffset>[] = [
+  ...OFFSET_COLUMNS,
+  { title: 'STORE', dropped: 'first', cell: ({ store }) => store },
+];
+
 export const resetOffsets: Command = {
   summary: 'plan new offsets for a stopped group, and write them with --execute',
   options: ['group', 'topic', 'all-topics', ...TARGETS, 'execute', 'dry-run', 'offsets-storage', 'timeout'],
@@ -40,7 +52,12 @@ export const resetOffsets: Command = {
     const topics = topicsOf(values);
     const file = values['from-file'];
     if (file !== undefined) {
-      const offsets = selectOffsets(await offsetsFrom(file, group, invocation), topics ?? 'all');
+      const all = await offsetsFrom(file, group, invocation);
+      const offsets = new Set(selectOffsets(all, topics ?? 'all'));
+      if (offsets.size < all.length)
+        invocation.terminal.note(
+          `--topic leaves out ${counted(all.length - offsets.size, 'row')} of the file.`,
+        );
       return printPlan(await admin().importOffsets(group, offsets, { execute }), invocation);
     }
     if (topics === undefined) throw usageError('Give --topic or --all-topics');
@@ -82,6 +99,24 @@ export const importOffsets: Command = {
   },
 };
 
+export const deleteOffsets: Command = {
+  summary: 'delete the offsets of a topic that a group no longer reads, with --execute',
+  options: ['group', 'topic', 'execute', 'dry-run', 'offsets-storage', 'timeout'],
+  examples: [`${GROUP_ARGS} --topic orders`, `${GROUP_ARGS} --topic orders:4,5 --topic payments --execute`],
+  async run({ values, admin, terminal }) {
+    const group = required('group', values.group);
+    const topics = required('topic', values.topic).flatMap(topicSelection);
+    const deletion = await admin().deleteOffsets(group, topics, { execute: executeOf(values) ?? false });
+    const { executed, stores, partitions } = deletion;
+    await (values.json
+      ? terminal.printJson(deletion)
+      : terminal.print(tableLines(DELETION, partitions, terminal.width)));
+    const what = `${counted(partitions.length, 'offset')} from ${namesOf(stores)}`;
+    terminal.note(executed ? `Deleted ${what}.` : `Nothing has changed. --execute deletes ${what}.`);
+    return EXIT.ok;
+  },
+};
+
 export const deleteGroup: Command = {
   summary: 'delete a stopped group with its offsets, at once',
   options: ['group', 'offsets-storage', 'timeout'],
@@ -106,11 +141,6 @@ async function offsetsFrom(
   if (file !== '-') return loadOffsets(file, group, { logger });
   const source = { name: 'Standard input', open: () => terminal.input(signal) };
   return readOffsets(source, group, logger).finally(() => signal.throwIfAborted());
-}
-
-function executeOf({ execute, 'dry-run': dryRun }: Values): boolean | undefined {
-  if (execute && dryRun) throw usageError('Give --execute or --dry-run, not both');
-  return dryRun ? false : execute;
 }
 
 function topicsOf({ topic, 'all-topics': all }: Values): ResetOptions['topics'] | undefined {

@@ -56,6 +56,8 @@ it('shows a member once while it is on both sides', async () => {
       partitions: [{ owner: 'g_member0-0' }, { owner: 'g_member0-0' }],
     });
     expect(await findingsOf(group)).toEqual([containing('migrating: the group is in the phase "switching"')]);
+    expect(columnsOf(await group.run('members'), 'CONSUMER-ID', 'ASSIGNMENT')).toEqual(['g_member0 t:0,1']);
+    expect((await group.run('delete-offsets -t old')).stderr).toContain('MIGRATION_BLOCKED');
   } finally {
     release();
   }

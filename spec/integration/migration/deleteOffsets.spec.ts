@@ -1,0 +1,21 @@
+import { CommandedGroup } from '../../support/group/CommandedGroup';
+import { columnsOf, containing } from '../../support/zkconsumer';
+
+it('deletes the offsets of a switched group with their copy, so that the way back does not restore them', async () => {
+  await using group = await CommandedGroup.start({}, { topics: { old: 2 } });
+  await group.run('reset-offsets -t old --to-earliest --execute');
+  await group.joinAndSwitch();
+  expect(columnsOf(await group.run('members'), 'ASSIGNMENT')).toEqual(['t:0,1']);
+  expect(await group.run('delete-offsets -t t --execute')).toMatchObject({
+    code: 1,
+    stderr: containing('GROUP_ACTIVE'),
+  });
+  expect(await group.run('delete-offsets -t old --execute')).toMatchObject({
+    code: 0,
+    stderr: containing('4 offsets from ZooKeeper and Kafka'),
+  });
+  expect(group.nodes).toContain(group.paths.owner('old', 0));
+  expect(await group.run('verify')).toMatchObject({ code: 0 });
+  expect(await group.run('migrate back --wait')).toMatchObject({ code: 0 });
+  expect((await group.run('export-offsets')).stdout).toBe('t,0,5\nt,1,5\n');
+});
