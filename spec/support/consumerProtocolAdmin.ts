@@ -12,7 +12,7 @@ export async function expectCommandsToWork(brokers: readonly BrokerAddress[]): P
     zkconsumer(`${line} -b ${servers} --group modern`);
   const join = (group: string, protocol: 'classic' | 'consumer', more = {}): Promise<LocalMember> =>
     LocalMember.start({
-      zookeeperConnect: 'unused:2181',
+      zookeeperConnect: '127.0.0.1:1',
       group,
       topics: { orders: 1 },
       properties: {

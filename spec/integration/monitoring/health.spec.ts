@@ -235,7 +235,7 @@ it.concurrent.each(KINDS)('reports a topic that does not exist in a %s group', a
 });
 
 it('is not healthy before it has joined, nor after its end', async () => {
-  const connector = new ZookeeperConsumerConnector({ 'zookeeper.connect': 'unused:2181', 'group.id': 'g' });
+  const connector = new ZookeeperConsumerConnector({ 'zookeeper.connect': '127.0.0.1:1', 'group.id': 'g' });
   expect(connector.health()).toMatchObject({
     ok: false,
     problems: [{ code: 'NOT_RUNNING', message: containing('not joined') }],

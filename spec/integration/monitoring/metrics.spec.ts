@@ -15,7 +15,7 @@ const messages = (count: number, partition: number): { key: string; value: strin
 const idle = (group: string): ZookeeperConsumerConnector =>
   new ZookeeperConsumerConnector({
     'group.membership': 'coordinator',
-    'bootstrap.servers': 'unused:9092',
+    'bootstrap.servers': '127.0.0.1:1',
     'group.id': group,
     'consumer.id': 'a',
   });

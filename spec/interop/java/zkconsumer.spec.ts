@@ -20,7 +20,7 @@ function useRelease(kafka: string): void {
   beforeAll(async () => {
     cluster = await startRealBrokers({ kafka, brokers: 1 });
     bootstrapServers = cluster.brokers.map(({ host, port }) => `${host}:${port}`).join();
-    zookeeperConnect = cluster instanceof RealCluster ? cluster.zookeeperConnect : 'unused:2181';
+    zookeeperConnect = cluster instanceof RealCluster ? cluster.zookeeperConnect : '127.0.0.1:1';
     await cluster.createTopic('orders', { partitions: 3 });
     const producer = new Producer({ brokers: cluster.brokers, magic: kafka < '1' ? 0 : 2 });
     for (const n of [0, 1, 2])

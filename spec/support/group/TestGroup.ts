@@ -108,7 +108,7 @@ export class TestGroup<C extends Cluster = Cluster> implements AsyncDisposable {
     this.name = options.name ?? `group-${created}`;
     this.membership = options.membership ?? 'zookeeper';
     this.strategy = options.strategy ?? 'range';
-    this.zookeeperConnect = options.zookeeperConnect ?? cluster.zookeeperConnect ?? 'unused:2181';
+    this.zookeeperConnect = options.zookeeperConnect ?? cluster.zookeeperConnect ?? '127.0.0.1:1';
     this.paths = new GroupPaths(this.name);
     this.#options = { topics: { [`shared-${created}`]: options.partitions ?? 4 }, ...options };
   }

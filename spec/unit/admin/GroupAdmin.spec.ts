@@ -1,6 +1,6 @@
 import { GroupAdmin } from '../../../lib/admin';
 
-const SETTINGS = { 'bootstrap.servers': 'unused:9092' };
+const SETTINGS = { 'bootstrap.servers': '127.0.0.1:1' };
 const admin = new GroupAdmin(SETTINGS);
 
 it.each<[string, () => unknown]>([

@@ -1,7 +1,7 @@
 import { dateTime, durationMs } from '../../../lib/cli/optionValues';
 import { containing, zkconsumer } from '../../support/zkconsumer';
 
-const GROUP = '-b unused:9092 --group g';
+const GROUP = '-b 127.0.0.1:1 --group g';
 const RESET = `reset-offsets ${GROUP} --all-topics`;
 
 it.each([
@@ -35,23 +35,23 @@ it.each([
   ['groups --bootstrap-servers a:1', 'Did you mean "--bootstrap-server"?'],
   ['groups -b kafka1', 'bootstrap.servers (--bootstrap-server): '],
   ['groups --command-config missing.properties', 'the file does not exist'],
-  ['describe -b unused:9092', '--group is missing'],
+  ['describe -b 127.0.0.1:1', '--group is missing'],
   ['describe billing', '"billing" belongs to no option'],
   ['describe --group --json', '--group needs a value'],
   [`describe ${GROUP} --interval 1`, '--interval needs --watch'],
   [`describe ${GROUP} --offsets-storage zk`, 'offsets.storage: '],
-  ['monitor -b unused:9092 --port 65536', 'a port from 1 to 65535, or 0'],
-  ['monitor -b unused:9092 --port http', 'a port from 1 to 65535, or 0'],
-  ['monitor -b unused:9092 --host 127.0.0.1:80', 'without http:// and port'],
-  ['monitor -b unused:9092 --host=', 'one host name or IP address'],
-  ['monitor -b unused:9092 --allow-host https://lag.example', '--allow-host: got "https://lag.example"'],
+  ['monitor -b 127.0.0.1:1 --port 65536', 'a port from 1 to 65535, or 0'],
+  ['monitor -b 127.0.0.1:1 --port http', 'a port from 1 to 65535, or 0'],
+  ['monitor -b 127.0.0.1:1 --host 127.0.0.1:80', 'without http:// and port'],
+  ['monitor -b 127.0.0.1:1 --host=', 'one host name or IP address'],
+  ['monitor -b 127.0.0.1:1 --allow-host https://lag.example', '--allow-host: got "https://lag.example"'],
   [
-    'monitor -b unused:9092 --host 0.0.0.0',
+    'monitor -b 127.0.0.1:1 --host 0.0.0.0',
     'it needs a password: give --password-file FILE, or set ZKCONSUMER_PASSWORD',
   ],
-  ['monitor -b unused:9092 --password-file missing.txt', 'the file does not exist'],
-  ['monitor -b unused:9092 --interval 0', 'seconds from 0.1'],
-  ['monitor -b unused:9092 --interval 901', '--interval: got "901"; expected seconds from 0.1 to 900'],
+  ['monitor -b 127.0.0.1:1 --password-file missing.txt', 'the file does not exist'],
+  ['monitor -b 127.0.0.1:1 --interval 0', 'seconds from 0.1'],
+  ['monitor -b 127.0.0.1:1 --interval 901', '--interval: got "901"; expected seconds from 0.1 to 900'],
   ['monitor -b unused', 'bootstrap.servers (--bootstrap-server): '],
   ['monitor --zookeeper unused:port', 'zookeeper.connect (--zookeeper): '],
   [`monitor ${GROUP} -t a -t b`, '--topic can be given only once'],
