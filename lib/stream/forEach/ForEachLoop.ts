@@ -185,8 +185,14 @@ export class ForEachLoop<K, V, Item, Raw> extends Loop<K, V> implements TaskOwne
     // Other keys may be waiting among the messages that have not been read yet.
     const othersWait = this.#ready.length > 0 || this.#plan.order === 'key';
     if (othersWait && (callNumber >= MAX_RUN_CALLS || startedMs !== this.checkedMs)) return undefined;
+    const makesRoom = this.#plan.order === 'key' && work.isFull;
     const next = work.renew(task);
     if (next === undefined) return undefined;
+    // The next task may be slow, and other keys must not wait for it.
+    if (makesRoom) {
+      this.#enqueue(work);
+      if (this.#freeCount > 0) this.resume();
+    }
     next.startedMs = startedMs;
     next.callNumber = callNumber + 1;
     this.delivering();

@@ -16,7 +16,10 @@ describe('forEach', () => {
     calls = new ManualWork();
     warnings.length = 0;
   });
-  afterEach(() => stream.close());
+  afterEach(() => {
+    jest.restoreAllMocks();
+    stream.close();
+  });
 
   it.each([
     { options: {}, running: ['0@0'] },
@@ -38,7 +41,7 @@ describe('forEach', () => {
     'gives each partition $turn calls of $workMs ms in turn, by $order',
     async ({ order, workMs, turn }) => {
       let nowMs = Date.now();
-      const clock = jest.spyOn(Date, 'now').mockImplementation(() => nowMs);
+      jest.spyOn(Date, 'now').mockImplementation(() => nowMs);
       for (const info of [a, b]) feedKeys(info, 'x'.repeat(2 * turn));
       let partitions = '';
       await new Promise<void>((resolve) => {
@@ -48,12 +51,13 @@ describe('forEach', () => {
         };
         void stream.forEach(work, { order });
       });
-      clock.mockRestore();
       expect(partitions).toBe(('0'.repeat(turn) + '1'.repeat(turn)).repeat(2));
     },
   );
 
   it('reads on to other keys while a hot key has messages that wait', async () => {
+    // Otherwise the turns of the event loop would decide how many calls run at once.
+    jest.spyOn(Date, 'now').mockReturnValue(Date.now());
     feedKeys(a, `${'x'.repeat(300)}y`);
     const offsets: number[] = [];
     void stream.forEach(({ offset }) => offsets.push(offset), {
@@ -107,14 +111,22 @@ describe('forEach', () => {
   });
 
   it.each([
-    { limit: 'number', maxAhead: 5, valueBytes: 1 },
-    { limit: 'size', maxAhead: 1000, valueBytes: 1_000_000 },
-  ])('limits the $limit of messages that wait for their key', async ({ maxAhead, valueBytes }) => {
-    feedKeys(a, 'xxxxxxy', valueBytes);
-    void stream.forEach(calls.work, { concurrency: 10, order: 'key', maxAhead });
-    expect(await calls.settled()).toEqual(['0@0']);
-    expect(await calls.finish('0@0')).toEqual(['0@1', '0@6']);
-  });
+    { limit: 'number', maxAhead: 5, valueBytes: 1, workMs: 0 },
+    { limit: 'number', maxAhead: 5, valueBytes: 1, workMs: 1 },
+    { limit: 'size', maxAhead: 1000, valueBytes: 1_000_000, workMs: 0 },
+    { limit: 'size', maxAhead: 1000, valueBytes: 1_000_000, workMs: 1 },
+  ])(
+    'limits the $limit of messages that wait for a call of $workMs ms',
+    async ({ maxAhead, valueBytes, workMs }) => {
+      let nowMs = Date.now();
+      jest.spyOn(Date, 'now').mockImplementation(() => nowMs);
+      feedKeys(a, 'xxxxxxy', valueBytes);
+      void stream.forEach(calls.work, { concurrency: 10, order: 'key', maxAhead });
+      expect(await calls.settled()).toEqual(['0@0']);
+      nowMs += workMs;
+      expect(await calls.finish('0@0')).toEqual(['0@1', '0@6']);
+    },
+  );
 
   it('does not give all calls to a slow partition while another one is waiting', async () => {
     feed(a, 100);
