@@ -3,7 +3,7 @@
  * `npm install` in a clone. With --omit=dev or NODE_ENV=production these install no compiler: then dist stays as it is.
  */
 const { execSync } = require('node:child_process');
-const { existsSync, renameSync, writeFileSync } = require('node:fs');
+const { existsSync, renameSync, rmSync, writeFileSync } = require('node:fs');
 const path = require('node:path');
 
 // kafka-node is bundled without its optional snappy. If its manifest still named it, a user's second `npm install` would
@@ -17,5 +17,6 @@ if (optionalDependencies !== undefined) {
 
 const hasCompiler = existsSync(path.join(__dirname, '..', 'node_modules', 'typescript'));
 if (hasCompiler || process.env.NODE_ENV !== 'production') {
-  execSync('npm run clean && npm run build', { stdio: 'inherit' });
+  rmSync(path.join(__dirname, '..', 'dist'), { recursive: true, force: true });
+  execSync('npm run build', { stdio: 'inherit' });
 }

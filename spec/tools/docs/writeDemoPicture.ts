@@ -1,4 +1,4 @@
-/** `npm run docs:demo`: runs the demo, and writes its output to docs/demo.svg as the picture of a terminal. */
+/** `npm run docs:pictures`: runs the demo, and writes its output to docs/demo.svg as the picture of a terminal. */
 import { execFileSync } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import path from 'node:path';

@@ -1,4 +1,4 @@
-/** `npm run docs:monitor`: writes docs/monitor.png, a screenshot of the monitor's page. Needs Chromium. */
+/** `npm run docs:pictures`: writes docs/monitor.png, a screenshot of the monitor's page. Needs Chromium. */
 import path from 'node:path';
 
 import { startChromium } from '../../browser/support/chromium';

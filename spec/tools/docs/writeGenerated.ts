@@ -1,11 +1,13 @@
 import { writeFileSync } from 'node:fs';
 import path from 'node:path';
 
+import { writePage } from '../matrix/resultsFile';
 import { configurationMarkdown } from './configurationMarkdown';
 import { connectorConfigSource } from './connectorConfigSource';
 
 const ROOT = path.join(__dirname, '../../..');
 
-/** `npm run docs`: writes the files that are generated from the table of settings. */
+/** `npm run docs`: writes the files that are generated from the table of settings and the results of the matrix. */
 writeFileSync(path.join(ROOT, 'docs/configuration.md'), configurationMarkdown());
 writeFileSync(path.join(ROOT, 'lib/config/ConnectorConfig.ts'), connectorConfigSource());
+writePage();
