@@ -14,7 +14,7 @@ const HELP = `npm run matrix [-- [--groups] RELEASE...] runs groups against real
 /**
  * `npm run matrix [-- RELEASE...]`: runs the cells of these releases, by default all, one after the other.
  * Writes results.json and docs/compatibility.md after each release. The exit code is 1 if a cell is red, or if
- * all were requested and a required version is not covered.
+ * a required version is not covered after the last release.
  */
 async function main(args: readonly string[]): Promise<number> {
   const asked = args.filter((arg) => arg !== '--groups');
@@ -52,7 +52,8 @@ async function main(args: readonly string[]): Promise<number> {
   const { lacks } = verdictsOf(readResults(), zookeeperVersions());
   for (const lack of lacks) console.log(`No cell covers ${lack}`);
   console.log(red === 0 ? 'all cells are green' : `${red} cells are red`);
-  return red > 0 || (asked.length === 0 && lacks.length > 0) ? 1 : 0;
+  const reachesEnd = asked.length === 0 || asked.at(-1) === releases.at(-1);
+  return red > 0 || (reachesEnd && lacks.length > 0) ? 1 : 0;
 }
 
 void main(process.argv.slice(2)).then(

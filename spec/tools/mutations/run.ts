@@ -21,10 +21,14 @@ interface Outcome {
 }
 
 /** Introduces each fault in a copy of the code, and runs the test that should notice it. */
-async function main(wanted: string, isVerbose: boolean): Promise<number> {
-  const mutations = MUTATIONS.filter(({ fault }) => fault.includes(wanted));
+async function main(wanted: readonly string[], isVerbose: boolean): Promise<number> {
+  const mutations = MUTATIONS.filter(
+    ({ fault }) => wanted.length === 0 || wanted.some((text) => fault.includes(text)),
+  );
   if (mutations.length === 0) {
-    process.stderr.write(`No fault contains "${wanted}". "npm run mutations:docs" prints all faults.\n`);
+    process.stderr.write(
+      `No fault contains "${wanted.join('" or "')}". The faults are listed in spec/tools/mutations.\n`,
+    );
     return 1;
   }
   const parent = await mkdtemp(path.join(tmpdir(), 'mutations-'));
@@ -103,4 +107,4 @@ const { values, positionals } = parseArgs({
   options: { verbose: { type: 'boolean', default: false } },
   allowPositionals: true,
 });
-void main(positionals[0] ?? '', values.verbose).then((code) => (process.exitCode = code));
+void main(positionals, values.verbose).then((code) => (process.exitCode = code));

@@ -4,16 +4,23 @@ import type { EnvironmentContext, JestEnvironmentConfig } from '@jest/environmen
 import type { Circus } from '@jest/types';
 import { TestEnvironment } from 'jest-environment-node';
 
+import { stopWatching, watch } from './watchdog';
+
 /** How long after the last test everything must be closed. */
 const CLOSE_LIMIT_MS = 30_000;
 const POLL_MS = 10;
+/** How much longer than a test's time limit a file may show no progress. */
+const HANG_MARGIN_MS = 2 * CLOSE_LIMIT_MS;
 
 /**
  * Fails a spec file that leaves a socket, server, timer or child process open: the same would keep an application
- * alive. Also sets the variables in the project's `testEnvironmentOptions.env`.
+ * alive. Ends a file that hangs. Also sets the variables in the project's `testEnvironmentOptions.env`.
  */
 export default class SpecEnvironment extends TestEnvironment {
   readonly #openBefore: readonly string[];
+  readonly #file: string;
+  /** The longest time limit in this file, since tests can run concurrently. */
+  #limitMs = 0;
   #hasFailed = false;
 
   constructor(config: JestEnvironmentConfig, context: EnvironmentContext) {
@@ -23,9 +30,18 @@ export default class SpecEnvironment extends TestEnvironment {
     // Node opens these at their first use, which must not look like a leak.
     for (const stream of [process.stdout, process.stderr]) stream.uncork();
     this.#openBefore = process.getActiveResourcesInfo();
+    this.#file = context.testPath;
+  }
+
+  override async teardown(): Promise<void> {
+    await super.teardown();
+    stopWatching();
   }
 
   async handleTestEvent(event: Circus.Event, state: Circus.State): Promise<void> {
+    this.#limitMs = Math.max(this.#limitMs, state.testTimeout, 'timeout' in event ? (event.timeout ?? 0) : 0);
+    const test = state.currentlyRunningTest;
+    watch(test ? `${this.#file}, in "${test.name}"` : this.#file, this.#limitMs + HANG_MARGIN_MS);
     if (event.name === 'test_done' && event.test.errors.length > 0) this.#hasFailed = true;
     if (event.name !== 'run_finish' || this.#hasFailed) return;
     const deadline = performance.now() + CLOSE_LIMIT_MS;

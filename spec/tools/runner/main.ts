@@ -1,63 +1,92 @@
-import { spawn } from 'node:child_process';
+import { spawn, type SpawnOptions } from 'node:child_process';
 import { once } from 'node:events';
-import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { availableParallelism, tmpdir } from 'node:os';
 import path from 'node:path';
 import { parseArgs } from 'node:util';
 
 import { CLUSTER_KINDS } from '../../support/cluster/clusterKinds';
 import { allRuns, isInTier, onClusters, type Run } from './plan';
+import { codeHash, COMMANDS, type Command } from './release';
 import { usesJava, whatLacks } from './requirements';
+import { Results, type Step } from './Results';
 import { tierOf } from './tiers';
 
-/** The programs in spec/tools that `npm run test:release` runs after the specs. Each counts as one test. */
-const RELEASE_TOOLS = ['matrix', 'mutations'];
+const ROOT = path.resolve(__dirname, '../../..');
 const MAX_WORKERS = 12;
+/** Only ends a command that hangs. */
+const COMMAND_LIMIT_MS = 4 * 3_600_000;
 
-const total = { passed: 0, failed: 0, skipped: 0 };
+const folder = mkdtempSync(path.join(tmpdir(), 'specs-'));
 
-/** Runs Node, and then kills whatever it has left behind. Returns whether it succeeded. */
-async function runNode(args: readonly string[], env: NodeJS.ProcessEnv = {}): Promise<boolean> {
+/** Runs a program, and then sends `endSignal` to whatever it has left behind. Returns whether it succeeded. */
+async function runProgram(
+  program: string,
+  args: readonly string[],
+  endSignal: NodeJS.Signals,
+  options: SpawnOptions,
+): Promise<boolean> {
   const hasGroups = process.platform !== 'win32';
-  const child = spawn(process.execPath, args, {
+  const child = spawn(program, args, {
     detached: hasGroups,
     stdio: ['ignore', 'inherit', 'inherit'],
-    env: { ...process.env, ...env },
+    ...options,
   });
   const killAll = (): void => {
     try {
-      if (child.pid !== undefined) process.kill(hasGroups ? -child.pid : child.pid, 'SIGKILL');
+      if (child.pid !== undefined) process.kill(hasGroups ? -child.pid : child.pid, endSignal);
     } catch {
       // Nothing was left.
     }
   };
-  process.once('exit', killAll);
+  process.prependOnceListener('exit', killAll);
   await once(child, 'exit');
   process.off('exit', killAll);
   killAll();
   return child.exitCode === 0;
 }
 
-async function runJest(runs: readonly Run[], options: readonly string[], isFull: boolean): Promise<void> {
-  const folder = mkdtempSync(path.join(tmpdir(), 'specs-'));
-  process.once('exit', () => rmSync(folder, { recursive: true, force: true }));
-  const [planFile, resultsFile] = [path.join(folder, 'plan.json'), path.join(folder, 'results.json')];
+async function runJest(
+  runs: readonly Run[],
+  options: readonly string[],
+  isFull: boolean,
+  results: Results,
+): Promise<boolean> {
+  const planFile = path.join(folder, 'plan.json');
   writeFileSync(planFile, JSON.stringify(runs));
   // Most specs wait more than they compute. JVMs need more of the processor.
   const perCore = runs.some(usesJava) ? 2.5 : 4;
   const workers = Math.min(MAX_WORKERS, Math.ceil(perCore * availableParallelism()));
-  const hasPassed = await runNode(
+  return runProgram(
+    process.execPath,
     [
       ...[require.resolve('jest/bin/jest'), '--config', path.join(__dirname, 'jest.config.js'), '--ci'],
-      ...[`--maxWorkers=${workers}`, '--json', `--outputFile=${resultsFile}`, ...options],
+      ...[`--maxWorkers=${workers}`, ...options],
     ],
-    { SPEC_PLAN: planFile, ...(isFull && { INTEROP: 'full' }) },
+    'SIGKILL',
+    {
+      env: {
+        ...process.env,
+        SPEC_PLAN: planFile,
+        SPEC_RESULTS: results.file,
+        ...(isFull && { INTEROP: 'full' }),
+      },
+    },
   );
-  const results: unknown = existsSync(resultsFile) ? JSON.parse(readFileSync(resultsFile, 'utf8')) : {};
-  const count = (name: string): number => (results as Partial<Record<string, number>>)[name] ?? 0;
-  total.passed += count('numPassedTests');
-  total.failed += Math.max(count('numFailedTests') + count('numRuntimeErrorTestSuites'), hasPassed ? 0 : 1);
-  total.skipped += count('numPendingTests') + count('numTodoTests');
+}
+
+async function runCommand({ name, args }: Command, results: Results): Promise<void> {
+  console.log(`\n== ${name} ==`);
+  const startedMs = performance.now();
+  // SIGTERM lets a command end the process groups that it has made.
+  const passed = Number(await runProgram('npm', args, 'SIGTERM', { timeout: COMMAND_LIMIT_MS }));
+  results.add({ name, passed, failed: 1 - passed, skipped: 0, ms: performance.now() - startedMs });
+}
+
+/** The name is the one that reporter.js gives. */
+function stepOf(run: Run): Run & Step {
+  const part = run.file.replace(/\/.*/, run.clusters === 'real' ? '/ (real)' : '/');
+  return { ...run, part, name: `${run.file} (${run.clusters})` };
 }
 
 /** The commands and their options are described in docs/contributing.md. */
@@ -83,26 +112,47 @@ async function main(): Promise<void> {
   const runs = tier
     ? matching.filter((run) => isInTier(run, tier))
     : onClusters(matching, kinds).filter(({ file }) => patterns.length > 0 || tierOf(file) === 'test');
-  const tools = tier === 'release' ? RELEASE_TOOLS.filter(matches) : [];
-  if (runs.length + tools.length === 0) throw new Error(`No spec file matches ${patterns.join(' or ')}`);
+  const isRelease = tier === 'release';
+  const commands = isRelease ? COMMANDS.filter(({ name }) => matches(name)) : [];
+  const specs = runs.map(stepOf);
+  const steps = [...specs, ...commands];
+  if (steps.length === 0) throw new Error(`No spec file matches ${patterns.join(' or ')}`);
 
-  const possible = runs.filter((run) => whatLacks(run) === null);
-  if (possible.length > 0)
-    await runJest(possible, coverage ? ['--coverage'] : [], full || tier === 'release');
-  for (const tool of tools) {
-    const hasPassed = await runNode(['--import', 'tsx', path.join(__dirname, '..', tool, 'run.ts')]);
-    total[hasPassed ? 'passed' : 'failed'] += 1;
+  const code = isRelease ? codeHash(ROOT) : null;
+  const results = new Results(
+    code === null ? path.join(folder, 'results.jsonl') : path.join(ROOT, 'build', 'release', `${code}.jsonl`),
+  );
+  const checkCode = (): void => {
+    if (code !== null && code !== codeHash(ROOT)) throw new Error('The code has changed during the run');
+  };
+  // Also after Ctrl-C.
+  process.prependOnceListener('exit', (status) => {
+    if (isRelease)
+      console.log(`\nResults in ${path.relative(ROOT, results.file)}\n\n${results.table(steps)}`);
+    const { passed, failed, skipped } = results.total(steps);
+    const hasOtherFailure = status !== 0 && failed + skipped === 0;
+    // Other programs read this line, which is the last one.
+    console.log(`${passed} passed, ${hasOtherFailure ? 1 : failed} failed, ${skipped} skipped`);
+  });
+
+  const open = results.open(specs);
+  const possible = open.filter((run) => whatLacks(run) === null);
+  const hasJestPassed =
+    possible.length === 0 ||
+    (await runJest(possible, coverage ? ['--coverage'] : [], full || isRelease, results));
+  checkCode();
+  for (const command of results.open(commands)) {
+    await runCommand(command, results);
+    checkCode();
   }
-  for (const lack of new Set(runs.flatMap((run) => whatLacks(run) ?? []))) {
-    const files = runs.filter((run) => whatLacks(run) === lack).map(({ file }) => `  ${file}`);
+  for (const lack of new Set(open.flatMap((run) => whatLacks(run) ?? []))) {
+    const files = open.filter((run) => whatLacks(run) === lack).map(({ file }) => `  ${file}`);
     console.log(['\nSkipped:', ...files, lack].join('\n'));
-    total.skipped += files.length;
   }
-  // Other programs read this line, which is the last one.
-  console.log(`${total.passed} passed, ${total.failed} failed, ${total.skipped} skipped`);
-  process.exitCode = total.failed + total.skipped > 0 ? 1 : 0;
+  process.exitCode = hasJestPassed && results.open(steps).length === 0 ? 0 : 1;
 }
 
+process.once('exit', () => rmSync(folder, { recursive: true, force: true }));
 for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(signal, () => process.exit(1));
 main().catch((error: unknown) => {
   console.error(error instanceof Error ? error.message : error);

@@ -1,0 +1,74 @@
+import { appendFileSync, mkdirSync, readFileSync } from 'node:fs';
+import path from 'node:path';
+
+/** A run of a spec file, or a command. It passes or is repeated as a whole. */
+export interface Step {
+  readonly name: string;
+  /** Its row in the table. */
+  readonly part: string;
+}
+
+/** Numbers of tests. A command counts as one. */
+type Figures = Readonly<Record<'passed' | 'failed' | 'skipped' | 'ms', number>>;
+type Result = Figures & { readonly name: string };
+
+const NOT_RUN: Figures = { passed: 0, failed: 0, skipped: 1, ms: 0 };
+
+/** A file with a line for each step that has ended. The last line of a step counts. */
+export class Results {
+  readonly file: string;
+
+  constructor(file: string) {
+    this.file = file;
+    mkdirSync(path.dirname(file), { recursive: true });
+    appendFileSync(file, '');
+  }
+
+  add(result: Result): void {
+    appendFileSync(this.file, `${JSON.stringify(result)}\n`);
+  }
+
+  /** The steps that have not passed yet. */
+  open<T extends Step>(steps: readonly T[]): T[] {
+    const all = this.#read();
+    return steps.filter((step) => {
+      const { failed, skipped } = lastOf(all, step);
+      return failed + skipped > 0;
+    });
+  }
+
+  total(steps: readonly Step[]): Figures {
+    const all = this.#read();
+    const last = steps.map((step) => lastOf(all, step));
+    const sum = (key: keyof Figures): number => last.reduce((total, one) => total + one[key], 0);
+    return { passed: sum('passed'), failed: sum('failed'), skipped: sum('skipped'), ms: sum('ms') };
+  }
+
+  /** Markdown. It also names the failures that a repetition would otherwise hide. */
+  table(steps: readonly Step[]): string {
+    const rows = [...new Set(steps.map(({ part }) => part))].map((part) => {
+      const own = steps.filter((step) => step.part === part);
+      const { passed, failed, skipped, ms } = this.total(own);
+      const done = `${own.length - this.open(own).length} of ${own.length}`;
+      return [part, done, passed, failed, skipped, Math.round(ms / 60_000)].map(String);
+    });
+    const head = ['part', 'steps done', 'passed', 'failed', 'skipped', 'minutes'];
+    const lines = [head, head.map(() => '---'), ...rows].map(
+      (row) => `| ${row.map((cell, index) => cell.padEnd(index === 0 ? 20 : 10)).join(' | ')} |`,
+    );
+    const all = this.#read();
+    const failures = steps
+      .filter((step) => all.some(({ name, failed }) => name === step.name && failed > 0))
+      .map((step) => `${lastOf(all, step).failed > 0 ? 'Failed' : 'Failed at first'}: ${step.name}`);
+    return [...lines, '', ...failures].join('\n');
+  }
+
+  #read(): Result[] {
+    const lines = readFileSync(this.file, 'utf8').split('\n').slice(0, -1);
+    return lines.map((line) => JSON.parse(line) as Result);
+  }
+}
+
+function lastOf(results: readonly Result[], step: Step): Figures {
+  return results.findLast(({ name }) => name === step.name) ?? NOT_RUN;
+}
