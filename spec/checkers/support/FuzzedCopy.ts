@@ -49,7 +49,7 @@ export class FuzzedCopy {
   }
 
   async #spawn(args: readonly string[]): Promise<{ code: number | null; text: string }> {
-    const child = spawn(process.execPath, ['--import', 'tsx', 'spec/tools/fuzz/run.ts', ...args], {
+    const child = spawn(process.execPath, ['--require', 'tsx/cjs', 'spec/tools/fuzz/run.ts', ...args], {
       cwd: this.#folder,
       stdio: ['ignore', 'pipe', 'pipe'],
     });

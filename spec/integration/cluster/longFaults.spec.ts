@@ -234,7 +234,7 @@ describe('a script that uses GroupAdmin', () => {
           break;
         }
       })();`;
-    const child = spawn(process.execPath, ['--import', 'tsx', '-e', code], {
+    const child = spawn(process.execPath, ['--require', 'tsx/cjs', '-e', code], {
       cwd: ROOT,
       stdio: ['ignore', 'pipe', 'inherit'],
     });

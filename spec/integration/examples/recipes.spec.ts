@@ -46,8 +46,8 @@ describe('the recipes', () => {
     const brokers = cluster.bootstrapServers.split(',');
     const job: RecipeJob = { recipe, settings, brokers, file: path.join(folder, 'stored'), seed, killAt };
     const args = [
-      '--import',
-      'tsx',
+      '--require',
+      'tsx/cjs',
       path.join(__dirname, '../support/recipeProcess.ts'),
       JSON.stringify(job),
     ];

@@ -69,7 +69,7 @@ describe.each([{ kafka: '0.8.2.2' }, { kafka: '3.9.1' }])('under load from Kafka
   async function measure(options: LoadOptions): Promise<LoadReport> {
     // V8 would free buffers on another thread, so on a busy machine dead ones would still count after a collection.
     const flags = ['--expose-gc', '--no-concurrent-array-buffer-sweeping'];
-    const args = [...flags, '--import', 'tsx', SCRIPT, JSON.stringify(options)];
+    const args = [...flags, '--require', 'tsx/cjs', SCRIPT, JSON.stringify(options)];
     const child = spawn(process.execPath, args, { cwd: ROOT, stdio: ['ignore', 'pipe', 'pipe'] });
     try {
       const output = Promise.all([text(child.stdout), text(child.stderr), once(child, 'close')]);

@@ -48,7 +48,7 @@ describe('a process', () => {
         ${end}
         console.log('ready');
       })();`;
-    const child = spawn(process.execPath, ['--import', 'tsx', '-e', code], {
+    const child = spawn(process.execPath, ['--require', 'tsx/cjs', '-e', code], {
       cwd: ROOT,
       stdio: ['ignore', 'pipe', 'inherit'],
     });

@@ -7,7 +7,7 @@ import type { CorruptionLog } from './CorruptionLog';
 import type { SubjectLine, Vitals } from './subject';
 
 /** The heap is limited, so that unlimited growth soon ends the process. */
-const FLAGS = ['--expose-gc', '--max-old-space-size=256', '--import', 'tsx'];
+const FLAGS = ['--expose-gc', '--max-old-space-size=256', '--require', 'tsx/cjs'];
 const MIB = 1024 * 1024;
 /** The process reports five times a second that it is alive. */
 const MAX_SILENCE_MS = 30_000;

@@ -77,7 +77,7 @@ export class NodeMember implements AsyncDisposable {
     this.consumerId = consumerId;
     this.#process = new LineProcess({
       command: process.execPath,
-      args: ['--import', 'tsx', script, JSON.stringify(options)],
+      args: ['--require', 'tsx/cjs', script, JSON.stringify(options)],
       onLine: (line) => {
         this.#receive(line);
         return true;
