@@ -2,13 +2,15 @@ import { delay } from '../common/delay';
 import { ConnectorError } from '../common/errors';
 import { LogDeduplicator } from '../common/LogDeduplicator';
 import { assertOffset, partitionsGiven } from '../common/partitionArguments';
-import type { NextOffset } from '../common/types';
+import type { NextOffset, TopicPartition } from '../common/types';
 import { wrongArguments } from '../common/wrongArguments';
-import { assertGroup, assertOptions } from './arguments';
+import { assertGroup, assertInstanceId, assertOptions, assertTopics } from './arguments';
 import { withCluster, type AdminSetup, type ClusterAccess } from './cluster/ClusterAccess';
 import { deleteGroup } from './deleteGroup';
-import { describeGroup, listGroups } from './describe';
+import { deleteOffsets } from './deleteOffsets';
+import { listOf, readList, readOne } from './describe';
 import { LagHistory } from './LagHistory';
+import { listMembers, removeMember } from './members';
 import { finishMigration } from './migration/finish';
 import { migrationStatus } from './migration/status';
 import { switchTo } from './migration/switchTo';
@@ -20,8 +22,12 @@ import type {
   AdminSettings,
   DeletedGroup,
   GroupDescription,
+  GroupFilter,
   GroupList,
+  MemberList,
+  MemberRemoval,
   MigrationStatus,
+  OffsetDeletion,
   OffsetReset,
   ResetOptions,
   Verification,
@@ -48,10 +54,10 @@ export class GroupAdmin {
     this.#setup = setUpAdmin(settings, options);
   }
 
-  /** All groups, the largest lag first. With `topic`, only those that read it, with their lag in it. */
-  async listGroups(options: { readonly topic?: string | undefined } = {}): Promise<GroupList> {
-    assertOptions('listGroups', options, ['topic']);
-    return withCluster(this.#setup, (access) => listGroups(access, options.topic));
+  /** All groups, or those of the filter, the worst first. */
+  async listGroups(options: GroupFilter = {}): Promise<GroupList> {
+    assertOptions('listGroups', options, ['group', 'topic']);
+    return listOf(await withCluster(this.#setup, (access) => readList(access, options)));
   }
 
   /**
@@ -60,17 +66,17 @@ export class GroupAdmin {
    * @throws ConnectorError GROUP_NOT_FOUND
    */
   describeGroup(group: string): Promise<GroupDescription> {
-    return this.#call(group, describeGroup);
+    return this.#call(group, async (access) => (await readOne(access, group)).description);
   }
 
-  /** Repeats `listGroups`, and adds the trend. After the first round, failures are logged and the watch continues. */
+  /** Repeats `listGroups`, and adds trend and verdict. After the first round, failures are logged and the watch continues. */
   async *watchGroups(
-    options: { readonly topic?: string | undefined; readonly intervalMs?: number | undefined } = {},
+    options: GroupFilter & { readonly intervalMs?: number | undefined } = {},
   ): AsyncIterableIterator<GroupList> {
-    assertOptions('watchGroups', options, ['topic', 'intervalMs']);
-    const history = new LagHistory();
+    assertOptions('watchGroups', options, ['group', 'topic', 'intervalMs']);
+    const history = new LagHistory(this.#setup.commitIntervalMs);
     yield* this.#watch(
-      async (access) => history.ofList(await listGroups(access, options.topic), performance.now()),
+      async (access) => listOf(history.ofAll(await readList(access, options), performance.now())),
       options.intervalMs,
     );
   }
@@ -84,7 +90,7 @@ export class GroupAdmin {
     assertOptions('watchGroup', options, ['intervalMs']);
     const history = new LagHistory(this.#setup.commitIntervalMs);
     yield* this.#watch(
-      async (access) => history.ofGroup(await describeGroup(access, group), performance.now()),
+      async (access) => history.ofGroup(await readOne(access, group), performance.now()),
       options.intervalMs,
     );
   }
@@ -95,10 +101,10 @@ export class GroupAdmin {
    *
    * @internal
    */
-  watchCluster(intervalMs: number): AsyncIterableIterator<Survey | ConnectorError> {
+  watchCluster(intervalMs: number, filter: GroupFilter): AsyncIterableIterator<Survey | ConnectorError> {
     const history = new LagHistory(this.#setup.commitIntervalMs);
     return this.#watch<Survey | ConnectorError>(
-      async (access) => history.ofSurvey(await surveyGroups(access), performance.now()),
+      async (access) => history.ofAll(await surveyGroups(access, filter), performance.now()),
       intervalMs,
       (error) => error,
     );
@@ -121,12 +127,7 @@ export class GroupAdmin {
    */
   async resetOffsets(group: string, options: ResetOptions): Promise<OffsetReset> {
     assertOptions('resetOffsets', options, ['topics', 'to', 'execute']);
-    if (options.topics !== 'all') {
-      partitionsGiven(
-        options.topics.filter((one) => typeof one !== 'string'),
-        'topics takes names and { topic, partition }',
-      );
-    }
+    if (options.topics !== 'all') assertTopics(options.topics);
     return this.#call(group, (access) => resetOffsets(access, group, options));
   }
 
@@ -149,6 +150,47 @@ export class GroupAdmin {
     const given = partitionsGiven(offsets, 'importOffsets takes a list of { topic, partition, nextOffset }');
     for (const at of given) assertOffset('importOffsets', at, at.nextOffset);
     return this.#call(group, (access) => importOffsets(access, group, given, options.execute ?? true));
+  }
+
+  /**
+   * Plans to delete the offsets of topics, or single partitions, that no member subscribes to. With `execute`, deletes
+   * them: from both stores, or only from that of `offsets.storage`.
+   *
+   * @throws ConnectorError GROUP_NOT_FOUND, GROUP_ACTIVE, MIGRATION_BLOCKED; CONFIG_INVALID for a topic without offsets
+   */
+  async deleteOffsets(
+    group: string,
+    topics: readonly (string | TopicPartition)[],
+    options: { readonly execute?: boolean } = {},
+  ): Promise<OffsetDeletion> {
+    assertTopics(topics);
+    assertOptions('deleteOffsets', options, ['execute']);
+    return this.#call(group, (access) => deleteOffsets(access, group, topics, options.execute ?? false));
+  }
+
+  /**
+   * The members of a group with their partitions.
+   *
+   * @throws ConnectorError GROUP_NOT_FOUND
+   */
+  listMembers(group: string): Promise<MemberList> {
+    return this.#call(group, listMembers);
+  }
+
+  /**
+   * Finds the static member with this `group.instance.id`. With `execute`, removes it, so that the others get its
+   * partitions before its session has expired.
+   *
+   * @throws ConnectorError GROUP_NOT_FOUND; CONFIG_INVALID if the group has no such member
+   */
+  async removeMember(
+    group: string,
+    instanceId: string,
+    options: { readonly execute?: boolean } = {},
+  ): Promise<MemberRemoval> {
+    assertInstanceId(instanceId);
+    assertOptions('removeMember', options, ['execute']);
+    return this.#call(group, (access) => removeMember(access, group, instanceId, options.execute ?? false));
   }
 
   /**

@@ -1,7 +1,9 @@
 import { types } from 'node:util';
 
 import { MAX_INT } from '../common/delay';
+import { partitionsGiven } from '../common/partitionArguments';
 import { shownValue } from '../common/shownValue';
+import type { TopicPartition } from '../common/types';
 import { unknownNameProblems, wrongArguments } from '../common/wrongArguments';
 
 /* JavaScript callers can pass anything. */
@@ -17,11 +19,31 @@ export function assertGroup(group: unknown): void {
   check(isName, 'group', group, 'the name of a group');
 }
 
+export function assertInstanceId(id: unknown): void {
+  check(typeof id === 'string' && id !== '', 'instanceId', id, 'the group.instance.id of a member');
+}
+
+export function assertTopics(topics: readonly (string | TopicPartition)[]): void {
+  check(
+    Array.isArray(topics) && topics.length > 0,
+    'topics',
+    topics,
+    'a list of topics and { topic, partition }',
+  );
+  partitionsGiven(
+    topics.filter((one) => typeof one !== 'string'),
+    'topics takes names and { topic, partition }',
+  );
+}
+
 export function assertMilliseconds(name: string, ms: unknown): void {
   check(typeof ms === 'number' && ms >= 1 && ms <= MAX_INT, name, ms, `milliseconds from 1 to ${MAX_INT}`);
 }
 
 const OPTIONS = {
+  group: (value: unknown) => {
+    if (value !== undefined) assertGroup(value);
+  },
   topic: (value: unknown) =>
     check(value === undefined || typeof value === 'string', 'topic', value, 'the name of a topic'),
   intervalMs: (value: unknown) => assertMilliseconds('intervalMs', value ?? 1),
