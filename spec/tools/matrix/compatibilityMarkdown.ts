@@ -131,10 +131,11 @@ If none of these servers can be used, \`createMessageStreams\` rejects with \`BR
 the message gives the reason for each server. Without \`bootstrap.servers\`, nothing can be fetched, and the event
 \`fetch:failed\` reports it. JVM members cannot take part in such a group, because they cannot find the brokers.
 
-You can set \`bootstrap.servers\` before the brokers move. As long as brokers are registered in ZooKeeper, the connector uses
+Set \`bootstrap.servers\` [before the brokers move](migrating.md#a-cluster-that-moves-to-kraft). As long as brokers are registered in ZooKeeper, the connector uses
 them too, but asks those in \`bootstrap.servers\` first.
 
-ZooKeeper groups were tested with KRaft clusters of Kafka 3.9.1, 4.0.0 and 4.4.0.
+ZooKeeper groups were tested with KRaft clusters of Kafka 3.9.1, 4.0.0 and 4.4.0. ZooKeeper groups and migrating groups were also
+tested under load while their brokers moved from ZooKeeper to KRaft (3.9.1), and on to 4.4.0.
 `;
 
 /** The text of docs/compatibility.md; `releases` are those with available jars. */
