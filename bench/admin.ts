@@ -1,6 +1,5 @@
 /** Time and memory of `zkconsumer` with 10,000 partitions in 500 groups, on real servers. Needs a JDK and Maven. */
 import { execFile } from 'node:child_process';
-import { loadavg } from 'node:os';
 import path from 'node:path';
 import { promisify } from 'node:util';
 
@@ -9,9 +8,8 @@ import { RealCluster } from '../spec/support/cluster/RealCluster';
 import { GroupOffsets } from '../spec/support/GroupOffsets';
 import { Producer } from '../spec/support/produce/Producer';
 import { rowsOf } from '../spec/support/zkconsumer';
-import { buildClients } from './build';
 import { spreadOf } from './figures';
-import { writeResultPage } from './resultPage';
+import type { Report } from './results';
 
 const KAFKA = '3.9.1';
 const GROUPS = 500;
@@ -74,7 +72,6 @@ async function measure(store: string, address: readonly string[]): Promise<strin
     const { median, min, max } = spreadOf(runs.map(({ ms }) => ms));
     const mb = Math.ceil(Math.max(...runs.map((run) => run.mb)));
     const isMet = median <= limitMs && mb < LIMIT_MB;
-    if (!isMet) process.exitCode = 1;
     lines.push(
       `| \`${args[0]}\` | ${store} | ${median} (${min} to ${max}) | ${mb} | ${limitMs} ms, ${LIMIT_MB} MB: ${isMet ? 'met' : 'missed'} |`,
     );
@@ -82,9 +79,7 @@ async function measure(store: string, address: readonly string[]): Promise<strin
   return lines;
 }
 
-async function main(): Promise<void> {
-  const loadBefore = loadavg();
-  await buildClients();
+export async function measureAdmin(): Promise<Report> {
   await using cluster = await RealCluster.start({ kafka: KAFKA, jvmFlags: ['-Xmx2g', '-Xms1g'] });
   await load(cluster);
   await using zookeeper = await cluster.zookeeper();
@@ -101,7 +96,7 @@ async function main(): Promise<void> {
     ...(await measure('Kafka', ['-b', cluster.brokers.map(({ host, port }) => `${host}:${port}`).join()])),
   );
   lines.push(...(await measure('both', withZookeeper)));
-  await writeResultPage('admin', 'zkconsumer on a large cluster', loadBefore, [
+  const text = [
     `ZooKeeper and one broker of Kafka ${KAFKA} run on the same machine. Each of ${GROUPS} stopped groups has its own topic with ${PARTITIONS} partitions.`,
     `Each partition has one batch of ${MESSAGES} messages of 100 bytes and is behind, so the timestamps of all are fetched.`,
     `The figures are for the whole process, with Node's start: the median and range of ${RUNS} runs, and the largest resident size.`,
@@ -109,7 +104,6 @@ async function main(): Promise<void> {
     '| Command | Offsets in | Time, ms | Memory, MB | Target |',
     '| - | - | - | - | - |',
     ...lines,
-  ]);
+  ];
+  return { lines: text, isMet: !text.some((line) => line.endsWith('missed |')) };
 }
-
-void main();

@@ -6,13 +6,14 @@
 import { EmbeddedTestCluster } from '../spec/support/cluster/EmbeddedTestCluster';
 import { RealCluster } from '../spec/support/cluster/RealCluster';
 import type { TestCluster, TestClusterOptions } from '../spec/support/cluster/TestCluster';
-import { buildClients, javaClasspath } from './build';
+import { javaClasspath } from './build';
 import { KAFKAS, TOPIC_KIND, type Cell, type KafkaVersion } from './cells';
 import { clientNamed, type Client } from './clientTable';
 import { isRed, medianOf } from './figures';
 import { loadTopic, type LoadedTopic } from './loadTopic';
 import { jobFor } from './measureCell';
 import { rate } from './markdown';
+import type { Report } from './results';
 import { runClient } from './runClient';
 
 const ROUNDS = 3;
@@ -20,8 +21,6 @@ const EMBEDDED_STARTS = 20;
 const REAL_STARTS = 3;
 const MESSAGES = 1_000_000;
 const NAMES: readonly Client['name'][] = ['bare', 'connector-batches', 'java'];
-
-const log = (line: string): void => void process.stdout.write(`${line}\n`);
 
 async function startMs(
   start: (options: TestClusterOptions) => Promise<TestCluster>,
@@ -38,12 +37,12 @@ async function startMs(
   return medianOf(took);
 }
 
-async function measureStarts(kafka: KafkaVersion): Promise<void> {
+async function measureStarts(kafka: KafkaVersion, note: (line: string) => void): Promise<void> {
   // The first start also loads the code and resolves the jars.
   await startMs((options) => RealCluster.start(options), kafka, 1);
   const embedded = await startMs((options) => EmbeddedTestCluster.start(options), kafka, EMBEDDED_STARTS);
   const real = await startMs((options) => RealCluster.start(options), kafka, REAL_STARTS);
-  log(
+  note(
     `Kafka ${kafka}, ZooKeeper and three brokers: embedded ready after ${embedded.toFixed(1)} ms, real after ` +
       `${Math.round(real)} ms (${Math.round(real / embedded)} times as long)`,
   );
@@ -69,7 +68,7 @@ async function servedTo(client: Client, { cluster, pid, loaded }: Served, cell: 
   return medianOf(rates);
 }
 
-async function measureServed(kafka: KafkaVersion): Promise<void> {
+async function measureServed(kafka: KafkaVersion, note: (line: string) => void): Promise<void> {
   const cell: Cell = { ...TOPIC_KIND, kafka, messages: MESSAGES };
   await using embedded = await EmbeddedTestCluster.start({ kafka });
   await using real = await RealCluster.start({ kafka, jvmFlags: ['-Xmx1g', '-XX:TieredStopAtLevel=4'] });
@@ -81,23 +80,19 @@ async function measureServed(kafka: KafkaVersion): Promise<void> {
   for (const client of NAMES.map(clientNamed)) {
     const fromReal = await servedTo(client, ofReal, cell);
     const fromEmbedded = await servedTo(client, ofEmbedded, cell);
-    log(
+    note(
       `Kafka ${kafka}, 100 B, ${client.name}: embedded serves ${rate(fromEmbedded)} msg/s, real ${rate(fromReal)}: ` +
         `ratio ${(fromEmbedded / fromReal).toFixed(2)}`,
     );
   }
 }
 
-async function main(): Promise<void> {
-  for (const signal of ['SIGINT', 'SIGTERM'] as const) process.once(signal, () => process.exit(1));
-  await buildClients();
+export async function measureEmbedded(): Promise<Report> {
+  const lines = ['The embedded cluster beside a real one. The figures are medians.', ''];
+  const note = (line: string): void => void lines.push(`- ${line}`);
   for (const kafka of KAFKAS) {
-    await measureStarts(kafka);
-    await measureServed(kafka);
+    await measureStarts(kafka, note);
+    await measureServed(kafka, note);
   }
+  return { lines, isMet: true };
 }
-
-main().catch((error: unknown) => {
-  process.stderr.write(`${error instanceof Error ? (error.stack ?? error.message) : String(error)}\n`);
-  process.exitCode = 1;
-});

@@ -6,7 +6,7 @@ import type { CellResult, ClientResult, RunFacts } from './results';
 /** If other processes keep more cores busy than this, two cores are not enough for the client and the broker. */
 const QUIET_CORES = 0.25;
 
-/** The command and the machine. Ends with a list, which a page can continue. */
+/** The command and the machine. */
 export function factLines({ command, date, commit, tookMinutes, machine }: RunFacts): string[] {
   const minutes = Math.max(1, Math.round(tookMinutes));
   return [

@@ -1,5 +1,4 @@
 /** How fast the page of `zkconsumer monitor` is with 500 groups and 10,000 partitions. Needs Chromium. */
-import { loadavg } from 'node:os';
 import { setTimeout as delay } from 'node:timers/promises';
 
 import type { Browser, Page } from 'playwright-core';
@@ -10,7 +9,7 @@ import { madeUpGroup, numbered } from '../spec/browser/support/madeUpGroup';
 import { StagedMonitor } from '../spec/browser/support/StagedMonitor';
 import { spreadOf } from './figures';
 import { spreadText } from './markdown';
-import { writeResultPage } from './resultPage';
+import type { Report } from './results';
 
 const LOADS = 7;
 const UPDATES = 20;
@@ -97,16 +96,14 @@ async function measure(browser: Browser, { title, query, groups }: (typeof SCENE
   await page.close();
   const paint = spreadOf(paints);
   const isMet = paint.max <= PAINT_LIMIT_MS && update.max < UPDATE_LIMIT_MS;
-  if (!isMet) process.exitCode = 1;
   return `| ${title} | ${spreadText(paint)} | ${spreadText(update)} | ${isMet ? 'met' : 'missed'} |`;
 }
 
-async function main(): Promise<void> {
-  const loadBefore = loadavg();
+export async function measureMonitor(): Promise<Report> {
   await using browser = await startChromium();
   const rows: string[] = [];
   for (const scene of SCENES) rows.push(await measure(browser, scene));
-  await writeResultPage('monitor', 'The page of zkconsumer monitor on a large cluster', loadBefore, [
+  const text = [
     `Chromium ${browser.version()} runs without a graphics card, in a window of ${VIEWPORT.width} × ${VIEWPORT.height}. The monitor's server runs on the same`,
     'machine. It sends made-up groups with a full hour of history, and reads no cluster.',
     '',
@@ -119,7 +116,6 @@ async function main(): Promise<void> {
     '| View | First paint, ms | Update, ms | Targets |',
     '| - | - | - | - |',
     ...rows,
-  ]);
+  ];
+  return { lines: text, isMet: !text.some((line) => line.endsWith('missed |')) };
 }
-
-void main();

@@ -3,11 +3,16 @@ import { parseArgs } from 'node:util';
 import { CELLS, isNamed, scaled, type Cell } from './cells';
 import { CLIENT_NAMES, type ClientName } from './clientTable';
 
-const PARTS = ['throughput', 'targets', 'load', 'rebalance', 'migration'] as const;
+const CELL_PARTS = ['throughput', 'brokers'] as const;
+const QUICK_PARTS = [...CELL_PARTS, 'targets', 'load', 'rebalance', 'migration'] as const;
+const PARTS = [...QUICK_PARTS, 'metrics', 'admin', 'monitor', 'embedded'] as const;
 /** Options that do not apply to the other parts, whose clients and topics are fixed. */
 const THROUGHPUT_OPTIONS = ['cells', 'clients', 'core'] as const;
 
 export type Part = (typeof PARTS)[number];
+
+export const partOf = (cell: Cell): Part =>
+  isNamed(cell, 'old') || isNamed(cell, 'distant') ? 'brokers' : 'throughput';
 
 export interface BenchOptions {
   readonly parts: readonly Part[];
@@ -50,17 +55,11 @@ Cells: ${CELLS.map(({ name }) => name).join(', ')}
 
 Clients: ${CLIENT_NAMES.join(', ')}
 
-The part "throughput" compares the clients in each cell, writes latest.md and latest.svg, and fails if a target is
-missed. Clients that no target depends on get fewer messages, cells and rounds. --core, --cells and --clients select
-from this part, and leave out the others.
-The part "targets" measures rebalances and speeds that have a target, writes targets.md, and fails if one is missed.
-The part "load" counts connections, and the bytes and the broker's processor time for fetches of up to 10,000
-partitions, for which the broker needs as many open files. It writes load.md, and fails if a target is missed.
-The part "rebalance" lets a member join and leave ten others on 1,000 partitions, and measures silences with both
-group protocols, writes to ZooKeeper and the sticky assignor. It writes rebalance.md, and fails if a target is missed.
-The part "migration" switches a group on 100 partitions from ZooKeeper to the coordinator and back, and measures
-silences and durations. It writes migration.md, and fails if a target is missed.
-Only a full run of a part writes its page, unless --save is given.
+"throughput" compares the clients in the cells, and "brokers" does so in the cells old and distant. --core, --cells and
+--clients apply only to these two. The last four parts have a fixed size, so --quick leaves them out. "monitor" needs
+Chromium, and a broker with 10,000 partitions needs as many open files.
+
+A part fails if a target is missed. A full run, or one with --save, rewrites the part's section in bench/results/.
 `;
 
 /** Invalid arguments. The message is meant for the user. */
@@ -81,18 +80,19 @@ export function readOptions(args: string[]): BenchOptions | 'help' {
   const profile = chosen('--profile', values.profile, CLIENT_NAMES) ?? [];
   if (profile.length > 1) throw new UsageError('--profile takes one client');
   const filter = THROUGHPUT_OPTIONS.find((option) => values[option] !== undefined);
+  const cells = chosenCells(values.cells ?? (isQuick ? QUICK.cells : undefined));
+  const usual = isQuick ? QUICK_PARTS : PARTS;
+  const filtered = values.core ? ['throughput' as const] : [...new Set(cells.map(partOf))];
   const parts: readonly Part[] =
-    chosen('--part', values.part, PARTS) ?? (filter === undefined ? PARTS : ['throughput']);
-  const fixed = parts.find((part) => part !== 'throughput');
+    chosen('--part', values.part, PARTS) ?? (filter === undefined ? usual : filtered);
+  const fixed = parts.find((part) => !CELL_PARTS.some((one) => one === part));
   if (filter !== undefined && fixed !== undefined)
     throw new UsageError(`--${filter} does not apply to the part "${fixed}"`);
   const isWhole = !isQuick && (filter ?? values.rounds ?? values.percent) === undefined;
   const percent = wholeNumber('--percent', values.percent) ?? (isQuick ? QUICK.percent : 100);
   return {
     parts,
-    cells: chosenCells(values.cells ?? (isQuick ? QUICK.cells : undefined)).map((cell) =>
-      scaled(cell, percent),
-    ),
+    cells: cells.map((cell) => scaled(cell, percent)),
     percent,
     isCore: values.core ?? false,
     rounds: wholeNumber('--rounds', values.rounds) ?? (isQuick ? QUICK.rounds : null),

@@ -20,7 +20,6 @@ export interface RunFacts {
   readonly date: string;
   readonly commit: string;
   readonly command: string;
-  readonly rounds: number;
   readonly tookMinutes: number;
   readonly machine: MachineFacts;
 }
@@ -33,4 +32,10 @@ export interface BenchResults extends RunFacts {
 
 export function runsOf(cell: CellResult, client: ClientName): readonly Run[] | undefined {
   return cell.clients.find((result) => result.client === client)?.runs;
+}
+
+/** The outcome of a part that formats its figures as it measures. */
+export interface Report {
+  readonly lines: readonly string[];
+  readonly isMet: boolean;
 }

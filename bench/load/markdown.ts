@@ -1,4 +1,4 @@
-import { factLines, table } from '../markdown';
+import { table } from '../markdown';
 import { verdictTable } from '../targets/markdown';
 import { KAFKA, LOAD, LOAD_TITLES } from './plan';
 import type { FetchRun, LoadResults, WindowFigures } from './results';
@@ -6,20 +6,17 @@ import { figureOf, loadVerdictsOf, partitionCountsOf } from './verdicts';
 
 type Column = readonly [heading: string, figure: (run: FetchRun) => number];
 
-/** Formats the targets, the method and the figures as a Markdown page. */
-export function loadMarkdown(results: LoadResults): string {
+/** Formats the targets, the method and the figures as a section. */
+export function loadMarkdown(results: LoadResults & { readonly rounds: number }): string {
   const { connections, rounds, windowMs } = results;
   const seconds = windowMs / 1_000;
   const lines = [
-    '# Load on the brokers',
-    '',
-    ...factLines(results),
     `- ZooKeeper and the brokers of Kafka ${KAFKA} run in one JVM, on the same cores as the clients. The Java client is of the same release. A proxy in front of each broker counts connections and bytes.`,
     `- Each client is the only member of a new coordinator group, with a fetch wait of ${LOAD.fetchWaitMs} ms.`,
     '',
     ...verdictTable(loadVerdictsOf(results)),
     '',
-    '## Connections',
+    '### Connections',
     '',
     `Two brokers have one partition each, and \`metadata.max.age.ms\` is ${LOAD.metadataAgeMs}. Joining includes the ${(2 * LOAD.settleMs) / 1_000} s after the last client's first fetches. The last two columns count new connections in ${2 * seconds} s; for the last one, the second broker has stopped.`,
     '',
@@ -33,13 +30,13 @@ export function loadMarkdown(results: LoadResults): string {
       ]),
     ),
     '',
-    '## Idle partitions',
+    '### Idle partitions',
     '',
     `One broker has all partitions, and the clients take turns without committing. Each figure is the median of ${rounds} windows of ${seconds} s. Bytes are those of a request and its response. Processor time leaves out the compiler threads of a JVM.`,
     '',
     ...fetchTable(results, columnsOf('idle')),
     '',
-    `## ${LOAD.messagesPerSecond} messages per second`,
+    `### ${LOAD.messagesPerSecond} messages per second`,
     '',
     `Each message has ${LOAD.messageBytes} bytes and goes to a random partition. The broker's time includes writing them. The delay is the median time from sending to delivery.`,
     '',

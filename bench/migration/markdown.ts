@@ -1,25 +1,22 @@
 import { TOPIC_KIND } from '../cells';
 import { isRed, medianOf, spreadOf } from '../figures';
-import { factLines, spreadText, table } from '../markdown';
+import { spreadText, table } from '../markdown';
 import { verdictTable } from '../targets/markdown';
 import { DIRECTIONS, MIGRATION, STORE_TITLES, STORES } from './plan';
 import type { MigrationResults, MigrationRuns, SwitchFigures } from './results';
 import { migrationVerdictsOf } from './verdicts';
 
-/** Formats the targets, the method and the figures as a Markdown page. */
-export function migrationMarkdown(results: MigrationResults): string {
+/** Formats the targets, the method and the figures as a section. */
+export function migrationMarkdown(results: MigrationResults & { readonly rounds: number }): string {
   const { groups, rounds } = results;
   const { members, partitions, loadIntervalMs, slices, calmMs } = MIGRATION;
   const turnMs = loadIntervalMs * slices;
   const lines = [
-    '# From ZooKeeper to the coordinator, and back',
-    '',
-    ...factLines(results),
     `- ZooKeeper and one broker of Kafka ${TOPIC_KIND.kafka} run in one JVM, on the same cores as the clients. They have default settings, except for smaller internal topics, indexes and buffers. That includes the delay of 3 s before an empty group's first rebalance.`,
     '',
     ...verdictTable(migrationVerdictsOf(groups)),
     '',
-    '## Method',
+    '### Method',
     '',
     `- ${members} members with \`group.membership=migrating\` read one topic of ${partitions} partitions, each in a worker thread of one process. They only print their messages, and have default settings. The second group has \`offsets.storage=kafka\` and \`dual.commit.enabled=false\`.`,
     `- In a round, \`GroupAdmin\` switches the group to the coordinator, and then back. Each group runs ${rounds}. The first round counts, too, because a real group switches with code that has never run.`,
@@ -27,7 +24,7 @@ export function migrationMarkdown(results: MigrationResults): string {
     '- A command ends when it has returned with `waitMs`, and each partition has delivered a message that was sent after that. It looks at the group at intervals of up to a second. The members read during most of this time.',
     '- The offsets of all deliveries are checked. A run that skips a message is marked RED.',
     '',
-    '## Silences and durations',
+    '### Silences and durations',
     '',
     'Times are in ms. Where a median has parentheses, they hold the lowest and the highest.',
     '',
@@ -44,7 +41,7 @@ export function migrationMarkdown(results: MigrationResults): string {
       rowsOf(groups, figureColumns),
     ),
     '',
-    '## Where the time goes',
+    '### Where the time goes',
     '',
     'The median time in each phase, in ms, as one member sees it. Members read while they are `joining`, and pause in the others. A silence also includes the rebalance after the pause. So a group with offsets in Kafka pauses twice at the switch: before `joining`, and after it.',
     '',

@@ -1,6 +1,6 @@
 import { TOPIC_KIND } from '../cells';
 import { isRed } from '../figures';
-import { factLines, spreadText, table } from '../markdown';
+import { spreadText, table } from '../markdown';
 import { verdictTable } from '../targets/markdown';
 import {
   CHANGES,
@@ -20,21 +20,18 @@ import type { GroupRun, RebalanceResults } from './results';
 import { summaryOf } from './summary';
 import { rebalanceVerdictsOf } from './verdicts';
 
-/** Formats the targets, the method and the figures as a Markdown page. */
+/** Formats the targets, the method and the figures as a section. */
 export function rebalanceMarkdown(results: RebalanceResults): string {
   const { members, topics, partitionsPerTopic, warmUps, rounds } = results.plan;
   const { loadIntervalMs, slices, heartbeatMs, consumerHeartbeatMs, fetchWaitMs, watchMs } = TIMING;
   const countOf = (name: GroupName): number => roundsOf(name, results.plan)['all topics'];
   const lines = [
-    '# Cooperative rebalances',
-    '',
-    ...factLines(results),
     `- ZooKeeper and one broker of Kafka ${TOPIC_KIND.kafka} run in one JVM, on the same cores as the clients. They have default settings, except for smaller internal topics, indexes and buffers, and no delay of a new group's first rebalance. For the groups with \`group.protocol=consumer\`, one broker of Kafka ${CONSUMER_KAFKA} takes their place, with the same smaller sizes and default settings for groups. The Java clients are of the broker's release.`,
     '- The brokers have a heap of 1 GiB and the collector ZGC. The serial collector would stop them every few seconds, for about as long as the targets allow.',
     '',
     ...verdictTable(rebalanceVerdictsOf(results)),
     '',
-    '## Method',
+    '### Method',
     '',
     `- ${members} members read ${topics} topics of ${partitionsPerTopic} partitions. In each round, one more member joins, and then leaves again. Classic coordinator groups run ${rounds} rounds, the cooperative ZooKeeper group ${countOf('zookeeper-cooperative')} and the eager one ${countOf('zookeeper-eager')}, each after ${warmUps} that do not count. Groups with the protocol \`consumer\` run ${countOf('consumer')} after ${warmUpsOf('consumer', results.plan)}, and only their joins are measured.`,
     "- The groups run one after the other. All members of a group are in one process, so the new member's code is already compiled. Each Java consumer has its own threads, and each connector a worker thread. Java calls `poll(Duration)`, which goes on delivering during a rebalance.",
@@ -45,20 +42,20 @@ export function rebalanceMarkdown(results: RebalanceResults): string {
     '- On two cores, the silences of two runs differ by tens of ms, so a figure near its limit may fall on either side of it.',
     '- ZooKeeper groups use `range`, which moves far more partitions than a sticky assignor. That work, also of the server, competes for the cores with the partitions that stay. Their members learn of a change at once, so their moves are not compared with those of Java.',
     '',
-    '## Silences',
+    '### Silences',
     '',
     'Times are in ms. Figures are medians, with the lowest and the highest in parentheses.',
     '',
     ...silenceTable(results),
     '',
-    '## Writes to ZooKeeper',
+    '### Writes to ZooKeeper',
     '',
     "- Writes are counted by the server's transaction number, so they include sessions, and claims that fail because the partition still has an owner. Periodic commits are switched off.",
     `- In one more round, the new member reads only one topic, so fewer of the same partitions move. The target is met if each of them then costs at most ${REBALANCE_TARGETS.writesRatio} times as many writes. If writes grew with all partitions, it would be ${topics} times as many.`,
     '',
     ...writesTable(results),
     '',
-    '## The sticky assignor',
+    '### The sticky assignor',
     '',
     'One run for each shape of a group with 10,000 partitions and 1,000 members, before the cluster starts. A shape is the number of topics, how the subscriptions overlap, and what the members owned before. Heartbeats can be sent between two turns of the event loop.',
     '',

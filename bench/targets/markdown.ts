@@ -1,23 +1,20 @@
 import { TOPIC_KIND } from '../cells';
 import { isRed } from '../figures';
-import { cellTable, factLines, othersText, table } from '../markdown';
+import { cellTable, othersText, table } from '../markdown';
 import { JOIN, MEMBER_TITLES, MEMBERS } from './plan';
 import type { JoinResult, JoinRun, TargetResults } from './results';
 import { silenceOf, verdictsOf, type Verdict } from './verdicts';
 
-/** Formats the targets, the method and the figures as a Markdown page. */
-export function targetsMarkdown(results: TargetResults): string {
+/** Formats the targets, the method and the figures as a section. */
+export function targetsMarkdown(results: TargetResults & { readonly rounds: number }): string {
   const { joins, speeds, rounds } = results;
   const lines = [
-    '# Performance targets',
-    '',
-    ...factLines(results),
     `- ZooKeeper and one broker of Kafka ${TOPIC_KIND.kafka} run in one JVM, on the same cores as the clients. They have default settings, except for smaller internal topics, indexes and buffers, and no delay of a new group's first rebalance. The Java clients are of the same release.`,
     `- Messages have ${TOPIC_KIND.sizeBytes} bytes and are not compressed. The clients run in separate processes and take turns for ${rounds} rounds. Targets apply to the medians.`,
     '',
     ...verdictTable(verdictsOf(results)),
     '',
-    '## Silence when a second member joins',
+    '### Silence when a second member joins',
     '',
     `- Each partition gets a message every ${JOIN.loadIntervalMs} ms, so no silence can be shorter. One member of a new coordinator group reads all partitions. Then a second member of the same client starts, and takes over half of them.`,
     `- A run's figure is the longest time between two new messages of any one partition, from the start of the second process until ${JOIN.watchMs} ms after it has read from its half. "Alone" is the same figure for the ${JOIN.watchMs} ms before that start. A run that skips a message is marked RED.`,
@@ -26,14 +23,14 @@ export function targetsMarkdown(results: TargetResults): string {
     '',
     ...joinTable(joins),
     '',
-    '## Throughput',
+    '### Throughput',
     '',
     `- Both clients of a comparison read the same topic of ${TOPIC_KIND.partitions} partitions with their default settings. The connector is in a ZooKeeper group unless the table says otherwise.`,
     '- The only work for each message is to count it and add it to a checksum. A run with a wrong count or checksum is marked RED.',
     '- Messages per second are measured from the arrival of the first fetch response to the last message. A ratio is the median of the ratios in each round. "As fast as" leaves a margin for the noise between runs.',
     '- kafkajs verifies no checksums, which favours it.',
     `- ${othersText(speeds.map(({ cell }) => cell))}`,
-    ...speeds.flatMap(({ target, cell }) => ['', `### ${target.title}`, '', ...cellTable(cell)]),
+    ...speeds.flatMap(({ target, cell }) => ['', `#### ${target.title}`, '', ...cellTable(cell)]),
   ];
   return `${lines.join('\n')}\n`;
 }

@@ -1,7 +1,7 @@
 import { PARTITIONS } from '../cells';
 import type { ClientName } from '../clientTable';
 import { WARM_UP } from '../liveTraffic';
-import { cellTable, factLines, othersText, table } from '../markdown';
+import { cellTable, othersText, table } from '../markdown';
 import type { BenchResults, CellResult } from '../results';
 import { verdictTable } from '../targets/markdown';
 import { CHART_FILE, hasChart } from './chart';
@@ -38,20 +38,19 @@ const CELL_TEXTS = {
   require: 'Only loads the package in a new process',
 };
 
-/** Formats the results as a Markdown page: the conclusions first, then the method and all figures. */
-export function throughputMarkdown(results: BenchResults): string {
+/** Formats the results as a section: the conclusions first, then the method and all figures. */
+export function throughputMarkdown(results: BenchResults & { readonly rounds: number }): string {
   const { cells } = results;
   const verdicts = throughputVerdictsOf(cells);
   const lines = [
-    '# Throughput and latency',
     ...section(
-      '## Targets',
+      '### Targets',
       `Each target names its [cells](#cells) and limits the ratio of two medians. Speed is messages per second. A verdict needs all of these cells at full size, and ${MIN_ROUNDS} rounds of both sides.`,
       verdicts.length === 0 ? [] : verdictTable(verdicts),
     ),
     ...(hasChart(cells) ? ['', `![Messages per second of each client](${CHART_FILE})`] : []),
     ...section(
-      '## Compared with other clients',
+      '### Compared with other clients',
       'How many times as many messages per second `batches()` reads. In parentheses: the same for each second of processor time. Higher is better for us.',
       ratioTable(
         cells.filter(({ kind }) => kind !== 'live'),
@@ -59,23 +58,23 @@ export function throughputMarkdown(results: BenchResults): string {
       ),
     ),
     ...section(
-      '## Compared with our own code',
+      '### Compared with our own code',
       'The same ratios. The bare loop only fetches, checks and decodes, without a group, offsets or streams.',
       ratioTable(cells, OWN),
     ),
     '',
-    '## Cells',
+    '### Cells',
     '',
     `Unless this table says otherwise, a client reads a backlog from ${PARTITIONS} partitions of Kafka 3.9.1: null keys and JSON values of 100 bytes, in plain batches of 16 KiB from the Java producer.`,
     '',
     ...table(['cells', 'work'], Object.entries(CELL_TEXTS)),
     '',
-    '## Method',
+    '### Method',
     '',
     ...methodLines(results),
     '',
-    '## All figures',
-    ...cells.flatMap((cell) => ['', `### ${cell.name}`, '', ...cellTable(cell)]),
+    '### All figures',
+    ...cells.flatMap((cell) => ['', `#### ${cell.name}`, '', ...cellTable(cell)]),
   ];
   return `${lines.join('\n')}\n`;
 }
@@ -85,10 +84,9 @@ function section(heading: string, text: string, tableLines: readonly string[]): 
   return tableLines.length === 0 ? [] : ['', heading, '', text, '', ...tableLines];
 }
 
-function methodLines(results: BenchResults): string[] {
+function methodLines(results: BenchResults & { readonly rounds: number }): string[] {
   const { cells, rounds, peers } = results;
   return [
-    ...factLines(results),
     `- Installed for the benchmark: ${peers.join(', ')}. The Java clients are those of the broker's release.`,
     '- ZooKeeper and one broker run in one JVM, on the same cores as the clients.',
     '- In the cell distant, the broker advertises a proxy that delays each direction by half the round trip. It does not imitate TCP windows, and does not delay ZooKeeper.',
