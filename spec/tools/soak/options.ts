@@ -4,7 +4,7 @@ export const FULL_MINUTES = 30;
 const MIN_MINUTES = 2;
 
 export const HELP = `Runs members of both kinds of groups through reconnects and expired sessions, with a topic of 500 MB and with 30
-streams of highly compressed messages. Fails if their memory, sockets, listeners or timers grow. See bench/results/memory.md.
+streams of highly compressed messages. Fails if their memory, sockets, listeners or timers grow. See bench/results/costs.md.
 
   npm run soak -- [--minutes N]
 

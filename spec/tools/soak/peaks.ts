@@ -1,4 +1,4 @@
-/** Prints a table of bench/results/memory.md: what 30 streams need for highly compressed sets. */
+/** Prints a table of bench/results/costs.md: what 30 streams need for highly compressed sets. */
 import { EmbeddedCluster } from '../../../lib/testing';
 import { inMib, MIB } from './figures';
 import { MeasuredMember } from './MeasuredMember';
