@@ -29,8 +29,8 @@ const PAGES: Readonly<Record<Part, string>> = {
 export interface Frame {
   /** Adds the facts of the run, and writes all to build/, so that no later failure loses it. */
   readonly keep: <T extends object>(figures: T) => Promise<T & RunFacts>;
-  /** Prints the part's section, and saves it if the run is saved. */
-  readonly publish: (facts: RunFacts, text: string) => Promise<void>;
+  /** Saves the part's section if the run is saved, and prints it unless more will follow. */
+  readonly publish: (facts: RunFacts, text: string, isFinal?: boolean) => Promise<void>;
 }
 
 export async function frameOf(part: Part, isSaved: boolean): Promise<Frame> {
@@ -51,10 +51,10 @@ export async function frameOf(part: Part, isSaved: boolean): Promise<Frame> {
       await writeFile(path.join(BUILD, `${part}-${started.getTime()}.json`), JSON.stringify(results));
       return results;
     },
-    async publish(facts, text) {
+    async publish(facts, text, isFinal = true) {
       const heading = `## ${part}\n`;
       const section = [heading, ...factLines(facts), '', text.trim(), '\n'].join('\n');
-      process.stdout.write(section);
+      if (isFinal) process.stdout.write(section);
       if (!isSaved) return;
       const file = path.join(RESULTS, `${PAGES[part]}.md`);
       const sections = (await readFile(file, 'utf8')).split(/^(?=## )/m);

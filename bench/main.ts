@@ -70,6 +70,12 @@ async function measureThroughput(options: BenchOptions, frame: Frame): Promise<b
   if (options.clients?.includes('franz-go') ?? true) await buildGoClient();
   const cells: CellResult[] = [];
   const measured = { peers: peerVersions(), rounds: options.rounds ?? MIN_ROUNDS, cells };
+  const publish = async (isFinal: boolean): Promise<void> => {
+    const results = await frame.keep(measured);
+    await frame.publish(results, throughputMarkdown(results), isFinal);
+    if (options.isSaved && hasChart(cells))
+      await writeFile(path.join(RESULTS, CHART_FILE), chartSvg(results));
+  };
   for (const kafka of KAFKAS) {
     for (const latencyMs of LATENCIES) {
       const here = planned.filter((cell) => cell.kafka === kafka && cell.latencyMs === latencyMs);
@@ -78,14 +84,13 @@ async function measureThroughput(options: BenchOptions, frame: Frame): Promise<b
         for (const cell of here) {
           log(cell.name);
           cells.push(await measureCell(surroundings, cell, entriesOf(cell, options)));
-          await frame.keep(measured);
+          // An interrupted run keeps its results, and a page that cannot be written does not end it.
+          await publish(false).catch((error: unknown) => log(String(error)));
         }
       });
     }
   }
-  const results = await frame.keep(measured);
-  await frame.publish(results, throughputMarkdown(results));
-  if (options.isSaved && hasChart(cells)) await writeFile(path.join(RESULTS, CHART_FILE), chartSvg(results));
+  await publish(true);
   if (cells.some((cell) => cell.clients.some(({ runs }) => runs.some(isRed)))) return false;
   return areMet(throughputVerdictsOf(cells));
 }

@@ -11,23 +11,24 @@ interface Allowance {
   readonly runsIn: (cell: Cell) => boolean;
 }
 
-const isMainOrPlain = (cell: Cell): boolean => isMainCell(cell) || cell.codec === 'none';
+const isMainOrPlain = (cell: Cell): boolean =>
+  isMainCell(cell) || (cell.kind === 'backlog' && cell.codec === 'none');
 
-const EVERYWHERE: Allowance = { share: 1, runsIn: () => true };
-const OWN: Allowance = { share: 1, runsIn: (cell) => cell.kind === 'backlog' && isMainOrPlain(cell) };
+const UNLESS_LIVE: Allowance = { share: 1, runsIn: (cell) => cell.kind !== 'live' };
+const OWN: Allowance = { share: 1, runsIn: isMainOrPlain };
 /** The cost of delivering a single message shows with small ones. In a shorter run, compiling would hide it. */
 const SINGLE_MESSAGES: Allowance = { share: 1, runsIn: (cell) => isNamed(cell, 'backlog-100') };
 const NODE_PEER: Allowance = { share: 0.2, runsIn: isMainOrPlain };
 
 const ALLOWANCES: Readonly<Partial<Record<ClientName, Allowance>>> = {
-  'connector-batches': EVERYWHERE,
+  'connector-batches': UNLESS_LIVE,
   'connector-node24': OWN,
   'connector-await': SINGLE_MESSAGES,
   'connector-foreach': SINGLE_MESSAGES,
   bare: OWN,
-  'bare-await': { share: 1, runsIn: (cell) => SINGLE_MESSAGES.runsIn(cell) || isNamed(cell, 'live-12') },
-  'franz-go': EVERYWHERE,
-  java: EVERYWHERE,
+  'bare-await': SINGLE_MESSAGES,
+  'franz-go': UNLESS_LIVE,
+  java: UNLESS_LIVE,
   confluent: NODE_PEER,
   platformatic: NODE_PEER,
   kafkajs: NODE_PEER,
