@@ -26,7 +26,7 @@ const ALLOWANCES: Readonly<Partial<Record<ClientName, Allowance>>> = {
   'connector-await': SINGLE_MESSAGES,
   'connector-foreach': SINGLE_MESSAGES,
   bare: OWN,
-  'bare-await': SINGLE_MESSAGES,
+  'bare-await': { share: 1, runsIn: (cell) => SINGLE_MESSAGES.runsIn(cell) || isNamed(cell, 'live-12') },
   'franz-go': UNLESS_LIVE,
   java: UNLESS_LIVE,
   confluent: NODE_PEER,
