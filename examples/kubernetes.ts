@@ -1,6 +1,6 @@
 /**
  * A consumer that serves probes for Kubernetes and metrics for Prometheus, on PORT (default 8080). It needs prom-client, and
- * takes the same arguments as ConsumerGroupExample.ts. docs/monitoring.md has the lines for the pod.
+ * takes the same arguments as ConsumerGroupExample.ts. docs/reference/monitoring.md has the lines for the pod.
  */
 import { once } from 'node:events';
 import { createServer, type ServerResponse } from 'node:http';

@@ -1,4 +1,4 @@
-/** Turns the diagnostics channels of all connectors in this process into OpenTelemetry spans. See docs/tracing.md. */
+/** Turns the diagnostics channels of all connectors in this process into OpenTelemetry spans. See docs/reference/monitoring.md. */
 import { AsyncLocalStorage } from 'node:async_hooks';
 import { subscribe, tracingChannel, unsubscribe } from 'node:diagnostics_channel';
 

@@ -19,7 +19,7 @@ export interface ConnectorOptions {
    * Decompressors that replace the built-in ones in this connector. Native code is faster than the built-in JavaScript.
    *
    * They run in the event loop, once per compressed batch (snappy: once per block). If one throws, the partition stops
-   * with DECODE_FAILED. Each must respect its argument `maxBytes`; docs/decoding.md has an example.
+   * with DECODE_FAILED. Each must respect its argument `maxBytes`; docs/reference/decoding.md has an example.
    */
   readonly codecs?: Partial<Codecs>;
   /**

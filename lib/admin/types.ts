@@ -23,7 +23,7 @@ export interface Progress {
 /** Where offsets are stored. */
 export type OffsetsStorage = 'zookeeper' | 'kafka';
 
-/** How a group is doing, by how its commits and the ends of its logs move. docs/monitor-page.md explains each verdict. */
+/** How a group is doing, by how its commits and the ends of its logs move. docs/reference/monitor-page.md explains each verdict. */
 export type Verdict =
   'stalled' | 'falling-behind' | 'behind' | 'catching-up' | 'unknown' | 'keeping-up' | 'stopped';
 
@@ -87,7 +87,7 @@ export interface MemberDescription {
   readonly isAway: boolean;
 }
 
-/** What is unusual about a partition. docs/zkconsumer.md explains each mark. */
+/** What is unusual about a partition. docs/reference/zkconsumer.md explains each mark. */
 export type PartitionMark =
   'unowned' | 'stale-owner' | 'stale-offset' | 'out-of-range' | 'stores-differ' | 'standing-still';
 

@@ -38,7 +38,7 @@ export async function assertBootstrap(
     const mismatch = new ConnectorError(
       'CONFIG_INVALID',
       `bootstrap.servers and zookeeper.connect do not belong together: the brokers are those of cluster ${id}, but ${named.path} in ` +
-        `ZooKeeper names cluster ${named.id}. Correct the wrong address. If both are right, see "Wrong addresses" in docs/migrating.md`,
+        `ZooKeeper names cluster ${named.id}. Correct the wrong address. If both are right, see "Wrong addresses" in docs/reference/migrating.md`,
       { path: named.path },
     );
     mismatches.push(mismatch);

@@ -40,7 +40,7 @@ export async function assertServed(cluster: Cluster, { config, logger, signal }:
   if (areRegistered || failures.length === 0 || (cluster.brokers.advertised.length > 0 && !refusal)) return;
   const where = usesZookeeper(config) ? `no broker is registered in ${BROKER_IDS_PATH}, and ` : '';
   const isForeign = usesZookeeper(config) && failures.some((one) => one instanceof ForeignBroker);
-  const advice = isForeign ? '. If it is right, see "Wrong addresses" in docs/migrating.md' : '';
+  const advice = isForeign ? '. If it is right, see "Wrong addresses" in docs/reference/migrating.md' : '';
   throw new ConnectorError(
     refusal?.code ?? 'BROKER_UNREACHABLE',
     `${where}none of bootstrap.servers accepts this client: ${failures.map(({ message }) => message).join('; ')}${advice}`,

@@ -1,4 +1,4 @@
-/** All error codes. docs/errors.md explains each of them. */
+/** All error codes. docs/reference/errors.md explains each of them. */
 export type ConnectorErrorCode =
   | 'CONFIG_INVALID'
   | 'ZOOKEEPER_UNREACHABLE'

@@ -19,7 +19,7 @@ export type RebalanceTrigger =
   | 'migration' // the phase of a migration has changed
   | 'interval'; // the periodic check whether this member still owns what it should
 
-/** How far a group has moved from ZooKeeper to the coordinator. docs/migrating.md explains each phase. */
+/** How far a group has moved from ZooKeeper to the coordinator. docs/reference/migrating.md explains each phase. */
 export type MigrationPhase =
   | 'zookeeper'
   | 'preparing'

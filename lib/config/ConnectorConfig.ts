@@ -19,7 +19,7 @@ export interface ConnectorConfig {
    * and later). All members of a group must use the same value: members in ZooKeeper and members at the
    * coordinator do not see each other. The exception is `migrating`, which needs both `zookeeper.connect` and
    * `bootstrap.servers`. Such a member works in ZooKeeper until `zkconsumer migrate switch` moves the running
-   * group to the coordinator: see docs/migrating.md. With `none`, the connector joins no group, and reads all
+   * group to the coordinator: see docs/reference/migrating.md. With `none`, the connector joins no group, and reads all
    * partitions of its topics or those that you select.
    * - Allowed: "zookeeper", "coordinator", "migrating" or "none"
    * - Default: zookeeper
@@ -31,7 +31,7 @@ export interface ConnectorConfig {
    * assigns the partitions, members do not wait for each other, and only partitions that move are stopped.
    * Members with both values can share a group. If the brokers do not offer `consumer`, the member uses
    * `classic` and logs a warning. So does a member with a rebalance listener, unless it sets
-   * `rebalance.protocol=cooperative`. See docs/consumer-protocol.md.
+   * `rebalance.protocol=cooperative`. See docs/reference/groups.md.
    * - Allowed: "classic" or "consumer"
    * - Default: classic
    * - Only for coordinator groups
@@ -414,7 +414,7 @@ export interface ConnectorConfig {
    * How much memory all streams of the connector together use for fetched and decompressed messages. Near the
    * limit, fetches and batches get smaller, and large compressed sets are decompressed several times. No
    * stream waits for another, and a message or set above the limit is still delivered. The process needs more
-   * memory than this: see docs/memory.md.
+   * memory than this: see docs/reference/performance.md.
    * - Allowed: a whole number from 1 to 2147483647 (bytes)
    * - Default: 268435456
    */

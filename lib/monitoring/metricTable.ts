@@ -38,5 +38,5 @@ export const METRICS = {
   'bytes-queued': 'Fetched and decompressed bytes that all streams hold.',
 };
 
-/** The figures of a connector, with the names of the Java consumer. docs/monitoring.md explains them. */
+/** The figures of a connector, with the names of the Java consumer. docs/reference/monitoring.md explains them. */
 export type ConnectorMetrics = { readonly [Name in keyof typeof METRICS]: number };

@@ -2,7 +2,7 @@ import type { MonotonicMs } from '../common/delay';
 import type { MigrationPhase } from '../common/events';
 import type { TopicPartition } from '../common/types';
 
-/** The kinds of problems. docs/monitoring.md says when each is reported. */
+/** The kinds of problems. docs/reference/monitoring.md says when each is reported. */
 export type HealthProblemCode =
   | 'NOT_RUNNING'
   | 'NO_SESSION'

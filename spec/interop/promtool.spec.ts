@@ -7,13 +7,13 @@ import { metricsOf } from '../../lib/cli/monitor/metrics';
 import { runCommand } from '../support/clients/runCommand';
 import { report, survey } from '../support/madeUpSurvey';
 
-/* The alert rules of docs/monitor-page.md, on the metrics that the monitor writes. */
+/* The alert rules of docs/reference/monitor-page.md, on the metrics that the monitor writes. */
 
 let folder: string;
 let rules: string;
 
 beforeAll(async () => {
-  const page = await readFile(path.resolve(__dirname, '../../docs/monitor-page.md'), 'utf8');
+  const page = await readFile(path.resolve(__dirname, '../../docs/reference/monitor-page.md'), 'utf8');
   folder = await mkdtemp(path.join(tmpdir(), 'promtool-'));
   rules = path.join(folder, 'rules.yml');
   await writeFile(rules, /```yaml\n(groups:.*?)```/s.exec(page)?.[1] ?? '');

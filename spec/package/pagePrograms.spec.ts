@@ -10,14 +10,14 @@ import { unpackInto } from './support/tarball';
 
 const PAGES = [
   'README.md',
-  'docs/commits.md',
-  'docs/consuming.md',
-  'docs/coordinator-groups.md',
-  'docs/decoding.md',
-  'docs/moving-from-kafka-node.md',
-  'docs/moving-from-kafkajs.md',
-  'docs/positions.md',
-  'docs/shutdown.md',
+  'docs/reference/offsets.md',
+  'docs/reference/streams.md',
+  'docs/reference/groups.md',
+  'docs/reference/decoding.md',
+  'docs/guide/moving-from-kafka-node.md',
+  'docs/guide/moving-from-kafkajs.md',
+  'docs/reference/offsets.md',
+  'docs/reference/streams.md',
 ];
 const ZOOKEEPER_ADDRESS = 'zk1:2181,zk2:2181/kafka';
 const BROKER_ADDRESS = 'kafka1:9092,kafka2:9092';

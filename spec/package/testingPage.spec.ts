@@ -27,7 +27,7 @@ const TSCONFIG = {
   include: ['*.ts'],
 };
 
-describe('the test that docs/testing.md shows', () => {
+describe('the test that docs/reference/testing.md shows', () => {
   let folder: string;
 
   beforeAll(async () => {

@@ -1,4 +1,4 @@
-// The recipes of docs/recipes.md. @platformatic/kafka needs a newer Node, so both come from the benchmark's packages.
+// The recipes of docs/guide/recipes.md. @platformatic/kafka needs a newer Node, so both come from the benchmark's packages.
 import path from 'node:path';
 
 import { installPeers, NODE_24 } from '../../bench/peers';

@@ -4,9 +4,9 @@ import { join } from 'node:path';
 import { CONFIG_TABLE } from '../../lib/config/configTable';
 import { configurationMarkdown } from '../tools/docs/configurationMarkdown';
 
-describe('docs/configuration.md', () => {
+describe('docs/reference/configuration.md', () => {
   it('is up to date (otherwise run "npm run docs")', () => {
-    const file = readFileSync(join(__dirname, '../../docs/configuration.md'), 'utf8');
+    const file = readFileSync(join(__dirname, '../../docs/reference/configuration.md'), 'utf8');
     expect(file).toBe(configurationMarkdown());
   });
 

@@ -48,7 +48,7 @@ describe('the docs', () => {
   it('list every exported name in api.md', () => {
     const reports = filesIn('etc', '.api.md').map(read).join('\n');
     const exported = capturesOf(/^export (?:abstract )?\w+ (\w+)/gm, reports);
-    const listed = capturesOf(/^\| \[`(\w+)`\]\(/gm, read('docs/api.md'));
+    const listed = capturesOf(/^\| \[`(\w+)`\]\(/gm, read('docs/reference/api.md'));
     expect(exported).toContain('ZookeeperConsumerConnector');
     expect(exported.filter((name) => !listed.includes(name))).toEqual([]);
   });

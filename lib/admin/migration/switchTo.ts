@@ -38,7 +38,7 @@ export async function switchTo(
       const state = look.record.zookeeper?.migration?.state;
       if (look.status.phase === 'finished' && goal === 'zookeeper')
         throw blocked(
-          `${what} is refused: its migration is finished. See "Going back after finish" in docs/migrating.md`,
+          `${what} is refused: its migration is finished. See "Going back after finish" in docs/reference/migrating.md`,
         );
       if (needsChecks(look.status, goal)) {
         const { obstacles, record } = look;

@@ -108,7 +108,7 @@ export const FETCH_SETTINGS = {
     unit: 'bytes',
     default: 268_435_456,
     min: 1,
-    doc: 'How much memory all streams of the connector together use for fetched and decompressed messages. Near the limit, fetches and batches get smaller, and large compressed sets are decompressed several times. No stream waits for another, and a message or set above the limit is still delivered. The process needs more memory than this: see docs/memory.md.',
+    doc: 'How much memory all streams of the connector together use for fetched and decompressed messages. Near the limit, fetches and batches get smaller, and large compressed sets are decompressed several times. No stream waits for another, and a message or set above the limit is still delivered. The process needs more memory than this: see docs/reference/performance.md.',
     source: 'this package',
   },
   'retry.backoff.ms': {

@@ -21,7 +21,7 @@ export const GROUP_SETTINGS = {
     choices: ['zookeeper', 'coordinator', 'migrating', 'none'],
     default: 'zookeeper',
     hints: { migrate: 'that value is called migrating', migration: 'that value is called migrating' },
-    doc: 'Who manages the group: its members, in ZooKeeper, or one of the brokers, the group coordinator (Kafka 0.9 and later). All members of a group must use the same value: members in ZooKeeper and members at the coordinator do not see each other. The exception is `migrating`, which needs both `zookeeper.connect` and `bootstrap.servers`. Such a member works in ZooKeeper until `zkconsumer migrate switch` moves the running group to the coordinator: see docs/migrating.md. With `none`, the connector joins no group, and reads all partitions of its topics or those that you select.',
+    doc: 'Who manages the group: its members, in ZooKeeper, or one of the brokers, the group coordinator (Kafka 0.9 and later). All members of a group must use the same value: members in ZooKeeper and members at the coordinator do not see each other. The exception is `migrating`, which needs both `zookeeper.connect` and `bootstrap.servers`. Such a member works in ZooKeeper until `zkconsumer migrate switch` moves the running group to the coordinator: see docs/reference/migrating.md. With `none`, the connector joins no group, and reads all partitions of its topics or those that you select.',
     source: 'this package',
   },
   'group.protocol': {
@@ -36,7 +36,7 @@ export const GROUP_SETTINGS = {
         'consumer is cooperative; with classic, set partition.assignment.strategy=cooperative-sticky',
     },
     kinds: ONLY_COORDINATOR,
-    doc: 'How the member talks to its coordinator. With `consumer` (KIP-848, Kafka 4.0 and later), the coordinator assigns the partitions, members do not wait for each other, and only partitions that move are stopped. Members with both values can share a group. If the brokers do not offer `consumer`, the member uses `classic` and logs a warning. So does a member with a rebalance listener, unless it sets `rebalance.protocol=cooperative`. See docs/consumer-protocol.md.',
+    doc: 'How the member talks to its coordinator. With `consumer` (KIP-848, Kafka 4.0 and later), the coordinator assigns the partitions, members do not wait for each other, and only partitions that move are stopped. Members with both values can share a group. If the brokers do not offer `consumer`, the member uses `classic` and logs a warning. So does a member with a rebalance listener, unless it sets `rebalance.protocol=cooperative`. See docs/reference/groups.md.',
     source: 'org.apache.kafka.clients.consumer.ConsumerConfig',
   },
   'group.remote.assignor': {

@@ -111,7 +111,7 @@ export class RolledBackOffsets implements OffsetStore {
     if (ignored.length === 0 || config['offsets.storage'] === 'kafka') return;
     logger.warn(
       `the group has offsets for ${namesOf(ignored)} only in Kafka, and this member starts without them, so it may skip or repeat ` +
-        'messages. If the group has moved to the coordinator, stop this member, and see "Going back after finish" in docs/migrating.md',
+        'messages. If the group has moved to the coordinator, stop this member, and see "Going back after finish" in docs/reference/migrating.md',
     );
   }
 
@@ -185,6 +185,6 @@ function movedText(group: string): string {
     `${group} has moved to the coordinator, but this member reads through ZooKeeper. It starts at its own offsets, or else at ` +
     "Kafka's, and members at the coordinator receive the same messages. Check the chroot in zookeeper.connect. " +
     'If the migration is finished, set group.membership=coordinator, and repeat ' +
-    '"zkconsumer migrate finish". To stay in ZooKeeper, see "Going back after finish" in docs/migrating.md'
+    '"zkconsumer migrate finish". To stay in ZooKeeper, see "Going back after finish" in docs/reference/migrating.md'
   );
 }

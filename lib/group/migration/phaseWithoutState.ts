@@ -66,7 +66,7 @@ export async function phaseWithoutState(caller: Caller): Promise<'zookeeper' | '
     if (!isAhead && !(await nodes.hasOldMembers())) return 'finished';
     const other = isAhead
       ? 'To keep those in ZooKeeper, and miss what these members have skipped, run "delete-group --offsets-storage kafka"'
-      : 'To stay in ZooKeeper, see "Going back after finish" in docs/migrating.md';
+      : 'To stay in ZooKeeper, see "Going back after finish" in docs/reference/migrating.md';
     throw blocked(
       `the migration of ${name} was finished, but members have used ZooKeeper since then. Stop them. To go on at the ` +
         `offsets in Kafka, so that nothing is lost but what they have read may come again, repeat "migrate finish". ${other}`,

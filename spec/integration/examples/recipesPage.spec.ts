@@ -1,4 +1,4 @@
-// The code of docs/recipes.md. Exactly once needs a real broker: see spec/real/exactlyOnce.spec.ts.
+// The code of docs/guide/recipes.md. Exactly once needs a real broker: see spec/real/exactlyOnce.spec.ts.
 import {
   decoders,
   Whitelist,

@@ -58,7 +58,7 @@ function programOf(recipe: string, { zookeeperConnect }: EmbeddedCluster): strin
 }
 
 it("the recipe for a schema registry reads Avro with Confluent's client", async () => {
-  const page = readFileSync(path.join(ROOT, 'docs/decoding.md'), 'utf8');
+  const page = readFileSync(path.join(ROOT, 'docs/reference/decoding.md'), 'utf8');
   const blocks = Array.from(page.matchAll(/^```js\n(.*?)^```$/gms), ([, code = '']) => code);
   const recipe = blocks.find((code) => code.includes(ADDRESS)) ?? '';
   await using cluster = await EmbeddedCluster.start({ topics: { orders: 1 } });

@@ -14,7 +14,7 @@ import { monitoredMember, type MonitoredMember } from '../../support/members/Mon
 import { BUSY_MS, waitFor } from '../../support/waitFor';
 import { containing } from '../../support/zkconsumer';
 
-const PAGE = readFileSync(path.join(__dirname, '../../../docs/monitoring.md'), 'utf8');
+const PAGE = readFileSync(path.join(__dirname, '../../../docs/reference/monitoring.md'), 'utf8');
 const KINDS = ['zookeeper', 'coordinator'] as const;
 const SECOND = { topic: 'orders', partition: 1 };
 

@@ -121,7 +121,7 @@ describe.each([
   });
 
   it('holds only the bytes of its cache with the recipe in memory.md', async () => {
-    const page = readFileSync(path.join(__dirname, '../../../docs/memory.md'), 'utf8');
+    const page = readFileSync(path.join(__dirname, '../../../docs/reference/performance.md'), 'utf8');
     const [recipe = ''] = /function ownCopy[^`]+/.exec(page) ?? [];
     await using connector = newConnector();
     const [stream] = (await connector.createMessageStreams({ orders: 1 })).get('orders') as [Stream];

@@ -1,4 +1,4 @@
-// The patterns of docs/moving-from-kafkajs.md. Both sides of each run on the same messages, and must do the same.
+// The patterns of docs/guide/moving-from-kafkajs.md. Both sides of each run on the same messages, and must do the same.
 import * as nest from '@nestjs/common';
 import { NestFactory } from '@nestjs/core';
 import { transformSync } from 'esbuild';

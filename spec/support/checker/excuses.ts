@@ -1,4 +1,4 @@
-/** The causes of repeated messages that docs/delivery.md describes. */
+/** The causes of repeated messages that docs/reference/delivery.md describes. */
 import type { ConnectorEvents } from '../../../lib';
 import { messageOf, partitionOf, Receiver, type Delivered, type Excuse } from './deliveries';
 

@@ -34,7 +34,7 @@ class KafkaNodeMember implements Member {
   readonly consumerId: string;
   readonly messages: Delivered[] = [];
   readonly errors: string[] = [];
-  /** The messages whose offsets the next owner may not see, for the reasons in docs/moving-from-kafka-node.md. */
+  /** The messages whose offsets the next owner may not see, for the reasons in docs/guide/moving-from-kafka-node.md. */
   readonly repeatable: string[] = [];
   owned: readonly string[] = [];
   readonly #process: LineProcess;

@@ -428,7 +428,7 @@ export class TestGroup<C extends Cluster = Cluster> implements AsyncDisposable {
   #startLoad(): void {
     const running = (this.#running ??= new Map<string, SteadyLoad>());
     const { load: given } = this.#options;
-    // Kafka 0.9 may lose a request when a member starts, see docs/compatibility.md.
+    // Kafka 0.9 may lose a request when a member starts, see docs/reference/compatibility.md.
     const options = { magic: this.#magic, attemptMs: BUSY_MS, ...(typeof given === 'object' && given) };
     for (const [topic, partitions] of this.#topics) {
       if (running.has(topic)) continue;

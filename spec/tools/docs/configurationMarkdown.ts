@@ -154,7 +154,7 @@ Options of kafka-node's consumers have no effect. A warning names the replacemen
 [Moving from kafka-node](moving-from-kafka-node.md#options) lists the setting that replaces each option.
 `;
 
-/** The text of docs/configuration.md. */
+/** The text of docs/reference/configuration.md. */
 export function configurationMarkdown(): string {
   const subjects = CONFIG_SUBJECTS.flatMap(({ title, settings }) => [
     `## ${title}\n`,

@@ -8,6 +8,6 @@ import { connectorConfigSource } from './connectorConfigSource';
 const ROOT = path.join(__dirname, '../../..');
 
 /** `npm run docs`: writes the files that are generated from the table of settings and the results of the matrix. */
-writeFileSync(path.join(ROOT, 'docs/configuration.md'), configurationMarkdown());
+writeFileSync(path.join(ROOT, 'docs/reference/configuration.md'), configurationMarkdown());
 writeFileSync(path.join(ROOT, 'lib/config/ConnectorConfig.ts'), connectorConfigSource());
 writePage();

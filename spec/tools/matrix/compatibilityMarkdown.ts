@@ -138,7 +138,7 @@ ZooKeeper groups were tested with KRaft clusters of Kafka 3.9.1, 4.0.0 and 4.4.0
 tested under load while their brokers moved from ZooKeeper to KRaft (3.9.1), and on to 4.4.0.
 `;
 
-/** The text of docs/compatibility.md; `releases` are those with available jars. */
+/** The text of docs/reference/compatibility.md; `releases` are those with available jars. */
 export function compatibilityMarkdown(results: MatrixResults, releases: readonly string[]): string {
   const { rows, lacks } = verdictsOf(results, releases);
   const { groups = [] } = results;

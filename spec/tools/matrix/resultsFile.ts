@@ -6,7 +6,7 @@ import { compatibilityMarkdown } from './compatibilityMarkdown';
 import type { MatrixResults } from './results';
 
 const RESULTS = path.join(__dirname, 'results.json');
-const PAGE = path.resolve(__dirname, '../../../docs/compatibility.md');
+const PAGE = path.resolve(__dirname, '../../../docs/reference/compatibility.md');
 
 /** No file means that nothing was run yet. */
 export function readResults(): MatrixResults {
@@ -18,7 +18,7 @@ export function writeResults(results: MatrixResults): void {
   writeFileSync(RESULTS, `${JSON.stringify(results, null, 2)}\n`);
 }
 
-/** Writes docs/compatibility.md from the results and the releases with available jars. */
+/** Writes docs/reference/compatibility.md from the results and the releases with available jars. */
 export function writePage(): void {
   writeFileSync(PAGE, compatibilityMarkdown(readResults(), zookeeperVersions()));
 }

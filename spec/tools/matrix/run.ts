@@ -8,12 +8,12 @@ import { runGroup } from './runGroup';
 import { redReasons, verdictsOf } from './verdict';
 
 const HELP = `npm run matrix [-- [--groups] RELEASE...] runs groups against real clusters: ${kafkaVersions().join(', ')}
-(default: all), and writes spec/tools/matrix/results.json and docs/compatibility.md.
+(default: all), and writes spec/tools/matrix/results.json and docs/reference/compatibility.md.
 --groups runs only the rows of the table under "Coordinator groups".`;
 
 /**
  * `npm run matrix [-- RELEASE...]`: runs the cells of these releases, by default all, one after the other.
- * Writes results.json and docs/compatibility.md after each release. The exit code is 1 if a cell is red, or if
+ * Writes results.json and docs/reference/compatibility.md after each release. The exit code is 1 if a cell is red, or if
  * a required version is not covered after the last release.
  */
 async function main(args: readonly string[]): Promise<number> {

@@ -89,7 +89,7 @@ function stepOf(run: Run): Run & Step {
   return { ...run, part, name: `${run.file} (${run.clusters})` };
 }
 
-/** The commands and their options are described in docs/contributing.md. */
+/** The commands and their options are described in docs/internals/contributing.md. */
 async function main(): Promise<void> {
   const { values, positionals } = parseArgs({
     options: {

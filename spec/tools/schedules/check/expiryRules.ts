@@ -40,7 +40,7 @@ function hadToRenew(
   return !history.wasCutOff(member, { fromMs: fromMs - sessionMs, toMs }, 'kafka');
 }
 
-/** The cases of docs/commits.md in which a renewal waits for 15 minutes, and so for longer than the retention here. */
+/** The cases of docs/reference/offsets.md in which a renewal waits for 15 minutes, and so for longer than the retention here. */
 function mayAwaitCommit(
   history: History,
   owner: Tenure,

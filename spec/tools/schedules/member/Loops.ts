@@ -66,7 +66,7 @@ export class Loops {
     return breaks ? this.#leftAt !== null : ending.signal.aborted;
   }
 
-  /** Starts the partitions that have no offset, as docs/positions.md shows. */
+  /** Starts the partitions that have no offset, as docs/reference/offsets.md shows. */
   async #loop(options: LoopOptions, mustBreak = (): boolean => false): Promise<void> {
     const { calls } = this.#around;
     for (;;) {
