@@ -11,7 +11,10 @@ export const VERDICTS: readonly Verdict[] = [
   'stopped',
 ];
 
-/** The longest of the usual defaults: of ZooKeeper groups and Kafka Connect. ZooKeeper and brokers do not know it. */
+/**
+ * The longest of the usual defaults: of ZooKeeper groups and Kafka Connect. ZooKeeper and brokers do not know it, and a
+ * late verdict is better than a false one.
+ */
 const DEFAULT_INTERVAL_MS = 60_000;
 /** A rebalance or a large batch delays a commit, however short the interval is. */
 const MIN_PATIENCE_MS = 30_000;

@@ -5,6 +5,7 @@ const MAX_CAUSES = 5;
 
 /** Returns the function that arranges a message and its fields so that this logger writes both. */
 export function logArguments(logger: object): (message: string, fields: object) => unknown[] {
+  // Loggers are recognised by their members, so that none is a dependency.
   const has = (...names: readonly PropertyKey[]): boolean => names.every((name) => name in logger);
   // pino and bunyan
   if (has(Symbol.for('pino.serializers')) || has('addSerializers', 'reopenFileStreams'))

@@ -5,7 +5,7 @@ const LABEL = /^[a-z\d]([a-z\d-]{0,61}[a-z\d])?$/i;
 
 /**
  * The name to send in the handshake (SNI); empty for none. Java's servers abort the handshake if it is not a legal host
- * name, as with an underscore or a final dot.
+ * name, as with an underscore or a final dot. Unlike Java, we also send a name without a dot: proxies may route by it.
  */
 export function serverName(host: string): string {
   const name = host.replace(/\.$/, '');

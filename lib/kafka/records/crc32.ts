@@ -2,10 +2,7 @@ import * as zlib from 'node:zlib';
 import { bytesOf, crcLibrary, LIBRARY_FROM_BYTES } from './crcLibrary';
 import { crcBySlices, crcTable } from './crcSlices';
 
-/**
- * Without the library, Node's function is faster from this size on. Measured on Node 20.20 with 16 slices: 512 bytes take 220 ns here and 275 ns
- * natively, 1,024 bytes 410 ns and 340 ns. A native call costs about 200 ns before the first byte.
- */
+/** Without the library, Node's function is faster from this size on. Below it, the native call costs more than it saves. */
 const NATIVE_FROM_BYTES = 768;
 
 /** Missing before Node 20.15, although the types always declare it. */

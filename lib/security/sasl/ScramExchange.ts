@@ -17,6 +17,7 @@ export type ScramHash = 'sha256' | 'sha512';
 /**
  * SASL SCRAM (RFC 5802, RFC 7677): the password is never sent, and the broker must prove that it knows the password too.
  * User names and passwords are UTF-8 without SASLprep, as in Kafka's ScramFormatter.
+ * This is our own code because the well-maintained implementations that we found are parts of database drivers.
  */
 export class ScramExchange implements SaslExchange {
   readonly #hash: ScramHash;
