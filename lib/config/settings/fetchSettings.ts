@@ -14,7 +14,7 @@ export const FETCH_SETTINGS = {
     expected: 'host1:port1,host2:port2 (IPv6 addresses in brackets)',
     problem: problemOf(parseBootstrapServers),
     inCoordinatorGroups: { default: 'required' },
-    doc: 'Brokers from which the client learns the advertised addresses of the others. In a ZooKeeper group, set it if no brokers are registered in ZooKeeper, because the cluster has moved to KRaft, or if the registered addresses cannot be reached.',
+    doc: 'Brokers from which the client learns the addresses of the others. A ZooKeeper group needs it only with KRaft, or if the registered addresses cannot be reached.',
     source: 'org.apache.kafka.clients.CommonClientConfigs',
   },
   'socket.timeout.ms': {
@@ -24,7 +24,7 @@ export const FETCH_SETTINGS = {
     min: 1,
     notBelow: 'fetch.wait.max.ms',
     javaName: 'request.timeout.ms',
-    doc: 'How long to wait for a connection to a broker, or for its response. While a large response is still arriving, the wait is extended.',
+    doc: 'How long to wait for a broker to connect or respond. A response that is still arriving gets more time.',
     source: 'kafka.consumer.ConsumerConfig',
   },
   'socket.receive.buffer.bytes': {
@@ -33,7 +33,7 @@ export const FETCH_SETTINGS = {
     default: 65_536,
     min: -1,
     javaName: 'receive.buffer.bytes',
-    doc: 'Accepted, but has no effect: Node cannot set the receive buffer of a socket, so the operating system chooses its size.',
+    doc: 'Has no effect, because Node cannot set the receive buffer of a socket.',
     source: 'kafka.consumer.ConsumerConfig',
   },
   'fetch.message.max.bytes': {
@@ -43,7 +43,7 @@ export const FETCH_SETTINGS = {
     min: 1,
     javaName: 'max.partition.fetch.bytes',
     inCoordinatorGroups: { min: 0, raisedTo: 1 },
-    doc: 'How much data to fetch from one partition in one request. If a message does not fit, the next request asks for more, up to `fetch.max.bytes`. If you do not set this, it also grows up to 8 MiB for a partition with a backlog whose stream waits for the network. Smaller values save memory if there are many partitions.',
+    doc: 'How much to fetch from one partition in one request. It grows up to `fetch.max.bytes` if a message does not fit and, unless you set it, up to 8 MiB for a backlog.',
     source: 'kafka.consumer.ConsumerConfig',
   },
   'fetch.max.bytes': {
@@ -53,14 +53,14 @@ export const FETCH_SETTINGS = {
     min: 1,
     notBelow: 'fetch.message.max.bytes',
     inCoordinatorGroups: { min: 0, raisedTo: 1, lowersOther: true },
-    doc: 'How much data to fetch from all partitions of a broker in one request. It also limits how far the size for a single partition grows if a message does not fit: increase it if a partition fails with MESSAGE_TOO_LARGE. Brokers from 0.10.1 on return at least one message or batch, whatever its size; there the limit for one message is 128 MiB or twice this value, whichever is larger. The JVM connector reads this property but does not use it.',
+    doc: 'How much to fetch from one broker in one request. Raise it after MESSAGE_TOO_LARGE. In a coordinator group, a value below `fetch.message.max.bytes` lowers that setting. The JVM connector ignores it.',
     source: 'kafka.consumer.ConsumerConfig',
   },
   'num.consumer.fetchers': {
     type: 'int',
     default: 1,
     min: 1,
-    doc: 'How many fetchers share the partitions of one broker. Each has its own connection. Increase it if a single connection limits the throughput.',
+    doc: 'How many connections fetch from each broker. Raise it if a single one limits the throughput.',
     source: 'kafka.consumer.ConsumerConfig',
   },
   'fetch.min.bytes': {
@@ -68,7 +68,7 @@ export const FETCH_SETTINGS = {
     unit: 'bytes',
     default: 1,
     min: 0,
-    doc: 'How much data a broker collects before it responds to a fetch. It responds with less after `fetch.wait.max.ms`. Larger values mean fewer requests but higher latency. With 0, brokers respond immediately even if there is no data, which keeps both sides busy.',
+    doc: 'How much data a broker collects before it responds. More means fewer requests but higher latency, and 0 keeps both sides busy with empty responses.',
     source: 'kafka.consumer.ConsumerConfig',
   },
   'fetch.wait.max.ms': {
@@ -78,14 +78,14 @@ export const FETCH_SETTINGS = {
     min: 0,
     javaName: 'fetch.max.wait.ms',
     inCoordinatorGroups: { default: 500 },
-    doc: 'How long a broker may wait for `fetch.min.bytes` of data before it responds to a fetch.',
+    doc: 'How long a broker may wait for `fetch.min.bytes` of data.',
     source: 'kafka.consumer.ConsumerConfig',
   },
   'isolation.level': {
     type: 'choice',
     choices: ['read_uncommitted', 'read_committed'],
     default: 'read_uncommitted',
-    doc: 'Whether to deliver messages of aborted and open transactions (KIP-98). With `read_committed`, a partition is read only up to the start of its first open transaction. `auto.offset.reset=largest` also starts there, as in the Java client, so that messages that are committed later are not skipped. It has no effect with brokers before 0.11, which have no transactions.',
+    doc: '`read_committed` skips aborted transactions and stops before the first open one (Kafka 0.11 and later). `auto.offset.reset=largest` then starts there too, so that it misses nothing that is committed later.',
     source: 'org.apache.kafka.clients.consumer.ConsumerConfig',
   },
   'client.rack': {
@@ -93,14 +93,14 @@ export const FETCH_SETTINGS = {
     default: 'none',
     expected: 'any text',
     problem: () => undefined,
-    doc: "The rack or availability zone of this client, named as in the brokers' `broker.rack`. Partitions are then read from a replica in the same rack (Kafka 2.4 and later, if the brokers set `replica.selector.class`). Without it, they are read from their leaders.",
+    doc: 'Reads from a replica with this `broker.rack` instead of the leader. It needs Kafka 2.4 and `replica.selector.class` on the brokers.',
     source: 'org.apache.kafka.clients.CommonClientConfigs',
   },
   'queued.max.message.chunks': {
     type: 'int',
     default: 2,
     min: 1,
-    doc: 'How many chunks to keep ready for each stream. A chunk is the data that one fetch returned for one partition. If you do not set this, a stream that reads a backlog quickly keeps up to 8 MiB ready. Larger values need more memory, up to `queued.max.bytes`.',
+    doc: 'How many chunks, each one fetch of one partition, to keep ready for a stream. Unless you set it, a fast stream keeps up to 8 MiB.',
     source: 'kafka.consumer.ConsumerConfig',
   },
   'queued.max.bytes': {
@@ -108,7 +108,7 @@ export const FETCH_SETTINGS = {
     unit: 'bytes',
     default: 268_435_456,
     min: 1,
-    doc: 'How much memory all streams of the connector together use for fetched and decompressed messages. Near the limit, fetches and batches get smaller, and large compressed sets are decompressed several times. No stream waits for another, and a message or set above the limit is still delivered. The process needs more memory than this: see docs/reference/performance.md.',
+    doc: 'How much memory all streams together use for fetched and decompressed messages. The process needs more: see docs/reference/performance.md.',
     source: 'this package',
   },
   'retry.backoff.ms': {
@@ -118,7 +118,7 @@ export const FETCH_SETTINGS = {
     min: 0,
     raisedTo: 1,
     kinds: WITHOUT_ZOOKEEPER,
-    doc: 'How long to wait before retrying a failed operation. It is the default of `refresh.leader.backoff.ms`, `offsets.channel.backoff.ms` and `rebalance.backoff.ms`.',
+    doc: 'The default of `refresh.leader.backoff.ms`, `offsets.channel.backoff.ms` and `rebalance.backoff.ms`.',
     source: 'org.apache.kafka.clients.CommonClientConfigs',
   },
   'refresh.leader.backoff.ms': {
@@ -128,7 +128,7 @@ export const FETCH_SETTINGS = {
     // With 0, the leader of a partition that has none would be looked up in a busy loop.
     min: 1,
     inCoordinatorGroups: { default: { from: 'retry.backoff.ms' } },
-    doc: 'How long to wait before looking up the leaders of partitions again, for example after a broker has failed. While a partition has no leader, the pause grows to 1 s.',
+    doc: 'How long to wait before looking up leaders again. While a partition has none, the pause grows to 1 s.',
     source: 'kafka.consumer.ConsumerConfig',
   },
   'consumer.timeout.ms': {
@@ -136,7 +136,7 @@ export const FETCH_SETTINGS = {
     unit: 'ms',
     default: -1,
     min: -1,
-    doc: 'How long a stream waits for the next message before it rejects with CONSUMER_TIMEOUT. With -1 it waits forever. Set it for jobs that should stop when no more messages arrive.',
+    doc: 'How long a stream waits for a message before it rejects with CONSUMER_TIMEOUT. With -1 it waits forever.',
     source: 'kafka.consumer.ConsumerConfig',
   },
 } as const satisfies Settings;

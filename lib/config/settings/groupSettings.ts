@@ -13,7 +13,7 @@ export const GROUP_SETTINGS = {
       expected: 'any text that is not empty',
       problem: (text) => (text === '' ? 'it is empty' : textProblem(text)),
     },
-    doc: 'The consumer group that this member joins. The members of a group share the partitions of their topics. With `group.membership=none` it is optional, and only says where offsets are stored.',
+    doc: 'The group to join. With `group.membership=none` it is optional, and only says where offsets are stored.',
     source: 'kafka.consumer.ConsumerConfig',
   },
   'group.membership': {
@@ -21,7 +21,7 @@ export const GROUP_SETTINGS = {
     choices: ['zookeeper', 'coordinator', 'migrating', 'none'],
     default: 'zookeeper',
     hints: { migrate: 'that value is called migrating', migration: 'that value is called migrating' },
-    doc: 'Who manages the group: its members, in ZooKeeper, or one of the brokers, the group coordinator (Kafka 0.9 and later). All members of a group must use the same value: members in ZooKeeper and members at the coordinator do not see each other. The exception is `migrating`, which needs both `zookeeper.connect` and `bootstrap.servers`. Such a member works in ZooKeeper until `zkconsumer migrate switch` moves the running group to the coordinator: see docs/reference/migrating.md. With `none`, the connector joins no group, and reads all partitions of its topics or those that you select.',
+    doc: 'Where the members meet: in ZooKeeper or at a broker, the coordinator. All must use the same value, except while `migrating` moves a running group. `none` reads without a group. See docs/reference/groups.md.',
     source: 'this package',
   },
   'group.protocol': {
@@ -36,7 +36,7 @@ export const GROUP_SETTINGS = {
         'consumer is cooperative; with classic, set partition.assignment.strategy=cooperative-sticky',
     },
     kinds: ONLY_COORDINATOR,
-    doc: 'How the member talks to its coordinator. With `consumer` (KIP-848, Kafka 4.0 and later), the coordinator assigns the partitions, members do not wait for each other, and only partitions that move are stopped. Members with both values can share a group. If the brokers do not offer `consumer`, the member uses `classic` and logs a warning. So does a member with a rebalance listener, unless it sets `rebalance.protocol=cooperative`. See docs/reference/groups.md.',
+    doc: 'With `consumer` (KIP-848, Kafka 4), the coordinator assigns the partitions, and only those that move are stopped. A member that cannot use it warns and falls back to `classic`.',
     source: 'org.apache.kafka.clients.consumer.ConsumerConfig',
   },
   'group.remote.assignor': {
@@ -46,7 +46,7 @@ export const GROUP_SETTINGS = {
     problem: textProblem,
     emptyIsUnset: true,
     kinds: ONLY_COORDINATOR,
-    doc: 'With `group.protocol=consumer`, the assignor that this member asks the coordinator to use. The group gets the one that most members ask for. If none does, it gets the first of the brokers, usually `uniform`.',
+    doc: 'The assignor to ask for with `group.protocol=consumer`. The majority decides. If nobody asks, the brokers use their first, usually `uniform`.',
     source: 'org.apache.kafka.clients.consumer.ConsumerConfig',
   },
   'group.instance.id': {
@@ -55,7 +55,7 @@ export const GROUP_SETTINGS = {
     expected: 'one or more of the characters a-z A-Z 0-9 . _ -, but not "." or ".."',
     problem: (text) => nameProblem(text, { mayBeEmpty: false }),
     kinds: ONLY_COORDINATOR,
-    doc: 'Makes this a static member with this name, which must be unique in the group (Kafka 2.3 and later). If it restarts within `session.timeout.ms`, it gets the same partitions again without a rebalance.',
+    doc: 'A unique name that makes this a static member, which can restart within its session timeout without a rebalance (Kafka 2.3 and later).',
     source: 'org.apache.kafka.clients.consumer.ConsumerConfig',
   },
   'session.timeout.ms': {
@@ -65,7 +65,7 @@ export const GROUP_SETTINGS = {
     // A third of it is the default interval of heartbeats.
     min: 3,
     kinds: IN_COORDINATOR_GROUP,
-    doc: 'How long the coordinator waits for a heartbeat before it gives the partitions of this member to others. Brokers limit the value with `group.min.session.timeout.ms` (6 s) and `group.max.session.timeout.ms`. The default is less than that of the Java consumer (45 s), because brokers before 0.10.1 refuse more than 30 s. With `group.protocol=consumer`, the brokers decide instead. If you set a lower value than theirs, this member stops delivering after that time.',
+    doc: "How long the coordinator waits for a heartbeat before it removes this member. Brokers usually require at least 6 s, and before 0.10.1 at most 30 s, which rules out Java's default of 45 s. With `group.protocol=consumer` the brokers decide, and a lower value only stops delivery sooner.",
     source: 'org.apache.kafka.clients.consumer.ConsumerConfig',
   },
   'heartbeat.interval.ms': {
@@ -75,7 +75,7 @@ export const GROUP_SETTINGS = {
     min: 1,
     below: 'session.timeout.ms',
     kinds: IN_COORDINATOR_GROUP,
-    doc: 'How often to send heartbeats to the coordinator. Their responses announce rebalances. Use at most a third of `session.timeout.ms`, so that a lost heartbeat does not cost this member its partitions. With `group.protocol=consumer`, the brokers decide instead.',
+    doc: 'How often to send heartbeats, whose responses announce rebalances. Use at most a third of `session.timeout.ms`, so that one may be lost. With `group.protocol=consumer` the brokers decide.',
     source: 'org.apache.kafka.clients.consumer.ConsumerConfig',
   },
   'max.poll.interval.ms': {
@@ -84,7 +84,7 @@ export const GROUP_SETTINGS = {
     default: 300_000,
     min: 1,
     kinds: IN_COORDINATOR_GROUP,
-    doc: 'How long the application may take between two messages of a stream before the partitions of the stream go to others. It is also how long a rebalance waits for this member to finish its messages and join again.',
+    doc: 'How long a stream may take between two messages before it loses its partitions, and how long a rebalance waits for this member.',
     source: 'org.apache.kafka.clients.consumer.ConsumerConfig',
   },
   'consumer.id': {
@@ -92,7 +92,7 @@ export const GROUP_SETTINGS = {
     default: 'generated',
     expected: 'text that is allowed in the name of a ZooKeeper node',
     problem: idProblem,
-    doc: 'Name of this member, unique in its group. The default consists of the host name, the time and a random number. In a ZooKeeper group, a member with a fixed name that restarts after a crash has to wait until ZooKeeper has ended its old session.',
+    doc: 'The unique name of this member, by default made of host, time and a random number. After a crash, a fixed name has to wait for its old ZooKeeper session to end.',
     source: 'kafka.consumer.ConsumerConfig',
   },
   'client.id': {
@@ -101,13 +101,13 @@ export const GROUP_SETTINGS = {
     expected: 'any of the characters a-z A-Z 0-9 . _ -',
     problem: (text) => nameProblem(text, { mayBeEmpty: true }),
     inCoordinatorGroups: { expected: 'any text', problem: textProblem },
-    doc: 'Name that this client sends with its requests. Brokers show it in logs and metrics, and apply quotas to it. Without a `group.id`, the default is `zookeeper-consumer-connector`.',
+    doc: 'The name that brokers use for logs, metrics and quotas. Without a `group.id`, the default is `zookeeper-consumer-connector`.',
     source: 'kafka.consumer.ConsumerConfig',
   },
   'exclude.internal.topics': {
     type: 'boolean',
     default: true,
-    doc: "Whether topic filters ignore Kafka's internal topics: `__consumer_offsets`, `__transaction_state`, `__share_group_state`, and any other that the brokers mark as internal. All members of a group must use the same value.",
+    doc: 'Whether topic filters ignore `__consumer_offsets`, `__transaction_state`, `__share_group_state` and other topics marked as internal. All members must agree.',
     source: 'kafka.consumer.ConsumerConfig',
   },
 } as const satisfies Settings;

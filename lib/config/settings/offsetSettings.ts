@@ -18,7 +18,7 @@ export const OFFSET_SETTINGS = {
     type: 'boolean',
     default: true,
     javaName: 'enable.auto.commit',
-    doc: 'Whether to commit the offsets of processed messages automatically: every `auto.commit.interval.ms`, in each rebalance and at shutdown. If it is false, the application has to call `commitOffsets`, for example after it has stored its results.',
+    doc: 'Whether to commit processed messages periodically, in each rebalance and at shutdown. Otherwise call `commitOffsets`. Without a `group.id` it is off, and cannot be turned on.',
     source: 'kafka.consumer.ConsumerConfig',
   },
   'auto.commit.interval.ms': {
@@ -27,7 +27,7 @@ export const OFFSET_SETTINGS = {
     default: 60_000,
     min: 1,
     inCoordinatorGroups: { default: 5000, min: 0, raisedTo: 1 },
-    doc: 'Time between two automatic commits. Messages processed after the last commit are delivered again after a crash, so a shorter interval means fewer duplicates. A migrating member has the default of coordinator groups while it reads through the coordinator. With `auto.commit.enable=false`, it is the time between two renewals of the offsets in Kafka, and at least 1 s. Keep it well below `offsets.retention.minutes` of the brokers.',
+    doc: "The time between automatic commits: a shorter one repeats fewer messages after a crash. With manual commits, offsets in Kafka are renewed this often (at most once a second), so keep it well below the brokers' `offsets.retention.minutes`.",
     source: 'kafka.consumer.ConsumerConfig',
   },
   'auto.offset.reset': {
@@ -41,7 +41,7 @@ export const OFFSET_SETTINGS = {
       problem: durationProblem,
     },
     hints: { by_duration: 'write it in lower case and with a duration, as in "by_duration:PT1H"' },
-    doc: 'Where to start in a partition that has no committed offset, or whose offset is out of range: at the first available message (`smallest` or `earliest`), at the end (`largest` or `latest`), or at the first message of the last hour (`by_duration:PT1H`, with any duration; brokers from 0.10.1 on). A partition that was created while the group was running, or after the group had committed offsets of the topic, starts at its first message. With `none`, the partition stops with an error in all these cases, until the application calls `seek`.',
+    doc: 'Where to start if the stored offset is missing or out of range. `none` stops the partition with an error until you seek. Otherwise new partitions start at their first message: see docs/reference/delivery.md.',
     source: 'kafka.consumer.ConsumerConfig',
   },
   'offsets.storage': {
@@ -51,7 +51,7 @@ export const OFFSET_SETTINGS = {
     ignoreCase: true,
     kinds: WITH_ZOOKEEPER,
     inCoordinatorGroups: { default: 'kafka' },
-    doc: 'Where to commit offsets: in ZooKeeper, or in Kafka with the group coordinator (brokers from 0.8.2 on). All members of a group must use the same value. Coordinator groups always commit to Kafka.',
+    doc: 'Where to commit offsets. All members must agree, and `kafka` needs Kafka 0.8.2. Coordinator groups always use Kafka.',
     source: 'kafka.consumer.ConsumerConfig',
   },
   'dual.commit.enabled': {
@@ -59,7 +59,7 @@ export const OFFSET_SETTINGS = {
     default: { trueIf: 'offsets.storage', is: 'kafka' },
     kinds: WITH_ZOOKEEPER,
     inCoordinatorGroups: { default: false },
-    doc: 'Whether to commit offsets to ZooKeeper as well if `offsets.storage` is `kafka`. A partition then starts at the larger of the two offsets. This is for groups that are moving from one storage to the other. To set a group back to an earlier offset, change both.',
+    doc: 'Whether `offsets.storage=kafka` also commits to ZooKeeper, for a move between the two. The larger offset counts.',
     source: 'kafka.consumer.ConsumerConfig',
   },
   'offsets.channel.backoff.ms': {
@@ -69,7 +69,7 @@ export const OFFSET_SETTINGS = {
     // With 0, a coordinator that responds with errors would be retried without a backoff.
     min: 1,
     inCoordinatorGroups: { default: { from: 'retry.backoff.ms' } },
-    doc: 'How long to wait before trying again to find the group coordinator, to commit offsets or to read them.',
+    doc: 'How long to wait before trying again to find the coordinator, or to commit or read offsets.',
     source: 'kafka.consumer.ConsumerConfig',
   },
   'offsets.channel.socket.timeout.ms': {
@@ -79,7 +79,7 @@ export const OFFSET_SETTINGS = {
     min: 1,
     javaName: 'default.api.timeout.ms',
     inCoordinatorGroups: { default: { from: 'session.timeout.ms' } },
-    doc: 'How long a commit to the group coordinator, or reading offsets from it, may take in total, including finding the coordinator, connecting and retries. After this time, a rebalance or shutdown continues without the commit. In a coordinator group, a member that has not reached the coordinator for `session.timeout.ms` has lost its partitions, so waiting longer would not help.',
+    doc: 'How long committing or reading offsets in Kafka may take, including connecting and retries. A rebalance or shutdown then continues without the commit. In a coordinator group, waiting beyond the session timeout is useless, since the partitions are lost.',
     source: 'kafka.consumer.ConsumerConfig',
   },
   'offsets.commit.max.retries': {
@@ -87,7 +87,7 @@ export const OFFSET_SETTINGS = {
     default: 5,
     min: 0,
     inCoordinatorGroups: { default: MAX_INT },
-    doc: 'How many times to retry a failed commit to Kafka in a rebalance, at shutdown and in `commitOffsets`, and how many times to retry reading offsets. Automatic commits are not retried: the next interval commits again. In a coordinator group, as in the Java consumer, only `offsets.channel.socket.timeout.ms` limits the retries by default.',
+    doc: 'How often to retry committing or reading offsets in Kafka, within `offsets.channel.socket.timeout.ms`. Periodic commits wait for the next interval instead.',
     source: 'kafka.consumer.ConsumerConfig',
   },
 } as const satisfies Settings;

@@ -9,7 +9,7 @@ export const TLS_SETTINGS = {
     choices: ['PLAINTEXT', 'SSL', 'SASL_PLAINTEXT', 'SASL_SSL'],
     default: 'PLAINTEXT',
     ignoreCase: true,
-    doc: 'How to connect to brokers: `SSL` encrypts the connection with TLS, `SASL_PLAINTEXT` logs in without encryption, and `SASL_SSL` does both. The brokers must have a listener for this protocol.',
+    doc: '`SSL` encrypts with TLS, `SASL_PLAINTEXT` logs in, and `SASL_SSL` does both. The brokers need a matching listener.',
     source: 'org.apache.kafka.clients.CommonClientConfigs',
   },
   'ssl.truststore.type': {
@@ -18,7 +18,7 @@ export const TLS_SETTINGS = {
     default: 'none',
     emptyIsUnset: true,
     ignoreCase: true,
-    doc: 'Not needed: the format of the trust store is recognised by its content.',
+    doc: 'Not needed, since the format is detected.',
     source: 'org.apache.kafka.common.config.SslConfigs',
   },
   'ssl.truststore.location': {
@@ -26,7 +26,7 @@ export const TLS_SETTINGS = {
     default: 'none',
     expected: 'the path of a JKS, PKCS12 or PEM file',
     problem: pathProblem,
-    doc: 'File with the trusted certificates. It is read when the connector is created, and again for a new connection if it has changed. As in Java, the certificate of an intermediate issuer is enough, except with Node before 20.18 or 22.9, which needs the root certificate. Without this file and without `ssl.truststore.certificates`, the certificates that come with Node are trusted.',
+    doc: "The certificates to trust instead of Node's own. An intermediate issuer is enough, but Node before 20.18 or 22.9 needs the root.",
     source: 'org.apache.kafka.common.config.SslConfigs',
   },
   'ssl.truststore.certificates': {
@@ -36,7 +36,7 @@ export const TLS_SETTINGS = {
     secret: true,
     expected: 'PEM text with certificates',
     problem: emptyProblem,
-    doc: 'The trusted certificates as PEM text, instead of `ssl.truststore.location`.',
+    doc: 'The trusted certificates, instead of `ssl.truststore.location`.',
     source: 'org.apache.kafka.common.config.SslConfigs',
   },
   'ssl.truststore.password': {
@@ -45,7 +45,7 @@ export const TLS_SETTINGS = {
     secret: true,
     expected: 'any text',
     problem: noProblem,
-    doc: 'Password of a JKS or PKCS12 trust store. Without it, the file is not checked for changes, and a PKCS12 file can be read only if it is not encrypted.',
+    doc: "The password of the trust store. Without it, the file's integrity is not checked, and encrypted PKCS12 cannot be read.",
     source: 'org.apache.kafka.common.config.SslConfigs',
   },
   'ssl.keystore.type': {
@@ -54,7 +54,7 @@ export const TLS_SETTINGS = {
     default: 'none',
     emptyIsUnset: true,
     ignoreCase: true,
-    doc: 'Not needed: the format of the key store is recognised by its content. With `PKCS12` and no trust store, the issuers in the key store are trusted in addition to the certificates that come with Node.',
+    doc: "Not needed, since the format is detected. With `PKCS12` and no trust store, the issuers in the key store are trusted besides Node's own.",
     source: 'org.apache.kafka.common.config.SslConfigs',
   },
   'ssl.keystore.location': {
@@ -62,7 +62,7 @@ export const TLS_SETTINGS = {
     default: 'none',
     expected: 'the path of a JKS, PKCS12 or PEM file',
     problem: pathProblem,
-    doc: "File with this client's private key and certificate, for brokers that require client certificates. In a PEM file, the certificates of its issuers follow the client's own. The file is read when the connector is created, and again for a new connection if it has changed.",
+    doc: "This client's private key and certificate. In PEM, the issuers' certificates follow the client's.",
     source: 'org.apache.kafka.common.config.SslConfigs',
   },
   'ssl.keystore.password': {
@@ -80,7 +80,7 @@ export const TLS_SETTINGS = {
     secret: true,
     expected: 'PEM text with a private key',
     problem: emptyProblem,
-    doc: "This client's private key as PEM text, instead of `ssl.keystore.location`. Requires `ssl.keystore.certificate.chain`.",
+    doc: "This client's key, instead of `ssl.keystore.location`. It requires `ssl.keystore.certificate.chain`.",
     source: 'org.apache.kafka.common.config.SslConfigs',
   },
   'ssl.keystore.certificate.chain': {
@@ -90,7 +90,7 @@ export const TLS_SETTINGS = {
     secret: true,
     expected: "PEM text with the client's certificate, then those of its issuers",
     problem: emptyProblem,
-    doc: 'The certificate that belongs to `ssl.keystore.key`, as PEM text, followed by the certificates of its issuers.',
+    doc: 'The certificates that belong to `ssl.keystore.key`.',
     source: 'org.apache.kafka.common.config.SslConfigs',
   },
   'ssl.key.password': {
@@ -99,7 +99,7 @@ export const TLS_SETTINGS = {
     secret: true,
     expected: 'any text',
     problem: noProblem,
-    doc: 'Password of the private key, if it differs from the password of the key store, or if the key is an encrypted PEM key.',
+    doc: 'The password of an encrypted PEM key, or of a key whose store has another one.',
     source: 'org.apache.kafka.common.config.SslConfigs',
   },
   'ssl.enabled.protocols': {
@@ -108,7 +108,7 @@ export const TLS_SETTINGS = {
     expected: 'TLS versions separated by commas, such as "TLSv1.2,TLSv1.3"',
     emptyIsUnset: true,
     problem: problemOf(parseTlsVersions),
-    doc: 'TLS versions that may be used. They must include TLSv1.2 or TLSv1.3. Versions of SSL are left out, and so are those below a version that the list skips.',
+    doc: 'The list must include TLSv1.2 or TLSv1.3. SSL versions, and versions below a gap in the list, are left out.',
     source: 'org.apache.kafka.common.config.SslConfigs',
   },
   'ssl.cipher.suites': {
@@ -117,7 +117,7 @@ export const TLS_SETTINGS = {
     expected: 'names of cipher suites, from Java or OpenSSL, separated by commas',
     emptyIsUnset: true,
     problem: problemOf(parseCipherSuites),
-    doc: "Cipher suites that may be used, in order of preference. The default is Node's own list. Suites that Node lacks are left out, with a warning. A TLS version without a suite in this list is not used.",
+    doc: "Replaces Node's list, in order of preference. Unknown suites are skipped with a warning. A TLS version without a suite is not used, and one must remain.",
     source: 'org.apache.kafka.common.config.SslConfigs',
   },
   'ssl.endpoint.identification.algorithm': {
@@ -125,7 +125,7 @@ export const TLS_SETTINGS = {
     choices: ['https', ''],
     default: 'https',
     ignoreCase: true,
-    doc: 'With `https`, the certificate of a broker must match the host name that the client connects to. An empty value turns this check off.',
+    doc: "With `https`, a broker's certificate must match its host name. An empty value turns off only this check.",
     source: 'org.apache.kafka.common.config.SslConfigs',
   },
 } as const satisfies Settings;

@@ -18,7 +18,7 @@ export const ZOOKEEPER_SECURITY_SETTINGS = {
     type: 'boolean',
     default: false,
     emptyIsUnset: true,
-    doc: 'Whether connections to ZooKeeper use TLS. `zookeeper.connect` must then name the `secureClientPort` of each server. The `ssl.*` settings for brokers do not apply to ZooKeeper.',
+    doc: "Whether to use TLS, at the servers' `secureClientPort`. The `ssl.*` settings do not apply to ZooKeeper.",
   },
   'zookeeper.clientCnxnSocket': {
     ...KAFKA_SETTING,
@@ -27,7 +27,7 @@ export const ZOOKEEPER_SECURITY_SETTINGS = {
     expected: 'any text',
     problem: () => undefined,
     emptyIsUnset: true,
-    doc: 'Has no effect. It is accepted because the JVM needs it for TLS.',
+    doc: 'Has no effect. Only the JVM needs it for TLS.',
   },
   'zookeeper.ssl.truststore.type': {
     ...TLS_SETTINGS['ssl.truststore.type'],
@@ -37,12 +37,12 @@ export const ZOOKEEPER_SECURITY_SETTINGS = {
   'zookeeper.ssl.truststore.location': {
     ...TLS_SETTINGS['ssl.truststore.location'],
     ...WITH_TLS,
-    doc: 'File with the certificates that are trusted for ZooKeeper, in one of the formats of `ssl.truststore.location`. Without it, the certificates that come with Node are trusted.',
+    doc: 'Like `ssl.truststore.location`, for ZooKeeper.',
   },
   'zookeeper.ssl.truststore.password': {
     ...TLS_SETTINGS['ssl.truststore.password'],
     ...WITH_TLS,
-    doc: 'Password of the file in `zookeeper.ssl.truststore.location`.',
+    doc: 'Like `ssl.truststore.password`, for ZooKeeper.',
   },
   'zookeeper.ssl.keystore.type': {
     ...TLS_SETTINGS['ssl.keystore.type'],
@@ -52,12 +52,12 @@ export const ZOOKEEPER_SECURITY_SETTINGS = {
   'zookeeper.ssl.keystore.location': {
     ...TLS_SETTINGS['ssl.keystore.location'],
     ...WITH_TLS,
-    doc: "File with this client's private key and certificate, in one of the formats of `ssl.keystore.location`. By default, ZooKeeper requires a client certificate.",
+    doc: 'Like `ssl.keystore.location`. By default, ZooKeeper requires a client certificate.',
   },
   'zookeeper.ssl.keystore.password': {
     ...TLS_SETTINGS['ssl.keystore.password'],
     ...WITH_TLS,
-    doc: 'Password of the file in `zookeeper.ssl.keystore.location`, and of the key in it.',
+    doc: 'The password of `zookeeper.ssl.keystore.location` and of its key.',
   },
   'zookeeper.ssl.enabled.protocols': {
     ...TLS_SETTINGS['ssl.enabled.protocols'],
@@ -72,13 +72,13 @@ export const ZOOKEEPER_SECURITY_SETTINGS = {
   'zookeeper.ssl.endpoint.identification.algorithm': {
     ...TLS_SETTINGS['ssl.endpoint.identification.algorithm'],
     ...WITH_TLS,
-    doc: 'With `https`, the certificate of a server must match its host in `zookeeper.connect`. An empty value turns off this check, but not the check of the issuer.',
+    doc: 'Like `ssl.endpoint.identification.algorithm`, for the hosts in `zookeeper.connect`.',
   },
   'zookeeper.sasl.client': {
     ...ZOOKEEPER_PROPERTY,
     type: 'boolean',
     default: true,
-    doc: 'Whether to log in to ZooKeeper if the JAAS file in `java.security.auth.login.config` has a section for it. `DigestLoginModule` logs in with DIGEST-MD5, and `Krb5LoginModule` with Kerberos.',
+    doc: 'Whether to log in to ZooKeeper, with DIGEST-MD5 or Kerberos, if the JAAS file has a section for it.',
   },
   'zookeeper.sasl.clientconfig': {
     ...ZOOKEEPER_PROPERTY,
@@ -94,6 +94,6 @@ export const ZOOKEEPER_SECURITY_SETTINGS = {
     default: { text: 'zookeeper' },
     expected: 'the name of a Kerberos service',
     problem: () => undefined,
-    doc: "The first part of the servers' Kerberos principals: `zookeeper` for `zookeeper/zk1.example.com@EXAMPLE.COM`.",
+    doc: "The first part of the servers' Kerberos principals.",
   },
 } as const satisfies Settings;

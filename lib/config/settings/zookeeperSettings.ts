@@ -19,7 +19,7 @@ export const ZOOKEEPER_SETTINGS = {
     kinds: WITH_ZOOKEEPER,
     // It is not used there.
     inCoordinatorGroups: { default: { text: '' } },
-    doc: 'The ZooKeeper servers, separated by commas, as host names, IPv4 addresses, or IPv6 addresses in brackets. The default port is 2181. If Kafka uses a chroot, append it once, after the last server.',
+    doc: "The ZooKeeper servers, followed once by Kafka's chroot if it has one. The default port is 2181, and IPv6 addresses need brackets.",
     source: 'kafka.utils.ZKConfig',
   },
   'zookeeper.session.timeout.ms': {
@@ -28,7 +28,7 @@ export const ZOOKEEPER_SETTINGS = {
     default: 6000,
     min: 1,
     kinds: WITH_ZOOKEEPER,
-    doc: 'How long ZooKeeper waits for a heartbeat from this member before it removes the member from the group. With a shorter timeout, other members take over the partitions of a crashed member sooner. A longer one tolerates longer network outages and pauses of the process. ZooKeeper may adjust the value to its own limits.',
+    doc: "How long ZooKeeper waits for a heartbeat before it removes this member, within the servers' own limits. A longer time tolerates longer outages and pauses, but delays the takeover after a crash.",
     source: 'kafka.utils.ZKConfig',
   },
   'zookeeper.connection.timeout.ms': {
@@ -37,7 +37,7 @@ export const ZOOKEEPER_SETTINGS = {
     default: { from: 'zookeeper.session.timeout.ms' },
     min: 1,
     kinds: WITH_ZOOKEEPER,
-    doc: 'How long `createMessageStreams` tries to reach ZooKeeper before it rejects. Increase it if the application may start before ZooKeeper and the brokers do.',
+    doc: 'How long `createMessageStreams` tries to reach ZooKeeper. Raise it if the application may start before the servers.',
     source: 'kafka.utils.ZKConfig',
   },
   'zookeeper.sync.time.ms': {
@@ -46,7 +46,7 @@ export const ZOOKEEPER_SETTINGS = {
     default: 2000,
     min: 0,
     kinds: WITH_ZOOKEEPER,
-    doc: 'How far a ZooKeeper follower may lag behind the leader. It is used only as the default of `rebalance.backoff.ms`.',
+    doc: 'Serves only as the default of `rebalance.backoff.ms`.',
     source: 'kafka.utils.ZKConfig',
   },
   'zookeeper.auth': {
@@ -56,14 +56,14 @@ export const ZOOKEEPER_SETTINGS = {
     expected: 'digest:user:password',
     problem: problemOf(parseZookeeperAuth),
     kinds: WITH_ZOOKEEPER,
-    doc: 'Credentials for ZooKeeper nodes that are protected by ACLs. The only supported scheme is `digest`. The password may contain colons. The credentials are sent unencrypted unless `zookeeper.ssl.client.enable` is true.',
+    doc: 'Credentials for nodes with ACLs. The password may contain colons, and is sent unencrypted without `zookeeper.ssl.client.enable`.',
     source: 'this package',
   },
   'zookeeper.set.acl': {
     type: 'boolean',
     default: false,
     kinds: WITH_ZOOKEEPER,
-    doc: 'Whether the ZooKeeper nodes that this member creates can be changed only with one of its identities: its SASL login, its client certificate, or the credentials in `zookeeper.auth`. Everyone can still read them. Brokers with this property set the same ACL. All members of the group then need an identity in common.',
+    doc: 'Whether the nodes that this member creates are read-only for other identities, as with brokers. All members need one in common: a SASL login, a client certificate or `zookeeper.auth`.',
     source: 'kafka.server.KafkaConfig',
   },
   ...ZOOKEEPER_SECURITY_SETTINGS,

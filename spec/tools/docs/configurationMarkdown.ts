@@ -1,3 +1,4 @@
+import { MAX_INT } from '../../../lib/common/delay';
 import { CONFIG_SUBJECTS, CONFIG_TABLE } from '../../../lib/config/configTable';
 import { NOT_NEEDED, NOT_SUPPORTED } from '../../../lib/config/otherProperties';
 import type { Setting, Settings } from '../../../lib/config/settingTypes';
@@ -7,62 +8,39 @@ const HEAD = `<!-- Written by \`npm run docs\` from the settings in lib/config/s
 
 # Configuration
 
-There are two kinds of groups, and \`group.membership\` selects one:
-
-${kindsOfGroups()}
-
 \`\`\`ts
 const inZookeeper = new ZookeeperConsumerConnector({
   'group.id': 'billing',
   'zookeeper.connect': 'zk1:2181,zk2:2181/kafka',
-  'auto.offset.reset': 'smallest',
 });
 
 const withCoordinator = new ZookeeperConsumerConnector({
   'group.membership': 'coordinator',
   'group.id': 'billing',
   'bootstrap.servers': 'kafka1:9092,kafka2:9092',
-  'auto.offset.reset': 'earliest',
 });
 \`\`\`
 
-With \`group.membership=none\`, the connector [reads without a group](without-a-group.md). It then has the settings and
-defaults of a ZooKeeper group if \`zookeeper.connect\` is given, and otherwise those of a coordinator group.
-
-The properties file of a JVM connector works as it is. That of a Java consumer also needs \`group.membership\`:
-
-\`\`\`ts
-const inZookeeper = new ZookeeperConsumerConnector(await loadConsumerProperties('consumer.properties'));
-
-const withCoordinator = new ZookeeperConsumerConnector({
-  ...(await loadConsumerProperties('consumer.properties')),
-  'group.membership': 'coordinator',
-});
-\`\`\`
-
-All settings by subject:
+Everything else is optional. ZooKeeper groups have the defaults of the JVM connector, and
+[coordinator groups](groups.md#which-kind-of-group-to-use) mostly those of the Java consumer. You can also
+[load a properties file](streams.md#load-a-properties-file) of either.
 
 ${CONFIG_SUBJECTS.map(({ title, settings }) => `- ${title}: ${links(settings)}`).join('\n')}
 
 ## How settings are read
 
-- Each value can have its type (\`30000\`, \`true\`) or be the text from a properties file (\`'30000'\`, \`'true'\`).
-- A setting that is \`undefined\` counts as not given.
-- Spaces around a text are ignored, except in passwords, keys and other secrets.
-- \`true\` and \`false\` can be in upper or lower case. Other words are case-sensitive, except in
-  ${caseInsensitive().join(', ')}.
-- The constructor checks all settings before it connects to anything. If some are wrong, it throws one \`ConnectorError\`
-  with the code \`CONFIG_INVALID\`, and \`context.faults\` lists every problem. Messages show the wrong value, but never a
-  secret.
-- Some settings have another name in the Java consumer. Both names work in both kinds of groups. If both are given with
-  different values, the JVM connector's name wins in ZooKeeper groups and the Java consumer's name in coordinator groups,
-  with a warning.
-- Settings of the other kind of group have no effect, and their values are not checked.
-- Settings that have no effect are logged as warnings. A coordinator group does not warn about settings for ZooKeeper.
+The constructor checks all settings before it connects, and throws one \`CONFIG_INVALID\` that lists every wrong value and
+contradiction in \`context.faults\`.
 
-In a properties file, a backslash starts an escape, as in Java: \`C:\\kafka\\trust.jks\` loses both of its backslashes, and
-gains a tab. Write \`C:/kafka/trust.jks\`, or double each backslash. The connector points this out in a warning or in its
-error.
+- A value can be typed (\`30000\`) or text (\`'30000'\`), and \`undefined\` counts as not given. Numbers are whole, and at
+  most ${MAX_INT}. Spaces around text are ignored, except in secrets.
+- Words are case-sensitive, except in booleans and
+  ${caseInsensitive().join(', ')}.
+- Where Java has another name, both work. If they conflict, you get a warning, and Java's wins only in coordinator groups.
+- Settings that have no effect cause a warning. Unused \`ssl.*\` and \`sasl.*\` settings must still be valid or empty, but their
+  files are not read.
+- Settings for the other kind of group are not checked, and a coordinator group ignores those for ZooKeeper's connection silently.
+- In a properties file, a backslash starts an escape. Double it, or write \`C:/kafka/trust.jks\`.
 
 ## Placeholders
 
@@ -85,73 +63,21 @@ ${table(
   ],
 )}
 
-- The constructor replaces the placeholders. A file may have up to 1 MiB. Passwords of stores are looked up again when a
-  [store is renewed](security.md#renewed-certificates).
-- In a setting that has an effect, it is an error if a placeholder has no value, or if its provider is of another class
-  or missing from \`config.providers\`. Java would use the placeholder itself, for example as the name of the group.
-- These are used as they are, with a warning: \`\${NAME}\`, all placeholders if there is no \`config.providers\`, and those
-  in secrets that name no listed provider.
-
-## Names in the Java consumer
-
-${javaNames()}
-
-\`session.timeout.ms\` is not another name of \`zookeeper.session.timeout.ms\`: it applies to the coordinator alone.
+The constructor replaces the placeholders, from files of up to 1 MiB. In a setting that has an effect, a missing value or an
+unknown provider is an error, whereas Java would use the placeholder as the value. Three kinds stay as they are, with a
+warning: \`\${NAME}\`, all placeholders if there is no \`config.providers\`, and those in secrets that name no listed provider.
 `;
 
-const TAIL = `## Settings that depend on each other
+const TAIL = `## Other properties
 
-These combinations are errors:
+Unknown properties and [options of kafka-node](../guide/moving-from-kafka-node.md#options) are ignored with a warning, unless
+that would [weaken security](security.md#settings-that-are-never-ignored). There is no warning for names that start with
+\`external\`, nor for these, which this client does not need:
 
-- \`socket.timeout.ms\` is less than \`fetch.wait.max.ms\`, or \`fetch.max.bytes\` is less than \`fetch.message.max.bytes\`
-  (in coordinator groups, \`fetch.message.max.bytes\` is then lowered, as in Java).
-- In a coordinator group, \`heartbeat.interval.ms\` is not less than \`session.timeout.ms\`, or
-  \`rebalance.drain.timeout.ms\` is not less than \`max.poll.interval.ms\`.
-- \`auto.commit.enable\` is true, but there is no \`group.id\`.
-- \`zookeeper.set.acl\` is true, but there is no \`zookeeper.auth\`, SASL login or client certificate for ZooKeeper.
-- \`bootstrap.servers\` contains an address such as \`SASL_SSL://kafka1:9093\`, but \`security.protocol\` does not include SSL.
-- \`security.protocol\` includes SASL, but the login is incomplete, or the login module does not
-  belong to the mechanism.
-- The trusted certificates, or the client's key, are given both as a file and as PEM text.
-- Only one of \`ssl.keystore.key\` and \`ssl.keystore.certificate.chain\` is given, or the first certificate does not belong
-  to the key.
-- The password of an encrypted store or key is missing or wrong, or \`ssl.keystore.password\` is given for PEM.
-- \`ssl.cipher.suites\` contains no suite for any version in \`ssl.enabled.protocols\`.
+${notNeeded()}
 
-These are logged as warnings, because a setting has no effect:
-
-- \`dual.commit.enabled\` is true, but \`offsets.storage\` is \`zookeeper\`.
-- \`roundrobin.text.order\` is given, but \`partition.assignment.strategy\` is \`range\`.
-- Settings for coordinator groups are given, but \`group.membership\` is \`zookeeper\`.
-- Settings that only members need, such as \`session.timeout.ms\`, are given, but \`group.membership\` is \`none\`.
-- \`offsets.storage=zookeeper\` or \`dual.commit.enabled=true\` is given, but \`group.membership\` is \`coordinator\`.
-- \`ssl.*\` settings are given, but \`security.protocol\` does not include SSL, or \`sasl.*\` settings, but it does not include
-  SASL. Their files are not read. Their values may be empty, but others must be valid.
-- \`ssl.key.password\` is given, but the key is not encrypted or has the password of its PKCS12 store.
-
-## Other properties
-
-Unknown properties are ignored with a warning, so a properties file can be shared with other clients. There is no warning
-for names that start with \`external\`, nor for these properties of the Java consumer, which this client does not need:
-
-${table(
-  ['Property', 'Why'],
-  [...NOT_NEEDED].map(([name, why]) => [`\`${name}\``, why]),
-)}
-
-These properties of the JVM connector and the Java consumer are not supported, and cause a warning:
-
-${[...NOT_SUPPORTED].map(([name, effect]) => `- \`${name}\`${effect === '' ? '' : `: ${effect}`}`).join('\n')}
-
-An unsupported property is an error if ignoring it would make a connection less secure than intended: see
-[security.md](security.md#settings-that-are-never-ignored).
-
-## Options of kafka-node
-
-Options of kafka-node's consumers have no effect. A warning names the replacement; \`ssl\` and \`sslOptions\` are errors unless
-\`security.protocol\` includes SSL, and \`sasl\` is one unless it includes SASL.
-
-[Moving from kafka-node](moving-from-kafka-node.md#options) lists the setting that replaces each option.
+These are not supported, and cause a warning:
+${[...NOT_SUPPORTED.keys()].map((name) => `\`${name}\``).join(', ')}.
 `;
 
 /** The text of docs/reference/configuration.md. */
@@ -166,10 +92,30 @@ export function configurationMarkdown(): string {
 function section(name: string, setting: Setting): string {
   return `### \`${name}\`
 
-${setting.doc}
+${setting.doc.replace(/docs\/reference\/([\w-]+\.md)/g, '[$1]($1)')}
 
-${[...settingFacts(setting), `Defined in: ${setting.source}`].map((fact) => `- ${fact}`).join('\n')}
+${[...shortFacts(setting), `From ${setting.source}`].join('. ')}.
 `;
+}
+
+/** The facts of the setting's doc comment, without what the page says once for all settings, or what is obvious. */
+function shortFacts(setting: Setting): string[] {
+  return settingFacts(setting)
+    .filter((fact) => !['Allowed: any text', 'Allowed: true or false', 'Default: none'].includes(fact))
+    .map((fact) =>
+      fact
+        .replace(/^Allowed: a whole number from (-?\d+) to \d+(?: \(\w+\))?/, 'Minimum: $1')
+        .replace(/^Default(.*): none, this setting is required/, 'Required$1')
+        .replace('Name in the Java consumer', 'In Java')
+        .replace('the value of ', ''),
+    );
+}
+
+/** Properties with the same reason share a line. */
+function notNeeded(): string {
+  const namesByReason = new Map<string, string[]>();
+  for (const [name, why] of NOT_NEEDED) namesByReason.set(why, [...(namesByReason.get(why) ?? []), `\`${name}\``]);
+  return Array.from(namesByReason, ([why, names]) => `- ${names.join(', ')}: ${why}`).join('\n');
 }
 
 /** Links to the sections of the settings. */
@@ -183,35 +129,6 @@ function caseInsensitive(): string[] {
   return Object.entries<Setting>(CONFIG_TABLE)
     .filter(([, setting]) => setting.type === 'choice' && setting.ignoreCase)
     .map(([name]) => `\`${name}\``);
-}
-
-function kindsOfGroups(): string {
-  return table(
-    ['', 'ZooKeeper groups', 'Coordinator groups'],
-    [
-      ['`group.membership`', '`zookeeper` (the default)', '`coordinator`'],
-      ['Managed by', 'their members, in ZooKeeper', 'one of the brokers, the group coordinator'],
-      [
-        'Shared with',
-        'JVM connectors (`kafka.consumer`)',
-        'Java consumers (`org.apache.kafka.clients.consumer`) and other clients',
-      ],
-      ['Required settings', '`group.id`, `zookeeper.connect`', '`group.id`, `bootstrap.servers`'],
-      [
-        'Defaults',
-        'those of the JVM connector',
-        'those of the Java consumer, unless a setting gives a reason for another one',
-      ],
-      ['Brokers', 'Kafka 0.8 and later', 'Kafka 0.9 and later'],
-    ],
-  );
-}
-
-function javaNames(): string {
-  const rows = Object.entries<Setting>(CONFIG_TABLE).flatMap(([name, { javaName }]) =>
-    javaName === undefined ? [] : [[`\`${javaName}\``, `\`${name}\``]],
-  );
-  return table(['Java consumer', 'JVM connector'], rows);
 }
 
 /** Formatted as prettier does it. */
