@@ -5,19 +5,18 @@ import path from 'node:path';
 
 import { EmbeddedCluster } from '../../lib/testing';
 import { waitFor, withDeadline } from '../support/waitFor';
-import { ROOT } from './support/commands';
+import { ROOT, run } from './support/commands';
 import { unpackInto } from './support/tarball';
 
+/** The guide says that its programs work in both kinds of groups. */
+const GUIDE = ['first-messages', 'committing', 'production'].map((name) => `docs/guide/${name}.md`);
 const PAGES = [
   'README.md',
-  'docs/reference/offsets.md',
-  'docs/reference/streams.md',
-  'docs/reference/groups.md',
-  'docs/reference/decoding.md',
+  ...GUIDE,
   'docs/guide/moving-from-kafka-node.md',
   'docs/guide/moving-from-kafkajs.md',
-  'docs/reference/offsets.md',
-  'docs/reference/streams.md',
+  'docs/reference/decoding.md',
+  'docs/reference/groups.md',
 ];
 const ZOOKEEPER_ADDRESS = 'zk1:2181,zk2:2181/kafka';
 const BROKER_ADDRESS = 'kafka1:9092,kafka2:9092';
@@ -53,6 +52,11 @@ async function forCoordinator(program: Program): Promise<Program> {
   const settings = (await blocksOf('README.md')).find((code) => code.startsWith("  'group.membership'"));
   const code = program.code.replace(/^ *'zookeeper\.connect': .*\n/m, settings ?? '');
   return { ...program, code };
+}
+
+function forZookeeper(program: Program): Program {
+  const settings = /'group\.membership': .*\n *'bootstrap\.servers': .*/;
+  return { ...program, code: program.code.replace(settings, `'zookeeper.connect': '${ZOOKEEPER_ADDRESS}',`) };
 }
 
 describe('the programs on the pages', () => {
@@ -100,7 +104,8 @@ describe('the programs on the pages', () => {
   it('read a topic, and commit and leave the group at SIGTERM or at its end', async () => {
     const programs = (await Promise.all(PAGES.map(programsOf))).flat();
     expect([...new Set(programs.map(({ page }) => page))]).toEqual(PAGES);
-    for (const program of programs.filter(({ code }) => code.includes(ZOOKEEPER_ADDRESS))) {
+    const converted = programs.map((one) => (GUIDE.includes(one.page) ? forZookeeper(one) : one));
+    for (const program of converted.filter(({ code }) => code.includes(ZOOKEEPER_ADDRESS))) {
       const { page, group, topic } = program;
       const exitCode = await runUntilRead(program);
       const members = [...cluster.znodes(`/consumers/${group}/ids`).keys()].slice(1);
@@ -122,5 +127,11 @@ describe('the programs on the pages', () => {
       const result = { page, group, exitCode, members, stored };
       expect(result).toEqual({ page, group, exitCode: 0, members: [], stored: 1 });
     }
+  });
+
+  it("pass as tests in Node's runner, if they are from the guide to testing", async () => {
+    const file = path.join(folder, 'orders.test.mjs');
+    await writeFile(file, (await blocksOf('docs/guide/testing.md')).join('\n'));
+    expect(await run(process.execPath, ['--test', '--test-reporter=tap', file], folder)).toContain('# pass 2');
   });
 });

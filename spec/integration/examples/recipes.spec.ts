@@ -72,7 +72,7 @@ describe('the recipes', () => {
   }
 
   it('are the ones in the docs, each under 15 lines', () => {
-    const pages = ['commits', 'concurrency', 'positions'].map((name) => read(`docs/${name}.md`)).join('');
+    const pages = ['processing', 'committing'].map((name) => read(`docs/guide/${name}.md`)).join('');
     const functions = [...read('examples/recipes.ts').matchAll(/^export async function .*?\n(.*?)^}$/gms)];
     expect(functions).toHaveLength(NAMES.length);
     for (const [whole, body = ''] of functions) {

@@ -23,7 +23,7 @@ class Connector extends ZookeeperConsumerConnector {
 }
 
 const LIBRARY = { ZookeeperConsumerConnector: Connector, decoders, Whitelist };
-const recipe = (heading: string): string => blocksOf('recipes.md', heading).join('');
+const recipe = (heading: string): string => blocksOf('guide/recipes.md', heading).join('');
 const shutDown = (): Promise<unknown> => Promise.all(connectors.splice(0).map((one) => one.shutdown()));
 const inGroup = (): ConnectorSettings => ({
   'group.membership': 'coordinator',
