@@ -65,7 +65,7 @@ export interface ConnectorEvents {
   };
   /** The partitions were released in order, during a rebalance or a shutdown. */
   'partitions:released': { readonly partitions: readonly TopicPartition[] };
-  /** The partitions were dropped without a commit, because the session, its lease or their owner nodes are gone. */
+  /** The partitions were dropped without a commit, for example because the session is lost or the topic replaced. */
   'partitions:lost': { readonly partitions: readonly TopicPartition[] };
   'offsets:committed': { readonly offsets: readonly NextOffset[] };
   /**

@@ -6,8 +6,7 @@
  */
 export interface ConnectorConfig {
   /**
-   * The consumer group that this member joins. The members of a group share the partitions of their topics.
-   * With `group.membership=none` it is optional, and only says where offsets are stored.
+   * The group to join. With `group.membership=none` it is optional, and only says where offsets are stored.
    * - Allowed: one or more of the characters a-z A-Z 0-9 . _ -, but not "." or ".."
    * - Allowed in coordinator groups: any text that is not empty
    * - Default: none, this setting is required
@@ -15,23 +14,16 @@ export interface ConnectorConfig {
   readonly 'group.id': string;
 
   /**
-   * Who manages the group: its members, in ZooKeeper, or one of the brokers, the group coordinator (Kafka 0.9
-   * and later). All members of a group must use the same value: members in ZooKeeper and members at the
-   * coordinator do not see each other. The exception is `migrating`, which needs both `zookeeper.connect` and
-   * `bootstrap.servers`. Such a member works in ZooKeeper until `zkconsumer migrate switch` moves the running
-   * group to the coordinator: see docs/reference/migrating.md. With `none`, the connector joins no group, and reads all
-   * partitions of its topics or those that you select.
+   * Where the members meet: in ZooKeeper or at a broker, the coordinator. All must use the same value, except
+   * while `migrating` moves a running group. `none` reads without a group. See docs/reference/groups.md.
    * - Allowed: "zookeeper", "coordinator", "migrating" or "none"
    * - Default: zookeeper
    */
   readonly 'group.membership'?: 'zookeeper' | 'coordinator' | 'migrating' | 'none';
 
   /**
-   * How the member talks to its coordinator. With `consumer` (KIP-848, Kafka 4.0 and later), the coordinator
-   * assigns the partitions, members do not wait for each other, and only partitions that move are stopped.
-   * Members with both values can share a group. If the brokers do not offer `consumer`, the member uses
-   * `classic` and logs a warning. So does a member with a rebalance listener, unless it sets
-   * `rebalance.protocol=cooperative`. See docs/reference/groups.md.
+   * With `consumer` (KIP-848, Kafka 4), the coordinator assigns the partitions, and only those that move are
+   * stopped. A member that cannot use it warns and falls back to `classic`.
    * - Allowed: "classic" or "consumer"
    * - Default: classic
    * - Only for coordinator groups
@@ -39,8 +31,8 @@ export interface ConnectorConfig {
   readonly 'group.protocol'?: 'classic' | 'consumer';
 
   /**
-   * With `group.protocol=consumer`, the assignor that this member asks the coordinator to use. The group gets
-   * the one that most members ask for. If none does, it gets the first of the brokers, usually `uniform`.
+   * The assignor to ask for with `group.protocol=consumer`. The majority decides. If nobody asks, the brokers
+   * use their first, usually `uniform`.
    * - Allowed: the name of one of the brokers' group.consumer.assignors, such as uniform or range
    * - Default: none
    * - Only for coordinator groups
@@ -48,8 +40,8 @@ export interface ConnectorConfig {
   readonly 'group.remote.assignor'?: string;
 
   /**
-   * Makes this a static member with this name, which must be unique in the group (Kafka 2.3 and later). If it
-   * restarts within `session.timeout.ms`, it gets the same partitions again without a rebalance.
+   * A unique name that makes this a static member, which can restart within its session timeout without a
+   * rebalance (Kafka 2.3 and later).
    * - Allowed: one or more of the characters a-z A-Z 0-9 . _ -, but not "." or ".."
    * - Default: none
    * - Only for coordinator groups
@@ -57,11 +49,9 @@ export interface ConnectorConfig {
   readonly 'group.instance.id'?: string;
 
   /**
-   * How long the coordinator waits for a heartbeat before it gives the partitions of this member to others.
-   * Brokers limit the value with `group.min.session.timeout.ms` (6 s) and `group.max.session.timeout.ms`. The
-   * default is less than that of the Java consumer (45 s), because brokers before 0.10.1 refuse more than 30
-   * s. With `group.protocol=consumer`, the brokers decide instead. If you set a lower value than theirs, this
-   * member stops delivering after that time.
+   * How long the coordinator waits for a heartbeat before it removes this member. Brokers usually require at
+   * least 6 s, and before 0.10.1 at most 30 s, which rules out Java's default of 45 s. With
+   * `group.protocol=consumer` the brokers decide, and a lower value only stops delivery sooner.
    * - Allowed: a whole number from 3 to 2147483647 (ms)
    * - Default: 10000
    * - Only for coordinator groups
@@ -69,9 +59,8 @@ export interface ConnectorConfig {
   readonly 'session.timeout.ms'?: number | string;
 
   /**
-   * How often to send heartbeats to the coordinator. Their responses announce rebalances. Use at most a third
-   * of `session.timeout.ms`, so that a lost heartbeat does not cost this member its partitions. With
-   * `group.protocol=consumer`, the brokers decide instead.
+   * How often to send heartbeats, whose responses announce rebalances. Use at most a third of
+   * `session.timeout.ms`, so that one may be lost. With `group.protocol=consumer` the brokers decide.
    * - Allowed: a whole number from 1 to 2147483647 (ms), less than the value of `session.timeout.ms`
    * - Default: 1/3 of the value of `session.timeout.ms`, but at most 3000
    * - Only for coordinator groups
@@ -79,8 +68,8 @@ export interface ConnectorConfig {
   readonly 'heartbeat.interval.ms'?: number | string;
 
   /**
-   * How long the application may take between two messages of a stream before the partitions of the stream go
-   * to others. It is also how long a rebalance waits for this member to finish its messages and join again.
+   * How long a stream may take between two messages before it loses its partitions, and how long a rebalance
+   * waits for this member.
    * - Allowed: a whole number from 1 to 2147483647 (ms)
    * - Default: 300000
    * - Only for coordinator groups
@@ -88,17 +77,16 @@ export interface ConnectorConfig {
   readonly 'max.poll.interval.ms'?: number | string;
 
   /**
-   * Name of this member, unique in its group. The default consists of the host name, the time and a random
-   * number. In a ZooKeeper group, a member with a fixed name that restarts after a crash has to wait until
-   * ZooKeeper has ended its old session.
+   * The unique name of this member, by default made of host, time and a random number. After a crash, a fixed
+   * name has to wait for its old ZooKeeper session to end.
    * - Allowed: text that is allowed in the name of a ZooKeeper node
    * - Default: generated
    */
   readonly 'consumer.id'?: string;
 
   /**
-   * Name that this client sends with its requests. Brokers show it in logs and metrics, and apply quotas to
-   * it. Without a `group.id`, the default is `zookeeper-consumer-connector`.
+   * The name that brokers use for logs, metrics and quotas. Without a `group.id`, the default is
+   * `zookeeper-consumer-connector`.
    * - Allowed: any of the characters a-z A-Z 0-9 . _ -
    * - Allowed in coordinator groups: any text
    * - Default: the value of `group.id`
@@ -106,17 +94,16 @@ export interface ConnectorConfig {
   readonly 'client.id'?: string;
 
   /**
-   * Whether topic filters ignore Kafka's internal topics: `__consumer_offsets`, `__transaction_state`,
-   * `__share_group_state`, and any other that the brokers mark as internal. All members of a group must use
-   * the same value.
+   * Whether topic filters ignore `__consumer_offsets`, `__transaction_state`, `__share_group_state` and other
+   * topics marked as internal. All members must agree.
    * - Allowed: true or false
    * - Default: true
    */
   readonly 'exclude.internal.topics'?: boolean | 'true' | 'false';
 
   /**
-   * The ZooKeeper servers, separated by commas, as host names, IPv4 addresses, or IPv6 addresses in brackets.
-   * The default port is 2181. If Kafka uses a chroot, append it once, after the last server.
+   * The ZooKeeper servers, followed once by Kafka's chroot if it has one. The default port is 2181, and IPv6
+   * addresses need brackets.
    * - Allowed: host1:port1,host2:port2/chroot
    * - Default: none, this setting is required
    * - Only for ZooKeeper groups
@@ -124,10 +111,8 @@ export interface ConnectorConfig {
   readonly 'zookeeper.connect': string;
 
   /**
-   * How long ZooKeeper waits for a heartbeat from this member before it removes the member from the group.
-   * With a shorter timeout, other members take over the partitions of a crashed member sooner. A longer one
-   * tolerates longer network outages and pauses of the process. ZooKeeper may adjust the value to its own
-   * limits.
+   * How long ZooKeeper waits for a heartbeat before it removes this member, within the servers' own limits. A
+   * longer time tolerates longer outages and pauses, but delays the takeover after a crash.
    * - Allowed: a whole number from 1 to 2147483647 (ms)
    * - Default: 6000
    * - Only for ZooKeeper groups
@@ -135,8 +120,8 @@ export interface ConnectorConfig {
   readonly 'zookeeper.session.timeout.ms'?: number | string;
 
   /**
-   * How long `createMessageStreams` tries to reach ZooKeeper before it rejects. Increase it if the
-   * application may start before ZooKeeper and the brokers do.
+   * How long `createMessageStreams` tries to reach ZooKeeper. Raise it if the application may start before
+   * the servers.
    * - Allowed: a whole number from 1 to 2147483647 (ms)
    * - Default: the value of `zookeeper.session.timeout.ms`
    * - Only for ZooKeeper groups
@@ -144,8 +129,7 @@ export interface ConnectorConfig {
   readonly 'zookeeper.connection.timeout.ms'?: number | string;
 
   /**
-   * How far a ZooKeeper follower may lag behind the leader. It is used only as the default of
-   * `rebalance.backoff.ms`.
+   * Serves only as the default of `rebalance.backoff.ms`.
    * - Allowed: a whole number from 0 to 2147483647 (ms)
    * - Default: 2000
    * - Only for ZooKeeper groups
@@ -153,9 +137,8 @@ export interface ConnectorConfig {
   readonly 'zookeeper.sync.time.ms'?: number | string;
 
   /**
-   * Credentials for ZooKeeper nodes that are protected by ACLs. The only supported scheme is `digest`. The
-   * password may contain colons. The credentials are sent unencrypted unless `zookeeper.ssl.client.enable` is
-   * true.
+   * Credentials for nodes with ACLs. The password may contain colons, and is sent unencrypted without
+   * `zookeeper.ssl.client.enable`.
    * - Allowed: digest:user:password
    * - Default: none
    * - Only for ZooKeeper groups
@@ -163,9 +146,8 @@ export interface ConnectorConfig {
   readonly 'zookeeper.auth'?: string;
 
   /**
-   * Whether the ZooKeeper nodes that this member creates can be changed only with one of its identities: its
-   * SASL login, its client certificate, or the credentials in `zookeeper.auth`. Everyone can still read them.
-   * Brokers with this property set the same ACL. All members of the group then need an identity in common.
+   * Whether the nodes that this member creates are read-only for other identities, as with brokers. All
+   * members need one in common: a SASL login, a client certificate or `zookeeper.auth`.
    * - Allowed: true or false
    * - Default: false
    * - Only for ZooKeeper groups
@@ -173,8 +155,7 @@ export interface ConnectorConfig {
   readonly 'zookeeper.set.acl'?: boolean | 'true' | 'false';
 
   /**
-   * Whether connections to ZooKeeper use TLS. `zookeeper.connect` must then name the `secureClientPort` of
-   * each server. The `ssl.*` settings for brokers do not apply to ZooKeeper.
+   * Whether to use TLS, at the servers' `secureClientPort`. The `ssl.*` settings do not apply to ZooKeeper.
    * - Allowed: true or false
    * - Default: false
    * - Only for ZooKeeper groups
@@ -182,7 +163,7 @@ export interface ConnectorConfig {
   readonly 'zookeeper.ssl.client.enable'?: boolean | 'true' | 'false';
 
   /**
-   * Has no effect. It is accepted because the JVM needs it for TLS.
+   * Has no effect. Only the JVM needs it for TLS.
    * - Allowed: any text
    * - Default: none
    * - Only for ZooKeeper groups
@@ -198,8 +179,7 @@ export interface ConnectorConfig {
   readonly 'zookeeper.ssl.truststore.type'?: 'JKS' | 'PKCS12' | 'PEM';
 
   /**
-   * File with the certificates that are trusted for ZooKeeper, in one of the formats of
-   * `ssl.truststore.location`. Without it, the certificates that come with Node are trusted.
+   * Like `ssl.truststore.location`, for ZooKeeper.
    * - Allowed: the path of a JKS, PKCS12 or PEM file
    * - Default: none
    * - Only for ZooKeeper groups
@@ -207,7 +187,7 @@ export interface ConnectorConfig {
   readonly 'zookeeper.ssl.truststore.location'?: string;
 
   /**
-   * Password of the file in `zookeeper.ssl.truststore.location`.
+   * Like `ssl.truststore.password`, for ZooKeeper.
    * - Allowed: any text
    * - Default: none
    * - Only for ZooKeeper groups
@@ -223,8 +203,7 @@ export interface ConnectorConfig {
   readonly 'zookeeper.ssl.keystore.type'?: 'JKS' | 'PKCS12' | 'PEM';
 
   /**
-   * File with this client's private key and certificate, in one of the formats of `ssl.keystore.location`. By
-   * default, ZooKeeper requires a client certificate.
+   * Like `ssl.keystore.location`. By default, ZooKeeper requires a client certificate.
    * - Allowed: the path of a JKS, PKCS12 or PEM file
    * - Default: none
    * - Only for ZooKeeper groups
@@ -232,7 +211,7 @@ export interface ConnectorConfig {
   readonly 'zookeeper.ssl.keystore.location'?: string;
 
   /**
-   * Password of the file in `zookeeper.ssl.keystore.location`, and of the key in it.
+   * The password of `zookeeper.ssl.keystore.location` and of its key.
    * - Allowed: any text
    * - Default: none
    * - Only for ZooKeeper groups
@@ -256,8 +235,7 @@ export interface ConnectorConfig {
   readonly 'zookeeper.ssl.cipher.suites'?: string;
 
   /**
-   * With `https`, the certificate of a server must match its host in `zookeeper.connect`. An empty value
-   * turns off this check, but not the check of the issuer.
+   * Like `ssl.endpoint.identification.algorithm`, for the hosts in `zookeeper.connect`.
    * - Allowed: "https" or ""
    * - Default: https
    * - Only for ZooKeeper groups
@@ -265,8 +243,7 @@ export interface ConnectorConfig {
   readonly 'zookeeper.ssl.endpoint.identification.algorithm'?: 'https' | '';
 
   /**
-   * Whether to log in to ZooKeeper if the JAAS file in `java.security.auth.login.config` has a section for
-   * it. `DigestLoginModule` logs in with DIGEST-MD5, and `Krb5LoginModule` with Kerberos.
+   * Whether to log in to ZooKeeper, with DIGEST-MD5 or Kerberos, if the JAAS file has a section for it.
    * - Allowed: true or false
    * - Default: true
    * - Only for ZooKeeper groups
@@ -282,8 +259,7 @@ export interface ConnectorConfig {
   readonly 'zookeeper.sasl.clientconfig'?: string;
 
   /**
-   * The first part of the servers' Kerberos principals: `zookeeper` for
-   * `zookeeper/zk1.example.com@EXAMPLE.COM`.
+   * The first part of the servers' Kerberos principals.
    * - Allowed: the name of a Kerberos service
    * - Default: zookeeper
    * - Only for ZooKeeper groups
@@ -291,9 +267,8 @@ export interface ConnectorConfig {
   readonly 'zookeeper.sasl.client.username'?: string;
 
   /**
-   * Brokers from which the client learns the advertised addresses of the others. In a ZooKeeper group, set it
-   * if no brokers are registered in ZooKeeper, because the cluster has moved to KRaft, or if the registered
-   * addresses cannot be reached.
+   * Brokers from which the client learns the addresses of the others. A ZooKeeper group needs it only with
+   * KRaft, or if the registered addresses cannot be reached.
    * - Allowed: host1:port1,host2:port2 (IPv6 addresses in brackets)
    * - Default: none
    * - Default in coordinator groups: none, this setting is required
@@ -305,8 +280,7 @@ export interface ConnectorConfig {
   readonly 'metadata.broker.list'?: string;
 
   /**
-   * How long to wait for a connection to a broker, or for its response. While a large response is still
-   * arriving, the wait is extended.
+   * How long to wait for a broker to connect or respond. A response that is still arriving gets more time.
    * - Allowed: a whole number from 1 to 2147483647 (ms), at least the value of `fetch.wait.max.ms`
    * - Default: 30000
    * - Name in the Java consumer: `request.timeout.ms`
@@ -317,8 +291,7 @@ export interface ConnectorConfig {
   readonly 'request.timeout.ms'?: number | string;
 
   /**
-   * Accepted, but has no effect: Node cannot set the receive buffer of a socket, so the operating system
-   * chooses its size.
+   * Has no effect, because Node cannot set the receive buffer of a socket.
    * - Allowed: a whole number from -1 to 2147483647 (bytes)
    * - Default: 65536
    * - Name in the Java consumer: `receive.buffer.bytes`
@@ -329,10 +302,8 @@ export interface ConnectorConfig {
   readonly 'receive.buffer.bytes'?: number | string;
 
   /**
-   * How much data to fetch from one partition in one request. If a message does not fit, the next request
-   * asks for more, up to `fetch.max.bytes`. If you do not set this, it also grows up to 8 MiB for a partition
-   * with a backlog whose stream waits for the network. Smaller values save memory if there are many
-   * partitions.
+   * How much to fetch from one partition in one request. It grows up to `fetch.max.bytes` if a message does
+   * not fit and, unless you set it, up to 8 MiB for a backlog.
    * - Allowed: a whole number from 1 to 2147483647 (bytes)
    * - Default: 1048576
    * - Name in the Java consumer: `max.partition.fetch.bytes`
@@ -343,35 +314,30 @@ export interface ConnectorConfig {
   readonly 'max.partition.fetch.bytes'?: number | string;
 
   /**
-   * How much data to fetch from all partitions of a broker in one request. It also limits how far the size
-   * for a single partition grows if a message does not fit: increase it if a partition fails with
-   * MESSAGE_TOO_LARGE. Brokers from 0.10.1 on return at least one message or batch, whatever its size; there
-   * the limit for one message is 128 MiB or twice this value, whichever is larger. The JVM connector reads
-   * this property but does not use it.
+   * How much to fetch from one broker in one request. Raise it after MESSAGE_TOO_LARGE. In a coordinator
+   * group, a value below `fetch.message.max.bytes` lowers that setting. The JVM connector ignores it.
    * - Allowed: a whole number from 1 to 2147483647 (bytes), at least the value of `fetch.message.max.bytes`
    * - Default: the value of `fetch.message.max.bytes`, but at least 52428800
    */
   readonly 'fetch.max.bytes'?: number | string;
 
   /**
-   * How many fetchers share the partitions of one broker. Each has its own connection. Increase it if a
-   * single connection limits the throughput.
+   * How many connections fetch from each broker. Raise it if a single one limits the throughput.
    * - Allowed: a whole number from 1 to 2147483647
    * - Default: 1
    */
   readonly 'num.consumer.fetchers'?: number | string;
 
   /**
-   * How much data a broker collects before it responds to a fetch. It responds with less after
-   * `fetch.wait.max.ms`. Larger values mean fewer requests but higher latency. With 0, brokers respond
-   * immediately even if there is no data, which keeps both sides busy.
+   * How much data a broker collects before it responds. More means fewer requests but higher latency, and 0
+   * keeps both sides busy with empty responses.
    * - Allowed: a whole number from 0 to 2147483647 (bytes)
    * - Default: 1
    */
   readonly 'fetch.min.bytes'?: number | string;
 
   /**
-   * How long a broker may wait for `fetch.min.bytes` of data before it responds to a fetch.
+   * How long a broker may wait for `fetch.min.bytes` of data.
    * - Allowed: a whole number from 0 to 2147483647 (ms)
    * - Default: 100
    * - Default in coordinator groups: 500
@@ -383,46 +349,39 @@ export interface ConnectorConfig {
   readonly 'fetch.max.wait.ms'?: number | string;
 
   /**
-   * Whether to deliver messages of aborted and open transactions (KIP-98). With `read_committed`, a partition
-   * is read only up to the start of its first open transaction. `auto.offset.reset=largest` also starts
-   * there, as in the Java client, so that messages that are committed later are not skipped. It has no effect
-   * with brokers before 0.11, which have no transactions.
+   * `read_committed` skips aborted transactions and stops before the first open one (Kafka 0.11 and later).
+   * `auto.offset.reset=largest` then starts there too, so that it misses nothing that is committed later.
    * - Allowed: "read_uncommitted" or "read_committed"
    * - Default: read_uncommitted
    */
   readonly 'isolation.level'?: 'read_uncommitted' | 'read_committed';
 
   /**
-   * The rack or availability zone of this client, named as in the brokers' `broker.rack`. Partitions are then
-   * read from a replica in the same rack (Kafka 2.4 and later, if the brokers set `replica.selector.class`).
-   * Without it, they are read from their leaders.
+   * Reads from a replica with this `broker.rack` instead of the leader. It needs Kafka 2.4 and
+   * `replica.selector.class` on the brokers.
    * - Allowed: any text
    * - Default: none
    */
   readonly 'client.rack'?: string;
 
   /**
-   * How many chunks to keep ready for each stream. A chunk is the data that one fetch returned for one
-   * partition. If you do not set this, a stream that reads a backlog quickly keeps up to 8 MiB ready. Larger
-   * values need more memory, up to `queued.max.bytes`.
+   * How many chunks, each one fetch of one partition, to keep ready for a stream. Unless you set it, a fast
+   * stream keeps up to 8 MiB.
    * - Allowed: a whole number from 1 to 2147483647
    * - Default: 2
    */
   readonly 'queued.max.message.chunks'?: number | string;
 
   /**
-   * How much memory all streams of the connector together use for fetched and decompressed messages. Near the
-   * limit, fetches and batches get smaller, and large compressed sets are decompressed several times. No
-   * stream waits for another, and a message or set above the limit is still delivered. The process needs more
-   * memory than this: see docs/reference/performance.md.
+   * How much memory all streams together use for fetched and decompressed messages. The process needs more:
+   * see docs/reference/performance.md.
    * - Allowed: a whole number from 1 to 2147483647 (bytes)
    * - Default: 268435456
    */
   readonly 'queued.max.bytes'?: number | string;
 
   /**
-   * How long to wait before retrying a failed operation. It is the default of `refresh.leader.backoff.ms`,
-   * `offsets.channel.backoff.ms` and `rebalance.backoff.ms`.
+   * The default of `refresh.leader.backoff.ms`, `offsets.channel.backoff.ms` and `rebalance.backoff.ms`.
    * - Allowed: a whole number from 0 to 2147483647 (ms)
    * - Default: 100
    * - Only for coordinator groups
@@ -430,8 +389,7 @@ export interface ConnectorConfig {
   readonly 'retry.backoff.ms'?: number | string;
 
   /**
-   * How long to wait before looking up the leaders of partitions again, for example after a broker has
-   * failed. While a partition has no leader, the pause grows to 1 s.
+   * How long to wait before looking up leaders again. While a partition has none, the pause grows to 1 s.
    * - Allowed: a whole number from 1 to 2147483647 (ms)
    * - Default: 200
    * - Default in coordinator groups: the value of `retry.backoff.ms`
@@ -439,17 +397,15 @@ export interface ConnectorConfig {
   readonly 'refresh.leader.backoff.ms'?: number | string;
 
   /**
-   * How long a stream waits for the next message before it rejects with CONSUMER_TIMEOUT. With -1 it waits
-   * forever. Set it for jobs that should stop when no more messages arrive.
+   * How long a stream waits for a message before it rejects with CONSUMER_TIMEOUT. With -1 it waits forever.
    * - Allowed: a whole number from -1 to 2147483647 (ms)
    * - Default: -1
    */
   readonly 'consumer.timeout.ms'?: number | string;
 
   /**
-   * Whether to commit the offsets of processed messages automatically: every `auto.commit.interval.ms`, in
-   * each rebalance and at shutdown. If it is false, the application has to call `commitOffsets`, for example
-   * after it has stored its results.
+   * Whether to commit processed messages periodically, in each rebalance and at shutdown. Otherwise call
+   * `commitOffsets`. Without a `group.id` it is off, and cannot be turned on.
    * - Allowed: true or false
    * - Default: true
    * - Name in the Java consumer: `enable.auto.commit`
@@ -460,11 +416,9 @@ export interface ConnectorConfig {
   readonly 'enable.auto.commit'?: boolean | 'true' | 'false';
 
   /**
-   * Time between two automatic commits. Messages processed after the last commit are delivered again after a
-   * crash, so a shorter interval means fewer duplicates. A migrating member has the default of coordinator
-   * groups while it reads through the coordinator. With `auto.commit.enable=false`, it is the time between
-   * two renewals of the offsets in Kafka, and at least 1 s. Keep it well below `offsets.retention.minutes` of
-   * the brokers.
+   * The time between automatic commits: a shorter one repeats fewer messages after a crash. With manual
+   * commits, offsets in Kafka are renewed this often (at most once a second), so keep it well below the
+   * brokers' `offsets.retention.minutes`.
    * - Allowed: a whole number from 1 to 2147483647 (ms)
    * - Default: 60000
    * - Default in coordinator groups: 5000
@@ -472,12 +426,8 @@ export interface ConnectorConfig {
   readonly 'auto.commit.interval.ms'?: number | string;
 
   /**
-   * Where to start in a partition that has no committed offset, or whose offset is out of range: at the first
-   * available message (`smallest` or `earliest`), at the end (`largest` or `latest`), or at the first message
-   * of the last hour (`by_duration:PT1H`, with any duration; brokers from 0.10.1 on). A partition that was
-   * created while the group was running, or after the group had committed offsets of the topic, starts at its
-   * first message. With `none`, the partition stops with an error in all these cases, until the application
-   * calls `seek`.
+   * Where to start if the stored offset is missing or out of range. `none` stops the partition with an error
+   * until you seek. Otherwise new partitions start at their first message: see docs/reference/delivery.md.
    * - Allowed: "smallest", "largest" or "none" (also "earliest" for "smallest", "latest" for "largest"), or
    *   "by_duration:" with an ISO 8601 duration such as PT1H30M or P7D
    * - Default: largest
@@ -485,8 +435,8 @@ export interface ConnectorConfig {
   readonly 'auto.offset.reset'?: 'smallest' | 'largest' | 'none' | `by_duration:${string}`;
 
   /**
-   * Where to commit offsets: in ZooKeeper, or in Kafka with the group coordinator (brokers from 0.8.2 on).
-   * All members of a group must use the same value. Coordinator groups always commit to Kafka.
+   * Where to commit offsets. All members must agree, and `kafka` needs Kafka 0.8.2. Coordinator groups always
+   * use Kafka.
    * - Allowed: "zookeeper" or "kafka"
    * - Default: zookeeper
    * - Only for ZooKeeper groups
@@ -494,9 +444,8 @@ export interface ConnectorConfig {
   readonly 'offsets.storage'?: 'zookeeper' | 'kafka';
 
   /**
-   * Whether to commit offsets to ZooKeeper as well if `offsets.storage` is `kafka`. A partition then starts
-   * at the larger of the two offsets. This is for groups that are moving from one storage to the other. To
-   * set a group back to an earlier offset, change both.
+   * Whether `offsets.storage=kafka` also commits to ZooKeeper, for a move between the two. The larger offset
+   * counts.
    * - Allowed: true or false
    * - Default: true if `offsets.storage` is `kafka`, otherwise false
    * - Only for ZooKeeper groups
@@ -504,7 +453,7 @@ export interface ConnectorConfig {
   readonly 'dual.commit.enabled'?: boolean | 'true' | 'false';
 
   /**
-   * How long to wait before trying again to find the group coordinator, to commit offsets or to read them.
+   * How long to wait before trying again to find the coordinator, or to commit or read offsets.
    * - Allowed: a whole number from 1 to 2147483647 (ms)
    * - Default: 1000
    * - Default in coordinator groups: the value of `retry.backoff.ms`
@@ -512,10 +461,9 @@ export interface ConnectorConfig {
   readonly 'offsets.channel.backoff.ms'?: number | string;
 
   /**
-   * How long a commit to the group coordinator, or reading offsets from it, may take in total, including
-   * finding the coordinator, connecting and retries. After this time, a rebalance or shutdown continues
-   * without the commit. In a coordinator group, a member that has not reached the coordinator for
-   * `session.timeout.ms` has lost its partitions, so waiting longer would not help.
+   * How long committing or reading offsets in Kafka may take, including connecting and retries. A rebalance
+   * or shutdown then continues without the commit. In a coordinator group, waiting beyond the session timeout
+   * is useless, since the partitions are lost.
    * - Allowed: a whole number from 1 to 2147483647 (ms)
    * - Default: 10000
    * - Default in coordinator groups: the value of `session.timeout.ms`
@@ -527,10 +475,8 @@ export interface ConnectorConfig {
   readonly 'default.api.timeout.ms'?: number | string;
 
   /**
-   * How many times to retry a failed commit to Kafka in a rebalance, at shutdown and in `commitOffsets`, and
-   * how many times to retry reading offsets. Automatic commits are not retried: the next interval commits
-   * again. In a coordinator group, as in the Java consumer, only `offsets.channel.socket.timeout.ms` limits
-   * the retries by default.
+   * How often to retry committing or reading offsets in Kafka, within `offsets.channel.socket.timeout.ms`.
+   * Periodic commits wait for the next interval instead.
    * - Allowed: a whole number from 0 to 2147483647
    * - Default: 5
    * - Default in coordinator groups: 2147483647
@@ -538,11 +484,9 @@ export interface ConnectorConfig {
   readonly 'offsets.commit.max.retries'?: number | string;
 
   /**
-   * How many times to attempt a rebalance at intervals of `rebalance.backoff.ms`. If all attempts fail, the
-   * connector keeps trying, but doubles the backoff each time, up to 30 seconds. `createMessageStreams`
-   * resolves after the first successful rebalance, or after this many attempts. In a coordinator group, the
-   * default is higher because the backoff is shorter, and because the coordinator of a new cluster takes a
-   * few seconds to become available.
+   * After this many failed attempts of a rebalance, `createMessageStreams` stops waiting, and the connector
+   * keeps trying with a backoff that doubles up to 30 s. Coordinator groups need more, because their backoff
+   * is short and a new coordinator takes seconds to start.
    * - Allowed: a whole number from 1 to 2147483647
    * - Default: 4
    * - Default in coordinator groups: 50
@@ -550,9 +494,8 @@ export interface ConnectorConfig {
   readonly 'rebalance.max.retries'?: number | string;
 
   /**
-   * How long to wait before trying a failed rebalance again. The next attempt starts earlier if the group
-   * changes, or if another member releases the partition that was missing. While servers are unavailable, the
-   * backoff is at most 500 ms.
+   * How long to wait after a failed rebalance, unless the group changes or the missing partition is released
+   * first. While servers are unavailable, it is at most 500 ms.
    * - Allowed: a whole number from 1 to 2147483647 (ms)
    * - Default: the value of `zookeeper.sync.time.ms`, but at least 1
    * - Default in coordinator groups: the value of `retry.backoff.ms`
@@ -560,24 +503,18 @@ export interface ConnectorConfig {
   readonly 'rebalance.backoff.ms'?: number | string;
 
   /**
-   * How often to look for new topics, partitions and leaders. The default is less than that of the Java
-   * consumer (5 minutes), so that messages in new partitions do not wait for long. ZooKeeper groups are
-   * notified of new partitions at once, unless their brokers run without ZooKeeper (KRaft).
+   * How often to look for new topics, partitions and leaders. Java's 5 minutes would keep messages in new
+   * partitions waiting.
    * - Allowed: a whole number from 0 to 2147483647 (ms)
    * - Default: 30000
    */
   readonly 'metadata.max.age.ms'?: number | string;
 
   /**
-   * How to assign partitions. `range` assigns consecutive partitions, topic by topic; `roundrobin` assigns
-   * the partitions of all topics in turn. In a ZooKeeper group, they are assigned to consumer threads, and
-   * all members must use the same value. In a coordinator group, they are assigned to members, and each
-   * member divides its partitions among its streams. There `sticky` also moves as few partitions as it can,
-   * and with `cooperative-sticky` alone, a member goes on reading those that stay while the group rebalances.
-   * The value can be a list there, in order of preference, with names or Java classes
-   * (`org.apache.kafka.clients.consumer.RangeAssignor`). The group uses a strategy that all members have in
-   * their lists. Strategies that this client does not support are left out if others remain. With
-   * `group.protocol=consumer`, `group.remote.assignor` applies instead.
+   * `range` assigns consecutive partitions, topic by topic, and `roundrobin` those of all topics in turn. The
+   * sticky strategies move as few as possible. In a ZooKeeper group, all members must agree. A coordinator
+   * group takes names or Java classes in order of preference, skips unsupported ones, and uses one that all
+   * members list. With `group.protocol=consumer`, `group.remote.assignor` applies instead.
    * - Allowed: "range" or "roundrobin"
    * - Allowed in coordinator groups: "range", "roundrobin", "sticky" or "cooperative-sticky", or a list of
    *   them, separated by commas
@@ -586,20 +523,17 @@ export interface ConnectorConfig {
   readonly 'partition.assignment.strategy'?: 'range' | 'roundrobin';
 
   /**
-   * What a member of a ZooKeeper group does in a rebalance. `eager` stops and releases all its partitions, as
-   * the Scala connector does. `cooperative` releases only those that move, and goes on reading the others.
-   * Members of both kinds can share a group. The rebalance listener of a cooperative member gets only the
-   * partitions that go or come. In a coordinator group, `partition.assignment.strategy` decides instead. With
-   * `group.protocol=consumer`, `cooperative` says that the listener expects this.
+   * Whether a member of a ZooKeeper group releases all partitions in a rebalance (`eager`) or only those that
+   * move. With `group.protocol=consumer`, `cooperative` confirms that your rebalance listener expects the
+   * latter. Other coordinator groups follow `partition.assignment.strategy`.
    * - Allowed: "eager" or "cooperative"
    * - Default: eager
    */
   readonly 'rebalance.protocol'?: 'eager' | 'cooperative';
 
   /**
-   * The order in which `roundrobin` assigns partitions, which changed in Kafka 1.0: `0.8` is the order of JVM
-   * members from 0.8.2 to 0.11, `1.0` that of later ones. All members of a group must use the same order, so
-   * JVM members from before and after the change cannot share a group that uses `roundrobin`.
+   * The order in which `roundrobin` assigns: `0.8` matches JVM members up to 0.11, and `1.0` later ones. All
+   * members must agree.
    * - Allowed: "0.8" or "1.0"
    * - Default: 0.8
    * - Only for ZooKeeper groups
@@ -607,14 +541,10 @@ export interface ConnectorConfig {
   readonly 'roundrobin.text.order'?: '0.8' | '1.0';
 
   /**
-   * How long a rebalance or shutdown waits for the application to finish the messages that it is processing.
-   * After this time their partitions are released, and the next owner processes these messages again. The
-   * same limit applies to the rebalance listener of the application. Increase it if a message takes longer to
-   * process. In a ZooKeeper group with JVM members, keep it well below 8 seconds: by default they give up a
-   * rebalance after that time. In a coordinator group, the other members wait for up to
-   * `max.poll.interval.ms`, so the default is longer there: nearly all messages are finished in 25 seconds,
-   * and the usual grace period of a process is 30, as in Kubernetes. A third of `max.poll.interval.ms` leaves
-   * time for the listener and the commit.
+   * How long a rebalance or shutdown waits for running work, and for the rebalance listener. The next owner
+   * repeats unfinished messages. Beside JVM members of a ZooKeeper group, stay well below 8 s, when they give
+   * up. The default of coordinator groups fits into Kubernetes' grace period of 30 s, and leaves time for the
+   * listener and the commit.
    * - Allowed: a whole number from 0 to 2147483647 (ms)
    * - Default: 2000
    * - Default in coordinator groups: 1/3 of the value of `max.poll.interval.ms`, but at most 25000
@@ -622,57 +552,53 @@ export interface ConnectorConfig {
   readonly 'rebalance.drain.timeout.ms'?: number | string;
 
   /**
-   * How to connect to brokers: `SSL` encrypts the connection with TLS, `SASL_PLAINTEXT` logs in without
-   * encryption, and `SASL_SSL` does both. The brokers must have a listener for this protocol.
+   * `SSL` encrypts with TLS, `SASL_PLAINTEXT` logs in, and `SASL_SSL` does both. The brokers need a matching
+   * listener.
    * - Allowed: "PLAINTEXT", "SSL", "SASL_PLAINTEXT" or "SASL_SSL"
    * - Default: PLAINTEXT
    */
   readonly 'security.protocol'?: 'PLAINTEXT' | 'SSL' | 'SASL_PLAINTEXT' | 'SASL_SSL';
 
   /**
-   * Not needed: the format of the trust store is recognised by its content.
+   * Not needed, since the format is detected.
    * - Allowed: "JKS", "PKCS12" or "PEM"
    * - Default: none
    */
   readonly 'ssl.truststore.type'?: 'JKS' | 'PKCS12' | 'PEM';
 
   /**
-   * File with the trusted certificates. It is read when the connector is created, and again for a new
-   * connection if it has changed. As in Java, the certificate of an intermediate issuer is enough, except
-   * with Node before 20.18 or 22.9, which needs the root certificate. Without this file and without
-   * `ssl.truststore.certificates`, the certificates that come with Node are trusted.
+   * The certificates to trust instead of Node's own. An intermediate issuer is enough, but Node before 20.18
+   * or 22.9 needs the root.
    * - Allowed: the path of a JKS, PKCS12 or PEM file
    * - Default: none
    */
   readonly 'ssl.truststore.location'?: string;
 
   /**
-   * The trusted certificates as PEM text, instead of `ssl.truststore.location`.
+   * The trusted certificates, instead of `ssl.truststore.location`.
    * - Allowed: PEM text with certificates
    * - Default: none
    */
   readonly 'ssl.truststore.certificates'?: string;
 
   /**
-   * Password of a JKS or PKCS12 trust store. Without it, the file is not checked for changes, and a PKCS12
-   * file can be read only if it is not encrypted.
+   * The password of the trust store. Without it, the file's integrity is not checked, and encrypted PKCS12
+   * cannot be read.
    * - Allowed: any text
    * - Default: none
    */
   readonly 'ssl.truststore.password'?: string;
 
   /**
-   * Not needed: the format of the key store is recognised by its content. With `PKCS12` and no trust store,
-   * the issuers in the key store are trusted in addition to the certificates that come with Node.
+   * Not needed, since the format is detected. With `PKCS12` and no trust store, the issuers in the key store
+   * are trusted besides Node's own.
    * - Allowed: "JKS", "PKCS12" or "PEM"
    * - Default: none
    */
   readonly 'ssl.keystore.type'?: 'JKS' | 'PKCS12' | 'PEM';
 
   /**
-   * File with this client's private key and certificate, for brokers that require client certificates. In a
-   * PEM file, the certificates of its issuers follow the client's own. The file is read when the connector is
-   * created, and again for a new connection if it has changed.
+   * This client's private key and certificate. In PEM, the issuers' certificates follow the client's.
    * - Allowed: the path of a JKS, PKCS12 or PEM file
    * - Default: none
    */
@@ -686,58 +612,52 @@ export interface ConnectorConfig {
   readonly 'ssl.keystore.password'?: string;
 
   /**
-   * This client's private key as PEM text, instead of `ssl.keystore.location`. Requires
-   * `ssl.keystore.certificate.chain`.
+   * This client's key, instead of `ssl.keystore.location`. It requires `ssl.keystore.certificate.chain`.
    * - Allowed: PEM text with a private key
    * - Default: none
    */
   readonly 'ssl.keystore.key'?: string;
 
   /**
-   * The certificate that belongs to `ssl.keystore.key`, as PEM text, followed by the certificates of its
-   * issuers.
+   * The certificates that belong to `ssl.keystore.key`.
    * - Allowed: PEM text with the client's certificate, then those of its issuers
    * - Default: none
    */
   readonly 'ssl.keystore.certificate.chain'?: string;
 
   /**
-   * Password of the private key, if it differs from the password of the key store, or if the key is an
-   * encrypted PEM key.
+   * The password of an encrypted PEM key, or of a key whose store has another one.
    * - Allowed: any text
    * - Default: none
    */
   readonly 'ssl.key.password'?: string;
 
   /**
-   * TLS versions that may be used. They must include TLSv1.2 or TLSv1.3. Versions of SSL are left out, and so
-   * are those below a version that the list skips.
+   * The list must include TLSv1.2 or TLSv1.3. SSL versions, and versions below a gap in the list, are left
+   * out.
    * - Allowed: TLS versions separated by commas, such as "TLSv1.2,TLSv1.3"
    * - Default: TLSv1.2,TLSv1.3
    */
   readonly 'ssl.enabled.protocols'?: string;
 
   /**
-   * Cipher suites that may be used, in order of preference. The default is Node's own list. Suites that Node
-   * lacks are left out, with a warning. A TLS version without a suite in this list is not used.
+   * Replaces Node's list, in order of preference. Unknown suites are skipped with a warning. A TLS version
+   * without a suite is not used, and one must remain.
    * - Allowed: names of cipher suites, from Java or OpenSSL, separated by commas
    * - Default: none
    */
   readonly 'ssl.cipher.suites'?: string;
 
   /**
-   * With `https`, the certificate of a broker must match the host name that the client connects to. An empty
-   * value turns this check off.
+   * With `https`, a broker's certificate must match its host name. An empty value turns off only this check.
    * - Allowed: "https" or ""
    * - Default: https
    */
   readonly 'ssl.endpoint.identification.algorithm'?: 'https' | '';
 
   /**
-   * How to log in if `security.protocol` is `SASL_PLAINTEXT` or `SASL_SSL`. Without it, the mechanism is that
-   * of the constructor option `sasl`, or else GSSAPI (Kerberos), as in Java. GSSAPI needs the npm package
-   * `kerberos`, and OAUTHBEARER needs `sasl.oauthbearer.token.endpoint.url` or the option `sasl`. Omit it for
-   * a custom mechanism.
+   * How to log in to brokers. If omitted, it is the mechanism of the constructor option `sasl`, or else
+   * GSSAPI, as in Java. See docs/reference/security.md.
    * - Allowed: "PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512", "GSSAPI" or "OAUTHBEARER"
    * - Default: none
    * - Where it is needed and missing, librdkafka's `sasl.mechanisms` is used
@@ -748,8 +668,7 @@ export interface ConnectorConfig {
   readonly 'sasl.mechanisms'?: 'PLAIN' | 'SCRAM-SHA-256' | 'SCRAM-SHA-512' | 'GSSAPI' | 'OAUTHBEARER';
 
   /**
-   * The user name for PLAIN and the SCRAM mechanisms, as in librdkafka. With `sasl.password`, it is a shorter
-   * way to write `sasl.jaas.config`, which wins if both are set.
+   * The user for PLAIN and SCRAM, as in librdkafka. `sasl.jaas.config` wins if both are set.
    * - Allowed: any text
    * - Default: none
    */
@@ -763,8 +682,8 @@ export interface ConnectorConfig {
   readonly 'sasl.password'?: string;
 
   /**
-   * The login to brokers, in the syntax of the JVM. Use PlainLoginModule for PLAIN, ScramLoginModule for the
-   * SCRAM mechanisms, Krb5LoginModule for GSSAPI, and OAuthBearerLoginModule for OAUTHBEARER.
+   * The login to brokers, with PlainLoginModule, ScramLoginModule, Krb5LoginModule or OAuthBearerLoginModule
+   * to match the mechanism.
    * - Allowed: a login module with its options, such as
    *   org.apache.kafka.common.security.plain.PlainLoginModule required username="…" password="…";
    * - Default: none
@@ -772,54 +691,50 @@ export interface ConnectorConfig {
   readonly 'sasl.jaas.config'?: string;
 
   /**
-   * The JAAS file that a JVM gets in the system property of this name. Its section `KafkaClient` is the login
-   * to brokers, unless `sasl.jaas.config` or `sasl.username` is set, and its section `Client` is the login to
-   * ZooKeeper. It is read when the connector is created.
+   * A JAAS file, which the constructor reads. Its section `Client` logs in to ZooKeeper, and `KafkaClient` to
+   * brokers unless `sasl.jaas.config` or `sasl.username` is set.
    * - Allowed: the path of a JAAS file
    * - Default: none
    */
   readonly 'java.security.auth.login.config'?: string;
 
   /**
-   * The first part of the brokers' Kerberos principals: `kafka` for `kafka/broker1.example.com@EXAMPLE.COM`.
-   * Required for GSSAPI, unless Krb5LoginModule has the option `serviceName`.
+   * The first part of the brokers' principals. GSSAPI needs it, or the JAAS option `serviceName`.
    * - Allowed: a name such as "kafka"
    * - Default: none
    */
   readonly 'sasl.kerberos.service.name'?: string;
 
   /**
-   * Where OAUTHBEARER gets its tokens: an OAuth server that issues them for client credentials, or a file
-   * that contains one. The credentials are the options `clientId` and `clientSecret` in `sasl.jaas.config`.
+   * An OAuth server that issues tokens for client credentials, or a file that contains a token.
    * - Allowed: a URL that starts with https:, http: or file:
    * - Default: none
    */
   readonly 'sasl.oauthbearer.token.endpoint.url'?: string;
 
   /**
-   * The client id for the token endpoint. It replaces the option `clientId` in `sasl.jaas.config`.
+   * Replaces the option `clientId` in `sasl.jaas.config`.
    * - Allowed: any text
    * - Default: none
    */
   readonly 'sasl.oauthbearer.client.credentials.client.id'?: string;
 
   /**
-   * The client secret for the token endpoint. It replaces the option `clientSecret` in `sasl.jaas.config`.
+   * Replaces the option `clientSecret` in `sasl.jaas.config`.
    * - Allowed: any text
    * - Default: none
    */
   readonly 'sasl.oauthbearer.client.credentials.client.secret'?: string;
 
   /**
-   * The scope to request from the token endpoint. It replaces the option `scope` in `sasl.jaas.config`.
+   * Replaces the option `scope` in `sasl.jaas.config`.
    * - Allowed: any text
    * - Default: none
    */
   readonly 'sasl.oauthbearer.scope'?: string;
 
   /**
-   * Whether to URL-encode the client id and secret for the token endpoint. Some servers need this for secrets
-   * with characters such as `+` and `%`.
+   * Whether to URL-encode the client id and secret, which some token endpoints need for `+` or `%`.
    * - Allowed: true or false
    * - Default: false
    */

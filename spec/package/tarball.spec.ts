@@ -6,8 +6,6 @@ import path from 'node:path';
 import { ROOT } from './support/commands';
 import { packedFiles, unpackInto } from './support/tarball';
 
-/** For those who work on the package: only in the repository. */
-const FOR_CONTRIBUTORS = ['architecture.md', 'contributing.md', 'decisions.md', 'schedules.md'];
 /** What runs in the browser comes as a bundle. */
 const PAGE = 'cli/monitor/page/';
 /** Those that can be copied. */
@@ -43,8 +41,8 @@ describe('the tarball', () => {
     const page = ['icon.svg', 'index.html', 'page.css', 'page.js'].map((name) => `dist/${PAGE}${name}`);
     const built = modules.flatMap((name) => [`dist/${name}.d.ts`, `dist/${name}.js`]);
     const top = ['CHANGELOG.md', 'LICENSE', 'README.md', 'package.json'];
-    const pages = (await readdir(path.join(ROOT, 'docs'))).filter((name) => !FOR_CONTRIBUTORS.includes(name));
-    const docs = pages.map((name) => `docs/${name}`);
+    const pages = await readdir(path.join(ROOT, 'docs'), { recursive: true });
+ const docs = pages.filter((name) => path.extname(name) !== '' && !name.startsWith('internals/')).map((name) => `docs/${name}`);
     expect(contents).toEqual(
       [...top, ...docs, ...EXAMPLES, 'examples/grafana-dashboard.json', ...built, ...page].sort(),
     );

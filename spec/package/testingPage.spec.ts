@@ -33,7 +33,7 @@ describe('the test that docs/reference/testing.md shows', () => {
   beforeAll(async () => {
     folder = await mkdtemp(path.join(tmpdir(), 'page-'));
     await unpackInto(folder);
-    const page = await readFile(path.join(ROOT, 'docs', 'testing.md'), 'utf8');
+    const page = await readFile(path.join(ROOT, 'docs/reference/testing.md'), 'utf8');
     const blocks = Array.from(page.matchAll(/^```ts\n(.*?)^```$/gms), ([, code = '']) => code);
     const tests = blocks.filter((code) => code.includes("\ntest('"));
     expect(tests).toHaveLength(1);

@@ -120,7 +120,7 @@ describe.each([
     expect(carried).toEqual(poisoned.map((offset) => VALUES[offset * PARTITIONS]));
   });
 
-  it('holds only the bytes of its cache with the recipe in memory.md', async () => {
+  it('holds only the bytes of its cache with the recipe in performance.md', async () => {
     const page = readFileSync(path.join(__dirname, '../../../docs/reference/performance.md'), 'utf8');
     const [recipe = ''] = /function ownCopy[^`]+/.exec(page) ?? [];
     await using connector = newConnector();

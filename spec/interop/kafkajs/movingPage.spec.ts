@@ -51,7 +51,7 @@ describe.each([
   ['Regexes', true],
   ['Headers', false],
 ])('the pattern "%s" saves each message once, and commits', (heading, failsOnce) => {
-  const [theirs = '', ours = ''] = blocksOf('moving-from-kafkajs.md', heading);
+  const [theirs = '', ours = ''] = blocksOf('guide/moving-from-kafkajs.md', heading);
   const subscribes = heading === 'Regexes';
   const topic = subscribes ? 'orders-eu' : 'orders';
 
@@ -97,7 +97,7 @@ describe.each([
 
 it('the settings for SASL give the same login as the syntax of the JVM', async () => {
   let settings: Record<string, unknown> = {};
-  await run(blocksOf('moving-from-kafkajs.md', 'SASL')[1] ?? '', {
+  await run(blocksOf('guide/moving-from-kafkajs.md', 'SASL')[1] ?? '', {
     process: { env: { KAFKA_PASSWORD: 'se"cret' } },
     ZookeeperConsumerConnector: function (given: Record<string, unknown>) {
       settings = given;
@@ -113,7 +113,7 @@ it('the settings for SASL give the same login as the syntax of the JVM', async (
 });
 
 it('the provider for NestJS consumes while the application runs, and commits when it closes', async () => {
-  const source = (blocksOf('moving-from-kafkajs.md', 'NestJS')[0] ?? '').replace(
+  const source = (blocksOf('guide/moving-from-kafkajs.md', 'NestJS')[0] ?? '').replace(
     'kafka1:9092,kafka2:9092',
     cluster.bootstrapServers,
   );

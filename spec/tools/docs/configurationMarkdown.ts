@@ -23,7 +23,7 @@ const withCoordinator = new ZookeeperConsumerConnector({
 
 Everything else is optional. ZooKeeper groups have the defaults of the JVM connector, and
 [coordinator groups](groups.md#which-kind-of-group-to-use) mostly those of the Java consumer. You can also
-[load a properties file](streams.md#load-a-properties-file) of either.
+[load a properties file](../guide/production.md#load-a-properties-file) of either.
 
 ${CONFIG_SUBJECTS.map(({ title, settings }) => `- ${title}: ${links(settings)}`).join('\n')}
 

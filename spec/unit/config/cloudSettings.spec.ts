@@ -62,7 +62,7 @@ it('the recipe for MSK signs once for all logins', async () => {
     Promise.resolve({ token: 'made-up', expiryTime: Date.now() + 900_000 }),
   );
   const ZookeeperConsumerConnector = jest.fn<undefined, [unknown, ConnectorOptions]>();
-  const code = blocksOf('security.md', 'AWS MSK with IAM')
+  const code = blocksOf('reference/security.md', 'AWS MSK with IAM')
     .join('')
     .replace(/^import .*/gm, '');
   await run(code, { generateAuthToken, oauthBearer, ZookeeperConsumerConnector });

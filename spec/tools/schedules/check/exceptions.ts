@@ -1,4 +1,4 @@
-/** The cases in which a rule does not apply. docs/internals/schedules.md lists them. */
+/** The cases in which a rule does not apply. */
 import { hitsOnlyBrokers, TRANSIT_MS, type EntryOf, type History, type Rules } from './History';
 import type { Commit, Delivery, PartitionHistory, Tenure } from './partitionHistories';
 

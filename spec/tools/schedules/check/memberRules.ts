@@ -11,7 +11,7 @@ const ZOOKEEPER_SESSION_MS = 6_000;
 /** For the steps between the waits. */
 const MARGIN_MS = 10;
 
-/** The limit that docs/reference/delivery.md states. */
+/** The limit that docs/reference/streams.md states. */
 export function shutdownLimitMs({ membership, drainMs, slackMs }: Rules): number {
   const leaveMs = membership === 'coordinator' ? LEAVE_GROUP_MS : ZOOKEEPER_SESSION_MS + CLOSE_SESSION_MS;
   const migrationMs = membership === 'migrating' ? MIGRATION_MS : 0;
