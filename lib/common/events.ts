@@ -19,7 +19,7 @@ export type RebalanceTrigger =
   | 'migration' // the phase of a migration has changed
   | 'interval'; // the periodic check whether this member still owns what it should
 
-/** How far a group has moved from ZooKeeper to the coordinator. docs/migrating.md explains each phase. */
+/** How far a group has moved from ZooKeeper to the coordinator. docs/reference/migrating.md explains each phase. */
 export type MigrationPhase =
   | 'zookeeper'
   | 'preparing'
@@ -65,7 +65,7 @@ export interface ConnectorEvents {
   };
   /** The partitions were released in order, during a rebalance or a shutdown. */
   'partitions:released': { readonly partitions: readonly TopicPartition[] };
-  /** The partitions were dropped without a commit, because the session, its lease or their owner nodes are gone. */
+  /** The partitions were dropped without a commit, for example because the session is lost or the topic replaced. */
   'partitions:lost': { readonly partitions: readonly TopicPartition[] };
   'offsets:committed': { readonly offsets: readonly NextOffset[] };
   /**

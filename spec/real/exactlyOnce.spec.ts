@@ -1,4 +1,4 @@
-// The recipes of docs/recipes.md. @platformatic/kafka needs a newer Node, so both come from the benchmark's packages.
+// The recipes of docs/guide/recipes.md. @platformatic/kafka needs a newer Node, so both come from the benchmark's packages.
 import path from 'node:path';
 
 import { installPeers, NODE_24 } from '../../bench/peers';
@@ -72,7 +72,7 @@ async function outputsOf({
   const [input, output] = [`orders_${group}`, `invoices_${group}`];
   for (const topic of [input, output]) await cluster.createTopic(topic, { partitions: 1 });
   await produceValues(cluster, input, INPUTS.slice(0, EARLY));
-  const recipe = ['Exactly once', HEADINGS[library]].flatMap((heading) => blocksOf('recipes.md', heading));
+  const recipe = ['Exactly once', HEADINGS[library]].flatMap((heading) => blocksOf('guide/recipes.md', heading));
   const code = change(recipe.join('')).replaceAll('orders', input).replaceAll('invoices', output);
   const brokers = cluster.brokers.map(({ host, port }) => `${host}:${port}`);
   const settings = {
