@@ -132,6 +132,8 @@ describe('the programs on the pages', () => {
   it("pass as tests in Node's runner, if they are from the guide to testing", async () => {
     const file = path.join(folder, 'orders.test.mjs');
     await writeFile(file, (await blocksOf('docs/guide/testing.md')).join('\n'));
-    expect(await run(process.execPath, ['--test', '--test-reporter=tap', file], folder)).toContain('# pass 2');
+    expect(await run(process.execPath, ['--test', '--test-reporter=tap', file], folder)).toContain(
+      '# pass 2',
+    );
   });
 });

@@ -42,7 +42,9 @@ describe('the tarball', () => {
     const built = modules.flatMap((name) => [`dist/${name}.d.ts`, `dist/${name}.js`]);
     const top = ['CHANGELOG.md', 'LICENSE', 'README.md', 'package.json'];
     const pages = await readdir(path.join(ROOT, 'docs'), { recursive: true });
- const docs = pages.filter((name) => path.extname(name) !== '' && !name.startsWith('internals/')).map((name) => `docs/${name}`);
+    const docs = pages
+      .filter((name) => path.extname(name) !== '' && !name.startsWith('internals/'))
+      .map((name) => `docs/${name}`);
     expect(contents).toEqual(
       [...top, ...docs, ...EXAMPLES, 'examples/grafana-dashboard.json', ...built, ...page].sort(),
     );

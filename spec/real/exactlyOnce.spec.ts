@@ -72,7 +72,9 @@ async function outputsOf({
   const [input, output] = [`orders_${group}`, `invoices_${group}`];
   for (const topic of [input, output]) await cluster.createTopic(topic, { partitions: 1 });
   await produceValues(cluster, input, INPUTS.slice(0, EARLY));
-  const recipe = ['Exactly once', HEADINGS[library]].flatMap((heading) => blocksOf('guide/recipes.md', heading));
+  const recipe = ['Exactly once', HEADINGS[library]].flatMap((heading) =>
+    blocksOf('guide/recipes.md', heading),
+  );
   const code = change(recipe.join('')).replaceAll('orders', input).replaceAll('invoices', output);
   const brokers = cluster.brokers.map(({ host, port }) => `${host}:${port}`);
   const settings = {

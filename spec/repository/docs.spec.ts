@@ -7,7 +7,7 @@ const read = (file: string): string => readFileSync(path.join(ROOT, file), 'utf8
 
 function filesIn(folder: string, ending: string): string[] {
   const names = readdirSync(path.join(ROOT, folder), { recursive: true, encoding: 'utf8' });
- return names.filter((name) => name.endsWith(ending)).map((name) => `${folder}/${name}`);
+  return names.filter((name) => name.endsWith(ending)).map((name) => `${folder}/${name}`);
 }
 
 function capturesOf(pattern: RegExp, text: string): string[] {
@@ -21,7 +21,10 @@ function proseOf(page: string): string {
 
 /** The anchor that GitHub gives to a heading. */
 function anchorOf(heading: string): string {
-  return heading.toLowerCase().replace(/[^\w -]/g, '').replaceAll(' ', '-');
+  return heading
+    .toLowerCase()
+    .replace(/[^\w -]/g, '')
+    .replaceAll(' ', '-');
 }
 
 function anchorsOf(page: string): string[] {
@@ -36,7 +39,11 @@ function resolves(page: string, link: string): boolean {
 
 describe('the docs', () => {
   it('have no relative link to a missing file or heading', () => {
-    const broken = ['README.md', 'CHANGELOG.md', ...['docs', 'bench/results'].flatMap((folder) => filesIn(folder, '.md'))].flatMap((page) =>
+    const broken = [
+      'README.md',
+      'CHANGELOG.md',
+      ...['docs', 'bench/results'].flatMap((folder) => filesIn(folder, '.md')),
+    ].flatMap((page) =>
       capturesOf(/\]\(([^):]+)\)/g, proseOf(page))
         .filter((link) => !resolves(page, link))
         .map((link) => `${page} -> ${link}`),
@@ -46,8 +53,9 @@ describe('the docs', () => {
 
   it('have the pages and headings that error messages and comments name', () => {
     const code = filesIn('lib', '.ts').map(read).join('\n');
-    const links = Array.from(code.matchAll(/(?:"([\w ]+)" in )?(docs\/[\w/-]+\.md)/g), ([, heading, page = '']) =>
-      heading === undefined ? page : `${page}#${anchorOf(heading)}`,
+    const links = Array.from(
+      code.matchAll(/(?:"([\w ]+)" in )?(docs\/[\w/-]+\.md)/g),
+      ([, heading, page = '']) => (heading === undefined ? page : `${page}#${anchorOf(heading)}`),
     );
     expect(links).toContain('docs/reference/migrating.md#wrong-addresses');
     expect(links.filter((link) => !resolves('README.md', link))).toEqual([]);

@@ -99,7 +99,9 @@ it('has a lag that keeps growing while fetches fail', async () => {
 it('has a finite number for each metric before the start, and documents each', () => {
   const metrics = Object.entries(idle('g').metrics());
   expect(metrics.filter(([name, value]) => value !== (name.endsWith('-ago') ? -1 : 0))).toEqual([]);
-  expect(metrics.filter(([name]) => !read('docs/reference/monitoring.md').includes(`\`${name}\``))).toEqual([]);
+  expect(metrics.filter(([name]) => !read('docs/reference/monitoring.md').includes(`\`${name}\``))).toEqual(
+    [],
+  );
 });
 
 describe('registerMetrics', () => {

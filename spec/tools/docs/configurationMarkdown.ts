@@ -114,7 +114,8 @@ function shortFacts(setting: Setting): string[] {
 /** Properties with the same reason share a line. */
 function notNeeded(): string {
   const namesByReason = new Map<string, string[]>();
-  for (const [name, why] of NOT_NEEDED) namesByReason.set(why, [...(namesByReason.get(why) ?? []), `\`${name}\``]);
+  for (const [name, why] of NOT_NEEDED)
+    namesByReason.set(why, [...(namesByReason.get(why) ?? []), `\`${name}\``]);
   return Array.from(namesByReason, ([why, names]) => `- ${names.join(', ')}: ${why}`).join('\n');
 }
 
