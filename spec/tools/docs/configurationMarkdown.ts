@@ -36,7 +36,9 @@ contradiction in \`context.faults\`.
   most ${MAX_INT}. Spaces around text are ignored, except in secrets.
 - Words are case-sensitive, except in booleans and
   ${caseInsensitive().join(', ')}.
-- Where Java has another name, both work. If they conflict, you get a warning, and Java's wins only in coordinator groups.
+- Where the Java consumer has another name for a setting, both work. If their values differ, you get a warning. Java's name
+  then wins in coordinator groups, and the other one in ZooKeeper groups. \`session.timeout.ms\` is not another name for
+  \`zookeeper.session.timeout.ms\`.
 - Settings that have no effect cause a warning. Unused \`ssl.*\` and \`sasl.*\` settings must still be valid or empty, but their
   files are not read.
 - Settings for the other kind of group are not checked, and a coordinator group ignores those for ZooKeeper's connection silently.
@@ -64,8 +66,9 @@ ${table(
 )}
 
 The constructor replaces the placeholders, from files of up to 1 MiB. In a setting that has an effect, a missing value or an
-unknown provider is an error, whereas Java would use the placeholder as the value. Three kinds stay as they are, with a
-warning: \`\${NAME}\`, all placeholders if there is no \`config.providers\`, and those in secrets that name no listed provider.
+unknown provider is an error, whereas Java would use the placeholder as the value. Three kinds of placeholder stay as
+they are, with a warning: \`\${NAME}\`, all placeholders if there is no \`config.providers\`, and those in secrets that name no
+listed provider.
 `;
 
 const TAIL = `## Other properties
@@ -105,6 +108,7 @@ function shortFacts(setting: Setting): string[] {
     .map((fact) =>
       fact
         .replace(/^Allowed: a whole number from (-?\d+) to \d+(?: \(\w+\))?/, 'Minimum: $1')
+        .replace(/^(Minimum: -?\d+), /, '$1. It must be ')
         .replace(/^Default(.*): none, this setting is required/, 'Required$1')
         .replace('Name in the Java consumer', 'In Java')
         .replace('the value of ', ''),

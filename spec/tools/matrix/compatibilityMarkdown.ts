@@ -9,10 +9,11 @@ codecs. Coordinator groups need Kafka 0.9 or later.
 
 ## ZooKeeper groups
 
-Each row is tested with two real brokers, a chroot, and the JVM producer of that release. Members join and are killed, a
+Each row is tested with two real brokers, a chroot, and the JVM producer of that release, which writes with each of
+its codecs. Members join and are killed, a
 broker restarts, a session expires, and a Scala connector (0.8.2.2) comes and goes. ✅ means that exactly the produced
 messages arrived, in order and without conversion by the brokers, that all were committed, and that every repeat had a
-[documented cause](delivery.md). The last columns give the message format and the request version.
+[documented cause](delivery.md). The last columns give the message format and the version of the fetch requests.
 `;
 
 const REPEAT = `\`npm run matrix\` repeats the tests of both tables and updates this page. Append \`-- 2.8.2\` for one release.
