@@ -51,6 +51,12 @@ export function columnsOf(titles: readonly string[], where: string): Columns | n
   };
 }
 
+/** Whether these titles end with a figure such as the lag or the end of the log, and have no offset. */
+export function namesOtherFigure(titles: readonly string[]): boolean {
+  const meanings = titles.map(meaningOf);
+  return meanings.includes('topic') && !meanings.includes('offset') && meanings.at(-1) === 'other';
+}
+
 function meaningOf(title: string): Meaning {
   const plain = title.toLowerCase().replace(/[^\p{L}\d]/gu, '');
   return MEANINGS.find(([, pattern]) => pattern.test(plain))?.[0] ?? 'unknown';

@@ -1,5 +1,5 @@
 import { excerpt } from '../common/excerpt';
-import { columnsOf, type Columns } from './offsetColumns';
+import { columnsOf, namesOtherFigure, type Columns } from './offsetColumns';
 
 /* Rows are read one by one, so that a wrong file is refused at its first wrong row, and never fills the memory. */
 
@@ -49,6 +49,7 @@ export function tableIn(text: string): Table {
   if (text[start] === '{') throw new Error(`it contains a JSON object; expected a list of ${ENTRY}`);
   if (text[start] === '[') return { unknownTitles: [], rows: () => jsonRows(text, start + 1) };
   const header = headerOf(text);
+  if (header === null) checkComments(text.slice(0, MAX_ROW_CHARS));
   return { unknownTitles: header?.unknownTitles ?? [], rows: () => textRows(text, header) };
 }
 
@@ -99,6 +100,16 @@ function headerOf(text: string): Header | null {
   return null;
 }
 
+/** A header behind `#` does not choose the columns, but it may show that the numbers are not the group's offsets. */
+function checkComments(text: string): void {
+  for (const [comment] of text.matchAll(/^#.*/gm)) {
+    if (namesOtherFigure(comment.split(/[,;\t]/)))
+      throw new Error(
+        `the comment ${excerpt(comment)} names no column of committed offsets. If the group shall continue at these numbers, remove it`,
+      );
+  }
+}
+
 function* textRows(text: string, header: Header | null): Generator<Row> {
   let index = 0;
   for (const line of linesOf(text)) {
@@ -118,15 +129,12 @@ function plainRow(line: Line): Row {
 
 /** A header decides which columns count, and their order. */
 function rowBelow({ titles, separator, used }: Header, { where, text, raw }: Line): Row {
-  // The last columns of these tables may contain spaces, or run together.
-  const isOfTool =
-    separator === undefined && titles.includes('CURRENT-OFFSET') && titles.includes('LOG-END-OFFSET');
   const cells = cellsOf(raw, separator);
   if (titles.every((title, n) => cells[n] === title))
     return { where, text, fields: [], leftOut: 'with the header again' };
   // Between spaces, an empty cell or a title of two words would shift the columns.
   const fits = separator === undefined ? cells.length === titles.length : cells.length <= titles.length;
-  if (!fits && !isOfTool) {
+  if (!fits && !(separator === undefined && isRowOfTool(titles, cells))) {
     const advice = separator === undefined ? '. Separate the columns with commas' : '';
     throw new Error(
       `${where} has ${cells.length} fields; expected ${titles.length}, as in the header${advice}`,
@@ -139,6 +147,17 @@ function rowBelow({ titles, separator, used }: Header, { where, text, raw }: Lin
     fields,
     ...(NO_OFFSET.test(fields.at(-1) ?? '') && { leftOut: 'without a committed offset' }),
   };
+}
+
+/** The last columns of a tool's table may contain spaces, or run together. In a short row, the lag shows that no number is missing. */
+function isRowOfTool(titles: readonly string[], cells: readonly string[]): boolean {
+  const [offset, end, lag] = ['CURRENT-OFFSET', 'LOG-END-OFFSET', 'LAG'].map(
+    (title) => cells[titles.indexOf(title)],
+  );
+  if (offset === undefined || end === undefined) return false;
+  return (
+    cells.length > titles.length || NO_OFFSET.test(offset) || Number(end) - Number(offset) === Number(lag)
+  );
 }
 
 function* jsonRows(text: string, first: number): Generator<Row> {

@@ -28,6 +28,7 @@ it.each<[string, string | Buffer]>([
   ['tabs, spaces and comments', '# before the release\n\norders\t0\t12\n  orders , 1 , 0  \norders 1 0'],
   ['columns in another order', 'Offset,Topic,Partition,Note\n12,orders,0,checked\n0,orders,1,'],
   ['titles above a header', `Offsets of billing,,\nas of 1 March 2026\nTopic,Partition,Offset\n${CLEAN}`],
+  ['a header in a comment', `# topic, partition, and offset\n${CLEAN}`],
   ['a row of sums', `${CLEAN}Total,,12`],
   ['a row of sums below a group', 'old,orders,0,12\nold,orders,1,0\nGrand Total,,,"1,200"'],
   ['separators within quotes', 'Note;Topic;Partition;Offset\n"a, b; c";orders;0;12\n;orders;1;0'],
@@ -63,6 +64,9 @@ it.each([
   ['topic,Topic name,partition,offset\na,b,0,1', 'names 2 columns of topics'],
   ['Topic Partition End offset Lag\norders 0 100 90', 'Separate the columns with commas'],
   ['Topic Partition Committed End\norders 0           100', 'line 2 has 3 fields; expected 4'],
+  ['TOPIC PARTITION CURRENT-OFFSET LOG-END-OFFSET LAG\norders 0    50 -', 'line 2 has 4 fields; expected 5'],
+  ['TOPIC PARTITION CURRENT-OFFSET LOG-END-OFFSET LAG HOST\norders 0    50 50 -', 'line 2 has 5 fields'],
+  ['# Topic,Partitions,End offset\norders,0,50', 'names no column of committed offsets'],
   ['topic,partition,committed,end\norders,0,,100', 'the offset is ""'],
   [
     'group,topic,partition,offset\nbilling,orders,0,-\nother,orders,0,9',
