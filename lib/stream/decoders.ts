@@ -144,7 +144,7 @@ export function withPromiseGuards<K, V>(options: StreamOptions<K, V>, logger: Lo
 }
 
 /** Runs for each message, so the cheap check comes first. */
-function catchIfPromise(result: unknown): boolean {
+export function catchIfPromise(result: unknown): boolean {
   if (typeof result !== 'object' || result === null || !('then' in result) || !isPromise(result))
     return false;
   result.catch(() => undefined);

@@ -4,6 +4,7 @@ import { errorText } from '../../common/errorText';
 import { keyOf } from '../../common/partitionNames';
 import { shownValue } from '../../common/shownValue';
 import { wrongArguments } from '../../common/wrongArguments';
+import { catchIfPromise } from '../decoders';
 import { isWrongDecoder } from '../decoders';
 import type { PartitionWork } from './PartitionWork';
 import type { Plan, TaskOwner } from './plans';
@@ -114,7 +115,7 @@ function delayAfter(
   // Node would fire a longer timer at once.
   if (typeof ms === 'number' && !Number.isNaN(ms)) return Math.min(Math.max(ms, 0), MAX_INT);
   throw wrongArguments([
-    `retryDelayMs must return a number or null, not ${shownValue(ms)}. The work had failed with: ${errorText(error)}`,
+    `retryDelayMs must return a number or null, not ${catchIfPromise(ms) ? 'a promise' : shownValue(ms)}. The work had failed with: ${errorText(error)}`,
   ]);
 }
 

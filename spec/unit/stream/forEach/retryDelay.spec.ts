@@ -57,6 +57,7 @@ describe.each(['forEach', 'forEachBatch'] as const)('retryDelayMs of %s', (loop)
     ['returns NaN', { retryDelayMs: () => NaN }, /a number or null/],
     ['throws', { retryDelayMs: () => BigInt('x') }, /SyntaxError/],
     ['is a number', { retryDelayMs: 5 }, /must be a function/],
+    ['rejects', { retryDelayMs: () => Promise.reject(ERROR) as never }, /not a promise/],
     ['comes without retries', { retryDelayMs: () => 5, retries: undefined }, /needs retries/],
   ])('ends the loop, and skips nothing, if it %s', async (_, options, text) => {
     const { error } = await play({ retries: 1, onFailure: () => undefined, ...options });
