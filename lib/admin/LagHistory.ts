@@ -88,9 +88,11 @@ export class LagHistory {
 }
 
 function positionOf(row: PartitionDescription, { isPartial }: Reading): Look['position'] {
-  const { currentOffset: offset, logEndOffset: end, lag, lagSeconds, error } = row;
+  const { currentOffset: offset, logEndOffset: end, lag, lagSeconds, marks, error } = row;
   const isKnown = offset === null ? error === null && !isPartial : lag !== null;
-  return end !== null && isKnown ? { offset, end, isDone: lag === 0 || lagSeconds === 0 } : null;
+  // Nothing waits either if the whole backlog was deleted, but the group has not read it.
+  const isDone = lag === 0 || (lagSeconds === 0 && !marks.includes('out-of-range'));
+  return end !== null && isKnown ? { offset, end, isDone } : null;
 }
 
 function withSample({ times, lags }: Samples, lag: number, atMs: number): Samples {

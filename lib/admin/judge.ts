@@ -51,7 +51,7 @@ interface Commit {
 }
 
 interface Track {
-  /** Null while it has no offset, and no message has arrived: its reader may have started at the end. */
+  /** Null if it does not count: it has no offset, and no messages or no reader. */
   readonly verdict: Verdict | null;
   readonly offset: number | null;
   readonly wasSubscribed: boolean;
@@ -138,8 +138,10 @@ function advance(
   if (isDone) return { ...track, verdict: 'keeping-up', waitingSinceMs: null, commits: [] };
   const hasArrivals = before.waitingSinceMs !== null || end > (before.ends.at(-1)?.end ?? end);
   // A job without members may read only some partitions of a topic.
-  if (offset === null && !(hasArrivals && before.wasSubscribed))
+  if (offset === null && (end === 0 || !before.wasSubscribed))
     return { ...track, verdict: null, waitingSinceMs: null };
+  // A reader that has started at the end looks like one that hangs on its first message.
+  if (offset === null && !hasArrivals) return { ...track, verdict: 'unknown' };
   return { ...track, waitingSinceMs: track.waitingSinceMs ?? atMs };
 }
 

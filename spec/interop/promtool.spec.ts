@@ -22,7 +22,7 @@ afterAll(() => rm(folder, { recursive: true }));
 
 it('accepts the rules', async () => {
   expect((await runCommand('promtool', ['check', 'rules', rules])).stdout).toContain(
-    'SUCCESS: 5 rules found',
+    'SUCCESS: 6 rules found',
   );
 });
 
@@ -31,6 +31,7 @@ it.each<[string[], Survey | null]>([
   [['GroupStalled'], survey([report({ verdict: 'stalled' })])],
   [['GroupFallingBehind', 'GroupStaysBehind'], survey([report({ verdict: 'falling-behind' })])],
   [['GroupStaysBehind'], survey([report({ verdict: 'behind' })])],
+  [['GroupWithoutVerdict'], survey([report({ verdict: 'unknown' })])],
   [['GroupLostMessages'], survey([report({ verdict: 'stopped', outOfRange: 2 })])],
   [['LagUnknown'], survey([], { errors: ['t/0 has no leader'] })],
   [['LagUnknown'], null],

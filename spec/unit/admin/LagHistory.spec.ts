@@ -90,6 +90,12 @@ it('marks neither transaction markers nor offsets that the members do not use', 
   expect(later.partitions.map(({ marks }) => marks)).toEqual([[], [], ['stale-offset']]);
 });
 
+function besideUncommitted(logEndOffset: number): GroupReport {
+  return round(0, 0, {
+    partitions: [row(0), row(1, { currentOffset: null, logEndOffset, lag: null, lagSeconds: null })],
+  });
+}
+
 const EMPTY = { members: 0, state: 'Empty' } as const;
 
 it.each<[string, GroupReport[], Verdict[]]>([
@@ -102,6 +108,21 @@ it.each<[string, GroupReport[], Verdict[]]>([
     'hangs on its first message',
     [round(null, 8), round(null, 9), round(null, 9)],
     ['unknown', 'unknown', 'stalled'],
+  ],
+  ['has no offset in a partition with messages', [besideUncommitted(9)], ['unknown']],
+  ['has no offset in an empty partition', [besideUncommitted(0)], ['keeping-up']],
+  [
+    'hangs, and loses its whole backlog',
+    [
+      round(1, 5),
+      round(1, 5),
+      round(1, 5, {
+        partitions: [
+          row(0, { currentOffset: 1, logEndOffset: 5, lag: 4, lagSeconds: 0, marks: ['out-of-range'] }),
+        ],
+      }),
+    ],
+    ['unknown', 'stalled', 'stalled'],
   ],
   [
     'is a job that ends',

@@ -1,7 +1,8 @@
 import type { MemberDescription } from '../../../../admin/types';
 import type { GroupView } from '../../views';
 import { h, type Child, type Markup } from '../dom/markup';
-import { counted, lagCount } from '../format';
+import { counted } from '../format';
+import { lagText } from '../parts/groupFacts';
 import { pageOf } from '../parts/paging';
 import { section } from '../parts/section';
 import { badge, emptyState } from '../parts/text';
@@ -26,8 +27,9 @@ export function memberPicture(view: GroupView, partitions: readonly Partition[],
     const own = byMember.get(id) ?? [];
     if (own.length === 0) return [h('p.detail', {}, 'Idle: it has no partitions.')];
     const lag = own.reduce((sum, partition) => sum + (partition.lag ?? 0), 0);
+    const isLagComplete = own.every((partition) => partition.lag !== null);
     return [
-      h('p.detail', {}, `${counted(own.length, 'partition')} · lag ${lagCount(lag)}`),
+      h('p.detail', {}, `${counted(own.length, 'partition')} · lag ${lagText({ lag, isLagComplete })}`),
       ...tiles(own, fullLag, room),
     ];
   };

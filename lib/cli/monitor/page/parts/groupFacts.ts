@@ -27,7 +27,7 @@ export function state(group: GroupRow): Markup {
   return h('span.state', {}, group.state);
 }
 
-export function lagText({ lag, isLagComplete }: GroupRow): string {
+export function lagText({ lag, isLagComplete }: Pick<GroupRow, 'lag' | 'isLagComplete'>): string {
   return lag === null || isLagComplete ? lagCount(lag) : `≥ ${lagCount(lag)}`;
 }
 
