@@ -78,13 +78,13 @@ describe('the cache', () => {
   const start = (onReady: (cache: Map<string, string>) => void, more = {}): Promise<unknown> =>
     run(recipe('A cache from a compacted topic'), {
       ...LIBRARY,
-      settings: { 'bootstrap.servers': cluster.bootstrapServers },
+      settings: { 'bootstrap.servers': cluster.bootstrapServers, 'group.id': 'of-the-first-program' },
       onReady,
       ...more,
     });
   const put = (key: string, value: string | null): unknown => cluster.produce('prices', [{ key, value }]);
 
-  it('is complete when it is ready, and then follows the topic', async () => {
+  it('is complete when it is ready, also after a restart, and follows the topic', async () => {
     cluster.createTopic('prices', { partitions: 3 });
     for (const key of 'abc') put(key, '1');
     put('a', '2');
@@ -96,6 +96,11 @@ describe('the cache', () => {
     put('c', '3');
     await waitFor(() => live.get('c') === '3', { description: 'the change' });
     await Promise.all([shutDown(), running]);
+
+    let second: unknown;
+    const restarted = start((cache) => (second = Object.fromEntries(cache)));
+    expect(await waitFor(() => second, { description: 'the next cache' })).toEqual({ a: '2', c: '3' });
+    await Promise.all([shutDown(), restarted]);
   });
 
   it('is not ready if the topic is missing', async () => {
