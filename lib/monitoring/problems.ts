@@ -116,7 +116,8 @@ export const PROBLEMS: Readonly<
   },
   STREAM_STALLED: {
     thresholdMs: 30_000,
-    advice: 'Check that a loop reads the stream, and what its processing is waiting for.',
+    advice:
+      'Check that a loop reads the stream, and what its processing is waiting for. If forEach is retrying it, the log has the error.',
   },
   COMMIT_FAILED: {
     thresholdMs: 0,

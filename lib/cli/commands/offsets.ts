@@ -95,6 +95,7 @@ export const importOffsets: Command = {
     return printPlan(
       await admin().importOffsets(group, offsets, { execute: executeOf(values) ?? true }),
       invocation,
+      'Without --dry-run',
     );
   },
 };
@@ -173,7 +174,11 @@ function selectOffsets(
   });
 }
 
-async function printPlan(reset: OffsetReset, { values, terminal }: Invocation): Promise<number> {
+async function printPlan(
+  reset: OffsetReset,
+  { values, terminal }: Invocation,
+  how = 'With --execute',
+): Promise<number> {
   const { executed, stores, partitions } = reset;
   await (values.json
     ? terminal.printJson(reset)
@@ -184,7 +189,7 @@ async function printPlan(reset: OffsetReset, { values, terminal }: Invocation): 
       `Warning: in ${counted(outside, 'partition')} the requested offset is outside the log, so its start or end is used.`,
     );
   const what = `${counted(partitions.length, 'offset')} to ${namesOf(stores)}`;
-  terminal.note(executed ? `Wrote ${what}.` : `Nothing has changed. --execute writes ${what}.`);
+  terminal.note(executed ? `Wrote ${what}.` : `Nothing has changed. ${how}, this writes ${what}.`);
   return EXIT.ok;
 }
 

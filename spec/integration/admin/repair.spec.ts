@@ -77,7 +77,9 @@ describe.each(['coordinator', 'zookeeper'] as const)('a %s group', (kind) => {
       writeFileSync(file, (await scene.run(command)).stdout);
       expect(await scene.run('delete-group')).toMatchObject({ code: 0 });
       expect(await scene.run('describe')).toMatchObject({ code: 1, stderr: containing('[GROUP_NOT_FOUND]') });
-      await scene.run(`import-offsets --from-file ${file} --dry-run`);
+      expect(await scene.run(`import-offsets --from-file ${file} --dry-run`)).toMatchObject({
+        stderr: containing('Without --dry-run, this writes 2 offsets'),
+      });
       expect(await scene.stored()).toEqual([-1, -1, -1]);
       expect(await scene.run(`import-offsets --from-file ${file}`)).toMatchObject({ code: 0 });
       expect(await scene.stored()).toEqual([2, 5, -1]);

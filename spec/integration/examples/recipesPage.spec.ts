@@ -72,6 +72,21 @@ describe('bulk inserts', () => {
   it('do not have to be full', async () => {
     expect(await insert(1, 10)).toEqual([1]);
   });
+
+  it('store the rows beside a bad one', async () => {
+    cluster.createTopic('orders', { partitions: 1 });
+    cluster.produce('orders', ['a', 'b', 'bad']);
+    const stream = (await new Connector(inGroup()).createMessageStreams({ orders: 1 })).get('orders')?.[0];
+    const stored: string[] = [];
+    const storeAll = (messages: Message[]): void => {
+      const rows = messages.map(({ value }) => String(value));
+      if (rows.includes('bad')) throw new Error('a bad row');
+      stored.push(...rows);
+    };
+    const running = run(recipe('Bulk inserts over many partitions'), { stream, storeAll });
+    await expect(running).rejects.toThrow('a bad row');
+    expect(stored.sort()).toEqual(['a', 'b']);
+  });
 });
 
 describe('the cache', () => {
