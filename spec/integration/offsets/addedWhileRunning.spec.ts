@@ -8,7 +8,8 @@ describe.each(['1.1.1', '3.9.1'])('with auto.offset.reset=largest on Kafka %s', 
   useCluster({ kafka, brokerProperties: { 'group.initial.rebalance.delay.ms': '0' } });
 
   it('partitions and topics that are added while a member runs are read from their first message', async () => {
-    await cluster.createTopic('__consumer_offsets', { partitions: 1 });
+    // As many as offsets.topic.num.partitions, by which running brokers look for a group's coordinator.
+    await cluster.createTopic('__consumer_offsets', { partitions: 3 });
     const properties = { 'auto.offset.reset': 'largest', 'metadata.max.age.ms': 1_000 } as const;
     await using group = await TestGroup.on(cluster, { topics: { grows: 1, other: 1 }, properties });
     await producer.send('grows', 0, [{ value: 'too early' }]);
