@@ -12,8 +12,8 @@ import { KINDS_OF_TIER } from '../support/kindsOfTier';
 import { startScene, type Scene } from '../support/scene';
 
 const MAX_BESIDES_FETCHER = 3;
-/** One for heartbeats, and those that the refused protocol has opened. */
-const MORE: Partial<Record<Kind, number>> = { 'cooperative-sticky': 1, consumer: 2 };
+/** One for heartbeats. */
+const MORE: Partial<Record<Kind, number>> = { 'cooperative-sticky': 1 };
 const OF_FETCHERS = new Set<string | undefined>(['ListOffsets', 'OffsetForLeaderEpoch', 'Fetch']);
 const OFTEN = { 'metadata.max.age.ms': 1_000, 'auto.commit.interval.ms': 50 };
 /** A request that waits behind a held one then waits for longer than the spec. */
@@ -49,7 +49,12 @@ describe.each(['0.10.2', '3.9'] as const)('a member on Kafka %s', (kafka) => {
       await member.connector.commitOffsets();
       await untilMore(scene, 1, () => scene.taps.metadataRequests.length);
       const atStart = acceptedBy(scene);
-      expect(Math.max(...atStart)).toBeLessThanOrEqual(MAX_BESIDES_FETCHER + 1 + (MORE[kind] ?? 0));
+      // A slow handshake is given up and repeated, because Kafka 0.9 never responds to it.
+      const used = scene.taps.all.map(
+        (tap) => tap.workOf('member0').filter((apis) => apis.length > 0).length,
+      );
+      expect(Math.min(...used)).toBeGreaterThan(0);
+      expect(Math.max(...used)).toBeLessThanOrEqual(MAX_BESIDES_FETCHER + 1 + (MORE[kind] ?? 0));
       const startMs = performance.now();
       await scene.group.until('two periodic checks', () => {
         produceToBoth(scene, 'more');

@@ -13,6 +13,7 @@ import {
   outcomesOf,
   stopEach,
   untilEach,
+  untilPositioned,
   untilValue,
   WITH_OFFSETS_IN_KAFKA,
 } from '../../support/group/everyKind';
@@ -95,6 +96,7 @@ describe('a lasting fault:', () => {
       });
       const { cluster, group } = scene;
       const members = await joinEach(group, EVERY_KIND, 'g');
+      await untilPositioned(members);
       cluster.produce('t', OLD);
       await untilValue(members, 'old9');
       cluster.deleteTopic('t');

@@ -9,6 +9,7 @@ import {
   joinEach,
   outcomesOf,
   stopEach,
+  untilPositioned,
   untilValue,
   type Kind,
 } from '../../support/group/everyKind';
@@ -39,7 +40,8 @@ describe.each([
     await produceValues(cluster, topic, values);
   }
 
-  it.concurrent.each([
+  // In turn: 45 members that rebalance every second can starve this process until their sessions expire.
+  it.each([
     ['shorter', 'smallest', 3],
     ['shorter', 'largest', 3],
     ['longer', 'smallest', 20],
@@ -54,11 +56,11 @@ describe.each([
         'metadata.max.age.ms': 1_000,
       };
       await using group = await TestGroup.on(cluster, { topics: { [topic]: 1 }, properties });
-      // Not in all cases, because ZooKeeper allows only 60 connections from one address.
       const isBroad = kinds === EVERY_STORE && topic === 'longer-largest';
       const running = await joinEach(group, isBroad ? EVERY_KIND : kinds, `running-${topic}`);
       const paused = await joinEach(group, kinds, `paused-${topic}`);
       const stopped = await joinEach(group, WITH_OFFSET_NODES, `restarted-${topic}`);
+      await untilPositioned([...running, ...paused, ...stopped]);
       await produceValues(cluster, topic, OLD);
       await untilValue([...running, ...paused, ...stopped], 'old9');
       await stopEach(stopped);

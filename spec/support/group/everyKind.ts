@@ -104,6 +104,11 @@ export async function untilEach(
   await waitFor(() => members.every(condition), { timeoutMs: LIMIT_MS, description, details });
 }
 
+/** For members of new groups that read one partition. `createMessageStreams` waits only 5 s for their start position. */
+export function untilPositioned(members: readonly LocalMember[]): Promise<void> {
+  return untilEach(members, 'the start position', (member) => member.eventsOf('offset:reset').length > 0);
+}
+
 /** Resolves when each member has received this value, or an error instead. */
 export function untilValue(members: readonly LocalMember[], value: string): Promise<void> {
   return untilEach(members, `the message "${value}"`, ({ messages, errors }) => {

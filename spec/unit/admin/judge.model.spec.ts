@@ -1,3 +1,4 @@
+import { report } from '../../support/report';
 import { play, STORIES } from './support/modelGroup';
 
 const SEEDS = Array.from({ length: 50 }, (_, n) => 101 + n);
@@ -14,6 +15,7 @@ it.each(Object.entries(STORIES))('judges a group that is %s', (name, story) => {
   const outcomes = SEEDS.map((seed) => play(story, seed));
   const total = (key: keyof (typeof outcomes)[number]): number =>
     outcomes.reduce((sum, one) => sum + one[key], 0);
+  report(`${name}: ${total('wrong')} of ${total('rounds')} verdicts are wrong`);
   expect(total('falseAlarms')).toBe(0);
   expect(total('wrong') / total('rounds')).toBeLessThanOrEqual(LIMITS[name] ?? 0);
 });
