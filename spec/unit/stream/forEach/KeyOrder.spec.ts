@@ -4,9 +4,14 @@ import { Task } from '../../../../lib/stream/forEach/Task';
 
 const RESPONSE = Buffer.alloc(4 * 1024 * 1024, 'v');
 
-function taskOf(index: number, key: string, value = RESPONSE.subarray(0, 3)): Task {
+function taskOf(
+  index: number,
+  key: string,
+  value: Buffer | null = RESPONSE.subarray(0, 3),
+  headers: Message['headers'] = [],
+): Task {
   const place = { topic: 't', partition: 0, offset: index, highWatermark: 9 };
-  const message: Message = { ...place, key: null, value, timestamp: null, timestampType: null, headers: [] };
+  const message: Message = { ...place, key: null, value, timestamp: null, timestampType: null, headers };
   return new Task([message], index, key);
 }
 
@@ -20,4 +25,17 @@ it.each([
   expect([keys.acquire(taskOf(0, 'hot')), keys.acquire(waiting), isView()]).toEqual([true, false, true]);
   happen(keys);
   expect([isView(), String(waiting.messages[0]?.value)]).toEqual([false, 'vvv']);
+});
+
+it('counts and copies the headers of a message that waits', () => {
+  const keys = new KeyOrder();
+  const waiting = taskOf(1, 'hot', null, [
+    { key: 'large', value: RESPONSE },
+    { key: 'none', value: null },
+  ]);
+  expect([keys.acquire(taskOf(0, 'hot')), keys.acquire(waiting), keys.isFull]).toEqual([true, false, true]);
+  keys.unpin();
+  const [large, none] = waiting.messages[0]?.headers ?? [];
+  expect([large?.value?.equals(RESPONSE), large?.value?.buffer === RESPONSE.buffer]).toEqual([true, false]);
+  expect(none).toEqual({ key: 'none', value: null });
 });
