@@ -17,6 +17,7 @@ export const TIERS = {
   ci: [
     'package/checks.spec.ts',
     'package/installed.spec.ts',
+    'checkers/schedules.plantedDefects.spec.ts',
     'package/pagePrograms.spec.ts',
     'package/scripts.spec.ts',
     'package/tarball.spec.ts',
@@ -87,7 +88,6 @@ export const TIERS = {
   ],
   /** Exceptions from the entries above, which wait for many sessions to end, or play many seeds. */
   release: [
-    'checkers/schedules.plantedDefects.spec.ts',
     'integration/migration/',
     'integration/consumerProtocol/',
     'integration/coordinatorGroup/lateAssignment.spec.ts',
