@@ -139,9 +139,10 @@ export class ZookeeperRegistry {
 
   async existingTopics(topics: Iterable<string>): Promise<(TopicNode & ExistingTopic)[]> {
     const found = await inParallel(topics, async (name) => {
-      const [node, deletion] = await Promise.all([
-        this.#session.exists(topicPath(name)),
+      // In this order, a deletion that ends between the two reads cannot look like a lasting topic.
+      const [deletion, node] = await Promise.all([
         this.#session.exists(deletedTopicPath(name)),
+        this.#session.exists(topicPath(name)),
       ]);
       if (node === null) return null;
       return {

@@ -112,6 +112,19 @@ it('partitions are read from the brokers while none is registered in ZooKeeper, 
   expect(await cluster.existingTopics(['t'])).toMatchObject([{ name: 't', state: 'to be deleted' }]);
 });
 
+it('a topic whose deletion ends between two reads is gone, so that no request creates it again', async () => {
+  const zookeeper = zookeeperOf(BROKER);
+  putTopic(zookeeper);
+  zookeeper.put('/admin/delete_topics/t', '', '0x0');
+  const { cluster } = await viewIn(zookeeper, new FakeNetwork(1, [topicOf(null, [0])]));
+  zookeeper.after = (request) => {
+    if (!request.endsWith('topics/t')) return;
+    zookeeper.delete('/brokers/topics/t');
+    zookeeper.delete('/admin/delete_topics/t');
+  };
+  expect(await cluster.existingTopics(['t'])).toEqual([]);
+});
+
 describe('a topic in ZooKeeper', () => {
   /** A client that has found the leader of "t". */
   async function reading(id: string | null) {
