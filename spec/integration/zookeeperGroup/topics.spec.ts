@@ -246,9 +246,10 @@ describe.each(['0.8.2.2', '3.9.1'])('topics on Kafka %s', (kafka) => {
           { timeoutMs: LIMIT_MS, description: `round ${round} of both leader finders` },
         );
       };
-      // Both now pause for half a second, so no request names the topic while it is being deleted.
-      await nextRound(0);
       await cluster.deleteTopic('doomed'); // fails if a member creates it again
+      // Look-ups run in turn. When a later one has found the leaders, none from during the deletion is under way.
+      await nextRound(0);
+      await complete(await produceTo('control', [0, 1, 2, 3], 1, 'after'), members);
       const goneMs = performance.now();
       expect(members.map(({ owned: own }) => own.filter((one) => one.startsWith('doomed')))).toEqual([
         ['doomed/0', 'doomed/1'],
