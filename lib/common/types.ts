@@ -114,10 +114,10 @@ export interface AttemptContext extends WorkContext {
 }
 
 /** Processes a message or a batch. It is done when the function has returned, and its promise has resolved. */
-export type Work<Item> = (item: Item, context: AttemptContext) => unknown;
+export type Work<Item, Context = WorkContext> = (item: Item, context: Context) => unknown;
 
-/** The second argument of the function that `forEachBatch` calls. */
-export interface BatchContext extends AttemptContext {
+/** The second argument of the function that `forEachBatch` calls, which is also an `AttemptContext`. */
+export interface BatchContext extends WorkContext {
   /**
    * Aborted when a rebalance, a shutdown or the loop's `signal` waits for this call. Marks still count, so a long batch can
    * stop early.
@@ -133,10 +133,13 @@ export interface BatchContext extends AttemptContext {
 }
 
 /** Processes a batch, or the part of it that it marks. */
-export type BatchWork<K = Buffer, V = Buffer> = (batch: MessageBatch<K, V>, context: BatchContext) => unknown;
+export type BatchWork<K = Buffer, V = Buffer, Context = BatchContext> = (
+  batch: MessageBatch<K, V>,
+  context: Context,
+) => unknown;
 
-/** The third argument of `onFailure`. */
-export interface FailureContext<Raw = Message> extends AttemptContext {
+/** The third argument of `onFailure`, which is also an `AttemptContext`. */
+export interface FailureContext<Raw = Message> extends WorkContext {
   /** The message or batch with its original bytes, for example for a dead-letter topic. */
   readonly raw: Raw;
 }
@@ -166,7 +169,7 @@ export interface ForEachOptions<Item = Message, Raw = Message> extends LoopOptio
    * Called when the last attempt has failed, or with the raw message if a decoder throws. If it resolves, the message
    * counts as done. If it throws, the loop rejects with its error.
    */
-  onFailure?: (item: Item | Raw, error: unknown, context: FailureContext<Raw>) => unknown;
+  onFailure?: (item: Item | Raw, error: unknown, context: FailureContext<Raw> & AttemptContext) => unknown;
 }
 
 /** Options of `forEachBatch`. A batch has many keys, so `order: 'key'` runs one batch of a partition at a time. */
@@ -204,9 +207,12 @@ export interface KafkaStream<K = Buffer, V = Buffer> extends AsyncIterable<Messa
    * Resolves on `shutdown()`, and as `signal` and `until` say. If work fails for good and there is no `onFailure`, it
    * rejects once running work has finished, and the next loop starts with the failed message.
    */
-  forEach(work: Work<Message<K, V>>, options?: ForEachOptions<Message<K, V>>): Promise<void>;
+  forEach(work: Work<Message<K, V>, AttemptContext>, options?: ForEachOptions<Message<K, V>>): Promise<void>;
   /** Like `forEach`, for batches of consecutive messages of one partition. */
-  forEachBatch(work: BatchWork<K, V>, options?: ForEachBatchOptions<K, V>): Promise<void>;
+  forEachBatch(
+    work: BatchWork<K, V, BatchContext & AttemptContext>,
+    options?: ForEachBatchOptions<K, V>,
+  ): Promise<void>;
   /**
    * Commits the positions of this stream only. Inside `for await`, the current message or batch counts as done, so
    * call it from the loop body, not from a timer. With `forEach`, it

@@ -1,13 +1,16 @@
 import type { Logger } from '../../common/logger';
 import { keyOf } from '../../common/partitionNames';
 import { shownValue } from '../../common/shownValue';
-import type { BatchContext, BatchWork, Message, MessageBatch } from '../../common/types';
+import type { AttemptContext, BatchContext, BatchWork, Message, MessageBatch } from '../../common/types';
 import { wrongArguments } from '../../common/wrongArguments';
 import type { Call } from './plans';
 import type { Task } from './Task';
 
 /** Gives each call of the work a context of its own, so that a late mark cannot count for another batch. */
-export function markingWork<K, V>(work: BatchWork<K, V>, logger: Logger): Call<MessageBatch<K, V>> {
+export function markingWork<K, V>(
+  work: BatchWork<K, V, BatchContext & AttemptContext>,
+  logger: Logger,
+): Call<MessageBatch<K, V>> {
   let hasWarned = false;
   const warnOfLateMark = (name: string): void => {
     if (hasWarned) return;
@@ -20,7 +23,7 @@ export function markingWork<K, V>(work: BatchWork<K, V>, logger: Logger): Call<M
 
   return (batch, { attempt }, task, partition, owner) => {
     const range = rangeOf(batch); // the work may change the batch
-    const context: BatchContext = new CallContext(task, attempt, (message) => {
+    const context: CallContext = new CallContext(task, attempt, (message) => {
       if (task.call !== context) {
         warnOfLateMark(keyOf(range));
         return;
@@ -37,7 +40,7 @@ export function markingWork<K, V>(work: BatchWork<K, V>, logger: Logger): Call<M
 }
 
 /** Its signals are own properties, so that `{ ...context }` keeps them. An object literal with getters would be much slower. */
-class CallContext implements BatchContext {
+class CallContext implements BatchContext, AttemptContext {
   static readonly #SIGNAL: PropertyDescriptor = {
     enumerable: true,
     get(this: CallContext) {
