@@ -56,6 +56,7 @@ describe.each([
         'metadata.max.age.ms': 1_000,
       };
       await using group = await TestGroup.on(cluster, { topics: { [topic]: 1 }, properties });
+      // Only one case has every kind of member, to save time.
       const isBroad = kinds === EVERY_STORE && topic === 'longer-largest';
       const running = await joinEach(group, isBroad ? EVERY_KIND : kinds, `running-${topic}`);
       const paused = await joinEach(group, kinds, `paused-${topic}`);

@@ -59,7 +59,7 @@ it.concurrent.each([
   const problem = await reported(scene, 'STREAM_STALLED');
   expect(problem).toMatchObject({
     message: containing(text),
-    advice: containing('loop'),
+    advice: containing(how.includes('forEach') ? 'the log has the error' : 'loop'),
     partitions: [SECOND],
   });
   expect(Date.now() - problem.since.getTime()).toBeGreaterThan(29_000);

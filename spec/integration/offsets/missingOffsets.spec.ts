@@ -8,6 +8,7 @@ import {
   SETTINGS,
   stopEach,
   untilEach,
+  untilPositioned,
   untilValue,
 } from '../../support/group/everyKind';
 import type { LocalMember } from '../../support/members/LocalMember';
@@ -101,7 +102,7 @@ describe.each(['3.9', '4'] as const)(
         return { ...response, topics };
       });
       const second = await joinEach(scene.group, EVERY_KIND, 'g', MANUAL);
-      await untilEach(second, 'the reset', (member) => member.eventsOf('offset:reset').length > 0);
+      await untilPositioned(second);
       write(scene, 1, 'last');
       expect(await outcomesOf(second, 'last')).toEqual(alike(second, { values: ['last'] }));
       expect(skipWarningsOf(second)).toEqual(second.map(() => 1));
@@ -174,7 +175,7 @@ it('all kinds of member skip the history of an old partition whose leader comes 
   await scene.cluster.stopBroker(2);
   const second = await joinEach(scene.group, EVERY_KIND, 'g');
   await scene.cluster.startBroker(2);
-  await untilEach(second, 'the reset', (member) => member.eventsOf('offset:reset').length > 0);
+  await untilPositioned(second);
   expect(second.map((member) => member.eventsOf('offset:reset')[0]?.to)).toEqual(second.map(() => 1));
 });
 

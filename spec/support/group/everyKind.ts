@@ -104,7 +104,7 @@ export async function untilEach(
   await waitFor(() => members.every(condition), { timeoutMs: LIMIT_MS, description, details });
 }
 
-/** For members of new groups that read one partition. `createMessageStreams` waits only 5 s for their start position. */
+/** For members that lack the offset of one partition. `createMessageStreams` waits only 5 s for its start position. */
 export function untilPositioned(members: readonly LocalMember[]): Promise<void> {
   return untilEach(members, 'the start position', (member) => member.eventsOf('offset:reset').length > 0);
 }

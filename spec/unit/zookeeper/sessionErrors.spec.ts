@@ -1,0 +1,28 @@
+import { ConnectorError } from '../../../lib/common/errors';
+import { silentLogger } from '../../../lib/common/logger';
+import { ServerFailures } from '../../../lib/zookeeper/ServerFailures';
+import { openError } from '../../../lib/zookeeper/sessionErrors';
+import type { SessionOptions } from '../../../lib/zookeeper/sessionTypes';
+
+const [FIRST, SECOND] = [
+  { host: 'a', port: 1 },
+  { host: 'b', port: 1 },
+];
+const OPTIONS = { servers: 'a:1,b:1', connectionTimeoutMs: 6000 } as SessionOptions;
+
+describe('a session that one server refuses while another is silent', () => {
+  const failures = new ServerFailures([FIRST, SECOND], silentLogger);
+  failures.add(FIRST, { why: 'wrong password', refusal: 'certain' });
+
+  it('fails with the refusal, not with the timeout', () => {
+    expect(openError(new ConnectorError('ZOOKEEPER_UNREACHABLE', 'late'), OPTIONS, failures)).toMatchObject({
+      code: 'NO_AUTH',
+      message: 'Authentication with ZooKeeper failed (a:1: wrong password).',
+    });
+  });
+
+  it('fails with the reason of the caller, if that aborts it', () => {
+    const reason = new Error('stopped');
+    expect(openError(reason, OPTIONS, failures)).toBe(reason);
+  });
+});
