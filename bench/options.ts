@@ -5,7 +5,7 @@ import { CLIENT_NAMES, type ClientName } from './clientTable';
 
 const CELL_PARTS = ['throughput', 'brokers'] as const;
 const QUICK_PARTS = [...CELL_PARTS, 'targets', 'load', 'rebalance', 'migration'] as const;
-const PARTS = [...QUICK_PARTS, 'metrics', 'admin', 'monitor', 'embedded'] as const;
+export const PARTS = [...QUICK_PARTS, 'metrics', 'admin', 'monitor', 'embedded'] as const;
 /** Options that do not apply to the other parts, whose clients and topics are fixed. */
 const THROUGHPUT_OPTIONS = ['cells', 'clients', 'core'] as const;
 

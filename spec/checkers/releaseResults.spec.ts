@@ -31,6 +31,20 @@ describe('npm run test:release', () => {
     );
   });
 
+  it('drops what has passed while the code was changed, and keeps the earlier results', () => {
+    const steps = ['earlier run', 'before', 'meanwhile'].map((name) => ({ name, part: 'all' }));
+    const good = { passed: 1, failed: 0, skipped: 0, ms: 1 };
+    const file = path.join(folder, 'results');
+    new Results(file).add({ ...good, name: 'earlier run' });
+    const results = new Results(file);
+    results.settle(false);
+    results.add({ ...good, name: 'before' });
+    results.settle(true);
+    results.add({ ...good, name: 'meanwhile' });
+    results.settle(false);
+    expect(new Results(file).open(steps)).toEqual(steps.slice(2));
+  });
+
   it('starts again after a change of the code, but not of the docs', () => {
     execFileSync('git', ['init', '--quiet', folder]);
     const hashWith = (file: string, text: string): string => {

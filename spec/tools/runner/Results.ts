@@ -1,4 +1,4 @@
-import { appendFileSync, mkdirSync, readFileSync } from 'node:fs';
+import { appendFileSync, mkdirSync, readFileSync, statSync, truncateSync } from 'node:fs';
 import path from 'node:path';
 
 /** A run of a spec file, or a command. It passes or is repeated as a whole. */
@@ -17,11 +17,19 @@ const NOT_RUN: Figures = { passed: 0, failed: 0, skipped: 1, ms: 0 };
 /** A file with a line for each step that has ended. The last line of a step counts. */
 export class Results {
   readonly file: string;
+  #settledBytes: number;
 
   constructor(file: string) {
     this.file = file;
     mkdirSync(path.dirname(file), { recursive: true });
     appendFileSync(file, '');
+    this.#settledBytes = statSync(file).size;
+  }
+
+  /** Keeps or drops the results since the last call. */
+  settle(areValid: boolean): void {
+    if (areValid) this.#settledBytes = statSync(this.file).size;
+    else truncateSync(this.file, this.#settledBytes);
   }
 
   add(result: Result): void {

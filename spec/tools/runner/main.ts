@@ -122,11 +122,15 @@ async function main(): Promise<void> {
   const results = new Results(
     code === null ? path.join(folder, 'results.jsonl') : path.join(ROOT, 'build', 'release', `${code}.jsonl`),
   );
+  const isSameCode = (): boolean => code === null || code === codeHash(ROOT);
   const checkCode = (): void => {
-    if (code !== null && code !== codeHash(ROOT)) throw new Error('The code has changed during the run');
+    const isSame = isSameCode();
+    results.settle(isSame);
+    if (!isSame) throw new Error('The code has changed during the run');
   };
   // Also after Ctrl-C.
   process.prependOnceListener('exit', (status) => {
+    results.settle(isSameCode());
     if (isRelease)
       console.log(`\nResults in ${path.relative(ROOT, results.file)}\n\n${results.table(steps)}`);
     const { passed, failed, skipped } = results.total(steps);

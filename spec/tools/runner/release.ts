@@ -3,6 +3,7 @@ import { createHash } from 'node:crypto';
 import { readFileSync, statSync } from 'node:fs';
 import path from 'node:path';
 
+import { PARTS } from '../../../bench/options';
 import { kafkaVersions } from '../../support/cluster/kafkaJars';
 import { MUTATIONS } from '../mutations/mutations';
 import type { Step } from './Results';
@@ -50,7 +51,11 @@ export const COMMANDS: readonly Command[] = [
   ...slices('embedded-seeds', 2000, 100, seeds),
   ...slices('real-seeds', 50, 10, (first, count) => [...seeds(first, count), '--real']),
   whole('soak', script('soak')),
-  whole('benchmarks', script('bench')),
+  ...PARTS.map((name) => ({
+    part: 'benchmarks',
+    name: `benchmarks ${name}`,
+    args: script('bench', '--part', name),
+  })),
 ];
 
 /** A hash of the code in a clone, committed or not. */
