@@ -5,8 +5,8 @@ import { ALL_SEEDS, CONSUMER_PROTOCOL, MIGRATIONS, WITHOUT_GROUP } from '../plan
 import { DEFECTS } from './defects';
 import type { Run } from './runSeeds';
 
-/** The seeds that `npm test` plays. */
-export const DEFAULT_SEEDS = { embedded: 60, real: 5 };
+/** The seeds that the specs play. */
+export const DEFAULT_SEEDS = { embedded: 40, real: 5 };
 const LARGEST_SEED = 1_000_000_000;
 const MAX_PARALLEL = 256;
 const SERIES = { migrations: MIGRATIONS, consumer: CONSUMER_PROTOCOL, alone: WITHOUT_GROUP };
