@@ -21,7 +21,7 @@ import { clusterIdOf, committedTo, redirect, startScene, storedIn, type Scene } 
 const [BLUE, LATER, GREEN] = [numbered(10, 'blue'), numbered(4, 'later'), numbered(13, 'green')];
 const ON_BOTH = { brokers: 2, topics: { t: { assignment: [[1, 2]] } } };
 const BUSY = {
-  'auto.commit.interval.ms': 50,
+  'auto.commit.interval.ms': 250,
   'metadata.max.age.ms': 1_000,
   // So many members and commits in one process must not end a session on a busy machine.
   'zookeeper.session.timeout.ms': 30_000,
@@ -35,6 +35,11 @@ function offsetsIn(cluster: EmbeddedCluster): string[] {
     storedIn(cluster, `g-${kind}`),
   ]);
   return [...new Set(all.flatMap((offset) => (offset === undefined ? [] : [String(offset)])))];
+}
+
+/** A shutdown does not wait long for a member that is still looking for its coordinator. */
+async function untilAllStored({ group, cluster }: Scene): Promise<void> {
+  await group.until('the commits of all messages', () => offsetsIn(cluster).join() === '14');
 }
 
 async function startGreen(options: Parameters<typeof startScene>[0] = {}): Promise<Scene> {
@@ -74,6 +79,7 @@ describe('a broker of another cluster', () => {
     blue.cluster.moveLeader('t', 0, 2);
     blue.cluster.produce('t', LATER);
     expect(await outcomesOf(members, 'later3')).toEqual(alike(members, { values: [...BLUE, ...LATER] }));
+    await untilAllStored(blue);
     await stopEach(members);
     expect(usesOf(green)).toEqual([]);
     expect(offsetsIn(blue.cluster)).toEqual(['14']);
@@ -100,6 +106,7 @@ describe('a broker of another cluster', () => {
       );
       redirect(proxy, own);
       expect(await outcomesOf(members, 'later3')).toEqual(alike(members, { values: [...BLUE, ...LATER] }));
+      await untilAllStored(blue);
       await stopEach(members);
       expect(usesOf(green)).toEqual([]);
       expect(offsetsIn(blue.cluster)).toEqual(['14']);

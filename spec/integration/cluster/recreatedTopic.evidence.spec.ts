@@ -76,37 +76,35 @@ describe('a topic that is replaced between two requests', () => {
     },
   );
 
-  it.concurrent.each(EVERY_KIND)(
-    'gets no old offset while only one broker can report its new id (%s)',
-    async (kind) => {
-      await using scene = await startScene({
-        kafka: '4',
-        brokers: 2,
-        topics: { t: { assignment: [[1]] } },
-        properties: { 'auto.commit.enable': false },
-      });
-      scene.cluster.produce('t', OLD);
-      const member = await joinAs(scene.group, kind, 'g');
-      await untilValue([member], 'old9');
-      member.connector.pause([T0]);
-      const stored = (): number =>
-        Math.max(
-          Number(storedIn(scene.cluster, `g-${kind}`) ?? 0),
-          committedTo(scene.cluster, `g-${kind}`)?.offset ?? 0,
-        );
-      scene.taps.of(2).isRefusing = true;
-      recreate(scene);
-      // It fails, or is ignored if the member has waited long enough to believe the one broker.
-      await Promise.allSettled([member.connector.commitOffsets()]);
-      expect(stored()).toBe(0);
+  // In turn: a commit waits only a second for its check, so no other cluster may keep this process busy.
+  it.each(EVERY_KIND)('gets no old offset while only one broker can report its new id (%s)', async (kind) => {
+    await using scene = await startScene({
+      kafka: '4',
+      brokers: 2,
+      topics: { t: { assignment: [[1]] } },
+      properties: { 'auto.commit.enable': false },
+    });
+    scene.cluster.produce('t', OLD);
+    const member = await joinAs(scene.group, kind, 'g');
+    await untilValue([member], 'old9');
+    member.connector.pause([T0]);
+    const stored = (): number =>
+      Math.max(
+        Number(storedIn(scene.cluster, `g-${kind}`) ?? 0),
+        committedTo(scene.cluster, `g-${kind}`)?.offset ?? 0,
+      );
+    scene.taps.of(2).isRefusing = true;
+    recreate(scene);
+    // It fails, or is ignored if the member has waited long enough to believe the one broker.
+    await Promise.allSettled([member.connector.commitOffsets()]);
+    expect(stored()).toBe(0);
 
-      scene.taps.of(2).isRefusing = false;
-      member.connector.resume([T0]);
-      await untilValue([member], 'new19');
-      await member.connector.commitOffsets();
-      expect(stored()).toBe(NEW.length);
-    },
-  );
+    scene.taps.of(2).isRefusing = false;
+    member.connector.resume([T0]);
+    await untilValue([member], 'new19');
+    await member.connector.commitOffsets();
+    expect(stored()).toBe(NEW.length);
+  });
 
   it.concurrent.each(['zookeeper', 'dual'] as const)(
     'is not read again in KRaft mode by a member that notices it late (%s)',
