@@ -32,6 +32,8 @@ export class RebalanceCallbacks {
    * promise.
    */
   readonly #caller = new AsyncLocalStorage<true>();
+  /** From Node 24 on, a call that is still running keeps its store although the storage is disabled. */
+  #isWaiting = false;
   /** The running calls of `beforeStartingFetchers`, with their starts. Oldest first. */
   readonly #starting = new Map<Promise<void>, MonotonicMs>();
   #lastCall: Promise<void> | null = null;
@@ -49,7 +51,7 @@ export class RebalanceCallbacks {
    * wait for the rebalance.
    */
   get isCaller(): boolean {
-    return this.#caller.getStore() === true;
+    return this.#isWaiting && this.#caller.getStore() === true;
   }
 
   get hasListener(): boolean {
@@ -129,6 +131,7 @@ export class RebalanceCallbacks {
 
   /** An AsyncLocalStorage installs hooks for all promises of the process, so this is only for methods that exist. */
   async #call(method: () => unknown): Promise<void> {
+    this.#isWaiting = true;
     await this.#caller.run(true, method);
   }
 
@@ -147,6 +150,7 @@ export class RebalanceCallbacks {
       const text = `${name} of the rebalance listener threw an error: ${why}`;
       throw new ConnectorError('REBALANCE_FAILED', text, { cause });
     } finally {
+      this.#isWaiting = false;
       this.#caller.disable();
       finished.abort();
     }

@@ -146,7 +146,7 @@ export const REBALANCE_MUTATIONS: readonly Mutation[] = [
     edits: [
       {
         file: 'lib/group/RebalanceCallbacks.ts',
-        find: 'return this.#caller.getStore() === true;',
+        find: 'return this.#isWaiting && this.#caller.getStore() === true;',
         replace: 'return Date.now() > 0;',
       },
     ],
