@@ -95,7 +95,7 @@ export class SessionLease implements Lease {
 
   #watch(stepMs: number): void {
     clearTimeout(this.#timer);
-    const waitMs = Math.min(stepMs, this.validUntilMs - performance.now());
+    const waitMs = Math.min(stepMs, Math.max(0, this.validUntilMs - performance.now()));
     this.#timer = setTimeout(() => {
       this.#blocks.note();
       if (!this.isOver) {

@@ -17,7 +17,7 @@ export class Wakeup {
   async wait(signal: AbortSignal, timeoutMs?: number): Promise<void> {
     if (!this.#pending && !signal.aborted) {
       await new Promise<void>((resolve) => {
-        const timer = timeoutMs === undefined ? undefined : setTimeout(this.wake, timeoutMs);
+        const timer = timeoutMs === undefined ? undefined : setTimeout(this.wake, Math.max(0, timeoutMs));
         this.#resolve = () => {
           this.#resolve = null;
           clearTimeout(timer);

@@ -10,7 +10,7 @@ export function delay(ms: number, signal: AbortSignal): Promise<void> {
       signal.removeEventListener('abort', done);
       resolve();
     };
-    const timer = setTimeout(done, ms);
+    const timer = setTimeout(done, Math.max(0, ms)); // Node warns of a negative time
     signal.addEventListener('abort', done, { once: true });
   });
 }

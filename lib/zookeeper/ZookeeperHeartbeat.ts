@@ -98,11 +98,12 @@ export class ZookeeperHeartbeat {
   #wait(run: number, nextMs: number): void {
     const stepMs = this.#options.client.timeoutMs / BEATS_PER_TIMEOUT / 2;
     const wakeMs = Math.min(nextMs, performance.now() + stepMs);
+    const waitMs = Math.max(0, wakeMs - performance.now());
     this.#timer = setTimeout(() => {
       const nowMs = performance.now();
       if (nowMs >= nextMs || nowMs - wakeMs > stepMs / 2) this.#beat(run);
       else this.#wait(run, nextMs);
-    }, wakeMs - performance.now());
+    }, waitMs);
   }
 
   #acknowledged(sent: Moment): void {
