@@ -14,6 +14,7 @@ import {
 import { silentLogger } from '../../../lib/common/logger';
 import { EmbeddedCluster } from '../../../lib/testing';
 import { waitFor } from '../../support/waitFor';
+import { POOL_BYTES } from '../../support/poolBytes';
 
 const PARTITIONS = 3;
 const PER_SET = 20;
@@ -186,7 +187,7 @@ describe('in every kind of loop', () => {
         heldBytes.push(...[key, headers[0]?.value].map((bytes) => bytes?.buffer.byteLength ?? Infinity)),
       );
       expect(heldBytes).toHaveLength(2 * COUNT);
-      expect(Math.max(...heldBytes)).toBeLessThanOrEqual(Buffer.poolSize);
+      expect(Math.max(...heldBytes)).toBeLessThanOrEqual(POOL_BYTES);
     },
   );
 

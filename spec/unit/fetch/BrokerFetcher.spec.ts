@@ -1,6 +1,7 @@
 import { LINGER_MS } from '../../../lib/fetch/ResponseBuffers';
 import { holdUp, TurnMeter } from '../../support/TurnMeter';
 import { waitFor } from '../../support/waitFor';
+import { POOL_BYTES } from '../../support/poolBytes';
 import { isPending } from '../stream/support/parts';
 import { FetcherUnderTest, keptBytes, takeAll, values } from './support/parts';
 import { ScriptedBroker, type SeenFetch } from './support/ScriptedBroker';
@@ -262,9 +263,9 @@ describe('BrokerFetcher, the size of requests', () => {
     await until('the next response', () => t.queue.size === 1);
 
     expect(inResponseBytes).toBeGreaterThan(100_000);
-    expect(keptBytes(a)).toBeLessThanOrEqual(8192);
+    expect(keptBytes(a)).toBeLessThanOrEqual(POOL_BYTES);
     expect(keptBytes(b)).toBe(inResponseBytes);
-    expect(keptBytes(c)).toBeLessThanOrEqual(8192);
+    expect(keptBytes(c)).toBeLessThanOrEqual(POOL_BYTES);
   });
 
   it('also copies them when nothing else is fetched for a while, and when the connection is lost', async () => {
@@ -289,7 +290,7 @@ describe('BrokerFetcher, the size of requests', () => {
         broker.produce('orders', 2, 'lost');
         await t.running;
       }
-      expect(keptBytes(infos[0])).toBeLessThanOrEqual(8192);
+      expect(keptBytes(infos[0])).toBeLessThanOrEqual(POOL_BYTES);
     }
   });
 });

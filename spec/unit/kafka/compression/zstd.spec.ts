@@ -5,6 +5,7 @@ import fc from 'fast-check';
 import { isTooLarge } from '../../../../lib/kafka/compression/codecs';
 import { zstd, zstdNative, zstdInJs } from '../../../../lib/kafka/compression/zstd';
 import { keywords } from '../../../support/keywords';
+import { POOL_BYTES } from '../../../support/poolBytes';
 import { errorOf } from './support/inflate';
 import { noise, plainTexts } from './support/plainTexts';
 import { vectorsOf } from './support/vectors';
@@ -126,7 +127,7 @@ describe.each(implementations)('zstd %s', (_name, inflate) => {
     for (const { compressed } of vectorsOf('zstd')) {
       const bytes = inflate(compressed, AMPLE_BYTES);
 
-      expect(bytes.buffer.byteLength).toBeLessThanOrEqual(Math.max(2 * bytes.length, Buffer.poolSize));
+      expect(bytes.buffer.byteLength).toBeLessThanOrEqual(Math.max(2 * bytes.length, POOL_BYTES));
     }
   });
 });

@@ -5,6 +5,7 @@ import fc from 'fast-check';
 import { codecsWith } from '../../../../lib/kafka/compression/codecs';
 import { MessageCursor } from '../../../../lib/kafka/records/MessageCursor';
 import { encodeBatch } from '../../../support/records/encodeBatch';
+import { POOL_BYTES } from '../../../support/poolBytes';
 import { GZIP, messageSet, wrapper } from '../support/encodeMessageSet';
 
 describe.each([0, 1, 2] as const)('a compressed set of format %d', (magic) => {
@@ -65,7 +66,7 @@ describe.each([0, 1, 2] as const)('a compressed set of format %d', (magic) => {
     const sizes: number[] = [];
     while (cursor.advance()) sizes.push(cursor.value?.buffer.byteLength ?? Infinity);
     expect(sizes).toHaveLength(200);
-    expect(Math.max(...sizes)).toBeLessThanOrEqual(Buffer.poolSize);
+    expect(Math.max(...sizes)).toBeLessThanOrEqual(POOL_BYTES);
     expect(gzip.mock.calls.length).toBeLessThanOrEqual(16);
   });
 

@@ -87,9 +87,13 @@ describe('the Buffers of a borrowed set', () => {
       const plans = Array.from({ length: 6 }, (): SetPlan => ({ magic: 2, codec, valueSizes: [5000, 5000] }));
       const outputsOf = (field: 'value' | 'lentValue'): number => {
         const { cursor } = borrowed(plans);
-        const buffers = new Set<ArrayBufferLike | undefined>();
-        while (cursor.advance()) if (cursor.key !== null) buffers.add(cursor[field]?.buffer);
-        return buffers.size;
+        const values: (Buffer | null)[] = [];
+        while (cursor.advance()) if (cursor.key !== null) values.push(cursor[field]);
+        // Separate outputs may lie in one block of Node's pool.
+        const places = values.map((one) =>
+          values.findIndex((other) => other?.buffer === one?.buffer && other?.byteOffset === one?.byteOffset),
+        );
+        return new Set(places).size / 2; // two values per set
       };
       expect(outputsOf('value')).toBe(6);
       // The first one has no room for a larger set.
