@@ -51,17 +51,17 @@ describe.each([
     });
 
     it('are views of the fetched data, or copies that keep nothing else in memory', async () => {
-      const value = 'v'.repeat(Buffer.poolSize / 2); // too large for the pool
+      const value = 'v'.repeat(40_000); // too large for Node's pool
       const topic = await topicWith([[{ value }, { value }, { value }]]);
       await using viewer = await memberOf(topic);
       const [view] = await take(viewer.stream(), 1);
       expect(view?.value?.toString()).toBe(value);
-      expect(view?.value?.buffer.byteLength).toBeGreaterThan(value.length);
+      expect(view?.value?.buffer.byteLength).toBeGreaterThan(120_000);
       await viewer.stop();
       await using copier = await memberOf(topic, {}, { streams: { valueDecoder: decoders.copy } });
       const [copy] = await take(copier.stream(), 1);
       expect(copy?.value?.toString()).toBe(value);
-      expect(copy?.value?.buffer.byteLength).toBe(value.length);
+      expect(copy?.value?.buffer.byteLength).toBe(40_000);
     });
 
     it('that a decoder rejects stop only their partition, until a seek skips them', async () => {
