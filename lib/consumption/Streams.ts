@@ -84,7 +84,7 @@ export class Streams implements Iterable<ConnectorStream> {
     const drained = new AbortController();
     await Promise.race([
       Promise.all(streams.map((stream) => stream.drained(isStopped))),
-      delay(Math.max(0, Math.ceil(limitMs - spentMs)), drained.signal),
+      delay(Math.ceil(limitMs - spentMs), drained.signal),
     ]);
     drained.abort();
     const limit = `rebalance.drain.timeout.ms (${limitMs})`;

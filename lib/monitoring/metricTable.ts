@@ -38,5 +38,5 @@ export const METRICS = {
   'bytes-queued': 'Fetched and decompressed bytes that all streams hold.',
 };
 
-/** The figures of a connector, with the names of the Java consumer. docs/reference/monitoring.md explains them. */
+/** The figures of a connector. docs/reference/monitoring.md explains them, and says which the Java consumer has, too. */
 export type ConnectorMetrics = { readonly [Name in keyof typeof METRICS]: number };

@@ -25,7 +25,7 @@ export const CONSUMPTION_MUTATIONS: readonly Mutation[] = [
     edits: [
       {
         file: STREAMS,
-        find: 'delay(Math.max(0, Math.ceil(limitMs - spentMs)), drained.signal),',
+        find: 'delay(Math.ceil(limitMs - spentMs), drained.signal),',
         replace: 'new Promise<void>(() => undefined),',
       },
     ],

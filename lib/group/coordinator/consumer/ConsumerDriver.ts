@@ -136,7 +136,7 @@ export class ConsumerDriver extends CoordinatorDriver {
           (expected?.dueMs ?? Infinity) - performance.now(),
           unnamed.length === 0 ? Infinity : backoff(looks++, NAME_BACKOFF),
         );
-        await attempt.news.wait(this.context.signal, Math.max(0, pauseMs));
+        await attempt.news.wait(this.context.signal, pauseMs);
       }
     } catch (error) {
       this.#wanted = null;
