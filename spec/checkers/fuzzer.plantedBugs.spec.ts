@@ -1,3 +1,4 @@
+import { isFull } from '../interop/support/isFull';
 import { Fuzzer } from '../tools/fuzz/Fuzzer';
 import { FuzzedCopy } from './support/FuzzedCopy';
 import { PLANTED_BUGS } from './support/plantedBugs';
@@ -17,16 +18,19 @@ describe('npm run fuzz, within 20,000 cases', () => {
 
   afterAll(() => copy.remove());
 
-  it.each(PLANTED_BUGS)('detects that $fault', async ({ edits, found }) => {
-    const { code, text } = await copy.run(edits, ARGUMENTS);
-    const number = Number(/--seed \d+ --case (\d+)/.exec(text)?.[1] ?? NaN);
+  it.each(isFull() ? PLANTED_BUGS : PLANTED_BUGS.slice(0, 1))(
+    'detects that $fault',
+    async ({ edits, found }) => {
+      const { code, text } = await copy.run(edits, ARGUMENTS);
+      const number = Number(/--seed \d+ --case (\d+)/.exec(text)?.[1] ?? NaN);
 
-    expect(text).toMatch(found);
-    expect(code).toBe(1);
-    expect(number).toBeLessThan(CASES);
-    // The planted fault causes the failure, not one that the code has anyway.
-    expect(new Fuzzer(SEED).run(number, 1)).toBeNull();
-  });
+      expect(text).toMatch(found);
+      expect(code).toBe(1);
+      expect(number).toBeLessThan(CASES);
+      // The planted fault causes the failure, not one that the code has anyway.
+      expect(new Fuzzer(SEED).run(number, 1)).toBeNull();
+    },
+  );
 
   it('prints a command that reproduces the failure', async () => {
     const [bug] = PLANTED_BUGS;

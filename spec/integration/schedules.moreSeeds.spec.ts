@@ -1,5 +1,6 @@
 import { readFileSync } from 'node:fs';
 
+import { LATER_SEEDS } from '../tools/schedules/command/ciSeeds';
 import { DEFAULT_SEEDS } from '../tools/schedules/command/readOptions';
 import { hasFailed, runSeeds } from '../tools/schedules/command/runSeeds';
 
@@ -10,6 +11,11 @@ describe('random schedules on embedded servers', () => {
     const results = await runSeeds({ cluster: 'embedded', from: 11, count, parallel: 1 });
     expect(results.filter(hasFailed)).toEqual([]);
     expect(results.filter(({ deliveries }) => deliveries > 0)).toHaveLength(count);
+  });
+
+  it.each(LATER_SEEDS)('break no rule with seed %i, which finds a planted defect', async (from) => {
+    const results = await runSeeds({ cluster: 'embedded', from, count: 1, parallel: 1 });
+    expect(results).toMatchObject([{ error: null, violations: [] }]);
   });
 
   it('have the same history whether a seed runs alone or after another', async () => {

@@ -225,6 +225,7 @@ describe('the package, installed in an empty folder', () => {
         rootDir: '.',
         strict: true,
         skipLibCheck: false,
+        skipDefaultLibCheck: true,
         exactOptionalPropertyTypes: true,
         ...options,
       };

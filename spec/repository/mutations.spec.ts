@@ -1,10 +1,12 @@
 import { existsSync, readFileSync } from 'node:fs';
 import path from 'node:path';
 
+import { PLANTED_BUGS } from '../checkers/support/plantedBugs';
 import { edited, timesIn } from '../tools/mutations/mutation';
 import { MUTATIONS } from '../tools/mutations/mutations';
 import { testNamesIn } from '../tools/mutations/testNames';
 import { tierOf } from '../tools/runner/tiers';
+import { DEFECTS } from '../tools/schedules/command/defects';
 
 const ROOT = path.resolve(__dirname, '../..');
 const read = (file: string): string => readFileSync(path.join(ROOT, file), 'utf8');
@@ -15,6 +17,8 @@ const SCHEDULES = [
   'integration/schedules.moreSeeds.spec.ts',
   'checkers/schedules.plantedDefects.spec.ts',
 ];
+
+const EDITS = [...MUTATIONS, ...PLANTED_BUGS, ...DEFECTS.map(({ name, edits }) => ({ fault: name, edits }))];
 
 /** Matches the names of the tests in a spec file. "%s" stands for any text. */
 function titlesIn(text: string): RegExp[] {
@@ -30,7 +34,7 @@ describe('the list of mutations', () => {
     expect(faults).toEqual([...new Set(faults)]);
   });
 
-  it.each(MUTATIONS)('replaces a text that occurs exactly once in the code: $fault', ({ edits }) => {
+  it.each(EDITS)('replaces a text that occurs exactly once in the code: $fault', ({ edits }) => {
     const texts = new Map<string, string>();
     for (const edit of edits) {
       const text = texts.get(edit.file) ?? read(edit.file);

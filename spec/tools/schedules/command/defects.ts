@@ -7,7 +7,7 @@ export interface Defect {
   readonly name: string;
   /** The rule that it must break. */
   readonly rule: Rule;
-  /** The seed that found it last. Starting there saves time. If it is in a `Series`, only that is searched. */
+  /** The seed that found it last, which CI plays. If it is in a `Series`, only that is searched. */
   readonly searchFrom?: number;
   readonly edits: readonly Edit[];
 }
