@@ -1,4 +1,4 @@
-import { isFull } from '../interop/support/isFull';
+import { isFull } from '../support/isFull';
 import { Fuzzer } from '../tools/fuzz/Fuzzer';
 import { FuzzedCopy } from './support/FuzzedCopy';
 import { PLANTED_BUGS } from './support/plantedBugs';

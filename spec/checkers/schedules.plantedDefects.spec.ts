@@ -1,4 +1,4 @@
-import { isFull } from '../interop/support/isFull';
+import { isFull } from '../support/isFull';
 import { CI_SEEDS } from '../tools/schedules/command/ciSeeds';
 import { DEFECTS } from '../tools/schedules/command/defects';
 import { runSeeds } from '../tools/schedules/command/runSeeds';
@@ -7,7 +7,7 @@ import type { Result } from '../tools/schedules/play/serveSeeds';
 
 const SEARCHED_SEEDS = 60;
 
-/** Each takes a process and seconds of the processor, so only a release plants them all. */
+/** Each takes a process and seconds of processor time, so only a release plants them all. */
 const PLANTED = isFull() ? DEFECTS : DEFECTS.slice(0, 3);
 
 it.each(PLANTED)('the schedules of CI find the defect "$name"', async (defect) => {

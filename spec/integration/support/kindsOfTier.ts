@@ -1,4 +1,4 @@
-import { isFull } from '../../interop/support/isFull';
+import { isFull } from '../../support/isFull';
 import { BOTH_MEMBERSHIPS, EVERY_KIND } from '../../support/group/everyKind';
 
 /** For behaviour that all kinds of member share: all of them for a release or with `--full`, otherwise two. */

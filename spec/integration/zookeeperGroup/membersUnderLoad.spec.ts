@@ -1,4 +1,4 @@
-import { isFull } from '../../interop/support/isFull';
+import { isFull } from '../../support/isFull';
 import { compareDeliveries } from '../../support/checker/deliveries';
 import { committedBy, lostSessions, uncommitted } from '../../support/checker/excuses';
 import { cluster, useCluster, zookeeper } from '../../support/cluster/useCluster';

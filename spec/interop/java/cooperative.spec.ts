@@ -2,7 +2,7 @@
 import { LATEST, useTappedBroker } from '../../real/support/coordinators';
 import { FLAWLESS } from '../../support/group/TestGroup';
 import { comeAndGo } from '../support/comeAndGo';
-import { isFull } from '../support/isFull';
+import { isFull } from '../../support/isFull';
 import { java, ours } from '../support/stickyClients';
 
 const ASSIGNOR = 'cooperative-sticky';

@@ -4,7 +4,7 @@ import { onEmbeddedBrokers, onRealBrokers } from '../../support/group/loadedGrou
 import { leadInTurn } from '../../support/group/scenarios';
 import { FLAWLESS } from '../../support/group/TestGroup';
 import { CONSUMER, CONSUMER_RELEASES, protocolOf } from '../support/consumerProtocol';
-import { isFull } from '../support/isFull';
+import { isFull } from '../../support/isFull';
 
 interface Cell {
   /** The release of Java's consumer. */

@@ -4,7 +4,7 @@ import { JvmMember, type JvmRelease } from '../../support/jvm/JvmMember';
 import { NodeMember } from '../../support/members/NodeMember';
 import { Producer } from '../../support/produce/Producer';
 import { waitFor } from '../../support/waitFor';
-import { isFull } from '../support/isFull';
+import { isFull } from '../../support/isFull';
 
 const LIMIT_MS = 90_000;
 

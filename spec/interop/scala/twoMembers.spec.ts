@@ -12,7 +12,7 @@ import { NodeMember, type NodeMemberOptions } from '../../support/members/NodeMe
 import { asText, ownersOf, rangeOf } from '../../support/ownership';
 import { Producer } from '../../support/produce/Producer';
 import { waitFor, withDeadline } from '../../support/waitFor';
-import { isFull } from '../support/isFull';
+import { isFull } from '../../support/isFull';
 
 const LIMIT_MS = 90_000;
 

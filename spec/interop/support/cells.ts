@@ -1,6 +1,6 @@
 import type { Strategy } from '../../support/group/assignments';
 import type { JvmRelease } from '../../support/jvm/JvmMember';
-import { isFull } from './isFull';
+import { isFull } from '../../support/isFull';
 import { doubleEscapes, equalSubscriptions, filters, silentPeers, staticTopics, type Scene } from './scenes';
 
 /** One scene with one connector release on one broker release. */

@@ -1,5 +1,5 @@
 // Members that come, go and fail, on real brokers.
-import { isFull } from '../../interop/support/isFull';
+import { isFull } from '../../support/isFull';
 import { committedBy, uncommitted } from '../../support/checker/excuses';
 import { coordinatorGroup } from '../../support/group/loadedGroup';
 import { joinLeaveKill } from '../../support/group/scenarios';

@@ -1,4 +1,4 @@
-import { isFull } from '../../interop/support/isFull';
+import { isFull } from '../../support/isFull';
 import type { TestGroup } from '../../support/group/TestGroup';
 import { JavaConsumer } from '../../support/jvm/JavaConsumer';
 

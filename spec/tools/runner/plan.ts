@@ -38,7 +38,7 @@ export function allRuns(): Run[] {
 /** Each run is in one tier. Only specs of which CI runs a selection of releases or kinds come again in full for a release. */
 export function isInTier({ file, clusters }: Run, tier: Tier): boolean {
   if (clusters === 'real') return tier === (REAL_IN_CI.includes(file) ? 'ci' : 'release');
-  return tier === tierOf(file) || (tier === 'release' && imports(file, 'interop/support/isFull.ts'));
+  return tier === tierOf(file) || (tier === 'release' && imports(file, 'support/isFull.ts'));
 }
 
 /** The runs on these kinds of clusters. A file that has no choice runs once in any case. */
