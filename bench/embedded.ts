@@ -88,7 +88,11 @@ async function measureServed(kafka: KafkaVersion, note: (line: string) => void):
 }
 
 export async function measureEmbedded(): Promise<Report> {
-  const lines = ['The embedded cluster beside a real one. The figures are medians.', ''];
+  const lines = [
+    'The embedded cluster beside a real one, whose servers share one JVM. The clients run in separate processes.',
+    `The figures are medians of ${EMBEDDED_STARTS} embedded starts, ${REAL_STARTS} real starts, and ${ROUNDS} rounds of ${rate(MESSAGES)} messages.`,
+    '',
+  ];
   const note = (line: string): void => void lines.push(`- ${line}`);
   for (const kafka of KAFKAS) {
     await measureStarts(kafka, note);

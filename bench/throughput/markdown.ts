@@ -2,6 +2,7 @@ import { PARTITIONS } from '../cells';
 import type { ClientName } from '../clientTable';
 import { WARM_UP } from '../liveTraffic';
 import { cellTable, othersText, table } from '../markdown';
+import { partOf } from '../options';
 import type { BenchResults, CellResult } from '../results';
 import { verdictTable } from '../targets/markdown';
 import { CHART_FILE, hasChart } from './chart';
@@ -63,15 +64,10 @@ export function throughputMarkdown(results: BenchResults & { readonly rounds: nu
       ratioTable(cells, OWN),
     ),
     '',
-    '### Cells',
-    '',
-    `Unless this table says otherwise, a client reads a backlog from ${PARTITIONS} partitions of Kafka 3.9.1: null keys and JSON values of 100 bytes, in plain batches of 16 KiB from the Java producer.`,
-    '',
-    ...table(['cells', 'work'], Object.entries(CELL_TEXTS)),
-    '',
-    '### Method',
-    '',
-    ...methodLines(results),
+    // Both parts share a page.
+    ...(cells.some((cell) => partOf(cell) === 'throughput')
+      ? methodLines(results)
+      : [`The [method](#method) is that of \`throughput\`. ${othersText(cells)}`]),
     '',
     '### All figures',
     ...cells.flatMap((cell) => ['', `#### ${cell.name}`, '', ...cellTable(cell)]),
@@ -87,6 +83,14 @@ function section(heading: string, text: string, tableLines: readonly string[]): 
 function methodLines(results: BenchResults & { readonly rounds: number }): string[] {
   const { cells, rounds, peers } = results;
   return [
+    '### Cells',
+    '',
+    `Unless this table says otherwise, a client reads a backlog from ${PARTITIONS} partitions of Kafka 3.9.1: null keys and JSON values of 100 bytes, in plain batches of 16 KiB from the Java producer.`,
+    '',
+    ...table(['cells', 'work'], Object.entries(CELL_TEXTS)),
+    '',
+    '### Method',
+    '',
     `- Installed for the benchmark: ${peers.join(', ')}. The Java clients are those of the broker's release.`,
     '- ZooKeeper and one broker run in one JVM, on the same cores as the clients.',
     '- In the cell distant, the broker advertises a proxy that delays each direction by half the round trip. It does not imitate TCP windows, and does not delay ZooKeeper.',
