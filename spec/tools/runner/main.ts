@@ -54,8 +54,8 @@ async function runJest(
 ): Promise<boolean> {
   const planFile = path.join(folder, 'plan.json');
   writeFileSync(planFile, JSON.stringify(runs));
-  // Most specs wait more than they compute. JVMs need more of the processor.
-  const perCore = runs.some(usesJava) ? 2.5 : 4;
+  // Most specs wait more than they compute. JVMs and coverage need more processor time.
+  const perCore = runs.some(usesJava) || options.includes('--coverage') ? 2.5 : 4;
   const workers = Math.min(MAX_WORKERS, Math.ceil(perCore * availableParallelism()));
   return runProgram(
     process.execPath,
