@@ -6,6 +6,7 @@ import { ALL_ACCESSES, clientCertificate, settingsFor } from '../../support/clie
 import { certificates, STORE_PASSWORD } from '../../support/cluster/certificates';
 import { RealCluster } from '../../support/cluster/RealCluster';
 import { securedBrokers, USER } from '../../support/cluster/securedBrokers';
+import { isFull } from '../../support/isFull';
 import type { ProducedAt } from '../../support/produce/SteadyLoad';
 import { waitFor } from '../../support/waitFor';
 import { columnsOf, containing, zkconsumerWith } from '../../support/zkconsumer';
@@ -102,7 +103,7 @@ const PICKY_BROKERS: readonly Refusal[] = [
   },
 ];
 
-describe.each(['0.10.2.2', '3.9.1'])('with brokers of Kafka %s', (kafka) => {
+describe.each(isFull() ? ['0.10.2.2', '3.9.1'] : ['3.9.1'])('with brokers of Kafka %s', (kafka) => {
   describe('that have a listener for each protocol', () => {
     let cluster: RealCluster;
     let produced: ProducedAt[];
@@ -296,6 +297,26 @@ describe.each(['0.10.2.2', '3.9.1'])('with brokers of Kafka %s', (kafka) => {
         expect(await refusalOf(cluster, await settings())).toMatch(message);
       },
     );
+  });
+});
+
+describe('with brokers of Kafka 0.10.2.2, which exchange SASL tokens outside of requests', () => {
+  const access = { protocol: 'SASL_SSL', mechanism: 'SCRAM-SHA-512' } as const;
+  let cluster: RealCluster;
+
+  beforeAll(async () => {
+    cluster = await start('0.10.2.2', WITH_ALL);
+  });
+
+  afterAll(() => cluster.stop());
+
+  it('two members read everything', async () => {
+    const produced = await produce(cluster, 'first');
+    await expect(readByTwo(cluster, produced, await settingsFor(access))).resolves.toEqual(NO_FLAWS);
+  });
+
+  it('a wrong password fails with an error that names the setting to fix', async () => {
+    expect(await refusalOf(cluster, await settingsFor(access, WRONG_LOGIN))).toMatch(/sasl\.jaas\.config/);
   });
 });
 

@@ -15,6 +15,7 @@ export const TIERS = {
   ],
   /** `npm run test:ci` */
   ci: [
+    'package/lint.spec.ts',
     'package/checks.spec.ts',
     'package/installed.spec.ts',
     'checkers/schedules.plantedDefects.spec.ts',
