@@ -8,6 +8,11 @@ import { runCommandLine } from '../../lib/cli/runCommandLine';
 /** Specs that are not about the time limit must hold on a busy machine. */
 export const LONG_TIMEOUT = { timeoutMs: 120_000, logger: null } as const;
 
+/** Any command writes such lines to a log if the machine is busy enough. */
+export function withoutProgress(stderr: string): string {
+  return stderr.replace(/^[a-z].* \(\d+ s\)\n/gm, '');
+}
+
 export interface Printed {
   readonly stdout: string;
   readonly stderr: string;
@@ -32,7 +37,7 @@ export function startZkconsumer(
     Object.assign(new PassThrough({ encoding: 'utf8' }), {
       isTTY: options.isTTY,
       columns: options.columns ?? 0,
-    }).on('data', (text: string) => (printed[name] += text));
+    }).on('data', (text: string) => (printed[name] += name === 'stderr' ? withoutProgress(text) : text));
   const stopping = new AbortController();
   const streams = {
     stdin: options.stdin ?? Readable.from([]),

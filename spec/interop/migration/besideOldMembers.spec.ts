@@ -7,7 +7,7 @@ import { runCommand } from '../../support/clients/runCommand';
 import { MigratingGroup, phasesOf, STORES } from '../../support/group/MigratingGroup';
 import { FLAWLESS } from '../../support/group/TestGroup';
 import { sourcesOf } from '../../support/members/memberScriptOf';
-import { columnsOf, containing, LONG_TIMEOUT, type Printed } from '../../support/zkconsumer';
+import { columnsOf, containing, LONG_TIMEOUT, withoutProgress, type Printed } from '../../support/zkconsumer';
 import { duringJoining, duringSwitching, LONG_DRAIN, untilCalledOff } from '../../real/support/heldPhases';
 import {
   BEFORE_COORDINATORS,
@@ -55,7 +55,7 @@ describe.each(SERVERS)('on $kind servers of $kafka', (servers) => {
     expect(columnsOf(described, 'PARTITION', 'OWNER')).toEqual(
       ['a', 'b', 'c', 'd', 'e'].map((name, partition) => `${partition} ${group.name}_${name}-0`),
     );
-    expect(described.stderr.trim()).toMatch(/^ZooKeeper group, Stable, 5 members[^\n]*$/);
+    expect(withoutProgress(described.stderr).trim()).toMatch(/^ZooKeeper group, Stable, 5 members[^\n]*$/);
 
     for (const [at, member] of old.entries()) {
       const names = old.slice(at).map(({ consumerId }) => `"${consumerId}"`);
