@@ -28,6 +28,8 @@ module.exports = {
     },
   ],
   testTimeout: TEST_LIMIT_MS,
+  // A worker on a busy machine needs more than jest's 500 ms to exit. The environment finds real leaks.
+  workerGracefulExitTimeout: 10_000,
   collectCoverageFrom: ['lib/**/*.ts'],
   coverageProvider: 'v8',
   coverageReporters: ['text-summary', 'html'],
