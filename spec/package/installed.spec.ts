@@ -8,13 +8,14 @@ import { build } from 'esbuild';
 
 import { EmbeddedCluster } from '../../lib/testing';
 import { waitFor } from '../support/waitFor';
+import { isFull } from '../support/isFull';
 import { npmInstall, ROOT, run } from './support/commands';
 import { installedIn } from './support/installedIn';
 import { allReadWithout, NATIVE_LIBRARIES, READ_CODECS, WASM_LIBRARIES } from './support/readCodecs';
 import { TARBALL } from './support/tarball';
 
-/** The oldest that is supported, and the newest of each line. */
-const NODES = ['20.0.0', '20.20.2', '22.23.5', '24.22.3'];
+/** The oldest that is supported, and the newest of each line. CI tries only both ends. */
+const NODES = ['20.0.0', ...(isFull() ? ['20.20.2', '22.23.5'] : []), '24.22.3'];
 /** Older ones have no Symbol.asyncDispose. */
 const WITH_DISPOSE = NODES.filter((version) => version !== '20.0.0');
 

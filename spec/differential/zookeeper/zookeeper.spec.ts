@@ -1,3 +1,4 @@
+import { isFull } from '../../support/isFull';
 import { report } from '../../support/report';
 import { alterEachByte, compareTapes } from './compareTapes';
 import { allScripts, SEED } from './scripts';
@@ -6,8 +7,9 @@ import { Stage } from './Stage';
 import type { Tape } from './Tape';
 
 const MIN_RESPONSES = 5000;
+const TRIED = isFull() ? releases : releases.slice(-1);
 
-describe.each(releases)('the embedded ZooKeeper and a real ZooKeeper $zookeeper', (release) => {
+describe.each(TRIED)('the embedded ZooKeeper and a real ZooKeeper $zookeeper', (release) => {
   let real: Tape;
   let embedded: Tape;
 

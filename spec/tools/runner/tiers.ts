@@ -97,10 +97,7 @@ export const TIERS = {
 };
 
 /** The integration specs that `npm run test:ci` repeats on real servers. `npm run test:release` repeats the others. */
-export const REAL_IN_CI = [
-  'integration/zookeeperGroup/rebalanceOrder.spec.ts',
-  'integration/zookeeperGroup/basics.spec.ts',
-];
+export const REAL_IN_CI = ['integration/zookeeperGroup/basics.spec.ts'];
 
 export type Tier = keyof typeof TIERS;
 
