@@ -28,7 +28,8 @@ describe.each(KAFKA_4)('on Kafka %s with default settings, members with the cons
 });
 
 describe.each(KAFKA_4)('on Kafka %s, a member with the consumer protocol', (kafka) => {
-  const newScene = useKafka4(kafka, { ...QUICK_HEARTBEATS, 'group.initial.rebalance.delay.ms': '3000' });
+  // With quicker heartbeats than those of the classic member, the wait for its partitions could earn a warning.
+  const newScene = useKafka4(kafka, { 'group.initial.rebalance.delay.ms': '3000' });
 
   it('lets a classic member finish the first rebalance of their group, and then converts it', async () => {
     await using scene = await newScene({ load: false });
