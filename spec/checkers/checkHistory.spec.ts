@@ -773,6 +773,10 @@ const ALLOWED: Cases = {
     { seek: seek(925, { offset: 1 }), endOfA: event(930, 'A', 'killed') },
   ],
   'a commit of the position that is stored already': [{ call: commitCall(160, 1) }],
+  'such a commit just before that of a seek, on real servers': [
+    { ...SOUGHT, newer: commit(300, 'A', 2), call: commitCall(700, 2, true) },
+    { slackMs: 1 },
+  ],
   'an earlier position that is ignored with a warning': [
     {
       call: commitCall(600, 0, true),

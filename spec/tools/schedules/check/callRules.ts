@@ -88,7 +88,9 @@ function isStored(
     (one) => one.tenure === owner && one.atMs >= atMs && one.atMs <= endMs,
   );
   if (seeks.some((one) => during.length > 0 || current === one.position)) return true;
-  if (current === position) return true;
+  // `current` may have been sent just after the call.
+  const atEnd = sent.findLast(({ outcome, sentMs }) => outcome === 'stored' && sentMs <= endMs)?.offset;
+  if (current === position || atEnd === position) return true;
   // So does a later commit of a higher offset.
   const replacesIt = ({ request, ...other }: Call): boolean =>
     other.member === member &&
