@@ -172,7 +172,7 @@ describe.each([...(isFull() ? [{ kafka: '0.8.2.2', brokers: 3 }] : []), { kafka:
       await using group = await TestGroup.on(cluster, { load: true, properties });
       const [first, second] = [await group.joinProcess(), await group.joinProcess()];
       await group.settle();
-      second.pause();
+      await second.pauseAt('in the loop body');
       await group.settle(first);
       // It must not deliver messages afterwards that it had fetched before.
       group.excuse(uncommitted([...second.messages], committedBy(second)));
