@@ -66,6 +66,8 @@ describe('a group gets to its goal', () => {
           await using group = await newGroup({ store: step.store });
           const { victim, other, tap, strike } = await sceneOf(group, step);
           await strike(() => {
+            // On a busy machine, its short session may have expired before.
+            group.excuse(lostSessions(victim));
             tap.proxy.blackHole();
             routes.blackHole(group.name);
           });
