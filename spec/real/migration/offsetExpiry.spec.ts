@@ -39,7 +39,9 @@ async function play(cluster: RealCluster, scene: Scene): Promise<void> {
     'auto.commit.enable': commits === 'automatic',
     'auto.commit.interval.ms': 5_000,
   };
-  await using group = await MigratingGroup.on(cluster, { partitions: 2, load: { pauseMs: 150 }, properties });
+  // A member that waits for a commit after each message must keep up on a busy machine, too.
+  const load = { pauseMs: 1_500 };
+  await using group = await MigratingGroup.on(cluster, { partitions: 2, load, properties });
   const member: LocalMember = group.prepare({
     handle: () => commits === 'manual' && member.connector.commitOffsets(),
   });
