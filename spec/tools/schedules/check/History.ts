@@ -197,6 +197,8 @@ export type Fact =
   | { readonly type: 'fault over'; readonly id: number }
   | { readonly type: 'offset expired'; readonly partition: string; readonly offset: number }
   | { readonly type: 'healed' }
+  /** All later entries belong to the scene, which has a cluster and a group of its own. */
+  | { readonly type: 'scene'; readonly rules: Rules }
   | Survey;
 
 /** `atMs` is from a monotonic clock that all processes share. */
@@ -225,10 +227,16 @@ export function nowMs(): number {
 export class History {
   readonly entries: readonly Entry[];
   readonly rules: Rules;
+  /** What has happened in the scene that follows the faults. `entries` does not include that. */
+  readonly scene: History | null;
   readonly #byType = new Map<string, Entry[]>();
 
   constructor(entries: readonly Entry[], rules: Rules) {
-    this.entries = entries.toSorted((a, b) => a.atMs - b.atMs);
+    const sorted = entries.toSorted((a, b) => a.atMs - b.atMs);
+    const start = sorted.find((one) => one.type === 'scene');
+    this.scene =
+      start === undefined ? null : new History(sorted.splice(sorted.indexOf(start) + 1), start.rules);
+    this.entries = sorted;
     this.rules = rules;
   }
 

@@ -247,7 +247,21 @@ const MIGRATION_MS = 20_000;
  */
 export function extraSettlingMs(history: History, healedMs: number): number {
   if (history.rules.membership === 'migrating') return MIGRATION_MS;
+  if (history.rules.hasDefaults === true) return discoveryMs(history);
   const counts = ({ isAbandoned, atMs }: EntryOf<'join request'>): boolean =>
     isAbandoned && atMs > healedMs - history.rules.sessionMs && atMs <= healedMs;
   return history.all('join request').some(counts) ? NEXT_HEARTBEAT_MS : 0;
+}
+
+/** The default of `metadata.max.age.ms`. */
+const METADATA_AGE_MS = 30_000;
+
+/** KRaft brokers do not announce new topics and partitions in ZooKeeper, so members find them at their next refresh. */
+function discoveryMs(history: History): number {
+  const hasChanged = history
+    .all('fault')
+    .some(({ fault }) =>
+      ['add partitions', 'add topic', 'recreate topic', 'empty metadata'].includes(fault.kind),
+    );
+  return history.rules.kafka === '4' && hasChanged ? METADATA_AGE_MS : 0;
 }

@@ -31,7 +31,20 @@ export interface GroupPlan {
   readonly commits: 'automatic' | 'manual' | 'never';
   /** A short `max.poll.interval.ms`. */
   readonly maxPollMs?: number;
+  /** Whether the members leave all settings at their defaults. */
+  readonly hasDefaults?: boolean;
 }
+
+/** What the default settings amount to. */
+export const DEFAULT_GROUP: GroupPlan = {
+  membership: 'zookeeper',
+  store: 'zookeeper',
+  sessionMs: 6000,
+  drainMs: 2000,
+  reset: 'largest',
+  commits: 'automatic',
+  hasDefaults: true,
+};
 
 /** What an application does beyond reading, until all is healed. */
 export interface Habits {

@@ -5,6 +5,7 @@ import { drawFaults } from './drawFaults';
 import { habitsOf } from './drawHabits';
 import { drawMigration } from './drawMigration';
 import {
+  DEFAULT_GROUP,
   GROUP,
   RESET_DURATION_MS,
   TOPICS,
@@ -40,6 +41,8 @@ export interface Series {
 
 export const ALL_SEEDS: Series = { first: 1, step: 1 };
 export const MIGRATIONS: Series = { first: 5, step: 5 };
+/** The package's main job: an eager ZooKeeper group whose members set nothing but their names and addresses. */
+export const DEFAULT_GROUPS: Series = { first: 2, step: 5 };
 export const CONSUMER_PROTOCOL: Series = { first: 6, step: 10 };
 export const WITHOUT_GROUP: Series = { first: 9, step: 20 };
 /** ZooKeeper groups and migrations whose real brokers run in KRaft mode. */
@@ -106,6 +109,9 @@ function plainScheduleOf(seed: number, cluster: ClusterKind): Schedule {
     const member = drawMember(draw, name, names, { ...settings, ...protocol.settings, ...instance });
     return {
       ...member,
+      ...(group.hasDefaults === true && {
+        settings: { 'group.id': GROUP, 'consumer.id': name, 'client.id': name },
+      }),
       commits: group.commits === 'manual' || (group.commits === 'automatic' && member.commits),
       habits: nextHabits(member.loop),
       rewrittenTopics,
@@ -113,7 +119,9 @@ function plainScheduleOf(seed: number, cluster: ClusterKind): Schedule {
       expectsTimestamps: kafka !== '0.8' && kafka !== '0.9',
     };
   };
-  const members = Array.from({ length: group.membership === 'none' ? 1 : draw.between(3, 8) }, nextMember);
+  // By default an idle member fetches ten times a second, which takes most of a seed's processor time.
+  const most = group.hasDefaults === true ? 4 : 8;
+  const members = Array.from({ length: group.membership === 'none' ? 1 : draw.between(3, most) }, nextMember);
   const stopsAfter = forApplications.chance(0.2) ? forApplications.number(10) : null;
   const faults = drawFaults(draw, { group, zookeepers, topics, members, stopsAfter }, nextMember, cluster);
   rewrittenTopics.push(...faults.flatMap((fault) => ('refill' in fault ? fault.topic : [])));
@@ -141,6 +149,7 @@ function plainScheduleOf(seed: number, cluster: ClusterKind): Schedule {
 
 /** Unless they are in another series, odd seeds have a ZooKeeper group, and even ones a coordinator group. */
 function drawGroup(draw: Draw, seed: number): KindOfGroup {
+  if (isIn(DEFAULT_GROUPS, seed)) return DEFAULT_GROUP;
   const drainMs = draw.one([500, 2000]);
   // The session timeouts are the defaults of the client.
   if (isIn(MIGRATIONS, seed)) {
@@ -159,9 +168,10 @@ function drawGroup(draw: Draw, seed: number): KindOfGroup {
 function drawPolicies(
   draw: Draw,
   seed: number,
-  { membership, drainMs }: KindOfGroup,
+  { membership, drainMs, hasDefaults = false }: KindOfGroup,
   kafka: Generation,
 ): Pick<GroupPlan, 'reset' | 'commits' | 'maxPollMs'> {
+  if (hasDefaults) return DEFAULT_GROUP;
   const reset = RESETS[seed % RESETS.length] ?? 'largest';
   const commits = draw.chance(0.2) ? 'manual' : 'automatic';
   const hasCoordinator = membership === 'coordinator' || membership === 'migrating';
@@ -192,7 +202,8 @@ function settingsOf(group: GroupPlan, kafka: Generation): MemberPlan['settings']
   };
 }
 
-function protocolsOf(draw: Draw, { membership }: GroupPlan): NextProtocol {
+function protocolsOf(draw: Draw, { membership, hasDefaults = false }: GroupPlan): NextProtocol {
+  if (hasDefaults) return () => ({ isCooperative: false, settings: {} });
   if (membership === 'none') return () => ({ isCooperative: true, settings: {} });
   const protocols = draw.one(['eager', 'mixed', 'mixed', 'cooperative']);
   const common = draw.one(
