@@ -30,6 +30,13 @@ export interface RevokeOptions {
   readonly release?: Release;
 }
 
+/** The result of `stop`, which `release` takes. */
+export interface StoppedPartitions {
+  readonly partitions: ReadonlySet<TopicPartition>;
+  /** Runs the release like the steps before it: with or without an event, and with or without rejecting. */
+  readonly step: (name: RebalanceStep, work: () => Promise<void>) => Promise<void>;
+}
+
 /** Partitions that the group has given to this member. Their offsets are not read yet. */
 export interface NewClaim extends Omit<Claim, 'offsets' | 'evidence'> {
   /** The owners that the application's listener is told about. Default: those of these partitions. */
@@ -38,8 +45,6 @@ export interface NewClaim extends Omit<Claim, 'offsets' | 'evidence'> {
   readonly signal: AbortSignal;
   /** What the driver knows about partitions without an offset, in addition to `OldPartitions`. */
   readonly findEvidence?: (missing: readonly TopicPartition[]) => Promise<Claim['evidence']>;
-  /** Called if the partitions cannot be started. */
-  readonly release?: Release;
 }
 
 export interface FinishedAttempt {
@@ -126,17 +131,24 @@ export class Handover {
     return new Set(without(this.#consumption.partitions, kept));
   }
 
-  /** Stops and drains the partitions, commits, calls the application's listener, and releases them. */
+  /** `stop` and `release` in one call. */
   async revoke(partitions: ReadonlySet<TopicPartition>, { reason, release }: RevokeOptions): Promise<void> {
-    const step = (name: RebalanceStep, work: () => Promise<void>): Promise<void> =>
-      reason === 'shutdown' ? this.#runs.try(name, work) : this.#runs.step(name, work);
+    await this.release(await this.stop(partitions, reason), release);
+  }
 
+  /** Stops and drains the partitions, commits, and calls the application's listener. They stay owned until `release`. */
+  async stop(
+    partitions: ReadonlySet<TopicPartition>,
+    reason: RevokeOptions['reason'],
+  ): Promise<StoppedPartitions> {
     if (this.#isCooperative && reason === 'rebalance' && this.#owned(partitions).length === 0) {
-      // Lost partitions may still have messages in progress, and owner nodes.
+      // Nothing moves, so no step is reported. But lost partitions may still have messages in progress, and owner nodes.
       this.#runs.throwIfClosing();
       await this.#consumption.stop(partitions);
-      return this.#release(partitions, release);
+      return { partitions, step: (_, work) => work() };
     }
+    const step: StoppedPartitions['step'] = (name, work) =>
+      reason === 'shutdown' ? this.#runs.try(name, work) : this.#runs.step(name, work);
     await step('stop-fetchers', () => this.#consumption.stop(partitions));
     if (this.#context.config['auto.commit.enable']) await step('commit', () => this.#commit(partitions));
     // May fail if the topic was recreated with fewer partitions.
@@ -144,7 +156,15 @@ export class Handover {
       this.#context.logger.info('stored offsets could not be corrected', { error });
     });
     if (reason === 'rebalance') await this.#beforeReleasing(this.#owned(partitions));
-    await step('release', () => this.#release(partitions, release));
+    return { partitions, step };
+  }
+
+  /** Gives up stopped partitions, waits for their last commits, and then tells the group. */
+  release({ partitions, step }: StoppedPartitions, tellGroup?: Release): Promise<void> {
+    return step('release', async () => {
+      await this.#consumption.release(partitions);
+      await tellGroup?.();
+    });
   }
 
   /**
@@ -153,7 +173,7 @@ export class Handover {
    *
    * @returns false if the claim has ended before the offsets were known. Nothing has changed then.
    */
-  async assign({ owners, signal, findEvidence, release, ...claim }: NewClaim): Promise<boolean> {
+  async assign({ owners, signal, findEvidence, ...claim }: NewClaim): Promise<boolean> {
     const { partitions } = claim;
     let isClaimed = false;
     try {
@@ -173,7 +193,7 @@ export class Handover {
     } catch (error) {
       if (signal.aborted && !isClaimed) return false;
       // What cannot be released now will be released by the next attempt, before it claims.
-      await this.#runs.try('release', () => this.#release(partitions, release));
+      await this.#runs.try('release', () => this.#consumption.release(partitions));
       throw error;
     }
   }
@@ -287,10 +307,5 @@ export class Handover {
     const text = `not committed within offsets.channel.socket.timeout.ms (${limitMs})`;
     const late = (): ConnectorError => new ConnectorError('COMMIT_FAILED', text);
     await this.#runs.try('commit', () => new Deadline(limitMs).run(commit, late));
-  }
-
-  async #release(partitions: Iterable<TopicPartition>, release: Release | undefined): Promise<void> {
-    await this.#consumption.release(partitions);
-    await release?.();
   }
 }

@@ -10,6 +10,7 @@ import type { SessionOffsets } from '../../offsets/sessionOffsets';
 import { isUnsupportedFilter } from '../../topicFilter/topicPattern';
 import type { ZookeeperSession } from '../../zookeeper/ZookeeperSession';
 import type { AttemptResult, Driver, DriverParts } from '../Driver';
+import type { StoppedPartitions } from '../Handover';
 import { NodeAges } from './NodeAges';
 import type { GroupMember, Plan } from './GroupMember';
 import { MemberSessions } from './MemberSessions';
@@ -24,6 +25,15 @@ export interface ZookeeperHooks {
   readonly beforeRegistering: (session: ZookeeperSession) => Promise<void>;
   /** Which store is valid. Called after each claim, and rejects if the partitions must not start. */
   storeAfterClaim(session: ZookeeperSession, offsets: SessionOffsets): Promise<OffsetStore>;
+}
+
+/** What the steps of one attempt share. */
+interface Attempt {
+  readonly member: GroupMember;
+  /** The plan whose partitions keep running during the rebalance. Null in an eager member, which stops all of them. */
+  readonly kept: Plan | null;
+  /** Aborted, with the reason, when the attempt has lost its session, its cluster or an owner node. */
+  readonly signal: AbortSignal;
 }
 
 /**
@@ -45,7 +55,7 @@ export class ZKRebalanceListener implements Driver {
   readonly #hooks: ZookeeperHooks;
   /** The inputs of the current assignment. */
   #inputs: string | null = null;
-  /** Aborted, with the reason, when the current attempt has lost its session, its cluster or an owner node. */
+  /** Aborts the signal of the current attempt. */
   #claimEnds = new AbortController();
 
   constructor({ config }: Context, parts: DriverParts, hooks: ZookeeperHooks) {
@@ -98,53 +108,23 @@ export class ZKRebalanceListener implements Driver {
   }
 
   /**
-   * One attempt. Each partition that moves goes through all steps in this order, so nobody reads it without its owner node.
-   * In an eager member all partitions move.
+   * One attempt. Each partition that moves goes through all five steps in this order, so nobody reads it without its owner
+   * node. In an eager member all partitions move.
    */
   async rebalance(): Promise<AttemptResult> {
-    const { handover, runs, cluster } = this.#parts;
-    const member = await this.#currentMember();
-    if (!handover.mayClaim) return 'unfinished';
-    const { signal } = (this.#claimEnds = new AbortController());
+    const attempt = await this.#begin();
+    if (attempt === 'unchanged' || attempt === 'unfinished') return attempt;
 
-    const before = await this.#planOrNull(member);
-    if (before !== null && (await this.#isUpToDate(member, before))) return 'unchanged';
-    this.#move.cancel();
-    this.#inputs = null;
+    const stopped = await this.#stopFetchers(attempt);
+    await this.#deleteOwnerNodes(attempt, stopped);
+    const plan = await this.#assign(attempt, stopped);
+    const claim = await this.#writeOwnerNodes(attempt, plan);
+    await this.#startFetchers(attempt, plan, claim);
 
-    // 1. Stop the fetchers, let the application finish its current messages, and commit.
-    // 2. Delete our owner nodes. From here on other members may claim the partitions.
-    const { mine: staying = [], unread = [] } = (this.isCooperative ? before : null) ?? {};
-    const deleteOwnerNodes = (): Promise<void> =>
-      member.ownership.release(handover.isAhead, [...handover.owned, ...unread]);
-    const leaving = handover.allBut(staying);
-    await handover.revoke(leaving, { reason: 'rebalance', release: deleteOwnerNodes });
-
-    // 3. Assign, from the current data in ZooKeeper: if partitions were released, that may have taken a while.
-    const fresh = this.isCooperative && leaving.size === 0 ? before : null;
-    const plan = await runs.step('assign', () => fresh ?? member.plan());
-
-    // 4. Create our owner nodes: all or none, or in a cooperative member those that are free.
-    const { tokens, conflict } = await runs.step('claim', () => this.#claim(member, plan));
-
-    // 5. Read the offsets, which nobody else can change now, and start the fetchers.
-    const partitions = without(plan.mine, handover.owned).filter((at) => tokens.has(keyOf(at)));
-    const store = await this.#hooks.storeAfterClaim(member.session, member.offsets);
-    const hasStarted = await handover.assign({
-      partitions,
-      ...(!this.isCooperative && { owners: plan.assignment }),
-      tokens,
-      store,
-      cluster,
-      lease: member.session.lease,
-      signal,
-      findEvidence: (missing) => this.#ages.evidenceFor(missing, plan, member),
-      release: deleteOwnerNodes,
-    });
-    if (!hasStarted) throw signal.reason;
-    if (conflict !== null) throw conflict;
-    // The group may have changed since step 1. Then the next run releases more.
-    this.#inputs = handover.isReading(plan.mine) ? plan.inputs : null;
+    // A cooperative member now reads the partitions that were free. The next attempt claims the others.
+    if (claim.conflict !== null) throw claim.conflict;
+    // The group may have changed since the first step. Then the next run releases more.
+    this.#inputs = this.#parts.handover.isReading(plan.mine) ? plan.inputs : null;
     return 'changed';
   }
 
@@ -186,10 +166,73 @@ export class ZKRebalanceListener implements Driver {
     void this.#sessions.close();
   }
 
-  async #claim({ ownership }: GroupMember, { mine, unread }: Plan): Promise<ClaimResult> {
+  /** Reads the group. Returns a result instead of an attempt if there is nothing to do. */
+  async #begin(): Promise<Attempt | 'unchanged' | 'unfinished'> {
+    const member = await this.#currentMember();
+    if (!this.#parts.handover.mayClaim) return 'unfinished';
+    const { signal } = (this.#claimEnds = new AbortController());
+
+    const before = await this.#planOrNull(member);
+    if (before !== null && (await this.#isUpToDate(member, before))) return 'unchanged';
+    this.#move.cancel();
+    this.#inputs = null;
+    return { member, kept: this.isCooperative ? before : null, signal };
+  }
+
+  /** Step 1. Also lets the application finish its current messages, and commits. */
+  #stopFetchers({ kept }: Attempt): Promise<StoppedPartitions> {
+    const { handover } = this.#parts;
+    return handover.stop(handover.allBut(kept?.mine ?? []), 'rebalance');
+  }
+
+  /** Step 2. From here on, other members may claim the partitions. */
+  #deleteOwnerNodes(attempt: Attempt, stopped: StoppedPartitions): Promise<void> {
+    return this.#parts.handover.release(stopped, () => this.#deleteUnusedNodes(attempt));
+  }
+
+  /** Step 3. Reads ZooKeeper again unless nothing had to stop, because the first two steps may have taken a while. */
+  #assign({ member, kept }: Attempt, { partitions }: StoppedPartitions): Promise<Plan> {
+    const fresh = partitions.size === 0 ? kept : null;
+    return this.#parts.runs.step('assign', () => fresh ?? member.plan());
+  }
+
+  /** Step 4. An eager member creates all its nodes or none. A cooperative one creates those that are free. */
+  #writeOwnerNodes({ member: { ownership } }: Attempt, { mine, unread }: Plan): Promise<ClaimResult> {
     const assigned = [...mine, ...unread];
-    if (this.isCooperative) return ownership.claimFree(assigned);
-    return { tokens: await ownership.claim(assigned), conflict: null };
+    return this.#parts.runs.step('claim', async () => {
+      if (this.isCooperative) return ownership.claimFree(assigned);
+      return { tokens: await ownership.claim(assigned), conflict: null };
+    });
+  }
+
+  /** Step 5. First reads the offsets, which no other member can change now. */
+  async #startFetchers(attempt: Attempt, plan: Plan, { tokens }: ClaimResult): Promise<void> {
+    const { handover, runs, cluster } = this.#parts;
+    const { member, signal } = attempt;
+    const partitions = without(plan.mine, handover.owned).filter((at) => tokens.has(keyOf(at)));
+    const store = await this.#hooks.storeAfterClaim(member.session, member.offsets);
+    const hasStarted = await handover
+      .assign({
+        partitions,
+        ...(!this.isCooperative && { owners: plan.assignment }),
+        tokens,
+        store,
+        cluster,
+        lease: member.session.lease,
+        signal,
+        findEvidence: (missing) => this.#ages.evidenceFor(missing, plan, member),
+      })
+      .catch(async (error: unknown) => {
+        await runs.try('release', () => this.#deleteUnusedNodes(attempt));
+        throw error;
+      });
+    if (!hasStarted) throw signal.reason;
+  }
+
+  /** Deletes this member's owner nodes, except those of the partitions that it keeps. */
+  #deleteUnusedNodes({ member, kept }: Attempt): Promise<void> {
+    const { handover } = this.#parts;
+    return member.ownership.release(handover.isAhead, [...handover.owned, ...(kept?.unread ?? [])]);
   }
 
   /** Whether nothing has changed for this member's topics, and its owner nodes still exist. */

@@ -4,11 +4,13 @@ import { SPECS } from './specNames';
 const STOP = "await step('stop-fetchers', () => this.#consumption.stop(partitions));";
 const COMMIT = "await step('commit', () => this.#commit(partitions));";
 const BEFORE_RELEASE = "if (reason === 'rebalance') await this.#beforeReleasing(this.#owned(partitions));";
-const RELEASE = "await step('release', () => this.#release(partitions, release));";
+const RELEASE = 'await tellGroup?.();';
 const BEFORE_START = 'const unfinished = await this.#beforeStarting(';
 const START = "await this.#runs.step('start-fetchers', () => this.#consumption.start(unfinished?.succeeds));";
-const ASSIGN = "const plan = await runs.step('assign', () => fresh ?? member.plan());";
-const CLAIM = "const { tokens, conflict } = await runs.step('claim', () => this.#claim(member, plan));";
+const STOP_FETCHERS = 'const stopped = await this.#stopFetchers(attempt);';
+const DELETE_NODES = 'await this.#deleteOwnerNodes(attempt, stopped);';
+const ASSIGN = 'const plan = await this.#assign(attempt, stopped);';
+const CLAIM = 'const claim = await this.#writeOwnerNodes(attempt, plan);';
 const LEAVE =
   "await this.handover.revoke(this.#consumption.partitions, {\n      reason: 'shutdown',\n      release: this.releaseAll,\n    });";
 
@@ -59,32 +61,33 @@ export const REBALANCE_MUTATIONS: readonly Mutation[] = [
   },
   {
     fault: 'a rebalance releases before it commits',
-    edits: [
-      inListener(
-        'const leaving =',
-        'await member.ownership.release(undefined, staying);\n    const leaving =',
-      ),
-    ],
+    edits: [inListener(STOP_FETCHERS, `await attempt.member.ownership.release();\n    ${STOP_FETCHERS}`)],
     spec: SPECS.strictOrder,
   },
   {
     fault: 'a rebalance claims before it releases',
     edits: [
-      inListener("reason: 'rebalance', release: deleteOwnerNodes", "reason: 'rebalance'"),
-      inListener(CLAIM, `${CLAIM}\n    await deleteOwnerNodes();`),
+      inListener(DELETE_NODES, 'await this.#parts.handover.release(stopped);'),
+      inListener(CLAIM, `${CLAIM}\n    await this.#deleteUnusedNodes(attempt);`),
     ],
     spec: SPECS.strictOrder,
   },
   {
     fault: 'a rebalance assigns from what it read before it stopped the fetchers',
-    edits: [inListener(ASSIGN, "const plan = await runs.step('assign', () => before);")],
+    edits: [
+      inListener('return { member, kept:', 'return { before, member, kept:'),
+      inListener(ASSIGN, "const plan = await this.#parts.runs.step('assign', () => attempt.before);"),
+    ],
     spec: SPECS.staleAssignment,
   },
   {
     fault: 'a rebalance reads the offsets before it claims',
     edits: [
-      inListener(CLAIM, `const early = await member.offsets.store.read(plan.mine, signal);\n    ${CLAIM}`),
-      inListener('cluster,\n      lease:', 'early, cluster,\n      lease:'),
+      inListener(
+        CLAIM,
+        `attempt.early = await attempt.member.offsets.store.read(plan.mine, attempt.signal);\n    ${CLAIM}`,
+      ),
+      inListener('lease: member.session.lease,', 'early: attempt.early, lease: member.session.lease,'),
       inHandover(
         'readPositions(claim, partitions, ended)',
         'Promise.resolve(claim.early ?? readPositions(claim, partitions, ended))',
@@ -95,17 +98,20 @@ export const REBALANCE_MUTATIONS: readonly Mutation[] = [
   {
     fault: 'a rebalance starts the fetchers before it claims',
     edits: [
+      inListener(CLAIM, 'const claim = { tokens: new Map(plan.mine.map((at) => [keyOf(at), undefined])) };'),
       inListener(
-        CLAIM,
-        'const [tokens, conflict] = [new Map(plan.mine.map((at) => [keyOf(at), undefined])), null];',
+        'if (claim.conflict !== null) throw claim.conflict;',
+        'await attempt.member.ownership.claim(plan.mine);',
       ),
-      inListener('if (conflict !== null) throw conflict;', 'await member.ownership.claim(plan.mine);'),
     ],
     spec: SPECS.strictOrder,
   },
   {
     fault: 'the rebalance listener is called after the release instead of before',
-    edits: [inHandover(BEFORE_RELEASE, ''), inHandover(RELEASE, `${RELEASE}\n    ${BEFORE_RELEASE}`)],
+    edits: [
+      inHandover(BEFORE_RELEASE, ''),
+      inHandover(RELEASE, `${RELEASE}\n      await this.#beforeReleasing(this.#owned(partitions));`),
+    ],
     spec: SPECS.listenerOrder,
   },
   {
@@ -118,7 +124,7 @@ export const REBALANCE_MUTATIONS: readonly Mutation[] = [
   },
   {
     fault: 'partitions stay claimed after the rebalance listener has thrown',
-    edits: [inListener('      release: deleteOwnerNodes,\n', '')],
+    edits: [inListener("await runs.try('release', () => this.#deleteUnusedNodes(attempt));", '')],
     spec: SPECS.listenerThrows,
   },
   {
