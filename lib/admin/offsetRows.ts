@@ -1,5 +1,6 @@
 import { excerpt } from '../common/excerpt';
 import { columnsOf, namesOtherFigure, type Columns } from './offsetColumns';
+import { isTotalLabel, looksLikeTotal } from './totalRows';
 
 /* Rows are read one by one, so that a wrong file is refused at its first wrong row, and never fills the memory. */
 
@@ -16,6 +17,13 @@ const ENTRY = '{ topic, partition, nextOffset }';
 const GROUP_NOTE = /^(Warning: )?Consumer group '.*' (has no active members|is rebalancing)\.$/;
 /** How the tables of tools say that nothing is committed. */
 const NO_OFFSET = /^(-|-1|unknown)$/;
+
+/** As pandas and spreadsheets write whole numbers. Three zeros are left alone, because `12.000` may mean 12000. */
+const ZERO_DECIMALS = /^(-?\d+)[.,]00?$/;
+/** A comment at the start of a file, in the styles that people use in JSON. */
+const COMMENT = /^\s*((\/\/|#).*|\/\*[^]*?\*\/)/;
+
+export const TOTAL_ROW = { fields: [], leftOut: 'with a total' } as const;
 
 export interface Row {
   readonly where: string;
@@ -45,7 +53,7 @@ interface Header extends Columns {
 
 /** An offsets file in any of its formats. */
 export function tableIn(text: string): Table {
-  const start = text.search(/\S/);
+  const start = startOfJson(text) ?? text.search(/\S/);
   if (text[start] === '{') throw new Error(`it contains a JSON object; expected a list of ${ENTRY}`);
   if (text[start] === '[') return { unknownTitles: [], rows: () => jsonRows(text, start + 1) };
   const header = headerOf(text);
@@ -53,9 +61,17 @@ export function tableIn(text: string): Table {
   return { unknownTitles: header?.unknownTitles ?? [], rows: () => textRows(text, header) };
 }
 
+/** Where JSON starts below comments; null if something else follows them. */
+function startOfJson(text: string): number | null {
+  const head = text.slice(0, MAX_ROW_CHARS);
+  let rest = head;
+  while (COMMENT.test(rest)) rest = rest.replace(COMMENT, '');
+  return /^\s*(\[\s*[{\]]|\{\s*")/.test(rest) ? head.length - rest.trimStart().length : null;
+}
+
 /** Whether it has a number where the partition belongs. A title has none. */
 export function mayBeOffset({ fields }: Row): boolean {
-  return fields.length <= 4 && /^-?\d+$/.test(fields.at(-2) ?? '');
+  return fields.length <= 4 && /^-?\d+([.,]\d+)?$/.test(fields.at(-2) ?? '');
 }
 
 function* linesOf(text: string): Generator<Line> {
@@ -124,7 +140,13 @@ function* textRows(text: string, header: Header | null): Generator<Row> {
 function plainRow(line: Line): Row {
   const { where, text } = line;
   const parts = NODE_LINE.exec(text)?.slice(1);
-  return { where, text, fields: parts?.map((part) => part.trim()) ?? cellsOf(text, separatorOf(line)) };
+  const cells = parts?.map((part) => part.trim()) ?? cellsOf(text, separatorOf(line));
+  return { where, text, ...(looksLikeTotal(cells, cells) ? TOTAL_ROW : { fields: withWholeNumbers(cells) }) };
+}
+
+/** Only the last two fields are numbers. A topic may be called `1.0`. */
+function withWholeNumbers(fields: readonly string[]): string[] {
+  return fields.map((field, n) => (n < fields.length - 2 ? field : field.replace(ZERO_DECIMALS, '$1')));
 }
 
 /** A header decides which columns count, and their order. */
@@ -132,6 +154,12 @@ function rowBelow({ titles, separator, used }: Header, { where, text, raw }: Lin
   const cells = cellsOf(raw, separator);
   if (titles.every((title, n) => cells[n] === title))
     return { where, text, fields: [], leftOut: 'with the header again' };
+  const fields = withWholeNumbers(used.map((n) => cells[n] ?? ''));
+  // pandas puts the label into its index, a first column without a title. Between spaces, a total has fewer cells.
+  const isLabelled = isTotalLabel(cells[0] ?? '') && titles[0] === '';
+  const isShort = separator === undefined && cells.length < titles.length && cells.some(isTotalLabel);
+  if (isLabelled || (isShort && !isRowOfTool(titles, cells)) || looksLikeTotal(cells, fields))
+    return { where, text, ...TOTAL_ROW };
   // Between spaces, an empty cell or a title of two words would shift the columns.
   const fits = separator === undefined ? cells.length === titles.length : cells.length <= titles.length;
   if (!fits && !(separator === undefined && isRowOfTool(titles, cells))) {
@@ -140,7 +168,6 @@ function rowBelow({ titles, separator, used }: Header, { where, text, raw }: Lin
       `${where} has ${cells.length} fields; expected ${titles.length}, as in the header${advice}`,
     );
   }
-  const fields = used.map((n) => cells[n] ?? '');
   return {
     where,
     text,
@@ -172,7 +199,7 @@ function* jsonRows(text: string, first: number): Generator<Row> {
       throw new Error(`${where}: expected ${ENTRY}, but got ${excerpt(json)}`);
     if (isLast ? text.slice(end + 1).trim() !== '' : text[end] !== ',')
       throw new Error(`the JSON is malformed after ${where}; expected one complete list of ${ENTRY}`);
-    yield { where, text: json, fields: [topic, partition, nextOffset].map(String) };
+    yield { where, text: json, fields: withWholeNumbers([topic, partition, nextOffset].map(String)) };
     if (isLast) return;
     start = end + 1;
   }

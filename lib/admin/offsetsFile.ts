@@ -11,7 +11,8 @@ import { wrongArguments } from '../common/wrongArguments';
 import { readProblem } from '../config/readProblem';
 import { isLegalTopicName } from '../zookeeper/paths';
 import { LeftOutRows } from './LeftOutRows';
-import { mayBeOffset, tableIn, type Row, type Table } from './offsetRows';
+import { mayBeOffset, tableIn, TOTAL_ROW, type Row, type Table } from './offsetRows';
+import { isTotalLabel, RunningTotals } from './totalRows';
 import type { AdminOptions } from './types';
 
 /** More than half a million partitions. */
@@ -19,8 +20,6 @@ const MAX_FILE_BYTES = 64 << 20;
 /** Short lines would otherwise need more than a gigabyte. */
 const MAX_OFFSETS = 1_000_000;
 const MAX_NAMED_GROUPS = 10;
-/** How spreadsheets label a row of sums. */
-const TOTAL = /^(.* )?((sub)?totals?|sum):?$/i;
 
 /** Offsets as lines of `topic,partition,offset`, which `kafka-consumer-groups.sh --from-file` reads, too. */
 export function formatOffsets(offsets: Iterable<NextOffset>): string {
@@ -94,8 +93,9 @@ function* checkedRows({ rows }: Table): Generator<Row> {
   let length: number | undefined;
   for (const row of rows()) {
     const { where, fields } = row;
-    if (row.leftOut !== undefined || (length !== undefined && isTotal(row))) {
-      yield row.leftOut === undefined ? { ...row, fields: [], leftOut: 'with a total' } : row;
+    const isShortTotal = fields.length < (length ?? 0) && fields.some(isTotalLabel);
+    if (row.leftOut !== undefined || isShortTotal) {
+      yield isShortTotal ? { ...row, ...TOTAL_ROW } : row;
       continue;
     }
     const expected = `expected ${length === 4 ? 'group,' : ''}topic,partition,offset`;
@@ -106,10 +106,6 @@ function* checkedRows({ rows }: Table): Generator<Row> {
     }
     length ??= fields.length === 4 ? 4 : 3;
     if (fields.length !== length) {
-      if (TOTAL.test(fields[0] ?? '') && fields.length < length)
-        throw new Error(
-          `${where} looks like a total; remove it, or else give it the fields of the other rows`,
-        );
       const isGrouped = fields.length > length && /^\d{3}$/.test(fields.at(-1) ?? '');
       throw new Error(
         `${where} has ${fields.length} fields; ${expected}${isGrouped ? ', with the offset in plain digits' : ''}`,
@@ -117,11 +113,6 @@ function* checkedRows({ rows }: Table): Generator<Row> {
     }
     yield row;
   }
-}
-
-/** A row of sums that leaves the partition empty, so it is not meant as an offset. */
-function isTotal({ fields }: Row): boolean {
-  return fields.at(-2) === '' && fields.some((field) => TOTAL.test(field));
 }
 
 /** Null if the file names no groups. The file of one group can be loaded for any other. */
@@ -142,7 +133,7 @@ function groupToTake(rows: Iterable<Row>, wanted: string | undefined): string | 
 
 function offsetsIn(rows: Iterable<Row>, group: string | null, leftOut: LeftOutRows): NextOffset[] {
   const offsets = new Map<string, NextOffset>();
-  let sum = 0;
+  const totals = new RunningTotals();
   for (const row of rows) {
     const { where, fields } = row;
     const reason = row.leftOut ?? (group === null || fields[0] === group ? null : 'of another group');
@@ -150,12 +141,13 @@ function offsetsIn(rows: Iterable<Row>, group: string | null, leftOut: LeftOutRo
       leftOut.add(reason, where);
       continue;
     }
+    const [topic = '', partition = '', offset = ''] = fields.slice(-3);
+    if (totals.isTotal(topic, partition, offset)) {
+      leftOut.add(TOTAL_ROW.leftOut, where);
+      continue;
+    }
     const at = offsetOf(row);
     const key = keyOf(at);
-    // A topic may have this name, too. Its rows would start with partition 0.
-    const isSum = sum > 0 && at.nextOffset === sum && TOTAL.test(at.topic);
-    if (isSum && at.partition > 0 && !offsets.has(keyOf({ ...at, partition: 0 })))
-      throw new Error(`${where} is the total of the rows above it, not a topic; remove it`);
     const earlier = offsets.get(key)?.nextOffset ?? at.nextOffset;
     if (earlier !== at.nextOffset)
       throw new Error(
@@ -164,7 +156,6 @@ function offsetsIn(rows: Iterable<Row>, group: string | null, leftOut: LeftOutRo
     if (offsets.has(key)) leftOut.add('repeating an earlier row', where);
     offsets.set(key, at);
     if (offsets.size > MAX_OFFSETS) throw new Error(`it has more than the limit of ${MAX_OFFSETS} offsets`);
-    sum += at.nextOffset;
   }
   if (offsets.size === 0)
     throw new Error(
@@ -178,7 +169,7 @@ function offsetOf(row: Row): NextOffset {
   const [topic = '', partition = '', offset = ''] = fields.slice(-3);
   const wrong = (name: string, text: string, expected: string): Error => {
     const hint =
-      /^\d+$/.test(offset) || mayBeOffset(row) ? '' : '. If it is a title or a note, start it with #';
+      /^\d[\d.,]*$/.test(offset) || mayBeOffset(row) ? '' : '. If it is a title or a note, start it with #';
     return new Error(`${where}: the ${name} is ${excerpt(text)}; expected ${expected}${hint}`);
   };
   const numberIn = (name: string, text: string, max: number): number => {

@@ -29,6 +29,13 @@ it.each<[string, string | Buffer]>([
   ['columns in another order', 'Offset,Topic,Partition,Note\n12,orders,0,checked\n0,orders,1,'],
   ['titles above a header', `Offsets of billing,,\nas of 1 March 2026\nTopic,Partition,Offset\n${CLEAN}`],
   ['a header in a comment', `# topic, partition, and offset\n${CLEAN}`],
+  ['numbers as pandas saves them', 'orders,0.0,12.0\norders,1.0,0.0'],
+  [
+    'the same with an index',
+    ',topic,partition,offset\n0,orders,0.0,12.0\n1,orders,1.0,0.0\n2,orders,2.0,-1.0',
+  ],
+  ['decimal commas', 'orders;0;12,00\norders;1;0,00'],
+  ['JSON below comments', `// saved today\n# by hand\n/* for\nbilling */ ${JSON.stringify(OFFSETS)}`],
   ['a row of sums', `${CLEAN}Total,,12`],
   ['a row of sums below a group', 'old,orders,0,12\nold,orders,1,0\nGrand Total,,,"1,200"'],
   ['separators within quotes', 'Note;Topic;Partition;Offset\n"a, b; c";orders;0;12\n;orders;1;0'],
@@ -79,8 +86,11 @@ it.each([
   ],
   ['Offsets,,\norders,0,1', 'line 1 is "Offsets,,"; expected topic,partition,offset. If it is a title'],
   ['Offsets of billing\norders,0,1', 'If it is a title'],
-  ['orders,0,1\norders,1,2\nTotal,1,3', 'line 3 is the total of the rows above it'],
-  ['orders,0,1\nTotal,1', 'line 2 looks like a total'],
+  ['orders,0,12.000', 'line 1: the offset is "12.000"'],
+  ['orders,0.5,12.5', /the partition is "0.5"; .* in plain digits$/],
+  ['orders,0,5\n,1,5', 'line 2: the topic is ""'],
+  ['orders,0,5\norders,,5', 'line 2: the partition is ""'],
+  ['// saved today\n{"orders":1}', 'it contains a JSON object'],
   ['[{"topic":"t","partition":0,"nextOffset":1}', 'the JSON is malformed after entry 1'],
   ['[{"topic":"t","partition":0,"nextOffset":1}][]', 'the JSON is malformed after entry 1'],
   ['[]', 'it contains no offsets'],
@@ -115,7 +125,38 @@ it.each([
   expect(warn).not.toHaveBeenCalled();
 });
 
+it.each([
+  `${CLEAN}Total,1,12`,
+  `${CLEAN}Total,1.0,12.0`,
+  `${CLEAN}Total,12`,
+  `${CLEAN}Total: 12`,
+  `${CLEAN}Grand total 12`,
+  `${CLEAN}orders Total,1,99`,
+  `${CLEAN},,12`,
+  `${CLEAN}Summe,,12`,
+  `${CLEAN}合计,1,12`,
+  `Total,,12\n${CLEAN}`,
+  'billing,orders,0,12\nbilling,orders,1,0\nTotal,,1,12',
+  'billing,orders,0,12\nbilling,orders,1,0\nTotal,1,12',
+  'Topic Partition Offset Lag\norders 0 12 1\norders 1 0 1\nTotal 12 2',
+  ',topic,partition,offset\n0,orders,0,12\n1,orders,1,0\nTotal,ordersorders,1,12',
+])('skips the total in %j with a warning', async (content) => {
+  const warn = jest.fn();
+  expect(await load(content, warn)).toEqual(OFFSETS);
+  expect(warn.mock.calls.join()).toContain('1 row is left out: 1 with a total');
+});
+
+it('skips subtotals', async () => {
+  const rows = 'a,0,1\na,1,2\nSubtotal,1,3\nb,0,4\nb,1,5\nSubtotal,1,9\nTotal,2,12';
+  expect(await load(rows)).toMatchObject([1, 2, 4, 5].map((nextOffset) => ({ nextOffset })));
+});
+
+it('reads a topic that is called 1.0', async () => {
+  expect(await load('1.0,0.0,5.0')).toEqual([{ topic: '1.0', partition: 0, nextOffset: 5 }]);
+});
+
 it('reads a topic that is called total', async () => {
+  expect(await load('orders,0,5\ntotal,0,5')).toHaveLength(2);
   expect(await load('orders,0,5\ntotal,0,5\ntotal,1,10')).toHaveLength(3);
 });
 
