@@ -15,7 +15,7 @@ import { readProblem } from './readProblem';
 const MAX_FILE_BYTES = 1 << 20;
 const WARNING_PREFIX = 'while reading: ';
 const STRAY_PREFIX = 'stray line: ';
-const UNESCAPED_PREFIX = 'lost a backslash: ';
+const MISREAD_PREFIX = 'misread: ';
 
 /**
  * Reads the settings of a connector from a properties file of a JVM consumer, as java.util.Properties does. The file is
@@ -39,11 +39,11 @@ export async function loadConsumerProperties(file: string): Promise<ConnectorCon
   }
   const content = await contentOf(file);
   try {
-    const { properties, strays, unescaped, warnings } = parsePropertiesText(content);
+    const { properties, strays, misread, warnings } = parsePropertiesText(content);
     const settings = Object.fromEntries(properties);
     for (const warning of warnings) addNote(settings, WARNING_PREFIX, `${subjectOf(file)}: ${warning}.`);
     for (const name of strays) addNote(settings, STRAY_PREFIX, name);
-    for (const name of unescaped) addNote(settings, UNESCAPED_PREFIX, name);
+    for (const entry of misread) addNote(settings, MISREAD_PREFIX, JSON.stringify(entry));
     Object.defineProperty(settings, inspect.custom, { value: () => withoutSecrets(settings, strays) });
     return settings as unknown as ConnectorConfig;
   } catch (error) {
@@ -79,9 +79,9 @@ export function strayNames(settings: object): ReadonlySet<string> {
   return new Set(notesOf(settings, STRAY_PREFIX));
 }
 
-/** The names whose values have lost a backslash in the file that the settings were read from. */
-export function unescapedNames(settings: object): ReadonlySet<string> {
-  return new Set(notesOf(settings, UNESCAPED_PREFIX));
+/** Advice by name, for values that were probably meant differently in the file that the settings were read from. */
+export function misreadValues(settings: object): ReadonlyMap<string, string> {
+  return new Map(notesOf(settings, MISREAD_PREFIX).map((note) => JSON.parse(note) as [string, string]));
 }
 
 function notesOf(settings: object, prefix: string): string[] {

@@ -22,8 +22,8 @@ export interface PropertiesText {
   readonly properties: ReadonlyMap<string, string>;
   /** Names that may be secrets, or parts of them. */
   readonly strays: ReadonlySet<string>;
-  /** Names whose values have lost a backslash that was probably meant to stay. */
-  readonly unescaped: ReadonlySet<string>;
+  /** Advice by name, for values that were probably not read as they were meant. */
+  readonly misread: ReadonlyMap<string, string>;
   /** About probable mistakes; without values, which may be passwords. */
   readonly warnings: readonly string[];
 }
@@ -52,7 +52,7 @@ export function parsePropertiesText(text: string): PropertiesText {
   const lineNumbers = new Map<string, number>();
   const warnings: string[] = [];
   const strays = new Set<string>();
-  const unescaped = new Set<string>();
+  const misread = new Map<string, string>();
   let expectsSecret = false;
   for (const { key, value, rawLines, startingLineNumber } of parseOrThrow(text)) {
     // The parser differs from Java here: in Java, a "#" at the start of the next line begins a comment.
@@ -68,14 +68,16 @@ export function parsePropertiesText(text: string): PropertiesText {
         `${shown} is in line ${before} and again in line ${startingLineNumber}; the last value is used`,
       );
     }
-    if (losesBackslash(key, rawLines.join('\n'))) unescaped.add(key);
-    else unescaped.delete(key);
-    const advice = unescaped.has(key) ? BACKSLASH_ADVICE : (syntaxAdvice(value) ?? encodingAdvice(value));
+    const rawText = rawLines.join('\n');
+    const misreading = losesBackslash(key, rawText) ? BACKSLASH_ADVICE : encodingAdvice(rawText);
+    if (misreading === undefined) misread.delete(key);
+    else misread.set(key, misreading);
+    const advice = misreading ?? syntaxAdvice(value);
     if (advice !== undefined) warnings.push(`${shown} in line ${startingLineNumber}: ${advice}`);
     properties.set(key, value);
     lineNumbers.set(key, startingLineNumber);
   }
-  return { properties, strays, unescaped, warnings: warnings.slice(0, MAX_WARNINGS) };
+  return { properties, strays, misread, warnings: warnings.slice(0, MAX_WARNINGS) };
 }
 
 /** Nobody escapes an ordinary letter on purpose, or means a tab or a line break in a path. */
@@ -86,9 +88,13 @@ function losesBackslash(name: string, rawText: string): boolean {
 }
 
 /** Java reads the UTF-8 bytes of "é" as "Ã©" without any warning. */
-function encodingAdvice(value: string): string | undefined {
-  if (!/^[\0-\xff]*[\x80-\xff]/.test(value) || !isUtf8(Buffer.from(value, 'latin1'))) return undefined;
-  return 'it looks like UTF-8, but is read as ISO-8859-1, as in Java; write escapes such as \\u00e9';
+function encodingAdvice(rawText: string): string | undefined {
+  const isLatin1 = /[\x80-\xff]/.test(rawText) && !/[^\0-\xff]/.test(rawText);
+  if (!isLatin1 || !isUtf8(Buffer.from(rawText, 'latin1'))) return undefined;
+  return (
+    'it looks like UTF-8, but is read as ISO-8859-1, as in Java; write escapes such as \\u00e9, or, if no Java program ' +
+    'reads the file, save it as UTF-8 with a byte order mark'
+  );
 }
 
 function parseOrThrow(text: string): ReturnType<typeof propertiesOf> {

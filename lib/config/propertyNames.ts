@@ -69,7 +69,7 @@ const TLS_ADVICE =
   'With SSL or SASL_SSL in security.protocol, certificates are always checked. Trust your own with ssl.truststore.location; ' +
   'an empty ssl.endpoint.identification.algorithm accepts any host name.';
 
-/** Options of the consumers of kafka-node and kafkajs that are not settings here, and what to do instead. */
+/** Options that are not settings, our own and those of the consumers of kafka-node and kafkajs, and what to do instead. */
 const FOREIGN_ADVICE: ReadonlyMap<string, string> = new Map([
   ['encoding', 'Pass { valueDecoder: decoders.utf8 } to createMessageStreams to get strings, not Buffers.'],
   ['keyEncoding', 'Pass { keyDecoder: decoders.utf8 } to createMessageStreams to get strings, not Buffers.'],
@@ -85,7 +85,8 @@ const FOREIGN_ADVICE: ReadonlyMap<string, string> = new Map([
   ],
   [
     'sasl',
-    'Set security.protocol and sasl.mechanism, and sasl.username with sasl.password, or sasl.jaas.config.',
+    'Set security.protocol and sasl.mechanism, and sasl.username with sasl.password, or sasl.jaas.config. ' +
+      'For oauthBearer(...) or a mechanism of your own, pass { sasl } as the second argument of the constructor.',
   ],
   ['ssl', TLS_ADVICE],
   ['sslOptions', TLS_ADVICE],
@@ -95,9 +96,15 @@ const FOREIGN_ADVICE: ReadonlyMap<string, string> = new Map([
   ],
   ['partitionsConsumedConcurrently', 'Pass { concurrency } to forEach.'],
   ['eachBatchAutoResolve', 'Pass { autoMark } to forEachBatch.'],
-  ['socketFactory', 'Pass { socketFactory } as the second argument of the constructor.'],
+  ...adviceToPass(['logger', 'signal', 'codecs', 'socketFactory'], 'the constructor'),
+  ...adviceToPass(['timeoutMs', 'onProgress'], 'the constructor of GroupAdmin'),
+  ...adviceToPass(['keyDecoder', 'valueDecoder', 'partitions'], 'createMessageStreams'),
   ['logLevel', 'Pass { logger } as the second argument of the constructor.'],
 ]);
+
+function adviceToPass(options: readonly string[], receiver: string): [string, string][] {
+  return options.map((name) => [name, `Pass { ${name} } as the second argument of ${receiver}.`]);
+}
 
 /** As in the JVM connector, names of this kind belong to the application and get no warning. */
 export function isExternalName(name: string): boolean {

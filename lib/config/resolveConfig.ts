@@ -18,17 +18,17 @@ import {
   type SettingsByName,
 } from './configTable';
 import { givenSettings, type GivenSettings } from './givenSettings';
-import { readingWarnings, strayNames, unescapedNames } from './loadConsumerProperties';
+import { misreadValues, readingWarnings, strayNames } from './loadConsumerProperties';
 import { hasNoGroup } from './memberKinds';
 import { mayBeSecret } from './misplacedSecrets';
 import { PLACEHOLDER_ADVICE, replacePlaceholders, type PlaceholderOutcome } from './placeholders';
 import { isExternalName, similarName, unknownNameWarnings } from './propertyNames';
 import { brokerSecurity, unusedSettings } from './security/brokerSecurity';
 import { insecureIgnoredSettings } from './security/insecureIgnoredSettings';
-import type { LoginOptions } from './security/loginOptions';
+import { loginProblems, type LoginOptions } from './security/loginOptions';
 import type { SecurityInput } from './security/securityInput';
 import { zookeeperSecurity, type ZookeeperSecurity } from './security/zookeeperSecurity';
-import { BACKSLASH_ADVICE, expectedText, noEffectText } from './settingText';
+import { expectedText, noEffectText } from './settingText';
 import type { Setting, IntSetting } from './settingTypes';
 import { readSettingValue, type ConfigValue } from './settingValue';
 
@@ -43,6 +43,9 @@ export interface ConfigResult {
   /** Sentences for the log, mostly about settings that have no effect. */
   readonly warnings: string[];
 }
+
+const MISPLACED_LOGIN =
+  'sasl: is an option, not a setting; pass { sasl } as the second argument of the constructor';
 
 /** Checked values and defaults. Refused values are missing. */
 type Values = Map<string, ConfigValue | undefined>;
@@ -83,7 +86,9 @@ export function resolveConfig(
   const zookeeper = zookeeperSecurity(checked);
   const unknownValues = new Map(unknown.map((name) => [name, given.get(name)]));
   problems.push(...insecureIgnoredSettings(checked, unknownValues, security, zookeeper));
-  if (problems.length > 0) throw configError(withBackslashAdvice(problems, unescapedNames(input as object)));
+  // The other problems may only follow from this one.
+  if (problems.length > 0 && isLogin(given.get('sasl'))) problems.unshift(MISPLACED_LOGIN);
+  if (problems.length > 0) throw configError(withFileAdvice(problems, misreadValues(input as object)));
   const givenKeys = new Set([...settings.keys()].filter((name) => given.has(name)));
   // The loops have set a checked value for each name in the table.
   const config = Object.freeze({
@@ -180,10 +185,15 @@ function withCurrentPasswords(values: Values, original: ReadonlyMap<string, unkn
 }
 
 /** The warnings of a file are not logged if its settings are refused, so the problem itself must explain. */
-function withBackslashAdvice(problems: readonly string[], names: ReadonlySet<string>): string[] {
-  return problems.map((problem) =>
-    names.has(problem.slice(0, problem.indexOf(':'))) ? `${problem}; ${BACKSLASH_ADVICE}` : problem,
-  );
+function withFileAdvice(problems: readonly string[], misread: ReadonlyMap<string, string>): string[] {
+  return problems.map((problem) => {
+    const advice = misread.get(problem.slice(0, problem.indexOf(':')));
+    return advice === undefined ? problem : `${problem}; ${advice}`;
+  });
+}
+
+function isLogin(value: unknown): boolean {
+  return value !== undefined && loginProblems(value).length === 0;
 }
 
 function configError(problems: readonly string[]): ConnectorError {

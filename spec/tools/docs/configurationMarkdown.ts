@@ -42,6 +42,8 @@ contradiction in \`context.faults\`.
 - Settings that have no effect cause a warning. Unused \`ssl.*\` and \`sasl.*\` settings must still be valid or empty, but their
   files are not read.
 - Settings for the other kind of group are not checked, and a coordinator group ignores those for ZooKeeper's connection silently.
+- A properties file may have up to 1 MiB. As in Java, it is read as ISO-8859-1, so write other characters as escapes such as
+  \`\\u8ba2\`. A file that starts with a byte order mark is read as UTF-8, which Java does not support. UTF-16 is refused.
 - In a properties file, a backslash starts an escape. Double it, or write \`C:/kafka/trust.jks\`.
 
 ## Placeholders

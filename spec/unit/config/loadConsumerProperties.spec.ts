@@ -157,6 +157,25 @@ describe('loadConsumerProperties', () => {
     );
   });
 
+  describe.each(['订单消费组', 'Заказы', '注文', '소비자', 'a→b', 'bu\u0308ro'])(
+    'with group.id=%s',
+    (group) => {
+      const text = `group.membership=coordinator\nbootstrap.servers=h:9092\ngroup.id=${group}\n`;
+
+      it('names the encoding in the error, if the file is UTF-8', async () => {
+        const loaded = await load(Buffer.from(text));
+        expect(() => resolveConfig(loaded)).toThrow(
+          keywords('group.id: … UTF-8 … ISO-8859-1 … byte order mark'),
+        );
+      });
+
+      it('reads it once the file has a byte order mark', async () => {
+        const { config, warnings } = resolveConfig(await load(Buffer.from(`\ufeff${text}`)));
+        expect([config['group.id'], warnings]).toEqual([group, []]);
+      });
+    },
+  );
+
   it('causes no warning about quotes and comment signs in a login, nor about ISO-8859-1', async () => {
     const login = 'x.PlainLoginModule required username="é" password="a #1";';
     const loaded = await load(`group.id=g\nzookeeper.connect=h\nexternal.login=${login}`);
