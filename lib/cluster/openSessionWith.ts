@@ -4,6 +4,7 @@ import { parseZookeeperAuth } from '../config/zookeeperAuth';
 import { parseConnectString } from '../zookeeper/connectString';
 import { CONSUMERS_PATH } from '../zookeeper/paths';
 import { ZookeeperSession, type SessionOptions } from '../zookeeper/ZookeeperSession';
+import { explainKafkaPorts } from './explainKafkaPorts';
 
 /** Opens a ZooKeeper session. `last` is the previous session of the same member, whose nodes may still exist. */
 export type OpenSession = (
@@ -31,6 +32,8 @@ export function openSessionWith(
       // As in Kafka, everyone may create groups below the common parent.
       accessOf: (path) => (config['zookeeper.set.acl'] && path !== CONSUMERS_PATH ? 'creator' : 'open'),
     };
-    return ZookeeperSession.open(sessionOptions, last);
+    const opening = ZookeeperSession.open(sessionOptions, last);
+    // An earlier session shows that the addresses are right. With TLS, nothing may be sent to them unencrypted.
+    return last === null && !security.tls ? explainKafkaPorts(opening, sessionOptions) : opening;
   };
 }

@@ -72,6 +72,8 @@ const LEGACY_VERSIONS: readonly (readonly [api: Api, in08: number | null, in09: 
 ];
 
 const LEADER_AND_ISR_API_KEY = 4;
+/** KRaft controllers elect their leader with this request. Brokers do not offer it. */
+const VOTE_API_KEY = 52;
 
 /** The versions of requests that a broker supports. */
 export class BrokerVersions {
@@ -113,6 +115,13 @@ export class BrokerVersions {
       ({ apiKey, minVersion: min, maxVersion: max }) => [apiKey, { min, max }] as const,
     );
     const versions = new BrokerVersions(endpoint, null, ranges);
+    if (versions.#ranges.has(VOTE_API_KEY) && !versions.#ranges.has(LIST_OFFSETS.key)) {
+      const broker = brokerAddress(endpoint);
+      const text =
+        `${broker} is the port of a KRaft controller, which does not serve consumers. Give bootstrap.servers the address of a ` +
+        "broker's listener, whose port is usually 9092";
+      throw new ConnectorError('BROKER_ERROR', text, { broker });
+    }
     for (const api of [FETCH, LIST_OFFSETS, METADATA]) versions.choose({ api });
     return versions;
   }

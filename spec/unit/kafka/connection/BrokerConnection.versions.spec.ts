@@ -119,6 +119,16 @@ describe('BrokerConnection.connect', () => {
       ]),
       /Metadata.*the broker supports none/,
     ],
+    [
+      'is a KRaft controller',
+      // Among the requests that a controller of Kafka 4.4.0 offers: Fetch, ApiVersions and Vote.
+      apiVersionsBody([
+        [1, 4, 18],
+        [18, 0, 4],
+        [52, 0, 2],
+      ]),
+      /is the port of a KRaft controller.*bootstrap\.servers/,
+    ],
     ['responds with an error', apiVersionsBody([], 35), /UNSUPPORTED_VERSION/],
     [
       'announces more entries than it sends',

@@ -1,0 +1,42 @@
+import { setMaxListeners } from 'node:events';
+
+import { delay } from '../common/delay';
+import { ConnectorError } from '../common/errors';
+import { respondsAsKafka } from '../kafka/connection/respondsAsKafka';
+import { parseConnectString, serverText } from '../zookeeper/connectString';
+import type { SessionOptions } from '../zookeeper/ZookeeperSession';
+
+/**
+ * Waits for a session to open. If it fails because an address is Kafka's, the error says so. Brokers ignore ZooKeeper's
+ * requests or hang up, as a ZooKeeper in trouble does, so only a Kafka request can tell them apart. It is sent when half of
+ * the time has passed without a session, and never delays the result.
+ */
+export async function explainKafkaPorts<T>(opening: Promise<T>, options: SessionOptions): Promise<T> {
+  const { socketFactory, connectionTimeoutMs: timeoutMs } = options;
+  const { servers } = parseConnectString(options.servers);
+  const ending = new AbortController();
+  const { signal } = ending;
+  setMaxListeners(Infinity, signal); // one per server, which is not a leak
+  const found = new Set<string>();
+  void delay(timeoutMs / 2, signal).then(() =>
+    Promise.all(
+      servers.map(async (server) => {
+        if (await respondsAsKafka({ ...server, timeoutMs, socketFactory, signal }))
+          found.add(serverText(server));
+      }),
+    ),
+  );
+  try {
+    return await opening;
+  } catch (error) {
+    if (found.size === 0 || !ConnectorError.is(error) || error.code !== 'ZOOKEEPER_UNREACHABLE') throw error;
+    const others = servers.every((server) => found.has(serverText(server))) ? '' : ` ${error.message}`;
+    const text =
+      `Kafka, not ZooKeeper, responds at ${[...found].join(', ')}. Give zookeeper.connect the address of ZooKeeper, whose port ` +
+      'is usually 2181. If the cluster has no ZooKeeper, as in Kafka 4, put the brokers into bootstrap.servers instead; a ' +
+      `connector then also needs group.membership=coordinator.${others}`;
+    throw new ConnectorError(error.code, text, { cause: error });
+  } finally {
+    ending.abort();
+  }
+}
