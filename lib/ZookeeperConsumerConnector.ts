@@ -38,7 +38,7 @@ import { setUpClient, type ClientSetup } from './setUpClient';
 import { withPromiseGuards } from './stream/decoders';
 import { EventLoopTurn } from './stream/EventLoopTurn';
 import { MessageStream, type ConnectorStream } from './stream/MessageStream';
-import { assertStreamOptions } from './stream/streamOptions';
+import { assertStreamOptions, warnOfUndefinedDecoders } from './stream/streamOptions';
 import type { TopicFilter } from './topicFilter/TopicFilter';
 
 const DRIVERS = {
@@ -132,6 +132,7 @@ export class ZookeeperConsumerConnector implements AsyncDisposable {
     this.#monitor = new Monitor(this.#context, {
       consumption: this.#consumption,
       membership: () => this.#membership,
+      cluster: () => this.#cluster,
       state: () => this.state,
       listenerSinceMs: () => this.#callbacks.startingSinceMs,
     });
@@ -194,9 +195,9 @@ export class ZookeeperConsumerConnector implements AsyncDisposable {
   ): Promise<KafkaStream<K, V>[]> {
     this.#assertNoStreams();
     const subscription = filterSubscriptionOf(filter, numStreams);
-    assertStreamOptions(options);
+    const guarded = this.#checked(options);
     const selected = selectedPartitions(options.partitions, filter, this.#context.config);
-    const streams = this.#makeStreams(null, numStreams, withPromiseGuards(options, this.#context.logger));
+    const streams = this.#makeStreams(null, numStreams, guarded);
     await this.#join(new OwnSubscription(subscription, selected), streams);
     return streams;
   }
@@ -357,7 +358,7 @@ export class ZookeeperConsumerConnector implements AsyncDisposable {
    * Can be called at any time and any number of times, and never rejects.
    */
   shutdown(): Promise<void> {
-    return (this.#shutdown ??= this.#close(null));
+    return this.#end(null);
   }
 
   [Symbol.asyncDispose](): Promise<void> {
@@ -365,6 +366,15 @@ export class ZookeeperConsumerConnector implements AsyncDisposable {
   }
 
   /** @param error - why the connector ends, unless that was requested */
+  #end(error: ConnectorError | null): Promise<void> {
+    if (this.#shutdown === null) {
+      // Set first: closing aborts signals, and their listeners may call the connector again.
+      this.#shutdown = this.closed;
+      void this.#close(error);
+    }
+    return this.#shutdown;
+  }
+
   async #close(error: ConnectorError | null): Promise<void> {
     this.#phase = 'closing';
     this.#forgetSignal();
@@ -390,6 +400,14 @@ export class ZookeeperConsumerConnector implements AsyncDisposable {
     throw new ConnectorError('STREAMS_EXIST', `streams already exist: ${advice}`);
   }
 
+  /** Checks the options of streams, and returns them with guarded decoders. */
+  #checked<K, V>(options: StreamOptions<K, V>): StreamOptions<K, V> {
+    const { logger } = this.#context;
+    assertStreamOptions(options);
+    warnOfUndefinedDecoders(options, logger);
+    return withPromiseGuards(options, logger);
+  }
+
   /** Checks the arguments for topics by name, and makes their streams. */
   #streamsFor<K, V>(
     topicCountMap: Record<string, number> | ReadonlyMap<string, number>,
@@ -399,10 +417,9 @@ export class ZookeeperConsumerConnector implements AsyncDisposable {
     byTopic: Map<string, MessageStream<K, V>[]>;
   } {
     const subscription = subscriptionOf(topicCountMap);
-    assertStreamOptions(options);
+    const guarded = this.#checked(options);
     const topics = new Set(subscription.subscription.keys());
     const selected = selectedPartitions(options.partitions, topics, this.#context.config);
-    const guarded = withPromiseGuards(options, this.#context.logger);
     const byTopic = new Map(
       Array.from(subscription.subscription, ([topic, count]) => [
         topic,
@@ -480,7 +497,7 @@ export class ZookeeperConsumerConnector implements AsyncDisposable {
       consumerId: this.consumerId,
       consumption: this.#consumption,
       callbacks: this.#callbacks,
-      onFenced: (error: ConnectorError) => void (this.#shutdown ??= this.#close(error)),
+      onFenced: (error: ConnectorError) => void this.#end(error),
     };
     const kind = this.#context.config['group.membership'];
     this.#membership =

@@ -158,6 +158,16 @@ export class Cluster {
     }
   }
 
+  /**
+   * Whether this client depends on a ZooKeeper that no broker has ever used, as with a forgotten chroot. The first broker
+   * creates the parent of all topics, so there is no request if that existed when the session began. Never rejects.
+   */
+  async hasUnusedZookeeper(): Promise<boolean> {
+    const hasBootstrap = this.#context.config['bootstrap.servers'] !== undefined;
+    if (hasBootstrap || this.#zookeeper?.topicsCreatedBy !== null) return false;
+    return (await this.#registry?.topicsCreatedBy().catch(() => undefined)) === null;
+  }
+
   /** The broker with this id; undefined if the last metadata does not have it. */
   broker(id: number): BrokerEndpoint | undefined {
     return this.brokers.byId(id);

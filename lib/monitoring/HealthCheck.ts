@@ -4,6 +4,7 @@ import { barePartition, namesOf } from '../common/partitionNames';
 import type { TopicPartition } from '../common/types';
 import type { Context } from '../config/Context';
 import { currentKind } from '../group/GroupMembership';
+import { BROKER_TOPICS_PATH } from '../zookeeper/paths';
 import type { Monitored } from './Monitored';
 import { failureSymptoms, fetchSymptoms, streamSymptoms } from './partitionSymptoms';
 import { PROBLEMS, type Health, type Symptom } from './problems';
@@ -30,6 +31,7 @@ export class HealthCheck {
   #isRebalancing = false;
   /** The partitions that other members should own, but do not. */
   #unowned: readonly TopicPartition[] = [];
+  #hasUnusedZookeeper = false;
 
   constructor(context: Context, source: Monitored) {
     this.#context = context;
@@ -80,6 +82,11 @@ export class HealthCheck {
         ?.findUnowned()
         .catch(() => [])) ?? [];
     this.sample();
+  }
+
+  /** Never rejects. */
+  async checkZookeeper(): Promise<void> {
+    this.#hasUnusedZookeeper = (await this.#source.cluster()?.hasUnusedZookeeper()) ?? false;
   }
 
   read(): Health {
@@ -193,7 +200,7 @@ export class HealthCheck {
         code: 'REBALANCE_FAILED',
         message: withCause('the rebalance keeps failing', this.#rebalanceError),
       };
-    yield* absenceSymptoms(membership);
+    yield* this.#hasUnusedZookeeper ? chrootSymptoms(membership) : absenceSymptoms(membership);
     const { owned } = consumption.claimed;
     yield* fetchSymptoms(consumption.stalls);
     yield* failureSymptoms(owned);
@@ -208,6 +215,17 @@ function* absenceSymptoms(membership: ReturnType<Monitored['membership']>): Gene
   const partitions = membership?.absentPartitions ?? [];
   if (partitions.length > 0)
     yield { code: 'NO_PARTITION', partitions, message: `there is no partition ${namesOf(partitions)}` };
+}
+
+/** A member with a filter names no topics, but cannot find any either. */
+function* chrootSymptoms(membership: ReturnType<Monitored['membership']>): Generator<Symptom> {
+  const why = `no broker has ever used the ZooKeeper path of zookeeper.connect, which has no ${BROKER_TOPICS_PATH}`;
+  const advice =
+    'Check the chroot in zookeeper.connect: it must be the same as on the brokers, such as zk1:2181/kafka. If it is right, ' +
+    'start the brokers. If they run in KRaft mode, set bootstrap.servers.';
+  const absent = [...absenceSymptoms(membership)];
+  if (absent.length === 0) absent.push({ code: 'NO_TOPIC', message: 'there are no topics' });
+  for (const symptom of absent) yield { ...symptom, message: `${symptom.message}: ${why}`, advice };
 }
 
 function withCause(text: string, error: ConnectorError | null): string {

@@ -9,7 +9,7 @@ import type { Health } from './problems';
 const SAMPLE_MS = 1_000;
 const REFRESH_MS = 5_000;
 
-/** Keeps metrics and health up to date. What needs requests to servers starts only when the application first asks. */
+/** Keeps metrics and health up to date. What needs regular requests to servers starts only when the application first asks. */
 export class Monitor {
   readonly #context: Context;
   readonly #metrics: Metrics;
@@ -35,6 +35,7 @@ export class Monitor {
       this.#metrics.sample();
       this.#health.sample();
     });
+    void every(REFRESH_MS, () => this.#health.checkZookeeper());
     void every(REFRESH_MS, () => this.#wanted.has('metrics') && this.#metrics.refreshEnds());
     void every(REFRESH_MS, () => this.#wanted.has('health') && this.#health.refreshOwners());
   }

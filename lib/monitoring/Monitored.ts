@@ -1,3 +1,4 @@
+import type { Cluster } from '../cluster/Cluster';
 import type { MonotonicMs } from '../common/delay';
 import type { ConnectorState } from '../common/types';
 import type { Consumption } from '../consumption/Consumption';
@@ -10,6 +11,7 @@ export interface Monitored {
     GroupMembership,
     'lastHeartbeatMs' | 'absentTopics' | 'absentPartitions' | 'findUnowned' | 'migration'
   > | null;
+  readonly cluster: () => Pick<Cluster, 'hasUnusedZookeeper'> | null;
   readonly state: () => ConnectorState;
   /** Since when `beforeStartingFetchers` has been running; null if it is not. */
   readonly listenerSinceMs: () => MonotonicMs | null;

@@ -1,8 +1,9 @@
 import { MAX_INT } from '../common/delay';
+import type { Logger } from '../common/logger';
 import { shownValue } from '../common/shownValue';
 import type { BatchOptions, ForEachOptions, KafkaStream, StreamOptions } from '../common/types';
 import { unknownNameProblems, wrongArguments } from '../common/wrongArguments';
-import { isAwaited } from './decoders';
+import { decoders, isAwaited } from './decoders';
 
 const DEFAULT_BATCH_MESSAGES = 1000;
 
@@ -24,6 +25,8 @@ const STREAM_OPTION_NAMES = Object.keys({
   signal: true,
   partitions: true,
 } satisfies Record<keyof StreamOptions<unknown, unknown>, true>);
+
+const DECODER_OPTIONS = ['keyDecoder', 'valueDecoder'] as const;
 
 const until = oneOf('end');
 const aFunction: Rule = (value) => (typeof value === 'function' ? null : 'a function');
@@ -61,7 +64,7 @@ const RULES: {
 /** Rejects options that would only fail at the first message, or silently have no effect. */
 export function assertStreamOptions(options: StreamOptions<unknown, unknown>): void {
   const problems = unknownNameProblems(options, STREAM_OPTION_NAMES, 'the options of the streams');
-  for (const name of ['keyDecoder', 'valueDecoder'] as const) {
+  for (const name of DECODER_OPTIONS) {
     const decoder: unknown = options[name];
     if (decoder === undefined || typeof decoder === 'function' || isAwaited(decoder)) continue;
     problems.push(`${name} must be a function, such as decoders.utf8, not ${typeof decoder}`);
@@ -69,6 +72,17 @@ export function assertStreamOptions(options: StreamOptions<unknown, unknown>): v
   const wrongSignal = signalProblem(options.signal);
   if (wrongSignal !== null) problems.push(wrongSignal);
   if (problems.length > 0) throw wrongArguments(problems);
+}
+
+/** A misspelt name such as `decoders.string` is undefined. It is no error, because a program may also pass on an unset option. */
+export function warnOfUndefinedDecoders(options: StreamOptions<unknown, unknown>, logger: Logger): void {
+  for (const name of DECODER_OPTIONS) {
+    if (!(name in options) || options[name] !== undefined) continue;
+    logger.warn(
+      `${name} is undefined, so ${name === 'keyDecoder' ? 'keys' : 'values'} are delivered as Buffers. Check the name of the ` +
+        `decoder (decoders has ${Object.keys(decoders).join(', ')}), or leave the option out if you want Buffers`,
+    );
+  }
 }
 
 /** Rejects options that are not an object, invalid values, and names that this method does not know. */

@@ -31,6 +31,22 @@ describe('shutdown', () => {
     });
   });
 
+  it('closes once if work calls it again when it is told to drain', async () => {
+    const connector = new ZookeeperConsumerConnector(configOf(newGroup()), SILENT);
+    const onClosed = jest.fn();
+    connector.on('connector:closed', onClosed);
+    const calls: Promise<void>[] = [];
+    const streams = await connector.createMessageStreams({ events: 1 });
+    await streams.get('events')?.[0]?.forEachBatch((_, { draining }) => {
+      if (calls.length > 0) return;
+      draining.addEventListener('abort', () => calls.push(connector.shutdown()));
+      calls.push(connector.shutdown());
+    });
+    await Promise.all(calls);
+    expect(calls).toHaveLength(2);
+    expect(onClosed).toHaveBeenCalledTimes(1);
+  });
+
   it.each(['refusing', 'silent'] as const)('ends a start that is waiting for a %s server', async (kind) => {
     const group = newGroup();
     await using proxy = await proxyToZookeeper();
