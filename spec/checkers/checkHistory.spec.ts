@@ -1,4 +1,4 @@
-import type { MigrationPhase } from '../../lib';
+import type { ConsumerRebalanceListener, MigrationPhase } from '../../lib';
 import { checkHistory } from '../tools/schedules/check/checkHistory';
 import { isLockedOut } from '../tools/schedules/check/exceptions';
 import {
@@ -14,6 +14,7 @@ import {
 } from '../tools/schedules/check/History';
 import type { Rule } from '../tools/schedules/check/Violation';
 import type { Action, CommandPlan } from '../tools/schedules/plan/Schedule';
+import { BACKLOG, BACKLOG_TOPIC } from '../tools/schedules/plan/withBacklog';
 
 const partition = 'a/0';
 const RULES: Rules = {
@@ -397,6 +398,37 @@ const QUIET: Lines = {
   left: event(70_100, 'B', 'left'),
 };
 
+const threw = (atMs: number, method: keyof ConsumerRebalanceListener): Lines => ({
+  threw: { atMs, member: 'B', type: 'listener threw', method },
+});
+
+/** A finds no offset, and starts at a message that is older than the group. */
+const REPLAYED: Lines = {
+  ...RESET,
+  started: started('A', {}),
+  first: [{ atMs: 10, member: 'A', type: 'reset', partition, from: null, to: 0 }, ...read(100, 'A', 0)],
+};
+
+const SEEK: Request = { kind: 'seek', partition, goal: { offset: 1 } };
+const COMMIT = { kind: 'commit', positions: { [partition]: 1 }, isExact: false } as const;
+const rejected = (atMs: number, request: Request, code: string, origin?: Origin): Entry[] =>
+  call(atMs, atMs + 1, request, origin, { error: `${code}: why` });
+
+/** C reads two equal backlogs. In each turn, a partition delivers this many messages. */
+const backlog = (...perTurn: [number, number]): Lines => {
+  const names = perTurn.map((_, n) => `${BACKLOG_TOPIC}/${n}`);
+  const length = BACKLOG.writes * BACKLOG.messagesPerWrite;
+  const entries = perTurn.flatMap((count, n) =>
+    Array.from({ length }, (_, offset): Entry[] => {
+      const at = { partition: `${BACKLOG_TOPIC}/${n}`, offset };
+      const atMs = 31_000 + 100 * Math.floor(offset / count) + 50 * n + 2 * (offset % count);
+      return [...produced(30_000, offset), ...read(atMs, 'C', offset)].map((one) => ({ ...one, ...at }));
+    }),
+  );
+  const partitions = names.map((name) => ({ partition: name, position: 0, thread: 'C-0' }));
+  return { backlog: [{ ...assigned(29_000, 'C'), partitions }, ...entries.flat()] };
+};
+
 function brokenRules(changes: Lines, rules: Partial<Rules> = {}): Rule[] {
   const entries = Object.values({ ...CORRECT, ...changes })
     .flat()
@@ -409,9 +441,42 @@ function brokenRules(changes: Lines, rules: Partial<Rules> = {}): Rule[] {
 type Cases = Record<string, [Lines, Partial<Rules>?]>;
 
 const WRONG: Record<Rule, Cases> = {
+  'nothing is replayed': {
+    'a start at the first message of an old partition': [REPLAYED, LARGEST],
+    'the same in a topic with offsets, if the node of the partition shows its age': [
+      { ...WITH_OFFSETS, ...REPLAYED, creating: [] },
+      LARGEST,
+    ],
+  },
+  'calls succeed': {
+    'a rejected seek of an owned partition': [{ call: rejected(300, SEEK, 'NOT_OWNED') }],
+    'a seek to a number that fails for a broker': [
+      { call: rejected(400, SEEK, 'BROKER_UNREACHABLE'), BROKER_RESTART },
+    ],
+    'a commit that fails without a fault': [{ call: rejected(300, COMMIT, 'COMMIT_FAILED') }],
+    'a seek that does not wait for the next partitions': [{ call: rejected(950, SEEK, 'NOT_OWNED') }],
+    'a commit that does not wait for them': [
+      { call: rejected(950, { ...COMMIT, positions: {} }, 'COMMIT_FAILED') },
+    ],
+  },
+  'partitions take turns': {
+    'a partition that gets a third of the share of another': [backlog(15, 5)],
+    'a backlog that nobody reads': [
+      {
+        backlog: { atMs: 30_000, type: 'produced', partition: `${BACKLOG_TOPIC}/0`, offset: 0, value: 'v0' },
+      },
+    ],
+  },
+  'the event loop turns': {
+    'a process that spins': [{ spin: { atMs: 5, member: 'A', type: 'spin', stack: 'at loop' } }],
+  },
   'offsets last': {
     'an expiry in spite of commits': [expired(19_000), IN_KAFKA],
     'an expiry soon after the release': [expired(30_000), IN_KAFKA],
+    'a renewal that waits for a transaction for more than 15 minutes': [
+      { ...QUIET, ...expired(1_000_000, 1), leaving: [], endOfB: [], left: [] },
+      { ...IN_KAFKA, ...MANUAL, kafka: '1.1' },
+    ],
     'a manual commit that nobody renews': [QUIET, { ...IN_KAFKA, ...MANUAL }],
   },
   'follows the commands': {
@@ -500,6 +565,9 @@ const WRONG: Record<Rule, Cases> = {
     ],
   },
   'what stays goes on': {
+    'a release of a partition that was being read when the listener threw': [
+      { ...RESTARTED, ...threw(4000, 'beforeStartingFetchers') },
+    ],
     'a message that waits while its stream is idle': [PAUSED],
     'a message that waits after the loops of another topic have started late': [
       { ...PAUSED, late: { atMs: 11_500, member: 'B', type: 'reading', topic: 'b' } },
@@ -794,7 +862,33 @@ const ALLOWED: Cases = {
   'a message that waits during a pause': [{ ...PAUSED, pause: pause(11_000, 12_990, { partition }, 'B') }],
   'a new group that starts at the end': [RESET, LARGEST],
   'a release after the listener has thrown': [
-    { ...RESTARTED, threw: { atMs: 4000, member: 'B', type: 'listener threw' } },
+    {
+      ...RESTARTED,
+      ...threw(1010, 'beforeStartingFetchers'),
+      restart: event(1020, 'B', 'released'),
+      back: assigned(1030, 'B'),
+    },
+  ],
+  'a start at the first message of a partition that was added while the group ran': [
+    { ...REPLAYED, started: { ...started('A', {}), atMs: -200 } },
+    LARGEST,
+  ],
+  'a start at the first message in doubt, because the topic has offsets': [
+    { ...WITH_OFFSETS, ...REPLAYED },
+    { ...LARGEST, kafka: '4' },
+  ],
+  'a rejected seek of a partition that has moved': [
+    { call: rejected(1500, SEEK, 'NOT_OWNED'), done: { atMs: 990, member: 'A', type: 'rebalanced' } },
+  ],
+  'a rejected seek from a listener, which cannot wait for partitions': [
+    { call: rejected(950, SEEK, 'NOT_OWNED', { place: 'listener', sinceMs: 940 }) },
+  ],
+  'a commit that fails while the member is cut off': [
+    { call: rejected(850, COMMIT, 'COMMIT_FAILED'), CUT_OFF },
+  ],
+  'partitions that deliver a fetch each in turn': [backlog(15, 15)],
+  'a commit that a position from after a seek has replaced': [
+    { ...SOUGHT, call: call(790, 925, { ...COMMIT, positions: { [partition]: 2 } }) },
   ],
   'a loss in a rebalance that outlasts max.poll.interval.ms': [
     LONG_JOIN,

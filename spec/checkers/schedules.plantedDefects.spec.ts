@@ -20,3 +20,11 @@ it.each(PLANTED)('the schedules of CI find the defect "$name"', async (defect) =
   // The schedules in spec/integration show that these seeds pass without a defect.
   expect(CI_SEEDS).toContain(results.find(isFound)?.seed);
 });
+
+it('a seed that spins says where', async () => {
+  const defect = DEFECTS.find(({ rule }) => rule === 'the event loop turns');
+  const [result] = await runSeeds({ cluster: 'embedded', from: 1, count: 1, parallel: 1, defect });
+  expect(result?.violations.map(({ text }) => text)).toEqual([
+    expect.stringContaining('Consumption.release'),
+  ]);
+});

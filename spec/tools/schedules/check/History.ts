@@ -1,4 +1,4 @@
-import type { MigrationPhase } from '../../../../lib';
+import type { ConsumerRebalanceListener, MigrationPhase } from '../../../../lib';
 import type { Generation } from '../../../../lib/testing/kafka/protocol/Generation';
 import type { Fault, GroupPlan, Habits, MemberPlan, Side } from '../plan/Schedule';
 
@@ -69,7 +69,7 @@ export type MemberFact =
       readonly deliveredMs: number;
     }
   | { readonly type: 'call'; readonly id: number; readonly origin: Origin; readonly request: Request }
-  /** After a seek, `position` is what `ownedPartitions()` shows, if it still has the partition. */
+  /** After a call about one partition, `position` is what `ownedPartitions()` shows, if it still has the partition. */
   | {
       readonly type: 'call ended';
       readonly id: number;
@@ -83,7 +83,7 @@ export type MemberFact =
   /** The application wants a loop to end. Until the next one is `starting`, the stream has at most one with `until: 'end'`. */
   | { readonly type: 'loop ending'; readonly scope: Scope }
   | { readonly type: 'loop starting'; readonly scope: Scope }
-  | { readonly type: 'listener threw' }
+  | { readonly type: 'listener threw'; readonly method: keyof ConsumerRebalanceListener }
   /** The event `offset:reset`. `from` is null if no offset was stored. */
   | { readonly type: 'reset'; readonly partition: string; readonly from: number | null; readonly to: number }
   /** A rebalance has stopped the partitions that go, and waited for their work. */
@@ -108,6 +108,8 @@ export type MemberFact =
   | { readonly type: 'leftover'; readonly what: string }
   /** An unhandled rejection or exception, a warning of Node, or a loop that has ended by itself. */
   | { readonly type: 'crash'; readonly text: string }
+  /** The event loop has stopped turning, in this stack. Nothing more comes from that process. */
+  | { readonly type: 'spin'; readonly stack: string }
   /** Only for the reader of a trace. */
   | { readonly type: 'log'; readonly text: string };
 

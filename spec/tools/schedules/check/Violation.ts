@@ -20,6 +20,10 @@ export type Rule =
   | 'no call holds up a rebalance'
   | 'pauses hold'
   | 'nothing is skipped'
+  | 'nothing is replayed'
+  | 'calls succeed'
+  | 'partitions take turns'
+  | 'the event loop turns'
   | 'no crash'
   | 'shutdown in time'
   | 'nothing is left';

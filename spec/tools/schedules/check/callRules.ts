@@ -2,7 +2,7 @@
 import { groupBy } from '../../../../lib/common/groupBy';
 import { callsOf, type Call } from './calls';
 import { TRANSIT_MS, type History } from './History';
-import { seekOf, type PartitionHistory, type Tenure } from './partitionHistories';
+import { reachOf, seekOf, type PartitionHistory, type Seek, type Tenure } from './partitionHistories';
 import { restsOf } from './rests';
 import type { Violation } from './Violation';
 
@@ -63,7 +63,10 @@ export function* nothingElseIsCommitted(
   }
 }
 
-/** Whether the store had this position at some time of the call, or one that has replaced it. */
+/**
+ * Whether the store had this position at some time of the call, or one that has replaced it. docs/reference/offsets.md says
+ * how commits are merged while they wait.
+ */
 function isStored(
   history: History,
   partition: PartitionHistory,
@@ -82,12 +85,15 @@ function isStored(
   const during = stored.filter((one) => one.atMs >= atMs - CALL_LIMIT_MS);
   if (during.some((one) => one.offset >= position && one.atMs + TRANSIT_MS >= atMs)) return true;
   if (during.some(({ offset }) => offset === position)) return true;
-  // The position of a seek replaces that of a commit which is still waiting. It may be stored already.
+  // A position from after a seek replaces that of a commit which is still waiting. It may be stored already.
   const current = sent.findLast(({ outcome }) => outcome === 'stored')?.offset;
   const seeks = partition.seeks.filter(
     (one) => one.tenure === owner && one.atMs >= atMs && one.atMs <= endMs,
   );
-  if (seeks.some((one) => during.length > 0 || current === one.position)) return true;
+  const isAfter = (one: Seek, offset = -1): boolean =>
+    offset >= one.position && offset <= reachOf(partition, one, byMs);
+  if (seeks.some((one) => isAfter(one, current) || during.some(({ offset }) => isAfter(one, offset))))
+    return true;
   // `current` may have been sent just after the call.
   const atEnd = sent.findLast(({ outcome, sentMs }) => outcome === 'stored' && sentMs <= endMs)?.offset;
   if (current === position || atEnd === position) return true;

@@ -9,10 +9,14 @@ import {
 import { inOrder, nothingIsLostOrRepeated, oneReaderAtATime } from './deliveryRules';
 import { forgottenMs, offsetsLast } from './expiryRules';
 import type { History } from './History';
-import { cleanProcesses, shutdownInTime } from './memberRules';
+import { cleanProcesses, eventLoopsTurn, shutdownInTime } from './memberRules';
 import { endsAtTheLastGoal, nothingIsCalledOff } from './migrationRules';
 import { partitionHistories, type PartitionHistory } from './partitionHistories';
 import { loopsEndAfterTheirCommit, removalsEnd } from './removalRules';
+import { callsSucceed } from './rejectionRules';
+import { nothingIsReplayed } from './replayRules';
+import { checkScene } from './sceneRules';
+import { partitionsTakeTurns } from './turnRules';
 import { RewrittenLog } from './RewrittenLog';
 import { seeksTakeEffect } from './seekRules';
 import { settles } from './settles';
@@ -27,10 +31,14 @@ const GROUP_RULES = [
   failedClaims,
   nothingStayingPauses,
   removalsEnd,
+  partitionsTakeTurns,
+  callsSucceed,
   commitsAreStored,
   noCallHoldsUpARebalance,
   shutdownInTime,
   cleanProcesses,
+  eventLoopsTurn,
+  checkScene,
 ];
 const OWNER_RULES = [
   oneReaderAtATime,
@@ -42,6 +50,7 @@ const OWNER_RULES = [
   pausesHold,
   seeksTakeEffect,
   offsetsLast,
+  nothingIsReplayed,
 ];
 const OFFSET_RULES = [
   inOrder,

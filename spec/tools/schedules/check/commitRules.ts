@@ -110,7 +110,7 @@ function followsSeek(partition: PartitionHistory, before: Commit, commit: Commit
   return partition.seeks.some((seek) => {
     if (seek.calledMs > commit.sentMs) return false;
     if (before.sentMs <= seek.atMs + TRANSIT_MS) return true;
-    // One commit may have been running, and another one waiting.
+    // A seek cancels neither the running commit nor the waiting one: see docs/reference/offsets.md.
     const later = partition.commits.filter(({ sentMs }) => sentMs > seek.atMs).map(({ offset }) => offset);
     const isQueued =
       [...new Set(later)].slice(0, 2).includes(before.offset) && commit.offset >= seek.position;

@@ -7,6 +7,9 @@ import type { Violation } from './Violation';
 /** An owner renews an offset in this time, even if a rebalance takes one of its turns. */
 const CHANCE_MS = 3 * RENEWAL_MS;
 
+/** How long a renewal may wait for a commit of the application. */
+const PATIENCE_MS = 15 * 60_000;
+
 export function* offsetsLast(history: History, { name, tenures }: PartitionHistory): Iterable<Violation> {
   for (const expired of history.all('offset expired').filter(({ partition }) => partition === name)) {
     const { atMs } = expired;
@@ -40,7 +43,7 @@ function hadToRenew(
   return !history.wasCutOff(member, { fromMs: fromMs - sessionMs, toMs }, 'kafka');
 }
 
-/** The cases of docs/reference/offsets.md in which a renewal waits for 15 minutes, and so for longer than the retention here. */
+/** The cases of docs/reference/offsets.md in which a renewal waits until the offset has been unchanged for 15 minutes. */
 function mayAwaitCommit(
   history: History,
   owner: Tenure,
@@ -50,6 +53,9 @@ function mayAwaitCommit(
   const { commits, kafka, membership } = history.rules;
   if (commits === 'automatic') return false;
   const { member, partition } = owner;
+  const stored = history.all('commit').filter((one) => one.partition === partition && one.atMs <= toMs);
+  const changedMs = stored[stored.findLastIndex(({ offset }) => offset !== storedOffset) + 1]?.atMs ?? 0;
+  if (fromMs > Math.max(changedMs, owner.fromMs) + PATIENCE_MS) return false;
   const last = history
     .all('delivered')
     .findLast((one) => one.member === member && one.partition === partition && one.atMs <= toMs);

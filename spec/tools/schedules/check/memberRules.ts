@@ -2,7 +2,7 @@ import type { History, Rules } from './History';
 import type { Violation } from './Violation';
 
 /** `offsets.channel.socket.timeout.ms` */
-const COMMIT_LIMIT_MS = 10_000;
+export const COMMIT_LIMIT_MS = 10_000;
 const CLOSE_SESSION_MS = 2_000;
 const LEAVE_GROUP_MS = 6_000;
 /** The last copy of the offsets, and the end of the session that watches the phase. */
@@ -33,6 +33,12 @@ export function* shutdownInTime(history: History): Iterable<Violation> {
       text: `the shutdown of ${member} ${what}; the limit is ${limitMs} ms`,
     };
   }
+}
+
+/** Includes the scene. */
+export function* eventLoopsTurn(history: History): Iterable<Violation> {
+  for (const { member, stack, atMs } of [...history.all('spin'), ...(history.scene?.all('spin') ?? [])])
+    yield { rule: 'the event loop turns', atMs, text: `${member} spins without a pause\n${stack}` };
 }
 
 export function* cleanProcesses(history: History): Iterable<Violation> {

@@ -97,7 +97,8 @@ function watchersOf(history: History, partition: string, fromMs: number, toMs: n
 
 /**
  * Whether the servers show a newer member that this one was there when the partition was created. They keep nothing of an earlier
- * session or registration. A coordinator knows no filters, and with Kafka 4's protocol it passes on no reports.
+ * session or registration, as "The age of a partition" in docs/reference/delivery.md says. A coordinator knows no filters, and
+ * with Kafka 4's protocol it passes on no reports.
  */
 function canTell(history: History, member: string, partition: string, byMs: number): boolean {
   const { membership, hasConsumerProtocol = false } = history.rules;

@@ -146,11 +146,14 @@ function hasPaused(history: History, { member, side, fromMs, toMs }: Tenure): bo
     );
 }
 
-/** The attempt has failed then, and the next one starts anew with the partitions of that call. */
-function hasFailedListener(history: History, { member, fromMs, toMs }: Tenure): boolean {
-  return history
-    .all('listener threw')
-    .some((one) => one.member === member && one.atMs >= fromMs && one.atMs <= toMs);
+/** The partitions that were waiting for a failed `beforeStartingFetchers` are released: see docs/reference/groups.md. */
+function hasFailedListener(history: History, { member, partition, fromMs, toMs }: Tenure): boolean {
+  const isInTenure = (one: { member: string; atMs: number }): boolean =>
+    one.member === member && one.atMs >= fromMs && one.atMs <= toMs;
+  return (
+    history.all('listener threw').some((one) => one.method === 'beforeStartingFetchers' && isInTenure(one)) &&
+    !history.all('delivered').some((one) => one.partition === partition && isInTenure(one))
+  );
 }
 
 /** Whether the application has asked for the end. */

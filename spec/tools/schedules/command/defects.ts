@@ -401,4 +401,51 @@ export const DEFECTS: readonly Defect[] = [
     rule: 'nothing is skipped',
     edits: [{ file: PARTITION, find: 'this.#evidence = evidence;', replace: '' }],
   },
+  {
+    name: 'largest always replays',
+    rule: 'nothing is replayed',
+    edits: [
+      {
+        file: 'lib/stream/partition/startOf.ts',
+        find: "if (isAdded) return { at: 'first message'",
+        replace: "return { at: 'first message'",
+      },
+    ],
+  },
+  {
+    name: 'every seek rejects',
+    rule: 'calls succeed',
+    edits: [
+      {
+        file: MANUAL,
+        find: 'const { reader, failure } = partition;',
+        replace:
+          "const { reader, failure } = partition; if (!failure) throw new ConnectorError('NOT_OWNED', 'planted');",
+      },
+    ],
+  },
+  {
+    name: 'every manual commit rejects',
+    rule: 'calls succeed',
+    edits: [
+      {
+        file: MANUAL,
+        find: 'const { commits, claimed } = this.#consumption;',
+        replace:
+          "const { commits, claimed } = this.#consumption; throw new ConnectorError('COMMIT_FAILED', 'planted');",
+      },
+    ],
+  },
+  {
+    name: 'a loop spins in microtasks',
+    rule: 'the event loop turns',
+    edits: [
+      {
+        file: CONSUMPTION,
+        find: 'const storing = this.automaticCommits',
+        replace:
+          'while (releasing.length > 0) await this.commits.finished(); const storing = this.automaticCommits',
+      },
+    ],
+  },
 ];

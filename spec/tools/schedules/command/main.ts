@@ -4,16 +4,16 @@ import { errorText } from '../../../../lib/common/errorText';
 import { whatJavaLacks } from '../../../support/cluster/javaTools';
 import { scheduleOf } from '../plan/scheduleOf';
 import type { Result } from '../play/serveSeeds';
-import { HELP, readOptions } from './readOptions';
+import { HELP, readOptions, type Options } from './readOptions';
 import { hasFailed, runSeeds, type Run } from './runSeeds';
 
 const PROGRESS_MS = 15_000;
 
-function describe(result: Result, { cluster, defect }: Run): string {
+function describe(result: Result, { cluster, defect, commit }: Run): string {
   const { seed, error, violations, traceFile } = result;
   const { kafka, group } = scheduleOf(seed, cluster);
   const kind = `${group.membership === 'none' ? 'no' : group.membership} group${group.hasConsumerProtocol === true ? ' with group.protocol=consumer' : ''}`;
-  const options = `--seed ${seed}${cluster === 'real' ? ' --real' : ''}${defect ? ` --defect "${defect.name}"` : ''}`;
+  const options = `--seed ${seed}${cluster === 'real' ? ' --real' : ''}${defect ? ` --defect "${defect.name}"` : ''}${commit === undefined ? '' : ` --commit ${commit}`}`;
   return [
     `seed ${seed} ${hasFailed(result) ? 'FAILED' : 'passed'} (${kind}, offsets: ${group.store}, reset: ${group.reset}, commits: ${group.commits}, Kafka ${kafka})`,
     ...(error === null ? [] : [`could not be played: ${error}`]),
@@ -23,8 +23,9 @@ function describe(result: Result, { cluster, defect }: Run): string {
   ].join('\n  ');
 }
 
-async function play(run: Run): Promise<number> {
+async function play(run: Options): Promise<number> {
   const totals = { played: 0, failed: 0, punctual: 0, deliveries: 0 };
+  const situations = new Map<string, number>();
   const progress = (): string =>
     `${totals.played} of ${run.count} seeds played, ${totals.failed} failed (${Math.round(process.uptime())} s)`;
   const { from, count, step = 1 } = run;
@@ -34,6 +35,8 @@ async function play(run: Run): Promise<number> {
   setInterval(() => console.log(`... ${progress()}`), PROGRESS_MS).unref();
   // Also after Ctrl-C.
   process.on('exit', () => {
+    if (run.printsSituations)
+      for (const [name, times] of situations) console.log(`${String(times).padStart(8)}  ${name}`);
     console.log(
       `${progress()}; deliveries: ${totals.deliveries}; settled within two session timeouts: ${totals.punctual}`,
     );
@@ -45,6 +48,8 @@ async function play(run: Run): Promise<number> {
       totals.failed += Number(hasFailed(result));
       totals.punctual += Number(result.isPunctual);
       totals.deliveries += result.deliveries;
+      for (const [name, times] of Object.entries(result.situations))
+        situations.set(name, (situations.get(name) ?? 0) + times);
       if (hasFailed(result) || result.traceFile !== null) console.log(describe(result, run));
       return 'continue';
     },
@@ -53,7 +58,7 @@ async function play(run: Run): Promise<number> {
 }
 
 async function main(): Promise<number> {
-  let run: Run | 'help';
+  let run: Options | 'help';
   try {
     run = readOptions(process.argv.slice(2));
   } catch (error) {

@@ -24,6 +24,8 @@ export interface Run {
   readonly parallel: number;
   /** A deliberate defect. */
   readonly defect?: { readonly name: string; readonly edits: readonly Edit[] } | undefined;
+  /** The commit whose package the members run. Default: the working tree. */
+  readonly commit?: string | undefined;
   readonly keepsTraces?: boolean;
   /** Called after each seed. No more seeds start once it has returned 'stop'. */
   readonly onResult?: (result: Result) => 'continue' | 'stop';
@@ -41,6 +43,7 @@ export async function runSeeds({
   step = 1,
   parallel,
   defect,
+  commit,
   keepsTraces = false,
   onResult,
 }: Run): Promise<Result[]> {
@@ -70,7 +73,12 @@ export async function runSeeds({
     while (next < from + count * step) {
       const seed = next;
       next += step;
-      const name = [cluster, seed, ...(defect?.name.split(' ') ?? [])].join('-');
+      const name = [
+        cluster,
+        seed,
+        ...(defect?.name.split(' ') ?? []),
+        ...(commit === undefined ? [] : [commit]),
+      ].join('-');
       worker ??= startWorker();
       const result = await ask(worker, {
         seed,
@@ -89,11 +97,10 @@ export async function runSeeds({
 
   process.on('exit', cleanUp);
   try {
-    await bundle(
-      source(cluster === 'real' ? 'real/memberProgram.ts' : 'simulated/worker.ts'),
-      program,
-      defect?.edits ?? [],
-    );
+    await bundle(source(cluster === 'real' ? 'real/memberProgram.ts' : 'simulated/worker.ts'), program, {
+      edits: defect?.edits ?? [],
+      commit,
+    });
     await Promise.all(Array.from({ length: parallel }, work));
     return results.sort((a, b) => a.seed - b.seed);
   } finally {
@@ -120,6 +127,7 @@ async function ask(worker: ChildProcess, job: Job): Promise<Result> {
       error: String(error),
       deliveries: 0,
       isPunctual: false,
+      situations: {},
       traceFile: null,
     };
   } finally {

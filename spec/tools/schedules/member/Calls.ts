@@ -18,7 +18,7 @@ import type { Tasks } from './Tasks';
 
 export type Stream = KafkaStream<string, string>;
 
-/** The errors that the API documents for each call, if its arguments are right. */
+/** The errors that the API documents for each call, if its arguments are right. The checker judges their reasons. */
 const ERRORS: Readonly<Record<Request['kind'], readonly ConnectorErrorCode[]>> = {
   seek: [
     'NOT_OWNED',
@@ -45,6 +45,8 @@ export class Calls {
   readonly #tasks: Tasks;
   /** Of two seeks of a partition that overlap, the history would not show which one has won. */
   readonly #seeking = new Map<string, Promise<void>>();
+  /** What the member owned when its last rebalance began. */
+  #formerlyOwned: readonly OwnedPartition[] = [];
   #isRebalancing = false;
   #count = 0;
 
@@ -70,6 +72,7 @@ export class Calls {
       if (draw.chance(0.15)) void this.#tasks.add(this.#fromTimer(draw.number(draw.one([3, 30, 500]))));
     };
     this.#connector.on('rebalance:started', () => {
+      if (!this.#isRebalancing) this.#formerlyOwned = this.#connector.ownedPartitions();
       this.#isRebalancing = true;
       soon();
     });
@@ -119,7 +122,15 @@ export class Calls {
     if (owned.length > 0) {
       const at = this.#draw.one(owned);
       await this.#call(origin, at, this.#streamOf(at));
-    } else if (this.#plan.habits.calls.includes('commit')) await this.#commitAll(origin, undefined);
+      return;
+    }
+    // These calls must wait for the next partitions.
+    const kind = this.#draw.one(this.#plan.habits.calls);
+    if (kind === 'commit') await this.#commitAll(origin, undefined);
+    if (kind === 'seek' && this.#formerlyOwned.length > 0) {
+      const at = this.#draw.one(this.#formerlyOwned);
+      await this.#seek(origin, at, at);
+    }
   }
 
   /** @param upTo - limits an exact commit, which then may lie before the stored position */
@@ -138,10 +149,10 @@ export class Calls {
     else await this.#commitAll(origin, draw.chance(0.6) ? stream : undefined);
   }
 
-  async #seek(origin: Origin, at: TopicPartition): Promise<void> {
+  async #seek(origin: Origin, at: TopicPartition, last = this.#owned(at)): Promise<void> {
     if (this.#seeking.has(keyOf(at)) || this.#plan.rewrittenTopics.includes(at.topic)) return;
     const draw = this.#draw;
-    const { nextOffset = 0, highWatermark = 0 } = this.#owned(at) ?? {};
+    const { nextOffset = 0, highWatermark = 0 } = last ?? {};
     const near = Math.min(nextOffset + draw.between(-8, 4), Math.max(nextOffset, highWatermark));
     const offset = Math.max(0, near);
     const agoMs = draw.number(8000);
@@ -172,8 +183,11 @@ export class Calls {
 
   #commitExactly(origin: Origin, at: TopicPartition, nextOffset: number): Promise<void> {
     const positions = { [keyOf(at)]: nextOffset };
-    return this.#make(origin, { kind: 'commit', positions, isExact: true }, () =>
-      this.#connector.commitOffsets([{ topic: at.topic, partition: at.partition, nextOffset }]),
+    return this.#make(
+      origin,
+      { kind: 'commit', positions, isExact: true },
+      () => this.#connector.commitOffsets([{ topic: at.topic, partition: at.partition, nextOffset }]),
+      () => this.#owned(at)?.nextOffset,
     );
   }
 
@@ -199,7 +213,12 @@ export class Calls {
       this.#record({ type: 'call ended', id, error: null, position: position?.() });
     } catch (error) {
       if (!ConnectorError.is(error) || !ERRORS[request.kind].includes(error.code)) throw error;
-      this.#record({ type: 'call ended', id, error: `${error.code}: ${error.message}` });
+      this.#record({
+        type: 'call ended',
+        id,
+        error: `${error.code}: ${error.message}`,
+        position: position?.(),
+      });
     }
   }
 

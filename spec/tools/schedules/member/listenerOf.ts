@@ -21,18 +21,24 @@ export function listenerOf(
   { slowMs, throwShare }: NonNullable<Habits['listener']>,
   { calls, tasks, draw, record, recordOwned }: Surroundings,
 ): ConsumerRebalanceListener {
-  const listen = async (partitions: readonly TopicPartition[]): Promise<void> => {
+  const listen = async (
+    method: keyof ConsumerRebalanceListener,
+    partitions: readonly TopicPartition[],
+  ): Promise<void> => {
     const sinceMs = nowMs();
     if (slowMs > 0 && draw.chance(0.5)) await delay(draw.number(slowMs), tasks.calm);
     await calls.fromListener(partitions, sinceMs);
     if (tasks.calm.aborted || !draw.chance(throwShare)) return;
-    record({ type: 'listener threw' });
+    record({ type: 'listener threw', method });
     throw new Error('a planned failure');
   };
   return {
     beforeReleasingPartitions: (owned) =>
       tasks.add(
-        listen([...owned].flatMap(([topic, all]) => Array.from(all, (partition) => ({ topic, partition })))),
+        listen(
+          'beforeReleasingPartitions',
+          [...owned].flatMap(([topic, all]) => Array.from(all, (partition) => ({ topic, partition }))),
+        ),
       ),
     beforeStartingFetchers(consumerId, all) {
       recordOwned();
@@ -41,7 +47,7 @@ export function listenerOf(
           consumer === consumerId ? { topic, partition } : [],
         ),
       );
-      return tasks.add(listen(own));
+      return tasks.add(listen('beforeStartingFetchers', own));
     },
   };
 }

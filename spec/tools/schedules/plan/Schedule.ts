@@ -182,6 +182,13 @@ export interface Trigger {
 /** `forMs` matters only for actions that last. */
 export type Fault = Action & { readonly startMs: number; readonly forMs: number; readonly trigger?: Trigger };
 
+/** The last part of some seeds, in which one member has the group to itself, and is slower than its brokers. */
+export interface Backlog {
+  readonly reader: MemberPlan;
+  /** Its topics, with their numbers of partitions. */
+  readonly topics: Readonly<Record<string, number>>;
+}
+
 export interface Schedule {
   readonly seed: number;
   readonly kafka: Generation;
@@ -193,6 +200,7 @@ export interface Schedule {
   readonly hasStaleOffsets: boolean;
   /** Whether offsets in Kafka expire after `RETENTION_MS`, and the run ends with a lull and a restart. */
   readonly hasExpiry: boolean;
+  readonly backlog?: Backlog;
   /** The members at the start. */
   readonly members: readonly MemberPlan[];
   readonly faults: readonly Fault[];

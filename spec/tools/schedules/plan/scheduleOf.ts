@@ -15,6 +15,7 @@ import {
   type Schedule,
 } from './Schedule';
 import { withExpiry, withTimedGrowth } from './variations';
+import { withBacklog } from './withBacklog';
 
 const RELEASES: Readonly<Record<ClusterKind, readonly Generation[]>> = {
   embedded: ['0.8', '0.9', '0.10.2', '1.1', '3.9', '4'],
@@ -45,6 +46,8 @@ export const MIGRATIONS: Series = { first: 5, step: 5 };
 export const DEFAULT_GROUPS: Series = { first: 2, step: 5 };
 export const CONSUMER_PROTOCOL: Series = { first: 6, step: 10 };
 export const WITHOUT_GROUP: Series = { first: 9, step: 20 };
+/** They end with a backlog, with each kind of loop in turn. */
+export const BACKLOGS: Series = { first: 3, step: 10 };
 /** ZooKeeper groups and migrations whose real brokers run in KRaft mode. */
 const REAL_KRAFT: Series = { first: 7, step: 8 };
 
@@ -76,8 +79,11 @@ export function scheduleOf(seed: number, cluster: ClusterKind): Schedule {
   const draw = new Draw(seed ^ VARIATIONS);
   const [grows, expires] = [draw.chance(0.3), draw.chance(0.16)];
   const plain = plainScheduleOf(seed, cluster);
-  const schedule = grows ? withTimedGrowth(draw, plain) : plain;
-  return expires && cluster === 'embedded' ? withExpiry(draw, schedule) : schedule;
+  const grown = grows ? withTimedGrowth(draw, plain) : plain;
+  // Real brokers neither let offsets expire soon enough, nor are they equally fast.
+  if (cluster === 'real') return grown;
+  const schedule = expires ? withExpiry(draw, grown) : grown;
+  return isIn(BACKLOGS, seed) ? withBacklog(draw, schedule, Math.floor(seed / BACKLOGS.step)) : schedule;
 }
 
 function plainScheduleOf(seed: number, cluster: ClusterKind): Schedule {

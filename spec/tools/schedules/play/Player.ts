@@ -17,11 +17,13 @@ import {
   GROUP,
   RETENTION_MS,
   usesZookeeper,
+  type Backlog,
   type Fault,
   type MemberPlan,
   type Schedule,
   type Settings,
 } from '../plan/Schedule';
+import { BACKLOG, BACKLOG_TOPIC } from '../plan/withBacklog';
 import { EmbeddedFaults } from './EmbeddedFaults';
 import { deleteOwnerNode, groupOnServers, removeMember, storeStaleOffsets } from './groupOnServers';
 import type { Journal } from './Journal';
@@ -98,6 +100,7 @@ export class Player {
       // 4. Shut down.
       if (this.#schedule.hasExpiry) await this.#restartAfterLull();
       await this.#shutDown();
+      if (this.#schedule.backlog) await this.#readBacklog(this.#schedule.backlog);
     } finally {
       this.#healing.abort();
       for (const member of this.#members.values()) await member.close();
@@ -134,6 +137,19 @@ export class Player {
     });
     await this.#member({ member: name }).tell('hurry');
     await sleep(sessionMs);
+  }
+
+  /** The reader starts before the backlog is written, so that `auto.offset.reset` does not matter. */
+  async #readBacklog({ reader, topics }: Backlog): Promise<void> {
+    const { sessionMs } = this.#rules;
+    for (const [topic, partitions] of Object.entries(topics)) await this.#grow(topic, partitions);
+    // Static members stay in the group for a session timeout.
+    await sleep(1.5 * sessionMs);
+    this.#join(reader);
+    await sleep(sessionMs);
+    for (let n = 0; n < BACKLOG.writes; n += 1) await this.#probe([BACKLOG_TOPIC], BACKLOG.messagesPerWrite);
+    await sleep(BACKLOG.readMs);
+    await this.#shutDown();
   }
 
   async #playFault(planned: Fault, id: number): Promise<void> {
@@ -284,14 +300,14 @@ export class Player {
     }
   }
 
-  /** Writes a message to each partition of these topics. */
-  #probe(topics: readonly string[]): Promise<{ partition: string; probe: number }[]> {
+  /** Writes messages to each partition of these topics. */
+  #probe(topics: readonly string[], count = 1): Promise<{ partition: string; probe: number }[]> {
     const read = [...this.#load.topics].filter(([topic]) => topics.includes(topic));
     return Promise.all(
       read.flatMap(([topic, length]) =>
         Array.from({ length }, async (_, n) => ({
           partition: `${topic}/${n}`,
-          probe: await this.#load.write(topic, n, 1),
+          probe: await this.#load.write(topic, n, count),
         })),
       ),
     );

@@ -4,6 +4,8 @@ import path from 'node:path';
 import type { ClusterKind } from '../../../support/cluster/clusterKinds';
 import { WAIT_LIMIT_MS } from '../../../support/waitFor';
 import { checkHistory } from '../check/checkHistory';
+import { eventLoopsTurn } from '../check/memberRules';
+import { situationsOf } from '../check/situations';
 import type { Violation } from '../check/Violation';
 import type { Schedule } from '../plan/Schedule';
 import { scheduleOf } from '../plan/scheduleOf';
@@ -24,46 +26,67 @@ export interface Result {
   readonly deliveries: number;
   /** Whether the group had settled after two session timeouts, without the slack for real machines. */
   readonly isPunctual: boolean;
+  /** How often the seed has reached each situation. */
+  readonly situations: Readonly<Record<string, number>>;
   readonly traceFile: string | null;
+}
+
+interface Seed {
+  readonly job: Job;
+  readonly schedule: Schedule;
+  readonly journal: Journal;
 }
 
 type Play = (schedule: Schedule, journal: Journal) => Promise<void>;
 
-/** Plays and checks the seeds that the parent process sends, one at a time. */
-export function serveSeeds(cluster: ClusterKind, play: Play): void {
-  process.on(
-    'message',
-    (job: Job) => void resultOf(job, cluster, play).then((result) => process.send?.(result)),
-  );
+/**
+ * Plays and checks the seeds that the parent process sends, one at a time. Returns a function that reports the current seed at
+ * once, because this process will never finish it.
+ */
+export function serveSeeds(cluster: ClusterKind, play: Play): () => void {
+  let playing: Seed | null = null;
+  const serve = async (job: Job): Promise<void> => {
+    const schedule = scheduleOf(job.seed, cluster);
+    const slackMs = cluster === 'real' ? WAIT_LIMIT_MS : 0;
+    const journal = new Journal({ ...schedule.group, kafka: schedule.kafka, slackMs });
+    const seed = { job, schedule, journal };
+    playing = seed;
+    let violations: readonly Violation[] = [];
+    // If the checker throws, that must end the seed, too.
+    const error = await play(schedule, journal)
+      .finally(() => (playing = null))
+      .then(() => (violations = checkHistory(journal.history)))
+      .then(() => null, String);
+    report(seed, violations, error);
+  };
+  process.on('message', (job: Job) => void serve(job));
   process.on('disconnect', () => process.exit());
+  return () => {
+    // The other rules need a whole history.
+    if (playing) report(playing, [...eventLoopsTurn(playing.journal.history)], 'the simulation has stopped');
+  };
 }
 
-async function resultOf(
-  { seed, traceFile, keepsTrace }: Job,
-  cluster: ClusterKind,
-  play: Play,
-): Promise<Result> {
-  const schedule = scheduleOf(seed, cluster);
-  const journal = new Journal({
-    ...schedule.group,
-    kafka: schedule.kafka,
-    slackMs: cluster === 'real' ? WAIT_LIMIT_MS : 0,
-  });
-  let violations: readonly Violation[] = [];
-  // If the checker throws, that must end the seed, too.
-  const error = await play(schedule, journal)
-    .then(() => (violations = checkHistory(journal.history)))
-    .then(() => null, String);
+function report(
+  { job, schedule, journal }: Seed,
+  violations: readonly Violation[],
+  error: string | null,
+): void {
+  const { seed, traceFile, keepsTrace } = job;
   const { history } = journal;
   const hasTrace = keepsTrace || error !== null || violations.length > 0;
   if (hasTrace) {
-    const lines = [{ error, violations }, schedule, ...history.entries].map(
-      (line) => `${JSON.stringify(line)}\n`,
-    );
+    const lines = [{ error, violations }, schedule, ...history.entries, ...(history.scene?.entries ?? [])];
     mkdirSync(path.dirname(traceFile), { recursive: true });
-    writeFileSync(traceFile, lines.join(''));
+    writeFileSync(traceFile, lines.map((line) => `${JSON.stringify(line)}\n`).join(''));
   }
-  const deliveries = history.all('delivered').length;
-  const isPunctual = history.all('survey').length === 1;
-  return { seed, violations, error, deliveries, isPunctual, traceFile: hasTrace ? traceFile : null };
+  process.send?.({
+    seed,
+    violations,
+    error,
+    deliveries: history.all('delivered').length,
+    isPunctual: history.all('survey').length === 1,
+    situations: situationsOf(history),
+    traceFile: hasTrace ? traceFile : null,
+  } satisfies Result);
 }

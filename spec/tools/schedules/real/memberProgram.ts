@@ -8,6 +8,7 @@ import type { Command } from '../member/Application';
 import { isRetained, recordCrashes } from '../member/processChecks';
 import { programOf } from '../member/programOf';
 import type { Recorder } from '../member/recordEvents';
+import { watchEventLoop } from '../member/watchEventLoop';
 import { redirect, type Routes } from '../network/redirect';
 import type { ProcessPlan } from '../plan/Schedule';
 
@@ -29,6 +30,10 @@ function writeNow(text: string): void {
 const { plan, routes } = JSON.parse(process.argv[2] ?? '') as { plan: ProcessPlan; routes: Routes };
 const record: Recorder = (fact, atMs = nowMs()) => writeNow(`${JSON.stringify([fact, atMs])}\n`);
 recordCrashes(record);
+watchEventLoop((stack) => {
+  record({ type: 'spin', stack });
+  process.kill(process.pid, 'SIGKILL');
+});
 // A stalled process gets this signal when the shell of a background run ends.
 process.on('SIGHUP', () => undefined);
 redirect(() => routes);

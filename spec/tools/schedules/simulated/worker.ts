@@ -5,6 +5,7 @@ import { setImmediate as nextTurn } from 'node:timers/promises';
 
 import { randomOf } from '../../../support/randomOf';
 import { isRetained, processListeners, recordCrashes } from '../member/processChecks';
+import { watchEventLoop } from '../member/watchEventLoop';
 import { redirect } from '../network/redirect';
 import type { Journal } from '../play/Journal';
 import { Player } from '../play/Player';
@@ -39,7 +40,7 @@ redirect(() => simulation.current.routes);
 recordCrashes((fact) => journal?.record({ member: SOMEBODY, ...fact }));
 recordExpiry((fact) => journal?.record(fact));
 
-serveSeeds('embedded', (schedule, next) => {
+const giveUp = serveSeeds('embedded', (schedule, next) => {
   journal = next;
   simulation = new Simulation();
   network = new SimulatedNetwork(simulation);
@@ -57,10 +58,15 @@ serveSeeds('embedded', (schedule, next) => {
     if (processListeners() > listeners)
       next.record({ type: 'leftover', member: SOMEBODY, what: 'a listener on the process' });
     if (
-      [1, 2].includes(schedule.seed % SEEDS_PER_COLLECTION) &&
+      [1, 4].includes(schedule.seed % SEEDS_PER_COLLECTION) &&
       isRetained(members.flatMap(({ remains }) => remains))
     ) {
       next.record({ type: 'leftover', member: SOMEBODY, what: 'its connector or a stream in memory' });
     }
   });
+});
+
+watchEventLoop((stack) => {
+  journal?.record({ type: 'spin', member: SOMEBODY, stack });
+  giveUp();
 });

@@ -1,0 +1,50 @@
+import type { Draw } from '../../../support/Draw';
+import type { MemberPlan, Schedule } from './Schedule';
+
+/** No member of the group reads these topics. Each partition of the first gets the same backlog, and the second stays idle. */
+export const BACKLOG_TOPIC = 'backlog';
+const IDLE_TOPIC = 'idle';
+/** What each partition gets, in writes of equal size, and a time in which the slowest loop reads it. */
+export const BACKLOG = { writes: 40, messagesPerWrite: 5, readMs: 12_000 };
+/** At most this many messages fit into `FETCH_BYTES`. */
+export const MESSAGES_PER_FETCH = 15;
+const FETCH_BYTES = 500;
+
+const LOOPS = ['for await', 'batches', 'forEach', 'forEachBatch'] as const;
+
+/** @param turn - selects the kind of loop, so that a few seeds have all of them */
+export function withBacklog(draw: Draw, schedule: Schedule, turn: number): Schedule {
+  const [model] = schedule.members;
+  if (model === undefined) return schedule;
+  const name = 'm99';
+  const loop = LOOPS[turn % LOOPS.length] ?? 'for await';
+  // The idle topic shares some of the backlog's brokers, but not all.
+  const topics = { [BACKLOG_TOPIC]: draw.between(3, 4), [IDLE_TOPIC]: draw.between(1, 2) };
+  const reader: MemberPlan = {
+    ...model,
+    name,
+    subscription: 'names',
+    topics: Object.keys(topics),
+    threads: 1,
+    loop,
+    order: loop.startsWith('forEach') ? draw.one(['partition', 'key', 'none']) : 'partition',
+    workMs: 20,
+    habits: {
+      ...model.habits,
+      calls: [],
+      listener: null,
+      marks: false,
+      fillMs: 0,
+      decodeMs: 0,
+      endsLoops: false,
+    },
+    latency: { frameMs: draw.one([0, 5]), writeMs: 0 },
+    settings: {
+      ...model.settings,
+      'consumer.id': name,
+      'client.id': name,
+      'fetch.message.max.bytes': FETCH_BYTES,
+    },
+  };
+  return { ...schedule, backlog: { reader, topics } };
+}
