@@ -60,8 +60,8 @@ export const DEFECTS: readonly Defect[] = [
     edits: [
       {
         file: LISTENER,
-        find: 'const leaving =',
-        replace: 'await member.ownership.release(undefined, staying); const leaving =',
+        find: 'const stopped =',
+        replace: 'await attempt.member.ownership.release(undefined, attempt.kept?.mine); const stopped =',
       },
     ],
   },
@@ -69,12 +69,16 @@ export const DEFECTS: readonly Defect[] = [
     name: 'commit after release',
     rule: 'only owners commit',
     edits: [
-      { file: LISTENER, find: '// 1. Stop', replace: 'const last = handover.owned; //' },
       {
         file: LISTENER,
-        find: '// 3. Assign',
+        find: 'const stopped =',
+        replace: 'const last = this.#parts.handover.owned; const stopped =',
+      },
+      {
+        file: LISTENER,
+        find: 'const plan = await this.#assign(',
         replace:
-          'await member.offsets.store.write(last.map((at) => ({ ...at, nextOffset: Math.max(0, at.nextOffset) })), {}); //',
+          'await attempt.member.offsets.store.write(last.map((at) => ({ ...at, nextOffset: Math.max(0, at.nextOffset) })), {}); const plan = await this.#assign(',
       },
     ],
   },
@@ -222,7 +226,7 @@ export const DEFECTS: readonly Defect[] = [
     name: 'kept partitions released',
     searchFrom: 3,
     rule: 'what stays goes on',
-    edits: [{ file: LISTENER, find: 'allBut(staying)', replace: 'allBut([])' }],
+    edits: [{ file: LISTENER, find: 'allBut(kept?.mine ?? [])', replace: 'allBut([])' }],
   },
   {
     name: 'partial claim rolled back',
