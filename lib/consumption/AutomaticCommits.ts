@@ -105,6 +105,9 @@ export class AutomaticCommits {
       try {
         await this.storeProcessed(unstored, ONCE);
         this.#changed.wake();
+        // A commit that skips a position needs no I/O. Repeating it at once would block the event loop for good.
+        if (unstored.some(({ commits }) => commits.isUnstored))
+          await this.#found.wait(signal, backoff(failures, BACKOFF));
       } catch (error) {
         if (isOver()) return;
         const text = `first positions of ${namesOf(unstored)} could not be stored; trying again`;

@@ -52,7 +52,9 @@ export class CommitState {
   /** Whether the position has jumped (by a reset or seek) and not been stored since. */
   get isUnstored(): boolean {
     const { processedOffset } = this.#reader;
-    return processedOffset !== null && this.#committedOffset === null && this.needs(processedOffset);
+    if (processedOffset === null || this.#committedOffset !== null) return false;
+    // A commit moves past a gap, so that is the offset to compare with the stored one.
+    return this.needs(this.#reader.pastGap(processedOffset));
   }
 
   /** Whether the application has received more than what is stored, as far as we know. */
