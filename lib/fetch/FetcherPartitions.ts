@@ -47,7 +47,7 @@ interface Leaders {
 export class FetcherPartitions {
   readonly #partitions = new Map<string, AssignedPartition>();
   #active = new Set<AssignedPartition>();
-  /** These have no chunks, so all of a queue have space, or none. */
+  /** These have no chunks. While their queue is not full they all have space, so the first one stands for all. */
   readonly #idle = new Map<BlockingQueue, Set<AssignedPartition>>();
   /** Null after a partition has come or gone. */
   #leaders: Leaders | null = null;

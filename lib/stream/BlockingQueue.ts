@@ -4,6 +4,8 @@ import type { PartitionTopicInfo } from './partition/PartitionTopicInfo';
 
 /** With a limit for each partition: one chunk is read while the next one is fetched. */
 const CHUNKS_PER_PARTITION = 2;
+/** A partition that has received fewer chunks than another one may make up for this many. */
+const MAX_MISSED_CHUNKS = 4;
 /** A fetch is sent when the queued chunks will last no longer than this, and are no larger than this. */
 const AHEAD_MS = 50;
 const MAX_AHEAD_BYTES = 8 * 1024 * 1024;
@@ -25,6 +27,8 @@ interface Entry {
   /** Those that count towards the limit. */
   chunks: number;
   hasTurn: boolean;
+  /** How many chunks it has received, plus those that it has missed and can no longer make up for. */
+  received: number;
 }
 
 /**
@@ -34,6 +38,9 @@ interface Entry {
  * A fetcher never blocks on the queue, because that would delay the other partitions of its broker. Instead it asks
  * {@link accepts} before it fetches. One fetch may return more chunks than there is space for, so the queue can exceed
  * its limit by one chunk per partition.
+ *
+ * Free space goes to the fetcher that asks first, which is never one that is busy with a long poll for another stream.
+ * So that its partitions do not starve, one that has missed chunks may be fetched although the queue is full.
  */
 export class BlockingQueue {
   readonly budget: MemoryBudget;
@@ -46,6 +53,8 @@ export class BlockingQueue {
   #current: PartitionTopicInfo | undefined;
   /** Without those of paused partitions, which may stay for a long time and must not block the others. */
   #chunks = 0;
+  /** The largest `received` of any entry. */
+  #mostReceived = 0;
   #limitsEach = false;
   #recordsRead = 0;
   #bytesRead = 0;
@@ -94,7 +103,7 @@ export class BlockingQueue {
   /** Something has happened to the partition that may concern both sides, such as a seek or the end of a pause. */
   changed(partition: PartitionTopicInfo): void {
     if (partition.isRunning && !this.#entries.has(partition))
-      this.#entries.set(partition, { chunks: 0, hasTurn: false });
+      this.#entries.set(partition, { chunks: 0, hasTurn: false, received: this.#mostReceived });
     this.added(partition);
     this.#settings.wakeFetchers(partition);
   }
@@ -163,15 +172,23 @@ export class BlockingQueue {
     this.#bytesRead += bytes;
   }
 
-  #hasSpaceFor({ reader }: PartitionTopicInfo): boolean {
-    if (this.#limitsEach) return reader.chunkCount < CHUNKS_PER_PARTITION;
-    return this.#chunks < this.#settings.maxChunks || this.#readAhead?.isDue === true;
+  #hasSpaceFor(partition: PartitionTopicInfo): boolean {
+    if (this.#limitsEach) return partition.reader.chunkCount < CHUNKS_PER_PARTITION;
+    if (this.#chunks < this.#settings.maxChunks || this.#readAhead?.isDue === true) return true;
+    const entry = this.#entries.get(partition);
+    if (entry === undefined || entry.received === this.#mostReceived) return false;
+    // A fast stream reads several chunks during one long poll, so a single chunk would not last until the next fetch.
+    return entry.chunks < (this.#readAhead?.isFast === true ? MAX_MISSED_CHUNKS : 1);
   }
 
   #recount(partition: PartitionTopicInfo): void {
     const entry = this.#entries.get(partition);
     if (entry === undefined) return;
     const chunks = partition.isDeliveryPaused ? 0 : partition.reader.waitingChunks;
+    if (chunks > entry.chunks) {
+      entry.received = Math.max(entry.received, this.#mostReceived - MAX_MISSED_CHUNKS) + 1;
+      this.#mostReceived = Math.max(this.#mostReceived, entry.received);
+    }
     this.#chunks += chunks - entry.chunks;
     entry.chunks = chunks;
   }
@@ -181,6 +198,8 @@ export class BlockingQueue {
 class ReadAhead {
   /** Whether the stream may fetch although its queue is full. */
   isDue = false;
+  /** Whether that was so when the last chunk was opened. */
+  isFast = false;
   /** The size of the chunk that is being read, and when it was opened. */
   #readingBytes = 0;
   #openedMs: MonotonicMs = 0;
@@ -193,7 +212,7 @@ class ReadAhead {
   opened(bytes: number, waitingBytes: () => number): void {
     const nowMs = performance.now();
     const bytesPerMs = this.#readingBytes / (nowMs - this.#openedMs);
-    this.isDue =
+    this.isDue = this.isFast =
       this.#readingBytes >= MIN_CHUNK_BYTES &&
       waitingBytes() <= Math.min(MAX_AHEAD_BYTES, bytesPerMs * AHEAD_MS);
     this.#readingBytes = bytes;
