@@ -8,7 +8,7 @@ import type { Context } from '../config/Context';
 import { NotKnownYet, type WriteOptions } from '../offsets/OffsetStore';
 import type { PartitionTopicInfo } from '../stream/partition/PartitionTopicInfo';
 import type { ClaimedPartitions } from './ClaimedPartitions';
-import { wantedOf, type OffsetCommits } from './OffsetCommits';
+import { wantedOf, wantedRestores, type OffsetCommits, type WantedCommit } from './OffsetCommits';
 import { PartialBatches } from './PartialBatches';
 import { Renewals } from './Renewals';
 
@@ -77,6 +77,27 @@ export class AutomaticCommits {
       one.identity?.isGone === true ? { ...one, identity: null } : one,
     );
     if (wanted.length > 0) await this.#commits.commit(this.#partitions.claim, wanted, ONCE);
+  }
+
+  /**
+   * Writes the offsets again that the store has lost since this member last owned these partitions. Otherwise the next
+   * owner would follow `auto.offset.reset`. Tries until the signal is aborted, and never rejects.
+   */
+  async restoreMissing(partitions: Iterable<TopicPartition>, signal: AbortSignal): Promise<void> {
+    const { logger } = this.#context;
+    const missing = (): WantedCommit[] => wantedRestores(this.#partitions.ownedAmong(partitions));
+    if (missing().length === 0) return;
+    logger.warn(
+      `the stored offsets of ${namesOf(missing())} have disappeared, so this member stores its last commits again. ` +
+        'To move a group to other offsets, stop it first',
+    );
+    for (let retries = 0; !signal.aborted && missing().length > 0; retries += 1) {
+      await this.#commits.commit(this.#partitions.claim, missing(), ONCE).catch((error: unknown) => {
+        const text = 'the offsets that have disappeared could not be stored; trying again';
+        logger[retries === 0 && !signal.aborted ? 'warn' : 'debug'](text, { error });
+      });
+      if (missing().length > 0) await delay(backoff(retries, BACKOFF), signal);
+    }
   }
 
   /** Called when positions have been set or cannot be read, or when there is a new claim. */

@@ -1,3 +1,4 @@
+import type { KnownTopic } from '../cluster/KnownTopic';
 import type { StoredPosition } from '../cluster/TopicIdentity';
 import { ConnectorError } from '../common/errors';
 import { keyOf } from '../common/partitionNames';
@@ -13,8 +14,10 @@ type Assigned = Claim['partitions'][number];
 interface Entry {
   readonly partition: PartitionTopicInfo;
   readonly token: OwnershipToken | undefined;
-  /** Whether its positions belong to a cluster that was replaced. */
-  isForgotten?: true;
+  /** Whether its topic was known to be recreated when it was claimed. */
+  readonly wasRecreated: boolean;
+  /** Why the next claim must not use its positions. */
+  outdatedBy?: 'replaced cluster' | 'removed topic';
 }
 
 /**
@@ -78,9 +81,15 @@ export class ClaimedPartitions {
     for (const partition of this.all) if (partition.state === 'lost') partition.enter('released');
   }
 
-  /** The next claim uses none of the positions that are known now. */
+  /** The cluster was replaced. The next claim uses none of the positions that are known now. */
   forgetPositions(): void {
-    for (const entry of this.#entries.values()) entry.isForgotten = true;
+    for (const entry of this.#entries.values()) entry.outdatedBy = 'replaced cluster';
+  }
+
+  /** The application has given up these topics. If it adds one again, only the stored offsets count. */
+  forgetTopics(topics: ReadonlySet<string>): void {
+    for (const entry of this.#entries.values())
+      if (topics.has(entry.partition.topic)) entry.outdatedBy ??= 'removed topic';
   }
 
   topicRecreated(topic: string): void {
@@ -96,16 +105,18 @@ export class ClaimedPartitions {
     }
   }
 
-  #entryFor(at: Assigned, queue: BlockingQueue, { tokens, offsets, evidence, cluster }: Claim): Entry {
+  #entryFor(at: Assigned, queue: BlockingQueue, claim: Claim): Entry {
+    const { tokens, offsets, evidence, cluster, store } = claim;
     const key = keyOf(at);
     const entry = this.#entries.get(key);
-    const topic = cluster.metadata.topic(at.topic).identity;
-    const last = entry?.isForgotten === true ? undefined : entry;
+    const topic = cluster.metadata.topic(at.topic);
+    const last = entry?.outdatedBy === undefined ? entry : undefined;
     const token = tokens.get(key);
-    // If the store has lost its data (a new ZooKeeper, for example), this member still knows the position. A topic that
-    // was created again has other messages there.
-    const isNew = evidence.get(key)?.isAdded === true || topic.isRecreated;
-    const stored = offsets.get(key) ?? (isNew ? null : storedBy(last?.partition));
+    const found = offsets.get(key) ?? null;
+    // If the store has lost its data (a new ZooKeeper, for example), this member still knows the position.
+    const isRemembered =
+      found === null && last !== undefined && isSameTopic(last, topic, evidence.get(key)?.isAdded === true);
+    const stored = isRemembered ? storedBy(last.partition) : found;
     // If this member has stored it, it knows which topic it was meant for.
     const isOwn = isPosition(stored) && last?.partition.commits.mayHaveStored(stored.nextOffset) === true;
     const before = isUnbroken(last?.token, token) ? last?.partition : undefined;
@@ -115,12 +126,14 @@ export class ClaimedPartitions {
       isOwn ? { ...stored, topic: last.partition.reader.history.topic } : stored,
       before,
     );
-    if (partition.reader.history.topic === null) partition.bind(topic);
-    if (entry?.isForgotten) partition.commits.replaces(entry.partition.commits);
+    if (partition.reader.history.topic === null) partition.bind(topic.identity);
+    if (entry?.outdatedBy === 'replaced cluster') partition.commits.replaces(entry.partition.commits);
+    // Kafka deletes offsets with their topic. Writing one back is safe only if we would have noticed a recreation.
+    if (isRemembered && (showsRecreation(topic) || !store.forgets)) partition.commits.foundMissing();
     partition.forgetIfGone();
     partition.setPaused(this.#pauses.has(at));
     partition.claim(evidence.get(key));
-    return { partition, token };
+    return { partition, token, wasRecreated: topic.identity.isRecreated };
   }
 
   /**
@@ -149,9 +162,30 @@ export class ClaimedPartitions {
   }
 }
 
-function storedBy(partition: PartitionTopicInfo | undefined): StoredPosition | null {
-  const nextOffset = partition?.commits.storedOffset;
-  if (partition === undefined || nextOffset == null) return null;
+/** Whether the topic has an id or a node in ZooKeeper, which would change if it were created again. */
+function showsRecreation({ identity, createdBy }: KnownTopic): boolean {
+  return identity.id !== null || createdBy !== null;
+}
+
+/**
+ * Whether the positions of the last claim belong to this topic. A topic that was created again has other messages there.
+ *
+ * @param isAdded - whether the partition is newer than the group's first reading of the topic
+ */
+function isSameTopic({ partition, wasRecreated }: Entry, topic: KnownTopic, isAdded: boolean): boolean {
+  const { identity } = topic;
+  if (!isAdded && !identity.isRecreated) return true;
+  // That evidence may be older than the last claim.
+  return (
+    showsRecreation(topic) &&
+    partition.reader.history.topic === identity &&
+    wasRecreated === identity.isRecreated
+  );
+}
+
+function storedBy(partition: PartitionTopicInfo): StoredPosition | null {
+  const nextOffset = partition.commits.storedOffset;
+  if (nextOffset === null) return null;
   return { nextOffset, leaderEpoch: partition.reader.history.epochBefore(nextOffset) };
 }
 

@@ -102,6 +102,7 @@ export class Consumption {
       this.#claimEnds = new AbortController();
       void this.automaticCommits.storeFirstPositions(this.#claimEnds.signal);
     }
+    void this.automaticCommits.restoreMissing(claim.partitions, this.#claimEnds.signal);
     this.automaticCommits.positionsChanged();
     // A cooperative member may get its partitions in a later round, and calls no listener for none.
     if (claim.partitions.length > 0 || !this.isCooperative) for (const resolve of this.#onClaimed) resolve();
@@ -252,6 +253,7 @@ export class Consumption {
       this.abandon({ partitions: left, why: 'its stream was removed' });
     }
     this.streams.remove(({ topic }) => topic !== null && topics.has(topic));
+    this.claimed.forgetTopics(topics);
     this.claimed.setPaused(
       Array.from(topics, (topic) => ({ topic })),
       false,

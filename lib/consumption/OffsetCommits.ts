@@ -28,6 +28,8 @@ export interface WantedCommit extends NewPosition {
   readonly jumps: number;
   /** For a commit of the application: called if it is not stored, although nothing has failed. */
   readonly onIgnored?: (why: string) => void;
+  /** Whether it only restores an offset that the store has lost. Any other commit of the partition makes it needless. */
+  readonly isRestore?: true;
 }
 
 export function wantedCommit(source: PartitionTopicInfo, position: number): WantedCommit {
@@ -47,6 +49,12 @@ export function wantedOf(
     const position = positionOf(partition);
     return position === null ? [] : wantedCommit(partition, position);
   });
+}
+
+/** Writes the offset that the store has lost. It may be from before a seek, so it must not limit later commits. */
+export function wantedRestores(partitions: readonly PartitionTopicInfo[]): WantedCommit[] {
+  const wanted = wantedOf(partitions, ({ commits }) => (commits.isMissing ? commits.storedOffset : null));
+  return wanted.map((one) => ({ ...one, jumps: -1, isRestore: true }));
 }
 
 /** Where positions are stored, and the cluster that they come from. */
@@ -104,6 +112,10 @@ export class OffsetCommits {
     batch.retryOnFailure ||= options.retryOnFailure;
     for (const one of wanted) {
       const other = batch.wanted.get(one.source);
+      if (one.isRestore) {
+        batch.wanted.set(one.source, other ?? one);
+        continue;
+      }
       one.source.commits.requested(one.nextOffset, {
         isManual: one.onIgnored !== undefined,
         isRetried: options.retryOnFailure,
@@ -154,9 +166,10 @@ export class OffsetCommits {
   async #write(batch: Batch): Promise<Outcomes> {
     if (this.#waiting === batch) this.#waiting = null;
     const { store, cluster, wanted, retryOnFailure } = batch;
-    const needed = [...wanted.values()].filter(
-      ({ source, nextOffset }) =>
-        source.commits.needs(nextOffset) || (store.forgets && nextOffset === source.commits.storedOffset),
+    const needed = [...wanted.values()].filter(({ source: { commits }, nextOffset, isRestore }) =>
+      isRestore
+        ? commits.isMissing
+        : commits.needs(nextOffset) || (store.forgets && nextOffset === commits.storedOffset),
     );
     const outcomes = new Map<PartitionTopicInfo, unknown>();
     // A release waits for its commits, but an unavailable store must not hold up the group twice.

@@ -10,6 +10,7 @@ export class CommitState {
   #committedOffset: number | null = null;
   /** Positions whose commit has failed since the last successful one. If only the response was lost, they are stored. */
   readonly #unconfirmed = new Set<number>();
+  #isMissing = false;
   #failure: unknown = null;
   #isManual = false;
   /** The target of a new jump; null if there is none. */
@@ -24,6 +25,11 @@ export class CommitState {
   /** What the store contains, as far as this member last wrote or read it; null: nothing. */
   get storedOffset(): number | null {
     return this.#storedOffset;
+  }
+
+  /** Whether the store has lost `storedOffset`, so that it must be written again. */
+  get isMissing(): boolean {
+    return this.#isMissing;
   }
 
   /** Positions up to this one need no commit; null after a jump, because the next commit may then go back. */
@@ -64,6 +70,7 @@ export class CommitState {
 
   /** Whether this position must be stored. */
   needs(nextOffset: number): boolean {
+    if (nextOffset === this.#storedOffset && this.#isMissing) return true;
     if (nextOffset === this.#storedOffset && this.#unconfirmed.size === 0) return false;
     return this.#committedOffset === null || nextOffset > this.#committedOffset;
   }
@@ -116,7 +123,13 @@ export class CommitState {
   found(offset: number | null): void {
     this.#storedOffset = offset;
     this.#unconfirmed.clear();
+    this.#isMissing = false;
     this.#failure = null;
+  }
+
+  /** The store has no offset, although this member knows that it had `storedOffset`. */
+  foundMissing(): void {
+    this.#isMissing = this.#storedOffset !== null;
   }
 
   startAt(stored: number | null): void {
@@ -155,6 +168,7 @@ export class CommitState {
     // If a rebalance still finds it in the store, nobody else has written it.
     if (this.#storedOffset !== null) this.#unconfirmed.add(this.#storedOffset);
     this.#storedOffset = this.#committedOffset = null;
+    this.#isMissing = false;
   }
 
   /** Work from before a seek may still commit its own, earlier position. That does not store the seek. */
