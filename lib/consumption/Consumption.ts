@@ -214,7 +214,7 @@ export class Consumption {
   }
 
   /**
-   * For a call of the application while nothing is owned. Resolves at the next claim, or at the end of this attempt. A loop
+   * For a call of the application while nothing is owned. Resolves at the next claim, or when `attempt` does. A loop
    * body or the listener may be waiting for the call, so until then the rebalance waits for neither.
    */
   async untilClaimed(attempt: Promise<void>): Promise<void> {

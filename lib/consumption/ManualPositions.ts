@@ -27,7 +27,7 @@ const YEAR_MS = 365 * 24 * 60 * 60 * 1000;
 export interface ManualPositionsOptions {
   readonly consumption: Consumption;
   readonly codecs: Codecs;
-  /** Resolves when no rebalance attempt runs. Rejects if the connector has ended. */
+  /** See `GroupMembership.attempt`. Rejects if the connector has ended. */
   readonly attempt: () => Promise<void>;
   readonly hasStreams: () => boolean;
   /** Whether the current call comes from the application's rebalance listener. */

@@ -51,7 +51,7 @@ export interface GroupMembership {
   readonly migration?: MigrationProgress;
   /** If it is not `auto.commit.interval.ms` at the moment. */
   readonly commitIntervalMs?: number | undefined;
-  /** Resolves when no rebalance attempt runs. */
+  /** Resolves when the running rebalance has ended, or has failed so that a commit or seek should wait no longer. */
   readonly attempt: Promise<void>;
   /** Joins the group. Resolves after the first successful rebalance, or after `rebalance.max.retries` attempts while more follow. */
   join(): Promise<void>;

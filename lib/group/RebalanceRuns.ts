@@ -9,6 +9,7 @@ import { tracers } from '../common/tracing';
 import { Wakeup } from '../common/Wakeup';
 import type { Context } from '../config/Context';
 import { asRebalanceError, kindOfFailure, logFailure, pauseAfter } from './attemptFailures';
+import { CallWait } from './CallWait';
 
 export interface RebalanceRunsOptions {
   /** One attempt. Rejects if it failed. */
@@ -40,6 +41,8 @@ export class RebalanceRuns {
   readonly #warnings: LogDeduplicator;
   /** The current attempt; resolves at its end, never rejects. */
   #attempt: Promise<void> = Promise.resolve();
+  /** Keeps the application's calls waiting between attempts; null while no run is active or waiting. */
+  #callWait: CallWait | null = null;
   /** Something that may let the next attempt succeed has happened since the current one started. */
   #retryNow = new Wakeup();
   readonly #closing = new AbortController();
@@ -58,9 +61,10 @@ export class RebalanceRuns {
     this.context = { ...context, logger: this.#warnings.logger, signal: this.#closing.signal };
   }
 
-  /** Resolves when no attempt runs. */
+  /** Resolves when the current attempt has ended, and the further ones that `CallWait` allows for. */
   get attempt(): Promise<void> {
-    return this.#attempt;
+    const current = this.#attempt;
+    return this.#callWait?.ended.then(() => current) ?? current;
   }
 
   /**
@@ -81,9 +85,11 @@ export class RebalanceRuns {
     this.retryNow();
     if (!this.#hasRegistered || this.#isWaiting || this.#isClosing()) return;
     this.#isWaiting = true;
-    void this.#runs.add(() => {
+    this.#callWait ??= new CallWait(this.context.config);
+    void this.#runs.add(async () => {
       this.#isWaiting = false;
-      return this.#run(trigger);
+      await this.#run(trigger);
+      this.#runEnded();
     });
   }
 
@@ -129,6 +135,7 @@ export class RebalanceRuns {
     { limitMs, giveUp }: { readonly limitMs: number; readonly giveUp: () => void },
   ): Promise<void> {
     this.#closing.abort();
+    this.#callWait?.end();
     this.#joining?.reject(closedWhileStarting());
     for (const request of this.#requests) request.resolve(null);
     const late = (): void => {
@@ -194,6 +201,7 @@ export class RebalanceRuns {
       try {
         await running;
         this.#warnings.endRound();
+        this.#callWait?.attemptSucceeded();
         this.releaseCallers();
         return;
       } catch (cause) {
@@ -206,6 +214,7 @@ export class RebalanceRuns {
         }
         const retryInMs = pauseAfter(error, attempt, config);
         events.emit('rebalance:failed', { attempt, error, retryInMs });
+        this.#callWait?.attemptFailed(error);
         failingSinceMs ??= performance.now();
         logFailure(this.context.logger, error, performance.now() - failingSinceMs);
         if (attempt >= config['rebalance.max.retries']) this.#joined();
@@ -216,6 +225,13 @@ export class RebalanceRuns {
         await this.#retryNow.wait(this.context.signal, await pauseFor(retryInMs));
       }
     }
+  }
+
+  /** Calls that still have no partitions wait for the next run, if there is one. */
+  #runEnded(): void {
+    if (this.#isWaiting && this.#callWait?.hasEnded === false) return;
+    this.#callWait?.end();
+    this.#callWait = this.#isWaiting && !this.#isClosing() ? new CallWait(this.context.config) : null;
   }
 
   #isClosing(): boolean {

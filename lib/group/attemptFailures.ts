@@ -70,12 +70,14 @@ export function pauseAfter(
   return Math.max(firstMs, backoff(retries, { firstMs, maxMs: MAX_BACKOFF_MS }));
 }
 
+/** Whether a healthy group has such failures, too: members join and leave, sessions end, and coordinators move. */
+export function isRoutine(error: ConnectorError): boolean {
+  return kindOfFailure(error) === 'contention' || error.code === 'SESSION_LOST' || isElection(error);
+}
+
 /** @param failingMs - time since the first of these failures in a row */
 export function logFailure(logger: Logger, error: ConnectorError, failingMs: number): void {
-  // The loss of the session has already been logged. A coordinator needs a moment after it has been elected.
-  const isRoutine =
-    kindOfFailure(error) === 'contention' || error.code === 'SESSION_LOST' || isElection(error);
-  if (isRoutine && failingMs < WARN_AFTER_MS)
+  if (isRoutine(error) && failingMs < WARN_AFTER_MS)
     logger.info('a rebalance attempt failed; trying again', { error });
   else logger.warn('the rebalance keeps failing; trying again until it succeeds', { error });
 }

@@ -128,7 +128,10 @@ export class MigratingMembership implements GroupMembership {
 
   /** A pause of the group is one long rebalance. */
   get attempt(): Promise<void> {
-    return this.#afterPause().then((membership) => membership?.attempt);
+    return this.#afterPause().then(async (reader) => {
+      await reader?.attempt;
+      if (reader !== null && reader !== this.#reader?.membership) await this.attempt;
+    });
   }
 
   async join(): Promise<void> {

@@ -1,0 +1,44 @@
+import { MAX_INT } from '../common/delay';
+import type { ConnectorError } from '../common/errors';
+import type { ResolvedConfig } from '../config/configTable';
+import { isRoutine } from './attemptFailures';
+
+/**
+ * How long the application's commits and seeks wait for partitions while rebalance attempts fail. A claim fails for as
+ * long as the previous owner drains and commits, so they wait that long. If the servers are down or refuse this member,
+ * the wait ends at once.
+ */
+export class CallWait {
+  readonly ended: Promise<void>;
+  readonly #limitMs: number;
+  #hasEnded = false;
+  #resolve = (): void => undefined;
+  /** Runs from the first of several failures in a row. */
+  #timer: NodeJS.Timeout | undefined;
+
+  constructor(config: ResolvedConfig) {
+    this.ended = new Promise((resolve) => (this.#resolve = resolve));
+    this.#limitMs = config['rebalance.drain.timeout.ms'] + config['offsets.channel.socket.timeout.ms'];
+  }
+
+  get hasEnded(): boolean {
+    return this.#hasEnded;
+  }
+
+  attemptFailed(error: ConnectorError): void {
+    if (this.#hasEnded) return;
+    if (isRoutine(error)) this.#timer ??= setTimeout(() => this.end(), Math.min(this.#limitMs, MAX_INT));
+    else this.end();
+  }
+
+  attemptSucceeded(): void {
+    clearTimeout(this.#timer);
+    this.#timer = undefined;
+  }
+
+  end(): void {
+    this.#hasEnded = true;
+    clearTimeout(this.#timer);
+    this.#resolve();
+  }
+}
