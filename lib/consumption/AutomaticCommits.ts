@@ -11,6 +11,7 @@ import type { ClaimedPartitions } from './ClaimedPartitions';
 import { wantedOf, wantedRestores, type OffsetCommits, type WantedCommit } from './OffsetCommits';
 import { PartialBatches } from './PartialBatches';
 import { Renewals } from './Renewals';
+import type { Streams } from './Streams';
 
 /** After failures to store positions. */
 const BACKOFF = { firstMs: 100, maxMs: 5_000 };
@@ -32,12 +33,17 @@ export class AutomaticCommits {
   readonly #found = new Wakeup();
   readonly #changed = new Wakeup();
 
-  constructor(context: Context, partitions: ClaimedPartitions, commits: OffsetCommits) {
+  constructor(
+    context: Context,
+    partitions: ClaimedPartitions,
+    commits: OffsetCommits,
+    streams: Pick<Streams, 'activityOf'>,
+  ) {
     this.#context = context;
     this.#partitions = partitions;
     this.#commits = commits;
     this.partialBatches = new PartialBatches(context.logger);
-    this.renewals = new Renewals(context, partitions, commits);
+    this.renewals = new Renewals(context, partitions, commits, streams);
     this.#isEnabled = context.config['auto.commit.enable'];
     this.#mayChoose = context.config['auto.offset.reset'] !== 'none';
   }

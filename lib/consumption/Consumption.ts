@@ -63,7 +63,7 @@ export class Consumption {
     this.streams = new Streams(context);
     this.claimed = new ClaimedPartitions(config['fetch.message.max.bytes']);
     this.commits = new OffsetCommits(context);
-    this.automaticCommits = new AutomaticCommits(context, this.claimed, this.commits);
+    this.automaticCommits = new AutomaticCommits(context, this.claimed, this.commits, this.streams);
   }
 
   /** All claimed partitions. Released and lost ones count until the next claim: they may still have to be stopped. */

@@ -1,8 +1,10 @@
 import { delay } from '../common/delay';
 import type { ConnectorError } from '../common/errors';
 import { keyOf } from '../common/partitionNames';
+import type { TopicPartition } from '../common/types';
 import type { Context } from '../config/Context';
 import type { BlockingQueue } from '../stream/BlockingQueue';
+import type { Activity } from '../stream/Loop';
 import type { ConnectorStream } from '../stream/MessageStream';
 import type { Selection } from '../stream/partition/PartitionTopicInfo';
 
@@ -66,6 +68,15 @@ export class Streams implements Iterable<ConnectorStream> {
       this.#streams.get(`${topic}/${threadId}`) ?? this.#streams.get(`${ALL_TOPICS}/${threadId}`);
     if (stream === undefined) throw new Error(`no stream for ${topic} of ${threadId}`);
     return stream.queue;
+  }
+
+  /** Asks all streams, because work that has outlasted a rebalance may run in another one than the partition has now. */
+  activityOf(at: TopicPartition): Activity {
+    for (const stream of this) {
+      const activity = (stream.topic ?? at.topic) === at.topic ? stream.activityOf(at) : 'idle';
+      if (activity !== 'idle') return activity;
+    }
+    return 'idle';
   }
 
   /** Ends all loops; with this error, if there is one. */

@@ -10,7 +10,7 @@ const UNREAD_LIMIT_MS = 30_000;
 const UNREAD_INTERVAL_MS = 5_000;
 /** How often manual commits are corrected, for example past a transaction marker that was read after them. */
 const CORRECT_INTERVAL_MS = 1_000;
-/** After a shorter time, a partition whose message is still being processed would look quiet. */
+/** After a shorter time, a partition would look quiet while the application is still committing its last message. */
 const MIN_RENEW_INTERVAL_MS = 1_000;
 /** A task notices within this time that its interval has become shorter. */
 const MAX_SLEEP_MS = 5_000;

@@ -3,7 +3,7 @@ import { setMaxListeners } from 'node:events';
 import { ConnectorError } from '../common/errors';
 import type { Lease } from '../common/lease';
 import type { Logger } from '../common/logger';
-import type { BatchOptions, LoopOptions, Message } from '../common/types';
+import type { BatchOptions, LoopOptions, Message, TopicPartition } from '../common/types';
 import { Alarm } from './Alarm';
 import { BatchFiller } from './BatchFiller';
 import type { BlockingQueue } from './BlockingQueue';
@@ -25,6 +25,14 @@ export interface LoopSettings {
   /** Called when a partition cannot be read. */
   readonly onFailure: (partition: PartitionTopicInfo, error: ConnectorError) => void;
 }
+
+/**
+ * What the application is doing with the messages of a partition.
+ *
+ * - `exclusive`: it is working, and would get no further message of the partition before it has finished.
+ * - `concurrent`: it is working, and may get further messages meanwhile.
+ */
+export type Activity = 'idle' | 'exclusive' | 'concurrent';
 
 /** What a loop needs from its stream. */
 export interface LoopSource<K, V> {
@@ -86,6 +94,9 @@ export abstract class Loop<K, V> {
 
   /** What holds it up, for the health check. */
   abstract get oldestTasks(): TaskPlace[];
+
+  /** Counts awaited decoders and the calls of `forEach`, also those from before a seek or a rebalance. */
+  abstract activityOf(at: TopicPartition): Activity;
 
   /** Some partitions are no longer running. */
   stop(): void {
@@ -193,7 +204,8 @@ export abstract class Loop<K, V> {
   protected checkTimeout(hasDelayed: () => boolean): void {
     const { timeoutMs, threadId } = this.source.settings;
     if (this.#hasTimedOut) {
-      if (this.source.isPaused || !(this.filler?.isFilling === true || hasDelayed())) {
+      const hasHeld = this.source.queue.partitions.some(({ isHeld, reader }) => isHeld && !reader.isEmpty);
+      if (this.source.isPaused || !(this.filler?.isFilling === true || hasHeld || hasDelayed())) {
         const text = `no message came within consumer.timeout.ms (${timeoutMs}) for ${threadId}; start a new loop to continue`;
         throw new ConnectorError('CONSUMER_TIMEOUT', text);
       }

@@ -4,6 +4,7 @@ import type { Cluster } from '../cluster/Cluster';
 import type { MonotonicMs } from '../common/delay';
 import type { ConnectorError } from '../common/errors';
 import type { Lease } from '../common/lease';
+import { keyOf } from '../common/partitionNames';
 import { tracers, type WorkTrace } from '../common/tracing';
 import type {
   AttemptContext,
@@ -17,6 +18,7 @@ import type {
   Message,
   MessageBatch,
   StreamOptions,
+  TopicPartition,
   Work,
 } from '../common/types';
 import type { IsolationLevel } from '../kafka/protocol/isolationLevel';
@@ -28,7 +30,7 @@ import { InterruptedWork } from './forEach/InterruptedWork';
 import { markingWork } from './forEach/markingWork';
 import { batchPlan, messagePlan } from './forEach/plans';
 import type { TaskPlace } from './forEach/SlowTasks';
-import { streamBusy, type Loop, type LoopSettings, type LoopSource } from './Loop';
+import { streamBusy, type Activity, type Loop, type LoopSettings, type LoopSource } from './Loop';
 import { MessageReadable } from './MessageReadable';
 import type { PartitionTopicInfo, Selection } from './partition/PartitionTopicInfo';
 import { PullLoop } from './PullLoop';
@@ -240,6 +242,13 @@ export class MessageStream<K, V> implements KafkaStream<K, V>, LoopSource<K, V> 
   /** The calls of `forEach` and of awaited decoders that hold up their partitions. */
   get oldestTasks(): TaskPlace[] {
     return [...this.interrupted.oldestTasks, ...(this.#loop?.oldestTasks ?? [])];
+  }
+
+  activityOf(at: TopicPartition): Activity {
+    if (this.interrupted.has(at)) return 'concurrent';
+    const current = this.inProgress?.partition;
+    if (current !== undefined && keyOf(current) === keyOf(at)) return 'exclusive';
+    return this.#loop?.activityOf(at) ?? 'idle';
   }
 
   /** Called when partitions have started. Their messages are delivered as long as the lease is valid. */

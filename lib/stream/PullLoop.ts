@@ -1,7 +1,8 @@
-import type { BatchOptions, LoopOptions, Message, MessageBatch } from '../common/types';
+import { keyOf } from '../common/partitionNames';
+import type { BatchOptions, LoopOptions, Message, MessageBatch, TopicPartition } from '../common/types';
 import { Decoding } from './Decoding';
 import { placeOf, type TaskPlace } from './forEach/SlowTasks';
-import { Loop, streamBusy, type LoopSource } from './Loop';
+import { Loop, streamBusy, type Activity, type LoopSource } from './Loop';
 import type { PartitionTopicInfo } from './partition/PartitionTopicInfo';
 import { maxMessagesOf } from './streamOptions';
 
@@ -43,6 +44,11 @@ export class PullLoop<K, V, Item extends Message<K, V> | MessageBatch<K, V>>
   get oldestTasks(): TaskPlace[] {
     const current = this.#awaited?.decoding.current;
     return this.#isDecoding() && current !== undefined ? [placeOf(current)] : [];
+  }
+
+  activityOf(at: TopicPartition): Activity {
+    const decoding = this.#isDecoding() ? this.#awaited?.partition : undefined;
+    return decoding !== undefined && keyOf(decoding) === keyOf(at) ? 'exclusive' : 'idle';
   }
 
   next(): Promise<IteratorResult<Item, undefined>> {

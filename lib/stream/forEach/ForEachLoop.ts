@@ -1,8 +1,8 @@
 import { ConnectorError } from '../../common/errors';
 import type { Logger } from '../../common/logger';
 import { keyOf, shortList } from '../../common/partitionNames';
-import type { BatchOptions, LoopOptions } from '../../common/types';
-import { Loop, type LoopSource } from '../Loop';
+import type { BatchOptions, LoopOptions, TopicPartition } from '../../common/types';
+import { Loop, type Activity, type LoopSource } from '../Loop';
 import { ALL, type Selection } from '../partition/PartitionTopicInfo';
 import { deservesWarning } from './UnmarkedBatches';
 import { PartitionWork, type WorkSource } from './PartitionWork';
@@ -141,6 +141,11 @@ export class ForEachLoop<K, V, Item, Raw> extends Loop<K, V> implements TaskOwne
       work.stop();
       this.#enqueue(work);
     }
+  }
+
+  activityOf(at: TopicPartition): Activity {
+    if ((this.#partitions.get(keyOf(at))?.running.length ?? 0) === 0) return 'idle';
+    return this.#plan.order === 'partition' || this.#plan.concurrency === 1 ? 'exclusive' : 'concurrent';
   }
 
   override isWorkingOn(which: Selection): boolean {

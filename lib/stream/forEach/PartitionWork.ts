@@ -153,6 +153,7 @@ export class PartitionWork {
     if (this.#schedule.order === 'partition' && this.#running.length > 0) return undefined;
     // Before a release, only overtaken tasks start. Otherwise the next owner would repeat the ones that overtook them.
     const isOpen = this.#isOpen && !isFailing;
+    if (isOpen && this.#partition.isHeld) return undefined;
     const below = isOpen ? Infinity : this.#overtakenBelow;
     const task =
       takeBelow(this.#split, below) ?? this.#keys?.takeReady(below) ?? (isOpen ? this.#next() : undefined);
@@ -169,7 +170,7 @@ export class PartitionWork {
 
   /** Whether the next task of the partition, or of this key, waits only for this one. */
   mayRenew(task: Task): boolean {
-    if (task.isVoid || this.#partition.reader.jumps !== this.#jumps) return false;
+    if (task.isVoid || this.#partition.isHeld || this.#partition.reader.jumps !== this.#jumps) return false;
     if (this.#keys !== null) return this.#keys.isAwaited(task) && !this.#partition.isFetchPaused;
     return this.#schedule.order === 'partition' && task === this.#oldest;
   }

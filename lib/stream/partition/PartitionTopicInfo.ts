@@ -67,6 +67,7 @@ export class PartitionTopicInfo implements TopicPartition {
   /** The call of the rebalance listener that it waits for. */
   #listener: Promise<boolean> | undefined;
   #isPaused = false;
+  #isHeld = false;
   #evidence = NO_EVIDENCE;
   #failure: ConnectorError | null = null;
   #hasThrown = false;
@@ -150,13 +151,18 @@ export class PartitionTopicInfo implements TopicPartition {
     return this.#isPaused;
   }
 
+  /** Whether new work waits, because the stored offset is being renewed. Fetching goes on. */
+  get isHeld(): boolean {
+    return this.#isHeld;
+  }
+
   get isFetchPaused(): boolean {
     return this.#state !== 'reading' || this.#isPaused;
   }
 
   get isDeliveryPaused(): boolean {
     const end = this.#endOffset;
-    return this.isFetchPaused || (end !== NO_END && (end === END_UNKNOWN || this.isAtEnd));
+    return this.isFetchPaused || this.#isHeld || (end !== NO_END && (end === END_UNKNOWN || this.isAtEnd));
   }
 
   /** Whether more of it may be fetched now. */
@@ -198,6 +204,12 @@ export class PartitionTopicInfo implements TopicPartition {
   setPaused(isPaused: boolean): void {
     this.#isPaused = isPaused;
     this.queue.changed(this);
+  }
+
+  setHeld(isHeld: boolean): void {
+    this.#isHeld = isHeld;
+    // Most held partitions are idle, and thousands of them should not wake the fetchers in every interval.
+    if (!this.reader.isEmpty) this.queue.changed(this);
   }
 
   setEnd(endOffset: number): void {

@@ -4,6 +4,7 @@ import { silentLogger } from '../../../lib/common/logger';
 import { AutomaticCommits } from '../../../lib/consumption/AutomaticCommits';
 import { ClaimedPartitions } from '../../../lib/consumption/ClaimedPartitions';
 import { OffsetCommits } from '../../../lib/consumption/OffsetCommits';
+import { Streams } from '../../../lib/consumption/Streams';
 import { EmbeddedCluster } from '../../../lib/testing';
 import { LocalMember } from '../../support/members/LocalMember';
 import { waitFor } from '../../support/waitFor';
@@ -92,6 +93,7 @@ it('a first position that a commit drops, because its topic was created again, i
   const [partitions, offsetCommits] = [new ClaimedPartitions(1024), new OffsetCommits(context)];
   jest.spyOn(partitions, 'owned', 'get').mockReturnValue([info]);
   jest.spyOn(offsetCommits, 'commit').mockImplementation(commit);
-  await new AutomaticCommits(context, partitions, offsetCommits).storeFirstPositions(ending.signal);
+  const automatic = new AutomaticCommits(context, partitions, offsetCommits, new Streams(context));
+  await automatic.storeFirstPositions(ending.signal);
   expect(commits).toBe(1);
 });

@@ -1,6 +1,10 @@
-import type { ConnectorConfig } from '../../../lib/config/ConnectorConfig';
+import { setTimeout as delay } from 'node:timers/promises';
+
+import type { ConnectorConfig, KafkaStream } from '../../../lib';
+import { GROUP_AUTHORIZATION_FAILED } from '../../../lib/kafka/protocol/errorCodes';
 import { OFFSET_FETCH } from '../../../lib/kafka/protocol/offsetFetch';
-import { MemberUnderTest, Reader } from '../fetch/support/MemberUnderTest';
+import { until } from '../fetch/support/consumption';
+import { MemberUnderTest } from '../fetch/support/MemberUnderTest';
 import { clusterOf } from '../fetch/support/parts';
 import { ScriptedBroker } from '../fetch/support/ScriptedBroker';
 import { encodeBatch } from '../../support/records/encodeBatch';
@@ -10,8 +14,27 @@ import { APIS, ScriptedCoordinator } from '../offsets/support/ScriptedCoordinato
 /** The newest version of OffsetFetch. */
 const VERSIONS = { '0.10.2': 2, '2.4': 6, '2.5': 7 };
 
+type Work = () => void | Promise<void>;
+
+/** Each runs the work for every message, until the stream is closed. */
+const LOOPS = {
+  'for await': async (stream: KafkaStream, work: Work) => {
+    for await (const _ of stream) await work();
+  },
+  forEachBatch: (stream: KafkaStream, work: Work) => stream.forEachBatch(work, { maxMessages: 1 }),
+  'forEach by key': (stream: KafkaStream, work: Work) =>
+    stream.forEach(work, { concurrency: 4, order: 'key' }),
+  'forEach without order': (stream: KafkaStream, work: Work) =>
+    stream.forEach(work, { concurrency: 4, order: 'none' }),
+};
+const EVERY_LOOP = Object.keys(LOOPS) as (keyof typeof LOOPS)[];
+
 /** A member with manual commits. It has started at the stored offset 0, and received one message. */
-async function sceneOn(kafka: keyof typeof VERSIONS, settings: Partial<ConnectorConfig> = {}) {
+async function sceneOn(
+  kafka: keyof typeof VERSIONS,
+  settings: Partial<ConnectorConfig> = {},
+  loop: keyof typeof LOOPS = 'for await',
+) {
   const broker = await ScriptedBroker.start({ kafka: '2.1' });
   const apis = APIS.map(
     ([key, min, max]) => [key, min, key === OFFSET_FETCH.key ? VERSIONS[kafka] : max] as const,
@@ -24,14 +47,24 @@ async function sceneOn(kafka: keyof typeof VERSIONS, settings: Partial<Connector
   const member = new MemberUnderTest(clusterOf([broker]), {
     settings: { 'auto.commit.enable': false, ...patient, ...settings },
   });
-  const reader = new Reader(member.stream);
+  const calls = { started: 0, running: 0, work: (() => undefined) as Work };
+  void LOOPS[loop](member.stream, async () => {
+    calls.started += 1;
+    calls.running += 1;
+    await calls.work();
+    calls.running -= 1;
+  });
+  const log = broker.log('orders', 0);
+  const send = (count = 1): void => {
+    const records = Array.from({ length: count }, (_, offsetDelta) => ({
+      offsetDelta,
+      value: Buffer.from('v'),
+    }));
+    log.appendRaw(log.end + count - 1, encodeBatch({ baseOffset: log.end, records }));
+  };
   const receive = async (): Promise<void> => {
-    const log = broker.log('orders', 0);
-    log.appendRaw(
-      log.end,
-      encodeBatch({ baseOffset: log.end, records: [{ offsetDelta: 0, value: Buffer.from('v') }] }),
-    );
-    await reader.until(log.end);
+    send();
+    await until('the message', () => calls.started === log.end);
   };
   await Promise.all([receive(), member.handover.assign({ ...member.claimOf([0]), store })]);
   /** The offsets that were written since the last call. */
@@ -43,7 +76,10 @@ async function sceneOn(kafka: keyof typeof VERSIONS, settings: Partial<Connector
     member,
     coordinator,
     stored,
+    calls,
+    send,
     receive,
+    written,
     release: () => member.release().then(written),
     async rounds(count: number) {
       for (let n = 0; n < count; n += 1) await member.consumption.automaticCommits.renewals.renewQuiet();
@@ -54,6 +90,13 @@ async function sceneOn(kafka: keyof typeof VERSIONS, settings: Partial<Connector
       for (const part of [member, coordinator, broker]) await part[Symbol.asyncDispose]();
     },
   };
+}
+
+const realNow = performance.now.bind(performance);
+
+/** Sets the monotonic clock this far ahead of the real one. */
+function passMinutes(minutes: number): void {
+  jest.spyOn(performance, 'now').mockImplementation(() => realNow() + minutes * 60_000);
 }
 
 afterEach(() => jest.restoreAllMocks());
@@ -86,8 +129,7 @@ describe('with manual commits, a stored offset', () => {
     await using scene = await sceneOn('2.4');
     await scene.rounds(1);
     await scene.receive();
-    const now = performance.now.bind(performance);
-    jest.spyOn(performance, 'now').mockImplementation(() => now() + 15 * 60_000);
+    passMinutes(15);
     expect(await scene.rounds(1)).toEqual([0]);
   });
 
@@ -96,8 +138,10 @@ describe('with manual commits, a stored offset', () => {
     const { member, coordinator } = scene;
     await scene.rounds(1);
     let committing = Promise.resolve();
+    let reads = 0;
     coordinator.fate = (name) => {
-      if (name === 'OffsetFetch')
+      // The first read only finds out what is due.
+      if (name === 'OffsetFetch' && ++reads === 2)
         committing = member.positions.commitExactly([{ ...member.at(0), nextOffset: 1 }]);
       return 'respond';
     };
@@ -120,4 +164,77 @@ describe('with manual commits, a stored offset', () => {
     expect([await scene.rounds(4), await scene.release()]).toEqual([[], []]);
     expect(scene.member.warnings).toEqual([expect.stringContaining('could not be renewed')]);
   });
+});
+
+describe.each(EVERY_LOOP)('a renewal and the work of %s', (loop) => {
+  it('never overlap, however long the partition was quiet and the work takes', async () => {
+    await using scene = await sceneOn('2.5', {}, loop);
+    scene.stored.offset = 1;
+    await scene.rounds(1);
+    passMinutes(20);
+    let finish = (): void => undefined;
+    scene.calls.work = () => new Promise((resolve) => (finish = resolve));
+    await scene.receive();
+    expect(await scene.rounds(2)).toEqual([]);
+    passMinutes(40);
+    expect(await scene.rounds(2)).toEqual([]);
+    finish();
+    await until('the end of the work', () => scene.calls.running === 0);
+    expect(await scene.rounds(2)).toEqual([1]);
+  });
+
+  it('do not overlap at a release that the work has outlasted', async () => {
+    await using scene = await sceneOn('2.5', {}, loop);
+    scene.calls.work = () => new Promise(() => undefined);
+    await scene.receive();
+    expect(await scene.release()).toEqual([]);
+  });
+
+  it('take turns if the partition always has work', async () => {
+    await using scene = await sceneOn('2.5', {}, loop);
+    const { calls, coordinator } = scene;
+    await scene.rounds(1);
+    calls.work = () => delay(5);
+    scene.send(20_000);
+    await until('the first calls', () => calls.started > 10);
+    const requests: { name: string; started: number; running: number }[] = [];
+    coordinator.fate = (name) => {
+      requests.push({ name, started: calls.started, running: calls.running });
+      return 'respond';
+    };
+    passMinutes(15);
+    await scene.member.consumption.automaticCommits.renewals.renewQuiet();
+    await until('the write', () => requests.at(-1)?.name === 'OffsetCommit');
+    const idle = { started: requests.at(-1)?.started ?? 0, running: 0 };
+    expect(requests.slice(-2)).toEqual([
+      { name: 'OffsetFetch', ...idle },
+      { name: 'OffsetCommit', ...idle },
+    ]);
+    await until('further calls', () => calls.started > idle.started);
+    expect(await scene.rounds(2)).toEqual([0]);
+  });
+});
+
+it('a coordinator that does not answer a renewal holds up delivery only briefly', async () => {
+  await using scene = await sceneOn('2.5', { 'offsets.channel.socket.timeout.ms': 600_000 });
+  await scene.rounds(1);
+  scene.coordinator.fate = (name) => (name === 'OffsetCommit' ? 'silence' : 'respond');
+  void scene.rounds(1);
+  await until('the write', () => scene.written().length > 0);
+  await scene.receive();
+  expect(scene.calls.started).toBe(2);
+});
+
+it('renewals that fail are tried less and less often', async () => {
+  await using scene = await sceneOn('2.5');
+  await scene.rounds(1);
+  scene.coordinator.commitError = () => GROUP_AUTHORIZATION_FAILED;
+  const tries: number[] = [];
+  for (let second = 0; second < 60; second += 2) {
+    passMinutes(second / 60);
+    tries.push(...(await scene.rounds(1)));
+  }
+  expect(tries.length).toBeGreaterThan(4);
+  expect(tries.length).toBeLessThan(12);
+  expect(scene.member.warnings).toEqual([expect.stringContaining('could not be renewed')]);
 });
