@@ -83,12 +83,11 @@ describe('assign', () => {
   it('releases the partitions without calling the listener once a shutdown has begun', async () => {
     const listener = { beforeStartingFetchers: jest.fn() };
     await using member = new MemberUnderTest(clusterOf([]), { listener });
-    const release = jest.fn(() => Promise.resolve());
-    const assigned = member.handover.assign({ ...member.claimOf([0]), release });
+    const assigned = member.handover.assign(member.claimOf([0]));
     void beginShutdown(member);
     await expect(assigned).rejects.toMatchObject({ code: 'CONNECTOR_CLOSED' });
     expect(listener.beforeStartingFetchers).not.toHaveBeenCalled();
-    expect(release).toHaveBeenCalledTimes(1);
+    expect(member.consumption.claimed.get(member.at(0))?.state).toBe('released');
     expect(member.consumption.claimed.claim !== null).toBe(false);
   });
 
