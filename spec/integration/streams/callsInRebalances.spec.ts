@@ -363,3 +363,46 @@ it('max.poll.interval.ms does not count for a stream until addMessageStreams has
   expect(member.eventsOf('rebalance:started').map(({ trigger }) => trigger)).not.toContain('streams-changed');
   expect(member.owned).toEqual(['t/0', 'u/0']);
 });
+
+describe('between two attempts of an eager ZooKeeper member', () => {
+  /** A second member, whose claim fails because the first one is still processing a message. */
+  async function blocked(scene: Scene, settings: Partial<ConnectorConfig> = {}) {
+    const body = await inBody(scene.member({ 'consumer.id': 'a' }));
+    const second = scene.member({ 'consumer.id': 'b', ...settings });
+    const failures: unknown[] = [];
+    second.on('rebalance:failed', (failure) => void failures.push(failure));
+    void second.createMessageStreams({ t: 1 });
+    await waitFor(() => failures.length > 0, { description: 'a failed attempt' });
+    return { second, failures, [Symbol.asyncDispose]: body[Symbol.asyncDispose] };
+  }
+
+  it('a commit and a seek wait for the claim', async () => {
+    await using scene = await Scene.start(ZOOKEEPER);
+    const group = await blocked(scene, { 'rebalance.backoff.ms': 50 });
+    const { second, failures } = group;
+    const calls = [second.commitOffsets(), second.seek({ topic: 't', partition: 1, nextOffset: 7 })].map(
+      outcomeOf,
+    );
+    await waitFor(() => failures.length > 2, { description: 'further attempts' });
+    await group[Symbol.asyncDispose]();
+    expect(await Promise.all(calls)).toEqual(['resolved', 'resolved']);
+    expect(second.ownedPartitions()).toMatchObject([{ partition: 1, nextOffset: 7 }]);
+  });
+
+  it('they reject once the claim has failed for longer than a drain and a commit take', async () => {
+    await using scene = await Scene.start(ZOOKEEPER);
+    await using group = await blocked(scene, {
+      'rebalance.drain.timeout.ms': 100,
+      'offsets.channel.socket.timeout.ms': 100,
+    });
+    expect(await outcomeOf(group.second.commitOffsets())).toMatchObject({ code: 'COMMIT_FAILED' });
+  });
+
+  it('they end with a shutdown', async () => {
+    await using scene = await Scene.start(ZOOKEEPER);
+    await using group = await blocked(scene);
+    const commit = outcomeOf(group.second.commitOffsets());
+    await group.second.shutdown();
+    expect(await commit).toMatchObject({ message: expect.stringContaining('shutting down') as string });
+  });
+});

@@ -59,6 +59,22 @@ describe.each([UNBROKEN, BROKEN])('a partition that is claimed again (%s)', (tok
     });
   });
 
+  it.each([
+    ['nothing else has happened', true, () => undefined],
+    ['its topic was removed', false, ({ partitions }) => partitions.forgetTopics(new Set(['t']))],
+    ['its topic was created again', false, ({ cluster }) => cluster.metadata.topic('t').recreate('B')],
+    ['the offsets show a recreation', false, ({ cluster }) => cluster.foundRecreated('t')],
+    ['the cluster was replaced', false, ({ partitions }) => partitions.forgetPositions()],
+  ] satisfies [string, boolean, (scene: ReturnType<typeof released>) => void][])(
+    'whose offset is missing, and %s, must store it again: %s',
+    (_, isMissing, happen) => {
+      const scene = released({ hasFetched: false });
+      happen(scene);
+      const { commits } = scene.claim(null, token);
+      expect([commits.isMissing, commits.storedOffset]).toEqual([isMissing, isMissing ? 5 : null]);
+    },
+  );
+
   it('has none either if that topic was deleted before its first fetch', () => {
     const { claim, cluster } = released({ hasFetched: false });
     expect(claim(null, token).fetch.offset).toBe(5);

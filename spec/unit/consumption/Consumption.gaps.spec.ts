@@ -74,3 +74,24 @@ describe('manual commits before offsets without messages', () => {
     expect(store.writes.at(-1)).toBe(expected === 0 ? undefined : `orders/0=${expected}`);
   });
 });
+
+it('a replay that ends just before a marker, where the stored offset is, leaves nothing to store', async () => {
+  await using broker = await ScriptedBroker.start({ kafka: '2.1' });
+  send(broker);
+  end(broker, 'commit');
+  await using member = new MemberUnderTest(clusterOf([broker]));
+  const { consumption, store } = member;
+  store.stored.set('orders/0', 3);
+  await member.claim([0]);
+  await member.positions.seek({ ...member.at(0), nextOffset: 0 });
+  const batches = member.stream.batches();
+  await batches.next();
+  const stopping = consumption.stop(consumption.partitions);
+  void batches.next();
+  await stopping;
+  const partition = consumption.claimed.get(member.at(0));
+  expect([partition?.reader.processedOffset, partition?.commits.isUnstored]).toEqual([2, false]);
+  // With an unstored position, this claim would start an endless loop.
+  await member.rebalance([0]);
+  expect(store.writes).toEqual([]);
+});

@@ -52,6 +52,19 @@ describe('BlockingQueue', () => {
     expect(infos.map((info) => queue.accepts(info))).toEqual([true, true, true]);
   });
 
+  it('gives an equal share to a partition whose fetcher never asks while there is space', () => {
+    const queue = queueOf();
+    const [busy, quick] = infosOf(queue, 2) as [PartitionTopicInfo, PartitionTopicInfo];
+    const taken: (number | undefined)[] = [];
+    for (let round = 0; round < 40; round += 1) {
+      while (queue.accepts(quick)) feed(quick, 1);
+      if (queue.accepts(busy)) feed(busy, 1);
+      expect(queue.size).toBeLessThanOrEqual(3);
+      taken.push(takeChunk(queue)?.partition);
+    }
+    expect(taken.filter((partition) => partition === busy.partition)).toHaveLength(20);
+  });
+
   it('wakes the fetchers only when there is space, not for each of many chunks', () => {
     const wakeFetchers = jest.fn();
     const queue = queueOf({ wakeFetchers });
