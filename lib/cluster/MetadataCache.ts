@@ -14,7 +14,9 @@ import type { ExistingTopic } from './ZookeeperRegistry';
 const THOROUGH_VIEWS = 2;
 const SURPRISED_VIEWS = 3;
 /** Topics with short lives must not fill the memory of a member with a filter. */
-const FORGET_AFTER_MS = 3_600_000;
+export const MAX_DELETED_TOPICS = 10_000;
+/** A lagging broker may leave out any number of topics. So only those that are missing for this long count as deleted. */
+const DELETED_AFTER_MS = 60_000;
 
 /** Where to read a partition. */
 export interface Leader {
@@ -46,6 +48,10 @@ export class MetadataCache {
   #versions: BrokerVersions | null = null;
   /** Increased by `clear`, so that responses of the former cluster are dropped. */
   #clearings = 0;
+  /** Whether deleted topics had to be forgotten. Any topic that appears later may then be the successor of one. */
+  #hasForgotten = false;
+  /** The topics in ZooKeeper at the last call of `keepOnly`. */
+  #registered: ReadonlySet<string> | null = null;
 
   constructor(context: Pick<Context, 'events' | 'logger'>, sources: MetadataCacheOptions) {
     this.#context = context;
@@ -163,7 +169,9 @@ export class MetadataCache {
       const topic = this.topic(name);
       const reports = reported.map((ofBroker) => ofBroker.get(name));
       const hasSameNode = lasting.has(name);
+      const wasUnknown = topic.partitions.size === 0 && topic.identity.id === null;
       this.report(name, topic.update({ reports, isComplete, hasSameNode, isKraft, isStarting }));
+      if (named === null && wasUnknown && topic.partitions.size > 0) this.#appeared(name);
     }
     if (named === null) this.#forgetDeleted();
   }
@@ -185,6 +193,8 @@ export class MetadataCache {
   /** ZooKeeper has only these topics. */
   keepOnly(names: ReadonlySet<string>): void {
     for (const [name, topic] of this.#topics) if (!names.has(name)) topic.markMissing();
+    for (const name of names) if (this.#registered?.has(name) === false) this.#appeared(name);
+    this.#registered = names;
     this.#forgetDeleted();
   }
 
@@ -196,12 +206,28 @@ export class MetadataCache {
   /** Forgets everything, because the cluster was replaced. */
   clear(): void {
     for (const name of this.#topics.keys()) this.#forget(name);
-    this.#versions = null;
+    this.#versions = this.#registered = null;
+    this.#hasForgotten = false;
     this.#clearings += 1;
   }
 
+  /** A deleted topic may return after any time, and only its id or node then shows that the old offsets do not count. */
   #forgetDeleted(): void {
-    for (const [name, { missingMs }] of this.#topics) if (missingMs > FORGET_AFTER_MS) this.#forget(name);
+    const deleted = [...this.#topics].filter(([, { missingMs }]) => missingMs > DELETED_AFTER_MS);
+    if (deleted.length <= MAX_DELETED_TOPICS) return;
+    // Topics that this client has read are kept first, and then the latest ones.
+    const ranked = deleted
+      .map(([name, { isRead, missingMs }]) => ({ name, isRead, missingMs }))
+      .sort((a, b) => Number(b.isRead) - Number(a.isRead) || a.missingMs - b.missingMs);
+    for (const { name } of ranked.slice(MAX_DELETED_TOPICS)) this.#forget(name);
+    this.#hasForgotten = true;
+  }
+
+  /** The list of all topics has this name for the first time. In doubt, its messages are repeated rather than skipped. */
+  #appeared(name: string): void {
+    if (!this.#hasForgotten || this.topic(name).identity.isRecreated) return;
+    this.topic(name).identity.assumeRecreated();
+    this.#sources.onRecreated?.(name);
   }
 
   #forget(name: string): void {

@@ -48,16 +48,21 @@ export class TopicIdentity {
   /** Null if the brokers have no topic ids (before Kafka 2.8). A topic gets one when they are upgraded. */
   id: string | null = null;
   #status: Status = 'current';
-  #isRecreated: boolean;
+  #recreation: 'none' | 'assumed' | 'known';
   #confirmedMs: MonotonicMs = Number.NEGATIVE_INFINITY;
 
   constructor(isRecreated = false) {
-    this.#isRecreated = isRecreated;
+    this.#recreation = isRecreated ? 'known' : 'none';
   }
 
   /** Whether it has replaced an earlier topic of this name. All its messages are then new to the group. */
   get isRecreated(): boolean {
-    return this.#isRecreated;
+    return this.#recreation !== 'none';
+  }
+
+  /** Whether it counts as recreated only because this client cannot rule that out. */
+  get isRecreationAssumed(): boolean {
+    return this.#recreation === 'assumed';
   }
 
   /** Its positions are never committed. */
@@ -91,7 +96,16 @@ export class TopicIdentity {
 
   /** There was an earlier topic of this name, which this client has not seen being replaced. */
   markRecreated(): void {
-    this.#isRecreated = true;
+    this.#recreation = 'known';
+  }
+
+  assumeRecreated(): void {
+    this.#recreation = 'assumed';
+  }
+
+  /** The application has given up the topic. If it reads it again, the messages from until then are not new to it. */
+  forgetRecreation(): void {
+    this.#recreation = 'none';
   }
 
   /** The next commit must ask. */

@@ -72,6 +72,7 @@ export class FetchPositions {
     }));
     const resets = await lookUpResets(this.#context, partitions, link);
     const skipping: TopicPartition[] = [];
+    const inDoubt: TopicPartition[] = [];
     for (const [index, { assigned, revision }] of requested.entries()) {
       const reset = resets[index];
       if (reset === undefined || !this.#isCurrent(assigned, revision)) continue;
@@ -88,6 +89,14 @@ export class FetchPositions {
       this.#context.events.emit('offset:reset', { ...barePartition(partition), from, to, why });
       this.#context.logger.debug(`${assigned.key} starts at offset ${to}`, { reason });
       if (reason === 'old partition' && to > 0) skipping.push(partition);
+      if (reason === 'in doubt' || (reason === 'recreated' && leader.topic.isRecreationAssumed))
+        inDoubt.push(partition);
+    }
+    if (inDoubt.length > 0) {
+      this.#context.logger.warn(
+        `this member cannot tell whether the messages of ${namesOf(inDoubt)} are new to the group, so it starts at the first one. ` +
+          'To skip them, seek, or stop the group and run zkconsumer reset-offsets',
+      );
     }
     if (skipping.length === 0) return;
     this.#context.logger.warn(

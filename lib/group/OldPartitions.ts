@@ -61,8 +61,7 @@ export class OldPartitions {
   }
 
   /**
-   * Must be called before each claim. Counts the partitions of the first topics, and of those that were named since. A topic
-   * that is named again keeps its count.
+   * Must be called before each claim. Counts the partitions of the first topics, and of those that were named since.
    */
   async record(
     { topics, named }: { readonly topics: Iterable<string>; readonly named: Iterable<string> },
@@ -200,6 +199,16 @@ export class OldPartitions {
       provesOld: this.#secondLooks.get(keyOf({ topic, partition }))?.provesOld,
       hasCommitted: this.#hasCommitted,
     };
+  }
+
+  /** The application has given up these topics. If it adds one again, this member knows no more than a new one would. */
+  forgetTopics(topics: ReadonlySet<string>): void {
+    for (const topic of topics) {
+      this.#counts?.delete(topic);
+      this.#unchecked.delete(topic);
+      this.#cluster.metadata.topic(topic).identity.forgetRecreation();
+    }
+    for (const [key, { topic }] of this.#secondLooks) if (topics.has(topic)) this.#secondLooks.delete(key);
   }
 
   /** The cluster was replaced, so the group starts anew. */

@@ -72,6 +72,11 @@ export class NodeAges {
     return evidence;
   }
 
+  /** The cluster was replaced, so earlier registrations say nothing about its topics. */
+  forget(): void {
+    this.#readers = new Map();
+  }
+
   #noteReaders({ topics, members }: Plan): void {
     const readersAmong = oncePerList((threads): Readers | null => {
       const ids = new Set(threads.map(consumerOfThread));

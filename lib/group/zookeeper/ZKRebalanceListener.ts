@@ -79,7 +79,7 @@ export class ZKRebalanceListener implements Driver {
         topicChanged: () => trigger('topic-changed'),
         conflictGone: () => runs.retryNow(),
         ownerNodeLost: (at) => this.#ownerNodeLost(at),
-        sessionLost: () => this.startOver(),
+        sessionLost: () => this.#dropClaim(),
       },
     });
     this.#move = new PostponedMove(config['rebalance.backoff.ms'] / 2, () => trigger('members-changed'));
@@ -143,13 +143,9 @@ export class ZKRebalanceListener implements Driver {
     this.#sessions.current?.offsets.topicRecreated(topic);
   }
 
-  /** Also after a lost session. Drops everything at once, without requests or commits. */
   startOver(): void {
-    this.#parts.handover.abandon();
-    this.#claimEnds.abort(
-      new ConnectorError('SESSION_LOST', 'the session was lost before the offsets were read'),
-    );
-    this.#parts.trigger('session-lost');
+    this.#ages.forget();
+    this.#dropClaim();
   }
 
   async releaseAll(): Promise<void> {
@@ -275,6 +271,15 @@ export class ZKRebalanceListener implements Driver {
     this.#parts.handover.abandon(); // drop a claim that was made after the loss of its session
     this.#inputs = null;
     return this.#sessions.renew();
+  }
+
+  /** Drops all partitions at once, without requests or commits. */
+  #dropClaim(): void {
+    this.#parts.handover.abandon();
+    this.#claimEnds.abort(
+      new ConnectorError('SESSION_LOST', 'the session was lost before the offsets were read'),
+    );
+    this.#parts.trigger('session-lost');
   }
 
   /** Another member may own the partition by now. */

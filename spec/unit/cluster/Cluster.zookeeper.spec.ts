@@ -240,16 +240,19 @@ describe('a topic in ZooKeeper', () => {
     expect(identity.isGone).toBe(true);
   });
 
-  it('is not named to brokers once it is deleted, and is forgotten after an hour', async () => {
-    const { cluster, network, zookeeper, leader, identity } = await reading('A');
+  it('is not named to brokers once it is deleted, and its successor is recognized after any time', async () => {
+    const { cluster, network, zookeeper, leader, identity, recreate } = await reading('A');
     zookeeper.delete(NODE);
     network.asked.length = 0;
     expect(await leader()).toMatchObject({ code: 'BROKER_UNREACHABLE' });
     await cluster.topics(signal);
     expect([network.asked, identity.isGone]).toEqual([[], false]);
-    await pass(3_600_001);
+    await pass(30 * 24 * 3_600_000);
     await cluster.topics(signal);
-    expect(identity.isGone).toBe(true);
+    expect(identity.isGone).toBe(false);
+    recreate('B');
+    await leader();
+    expect([identity.isGone, cluster.metadata.topic('t').identity.isRecreated]).toEqual([true, true]);
   });
 
   it('is reported once if stored offsets show that it was created again', async () => {

@@ -1,3 +1,4 @@
+import { MAX_DELETED_TOPICS } from '../../../lib/cluster/MetadataCache';
 import type { TopicMetadata } from '../../../lib/kafka/protocol/metadata';
 import { FakeNetwork } from './support/FakeNetwork';
 import { pass, settled, signal, T0, topicOf, viewOf, withFakeTimers } from './support/parts';
@@ -34,7 +35,7 @@ describe('the metadata cache', () => {
     expect(network.open).toEqual(['b2']);
   });
 
-  it('keeps a topic that a broker does not know for a moment, and forgets it after an hour', async () => {
+  it('keeps a topic that a broker does not know for a moment, and recognizes its successor after any time', async () => {
     const { network, metadata, refresh } = await cacheOf(1, topicOf('A', [0, 0]));
     const { identity } = metadata.topic('t');
     network.setAll({ topics: [] });
@@ -47,9 +48,32 @@ describe('the metadata cache', () => {
     await pass(3_000);
     await refresh();
     expect([metadata.topics, metadata.hasTopic('t'), identity.isGone]).toEqual([[], false, false]);
-    await pass(3_600_000);
+    await pass(30 * 24 * 3_600_000);
+    await refresh();
+    expect(identity.isGone).toBe(false);
+    network.setAll({ topics: [topicOf('B', [0])] });
     await refresh();
     expect(identity.isGone).toBe(true);
+    expect(metadata.topic('t').identity).toMatchObject({ isRecreated: true, isRecreationAssumed: false });
+  });
+
+  it('remembers a limited number of deleted topics, and then takes each new one for a successor', async () => {
+    const named = (name: string, id: string) => ({ ...topicOf(id, [0]), name });
+    const { network, metadata, refresh } = await cacheOf(1, topicOf('A', [0]));
+    const lasting = named('lasting', 'L');
+    const shortLived = Array.from({ length: MAX_DELETED_TOPICS }, (_, n) => named(`short-${n}`, `S${n}`));
+    const { identity } = metadata.topic('t');
+    for (const topics of [[lasting, ...shortLived], [lasting], [lasting]]) {
+      expect(identity.isGone).toBe(false);
+      network.setAll({ topics });
+      await refresh();
+      await pass(3_600_000);
+    }
+    expect(identity.isGone).toBe(true);
+    network.setAll({ topics: [lasting, topicOf('B', [0])] });
+    await refresh();
+    expect(metadata.topic('t').identity).toMatchObject({ isRecreated: true, isRecreationAssumed: true });
+    expect(metadata.topic('lasting').identity.isRecreated).toBe(false);
   });
 
   it('tells why a partition has no leader', async () => {
