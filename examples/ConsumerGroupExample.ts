@@ -2,7 +2,8 @@
  * A member of a consumer group that prints the messages of each consumer thread, like the ConsumerGroupExample in
  * Kafka's wiki. Start it several times with the same group, and the members share the partitions of the topic.
  *
- *   tsx examples/ConsumerGroupExample.ts --zookeeper localhost:2181/kafka --group my-group --topic test --threads 2
+ *   node --import tsx examples/ConsumerGroupExample.ts --zookeeper localhost:2181/kafka --group my-group --topic test
+ *   node --import tsx examples/ConsumerGroupExample.ts --bootstrap-server localhost:9092 --group my-group --topic test
  */
 import {
   decoders,
@@ -67,7 +68,7 @@ function reportRebalances(connector: ZookeeperConsumerConnector): void {
     for (const [threadId, names] of byThread(owned)) console.error(`  ${threadId} owns ${names.join(' ')}`);
   });
   connector.on('partitions:lost', ({ partitions }) => {
-    console.error(`lost the ZooKeeper session and ${partitions.length} partitions`);
+    console.error(`lost ${partitions.length} partitions without a commit`);
   });
 }
 

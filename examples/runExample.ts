@@ -14,10 +14,14 @@ const NAMED = ['zookeeper', 'group', 'topic', 'threads'] as const;
 
 const helpFor = (purpose: string, file: string): string => `${purpose}
 
-  tsx ${file} --zookeeper CONNECT --group GROUP --topic TOPIC [option]...
-  tsx ${file} CONNECT GROUP TOPIC THREADS [option]...
+  node --import tsx ${file} --zookeeper CONNECT --group GROUP --topic TOPIC [option]...
+  node --import tsx ${file} --bootstrap-server BROKERS --group GROUP --topic TOPIC [option]...
+  node --import tsx ${file} CONNECT GROUP TOPIC THREADS [option]...
 
   --zookeeper CONNECT   the brokers' ZooKeeper, with its chroot if there is one: localhost:2181/kafka
+  --bootstrap-server BROKERS
+                        one or more brokers: localhost:9092. Without --zookeeper, the brokers coordinate the group,
+                        as in Kafka 4
   --group GROUP         name of the consumer group; its members share the partitions of the topic
   --topic TOPIC         name of the topic
   --threads N           number of streams, each read by a separate loop (default 1)
@@ -60,6 +64,7 @@ function readArguments(args: string[]): Arguments | 'help' {
     allowPositionals: true,
     options: {
       zookeeper: { type: 'string' },
+      'bootstrap-server': { type: 'string' },
       group: { type: 'string' },
       topic: { type: 'string' },
       threads: { type: 'string' },
@@ -79,16 +84,24 @@ function readArguments(args: string[]): Arguments | 'help' {
     }
     for (const [index, text] of positionals.entries()) values[NAMED[index] ?? 'topic'] = text;
   }
-  const { zookeeper, group, topic, threads = '1', 'consumer-id': consumerId } = values;
-  if (!zookeeper) throw new Error('--zookeeper is missing, for example: --zookeeper localhost:2181/kafka');
+  const { zookeeper, group, topic, threads = '1' } = values;
+  const { 'bootstrap-server': brokers, 'consumer-id': consumerId } = values;
+  if (!zookeeper && !brokers) {
+    throw new Error(
+      '--zookeeper or --bootstrap-server is missing, for example: --zookeeper localhost:2181/kafka, or for Kafka 4: --bootstrap-server localhost:9092',
+    );
+  }
   if (!group) throw new Error('--group is missing: the name of the consumer group');
   if (!topic) throw new Error('--topic is missing: the name of the topic');
   if (!/^[1-9]\d{0,3}$/.test(threads)) {
     throw new Error(`--threads must be a whole number from 1 to 9999, not "${threads}"`);
   }
   const config: ConnectorConfig = {
+    // This comes first, so that --property can choose another kind of group.
+    'group.membership': zookeeper ? 'zookeeper' : 'coordinator',
     ...readProperties(values.property),
-    'zookeeper.connect': zookeeper,
+    ...(zookeeper ? { 'zookeeper.connect': zookeeper } : {}),
+    ...(brokers ? { 'bootstrap.servers': brokers } : {}),
     'group.id': group,
     ...(consumerId === undefined ? {} : { 'consumer.id': consumerId }),
     ...(values['from-beginning'] ? { 'auto.offset.reset': 'smallest' } : {}),

@@ -2,7 +2,7 @@
  * Consumes all topics whose names match a regex, including topics that are created later, and prints how many partitions
  * it owns after each rebalance. It takes the same arguments as ConsumerGroupExample.ts, with the regex as the topic.
  *
- *   tsx examples/topicFilter.ts --zookeeper localhost:2181/kafka --group my-group --topic 'logs\..*' --threads 2
+ *   node --import tsx examples/topicFilter.ts --zookeeper localhost:2181/kafka --group my-group --topic 'logs\..*'
  */
 import {
   decoders,

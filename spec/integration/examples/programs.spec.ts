@@ -2,19 +2,28 @@ import { once } from 'node:events';
 import { createServer, type AddressInfo, type Socket } from 'node:net';
 
 import { ExampleProcess } from '../../../examples/demo/ExampleProcess';
+import { EmbeddedCluster } from '../../../lib/testing';
 import { freePorts } from '../../support/cluster/freePorts';
 import { cluster, producer, useCluster, zookeeper } from '../../support/cluster/useCluster';
 import type { ProducedMessage } from '../../support/produce/Producer';
 import { BUSY_MS, waitFor, withDeadline } from '../../support/waitFor';
 
 const EXAMPLES = ['ConsumerGroupExample.ts', 'batches.ts', 'poisonMessages.ts', 'topicFilter.ts'];
-const OPTIONS = ['--zookeeper', '--group', '--topic', '--threads', '--from-beginning', '--consumer-id'];
+const OPTIONS = [
+  '--zookeeper',
+  '--bootstrap-server',
+  '--group',
+  '--topic',
+  '--threads',
+  '--from-beginning',
+  '--consumer-id',
+];
 
 /** Processes that the current test has started. */
 const running: ExampleProcess[] = [];
 
 function start(file: string, ...args: string[]): ExampleProcess {
-  const example = new ExampleProcess(file, args);
+  const example = new ExampleProcess(file, args, { PORT: '0' }); // kubernetes.ts listens on any free port
   running.push(example);
   return example;
 }
@@ -58,7 +67,7 @@ describe('wrong arguments', () => {
   const named = ['--zookeeper', 'localhost:2181', '--group', 'g', '--topic', 't'];
 
   it.each([
-    { fault: 'no arguments', args: [], says: '--zookeeper is missing' },
+    { fault: 'no arguments', args: [], says: '--zookeeper or --bootstrap-server is missing' },
     { fault: 'no group', args: ['--zookeeper', 'localhost:2181'], says: '--group is missing' },
     { fault: 'no topic', args: named.slice(0, 4), says: '--topic is missing' },
     { fault: 'a thread count that is not a number', args: [...named, '--threads', 'two'], says: 'not "two"' },
@@ -120,6 +129,35 @@ describe('errors of the connector', () => {
     const example = start('ConsumerGroupExample.ts', 'localhost:2181', 'g', 't', '1', ...wrong);
     await expect(ended(example)).resolves.toBe(1);
     expect(example.stderr.join('\n')).toMatch(/^CONFIG_INVALID: .*auto\.commit\.interval\.ms.*"soon"/s);
+  });
+});
+
+describe('--bootstrap-server', () => {
+  const named = ['--group', 'g', '--topic', 't', '--from-beginning'];
+
+  it.each([...EXAMPLES, 'kubernetes.ts'])(
+    'lets %s read and commit on Kafka 4, without ZooKeeper',
+    async (file) => {
+      await using kafka = await EmbeddedCluster.start({ kafka: '4', topics: { t: 1 } });
+      kafka.produce('t', ['"hello"']);
+      const example = start(file, '--bootstrap-server', kafka.bootstrapServers, ...named);
+      await until('the message', () => example.stdout.some((line) => line.includes('t/0')));
+      expect(kafka.describeGroup('g').members).toHaveLength(1);
+      await expect(stopped(example, 'SIGINT')).resolves.toBe(0);
+      expect(withoutLog(example.stderr)).toEqual(example.stderr);
+      expect(kafka.committedOffsets('g').get('t')?.get(0)?.offset).toBe(1);
+      expect(kafka.describeGroup('g').members).toEqual([]);
+    },
+  );
+
+  it('keeps the group in ZooKeeper if --zookeeper is given too', async () => {
+    await using kafka = await EmbeddedCluster.start({ kafka: '3.9', topics: { t: 1 } });
+    kafka.produce('t', ['hello']);
+    const servers = ['--zookeeper', kafka.zookeeperConnect, '--bootstrap-server', kafka.bootstrapServers];
+    const example = start('ConsumerGroupExample.ts', ...servers, ...named);
+    await until('the message', () => example.stdout.length === 1);
+    await expect(stopped(example, 'SIGINT')).resolves.toBe(0);
+    expect(kafka.znodes('/consumers').get('/consumers/g/offsets/t/0')).toBe('1');
   });
 });
 
