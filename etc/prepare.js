@@ -6,8 +6,22 @@ const { execSync } = require('node:child_process');
 const { existsSync, rmSync } = require('node:fs');
 const path = require('node:path');
 
-const hasCompiler = existsSync(path.join(__dirname, '..', 'node_modules', 'typescript'));
-if (hasCompiler || process.env.NODE_ENV !== 'production') {
-  rmSync(path.join(__dirname, '..', 'dist'), { recursive: true, force: true });
+const root = path.join(__dirname, '..');
+const dist = path.join(root, 'dist');
+
+function build() {
+  try {
+    require.resolve('typescript');
+  } catch {
+    console.error(`Cannot build the package, because TypeScript is not installed in ${root}.`);
+    console.error('Run "npm ci --include=dev" in that folder, and then try again.');
+    process.exitCode = 1;
+    return;
+  }
+  rmSync(dist, { recursive: true, force: true });
   execSync('npm run build', { stdio: 'inherit' });
 }
+
+const hasCompiler = existsSync(path.join(root, 'node_modules', 'typescript'));
+const wouldPackNoCode = ['pack', 'publish'].includes(process.env.npm_command) && !existsSync(dist);
+if (hasCompiler || process.env.NODE_ENV !== 'production' || wouldPackNoCode) build();
