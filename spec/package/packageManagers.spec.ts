@@ -5,7 +5,7 @@ import path from 'node:path';
 import { name } from '../../package.json';
 import { report } from '../support/report';
 import { LIMIT_MS, npmInstall, ROOT, run } from './support/commands';
-import { gitAddress } from './support/gitAddress';
+import { gitAddress } from './support/snapshot';
 import { installedIn } from './support/installedIn';
 import { allReadWithout, READ_CODECS } from './support/readCodecs';
 import { filesIn, packedFiles, TARBALL } from './support/tarball';
@@ -72,16 +72,19 @@ describe.each(['the tarball', 'git'])('the package from %s', (source) => {
     expect(await tryInstalled()).toBe(allReadWithout());
   });
 
-  it.each(['pnpm10', 'pnpm12'] as const)('works with %s and the settings in the README', async (manager) => {
-    const settings = ["overrides: { 'kafka-node>snappy': '-' }"];
-    if (isGit) settings.push(`allowBuilds: { '${name}@${git}': true }`);
-    await writeFile(path.join(project, 'pnpm-workspace.yaml'), settings.join('\n'));
-    await runManager(manager, 'add', isGit ? git : TARBALL);
-    expect(await tryInstalled()).toBe(allReadWithout());
-    const { count, withScripts } = await installedIn(project);
-    expect(count).toBeLessThanOrEqual(50);
-    expect(withScripts).toEqual([]);
-  });
+  it.each(['pnpm10', 'pnpm12'] as const)(
+    'works with %s and the settings in installing.md',
+    async (manager) => {
+      const settings = ["overrides: { 'kafka-node>snappy': '-' }"];
+      if (isGit) settings.push(`allowBuilds: { '${name}@${git}': true }`);
+      await writeFile(path.join(project, 'pnpm-workspace.yaml'), settings.join('\n'));
+      await runManager(manager, 'add', isGit ? git : TARBALL);
+      expect(await tryInstalled()).toBe(allReadWithout());
+      const { count, withScripts } = await installedIn(project);
+      expect(count).toBeLessThanOrEqual(50);
+      expect(withScripts).toEqual([]);
+    },
+  );
 });
 
 describe('the tarball', () => {

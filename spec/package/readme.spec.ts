@@ -1,0 +1,138 @@
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { mkdtemp, readdir, readFile, rm } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import path from 'node:path';
+
+import { GroupAdmin } from '../../lib/admin';
+import { KraftCluster } from '../support/cluster/KraftCluster';
+import { RealCluster } from '../support/cluster/RealCluster';
+import { Producer } from '../support/produce/Producer';
+import { BUSY_MS, waitFor, withDeadline } from '../support/waitFor';
+import { LIMIT_MS, ROOT, run } from './support/commands';
+import { freshClone } from './support/snapshot';
+
+const PARTITIONS = [0, 1, 2, 3];
+/** npm puts the tools of this repository into the PATH of the specs. A user's shell does not have them. */
+const PATH = (process.env['PATH'] ?? '')
+  .split(path.delimiter)
+  .filter((entry) => !entry.includes('node_modules'))
+  .join(path.delimiter);
+/** Jest sets NODE_ENV, which a user's shell does not have either. */
+const USER_SHELL = { PATH, NODE_ENV: undefined };
+
+jest.setTimeout(LIMIT_MS);
+
+let folder: string;
+
+beforeAll(async () => {
+  folder = await mkdtemp(path.join(tmpdir(), 'readme-'));
+});
+
+afterAll(() => rm(folder, { recursive: true, force: true }));
+
+/** The README's code block that begins with "```sh NAME". */
+async function readmeBlock(name: string): Promise<string> {
+  const readme = await readFile(path.join(ROOT, 'README.md'), 'utf8');
+  const [, lines] = new RegExp(`^\`\`\`sh ${name}\n(.*?)^\`\`\`$`, 'ms').exec(readme) ?? [];
+  if (lines === undefined) throw new Error(`README.md has no code block that begins with "sh ${name}"`);
+  return lines;
+}
+
+describe('npm pack in a fresh clone, without npm ci,', () => {
+  it.each([undefined, 'production'])(
+    'says what to do, and packs nothing (NODE_ENV: %s)',
+    async (NODE_ENV) => {
+      const clone = await freshClone(await mkdtemp(path.join(folder, 'pack-')));
+      await expect(run('npm', ['pack'], clone, { ...USER_SHELL, NODE_ENV })).rejects.toThrow('Run "npm ci');
+      expect((await readdir(clone)).filter((name) => name.endsWith('.tgz'))).toEqual([]);
+    },
+  );
+});
+
+describe("the README's lines, typed in a fresh clone,", () => {
+  /** The folder in which the installation leaves the user. */
+  let project: string;
+
+  beforeAll(async () => {
+    // Without -e, a failure would go unnoticed. With it, one before "&&" still would, so each command gets its own line.
+    const lines = `${(await readmeBlock('install')).replaceAll(' && ', '\n')}pwd`;
+    const output = await run('sh', ['-ec', lines], await freshClone(folder), USER_SHELL);
+    project = output.trim().split('\n').at(-1) ?? '';
+  });
+
+  /** Writes a message to each partition, runs the command until it has printed them all, and presses Ctrl-C. */
+  async function expectToRead(cluster: RealCluster | KraftCluster, command: string): Promise<void> {
+    await cluster.createTopic('orders', { partitions: PARTITIONS.length });
+    const producer = new Producer({
+      brokers: cluster.brokers,
+      magic: cluster instanceof RealCluster ? 0 : 2,
+    });
+    try {
+      for (const partition of PARTITIONS)
+        await producer.send('orders', partition, [{ value: `m${partition}` }]);
+    } finally {
+      producer.close();
+    }
+
+    const env = { ...process.env, ...USER_SHELL };
+    const example = spawn('sh', ['-c', `exec ${command}`], { cwd: project, env });
+    const closed = once(example, 'close');
+    let [stdout, stderr] = ['', ''];
+    example.stdout.setEncoding('utf8').on('data', (text: string) => (stdout += text));
+    example.stderr.setEncoding('utf8').on('data', (text: string) => (stderr += text));
+    try {
+      await waitFor(() => stdout.split('\n').length > PARTITIONS.length, {
+        description: 'all messages',
+        timeoutMs: 120_000,
+        details: () => stdout + stderr,
+      });
+      example.kill('SIGINT');
+      await withDeadline(closed, BUSY_MS, 'the end of the example');
+    } finally {
+      example.kill('SIGKILL');
+    }
+
+    // Only the number of the thread is known in advance, not the consumer id before it.
+    const printed = stdout
+      .trim()
+      .split('\n')
+      .map((line) => line.replace(/^my-group_\S+-(?=\d )/, 'thread '));
+    expect(printed.sort()).toEqual([
+      'thread 0  orders/0  offset 0  key null  value "m0"',
+      'thread 0  orders/1  offset 0  key null  value "m1"',
+      'thread 1  orders/2  offset 0  key null  value "m2"',
+      'thread 1  orders/3  offset 0  key null  value "m3"',
+    ]);
+    expect(stderr).toMatch(/committed and left the group\n$/);
+    expect(example.exitCode).toBe(0);
+  }
+
+  /** The README's command with the address of a test cluster, so that it never connects to the one in the README. */
+  async function commandFor(block: string, placeholder: string, address: string): Promise<string> {
+    const command = await readmeBlock(block);
+    expect(command).toContain(placeholder);
+    return command.replace(placeholder, address);
+  }
+
+  it('end with the example reading from a real Kafka 0.8.2.2', async () => {
+    await using cluster = await RealCluster.start({ kafka: '0.8.2.2' });
+    await expectToRead(
+      cluster,
+      await commandFor('zookeeper', 'localhost:2181/kafka', cluster.zookeeperConnect),
+    );
+    await using zookeeper = await cluster.zookeeper();
+    for (const partition of PARTITIONS) {
+      const node = await zookeeper.get(`/consumers/my-group/offsets/orders/${partition}`);
+      expect(node?.data?.toString()).toBe('1');
+    }
+  });
+
+  it('end with the example reading from a real Kafka 4.4.0', async () => {
+    await using cluster = await KraftCluster.start({ kafka: '4.4.0' });
+    const servers = cluster.brokers.map(({ host, port }) => `${host}:${port}`).join(',');
+    await expectToRead(cluster, await commandFor('kafka4', 'localhost:9092', servers));
+    const admin = new GroupAdmin({ 'bootstrap.servers': servers }, { timeoutMs: BUSY_MS });
+    expect((await admin.describeGroup('my-group')).lag).toBe(0);
+  });
+});
