@@ -1,11 +1,11 @@
 import path from 'node:path';
 import { parseArgs } from 'node:util';
 
-import { ConnectorError, type ConnectorConfig } from 'zookeeper-consumer-connector';
+import { ConnectorError, type ConnectorSettings } from 'zookeeper-consumer-connector';
 
 /** The parsed command line of an example. */
 export interface Arguments {
-  readonly config: ConnectorConfig;
+  readonly config: ConnectorSettings;
   readonly topic: string;
   readonly threads: number;
 }
@@ -96,7 +96,8 @@ function readArguments(args: string[]): Arguments | 'help' {
   if (!/^[1-9]\d{0,3}$/.test(threads)) {
     throw new Error(`--threads must be a whole number from 1 to 9999, not "${threads}"`);
   }
-  const config: ConnectorConfig = {
+  // Values stay strings, as in a properties file. The connector checks them, and how they fit together.
+  const config = {
     // This comes first, so that --property can choose another kind of group.
     'group.membership': zookeeper ? 'zookeeper' : 'coordinator',
     ...readProperties(values.property),
@@ -105,16 +106,15 @@ function readArguments(args: string[]): Arguments | 'help' {
     'group.id': group,
     ...(consumerId === undefined ? {} : { 'consumer.id': consumerId }),
     ...(values['from-beginning'] ? { 'auto.offset.reset': 'smallest' } : {}),
-  };
+  } as ConnectorSettings;
   return { config, topic, threads: Number(threads) };
 }
 
-/** Values stay strings, as in a properties file. The connector checks them. */
-function readProperties(pairs: readonly string[]): Partial<ConnectorConfig> {
-  const entries = pairs.map((pair) => {
-    const [, key, value] = /^([^=]+)=(.*)$/s.exec(pair) ?? [];
+function readProperties(pairs: readonly string[]): Record<string, string> {
+  const entries = pairs.map((pair): [string, string] => {
+    const [, key, value = ''] = /^([^=]+)=(.*)$/s.exec(pair) ?? [];
     if (key === undefined) throw new Error(`--property must be KEY=VALUE, not "${pair}"`);
     return [key, value];
   });
-  return Object.fromEntries(entries) as Partial<ConnectorConfig>;
+  return Object.fromEntries(entries);
 }
