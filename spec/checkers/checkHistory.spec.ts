@@ -165,6 +165,11 @@ const CORRECT: Lines = {
 };
 
 const REPEATED: Lines = { lastCommit: [], again: read(1050, 'B', 1) };
+const MARKER: Entry = { atMs: 12_500, type: 'gap', kind: 'marker', partition, offset: 4, size: 1 };
+const FAILED: Entry[] = [
+  ...read(200, 'A', 1).slice(0, 1),
+  { atMs: 850, member: 'A', type: 'work failed', partition, offset: 1, deliveredMs: 200 },
+];
 const CUT_OFF = fault(800, 950, { kind: 'break', member: 'A', target: 'all', share: 1 });
 const BROKER_RESTART = fault(300, 950, { kind: 'restart broker', broker: 1 });
 const SLOW: Lines = { ...REPEATED, second: read(200, 'A', 1, 1500) };
@@ -440,7 +445,8 @@ function brokenRules(changes: Lines, rules: Partial<Rules> = {}): Rule[] {
 
 type Cases = Record<string, [Lines, Partial<Rules>?]>;
 
-const WRONG: Record<Rule, Cases> = {
+/** checkScene.spec.ts has the rule that applies only in scenes. */
+const WRONG: Record<Exclude<Rule, 'renewals wait for work'>, Cases> = {
   'nothing is replayed': {
     'a start at the first message of an old partition': [REPLAYED, LARGEST],
     'the same in a topic with offsets, if the node of the partition shows its age': [
@@ -685,6 +691,8 @@ const WRONG: Record<Rule, Cases> = {
     'a late commit in a coordinator group': [lateCommit('kafka'), COORDINATED],
   },
   'only processed messages are committed': {
+    'a commit past the message after a transaction marker': [{ MARKER, finalCommit: commit(20_010, 'B', 6) }],
+    'a commit past work that has failed': [{ second: FAILED, again: read(1050, 'B', 1) }],
     'a copy of an offset that nobody has reached': [
       { ...SWITCHED, refresh: commit(5000, 'A', 9) },
       MIGRATING,
@@ -778,6 +786,9 @@ const WRONG: Record<Rule, Cases> = {
 };
 
 const ALLOWED: Cases = {
+  'a last commit past a transaction marker': [{ MARKER, finalCommit: commit(20_010, 'B', 5) }],
+  'a last commit before a transaction marker': [{ MARKER }],
+  'a repeat of work whose retry a release has cancelled': [{ ...REPEATED, second: FAILED }],
   'an expiry long after the release': [expired(81_000), IN_KAFKA],
   'an expiry in the store that the group does not use': [expired(19_000)],
   'an expiry while a transaction may be open': [QUIET, { ...IN_KAFKA, ...MANUAL, kafka: '1.1' }],

@@ -1,6 +1,7 @@
 import type { ConsumerRebalanceListener, MigrationPhase } from '../../../../lib';
 import type { Generation } from '../../../../lib/testing/kafka/protocol/Generation';
-import type { Fault, GroupPlan, Habits, MemberPlan, Side } from '../plan/Schedule';
+import type { Fault, GapKind, GroupPlan, Habits, MemberPlan, Side } from '../plan/Schedule';
+import { withoutGaps } from './withoutGaps';
 
 export interface Owned {
   readonly partition: string;
@@ -68,6 +69,14 @@ export type MemberFact =
       readonly offset: number;
       readonly deliveredMs: number;
     }
+  /** A retry is part of the delivery that has failed, and not a new one. */
+  | {
+      readonly type: 'work failed';
+      readonly partition: string;
+      readonly offset: number;
+      readonly deliveredMs: number;
+    }
+  | { readonly type: 'work retried'; readonly partition: string; readonly offset: number }
   | { readonly type: 'call'; readonly id: number; readonly origin: Origin; readonly request: Request }
   /** After a call about one partition, `position` is what `ownedPartitions()` shows, if it still has the partition. */
   | {
@@ -182,7 +191,30 @@ export interface Survey {
   };
 }
 
+/** What happens only in scenes. */
+type SceneFact =
+  | { readonly type: 'topic deleted' }
+  /** Retention has deleted the messages before this offset. */
+  | { readonly type: 'messages deleted'; readonly partition: string; readonly offset: number }
+  /** By an operator. */
+  | { readonly type: 'offset deleted'; readonly partition: string }
+  | { readonly type: 'offset set'; readonly partition: string; readonly offset: number }
+  | { readonly type: 'committed elsewhere'; readonly partition: string; readonly offset: number }
+  | { readonly type: 'ZooKeeper emptied' }
+  | { readonly type: 'cluster replaced' }
+  /** The scene has been given up. */
+  | { readonly type: 'stuck'; readonly goal: string };
+
 export type Fact =
+  | SceneFact
+  /** This many offsets have no message. A `History` leaves them out when it numbers messages and positions. */
+  | {
+      readonly type: 'gap';
+      readonly kind: GapKind;
+      readonly partition: string;
+      readonly offset: number;
+      readonly size: number;
+    }
   | ((MemberFact | WireFact | { readonly type: 'killed' }) & { readonly member: string })
   /** The schedule has deleted an owner node of this member. */
   | { readonly type: 'ousted'; readonly member: string; readonly partition: string }
@@ -238,7 +270,7 @@ export class History {
     const start = sorted.find((one) => one.type === 'scene');
     this.scene =
       start === undefined ? null : new History(sorted.splice(sorted.indexOf(start) + 1), start.rules);
-    this.entries = sorted;
+    this.entries = withoutGaps(sorted);
     this.rules = rules;
   }
 

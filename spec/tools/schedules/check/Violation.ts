@@ -13,6 +13,7 @@ export type Rule =
   | 'only owners commit'
   | 'offsets never go back'
   | 'offsets last'
+  | 'renewals wait for work'
   | 'only processed messages are committed'
   | 'no old offset is written back'
   | 'seeks take effect'

@@ -176,10 +176,27 @@ function firstRepeatable(
 
 /** The first offset that the release has not waited for; Infinity if it had to wait for all. */
 function firstUnfinished(history: History, partition: PartitionHistory, owner: Tenure): number {
-  if (owner.end === 'lost' || mayLeaveWorkOpen(history, owner))
+  if (
+    owner.end === 'lost' ||
+    mayLeaveWorkOpen(history, owner) ||
+    hasCancelledRetry(history, partition, owner)
+  )
     return positionOf(partition, owner, Math.min(owner.stopMs, owner.toMs));
   const drainedMs = owner.stopMs + history.rules.drainMs - TIMER_MS;
   return owner.toMs < drainedMs ? Infinity : positionOf(partition, owner, drainedMs);
+}
+
+/** No retry starts once a release has begun. */
+function hasCancelledRetry(history: History, { name, deliveries }: PartitionHistory, owner: Tenure): boolean {
+  const failures = history
+    .all('work failed')
+    .filter((one) => one.member === owner.member && one.partition === name);
+  return deliveries.some(
+    ({ tenure, offset, atMs, processedMs }) =>
+      tenure === owner &&
+      processedMs === Infinity &&
+      failures.some((one) => one.offset === offset && one.deliveredMs === atMs),
+  );
 }
 
 /**

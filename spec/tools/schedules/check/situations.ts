@@ -1,7 +1,99 @@
-import type { History } from './History';
+import { HOUR_MS, RENEWAL_MS, type GapKind } from '../plan/Schedule';
+import { History, type Entry } from './History';
+
+/** The largest margin with which a member judges the age of a partition. */
+const OLD_MS = 5 * 60_000;
 
 /** How often a run has really reached each situation. This is judged from its history, since a plan may miss its aim. */
 export function situationsOf(history: History): Record<string, number> {
+  const scene = history.scene ?? new History([], history.rules);
   const hasRead = history.all('delivered').length > 0;
-  return { 'a group with default settings': Number(history.rules.hasDefaults === true && hasRead) };
+  return {
+    'a group with default settings': Number(history.rules.hasDefaults === true && hasRead),
+    'a transaction marker': gapsCrossed(history, 'marker') + gapsCrossed(scene, 'marker'),
+    'aborted messages': gapsCrossed(history, 'aborted'),
+    'a compaction gap': gapsCrossed(history, 'compacted'),
+    'work that fails and is retried': history.all('work retried').length,
+    'a start in old history': startsInOldHistory(history),
+    'a rebalance at the end of a replay': replaysInterrupted(scene),
+    'a position that retention has passed': scene
+      .all('reset')
+      .filter(({ from }) => from !== null && isRetention(scene)).length,
+    'a quiet spell of over an hour': quietSpells(scene),
+    'a topic that returns': readAfter(scene, scene.all('topic deleted')),
+    'an offset that an operator has deleted': readAfter(scene, scene.all('offset deleted')),
+    'an offset that an operator has reset': readAfter(scene, scene.all('offset set')),
+    'a commit by another client': scene.all('committed elsewhere').length,
+    'such a commit after long work': longWork(scene),
+    'a renewal beside another client':
+      scene.all('committed elsewhere').length > 0 ? scene.all('commit').length : 0,
+    'a ZooKeeper that has lost its data': claimsAfter(scene, scene.all('ZooKeeper emptied')),
+    'a replaced cluster': claimsAfter(scene, scene.all('cluster replaced')),
+  };
+}
+
+/** Counts the gaps whose neighbours have both been delivered. */
+function gapsCrossed(history: History, kind: GapKind): number {
+  const delivered = new Set(
+    history.all('delivered').map(({ partition, offset }) => `${partition} ${offset}`),
+  );
+  return history
+    .all('gap')
+    .filter((gap) => gap.kind === kind)
+    .filter(({ partition, offset }) =>
+      [offset - 1, offset].every((one) => delivered.has(`${partition} ${one}`)),
+    ).length;
+}
+
+function startsInOldHistory(history: History): number {
+  return history.all('reset').filter(({ partition, from, atMs }) => {
+    const first = history.all('produced').find((one) => one.partition === partition);
+    return from === null && first !== undefined && first.atMs < atMs - OLD_MS;
+  }).length;
+}
+
+/** Counts the messages that were processed for the second time while a rebalance waited for them. */
+function replaysInterrupted(scene: History): number {
+  const all = scene.all('processed');
+  return all.filter(
+    ({ member, partition, offset, deliveredMs, atMs }) =>
+      all.some((one) => one.partition === partition && one.offset === offset && one.atMs < deliveredMs) &&
+      scene.all('attempt').some((one) => one.member === member && one.atMs > deliveredMs && one.atMs < atMs),
+  ).length;
+}
+
+function isRetention(scene: History): boolean {
+  return scene.all('messages deleted').length > 0;
+}
+
+function quietSpells(scene: History): number {
+  return scene.all('delivered').filter(({ member, atMs }, index, all) => {
+    const before = all[index - 1];
+    return before?.member === member && atMs - before.atMs > HOUR_MS;
+  }).length;
+}
+
+/** Counts the events after which their partition, or any for an event without one, was read. */
+function readAfter(scene: History, events: readonly Entry[]): number {
+  return events.filter((event) =>
+    scene
+      .all('delivered')
+      .some((one) => one.atMs > event.atMs && (!('partition' in event) || one.partition === event.partition)),
+  ).length;
+}
+
+/** Counts the events after which a member that was already running has claimed partitions. */
+function claimsAfter(scene: History, events: readonly Entry[]): number {
+  const claims = scene.all('assigned');
+  return events.filter(({ atMs }) =>
+    claims.some(
+      (one) => one.atMs > atMs && claims.some((old) => old.member === one.member && old.atMs < atMs),
+    ),
+  ).length;
+}
+
+/** Two rounds of renewals find no change in a partition whose work takes this long. */
+function longWork(scene: History): number {
+  if (scene.all('committed elsewhere').length === 0) return 0;
+  return scene.all('processed').filter(({ deliveredMs, atMs }) => atMs - deliveredMs > 2 * RENEWAL_MS).length;
 }

@@ -8,17 +8,29 @@ import {
   Whitelist,
   ZookeeperConsumerConnector,
   type ConnectorSettings,
+  type TopicPartition,
 } from '../../../../lib';
+import { keyOf } from '../../../../lib/common/partitionNames';
 import { Draw } from '../../../support/Draw';
 import { TOPICS, type MemberPlan, type StreamChange } from '../plan/Schedule';
 import { Calls, type Stream } from './Calls';
 import { listenerOf } from './listenerOf';
-import { Loops } from './Loops';
+import { Loops, type Messages } from './Loops';
 import { recordEvents, recordingLogger, type Recorder } from './recordEvents';
 import { Tasks } from './Tasks';
 
-/** `hold`: the next work does not finish before `continue`. `hurry`: from now on, work takes no time, and the habits end. */
-export type Command = 'hold' | 'continue' | 'hurry' | 'leave' | StreamChange;
+/**
+ * `hold`: the next work does not finish before `continue`. `hold at`: likewise the work for that message. `hurry`: from now on,
+ * work takes no time, and the habits end. `rewind`: a seek to offset 0.
+ */
+export type Command =
+  | 'hold'
+  | 'continue'
+  | 'hurry'
+  | 'commit'
+  | 'leave'
+  | StreamChange
+  | (TopicPartition & ({ readonly kind: 'rewind' } | { readonly kind: 'hold at'; readonly offset: number }));
 
 /** Those of a filter have no topic. */
 type StreamsByTopic = ReadonlyMap<string | null, readonly Stream[]>;
@@ -35,7 +47,7 @@ export class Application {
   /** Null once the program has ended, so that the connector can be collected. */
   #running: { readonly connector: ZookeeperConsumerConnector; readonly calls: Calls } | null = null;
   #workMs: number;
-  #mustHold = false;
+  #mustHold: ((messages: Messages) => boolean) | null = null;
   readonly #held: (() => void)[] = [];
   readonly #tasks = new Tasks();
   #isLeaving = false;
@@ -88,8 +100,15 @@ export class Application {
   }
 
   obey(command: Command): void {
-    if (typeof command === 'object') this.#changes = this.#changes.then(() => this.#change(command));
-    if (command === 'hold' || command === 'continue') this.#mustHold = command === 'hold';
+    if (typeof command === 'object') {
+      if ('member' in command) this.#changes = this.#changes.then(() => this.#change(command));
+      else if (command.kind === 'rewind') void this.#running?.calls.startFromFirst(command);
+      else
+        this.#mustHold = (all) =>
+          all.some((one) => keyOf(one) === keyOf(command) && one.offset === command.offset);
+    }
+    if (command === 'commit') this.#running?.calls.commitAfterWork(undefined);
+    if (command === 'hold' || command === 'continue') this.#mustHold = command === 'hold' ? () => true : null;
     if (command === 'continue') for (const finish of this.#held.splice(0)) finish();
     if (command === 'hurry') {
       this.#workMs = 0;
@@ -177,9 +196,9 @@ export class Application {
     }
   }
 
-  readonly #spendTime = async (): Promise<void> => {
-    if (this.#mustHold) {
-      this.#mustHold = false;
+  readonly #spendTime = async (messages: Messages): Promise<void> => {
+    if (this.#mustHold?.(messages) === true) {
+      this.#mustHold = null;
       await new Promise<void>((resolve) => this.#held.push(resolve));
     } else if (this.#workMs > 0) await delay(this.#draw.number(this.#workMs));
   };

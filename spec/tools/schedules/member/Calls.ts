@@ -96,7 +96,7 @@ export class Calls {
   }
 
   /** Does not wait for the commit. */
-  commitAfterWork(stream: Stream): void {
+  commitAfterWork(stream: Stream | undefined): void {
     void this.#tasks.add(this.#commitAll({ place: 'elsewhere' }, stream));
   }
 

@@ -8,12 +8,15 @@ import { scopeOf, type Calls, type Stream } from './Calls';
 import type { Recorder } from './recordEvents';
 import type { Tasks } from './Tasks';
 
-type Messages = readonly Message<string, string>[];
+export type Messages = readonly Message<string, string>[];
 /** Records that some messages count as processed. */
 type Finish = () => void;
 
 const LONGEST_LOOP_MS = 15_000;
 const LONGEST_GAP_MS = 1_000;
+const LONGEST_RETRY_MS = 300;
+
+class PlannedFailure extends Error {}
 
 export interface Surroundings {
   readonly calls: Calls;
@@ -21,7 +24,7 @@ export interface Surroundings {
   readonly draw: Draw;
   readonly record: Recorder;
   /** Takes as long as the work for a message or batch. */
-  readonly spendTime: () => Promise<void>;
+  readonly spendTime: (messages: Messages) => Promise<void>;
 }
 
 /** The loops that read one stream, one after the other. */
@@ -31,6 +34,8 @@ export class Loops {
   readonly #around: Surroundings;
   /** For the messages at which the last loop was left. They count as processed when the next one starts. */
   #leftAt: Finish | null = null;
+  /** When the messages whose work has failed were delivered, by their values. */
+  readonly #failed = new Map<string | null, number>();
 
   constructor(stream: Stream, plan: MemberPlan, around: Surroundings) {
     this.#stream = stream;
@@ -89,13 +94,22 @@ export class Loops {
     const { loop, concurrency, order, habits } = this.#plan;
     const filling = habits.fillMs > 0 && { minMessages: LARGEST_BATCH, maxWaitMs: habits.fillMs };
     const batches = { ...options, maxMessages: LARGEST_BATCH, ...filling };
-    const work = async (messages: Messages): Promise<void> => this.#end(await this.#work(messages));
+    const work = async (messages: Messages, attempt: number): Promise<void> =>
+      this.#end(await this.#work(messages, attempt > 1));
+    const retryDelayMs = (error: unknown): number | null =>
+      error instanceof PlannedFailure ? this.#around.draw.number(LONGEST_RETRY_MS) : null;
+    const calls = {
+      concurrency,
+      order,
+      ...(habits.failShare !== undefined && { retries: Infinity, retryDelayMs }),
+    };
     if (loop === 'forEach') {
-      await stream.forEach((message) => work([message]), { ...options, concurrency, order });
+      await stream.forEach((message, { attempt }) => work([message], attempt), { ...options, ...calls });
     } else if (loop === 'forEachBatch') {
       await stream.forEachBatch(
-        ({ messages }, context) => (habits.marks ? this.#workAndMark(messages, context) : work(messages)),
-        { ...batches, concurrency, order, autoMark: !habits.marks },
+        ({ messages }, context) =>
+          habits.marks ? this.#workAndMark(messages, context) : work(messages, context.attempt),
+        { ...batches, ...calls, autoMark: !habits.marks },
       );
     } else {
       for await (const one of loop === 'batches' ? stream.batches(batches) : stream.messages(options)) {
@@ -118,26 +132,45 @@ export class Loops {
   }
 
   /** `forEach` does not wait for work that it has interrupted, so the application does. */
-  #work(messages: Messages): Promise<Finish> {
-    return this.#around.tasks.add(this.#process(messages));
+  #work(messages: Messages, isRetry = false): Promise<Finish> {
+    return this.#around.tasks.add(this.#process(messages, isRetry));
   }
 
-  async #process(messages: Messages): Promise<Finish> {
-    const { record, calls, spendTime } = this.#around;
-    const deliveredMs = nowMs();
-    for (const message of messages) {
-      const { offset, key, timestampType } = message;
-      const isStripped = this.#plan.expectsTimestamps && timestampType === null;
-      const value = `${message.value ?? ''}${isStripped ? ' without a timestamp' : ''}`;
-      record({ type: 'delivered', partition: keyOf(message), offset, key: key ?? '', value }, deliveredMs);
+  async #process(messages: Messages, isRetry: boolean): Promise<Finish> {
+    const { record, calls, spendTime, tasks, draw } = this.#around;
+    const startMs = nowMs();
+    const deliveries = messages.map((message) => {
+      const at = { partition: keyOf(message), offset: message.offset };
+      const failedMs = isRetry ? this.#failed.get(message.value) : undefined;
+      this.#failed.delete(message.value);
+      if (failedMs === undefined) this.#recordDelivery(message, startMs);
+      else record({ type: 'work retried', ...at });
+      return { ...at, deliveredMs: failedMs ?? startMs };
+    });
+    await spendTime(messages);
+    const { failShare } = this.#plan.habits;
+    if (failShare !== undefined && !tasks.calm.aborted && draw.chance(failShare)) {
+      for (const [index, delivery] of deliveries.entries()) {
+        this.#failed.set(messages[index]?.value ?? null, delivery.deliveredMs);
+        record({ type: 'work failed', ...delivery });
+      }
+      throw new PlannedFailure('the work has failed as planned');
     }
-    await spendTime();
     const [first] = messages;
     if (first !== undefined) await calls.fromWork(this.#stream, first);
     return () => {
-      for (const message of messages)
-        record({ type: 'processed', partition: keyOf(message), offset: message.offset, deliveredMs });
+      for (const delivery of deliveries) record({ type: 'processed', ...delivery });
     };
+  }
+
+  #recordDelivery(message: Messages[number], atMs: number): void {
+    const { offset, key, timestampType } = message;
+    const isStripped = this.#plan.expectsTimestamps && timestampType === null;
+    const value = `${message.value ?? ''}${isStripped ? ' without a timestamp' : ''}`;
+    this.#around.record(
+      { type: 'delivered', partition: keyOf(message), offset, key: key ?? '', value },
+      atMs,
+    );
   }
 
   #end(finish: Finish): void {

@@ -15,6 +15,7 @@ export class Gateway {
   #latency: Latency;
   readonly #draw: Draw;
   readonly #record: (fact: WireFact) => void;
+  /** In the order of the servers. */
   readonly #proxies: FaultProxy[] = [];
   #connections: FaultyConnection[] = [];
   #faults: NetworkFault[] = [];
@@ -28,6 +29,11 @@ export class Gateway {
   async open(servers: readonly (ServerAddress | BrokerAddress)[]): Promise<Routes> {
     const routes = servers.map(async (server) => [server.port, await this.#openProxy(server)] as const);
     return Object.fromEntries(await Promise.all(routes));
+  }
+
+  /** New connections go to these servers instead of those that `open` has got. */
+  leadTo(servers: readonly ServerAddress[]): void {
+    for (const [index, proxy] of this.#proxies.entries()) proxy.target = servers[index] ?? proxy.target;
   }
 
   /** The ZooKeeper sessions or member ids of the open connections. */

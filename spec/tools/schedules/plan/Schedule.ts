@@ -9,6 +9,7 @@ export const RESET_DURATION_MS = 2_000;
 /** In seeds with expiry: the shortest retention of offsets that Kafka allows, and `auto.commit.interval.ms`. */
 export const RETENTION_MS = 60_000;
 export const RENEWAL_MS = 5_000;
+export const HOUR_MS = 3_600_000;
 
 export type Side = 'zookeeper' | 'coordinator';
 export type Settings = Readonly<Record<string, string | number | boolean>>;
@@ -60,6 +61,8 @@ export interface Habits {
   readonly decodeMs: number;
   /** Whether its loops end and start again, some with `until: 'end'`. */
   readonly endsLoops: boolean;
+  /** The share of its work that fails, and is retried. */
+  readonly failShare?: number;
 }
 
 /** The longest delays of a member without a fault. They widen the gaps between its steps, until all is healed. */
@@ -189,6 +192,34 @@ export interface Backlog {
   readonly topics: Readonly<Record<string, number>>;
 }
 
+/** Offsets without a message for the consumer. */
+export type GapKind = 'marker' | 'aborted' | 'compacted';
+
+/** A short run after the faults, with a cluster and a group of its own. See play/playScene.ts. */
+export interface Scene {
+  readonly kind:
+    | 'replay'
+    | 'topic returns'
+    | 'offsets deleted in a stop'
+    | 'offsets deleted in a run'
+    | 'offsets reset'
+    | 'retention'
+    | 'other client'
+    | 'empty ZooKeeper'
+    | 'cluster replaced';
+  /** For the choices that are made while it is played. */
+  readonly seed: number;
+  readonly kafka: Generation;
+  readonly group: GroupPlan;
+  /** The model for all members, and how many run together. */
+  readonly member: MemberPlan;
+  readonly size: number;
+  /** Whether it has a long quiet spell, and the slow timings that make that cheap. */
+  readonly isQuiet: boolean;
+}
+
+export const SCENE_TOPICS: readonly string[] = ['x', 'y'];
+
 export interface Schedule {
   readonly seed: number;
   readonly kafka: Generation;
@@ -206,12 +237,17 @@ export interface Schedule {
   readonly faults: readonly Fault[];
   /** When the faults end that have not ended by themselves. */
   readonly healMs: number;
+  /** What may lie between the messages of topics that are not rewritten. */
+  readonly gaps?: readonly GapKind[];
+  /** How long the first messages are there before the first member starts. */
+  readonly historyMs?: number;
+  readonly scene?: Scene;
 }
 
 /** All topics that a schedule can have. */
 export const TOPICS = ['a', 'b', 'c', 'd', 'e', 'f'];
 
-/** The processes are named m1, m2 and so on for members, and c1, c2 and so on for commands. */
+/** The processes are named m1, m2 and so on for members, s1, s2 and so on in a scene, and c1, c2 and so on for commands. */
 export function isCommand(name: string): boolean {
   return name.startsWith('c');
 }

@@ -4,6 +4,8 @@ import { Draw } from '../../../support/Draw';
 import { drawFaults } from './drawFaults';
 import { habitsOf } from './drawHabits';
 import { drawMigration } from './drawMigration';
+import { drawScene } from './drawScene';
+import { withFailingWork, withGaps, withOldHistory } from './drawSituations';
 import {
   DEFAULT_GROUP,
   GROUP,
@@ -70,11 +72,26 @@ const RESETS = ['largest', 'smallest', 'largest', 'by_duration', 'largest', 'non
 
 /** With this number, the first 60 seeds have all variations, except in the seeds that find planted defects. */
 const VARIATIONS = 0x40aa_6ec0;
+/** Likewise for gaps, failing work and old history. */
+const SITUATIONS = 0x205c_ee00;
+/** With this one, the scenes of the first 40 seeds reach every situation. */
+const SCENES = 0x5ce0_36c0;
 
 type KindOfGroup = Omit<GroupPlan, 'reset' | 'commits'>;
 
 /** The same seed gives the same schedule. */
 export function scheduleOf(seed: number, cluster: ClusterKind): Schedule {
+  const draw = new Draw(seed ^ SITUATIONS);
+  const [hasGaps, fails, isOld] = [draw.chance(0.25), draw.chance(0.15), draw.chance(0.15)];
+  let schedule = variedScheduleOf(seed, cluster);
+  if (fails) schedule = withFailingWork(draw, schedule);
+  if (cluster === 'real') return schedule;
+  if (hasGaps) schedule = withGaps(draw, schedule);
+  if (isOld) schedule = withOldHistory(draw, schedule);
+  return { ...schedule, scene: drawScene(new Draw(seed ^ SCENES), seed) };
+}
+
+function variedScheduleOf(seed: number, cluster: ClusterKind): Schedule {
   // With random numbers of their own, variations leave the other seeds as they are.
   const draw = new Draw(seed ^ VARIATIONS);
   const [grows, expires] = [draw.chance(0.3), draw.chance(0.16)];

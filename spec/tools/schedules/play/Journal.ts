@@ -19,6 +19,10 @@ export class Journal {
     for (const listener of this.#listeners) listener(fact);
   };
 
+  onFact(listener: (fact: Fact) => void): void {
+    this.#listeners.add(listener);
+  }
+
   /** Resolves with the next fact that matches, or with null when the signal is aborted. */
   next(matches: (fact: Fact) => boolean, signal: AbortSignal): Promise<Fact | null> {
     if (signal.aborted) return Promise.resolve(null);

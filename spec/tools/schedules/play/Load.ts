@@ -1,9 +1,11 @@
 import { delay } from '../../../../lib/common/delay';
 import type { Draw } from '../../../support/Draw';
 import type { Fact } from '../check/History';
+import type { GapKind } from '../plan/Schedule';
 import type { Servers } from './World';
 
 const MAX_PAUSE_MS = 400;
+const GAP_SHARE = 0.6;
 
 /** Writes messages with unique values to random partitions. */
 export class Load {
@@ -14,9 +16,16 @@ export class Load {
   readonly #servers: Servers;
   readonly #draw: Draw;
   readonly #record: (fact: Fact) => void;
+  readonly #gapsOf: (topic: string) => readonly GapKind[];
   #count = 0;
 
-  constructor(servers: Servers, draw: Draw, record: (fact: Fact) => void) {
+  constructor(
+    servers: Servers,
+    draw: Draw,
+    record: (fact: Fact) => void,
+    gapsOf: (topic: string) => readonly GapKind[] = () => [],
+  ) {
+    this.#gapsOf = gapsOf;
     this.#servers = servers;
     this.#draw = draw;
     this.#record = record;
@@ -38,13 +47,29 @@ export class Load {
       key: `k${this.#draw.number(4)}`,
       value: `v${(this.#count += 1)}`,
     }));
+    const gaps = this.#gapsOf(topic);
+    const gap = gaps.length > 0 && this.#draw.chance(GAP_SHARE) ? this.#draw.one(gaps) : null;
+    // A log can end with a marker, but compaction never removes its last message.
+    if (gap === 'compacted') this.leaveGap(gap, topic, partition);
     const first = await this.#servers.produce(topic, partition, messages, this.#draw.chance(0.2));
     const name = `${topic}/${partition}`;
     this.#starts.set(name, [...(this.#starts.get(name) ?? []), first]);
     for (const [index, { value }] of messages.entries()) {
       this.#record({ type: 'produced', partition: name, offset: first + index, value });
     }
+    if (gap !== null && gap !== 'compacted') this.leaveGap(gap, topic, partition);
     return first;
+  }
+
+  leaveGap(kind: GapKind, topic: string, partition: number): void {
+    const { leaveGap } = this.#servers;
+    if (leaveGap === undefined) throw new Error('Real servers cannot play gaps');
+    this.#record({
+      type: 'gap',
+      kind,
+      partition: `${topic}/${partition}`,
+      ...leaveGap(kind, topic, partition),
+    });
   }
 
   /** Where the log of a partition would end without its last writes. */

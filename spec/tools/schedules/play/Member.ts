@@ -2,7 +2,7 @@ import type { Fact } from '../check/History';
 import type { Command } from '../member/Application';
 import { Gateway } from '../network/Gateway';
 import { topicsAfter, type GroupPlan, type MemberPlan, type Side } from '../plan/Schedule';
-import type { MemberProcess, World } from './World';
+import type { Addresses, MemberProcess, World } from './World';
 
 /** A member as the schedule sees it: its process and its network. */
 export class Member {
@@ -18,7 +18,12 @@ export class Member {
   #stalls = 0;
 
   /** @param before - a member that must have ended before this one starts */
-  constructor(plan: MemberPlan, world: World, record: (fact: Fact, atMs?: number) => void, before?: Member) {
+  constructor(
+    plan: MemberPlan,
+    world: Pick<World, 'startMember'> & { readonly servers: { readonly cluster: Addresses } },
+    record: (fact: Fact, atMs?: number) => void,
+    before?: Member,
+  ) {
     const { name: member } = plan;
     const { zookeeperServers, brokers } = world.servers.cluster;
     this.plan = plan;
@@ -46,7 +51,7 @@ export class Member {
 
   async tell(command: Command): Promise<void> {
     if (command === 'leave') this.isLive = false;
-    if (typeof command === 'object') this.topics = topicsAfter(command, this.topics);
+    if (typeof command === 'object' && 'member' in command) this.topics = topicsAfter(command, this.topics);
     if (command === 'hurry') this.gateway.hurry();
     (await this.process).tell(command);
   }

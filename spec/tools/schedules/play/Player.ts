@@ -16,7 +16,6 @@ import {
   BROKERS,
   GROUP,
   RETENTION_MS,
-  usesZookeeper,
   type Backlog,
   type Fault,
   type MemberPlan,
@@ -30,8 +29,9 @@ import type { Journal } from './Journal';
 import { Load } from './Load';
 import { Member } from './Member';
 import { playCommand } from './playCommand';
+import { playScene } from './playScene';
 import { triggered } from './triggered';
-import type { World } from './World';
+import { addressesOf, type World } from './World';
 
 /** How long a survey waits for its messages to be delivered. */
 const PROBE_MS = 1_000;
@@ -61,18 +61,24 @@ export class Player {
     this.#world = world;
     this.#journal = journal;
     this.#rules = journal.rules;
-    this.#load = new Load(world.servers, new Draw(schedule.seed), this.#journal.record);
+    const { faults, gaps = [] } = schedule;
+    const isRewritten = (topic: string): boolean =>
+      faults.some((one) => 'refill' in one && one.topic === topic);
+    this.#load = new Load(world.servers, new Draw(schedule.seed), journal.record, (topic) =>
+      isRewritten(topic) ? [] : gaps,
+    );
     this.#embeddedFaults = new EmbeddedFaults(world.servers, this.#load, this.#journal.record);
     setMaxListeners(Infinity, this.#healing.signal);
   }
 
   /** Rejects only if the schedule could not be played. The checker judges what the members did. */
   async play(): Promise<void> {
-    const { topics, members, faults, healMs, group } = this.#schedule;
+    const { topics, members, faults, healMs, group, historyMs, scene } = this.#schedule;
     const { servers } = this.#world;
     try {
       // 1. Start.
       for (const [topic, partitions] of Object.entries(topics)) await this.#grow(topic, partitions);
+      if (historyMs !== undefined) await sleep(historyMs);
       if (group.store !== 'zookeeper' || group.membership === 'migrating')
         await new GroupOffsets(servers.cluster.brokers, GROUP).coordinator();
       if (this.#schedule.hasStaleOffsets) await storeStaleOffsets(servers, this.#schedule);
@@ -94,7 +100,8 @@ export class Player {
         const survey = await this.#survey();
         this.#journal.record(survey, survey.atMs);
         const { history } = this.#journal;
-        isSettled = flawsOf(history, survey, partitionHistories(history)).length === 0;
+        isSettled =
+          flawsOf(history, history.all('survey').at(-1) ?? survey, partitionHistories(history)).length === 0;
       }
 
       // 4. Shut down.
@@ -106,6 +113,7 @@ export class Player {
       for (const member of this.#members.values()) await member.close();
       await servers.stop();
     }
+    if (scene !== undefined) await playScene(scene, this.#world, this.#journal);
   }
 
   get #live(): Member[] {
@@ -246,15 +254,7 @@ export class Player {
   }
 
   get #addresses(): Settings {
-    const { zookeeperConnect, brokers } = this.#world.servers.cluster;
-    const { membership, kafka } = this.#rules;
-    const hasZookeeper = usesZookeeper(this.#rules);
-    return {
-      ...(hasZookeeper && { 'zookeeper.connect': zookeeperConnect }),
-      ...((!hasZookeeper || membership === 'migrating' || kafka === '4') && {
-        'bootstrap.servers': brokers.map(({ host, port }) => `${host}:${port}`).join(),
-      }),
-    };
+    return addressesOf(this.#world.servers.cluster, this.#rules);
   }
 
   #join(plan: MemberPlan, replaces?: string): void {

@@ -1,9 +1,17 @@
 import type { EmbeddedCluster } from '../../../../lib/testing';
 import type { BrokerAddress, ServerAddress } from '../../../support/cluster/clusterFiles';
+import type { Rules } from '../check/History';
 import type { Command } from '../member/Application';
 import type { Recorder } from '../member/recordEvents';
 import type { Routes } from '../network/redirect';
-import type { GroupPlan, ProcessPlan } from '../plan/Schedule';
+import {
+  usesZookeeper,
+  type GapKind,
+  type GroupPlan,
+  type ProcessPlan,
+  type Scene,
+  type Settings,
+} from '../plan/Schedule';
 
 /** Every broker can become the coordinator. */
 export const OFFSETS_TOPIC_SIZE = {
@@ -28,12 +36,41 @@ export interface Payload {
 
 type Done = Promise<void> | void;
 
+export interface Addresses {
+  readonly zookeeperConnect: string;
+  readonly zookeeperServers: readonly ServerAddress[];
+  readonly brokers: readonly BrokerAddress[];
+}
+
+/** The settings with which a member of this group finds the servers. */
+export function addressesOf(
+  { zookeeperConnect, brokers }: Addresses,
+  group: Omit<Rules, 'slackMs'>,
+): Settings {
+  const hasZookeeper = usesZookeeper(group);
+  return {
+    ...(hasZookeeper && { 'zookeeper.connect': zookeeperConnect }),
+    ...((!hasZookeeper || group.membership === 'migrating' || group.kafka === '4') && {
+      'bootstrap.servers': brokers.map(({ host, port }) => `${host}:${port}`).join(),
+    }),
+  };
+}
+
+/** What only embedded servers can do. */
+interface EmbeddedControls {
+  readonly embedded: EmbeddedCluster;
+  /** Returns the offsets that it has used up. */
+  readonly leaveGap: (kind: GapKind, topic: string, partition: number) => { offset: number; size: number };
+  /** Stores an offset of the group in Kafka at once, as the end of a transaction does. */
+  readonly commitElsewhere: (partition: string, offset: number) => void;
+  readonly startAnother: (scene: Scene) => Promise<EmbeddedServers>;
+}
+
+export type EmbeddedServers = Servers & EmbeddedControls;
+
 /** Three brokers, each with a replica of every partition, and ZooKeeper. */
-export interface Servers {
-  readonly cluster: {
-    readonly zookeeperConnect: string;
-    readonly zookeeperServers: readonly ServerAddress[];
-    readonly brokers: readonly BrokerAddress[];
+export interface Servers extends Partial<EmbeddedControls> {
+  readonly cluster: Addresses & {
     createTopic(topic: string, options: { partitions: number; replicas: number }): Done;
     addPartitions(topic: string, total: number): Done;
     stopBroker(id: number): Done;
@@ -42,8 +79,6 @@ export interface Servers {
     startZookeeper(server: number): Done;
     expireSession(id: string): Done;
   };
-  /** For the faults that real servers cannot play. */
-  readonly embedded?: EmbeddedCluster;
   /** Waits until all replicas are in sync again after a fault. */
   untilRecovered(): Done;
   /** Gives each partition another leader. */

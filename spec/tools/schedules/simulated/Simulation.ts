@@ -7,7 +7,7 @@ const realSetImmediate = setImmediate;
 const STEP_MS = 0.002;
 /** Many times what any schedule needs. */
 const MAX_EVENTS = 5_000_000;
-const MAX_MS = 1_000_000;
+const MAX_MS = 36_000_000;
 const EVENTS_PER_TURN = 200;
 
 export interface Handle {

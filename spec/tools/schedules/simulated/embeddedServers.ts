@@ -1,16 +1,35 @@
 import { EmbeddedCluster } from '../../../../lib/testing';
-import { BROKERS, RETENTION_MS, type Schedule } from '../plan/Schedule';
-import { consumerProtocolTimes, OFFSETS_TOPIC_SIZE, type Servers } from '../play/World';
+import { EmbeddedKafka } from '../../../../lib/testing/kafka/EmbeddedKafka';
+import { BROKERS, GROUP, RETENTION_MS, type Schedule } from '../plan/Schedule';
+import { consumerProtocolTimes, OFFSETS_TOPIC_SIZE, type EmbeddedServers } from '../play/World';
+import { appendGap, reportAbortedTransactions } from './gaps';
+
+type ClusterPlan = Pick<Schedule, 'seed' | 'kafka' | 'zookeepers' | 'group' | 'hasExpiry'> & {
+  readonly deletesTopics: boolean;
+};
+
+/** The brokers of the clusters that are starting. A cluster does not show them, since no user needs their logs and stores. */
+const starting: EmbeddedKafka[] = [];
+const startBrokers = Reflect.get(EmbeddedKafka.prototype, 'start');
+EmbeddedKafka.prototype.start = function (this: EmbeddedKafka) {
+  starting.push(this);
+  return startBrokers.call(this);
+};
+reportAbortedTransactions();
+
+export function embeddedServers(schedule: Schedule): Promise<EmbeddedServers> {
+  return start({ ...schedule, deletesTopics: schedule.faults.some(({ kind }) => kind === 'recreate topic') });
+}
 
 /** With a simulated clock, waiting costs nothing, so the times are the defaults of real servers. */
-export async function embeddedServers({
+async function start({
   seed,
   kafka,
   zookeepers,
   group,
-  faults,
   hasExpiry,
-}: Schedule): Promise<Servers> {
+  deletesTopics,
+}: ClusterPlan): Promise<EmbeddedServers> {
   const hasInitialDelay = ['1.1', '3.9', '4'].includes(kafka);
   const cluster = await EmbeddedCluster.start({
     seed,
@@ -26,13 +45,27 @@ export async function embeddedServers({
         'offsets.retention.check.interval.ms': '1000',
       }),
       // Old brokers would create a deleted topic for a member that has not noticed the deletion yet.
-      'auto.create.topics.enable': String(faults.every(({ kind }) => kind !== 'recreate topic')),
+      'auto.create.topics.enable': String(!deletesTopics),
       ...(hasInitialDelay && { 'group.initial.rebalance.delay.ms': '3000' }),
     },
   });
+  const brokers = starting.pop();
   return {
     cluster,
     embedded: cluster,
+    leaveGap(kind, topic, partition) {
+      const log = brokers?.topics.get(topic)?.partitions[partition]?.log;
+      if (log === undefined) throw new Error(`There is no partition ${topic}/${partition}`);
+      const offset = log.endOffset;
+      appendGap(log, kind);
+      return { offset, size: log.endOffset - offset };
+    },
+    commitElsewhere(partition, offset) {
+      const [topic = '', number] = partition.split('/');
+      const stored = { offset, leaderEpoch: -1, metadata: '', commitTimestamp: Date.now() };
+      brokers?.groups.offsets.set(GROUP, topic, Number(number), stored);
+    },
+    startAnother: (scene) => start({ ...scene, zookeepers: 1, hasExpiry: false, deletesTopics: true }),
     untilRecovered: () => undefined,
     moveLeaders(topic) {
       for (const [partition, { leader }] of cluster.describeTopic(topic).entries()) {

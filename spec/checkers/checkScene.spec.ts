@@ -1,0 +1,141 @@
+import { History, type Fact, type Rules } from '../tools/schedules/check/History';
+import { checkScene } from '../tools/schedules/check/sceneRules';
+import { situationsOf } from '../tools/schedules/check/situations';
+import type { Rule } from '../tools/schedules/check/Violation';
+import { DEFAULT_GROUP } from '../tools/schedules/plan/Schedule';
+import { scheduleOf } from '../tools/schedules/plan/scheduleOf';
+
+const partition = 'x/0';
+const RULES: Rules = { ...DEFAULT_GROUP, kafka: '4', slackMs: 0 };
+
+type Step = Fact | Fact[];
+
+const CREATED: Fact = { type: 'creating', partitions: [partition] };
+const write = (...offsets: number[]): Fact[] =>
+  offsets.map((offset) => ({ type: 'produced', partition, offset, value: `v${offset}` }));
+const claim = (member: string, position: number): Fact[] => [
+  { member, type: 'assigned', partitions: [{ partition, position, thread: '0' }], side: 'zookeeper' },
+  { member, type: 'reading', topic: 'x' },
+];
+const reset = (member: string, to: number): Fact => ({ member, type: 'reset', partition, from: null, to });
+const deliver = (member: string, offset: number, value = `v${offset}`): Fact => ({
+  member,
+  type: 'delivered',
+  partition,
+  offset,
+  key: '',
+  value,
+});
+const finish = (member: string, offset: number): Fact => ({
+  member,
+  type: 'processed',
+  partition,
+  offset,
+  deliveredMs: Infinity,
+});
+const read = (member: string, offset: number): Fact[] => [deliver(member, offset), finish(member, offset)];
+const commit = (member: string, offset: number): Fact => ({
+  member,
+  type: 'commit',
+  store: 'kafka',
+  partition,
+  offset,
+  sentMs: 0,
+  arrivedMs: 0,
+  isAbandoned: false,
+  outcome: 'stored',
+});
+const leave = (member: string): Fact[] => [
+  { member, type: 'released', partitions: [partition] },
+  { member, type: 'left' },
+];
+const elsewhere = (offset: number): Fact => ({ type: 'committed elsewhere', partition, offset });
+
+/** A starts after two old messages, and reads a third. */
+const BEGIN: Step[] = [
+  CREATED,
+  write(0, 1),
+  claim('A', -1),
+  reset('A', 2),
+  write(2),
+  read('A', 2),
+  commit('A', 3),
+];
+const STOPPED: Step[] = [...BEGIN, leave('A'), write(3, 4)];
+const DELETED: Step[] = [...STOPPED, { type: 'offset deleted', partition }, claim('B', -1)];
+const SET: Step[] = [...STOPPED, { type: 'offset set', partition, offset: 1 }, claim('B', 1)];
+const PASSED: Step[] = [...STOPPED, { type: 'messages deleted', partition, offset: 4 }, claim('B', 3)];
+const LOST: Fact = { member: 'A', type: 'lost', partitions: [partition] };
+const RETURNED: Step[] = [...BEGIN, { type: 'topic deleted' }, CREATED, write(0, 1, 2, 3)];
+const REPLACED: Step[] = [
+  ...BEGIN,
+  { type: 'cluster replaced' },
+  LOST,
+  CREATED,
+  write(0, 1, 2, 3, 4),
+  claim('A', -1),
+];
+const WORKING: Step[] = [...BEGIN, write(3), deliver('A', 3)];
+
+/** The facts follow each other by a millisecond. */
+function historyOf(steps: readonly Step[]): History {
+  const facts: Fact[] = [{ type: 'scene', rules: RULES }, ...steps.flat()];
+  const entries = facts.map((fact, atMs) => ({
+    ...fact,
+    atMs,
+    ...(fact.type === 'commit' && { sentMs: atMs }),
+  }));
+  return new History(entries, RULES);
+}
+
+const CASES: Record<string, [Step[], ...Rule[]]> = {
+  'a restart at the stored offset': [[...STOPPED, claim('B', 3), read('B', 3)]],
+  'a restart at the end': [[...STOPPED, claim('B', -1), reset('B', 5)], 'nothing is skipped'],
+  'a restart before the stored offset': [[...STOPPED, claim('B', 2), read('B', 2)], 'nothing is repeated'],
+  'a start at the end after offsets were deleted': [[...DELETED, reset('B', 5)]],
+  'a replay after offsets were deleted': [[...DELETED, reset('B', 0)], 'nothing is replayed'],
+  'a start at the offset that an operator has set': [[...SET, read('B', 1)]],
+  'a start at the offset from before that': [[...SET, read('B', 3)], 'nothing is skipped'],
+  'a start at the end after retention': [[...PASSED, reset('B', 5)]],
+  'a start at the oldest message after retention': [[...PASSED, reset('B', 4)], 'nothing is replayed'],
+  'a topic that returns and is read from its start': [[...RETURNED, reset('A', 0), read('A', 0)]],
+  'a topic that returns and is read at the old offset': [[...RETURNED, read('A', 3)], 'nothing is skipped'],
+  'a start at the end in a new cluster': [[...REPLACED, reset('A', 5)]],
+  'the old position in a new cluster': [[...REPLACED, read('A', 3)], 'nothing is replayed'],
+  'a repeat of an uncommitted message after a lost session': [
+    [...BEGIN, write(3), read('A', 3), LOST, claim('A', 3), read('A', 3)],
+  ],
+  'a repeat of a committed one': [[...BEGIN, LOST, claim('A', 2), read('A', 2)], 'nothing is repeated'],
+  'an aborted message': [[...BEGIN, write(3), deliver('A', 3, 'aborted')], 'nothing is lost'],
+  'a renewal after the work': [[...WORKING, finish('A', 3), elsewhere(4), commit('A', 4)]],
+  'a renewal during the work': [
+    [...WORKING, commit('A', 3), finish('A', 3), elsewhere(4)],
+    'renewals wait for work',
+  ],
+  'a renewal that undoes a commit': [
+    [...WORKING, finish('A', 3), elsewhere(4), commit('A', 3)],
+    'renewals wait for work',
+  ],
+  'a scene that was given up': [[...BEGIN, { type: 'stuck', goal: 'the group has caught up' }], 'settles'],
+};
+
+it.each(Object.entries(CASES))('the checker of scenes judges %s', (_, [steps, ...broken]) => {
+  expect(Array.from(checkScene(historyOf(steps)), ({ rule }) => rule)).toEqual(broken);
+});
+
+it('a situation counts only once a member has read after it', () => {
+  const reached = (steps: Step[]): string[] =>
+    Object.entries(situationsOf(historyOf(steps))).flatMap(([name, count]) => (count > 0 ? name : []));
+  expect(reached(SET)).toEqual([]);
+  expect(reached([...SET, read('B', 1)])).toEqual(['an offset that an operator has reset']);
+});
+
+it.each([10, 40, 2000])(
+  'a fifth of the first %i seeds have members without any setting but their names',
+  (length) => {
+    const plain = Array.from({ length }, (_, n) => scheduleOf(n + 1, 'embedded')).filter(({ members }) =>
+      members.every(({ settings }) => Object.keys(settings).join() === 'group.id,consumer.id,client.id'),
+    );
+    expect(plain).toHaveLength(length / 5);
+  },
+);

@@ -1,0 +1,150 @@
+import { isSince, type Generation } from '../../../../lib/testing/kafka/protocol/Generation';
+import type { Draw } from '../../../support/Draw';
+import {
+  DEFAULT_GROUP,
+  GROUP,
+  RENEWAL_MS,
+  SCENE_TOPICS,
+  type GroupPlan,
+  type Habits,
+  type MemberPlan,
+  type Scene,
+  type Settings,
+} from './Schedule';
+
+const COORDINATED = {
+  membership: 'coordinator',
+  store: 'kafka',
+  sessionMs: 10_000,
+  drainMs: 25_000,
+} as const;
+
+const GROUPS = {
+  zookeeper: {},
+  'offsets in Kafka': { store: 'kafka' },
+  dual: { store: 'dual' },
+  classic: COORDINATED,
+  consumer: { ...COORDINATED, hasConsumerProtocol: true },
+  alone: { membership: 'none', store: 'kafka' },
+} satisfies Record<string, Partial<GroupPlan>>;
+
+type GroupName = keyof typeof GROUPS;
+
+const IN_KAFKA: readonly GroupName[] = ['offsets in Kafka', 'classic', 'consumer'];
+const WITH_MEMBERS: readonly GroupName[] = ['zookeeper', 'zookeeper', 'dual', ...IN_KAFKA];
+const SINCE_0_10: readonly Generation[] = ['0.10.2', '1.1', '3.9', '4'];
+const SINCE_2_8: readonly Generation[] = ['3.9', '4'];
+
+/** The groups and releases for which the docs promise something in each scene. Those named twice are drawn more often. */
+const CASTS: Readonly<Record<Scene['kind'], readonly [readonly GroupName[], readonly Generation[]]>> = {
+  'topic returns': [[...WITH_MEMBERS, 'alone'], SINCE_2_8],
+  replay: [
+    ['zookeeper', 'zookeeper', ...WITH_MEMBERS],
+    ['1.1', ...SINCE_2_8],
+  ],
+  'offsets deleted in a stop': [
+    ['offsets in Kafka', 'offsets in Kafka', ...WITH_MEMBERS],
+    [...SINCE_2_8, '4'],
+  ],
+  'offsets deleted in a run': [WITH_MEMBERS, SINCE_2_8],
+  'offsets reset': [WITH_MEMBERS, SINCE_0_10],
+  retention: [[...WITH_MEMBERS, 'alone'], SINCE_0_10],
+  'other client': [IN_KAFKA, ['1.1', ...SINCE_2_8]],
+  // Only KRaft brokers outlive the data of ZooKeeper.
+  'empty ZooKeeper': [['zookeeper'], ['4']],
+  'cluster replaced': [[...WITH_MEMBERS, 'alone'], SINCE_0_10],
+};
+
+/** In turn. Their number has no factor in common with the steps of the series. */
+const KINDS = Object.keys(CASTS) as readonly Scene['kind'][];
+
+const NO_HABITS: Habits = {
+  calls: [],
+  seeksByTime: false,
+  listener: null,
+  marks: false,
+  fillMs: 0,
+  decodeMs: 0,
+  endsLoops: false,
+};
+
+const PULL_LOOPS = ['for await', 'batches'] as const;
+const SLOW_SESSION_MS = 60_000;
+
+/** With the default timings, an idle hour would take more processor time than all the rest of the seed. */
+function slowTimings({ membership, hasConsumerProtocol = false }: GroupPlan): Settings {
+  return {
+    'fetch.wait.max.ms': 25_000,
+    'metadata.max.age.ms': 60_000,
+    'refresh.leader.backoff.ms': 30_000,
+    ...(membership === 'zookeeper' && { 'zookeeper.session.timeout.ms': SLOW_SESSION_MS }),
+    ...(membership === 'coordinator' &&
+      !hasConsumerProtocol && { 'session.timeout.ms': SLOW_SESSION_MS, 'heartbeat.interval.ms': 15_000 }),
+  };
+}
+
+export function drawScene(draw: Draw, seed: number): Scene {
+  const kind = KINDS[seed % KINDS.length] ?? 'replay';
+  const [groups, releases] = CASTS[kind];
+  const name = draw.one(groups);
+  const kafka = name === 'consumer' ? '4' : draw.one(releases);
+  const isQuiet = kind === 'topic returns' || (kind === 'other client' && draw.chance(0.3));
+  const isManual = kind === 'other client' || (kind !== 'replay' && draw.chance(0.25));
+  const group: GroupPlan = {
+    ...DEFAULT_GROUP,
+    ...GROUPS[name],
+    ...(isQuiet && { sessionMs: SLOW_SESSION_MS }),
+    hasDefaults: false,
+    reset: draw.chance(0.2) ? 'smallest' : 'largest',
+    commits: isManual ? 'manual' : 'automatic',
+  };
+  const settings = {
+    ...settingsOf(group),
+    ...(isQuiet && slowTimings(group)),
+    ...(kind === 'other client' && { 'auto.commit.interval.ms': RENEWAL_MS }),
+    ...(name !== 'consumer' && name !== 'alone' && draw.chance(0.3) && cooperativeSettings(group)),
+  };
+  const member: MemberPlan = {
+    name: '',
+    seed: draw.number(2 ** 31),
+    isCooperative: false,
+    subscription: kind === 'topic returns' && draw.chance(0.8) ? 'whitelist' : 'names',
+    topics: SCENE_TOPICS,
+    threads: draw.between(1, 2),
+    // Even while it is idle, `forEach` looks for slow work four times a second.
+    loop: draw.one(kind === 'topic returns' ? PULL_LOOPS : [...PULL_LOOPS, 'forEach', 'forEachBatch']),
+    concurrency: draw.between(1, 3),
+    order: 'partition',
+    workMs: draw.one([0, 30]),
+    commits: false,
+    habits: NO_HABITS,
+    rewrittenTopics: [],
+    latency: { frameMs: draw.one([0, 5]), writeMs: draw.one([0, 100]) },
+    expectsTimestamps: isSince(kafka, '0.10.2'),
+    settings,
+  };
+  // A second member may get a partition that has no offset, of which only the first one knows the position.
+  const mayBeTwo =
+    !isManual && name !== 'alone' && kind !== 'empty ZooKeeper' && kind !== 'replay' && !isQuiet;
+  const size = mayBeTwo ? draw.between(1, 2) : 1;
+  return { kind, seed: draw.number(2 ** 31), kafka, group, member, size, isQuiet };
+}
+
+/** Only what differs from the defaults. */
+function settingsOf({ membership, store, reset, commits, hasConsumerProtocol = false }: GroupPlan): Settings {
+  return {
+    'group.id': GROUP,
+    ...(membership !== 'zookeeper' && { 'group.membership': membership }),
+    ...(membership === 'zookeeper' &&
+      store !== 'zookeeper' && { 'offsets.storage': 'kafka', 'dual.commit.enabled': store === 'dual' }),
+    ...(hasConsumerProtocol && { 'group.protocol': 'consumer' }),
+    'auto.offset.reset': reset,
+    ...(commits === 'manual' && { 'auto.commit.enable': false }),
+  };
+}
+
+function cooperativeSettings({ membership }: GroupPlan): Settings {
+  return membership === 'zookeeper'
+    ? { 'rebalance.protocol': 'cooperative' }
+    : { 'partition.assignment.strategy': 'cooperative-sticky' };
+}

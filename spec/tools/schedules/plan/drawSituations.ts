@@ -1,0 +1,43 @@
+/** Situations that some seeds have in addition to their faults. */
+import { isSince } from '../../../../lib/testing/kafka/protocol/Generation';
+import type { Draw } from '../../../support/Draw';
+import { HOUR_MS, type GapKind, type MemberPlan, type Schedule } from './Schedule';
+
+/** Gives the logs offsets without messages. Only `read_committed`, which is not the default, hides aborted messages. */
+export function withGaps(draw: Draw, schedule: Schedule): Schedule {
+  const hasTransactions = isSince(schedule.kafka, '1.1');
+  const readsCommitted = hasTransactions && schedule.group.hasDefaults !== true && draw.chance(0.7);
+  const gaps: GapKind[] = hasTransactions ? ['compacted', 'marker', 'marker'] : ['compacted'];
+  if (!readsCommitted) return { ...schedule, gaps };
+  return withEachMember({ ...schedule, gaps: [...gaps, 'aborted'] }, (plan) => ({
+    ...plan,
+    settings: { ...plan.settings, 'isolation.level': 'read_committed' },
+  }));
+}
+
+/**
+ * Lets some work of `forEach` fail, and be retried. The history could not tell a retry from a repeat if the loop ends in
+ * between, or if the retry gets only the rest of a batch.
+ */
+export function withFailingWork(draw: Draw, schedule: Schedule): Schedule {
+  return withEachMember(schedule, (plan) => {
+    const { loop, habits } = plan;
+    if (!loop.startsWith('forEach') || habits.endsLoops || habits.marks) return plan;
+    return { ...plan, habits: { ...habits, failShare: draw.one([0.03, 0.2]) } };
+  });
+}
+
+/** Makes the first messages older than all the margins with which members judge the age of a partition. */
+export function withOldHistory(draw: Draw, schedule: Schedule): Schedule {
+  return { ...schedule, historyMs: draw.between(HOUR_MS / 4, 2 * HOUR_MS) };
+}
+
+function withEachMember(schedule: Schedule, change: (plan: MemberPlan) => MemberPlan): Schedule {
+  return {
+    ...schedule,
+    members: schedule.members.map(change),
+    faults: schedule.faults.map((fault) =>
+      fault.kind === 'join' ? { ...fault, plan: change(fault.plan) } : fault,
+    ),
+  };
+}

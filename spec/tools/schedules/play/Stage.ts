@@ -1,0 +1,195 @@
+import { setTimeout as sleep } from 'node:timers/promises';
+
+import { GroupAdmin } from '../../../../lib/admin';
+import { Draw } from '../../../support/Draw';
+import { GroupOffsets } from '../../../support/GroupOffsets';
+import { nowMs, type Fact, type History } from '../check/History';
+import { Progress } from '../check/Progress';
+import type { Command } from '../member/Application';
+import { BROKERS, GROUP, SCENE_TOPICS, type Scene } from '../plan/Schedule';
+import { Journal } from './Journal';
+import { Load } from './Load';
+import { Member } from './Member';
+import { addressesOf, type Addresses, type EmbeddedServers, type World } from './World';
+
+/** Longer than a refresh of the metadata, a fetch and a rebalance together, with the slowest timings of a scene. */
+const LIMIT_MS = 180_000;
+const POLL_MS = 100;
+
+/** Ends a scene whose group does not get on. The checker reports that. */
+export class Stuck extends Error {}
+
+/** The cluster and the group of a scene, and the steps of which the scenes consist. */
+export class Stage {
+  readonly scene: Scene;
+  readonly draw: Draw;
+  /** Has only the facts of the scene. */
+  readonly journal: Journal;
+  readonly record: Journal['record'];
+  readonly #world: World;
+  readonly #clusters: EmbeddedServers[];
+  readonly #members: Member[] = [];
+  #servers: EmbeddedServers;
+  #addresses: Addresses;
+  #load: Load;
+  /** Whether there are facts that `until` has not looked at. */
+  #hasNews = false;
+
+  constructor(scene: Scene, servers: EmbeddedServers, world: World, whole: Journal) {
+    const rules = { ...scene.group, kafka: scene.kafka, slackMs: 0 };
+    whole.record({ type: 'scene', rules });
+    this.scene = scene;
+    this.draw = new Draw(scene.seed);
+    this.journal = new Journal(rules);
+    this.record = (fact: Fact, atMs?: number): void => {
+      this.#hasNews = true;
+      whole.record(fact, atMs);
+      this.journal.record(fact, atMs);
+    };
+    this.#world = world;
+    this.#clusters = [servers];
+    this.#servers = servers;
+    this.#addresses = servers.cluster;
+    this.#load = new Load(servers, this.draw, this.record);
+  }
+
+  get servers(): EmbeddedServers {
+    return this.#servers;
+  }
+
+  get load(): Load {
+    return this.#load;
+  }
+
+  get live(): Member[] {
+    return this.#members.filter(({ isLive }) => isLive);
+  }
+
+  /** Creates topics, in which each partition has this many messages. */
+  async create(topics: readonly string[], messages: number): Promise<void> {
+    const { cluster } = this.#servers;
+    if (this.scene.group.store !== 'zookeeper') await new GroupOffsets(cluster.brokers, GROUP).coordinator();
+    for (const topic of topics) {
+      const partitions = topic === SCENE_TOPICS[0] ? 2 : 1;
+      this.record({
+        type: 'creating',
+        partitions: Array.from({ length: partitions }, (_, n) => `${topic}/${n}`),
+      });
+      await cluster.createTopic(topic, { partitions, replicas: BROKERS.length });
+      this.#load.topics.set(topic, partitions);
+    }
+    if (messages > 0) await this.write(topics, messages);
+  }
+
+  async write(topics: readonly string[], messages = this.draw.between(2, 8)): Promise<void> {
+    for (const topic of topics)
+      for (let n = 0; n < (this.#load.topics.get(topic) ?? 0); n += 1)
+        await this.#load.write(topic, n, messages);
+  }
+
+  join(): void {
+    const { member, group, kafka } = this.scene;
+    const name = `s${this.#members.length + 1}`;
+    const addresses = addressesOf(this.#addresses, { ...group, kafka });
+    const settings = { ...member.settings, ...addresses, 'consumer.id': name, 'client.id': name };
+    const world = { ...this.#world, servers: { cluster: this.#addresses } };
+    this.#members.push(new Member({ ...member, name, settings }, world, this.record));
+  }
+
+  /** Starts the group, and waits until it has read all that there is. */
+  async start(): Promise<void> {
+    // With KRaft, only its timestamps show that a partition is older than the group.
+    await sleep(1_000);
+    for (let n = 0; n < this.scene.size; n += 1) this.join();
+    await this.catchUp();
+  }
+
+  async tell(command: Command): Promise<void> {
+    for (const member of this.live) await member.tell(command);
+  }
+
+  /** With manual commits, the application then commits, unless another client does that. */
+  async catchUp(topics = SCENE_TOPICS): Promise<void> {
+    const isReading = (history: History, { plan }: Member): boolean =>
+      history.all('reading').some(({ member }) => member === plan.name);
+    await this.until(
+      'the group has caught up',
+      (history) =>
+        this.live.every((one) => isReading(history, one)) && new Progress(history).hasCaughtUp(topics),
+    );
+    if (this.scene.group.commits === 'manual' && this.scene.kind !== 'other client') await this.commit();
+  }
+
+  async commit(): Promise<void> {
+    const count = this.journal.history.all('call ended').length + this.live.length;
+    await this.tell('commit');
+    await this.until('the commits have ended', (history) => history.all('call ended').length >= count);
+  }
+
+  /** Writes to these topics, and waits until the group has read that. */
+  async pass(topics = SCENE_TOPICS): Promise<void> {
+    await this.write(topics);
+    await this.catchUp(topics);
+  }
+
+  async stop(): Promise<void> {
+    await this.tell('leave');
+    await this.until(
+      'the members have left',
+      (history) => history.all('left').length === this.#members.length,
+    );
+    // Their last work, and the check for what they have left behind.
+    await sleep(POLL_MS);
+  }
+
+  async until(goal: string, isReached: (history: History) => boolean): Promise<void> {
+    this.#hasNews = true;
+    for (const lastMs = nowMs() + LIMIT_MS; nowMs() < lastMs;) {
+      const hasNews = this.#hasNews;
+      this.#hasNews = false;
+      if (hasNews && isReached(this.journal.history)) return;
+      await sleep(POLL_MS);
+    }
+    this.record({ type: 'stuck', goal });
+    throw new Stuck(goal);
+  }
+
+  /** An operator's tool. It names the store, because it may be used before the group has any offset. */
+  admin(): GroupAdmin {
+    const { kafka, group } = this.scene;
+    const isInOneOfTwo = group.membership === 'zookeeper' && group.store !== 'dual';
+    const addresses = addressesOf(this.#addresses, { ...group, kafka });
+    return new GroupAdmin(
+      { ...addresses, ...(isInOneOfTwo && { 'offsets.storage': group.store }) },
+      { logger: null },
+    );
+  }
+
+  /** Starts a new cluster, and uses its ZooKeeper or all of it from now on. The members' addresses still lead to the old one. */
+  async abandon(what: 'ZooKeeper' | 'cluster'): Promise<void> {
+    const old = this.#servers;
+    const next = await old.startAnother(this.scene);
+    this.#clusters.push(next);
+    if (what === 'ZooKeeper') {
+      await old.cluster.stopZookeeper(1);
+      const { zookeeperConnect, zookeeperServers } = next.cluster;
+      this.#addresses = { zookeeperConnect, zookeeperServers, brokers: old.cluster.brokers };
+      return;
+    }
+    await old.stop();
+    this.#servers = next;
+    this.#addresses = next.cluster;
+    this.#load = new Load(next, this.draw, this.record);
+  }
+
+  /** Lets the members' addresses lead to the servers that are in use now. */
+  reroute(): void {
+    const { zookeeperServers, brokers } = this.#addresses;
+    for (const { gateway } of this.live) gateway.leadTo([...zookeeperServers, ...brokers]);
+  }
+
+  async close(): Promise<void> {
+    for (const member of this.#members) await member.close();
+    for (const servers of this.#clusters) await servers.stop();
+  }
+}

@@ -1,0 +1,223 @@
+/**
+ * The scenes. Each has a rare event, such as an operator's command, after which the docs promise exactly where each partition
+ * continues. Random faults would blur that promise, and would hardly ever give the event the circumstances that matter.
+ */
+import { setTimeout as sleep } from 'node:timers/promises';
+
+import type { ResetTarget } from '../../../../lib/admin';
+import { keyOf } from '../../../../lib/common/partitionNames';
+import { nowMs } from '../check/History';
+import { GROUP, HOUR_MS, RENEWAL_MS, SCENE_TOPICS, type Scene } from '../plan/Schedule';
+import type { Journal } from './Journal';
+import { Stage, Stuck } from './Stage';
+import type { World } from './World';
+
+/** The event hits the first topic. */
+const [TOPIC = '', OTHER = ''] = SCENE_TOPICS;
+const OLD_MESSAGES = 5;
+/** After this time without a commit, a renewal no longer waits for a partition to be quiet. */
+const PATIENCE_MS = 15 * 60_000;
+
+const SCRIPTS: Readonly<Record<Scene['kind'], (stage: Stage) => Promise<void>>> = {
+  replay,
+  'topic returns': topicReturns,
+  'offsets deleted in a stop': offsetsDeletedInAStop,
+  'offsets deleted in a run': offsetsDeletedInARun,
+  'offsets reset': offsetsReset,
+  retention,
+  'other client': otherClient,
+  'empty ZooKeeper': emptyZookeeper,
+  'cluster replaced': clusterReplaced,
+};
+
+/** Each scene ends with a restart, which shows whether the right offsets were stored. */
+export async function playScene(scene: Scene, world: World, journal: Journal): Promise<void> {
+  const { startAnother } = world.servers;
+  if (startAnother === undefined) throw new Error('Real servers cannot play scenes');
+  const stage = new Stage(scene, await startAnother(scene), world, journal);
+  try {
+    await SCRIPTS[scene.kind](stage);
+    await stage.stop();
+    await stage.write(SCENE_TOPICS);
+    await stage.start();
+    await stage.stop();
+  } catch (error) {
+    if (!(error instanceof Stuck)) throw error;
+  } finally {
+    await stage.close();
+  }
+}
+
+/** The group reads new messages of topics that have older ones, or that it has read from the beginning. */
+async function begin(stage: Stage, oldMessages = stage.draw.one([0, OLD_MESSAGES])): Promise<void> {
+  await stage.create(SCENE_TOPICS, oldMessages);
+  await stage.start();
+  await stage.pass();
+}
+
+/** A member reads a log again that ends with a transaction marker, and another one joins during its last message. */
+async function replay(stage: Stage): Promise<void> {
+  await begin(stage);
+  const offset = await stage.load.write(TOPIC, 0, 1);
+  stage.load.leaveGap('marker', TOPIC, 0);
+  await stage.catchUp();
+  await stage.commit();
+  const at = { topic: TOPIC, partition: 0 };
+  await stage.tell({ kind: 'hold at', ...at, offset });
+  const sinceMs = nowMs();
+  await stage.tell({ kind: 'rewind', ...at });
+  await stage.until('the replay has reached its end', (history) =>
+    history.all('delivered').some((one) => one.atMs > sinceMs && one.offset === offset),
+  );
+  const [first] = stage.live;
+  const joinedMs = nowMs();
+  stage.join();
+  // With Kafka 4's protocol, a member that keeps its partitions does not rebalance.
+  await stage.until('the rebalance has begun', (history) =>
+    history
+      .all('attempt', 'reading')
+      .some((one) => one.atMs > joinedMs && (one.type === 'reading' || one.member === first?.plan.name)),
+  );
+  await sleep(stage.draw.number(500));
+  await stage.tell('continue');
+  await stage.catchUp();
+  await sleep(stage.draw.number(2_000));
+  await stage.pass();
+}
+
+/** A topic is deleted, and created again after a long time in which nothing happens. */
+async function topicReturns(stage: Stage): Promise<void> {
+  await begin(stage);
+  if (stage.draw.chance(0.5)) await stage.commit();
+  stage.servers.embedded.deleteTopic(TOPIC);
+  stage.record({ type: 'topic deleted' });
+  await sleep(stage.draw.one([0.1, 1.1, 1.1, 1.1, 2]) * HOUR_MS);
+  await stage.pass([OTHER]);
+  // More than the old topic had, so that its offsets are valid in the new one.
+  await stage.create([TOPIC], 20);
+  await stage.catchUp();
+  await stage.pass();
+}
+
+async function offsetsDeletedInAStop(stage: Stage): Promise<void> {
+  await begin(stage, stage.draw.one([0, 0, OLD_MESSAGES]));
+  await stage.stop();
+  await stage.write(SCENE_TOPICS);
+  await deleteOffsets(stage);
+  await stage.start();
+  await stage.pass();
+}
+
+/** The members give up the topic for a while. Mostly it is newer than they are, so that they had to read all of it. */
+async function offsetsDeletedInARun(stage: Stage): Promise<void> {
+  if (stage.draw.chance(0.3)) await begin(stage);
+  else {
+    await stage.create([OTHER], OLD_MESSAGES);
+    await stage.start();
+    await stage.create([TOPIC], OLD_MESSAGES);
+    await stage.catchUp();
+  }
+  await stage.tell({ kind: 'remove streams', member: '', topic: TOPIC });
+  await stage.until(
+    'the streams have ended',
+    (history) => history.all('removed').length === stage.live.length,
+  );
+  await stage.write([TOPIC]);
+  // A coordinator refuses the deletion during a rebalance.
+  await sleep(RENEWAL_MS);
+  await deleteOffsets(stage);
+  await stage.tell({ kind: 'add streams', member: '', topic: TOPIC });
+  await stage.catchUp();
+  await stage.pass();
+}
+
+async function deleteOffsets(stage: Stage): Promise<void> {
+  const { partitions } = await stage.admin().deleteOffsets(GROUP, [TOPIC], { execute: true });
+  for (const partition of new Set(partitions.map(keyOf))) stage.record({ type: 'offset deleted', partition });
+}
+
+async function offsetsReset(stage: Stage): Promise<void> {
+  await begin(stage);
+  await stage.stop();
+  await stage.write(SCENE_TOPICS);
+  await resetOffsets(stage, [TOPIC], stage.draw.one<ResetTarget>(['earliest', 'latest', { offset: 1 }]));
+  await stage.start();
+  await stage.pass();
+}
+
+async function resetOffsets(stage: Stage, topics: readonly string[], to: ResetTarget): Promise<void> {
+  const { partitions } = await stage.admin().resetOffsets(GROUP, { topics, to, execute: true });
+  for (const at of partitions)
+    stage.record({ type: 'offset set', partition: keyOf(at), offset: at.newOffset });
+}
+
+/** While the group is stopped, one log loses messages that it has not read. The other loses just those that it has. */
+async function retention(stage: Stage): Promise<void> {
+  const { embedded } = stage.servers;
+  await begin(stage);
+  await stage.stop();
+  const read = embedded.describeTopic(TOPIC);
+  await stage.write(SCENE_TOPICS, OLD_MESSAGES);
+  for (const { partition, endOffset } of read) {
+    const offset = endOffset + (partition === 0 ? stage.draw.between(1, OLD_MESSAGES) : 0);
+    embedded.deleteRecords(TOPIC, partition, offset);
+    stage.record({ type: 'messages deleted', partition: `${TOPIC}/${partition}`, offset });
+  }
+  await stage.start();
+  await stage.pass();
+}
+
+/** The work commits through another client, as a transactional producer does, while the member renews quiet offsets. */
+async function otherClient(stage: Stage): Promise<void> {
+  const { draw, journal, scene } = stage;
+  journal.onFact((fact) => {
+    if (fact.type !== 'processed') return;
+    const [partition, offset] = [fact.partition, fact.offset + 1];
+    stage.servers.commitElsewhere(partition, offset);
+    stage.record({ type: 'committed elsewhere', partition, offset });
+  });
+  await begin(stage);
+  if (scene.isQuiet) await sleep(PATIENCE_MS + 3 * RENEWAL_MS);
+  for (const isLong of [true, false]) {
+    const sinceMs = nowMs();
+    // The next round begins an interval after this one, and a message arrives at about that time.
+    await stage.until('an offset has been renewed', (history) =>
+      history.all('commit').some(({ atMs }) => atMs > sinceMs),
+    );
+    const lastMs = journal.history.all('commit').at(-1)?.sentMs ?? 0;
+    await sleep(lastMs + RENEWAL_MS + draw.between(-20, 2 * scene.member.latency.writeMs + 20) - nowMs());
+    await stage.tell('hold');
+    await stage.write([TOPIC], 1);
+    await sleep(isLong ? draw.between(2 * RENEWAL_MS, 3 * RENEWAL_MS) : draw.number(50));
+    await stage.tell('continue');
+    await stage.catchUp();
+  }
+}
+
+/** ZooKeeper comes back without its data. At least one partition gets no further message before the restart. */
+async function emptyZookeeper(stage: Stage): Promise<void> {
+  await begin(stage);
+  if (stage.draw.chance(0.8)) await stage.commit();
+  await stage.abandon('ZooKeeper');
+  stage.record({ type: 'ZooKeeper emptied' });
+  const sinceMs = nowMs();
+  await sleep(stage.draw.number(2 * stage.scene.group.sessionMs));
+  stage.reroute();
+  await stage.until('the member has joined again', (history) =>
+    history.all('assigned').some(({ atMs }) => atMs > sinceMs),
+  );
+  await stage.pass([OTHER]);
+}
+
+/** All addresses lead to a new cluster with longer logs, in which the group may have offsets. */
+async function clusterReplaced(stage: Stage): Promise<void> {
+  await begin(stage);
+  await stage.abandon('cluster');
+  stage.record({ type: 'cluster replaced' });
+  await stage.create(SCENE_TOPICS, 20);
+  if (stage.draw.chance(0.6)) await resetOffsets(stage, SCENE_TOPICS, { offset: stage.draw.one([1, 17]) });
+  await sleep(1_000 + stage.draw.number(stage.scene.group.sessionMs));
+  stage.reroute();
+  await stage.catchUp();
+  await stage.pass();
+}
