@@ -181,7 +181,10 @@ function addSeek(partition: PartitionHistory, seek: Seek): void {
   const { member, tenure, position: to, calledMs, atMs } = seek;
   // Work that ends during the call may no longer count. It may be from before a rebalance.
   const open = partition.deliveries.filter((one) => one.member === member && one.processedMs >= calledMs);
+  // A seek that has waited for the claim moves the owner before its start is recorded.
+  const stored = partition.commits.findLast(({ outcome }) => outcome === 'stored')?.offset ?? 0;
   const from = Math.min(
+    tenure !== undefined && tenure.fromMs > calledMs ? stored : to,
     tenure ? positionOf(partition, tenure, calledMs) : to,
     ...open.map(({ offset }) => offset),
   );
