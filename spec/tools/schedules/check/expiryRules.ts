@@ -43,7 +43,7 @@ function hadToRenew(
   return !history.wasCutOff(member, { fromMs: fromMs - sessionMs, toMs }, 'kafka');
 }
 
-/** The cases of docs/reference/offsets.md in which a renewal waits until the offset has been unchanged for 15 minutes. */
+/** The cases of docs/reference/offsets.md in which a renewal waits until nothing has been stored for 15 minutes. */
 function mayAwaitCommit(
   history: History,
   owner: Tenure,
@@ -53,9 +53,9 @@ function mayAwaitCommit(
   const { commits, kafka, membership } = history.rules;
   if (commits === 'automatic') return false;
   const { member, partition } = owner;
-  const stored = history.all('commit').filter((one) => one.partition === partition && one.atMs <= toMs);
-  const changedMs = stored[stored.findLastIndex(({ offset }) => offset !== storedOffset) + 1]?.atMs ?? 0;
-  if (fromMs > Math.max(changedMs, owner.fromMs) + PATIENCE_MS) return false;
+  const storedMs =
+    history.all('commit').findLast((one) => one.partition === partition && one.atMs <= toMs)?.atMs ?? 0;
+  if (fromMs > Math.max(storedMs, owner.fromMs) + PATIENCE_MS) return false;
   const last = history
     .all('delivered')
     .findLast((one) => one.member === member && one.partition === partition && one.atMs <= toMs);

@@ -65,20 +65,21 @@ function isGone({ toMs }: Tenure, { endMs }: Call): boolean {
  * assigned partitions or has ended, the servers fail or refuse the member, or their time is over. The rebalance waits for its listener, which therefore cannot wait.
  */
 function hadToWait(history: History, tenures: readonly Tenure[], call: Call): boolean {
-  const { member, origin, atMs, endMs } = call;
+  const { member, origin, endMs } = call;
   if (origin.place === 'listener') return false;
   const earlier = tenures.filter(({ fromMs }) => fromMs <= endMs);
   if (earlier.some(({ toMs }) => toMs > endMs) || earlier.some((one) => wasTooSlow(history, one)))
     return false;
-  const sinceMs = Math.max(0, ...earlier.map(({ toMs }) => toMs));
+  const startedMs = history.all('started').find((one) => one.member === member)?.atMs ?? 0;
+  const sinceMs = Math.max(startedMs, ...earlier.map(({ toMs }) => toMs));
   const hasEnded = history
     .all('assigned', 'rebalanced')
     .some((one) => one.member === member && one.atMs >= sinceMs && one.atMs <= endMs + 1);
-  if (hasEnded || endMs - atMs >= history.rules.drainMs + COMMIT_LIMIT_MS) return false;
+  if (hasEnded || endMs - sinceMs >= history.rules.drainMs + COMMIT_LIMIT_MS) return false;
   const isRefused = history
     .all('join request')
     .findLast((one) => one.member === member && one.atMs <= endMs)?.isRefused;
-  return isRefused !== true && !mayLackServers(history, call, 'kafka');
+  return isRefused !== true && !mayLackServers(history, { ...call, atMs: sinceMs }, 'kafka');
 }
 
 /** A coordinator refuses commits while its group is rebalancing, and those of a member that it has removed. */

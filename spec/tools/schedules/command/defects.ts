@@ -95,8 +95,8 @@ export const DEFECTS: readonly Defect[] = [
     edits: [
       {
         file: 'lib/group/RebalanceRuns.ts',
-        find: 'this.#isWaiting = false;\n      return this.#run(trigger);',
-        replace: 'return this.#run(trigger).finally(() => (this.#isWaiting = false));',
+        find: 'this.#isWaiting = false;\n      await this.#run(trigger);',
+        replace: 'await this.#run(trigger); this.#isWaiting = false;',
       },
     ],
   },
@@ -113,8 +113,8 @@ export const DEFECTS: readonly Defect[] = [
       { file: PARTITION, find: 'this.#applyRewind();\n      this.#fetchAgain();', replace: '' },
       {
         file: PARTITION,
-        find: 'return this.isFetchPaused || (end',
-        replace: 'return (this.isOwned && this.isFetchPaused) || (end',
+        find: 'return this.isFetchPaused || this.#isHeld',
+        replace: 'return (this.isOwned && this.isFetchPaused) || this.#isHeld',
       },
     ],
   },
@@ -437,6 +437,23 @@ export const DEFECTS: readonly Defect[] = [
         find: 'const { commits, claimed } = this.#consumption;',
         replace:
           "const { commits, claimed } = this.#consumption; throw new ConnectorError('COMMIT_FAILED', 'planted');",
+      },
+    ],
+  },
+  {
+    name: 'calls give up after one attempt',
+    rule: 'calls succeed',
+    edits: [{ file: 'lib/group/CallWait.ts', find: 'if (isRoutine(error))', replace: 'if (false)' }],
+  },
+  {
+    name: 'free space goes to the first fetcher',
+    searchFrom: 3,
+    rule: 'partitions take turns',
+    edits: [
+      {
+        file: 'lib/stream/BlockingQueue.ts',
+        find: 'if (entry === undefined || entry.received === this.#mostReceived) return false;',
+        replace: 'return false;',
       },
     ],
   },
