@@ -8,10 +8,10 @@ import { groupError } from './groups/Coordinators';
 import type { KafkaGroup } from './groups/kafkaGroups';
 import { STORES } from './groups/positions';
 import { assertExists, readStoppedGroup } from './groups/readGroups';
-import { removeGroupNodes } from './groups/removeGroupNodes';
+import { removeGroupNodes, removeTracesOfOffsets } from './groups/removeGroupNodes';
 import type { DeletedGroup } from './types';
 
-/** Kafka comes first, because it may refuse. With `offsets.storage`, only that store is touched. */
+/** Kafka comes first, because it may refuse. With `offsets.storage`, only the offsets in that store are deleted. */
 export async function deleteGroup(access: ClusterAccess, group: string): Promise<DeletedGroup> {
   const record = await readStoppedGroup(access, group);
   assertExists(access, record);
@@ -32,6 +32,14 @@ export async function deleteGroup(access: ClusterAccess, group: string): Promise
   const session = orThrow(access.zookeeper)?.session;
   if (zookeeper !== null && session !== undefined && stores.includes('zookeeper'))
     await removeGroupNodes(session, group, zookeeper);
+  if (zookeeper !== null && !stores.includes('zookeeper')) {
+    const left = new Set(zookeeper.offsets.map(({ topic }) => topic));
+    await removeTracesOfOffsets(
+      access,
+      record,
+      zookeeper.topicsWithNodes.filter((topic) => !left.has(topic)),
+    );
+  }
   return { group, stores };
 }
 

@@ -28,7 +28,7 @@ import {
   warnOfUnseenMembers,
   type GroupRecord,
 } from './groups/readGroups';
-import { removeOffsetNodes } from './groups/removeGroupNodes';
+import { removeOffsetNodes, removeTracesOfOffsets } from './groups/removeGroupNodes';
 import type { DeletedOffset, OffsetDeletion } from './types';
 
 type Selection = readonly (string | TopicPartition)[];
@@ -170,6 +170,13 @@ async function carryOut(
     const stored = new Set(offsetsOf(after).map(idOf));
     const back = plan.filter((at) => stored.has(idOf(at)));
     if (back.length > 0) throw new ConnectorError('GROUP_ACTIVE', `something still commits ${namesOf(back)}`);
+    const left = new Set(offsetsOf(after).map(({ topic }) => topic));
+    const gone = plan.filter(({ store, topic }) => store === 'kafka' && !left.has(topic));
+    await removeTracesOfOffsets(
+      access,
+      after,
+      gone.map(({ topic }) => topic),
+    );
   } catch (cause) {
     if (!ConnectorError.is(cause)) throw cause;
     const text = `${errorText(access.signal.reason ?? cause)}. Some offsets may be gone; describe the group`;

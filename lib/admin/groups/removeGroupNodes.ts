@@ -1,7 +1,11 @@
+import { ConnectorError } from '../../common/errors';
 import { inParallel } from '../../common/inParallel';
+import { orThrow } from '../../common/orError';
 import type { TopicPartition } from '../../common/types';
 import { GroupPaths } from '../../zookeeper/paths';
 import type { ZookeeperSession } from '../../zookeeper/ZookeeperSession';
+import type { ClusterAccess } from '../cluster/ClusterAccess';
+import type { GroupRecord } from './readGroups';
 import type { ZookeeperGroup } from './zookeeperGroup';
 
 /** Deletes all nodes of a group that has no live members in ZooKeeper. */
@@ -32,7 +36,37 @@ export async function removeOffsetNodes(
 ): Promise<void> {
   const paths = new GroupPaths(group);
   await inParallel(partitions, ({ topic, partition }) => session.remove(paths.offset(topic, partition)));
-  const folders = new Set(partitions.flatMap(({ topic }) => [paths.offsetsOf(topic), paths.ownersOf(topic)]));
+  await removeEmptyFolders(session, paths, new Set(partitions.map(({ topic }) => topic)));
+}
+
+/**
+ * For topics whose last offsets were just deleted from Kafka. Members take the age of `owners/TOPIC` for that of the first
+ * commit, so with `auto.offset.reset=largest` they would replay all messages since then.
+ */
+export async function removeTracesOfOffsets(
+  { zookeeper, logger }: ClusterAccess,
+  { group, zookeeper: nodes }: GroupRecord,
+  topics: readonly string[],
+): Promise<void> {
+  const session = orThrow(zookeeper)?.session;
+  if (session === undefined || nodes === null) return;
+  try {
+    await removeEmptyFolders(session, new GroupPaths(group), new Set(topics));
+  } catch (error) {
+    // The offsets themselves are gone, which needs no permission in ZooKeeper.
+    if (!ConnectorError.is(error) || error.code !== 'NO_AUTH') throw error;
+    logger.warn(
+      `ZooKeeper still shows that the group has read the topics, so members may start at old messages. ${error.message}`,
+    );
+  }
+}
+
+async function removeEmptyFolders(
+  session: ZookeeperSession,
+  paths: GroupPaths,
+  topics: ReadonlySet<string>,
+): Promise<void> {
+  const folders = [...topics].flatMap((topic) => [paths.offsetsOf(topic), paths.ownersOf(topic)]);
   await inParallel(folders, async (path) => {
     if ((await session.children(path))?.length === 0) await session.remove(path);
   });

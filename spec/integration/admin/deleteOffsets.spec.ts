@@ -69,6 +69,29 @@ it.each([
   expect(stored(group)).toEqual([]);
 });
 
+describe('with offsets only in Kafka, on KRaft', () => {
+  const settings = {
+    'group.membership': 'zookeeper',
+    'offsets.storage': 'kafka',
+    'dual.commit.enabled': false,
+  } as const;
+
+  it.each(['delete-offsets -t t --execute', 'delete-group --offsets-storage kafka'])(
+    'lets "largest" start at the end after %s',
+    async (line) => {
+      await using group = await CommandedGroup.start(settings, { kafka: '4' });
+      await group.leave(await group.joinAndCommit());
+      await group.run('delete-offsets -t t:1 --execute');
+      expect(group.nodes).toContain(group.paths.ownersOf('t'));
+
+      expect(await group.run(line)).toMatchObject({ code: 0 });
+      expect(group.nodes).not.toContain(group.paths.ownersOf('t'));
+      const member = await group.join({ properties: { 'auto.offset.reset': 'largest' } });
+      expect(member.connector.ownedPartitions()).toMatchObject([{ nextOffset: 3 }, { nextOffset: 3 }]);
+    },
+  );
+});
+
 it("keeps ZooKeeper's offsets if Kafka refuses", async () => {
   await using group = await start();
   group.cluster.failNextRequest({ api: 'OffsetDelete', errorCode: 'GROUP_AUTHORIZATION_FAILED' });
