@@ -21,6 +21,7 @@ import { currentKind, type GroupMembership } from './group/GroupMembership';
 import { Member, type CreateDriver } from './group/Member';
 import { MigratingMembership } from './group/migration/MigratingMembership';
 import { ordinaryHooks } from './group/migration/ordinaryHooks';
+import { warnOfExpiry } from './group/migration/warnOfExpiry';
 import { OldPartitions } from './group/OldPartitions';
 import { OwnSubscription } from './group/OwnSubscription';
 import { RebalanceCallbacks } from './group/RebalanceCallbacks';
@@ -522,6 +523,7 @@ export class ZookeeperConsumerConnector implements AsyncDisposable {
     for (const stream of streams) stream.isWithheld = false;
     this.#phase = 'active';
     this.#monitor.start();
+    void warnOfExpiry(this.#context, cluster);
     startPeriodicTasks(this.#context, this.#consumption, {
       check: () => this.#membership?.trigger('interval'),
       commitIntervalMs: () => this.#membership?.commitIntervalMs,

@@ -4,10 +4,11 @@ import { keyOf, namesOf } from '../common/partitionNames';
 import type { NextOffset } from '../common/types';
 import { wrongArguments } from '../common/wrongArguments';
 import { clusterOf, forgottenChroot } from '../group/migration/groupCluster';
+import { isExpiring } from '../group/migration/KafkaGroup';
 import { blocked } from '../group/migration/phases';
 import { CONSUMERS_PATH } from '../zookeeper/paths';
 import type { ClusterAccess } from './cluster/ClusterAccess';
-import { hasMoved, isUnderWay, phaseOf } from './groups/migrationState';
+import { coordinatedGroupOf, hasMoved, isUnderWay, phaseOf } from './groups/migrationState';
 import {
   assertStoresAgree,
   byPartition,
@@ -121,6 +122,7 @@ async function change(
     return { group, topic, partition, currentOffset, newOffset, requestedOffset, newLag: end - newOffset };
   });
   warnOfHiddenChanges(access, record, partitions);
+  if (stores.includes('kafka')) warnOfExpiry(access, record);
   if (execute) {
     await writeOffsets(
       access,
@@ -130,6 +132,15 @@ async function change(
     );
   }
   return { group, executed: execute, stores, partitions };
+}
+
+/** A group that stopped days ago may lose its new offsets within minutes. */
+function warnOfExpiry({ logger, metadata }: ClusterAccess, record: GroupRecord): void {
+  if (!isExpiring(coordinatedGroupOf(record), orNull(metadata)?.versions)) return;
+  logger.warn(
+    "Kafka will delete the group's offsets, also the new ones, when offsets.retention.minutes have passed since its last member " +
+      'left the coordinator. Start a member there before then, or export the offsets, delete the group and import them again',
+  );
 }
 
 /** With `offsets.storage`, the plan shows the current offsets of that store only. */

@@ -75,7 +75,17 @@ export function expiresAsWhole(
   { isManaged }: CoordinatedGroup,
   versions: BrokerVersions | null | undefined,
 ): boolean {
-  return isManaged && (versions?.of(OFFSET_FETCH) ?? 0) >= WITH_GROUP_EXPIRY;
+  return isManaged && hasGroupExpiry(versions);
+}
+
+/** Whether the broker has Kafka 2.1 or later. */
+export function hasGroupExpiry(versions: BrokerVersions | null | undefined): boolean {
+  return (versions?.of(OFFSET_FETCH) ?? 0) >= WITH_GROUP_EXPIRY;
+}
+
+/** Whether that retention is running now. With `group.protocol=consumer`, Kafka counts from each commit instead. */
+export function isExpiring(group: CoordinatedGroup, versions: BrokerVersions | null | undefined): boolean {
+  return group.members?.length === 0 && group.isConverted !== true && expiresAsWhole(group, versions);
 }
 
 /** For a group that is back in ZooKeeper, and still expires as a whole. */
@@ -180,6 +190,10 @@ export class KafkaGroup {
 
   async expiresAsWhole(): Promise<boolean> {
     return expiresAsWhole(await this.describe(), this.#coordinator.versions);
+  }
+
+  async isExpiring(): Promise<boolean> {
+    return isExpiring(await this.describe(), this.#coordinator.versions);
   }
 
   close(): void {

@@ -1,0 +1,92 @@
+import { ZookeeperConsumerConnector, type ConnectorConfig } from '../../../lib';
+import { GroupAdmin } from '../../../lib/admin';
+import { silentLogger } from '../../../lib/common/logger';
+import { CommandedGroup } from '../../support/group/CommandedGroup';
+import { keywords, withKeywords } from '../../support/keywords';
+import { waitFor } from '../../support/waitFor';
+import { LONG_TIMEOUT } from '../../support/zkconsumer';
+
+const EXPIRY = 'offsets.retention.minutes';
+const WITHOUT_GROUP = { 'group.membership': 'none' } as const;
+const IN_KAFKA = { 'offsets.storage': 'kafka', 'dual.commit.enabled': false } as const;
+
+/** A group whose only member at the coordinator has committed and left. */
+async function formerGroup(
+  ...[properties, options]: Parameters<typeof CommandedGroup.start>
+): Promise<CommandedGroup> {
+  const group = await CommandedGroup.start({ 'group.membership': 'coordinator', ...properties }, options);
+  await group.leave(await group.joinAndCommit());
+  return group;
+}
+
+async function start(
+  { cluster }: CommandedGroup,
+  settings: Partial<ConnectorConfig>,
+): Promise<{ connector: ZookeeperConsumerConnector; warnings: string[]; notes: string[] } & AsyncDisposable> {
+  const [warnings, notes]: [string[], string[]] = [[], []];
+  const address =
+    settings['group.membership'] === 'none'
+      ? { 'bootstrap.servers': cluster.bootstrapServers }
+      : { 'zookeeper.connect': cluster.zookeeperConnect };
+  const connector = new ZookeeperConsumerConnector(
+    { 'group.id': 'g', ...address, ...settings } as ConnectorConfig,
+    { logger: { ...silentLogger, warn: (text) => warnings.push(text), debug: (text) => notes.push(text) } },
+  );
+  await connector.createMessageStreams({ t: 1 });
+  return { connector, warnings, notes, [Symbol.asyncDispose]: () => connector.shutdown() };
+}
+
+describe('a connector that stores offsets in Kafka without being a member there', () => {
+  it.each([WITHOUT_GROUP, IN_KAFKA])('warns only if its id once had members: %j', async (settings) => {
+    await using group = await formerGroup();
+    await using fresh = await start(group, { ...settings, 'group.id': 'fresh' });
+    await using former = await start(group, settings);
+    await waitFor(() => former.warnings.length > 0, { description: 'the warning' });
+    expect(former.warnings).toEqual([withKeywords(`group "g" once had members … ${EXPIRY} … delete-group`)]);
+    expect(fresh.warnings).toEqual([]);
+  });
+
+  it('runs without a warning if it may not describe the group', async () => {
+    await using group = await formerGroup();
+    group.cluster.failNextRequest({ api: 'DescribeGroups', errorCode: 'GROUP_AUTHORIZATION_FAILED' });
+    await using one = await start(group, WITHOUT_GROUP);
+    await waitFor(() => one.notes.some((text) => text.includes('whether Kafka will delete')), {
+      description: 'the refusal',
+    });
+    expect([one.connector.state, one.warnings]).toEqual(['running', []]);
+  });
+});
+
+describe('reset-offsets and import-offsets', () => {
+  const RESET = 'reset-offsets -t t --to-earliest --execute';
+
+  it('warn that the retention counts from when the last member left, until the group is deleted', async () => {
+    await using group = await formerGroup();
+    const warning = keywords(`${EXPIRY} … since its last member left`);
+    expect((await group.run(RESET)).stderr).toMatch(warning);
+    const warn = jest.fn();
+    const admin = new GroupAdmin(
+      { 'bootstrap.servers': group.bootstrapServers },
+      { ...LONG_TIMEOUT, logger: { ...silentLogger, warn } },
+    );
+    await admin.importOffsets('g', [{ topic: 't', partition: 0, nextOffset: 1 }]);
+    expect(warn.mock.calls.join()).toMatch(warning);
+    await group.run('delete-group --offsets-storage kafka');
+    const after = await group.run(`${RESET} --offsets-storage kafka`);
+    expect([after.code, group.inKafka]).toEqual([0, ['0', '0']]);
+    expect(after.stderr).not.toContain(EXPIRY);
+  });
+
+  it.each([
+    ['before Kafka 2.1', {}, { kafka: '1.1' }],
+    ['with group.protocol=consumer', { 'group.protocol': 'consumer' }, { kafka: '4' }],
+  ] as const)(
+    'do not warn %s, where each commit starts the retention again',
+    async (_, properties, options) => {
+      await using group = await formerGroup(properties, options);
+      const { code, stderr } = await group.run(RESET);
+      expect(code).toBe(0);
+      expect(stderr).not.toContain(EXPIRY);
+    },
+  );
+});
