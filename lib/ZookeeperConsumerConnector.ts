@@ -88,6 +88,7 @@ export class ZookeeperConsumerConnector implements AsyncDisposable {
   #membership: GroupMembership | null = null;
   /** Lasts as long as the membership. */
   #cluster: Cluster | null = null;
+  #oldPartitions: OldPartitions | null = null;
   /** What the membership follows. */
   #subscription: OwnSubscription | null = null;
   /** Resolves when the join and all changes of topics so far have ended. Never rejects. */
@@ -248,6 +249,7 @@ export class ZookeeperConsumerConnector implements AsyncDisposable {
       );
       // A shutdown commits and ends all streams itself.
       if (this.#shutdown === null) this.#consumption.removeTopics(removed, error);
+      this.#oldPartitions?.forgetTopics(removed);
     });
   }
 
@@ -492,7 +494,7 @@ export class ZookeeperConsumerConnector implements AsyncDisposable {
     const cluster = (this.#cluster = new Cluster(this.#context, this.#client));
     const options = {
       cluster,
-      oldPartitions: new OldPartitions(this.#context.config, cluster),
+      oldPartitions: (this.#oldPartitions = new OldPartitions(this.#context.config, cluster)),
       openSession: this.#client.openSession,
       subscription,
       consumerId: this.consumerId,
