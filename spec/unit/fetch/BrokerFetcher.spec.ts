@@ -245,7 +245,9 @@ describe('BrokerFetcher, the size of requests', () => {
     });
     // Each has returned about as much as the others, although a response holds only two or three of the six.
     expect(Math.max(...counts.values())).toBeLessThanOrEqual(2 * Math.min(...counts.values()) + 3);
-    for (const { partitions: asked } of broker.fetches) expect(asked).toHaveLength(partitions.length);
+    // The first response has room for one partition. Later fetches leave out those whose chunks fill the queue.
+    const [first, second] = broker.fetches.map((fetch) => fetch.partitions.map(({ partition }) => partition));
+    expect([first, second?.slice(0, 5)]).toEqual([partitions, [1, 2, 3, 4, 5]]);
   });
 
   it('copies the chunks that are still queued when the next response arrives, which are the smaller part', async () => {
