@@ -16,6 +16,7 @@ import {
   BROKERS,
   GROUP,
   RETENTION_MS,
+  TOPICS,
   type Backlog,
   type Fault,
   type MemberPlan,
@@ -62,10 +63,11 @@ export class Player {
     this.#journal = journal;
     this.#rules = journal.rules;
     const { faults, gaps = [] } = schedule;
-    const isRewritten = (topic: string): boolean =>
-      faults.some((one) => 'refill' in one && one.topic === topic);
+    // Backlogs must be equal, and in a rewritten log an offset could be both a message and a gap.
+    const hasGaps = (topic: string): boolean =>
+      TOPICS.includes(topic) && !faults.some((one) => 'refill' in one && one.topic === topic);
     this.#load = new Load(world.servers, new Draw(schedule.seed), journal.record, (topic) =>
-      isRewritten(topic) ? [] : gaps,
+      hasGaps(topic) ? gaps : [],
     );
     this.#embeddedFaults = new EmbeddedFaults(world.servers, this.#load, this.#journal.record);
     setMaxListeners(Infinity, this.#healing.signal);
