@@ -41,7 +41,7 @@ export class RebalanceRuns {
   readonly #warnings: LogDeduplicator;
   /** The current attempt; resolves at its end, never rejects. */
   #attempt: Promise<void> = Promise.resolve();
-  /** Keeps the application's calls waiting between attempts; null while no run is active or waiting. */
+  /** Keeps the application's calls waiting between attempts; null unless the member is joining or rebalancing. */
   #callWait: CallWait | null = null;
   /** Something that may let the next attempt succeed has happened since the current one started. */
   #retryNow = new Wakeup();
@@ -72,7 +72,9 @@ export class RebalanceRuns {
    * follow. Rejects if the member is refused, or cannot register within the limit: servers may still be starting.
    */
   async join(register: () => Promise<void>, limitMs: number): Promise<void> {
+    this.#callWait = new CallWait(this.context.config);
     await this.#runs.add(() => this.#register(register, limitMs));
+    if (this.#callWait.hasEnded) this.#callWait = null;
     if (this.#isClosing()) throw closedWhileStarting();
     const joined = new Promise<void>((resolve, reject) => (this.#joining = { resolve, reject }));
     this.#hasRegistered = true;
@@ -173,7 +175,14 @@ export class RebalanceRuns {
     const { config, logger, signal } = this.context;
     const attempt = (): Promise<ConnectorError | null> => {
       this.#warnings.beginRound();
-      return register().then(() => null, asRebalanceError);
+      return register().then(
+        () => null,
+        (cause: unknown) => {
+          const error = asRebalanceError(cause);
+          this.#callWait?.attemptFailed(error);
+          return error;
+        },
+      );
     };
     const failure = await retry(new Deadline(limitMs, signal), attempt, {
       pauseMs: (error, retries) =>

@@ -31,7 +31,7 @@ describe.each(['0.8', '4'] as const)(
     }
 
     it.each([true, false])(
-      'it warns, and stores its last commit again (automatic commits: %s)',
+      'the member warns, and stores its last commit again (automatic commits: %s)',
       async (isAutomatic) => {
         await using scene = await startScene({ kafka });
         const { cluster, group } = scene;

@@ -107,6 +107,14 @@ async function outcomeOf(call: Promise<void>): Promise<unknown> {
 }
 
 describe.each(Object.entries(KINDS))('in %s', (_, settings) => {
+  it('a commit and a seek wait for the first join', async () => {
+    await using scene = await Scene.start(settings);
+    const member = scene.member();
+    void member.createMessageStreams({ t: 1 });
+    const calls = [member.commitOffsets(), member.seek({ topic: 't', partition: 1, nextOffset: 7 })];
+    expect(await Promise.all(calls.map(outcomeOf))).toEqual(['resolved', 'resolved']);
+  });
+
   it('a seek after the last commit holds for the next owner', async () => {
     await using scene = await Scene.start(settings);
     const first = scene.member();

@@ -15,12 +15,12 @@ import { APIS, ScriptedCoordinator } from '../offsets/support/ScriptedCoordinato
 /** The newest version of OffsetFetch. */
 const VERSIONS = { '0.10.2': 2, '2.4': 6, '2.5': 7 };
 
-type Work = () => void | Promise<void>;
+type Work = (item?: unknown) => void | Promise<void>;
 
 /** Each runs the work for every message, until the stream is closed. */
 const LOOPS = {
   'for await': async (stream: KafkaStream, work: Work) => {
-    for await (const _ of stream) await work();
+    for await (const message of stream) await work(message);
   },
   forEachBatch: (stream: KafkaStream, work: Work) => stream.forEachBatch(work, { maxMessages: 1 }),
   'forEach by key': (stream: KafkaStream, work: Work) =>
