@@ -5,8 +5,11 @@ import type { Violation } from './Violation';
 
 const rule = 'partitions take turns';
 
-/** While one partition delivers this many messages, each other one must deliver half as many. */
-const WINDOW = 5 * MESSAGES_PER_FETCH;
+/**
+ * While one partition delivers this many messages, each other one must deliver half as many. Even with fair turns, a window can
+ * miss a fetch of the other at each end, so it must not be much shorter.
+ */
+const WINDOW = 8 * MESSAGES_PER_FETCH;
 
 /** The partitions of the backlog have one stream, equal messages and equally fast brokers, and no fault hits them. */
 export function* partitionsTakeTurns(history: History): Iterable<Violation> {
