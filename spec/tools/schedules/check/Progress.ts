@@ -77,9 +77,12 @@ export class Progress {
         place.end = entry.offset + 1;
         place.values.set(entry.offset, entry.value);
         break;
-      case 'messages deleted':
+      case 'messages deleted': {
         place.start = entry.offset;
+        const owner = this.#owners.get(entry.partition);
+        if (owner !== undefined && this.#resetIfNeeded(place)) owner.hasPosition = false;
         break;
+      }
       case 'offset deleted':
         Object.assign(place, { next: null, stored: null, repeatable: Infinity });
         break;
@@ -117,10 +120,16 @@ export class Progress {
     if (place === undefined || this.#owners.get(partition)?.member === member) return;
     this.#isMoving = false;
     this.#owners.set(partition, { member, hasPosition: position >= place.start });
-    if (place.next !== null && place.next >= place.start) return;
+    this.#resetIfNeeded(place);
+  }
+
+  /** Applies `auto.offset.reset` if there is no position within the log, and returns whether that was so. */
+  #resetIfNeeded(place: Place): boolean {
+    if (place.next !== null && place.next >= place.start) return false;
     place.next = this.#history.rules.reset === 'smallest' ? place.start : place.end;
     place.isAtStart = true;
     place.repeatable = Infinity;
+    return true;
   }
 
   #giveUp(member: string, partition: string, isLost: boolean): void {

@@ -15,6 +15,8 @@ import type { World } from './World';
 /** The event hits the first topic. */
 const [TOPIC = '', OTHER = ''] = SCENE_TOPICS;
 const OLD_MESSAGES = 5;
+/** The larger default of `fetch.wait.max.ms`, and the way to the broker. */
+const LONGEST_FETCH_MS = 600;
 /** After this time without a commit, a renewal no longer waits for a partition to be quiet. */
 const PATIENCE_MS = 15 * 60_000;
 
@@ -151,11 +153,19 @@ async function resetOffsets(stage: Stage, topics: readonly string[], to: ResetTa
     stage.record({ type: 'offset set', partition: keyOf(at), offset: at.newOffset });
 }
 
-/** While the group is stopped, one log loses messages that it has not read. The other loses just those that it has. */
+/**
+ * While the group is stopped or suspended, one log loses messages that it has not read. The other loses just those that it
+ * has read.
+ */
 async function retention(stage: Stage): Promise<void> {
   const { embedded } = stage.servers;
   await begin(stage);
-  await stage.stop();
+  const isStopped = stage.draw.chance(0.5);
+  if (isStopped) await stage.stop();
+  const suspended = await Promise.all(stage.live.map(({ process }) => process));
+  for (const process of suspended) process.stall();
+  // Otherwise a fetch that is still waiting would get the messages.
+  await sleep(LONGEST_FETCH_MS);
   const read = embedded.describeTopic(TOPIC);
   await stage.write(SCENE_TOPICS, OLD_MESSAGES);
   for (const { partition, endOffset } of read) {
@@ -163,7 +173,8 @@ async function retention(stage: Stage): Promise<void> {
     embedded.deleteRecords(TOPIC, partition, offset);
     stage.record({ type: 'messages deleted', partition: `${TOPIC}/${partition}`, offset });
   }
-  await stage.start();
+  for (const process of suspended) process.resume();
+  await (isStopped ? stage.start() : stage.catchUp());
   await stage.pass();
 }
 
@@ -178,6 +189,8 @@ async function otherClient(stage: Stage): Promise<void> {
   });
   await begin(stage);
   if (scene.isQuiet) await sleep(PATIENCE_MS + 3 * RENEWAL_MS);
+  // A coordinator group would lose the partition after `max.poll.interval.ms`.
+  const extraMs = scene.isQuiet && scene.group.membership === 'zookeeper' ? PATIENCE_MS : 0;
   for (const isLong of [true, false]) {
     const sinceMs = nowMs();
     // The next round begins an interval after this one, and a message arrives at about that time.
@@ -188,7 +201,7 @@ async function otherClient(stage: Stage): Promise<void> {
     await sleep(lastMs + RENEWAL_MS + draw.between(-20, 2 * scene.member.latency.writeMs + 20) - nowMs());
     await stage.tell('hold');
     await stage.write([TOPIC], 1);
-    await sleep(isLong ? draw.between(2 * RENEWAL_MS, 3 * RENEWAL_MS) : draw.number(50));
+    await sleep(isLong ? extraMs + draw.between(2 * RENEWAL_MS, 3 * RENEWAL_MS) : draw.number(50));
     await stage.tell('continue');
     await stage.catchUp();
   }
