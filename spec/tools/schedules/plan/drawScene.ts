@@ -38,10 +38,7 @@ const SINCE_2_8: readonly Generation[] = ['3.9', '4'];
 /** The groups and releases for which the docs promise something in each scene. Those named twice are drawn more often. */
 const CASTS: Readonly<Record<Scene['kind'], readonly [readonly GroupName[], readonly Generation[]]>> = {
   'topic returns': [[...WITH_MEMBERS, 'alone'], SINCE_2_8],
-  replay: [
-    ['zookeeper', 'zookeeper', ...WITH_MEMBERS],
-    ['1.1', ...SINCE_2_8],
-  ],
+  replay: [WITH_MEMBERS, ['1.1', ...SINCE_2_8]],
   'offsets deleted in a stop': [
     ['offsets in Kafka', 'offsets in Kafka', ...WITH_MEMBERS],
     [...SINCE_2_8, '4'],
@@ -69,6 +66,7 @@ const NO_HABITS: Habits = {
 };
 
 const PULL_LOOPS = ['for await', 'batches'] as const;
+const WORK_LOOPS = ['forEach', 'forEachBatch'] as const;
 const SLOW_SESSION_MS = 60_000;
 
 /** With the default timings, an idle hour would take more processor time than all the rest of the seed. */
@@ -86,7 +84,9 @@ function slowTimings({ membership, hasConsumerProtocol = false }: GroupPlan): Se
 export function drawScene(draw: Draw, seed: number): Scene {
   const kind = KINDS[seed % KINDS.length] ?? 'replay';
   const [groups, releases] = CASTS[kind];
-  const name = draw.one(groups);
+  // Every second replay has the combination in which a member once spun for ever: default settings and `forEachBatch`.
+  const isAimed = kind === 'replay' && seed % 2 === 1;
+  const name = isAimed ? 'zookeeper' : draw.one(groups);
   const kafka = name === 'consumer' ? '4' : draw.one(releases);
   const isQuiet = kind === 'topic returns' || (kind === 'other client' && draw.chance(0.3));
   const isManual = kind === 'other client' || (kind !== 'replay' && draw.chance(0.25));
@@ -102,7 +102,11 @@ export function drawScene(draw: Draw, seed: number): Scene {
     ...settingsOf(group),
     ...(isQuiet && slowTimings(group)),
     ...(kind === 'other client' && { 'auto.commit.interval.ms': RENEWAL_MS }),
-    ...(name !== 'consumer' && name !== 'alone' && draw.chance(0.3) && cooperativeSettings(group)),
+    ...(!isAimed &&
+      name !== 'consumer' &&
+      name !== 'alone' &&
+      draw.chance(0.3) &&
+      cooperativeSettings(group)),
   };
   const member: MemberPlan = {
     name: '',
@@ -112,7 +116,9 @@ export function drawScene(draw: Draw, seed: number): Scene {
     topics: SCENE_TOPICS,
     threads: draw.between(1, 2),
     // Even while it is idle, `forEach` looks for slow work four times a second.
-    loop: draw.one(kind === 'topic returns' ? PULL_LOOPS : [...PULL_LOOPS, 'forEach', 'forEachBatch']),
+    loop: draw.one(
+      isAimed ? ['forEachBatch'] : [...PULL_LOOPS, ...(kind === 'topic returns' ? [] : WORK_LOOPS)],
+    ),
     concurrency: draw.between(1, 3),
     order: 'partition',
     workMs: draw.one([0, 30]),
