@@ -1,7 +1,7 @@
 import { isLegalTopicName } from '../zookeeper/paths';
 
-/** How spreadsheets label a row of sums. A topic or a group may have such a name, too. */
-const LABEL = /(^| )((sub)?totals?|sum):?( |$)/i;
+/** How spreadsheets and pandas label a row of sums. A topic or a group may have such a name, too. */
+const LABEL = /(^| )((sub)?totals?|sum):?( |$)|^all$/i;
 
 export function isTotalLabel(cell: string): boolean {
   return LABEL.test(cell);
@@ -31,7 +31,8 @@ export class RunningTotals {
   isTotal(topic: string, partition: string, offset: string): boolean {
     const number = Number(offset);
     if (partition === '0' && isTotalLabel(topic)) this.#realTopics.add(topic);
-    const isSum = number > 0 && (number === this.#total || number === this.#subtotal);
+    const mayBeSum = number > 0 || (this.#rows > 0 && this.#total === 0 && isTotalLabel(topic));
+    const isSum = mayBeSum && (number === this.#total || number === this.#subtotal);
     if (isSum && this.#mayBeLabel(topic, partition)) {
       this.#subtotal = 0;
       return true;

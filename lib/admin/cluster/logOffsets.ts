@@ -11,6 +11,7 @@ import { offsetsOf } from '../../fetch/offsetSource';
 import type { BrokerEndpoint } from '../../kafka/connection/brokerVersions';
 import { NONE, TOPIC_AUTHORIZATION_FAILED } from '../../kafka/protocol/errorCodes';
 import type { ClusterAccess } from './ClusterAccess';
+import { isTotalLabel } from '../totalRows';
 
 /** How long to ask again. A new leader needs a moment to be known, and to catch up with its replicas. */
 const ELECTION_MS = 2_500;
@@ -128,5 +129,6 @@ export function unknownPartition({ topic, partition }: TopicPartition, count: nu
 
 export function unknownTopic(topic: string): ConnectorError {
   const text = `topic ${excerpt(topic)} does not exist, or the client needs Describe permission for it`;
-  return new ConnectorError('BROKER_ERROR', text, { topic });
+  const hint = isTotalLabel(topic) ? '. If this is a row of totals in an offsets file, remove the row' : '';
+  return new ConnectorError('BROKER_ERROR', text + hint, { topic });
 }

@@ -128,6 +128,7 @@ it.each([
 it.each([
   `${CLEAN}Total,1,12`,
   `${CLEAN}Total,1.0,12.0`,
+  `${CLEAN}All,1,12.0`,
   `${CLEAN}Total,12`,
   `${CLEAN}Total: 12`,
   `${CLEAN}Grand total 12`,
@@ -144,6 +145,10 @@ it.each([
   const warn = jest.fn();
   expect(await load(content, warn)).toEqual(OFFSETS);
   expect(warn.mock.calls.join()).toContain('1 row is left out: 1 with a total');
+});
+
+it('skips a total of zeros', async () => {
+  expect(await load('orders,0,0\norders,1,0\nTotal,1,0.0')).toHaveLength(2);
 });
 
 it('skips subtotals', async () => {
