@@ -58,10 +58,13 @@ export class AutomaticCommits {
 
   /**
    * Stores the seeks that came after the last commit, so that they also hold for the next owner. With manual commits, it
-   * renews the stored offsets instead. Never rejects.
+   * keeps the stored offsets instead: it restores those that have disappeared, and renews the others. Never rejects.
    */
   async storeAtRelease(partitions: readonly PartitionTopicInfo[]): Promise<void> {
-    if (!this.#isEnabled) return this.renewals.renewNow(partitions);
+    if (!this.#isEnabled) {
+      await Promise.all([this.#restoreAtRelease(partitions), this.renewals.renewNow(partitions)]);
+      return;
+    }
     const sought = partitions.filter(({ commits }) => commits.hasNewJump);
     if (sought.length === 0) return;
     await this.storeProcessed(sought, { retryOnFailure: true }).catch((error: unknown) => {
@@ -166,6 +169,17 @@ export class AutomaticCommits {
       }
       await this.#changed.wait(signal, leftMs);
     }
+  }
+
+  async #restoreAtRelease(partitions: readonly PartitionTopicInfo[]): Promise<void> {
+    const missing = wantedRestores(partitions);
+    if (missing.length === 0) return;
+    await this.#commits
+      .commit(this.#partitions.claim, missing, { retryOnFailure: true })
+      .catch((error: unknown) => {
+        const text = `the offsets of ${namesOf(missing)} have disappeared and could not be stored again, so the next owner follows auto.offset.reset`;
+        this.#context.logger.error(text, { error });
+      });
   }
 
   #isPositioned({ failure, reader, commits }: PartitionTopicInfo): boolean {

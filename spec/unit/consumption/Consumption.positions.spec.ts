@@ -341,3 +341,20 @@ describe('Consumption, stopped partitions', () => {
     expect(reader.errors).toHaveLength(2);
   });
 });
+
+it('with manual commits, a release restores an offset that has disappeared, if that has failed so far', async () => {
+  await using broker = await brokerWith(5);
+  await using member = new MemberUnderTest(clusterOf([broker]), {
+    settings: { 'auto.commit.enable': false },
+  });
+  const { store } = member;
+  store.stored.set('orders/0', 3);
+  await member.claim([0]);
+  store.stored.clear();
+  store.failing.set('orders/0', new ConnectorError('BROKER_UNREACHABLE', 'for a spec'));
+  await member.rebalance([0]);
+  await until('the failed write', () => member.warnings.some((text) => text.includes('could not be stored')));
+  store.failing.clear();
+  await member.release();
+  expect(store.stored.get('orders/0')).toBe(3);
+});
