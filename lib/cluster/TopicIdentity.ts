@@ -103,7 +103,7 @@ export class TopicIdentity {
     this.#recreation = 'assumed';
   }
 
-  /** The application has given up the topic. If it reads it again, the messages from until then are not new to it. */
+  /** The application has given up the topic. If it is added again, its existing messages count as old. */
   forgetRecreation(): void {
     this.#recreation = 'none';
   }

@@ -175,7 +175,7 @@ function showsRecreation({ identity, createdBy }: KnownTopic): boolean {
 function isSameTopic({ partition, wasRecreated }: Entry, topic: KnownTopic, isAdded: boolean): boolean {
   const { identity } = topic;
   if (!isAdded && !identity.isRecreated) return true;
-  // That evidence may be older than the last claim.
+  // The topic may have been added or recreated before the last claim. The positions are valid if it has not changed since.
   return (
     showsRecreation(topic) &&
     partition.reader.history.topic === identity &&

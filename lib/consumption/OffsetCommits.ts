@@ -51,7 +51,7 @@ export function wantedOf(
   });
 }
 
-/** Writes the offset that the store has lost. It may be from before a seek, so it must not limit later commits. */
+/** For the offsets that the store has lost. `jumps: -1` lets a later commit store a lower offset, as after a seek back. */
 export function wantedRestores(partitions: readonly PartitionTopicInfo[]): WantedCommit[] {
   const wanted = wantedOf(partitions, ({ commits }) => (commits.isMissing ? commits.storedOffset : null));
   return wanted.map((one) => ({ ...one, jumps: -1, isRestore: true }));

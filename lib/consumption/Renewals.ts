@@ -13,7 +13,7 @@ import type { Streams } from './Streams';
 const LONGEST_TRANSACTION_MS = 15 * 60_000;
 /** Any rebalance can make a renewal fail. */
 const WARN_AT_FAILURES = 3;
-/** How long a message may wait for the renewal of its partition's offset. */
+/** How long a message may wait for the read of a renewal, and then again for its write. */
 const MAX_HOLD_MS = 1_000;
 /** Each attempt may hold up its partition, so the pauses between failed ones grow. */
 const ATTEMPT_BACKOFF = { firstMs: 500, maxMs: 60_000 };
@@ -27,8 +27,9 @@ interface Seen {
   deliveredOffset: number | null;
   /** When this is over, the offset is renewed although the partition is not quiet. */
   patience: Deadline;
-  /** The attempts since the last renewal, and the pause after the last one. */
+  /** Failed attempts since the last renewal. */
   attempts: number;
+  /** No new attempt starts before this is over. */
   pause: Deadline | null;
 }
 
@@ -45,7 +46,7 @@ export class Renewals {
   readonly #commits: OffsetCommits;
   readonly #streams: Pick<Streams, 'activityOf'>;
   readonly #seen = new WeakMap<PartitionTopicInfo, Seen>();
-  /** The partitions whose renewal has begun and not ended. They may have been let go already. */
+  /** The partitions whose renewal has begun and not ended. Their hold may have timed out. */
   readonly #renewing = new Set<PartitionTopicInfo>();
   #failures = 0;
 
@@ -69,7 +70,7 @@ export class Renewals {
     // 1. Only read. Nothing is held yet, so an unavailable coordinator stops no partition.
     const isOnlooker = this.#isOnlooker;
     const due: PartitionTopicInfo[] = [];
-    const running = this.#partitions.owned.filter((one) => one.isRunning && !this.#renewing.has(one));
+    const running = this.#partitions.owned.filter((one) => mayRenew(one) && !this.#renewing.has(one));
     const hasRead = await this.#exchange(running, (partition, found) => {
       if (this.#review(partition, found, isOnlooker)) due.push(partition);
       return false;
@@ -86,11 +87,17 @@ export class Renewals {
   /** Leaves out the partitions that have work. Never rejects. */
   async renewNow(partitions: readonly PartitionTopicInfo[] = this.#partitions.owned): Promise<void> {
     if (this.#isOnlooker) return;
-    const idle = partitions.filter((partition) => this.#isIdle(partition));
+    const idle = partitions.filter((one) => this.#isIdle(one) && one.state !== 'awaitingListener');
     const isDue: IsDue = (partition, found) => !this.#mayBePending(partition, found);
     // Partitions that have stopped get no more work.
     if (idle.some(({ isRunning }) => isRunning)) await this.#renewHeld(idle, isDue);
     else await this.#exchange(idle, isDue);
+  }
+
+  /** Resolves when no renewal of these partitions is in flight, or after the time that a message would wait for it. */
+  async untilEnded(partitions: readonly PartitionTopicInfo[]): Promise<void> {
+    if (!partitions.some((partition) => this.#renewing.has(partition))) return;
+    await new Deadline(MAX_HOLD_MS).run(() => this.#commits.finished()).catch(() => undefined);
   }
 
   /** A connector without a group that has committed nothing may only be looking at the messages of a group. */
@@ -121,7 +128,7 @@ export class Renewals {
     const isIdle = this.#isIdle(partition);
     const isQuiet = isIdle && seen.deliveredOffset === deliveredOffset;
     seen.deliveredOffset = deliveredOffset;
-    // The first work after the stored offset is likely to end with a commit, however long it takes.
+    // The first uncommitted message is still being processed, and will probably be committed. So start the wait again.
     if (!isIdle && (reader.processedOffset ?? 0) <= reader.pastGap(found.nextOffset))
       seen.patience = seen.patience.restarted();
     if (seen.pause?.isOver === false) return false;
@@ -137,7 +144,7 @@ export class Renewals {
   /** Renews the offsets that `#review` has found due, unless they have changed since. */
   async #renewSeen(partitions: readonly PartitionTopicInfo[]): Promise<void> {
     const isUnchanged: IsDue = (partition, { nextOffset }) =>
-      partition.isRunning && this.#seen.get(partition)?.nextOffset === nextOffset;
+      mayRenew(partition) && this.#seen.get(partition)?.nextOffset === nextOffset;
     const renewed = await this.#renewHeld(partitions, isUnchanged);
     for (const partition of partitions) {
       const seen = this.#seen.get(partition);
@@ -161,15 +168,22 @@ export class Renewals {
       partition.setHeld(true);
     }
     let limit: NodeJS.Timeout | undefined;
-    try {
-      for (const partition of partitions) if (!(await this.#untilIdle(partition))) return written;
-      // Delivery matters more than the renewal. A partition without a waiting message can stay held.
+    // Delivery matters more than the renewal. A partition without a waiting message can stay held.
+    const restartLimit = (): void => {
+      clearInterval(limit);
       limit = setInterval(() => {
         for (const one of partitions) if (one.isHeld && !one.reader.isEmpty) one.setHeld(false);
       }, MAX_HOLD_MS);
+    };
+    try {
+      for (const partition of partitions) if (!(await this.#untilIdle(partition))) return written;
+      restartLimit();
       const hasSucceeded = await this.#exchange(partitions, (partition, found) => {
-        if (partition.isHeld && isDue(partition, found)) written.add(partition);
-        return written.has(partition);
+        if (!partition.isHeld || !isDue(partition, found)) return false;
+        // A write cannot be taken back, so it gets the full time, however slow the read was.
+        if (written.size === 0) restartLimit();
+        written.add(partition);
+        return true;
       });
       if (hasSucceeded) this.#failures = 0;
       return hasSucceeded ? written : new Set();
@@ -182,7 +196,7 @@ export class Renewals {
     }
   }
 
-  /** Waiting for exclusive work delays no message. With concurrent work it does, so that wait is short. */
+  /** If messages run one at a time, the next one must wait anyway, so this has no limit. Otherwise it gives up soon. */
   async #untilIdle(partition: PartitionTopicInfo): Promise<boolean> {
     const { signal } = this.#context;
     const deadline = new Deadline(MAX_HOLD_MS);
@@ -220,4 +234,9 @@ export class Renewals {
         'Commit it now and then, or Kafka may delete it after offsets.retention.minutes',
     );
   }
+}
+
+/** In the other states, the rebalance listener may be committing through another client. */
+function mayRenew({ state }: PartitionTopicInfo): boolean {
+  return state === 'reading' || state === 'listenerFailed';
 }

@@ -33,7 +33,7 @@ export interface RevokeOptions {
 /** The result of `stop`, which `release` takes. */
 export interface StoppedPartitions {
   readonly partitions: ReadonlySet<TopicPartition>;
-  /** Runs the release like the steps before it: with or without an event, and with or without rejecting. */
+  /** Runs the release step. In a shutdown it does not reject, and if nothing moves, it emits no event. */
   readonly step: (name: RebalanceStep, work: () => Promise<void>) => Promise<void>;
 }
 
@@ -270,6 +270,9 @@ export class Handover {
 
   async #beforeReleasing(owned: readonly TopicPartition[]): Promise<void> {
     if (this.#isCooperative && owned.length === 0) return;
+    // The listener may commit through another client, which a renewal in flight would undo.
+    const { automaticCommits, claimed } = this.#consumption;
+    if (this.#callbacks.hasListener) await automaticCommits.renewals.untilEnded(claimed.among(owned));
     await this.#listener().beforeReleasingPartitions(owned, this.#consumption.awaited);
   }
 

@@ -236,7 +236,7 @@ export class RebalanceRuns {
     }
   }
 
-  /** Calls that still have no partitions wait for the next run, if there is one. */
+  /** Ends the wait of commits and seeks, unless another run is queued. */
   #runEnded(): void {
     if (this.#isWaiting && this.#callWait?.hasEnded === false) return;
     this.#callWait?.end();

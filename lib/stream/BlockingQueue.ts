@@ -27,7 +27,7 @@ interface Entry {
   /** Those that count towards the limit. */
   chunks: number;
   hasTurn: boolean;
-  /** How many chunks it has received, plus those that it has missed and can no longer make up for. */
+  /** Chunks received so far, raised if needed so that it is at most `MAX_MISSED_CHUNKS` behind the leading partition. */
   received: number;
 }
 
@@ -198,7 +198,7 @@ export class BlockingQueue {
 class ReadAhead {
   /** Whether the stream may fetch although its queue is full. */
   isDue = false;
-  /** Whether that was so when the last chunk was opened. */
+  /** Whether the stream was fast enough to fetch ahead when it opened its last chunk. */
   isFast = false;
   /** The size of the chunk that is being read, and when it was opened. */
   #readingBytes = 0;

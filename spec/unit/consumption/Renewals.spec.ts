@@ -1,6 +1,6 @@
 import { setTimeout as delay } from 'node:timers/promises';
 
-import type { ConnectorConfig, KafkaStream } from '../../../lib';
+import type { ConnectorConfig, ConsumerRebalanceListener, KafkaStream } from '../../../lib';
 import { GROUP_AUTHORIZATION_FAILED } from '../../../lib/kafka/protocol/errorCodes';
 import { OFFSET_FETCH } from '../../../lib/kafka/protocol/offsetFetch';
 import { until } from '../fetch/support/consumption';
@@ -35,6 +35,7 @@ async function sceneOn(
   kafka: keyof typeof VERSIONS,
   settings: Partial<ConnectorConfig> = {},
   loop: keyof typeof LOOPS = 'for await',
+  listener: ConsumerRebalanceListener = {},
 ) {
   const broker = await ScriptedBroker.start({ kafka: '2.1' });
   const apis = APIS.map(
@@ -47,6 +48,7 @@ async function sceneOn(
   const store = kafkaStoreOf([coordinator.endpoint], patient);
   const member = new MemberUnderTest(clusterOf([broker]), {
     settings: { 'auto.commit.enable': false, ...patient, ...settings },
+    listener,
   });
   const calls = { started: 0, running: 0, work: (() => undefined) as Work };
   void LOOPS[loop](member.stream, async () => {
@@ -237,4 +239,36 @@ it('renewals that fail are tried less and less often', async () => {
   expect(tries.length).toBeGreaterThan(4);
   expect(tries.length).toBeLessThan(12);
   expect(scene.member.warnings).toEqual([expect.stringContaining('could not be renewed')]);
+});
+
+describe('a renewal and the rebalance listener', () => {
+  it('the listener is called after a renewal in flight has ended', async () => {
+    const order: string[] = [];
+    const listener = { beforeReleasingPartitions: () => void order.push('listener') };
+    await using scene = await sceneOn('2.5', {}, 'for await', listener);
+    await scene.rounds(1);
+    const { commits } = scene.member.consumption;
+    let releasing = Promise.resolve();
+    scene.coordinator.fate = (name) => {
+      if (name === 'OffsetCommit' && order.push('write') === 1) {
+        void commits.finished().then(() => order.push('response'));
+        releasing = scene.member.release();
+      }
+      return 'respond';
+    };
+    await scene.rounds(1);
+    await releasing;
+    expect(order.slice(0, 3)).toEqual(['write', 'response', 'listener']);
+  });
+
+  it('no renewal starts while the partition waits for the listener', async () => {
+    await using scene = await sceneOn('2.5');
+    const { consumption } = scene.member;
+    await consumption.stop(consumption.partitions);
+    let finish = (_: boolean): void => undefined;
+    consumption.start(new Promise((resolve) => (finish = resolve)));
+    expect(await scene.rounds(3)).toEqual([]);
+    finish(true);
+    expect(await scene.rounds(3)).toContain(0);
+  });
 });
