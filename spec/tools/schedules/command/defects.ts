@@ -407,6 +407,7 @@ export const DEFECTS: readonly Defect[] = [
   },
   {
     name: 'largest always replays',
+    searchFrom: 3,
     rule: 'nothing is replayed',
     edits: [
       {
@@ -418,6 +419,7 @@ export const DEFECTS: readonly Defect[] = [
   },
   {
     name: 'every seek rejects',
+    searchFrom: 2,
     rule: 'calls succeed',
     edits: [
       {
@@ -442,6 +444,7 @@ export const DEFECTS: readonly Defect[] = [
   },
   {
     name: 'calls give up after one attempt',
+    searchFrom: 2,
     rule: 'calls succeed',
     edits: [{ file: 'lib/group/CallWait.ts', find: 'if (isRoutine(error))', replace: 'if (false)' }],
   },
@@ -456,6 +459,15 @@ export const DEFECTS: readonly Defect[] = [
         replace: 'return false;',
       },
     ],
+  },
+  {
+    name: 'renewal during work',
+    searchFrom: 6,
+    rule: 'renewals wait for work',
+    edits: [
+      "return this.#streams.activityOf(partition) === 'idle';",
+      "if (activity === 'idle') return true;",
+    ].map((find) => ({ file: 'lib/consumption/Renewals.ts', find, replace: 'return true;' })),
   },
   {
     name: 'a loop spins in microtasks',
