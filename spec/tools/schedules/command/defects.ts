@@ -44,7 +44,7 @@ export const DEFECTS: readonly Defect[] = [
   },
   {
     name: 'delivery after a lost session',
-    searchFrom: 2,
+    searchFrom: 408,
     rule: 'one reader at a time',
     edits: [
       {
@@ -154,7 +154,7 @@ export const DEFECTS: readonly Defect[] = [
   },
   {
     name: 'nothing withheld',
-    searchFrom: 12,
+    searchFrom: 114,
     rule: 'nothing is repeated',
     edits: [
       {
@@ -166,7 +166,7 @@ export const DEFECTS: readonly Defect[] = [
   },
   {
     name: 'no second round',
-    searchFrom: 2,
+    searchFrom: 148,
     rule: 'settles',
     edits: [{ file: MEMBERSHIP, find: 'await this.#needsNextRound(', replace: 'false && (' }],
   },
