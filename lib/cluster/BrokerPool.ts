@@ -94,6 +94,11 @@ export class BrokerPool {
     }
   }
 
+  /** A look-up has taken too long, but goes on. Later requests then do not wait behind it on a silent connection. */
+  markOverdue(): void {
+    for (const shared of this.#shared.values()) shared.markOverdue();
+  }
+
   /** A connection for the caller alone, who must close it or give it back. */
   async take(broker: BrokerEndpoint, signal: AbortSignal): Promise<BrokerConnection> {
     this.#assertOpen();

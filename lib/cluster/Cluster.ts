@@ -26,6 +26,8 @@ export type { Leader } from './MetadataCache';
 
 /** How long a look-up asks again while the brokers have only just started. Its caller then reports that, and retries. */
 const STARTING_MS = 2_000;
+/** How long registered brokers may take to prove that they are ours. This includes looking up their names. */
+const PROOF_LIMIT_MS = 10_000;
 /** How long a commit waits for its topics to be confirmed. */
 const CONFIRM_LIMIT_MS = 1_000;
 /** How long an unused connection of a fetcher or coordinator stays open: through an election. */
@@ -400,7 +402,7 @@ export class Cluster {
   /** Whether a broker that is registered there belongs to our cluster. */
   async #hasOurBrokers(registry: ZookeeperRegistry, signal: AbortSignal): Promise<boolean> {
     const registered = await registry.brokers({ mayBeNone: true });
-    return new Deadline(STARTING_MS, signal)
+    return new Deadline(PROOF_LIMIT_MS, signal)
       .run((ending) =>
         Promise.any(registered.map(async (broker) => (await this.pool.take(broker, ending)).close())),
       )

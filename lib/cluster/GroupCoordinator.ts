@@ -1,18 +1,16 @@
-import { setMaxListeners } from 'node:events';
-
 import PQueue from 'p-queue';
 
 import { Deadline } from '../common/Deadline';
 import { MAX_INT } from '../common/delay';
 import { ConnectorError } from '../common/errors';
 import { thisMoment, type Moment } from '../common/lease';
-import { untilAnyAborted, withGracePeriod } from '../common/signals';
 import type { BrokerConnection } from '../kafka/connection/BrokerConnection';
 import { brokerAddress, type BrokerEndpoint, type BrokerVersions } from '../kafka/connection/brokerVersions';
 import { COORDINATOR_NOT_AVAILABLE, NOT_COORDINATOR } from '../kafka/protocol/errorCodes';
 import { findCoordinatorRequest } from '../kafka/protocol/findCoordinator';
 import type { KafkaRequest } from '../kafka/protocol/wire';
 import type { Cluster } from './Cluster';
+import { ConnectionAttempts, type Attempt } from './ConnectionAttempts';
 import { findCoordinator } from './findCoordinator';
 import { HEAD_START_MS } from './KnownBrokers';
 
@@ -38,7 +36,8 @@ export interface CoordinatorTurn {
    * error that `request` throws, with the error of reading the brokers, or with the reason of the signal.
    *
    * @param request - called right before the request is sent
-   * @param deadline - includes the search for the coordinator, and the connection
+   * @param deadline - includes the wait for a connection. The search for the coordinator and the connecting go on
+   *   afterwards, for the next request.
    * @param checkAfterMs - for requests that the coordinator holds back. After this long without a response, the broker
    *   must prove that it is alive and still the coordinator.
    */
@@ -49,14 +48,20 @@ export interface CoordinatorTurn {
   ): Promise<CoordinatorResponse<R>>;
 }
 
+interface RequestLimits {
+  /** For the caller. */
+  readonly deadline: Deadline;
+  /** How long the connection may be silent after the request is sent. */
+  readonly timeoutMs: number;
+  readonly mayBeHeldBack: boolean;
+}
+
 /** With less time left, no request can succeed. Timers may fire a little early. */
 const MIN_MS = 10;
 /** A look-up has time for this many silent brokers. */
 const BROKERS_PER_LOOK_UP = 3;
 /** For each check of a coordinator that holds back a request. */
 const CHECK_LIMIT_MS = 5_000;
-/** With the whole `socket.timeout.ms`, connections to silent brokers would pile up. */
-const ABANDONED_MS = 3_000;
 
 /**
  * The client of a group's coordinator, with a connection that nobody else uses. It finds the coordinator when needed, and
@@ -70,13 +75,15 @@ export class GroupCoordinator {
   #versions: BrokerVersions | null = null;
   /** Brokers handle the requests of a connection one after the other, and none may overtake another. */
   readonly #turns = new PQueue({ concurrency: 1 });
-  /** Ends connection attempts. */
-  readonly #closing = new AbortController();
+  /** Null unless a connection is being opened. */
+  #opening: ConnectionAttempts | null = null;
+  /** A request whose caller has run out of time, until it ends. Never rejects. */
+  #unanswered: Promise<unknown> | null = null;
+  #isClosed = false;
 
   constructor(cluster: Pick<Cluster, 'pool' | 'brokers'>, group: string) {
     this.#cluster = cluster;
     this.#group = group;
-    setMaxListeners(Infinity, this.#closing.signal); // one per connection attempt, which is not a leak
   }
 
   /** Of the last coordinator that was asked; null before the first. */
@@ -98,9 +105,10 @@ export class GroupCoordinator {
       .catch(() => null);
   }
 
-  /** Cancels the running request. */
+  /** Cancels the running request, and all attempts to connect. */
   close(): void {
-    this.#closing.abort();
+    this.#isClosed = true;
+    this.#opening?.abort(closed());
     this.#connection?.close();
   }
 
@@ -109,10 +117,15 @@ export class GroupCoordinator {
   };
 
   readonly #send: CoordinatorTurn['send'] = async (request, deadline, checkAfterMs) => {
+    const unanswered = this.#unanswered;
+    if (unanswered !== null)
+      await within('the group coordinator has not responded to the last request', deadline, () => unanswered);
+    const timeoutMs = Math.max(1, Math.min(Math.ceil(deadline.leftMs), checkAfterMs ?? MAX_INT));
+    const limits = { deadline, timeoutMs, mayBeHeldBack: checkAfterMs !== undefined };
     const kept = this.#connection;
     if (kept !== null && !kept.closed) {
       try {
-        return await this.#sendOn(kept, request, deadline, checkAfterMs);
+        return await this.#sendOn(kept, request, limits);
       } catch (error) {
         // A connection that died while it was idle fails only now. If the coordinator was silent instead, the time is
         // over.
@@ -122,30 +135,30 @@ export class GroupCoordinator {
     }
     // The long wait is for the response. A silent broker must not use it up before the request is sent.
     const connection = await this.#open(deadline.atMost(checkAfterMs ?? Infinity));
-    return this.#sendOn(connection, request, deadline, checkAfterMs);
+    return this.#sendOn(connection, request, limits);
   };
 
   async #sendOn<R extends WithErrorCodes>(
     connection: BrokerConnection,
     request: RequestFor<R>,
-    deadline: Deadline,
-    checkAfterMs: number | undefined,
+    { deadline, timeoutMs, mayBeHeldBack }: RequestLimits,
   ): Promise<CoordinatorResponse<R>> {
-    const timeoutMs = Math.max(1, Math.min(Math.ceil(deadline.leftMs), checkAfterMs ?? MAX_INT));
     const broker = brokerAddress(connection.broker);
     this.#versions = connection.versions;
     const sentAt = thisMoment();
     const message = request(connection.versions, connection.broker);
     const late = `group coordinator ${broker} has not responded to ${message.api.name}`;
-    const response = await within(late, deadline, (signal) =>
-      connection.request(message, {
-        timeoutMs,
-        ...(checkAfterMs !== undefined && {
-          isHeldBack: () => this.#isCoordinator(connection.broker, signal),
-        }),
-        signal,
-      }),
-    );
+    const response = await within(late, deadline, (signal) => {
+      if (mayBeHeldBack) {
+        const isHeldBack = (): Promise<boolean> => this.#isCoordinator(connection.broker, signal);
+        return connection.request(message, { timeoutMs, isHeldBack, signal });
+      }
+      // Connecting may have used up most of the time. An abort at the deadline would close the new connection.
+      const responding = connection.request(message, { timeoutMs, signal: deadline.signal });
+      const ended = (): null => (this.#unanswered = null);
+      this.#unanswered = responding.then(ended, ended);
+      return responding;
+    });
     if (isElsewhere(response)) this.#drop();
     return { response, broker, sentAt };
   }
@@ -153,7 +166,8 @@ export class GroupCoordinator {
   async #isCoordinator(broker: BrokerEndpoint, signal: AbortSignal): Promise<boolean> {
     const deadline = new Deadline(CHECK_LIMIT_MS, signal);
     try {
-      if (brokerAddress(await this.#lookUp(deadline)) !== brokerAddress(broker)) return false;
+      const named = await deadline.run((ending) => this.#lookUp(CHECK_LIMIT_MS, ending));
+      if (brokerAddress(named) !== brokerAddress(broker)) return false;
       await deadline.run((ending) =>
         this.#cluster.pool.request(broker, findCoordinatorRequest(this.#group), { signal: ending }),
       );
@@ -163,34 +177,50 @@ export class GroupCoordinator {
     }
   }
 
+  /** Each request starts with a new look-up, because the coordinator of an earlier attempt may have failed since. */
   async #open(deadline: Deadline): Promise<BrokerConnection> {
+    deadline.signal.throwIfAborted();
+    if (this.#isClosed) throw closed();
     this.#drop();
-    const coordinator = await this.#lookUp(deadline);
-    const late = `the group coordinator, ${brokerAddress(coordinator)}, could not be connected to`;
-    const connection = await within(late, deadline, (signal) => this.#take(coordinator, signal));
-    this.#connection = connection;
-    // If it was ended in the meantime, there was nothing to drop yet.
-    if (deadline.signal.aborted) this.#drop();
-    return connection;
+    const { pool } = this.#cluster;
+    const step = { isLookUp: true, what: 'no broker has named the group coordinator', ms: deadline.leftMs };
+    const opening = this.#addAttempt(async (signal) => {
+      const coordinator = await this.#lookUp(step.ms, signal);
+      step.isLookUp = false;
+      step.what = `the group coordinator, ${brokerAddress(coordinator)}, could not be connected to`;
+      step.ms = deadline.leftMs;
+      return pool.take(coordinator, signal);
+    });
+    try {
+      return await deadline.run(
+        () => opening,
+        () => tooLate(step.what, step.ms),
+      );
+    } finally {
+      if (step.isLookUp && this.#opening !== null) pool.markOverdue();
+    }
   }
 
-  #lookUp(deadline: Deadline): Promise<BrokerEndpoint> {
-    const headStartMs = Math.min(HEAD_START_MS, deadline.leftMs / BROKERS_PER_LOOK_UP);
-    return within('no broker has named the group coordinator', deadline, (signal) =>
-      findCoordinator(this.#cluster, this.#group, { signal, headStartMs }),
-    );
+  #addAttempt(attempt: Attempt): Promise<BrokerConnection> {
+    if (this.#opening !== null) this.#opening.add(attempt);
+    else {
+      this.#opening = new ConnectionAttempts(attempt);
+      this.#opening.result.then(
+        (connection) => {
+          this.#opening = null;
+          this.#connection = connection;
+          if (this.#isClosed) connection.close();
+        },
+        () => (this.#opening = null),
+      );
+    }
+    return this.#opening.result;
   }
 
-  /**
-   * The attempt continues for a moment when nobody waits for it any more. Brokers of 0.9 are recognised only after up
-   * to 2 s of silence, and the next look-up should not have to wait for that again.
-   */
-  async #take(broker: BrokerEndpoint, signal: AbortSignal): Promise<BrokerConnection> {
-    const connection = await withGracePeriod(signal, ABANDONED_MS, (abandoned) =>
-      untilAnyAborted([abandoned, this.#closing.signal], (ending) => this.#cluster.pool.take(broker, ending)),
-    );
-    if (signal.aborted) connection.close();
-    return connection;
+  /** @param wantedMs - several brokers are asked within this time, if the first ones are silent */
+  #lookUp(wantedMs: number, signal: AbortSignal): Promise<BrokerEndpoint> {
+    const headStartMs = Math.min(HEAD_START_MS, wantedMs / BROKERS_PER_LOOK_UP);
+    return findCoordinator(this.#cluster, this.#group, { signal, headStartMs });
   }
 
   #drop(): void {
@@ -201,8 +231,16 @@ export class GroupCoordinator {
 
 /** @param what - what has not happened, if the time runs out */
 function within<T>(what: string, deadline: Deadline, work: (signal: AbortSignal) => Promise<T>): Promise<T> {
-  const text = `${what} within ${Math.max(1, Math.round(deadline.leftMs))} ms`;
-  return deadline.run(work, () => new ConnectorError('BROKER_UNREACHABLE', text));
+  const { leftMs } = deadline;
+  return deadline.run(work, () => tooLate(what, leftMs));
+}
+
+function tooLate(what: string, limitMs: number): ConnectorError {
+  return new ConnectorError('BROKER_UNREACHABLE', `${what} within ${Math.max(1, Math.round(limitMs))} ms`);
+}
+
+function closed(): ConnectorError {
+  return new ConnectorError('BROKER_UNREACHABLE', 'the connection to the group coordinator is closed');
 }
 
 /** Whether the broker is not the coordinator, or no longer. */

@@ -1,39 +1,40 @@
 import { ConnectorError } from '../common/errors';
 import { untilAborted } from '../common/signals';
 import type { BrokerConnection } from '../kafka/connection/BrokerConnection';
+import { ConnectionAttempts, type Attempt } from './ConnectionAttempts';
 
-/** If a caller has given up, later ones use a new connection while what it waited for is this much overdue. */
+/** If a caller has given up, later ones try a new connection while what it waited for is this much overdue. */
 const SILENT_MS = 1_000;
-/**
- * How long an attempt to connect continues without callers. Brokers of 0.9 may be recognised only after 2 s of
- * silence, and the next attempt should not have to wait for that again.
- */
-const ABANDONED_MS = 3_000;
+
+interface Call {
+  readonly startedMs: number;
+}
 
 /**
- * A connection that several callers use at once. A caller that gives up only stops waiting, because the requests of the
- * others must not fail. A retired connection gets no new callers, and closes after its last one.
+ * A connection that several callers use at once. A caller that gives up only stops waiting: the requests of the others
+ * must not fail, and the next caller can use a connection that opens later. A retired connection gets no new callers,
+ * and closes after its last one.
  */
 export class SharedConnection {
-  readonly #opening: Promise<BrokerConnection>;
+  readonly #open: Attempt;
+  readonly #opening: ConnectionAttempts;
   /** Null while it is being opened. */
   #connection: BrokerConnection | null = null;
-  #callers = 0;
+  /** The calls that somebody waits for. */
+  readonly #calls = new Set<Call>();
+  /** The calls that have taken too long for their callers, and whose work has not ended yet. */
+  readonly #overdue = new Set<Call>();
   #isRetired = false;
-  /** Ends the attempt to connect. */
-  readonly #closing = new AbortController();
-  /** When the callers began that have given up, and whose work has not ended yet. */
-  readonly #abandoned = new Set<{ readonly startedMs: number }>();
-  /** Ends an attempt to connect that has no callers. */
-  #timer: NodeJS.Timeout | undefined;
+  #isClosed = false;
 
-  constructor(open: (signal: AbortSignal) => Promise<BrokerConnection>) {
-    this.#opening = open(this.#closing.signal);
-    this.#opening.then(
+  constructor(open: Attempt) {
+    this.#open = open;
+    this.#opening = new ConnectionAttempts(open);
+    this.#opening.result.then(
       (connection) => {
         this.#connection = connection;
-        clearTimeout(this.#timer);
-        if (this.#closing.signal.aborted) connection.close();
+        this.#overdue.clear();
+        if (this.#isClosed) connection.close();
         else this.#closeIfUnused();
       },
       () => this.close(),
@@ -42,13 +43,13 @@ export class SharedConnection {
 
   /** Whether new callers may use it. */
   get isUsable(): boolean {
-    const isSilent = [...this.#abandoned].some(({ startedMs }) => performance.now() - startedMs >= SILENT_MS);
-    return !this.#isRetired && !isSilent && this.#connection?.closed !== true;
+    if (this.#isRetired) return false;
+    return this.#connection === null || (this.isOpen && !this.#isSilent);
   }
 
   /** Whether no request is pending on it. */
   get isIdle(): boolean {
-    return this.#callers === 0 && this.#abandoned.size === 0;
+    return this.#calls.size === 0 && this.#overdue.size === 0;
   }
 
   get isOpen(): boolean {
@@ -57,29 +58,35 @@ export class SharedConnection {
 
   /** Whether nothing is left of it. */
   get isClosed(): boolean {
-    return this.#closing.signal.aborted;
+    return this.#isClosed;
   }
 
   /** Rejects with the reason of the signal as soon as it is aborted. */
   async use<T>(work: (connection: BrokerConnection) => T | Promise<T>, signal: AbortSignal): Promise<T> {
+    if (this.#connection === null && this.#isSilent) {
+      this.#overdue.clear();
+      this.#opening.add(this.#open);
+    }
     const call = { startedMs: performance.now() };
-    const result = this.#opening.then((connection) => {
+    const result = this.#opening.result.then((connection) => {
       signal.throwIfAborted();
       return work(connection);
     });
-    this.#callers += 1;
-    clearTimeout(this.#timer);
+    this.#calls.add(call);
     try {
       return await untilAborted(result, signal);
     } finally {
-      this.#callers -= 1;
-      if (signal.aborted) {
-        const ended = (): boolean => this.#abandoned.delete(call);
-        this.#abandoned.add(call);
-        result.then(ended, ended);
-      }
+      this.#calls.delete(call);
+      if (signal.aborted) this.#overdue.add(call);
+      const ended = (): boolean => this.#overdue.delete(call);
+      result.then(ended, ended);
       this.#closeIfUnused();
     }
+  }
+
+  /** The running calls go on, but count as if their callers had given up. */
+  markOverdue(): void {
+    for (const call of this.#calls) this.#overdue.add(call);
   }
 
   retire(): void {
@@ -89,17 +96,17 @@ export class SharedConnection {
 
   /** Fails the requests of all callers. */
   close(): void {
-    this.#isRetired = true;
-    this.#closing.abort(new ConnectorError('BROKER_UNREACHABLE', 'the connection is no longer needed'));
+    this.#isRetired = this.#isClosed = true;
+    this.#opening.abort(new ConnectorError('BROKER_UNREACHABLE', 'the connection is no longer needed'));
     this.#connection?.close();
-    clearTimeout(this.#timer);
+  }
+
+  get #isSilent(): boolean {
+    return [...this.#overdue].some(({ startedMs }) => performance.now() - startedMs >= SILENT_MS);
   }
 
   #closeIfUnused(): void {
-    if (this.isClosed || this.#callers > 0) return;
-    if (this.#connection === null) {
-      clearTimeout(this.#timer);
-      this.#timer = setTimeout(() => this.close(), ABANDONED_MS);
-    } else if (this.#isRetired || this.#connection.closed) this.close();
+    if (this.#isClosed || this.#calls.size > 0) return;
+    if (this.#isRetired || this.#connection?.closed === true) this.close();
   }
 }

@@ -12,6 +12,8 @@ import { ForeignBroker } from './ClusterIdentity';
 const MAX_BROKERS_TO_TRY = 3;
 /** A broker that has not responded by then counts as unreachable. */
 const LIMIT_MS = 5_000;
+/** Where that fails the start. If the first name server is down, looking up a name alone takes 5 s. */
+const BOOTSTRAP_LIMIT_MS = 10_000;
 
 type Pool = Pick<BrokerPool, 'take' | 'giveBack'>;
 
@@ -33,7 +35,12 @@ export async function assertServed(cluster: Cluster, { config, logger, signal }:
   // Registered brokers with a plaintext listener need no check.
   if (areRegistered && config['security.protocol'] === 'PLAINTEXT') return;
   if (brokers.some((broker) => cluster.pool.isConnected(broker))) return;
-  const failures = await connectionErrors(brokers, cluster.pool, signal);
+  const failures = await connectionErrors(
+    brokers,
+    cluster.pool,
+    signal,
+    areRegistered ? LIMIT_MS : BOOTSTRAP_LIMIT_MS,
+  );
   const refusal = failures.find(({ code }) => code === 'BROKER_ERROR');
   if (areRegistered && refusal !== undefined) throw refusal;
   // A member that has known its cluster waits for it, or finds out that it was replaced.
@@ -57,9 +64,10 @@ export async function connectionErrors(
   brokers: readonly BrokerEndpoint[],
   pool: Pool,
   signal: AbortSignal,
+  limitMs = LIMIT_MS,
 ): Promise<readonly ConnectorError[]> {
   const asked = brokers.slice(0, MAX_BROKERS_TO_TRY);
-  const failures = await tryAll(asked, pool, signal, LIMIT_MS);
+  const failures = await tryAll(asked, pool, signal, limitMs);
   // A slow KDC or token source says nothing about the broker. Its result decides, and the attempt limits the wait.
   const undecided = asked.filter((_, at) => failures[at]?.cause instanceof MechanismInterrupted);
   const final = undecided.length === 0 || signal.aborted ? failures : await tryAll(undecided, pool, signal);

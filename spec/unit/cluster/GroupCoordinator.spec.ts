@@ -3,6 +3,7 @@ import { createServer, type AddressInfo } from 'node:net';
 import type { Connect } from '../../../lib/cluster/connectWith';
 import { delay } from '../../../lib/common/delay';
 import { ConnectorError } from '../../../lib/common/errors';
+import { untilAborted } from '../../../lib/common/signals';
 import { BrokerConnection } from '../../../lib/kafka/connection/BrokerConnection';
 import type { BrokerEndpoint } from '../../../lib/kafka/connection/brokerVersions';
 import { waitFor } from '../../support/waitFor';
@@ -148,15 +149,6 @@ describe('the group coordinator', () => {
     },
   );
 
-  it('does not keep connection attempts to a silent broker that nobody waits for', async () => {
-    const attempts: AbortSignal[] = [];
-    const connect: Connect = (_, signal) => new Promise(() => attempts.push(signal));
-    using store = kafkaStoreOf([await nowhere(1)], { 'offsets.channel.socket.timeout.ms': 100 }, { connect });
-    await store.write(AT, ONCE);
-    expect(attempts).toHaveLength(1);
-    await waitFor(() => attempts[0]?.aborted, { description: 'the end of the attempt' });
-  });
-
   it('is looked up again at once, within the same try, if the broker is no longer the coordinator', async () => {
     await using one = await ScriptedCoordinator.start({ id: 1 });
     await using two = await ScriptedCoordinator.start({ id: 2 });
@@ -250,35 +242,6 @@ describe('the group coordinator', () => {
     });
   });
 
-  it('keeps no connection that opens after everyone has stopped waiting', async () => {
-    await using broker = await ScriptedCoordinator.start();
-    let comeLate = (): void => undefined;
-    const late = new Promise<void>((resolve) => (comeLate = resolve));
-    let connections = 0;
-    using store = kafkaStoreOf(
-      [broker.endpoint],
-      { 'offsets.channel.socket.timeout.ms': 500 },
-      {
-        connect: async (endpoint) => {
-          const connection = await BrokerConnection.connect(endpoint, {
-            clientId: 'spec',
-            timeoutMs: 20_000,
-            maxFrameBytes: 1000,
-          });
-          connections += 1;
-          // The first connection is that of the look-up.
-          if (connections === 2) await late;
-          return connection;
-        },
-      },
-    );
-    const errors = await store.write(AT, ONCE);
-    expect(errors.get('t/0')?.message).toMatch(/could not be connected to within \d+ ms/);
-    expect(broker.openConnections).toBe(2);
-    comeLate();
-    await waitFor(() => broker.openConnections === 1, { description: 'its end' });
-  });
-
   it('is found by a later try if connecting to a 0.9 broker takes longer than a try may', async () => {
     await using broker = await ScriptedCoordinator.start();
     let isKnown = false;
@@ -298,5 +261,61 @@ describe('the group coordinator', () => {
     expect((await store.write(AT, ONCE)).size).toBe(AT.length);
     await waitFor(() => isKnown, { description: 'the first connection' });
     await expect(store.write(AT, ONCE)).resolves.toEqual(new Map());
+  });
+});
+
+describe('connecting to the group coordinator', () => {
+  const SHORT = { 'offsets.channel.socket.timeout.ms': 300 };
+
+  /** The attempts to connect, from 1, that `isHeld` selects wait until they are released. */
+  function heldAttempts(isHeld: (nth: number) => boolean) {
+    const signals: AbortSignal[] = [];
+    let release = (): void => undefined;
+    const released = new Promise<void>((resolve) => (release = resolve));
+    const connect: Connect = async (endpoint, signal) => {
+      if (isHeld(signals.push(signal))) await untilAborted(released, signal);
+      const options = { clientId: 'spec', timeoutMs: 20_000, maxFrameBytes: 1000, signal };
+      return BrokerConnection.connect(endpoint, options);
+    };
+    return { connect, release, signals };
+  }
+
+  const written = (store: ReturnType<typeof kafkaStoreOf>): Promise<unknown> =>
+    waitFor(async () => (await store.write(AT, ONCE)).size === 0, { description: 'a commit' });
+
+  // The first connection is that of the look-up.
+  it.each([1, 2])(
+    'goes on after the request has given up at connection %d, and serves the next',
+    async (held) => {
+      await using broker = await ScriptedCoordinator.start();
+      const { connect, release, signals } = heldAttempts((nth) => nth === held);
+      using store = kafkaStoreOf([broker.endpoint], SHORT, { connect });
+      expect((await store.write(AT, ONCE)).get('t/0')?.message).toMatch(/within \d+ ms/);
+      release();
+      await waitFor(() => broker.openConnections === 2, { description: 'both connections' });
+      expect(broker.asked).toEqual(['FindCoordinator']);
+      expect(signals.map(({ aborted }) => aborted)).toEqual([false, false]);
+      await written(store);
+    },
+  );
+
+  it.each([1, 2])('is tried again while connection %d is stuck', async (held) => {
+    await using broker = await ScriptedCoordinator.start();
+    const { connect, signals } = heldAttempts((nth) => nth === held);
+    using store = kafkaStoreOf([broker.endpoint], SHORT, { connect });
+    await written(store);
+    expect(signals[held - 1]?.aborted).toBe(true);
+  });
+
+  it('keeps only the oldest and the newest attempt, and ends both when it is closed', async () => {
+    await using broker = await ScriptedCoordinator.start();
+    const { connect, signals } = heldAttempts((nth) => nth > 1);
+    using store = kafkaStoreOf([broker.endpoint], SHORT, { connect });
+    await waitFor(async () => (await store.write(AT, ONCE)).size > 0 && signals.length === 4, {
+      description: 'three attempts',
+    });
+    expect(signals.slice(1).map(({ aborted }) => aborted)).toEqual([false, true, false]);
+    store.close();
+    expect(signals.slice(1).map(({ aborted }) => aborted)).toEqual([true, true, true]);
   });
 });

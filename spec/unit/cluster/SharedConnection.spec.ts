@@ -40,19 +40,35 @@ describe('a shared connection', () => {
     expect(shared.isUsable).toBe(true);
   });
 
-  it('is kept if it opens soon after its caller has given up, whose request is not sent', async () => {
-    const { network, shared, giveUpAfter } = sharedWith({ connectMs: 1_200 });
+  it('is kept if it opens long after its caller has given up, whose request is not sent', async () => {
+    const { network, shared, giveUpAfter } = sharedWith({ connectMs: 20_000 });
     await giveUpAfter(1_000);
     await pass(60_000);
     expect([shared.isUsable, network.open, network.asked]).toEqual([true, ['b1'], []]);
   });
 
-  it('stops connecting only when it has had no callers for a while', async () => {
+  it('opens although each caller gives up sooner', async () => {
+    const { network, ask, giveUpAfter } = sharedWith({ connectMs: 5_500 });
+    for (let caller = 0; caller < 5; caller += 1) await giveUpAfter(1_000);
+    await pass(500);
+    await ask();
+    expect([network.connections.length, jest.getTimerCount()]).toEqual([1, 0]);
+  });
+
+  it('does not make later callers wait for an attempt that is stuck', async () => {
+    const { network, ask, giveUpAfter } = sharedWith({ connectMs: NEVER });
+    for (let caller = 0; caller < 5; caller += 1) await giveUpAfter(1_000);
+    // One timer per attempt.
+    expect(jest.getTimerCount()).toBe(2);
+    network.setAll({ connectMs: 0 });
+    await ask();
+    expect([network.open, jest.getTimerCount()]).toEqual([['b1'], 0]);
+  });
+
+  it('stops connecting once it is retired and has no callers', async () => {
     const { shared, giveUpAfter } = sharedWith({ connectMs: NEVER });
     await giveUpAfter(100);
-    await giveUpAfter(10_000);
-    expect(shared.isClosed).toBe(false);
-    await pass(3_000);
+    shared.retire();
     expect([shared.isClosed, jest.getTimerCount()]).toEqual([true, 0]);
   });
 
