@@ -307,6 +307,25 @@ describe('connecting to the group coordinator', () => {
     expect(signals[held - 1]?.aborted).toBe(true);
   });
 
+  it('is not undone by a request that has had only the rest of its time', async () => {
+    await using broker = await ScriptedCoordinator.start();
+    broker.fate = (name) => (name === 'OffsetCommit' ? 'silence' : 'respond');
+    const held = heldAttempts((nth) => nth === 2);
+    const connections: BrokerConnection[] = [];
+    const connect: Connect = async (endpoint, signal) => {
+      if (connections.length === 1) setTimeout(held.release, 100);
+      const connection = await held.connect(endpoint, signal);
+      connections.push(connection);
+      return connection;
+    };
+    using store = kafkaStoreOf([broker.endpoint], SHORT, { connect });
+    await waitFor(async () => (await store.write(AT, ONCE)).size > 0 && connections.length > 1, {
+      description: 'a commit without a response',
+    });
+    expect(connections[1]?.closed).toBe(false);
+    await waitFor(() => connections[1]?.closed, { description: 'the end of the silent connection' });
+  });
+
   it('keeps only the oldest and the newest attempt, and ends both when it is closed', async () => {
     await using broker = await ScriptedCoordinator.start();
     const { connect, signals } = heldAttempts((nth) => nth > 1);
