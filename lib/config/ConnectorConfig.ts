@@ -291,6 +291,15 @@ export interface ConnectorConfig {
   readonly 'request.timeout.ms'?: number | string;
 
   /**
+   * A connection to a broker is closed after this long without a request, and opened again when it is needed.
+   * Keep it below the time after which a load balancer or firewall forgets idle connections. With -1 or 0
+   * they stay open. Other values count as at least 1000, and larger ones than an int as the largest int.
+   * - Allowed: a whole number from -1 to 2147483647 (ms)
+   * - Default: 540000
+   */
+  readonly 'connections.max.idle.ms'?: number | string;
+
+  /**
    * Has no effect, because Node cannot set the receive buffer of a socket.
    * - Allowed: a whole number from -1 to 2147483647 (bytes)
    * - Default: 65536

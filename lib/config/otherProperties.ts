@@ -8,14 +8,9 @@ export const NOT_NEEDED: ReadonlyMap<string, string> = new Map([
   ['max.poll.records', 'Messages are delivered one by one, and `max.poll.interval.ms` applies to each.'],
   ['allow.auto.create.topics', 'This client never creates topics.'],
   ['check.crcs', 'Checksums are always checked.'],
-  ['client.dns.lookup', 'The client tries all addresses of a host, and uses the first that connects.'],
   ['bootstrap.resolve.timeout.ms', '`request.timeout.ms` includes looking up the host.'],
   ['socket.connection.setup.timeout.ms', '`request.timeout.ms` applies to connecting, too.'],
   ['socket.connection.setup.timeout.max.ms', '`request.timeout.ms` applies to connecting, too.'],
-  [
-    'connections.max.idle.ms',
-    'A connection is closed when it is no longer needed, and opened again if a broker closes it.',
-  ],
   ['reconnect.backoff.ms', '`retry.backoff.ms` applies to connecting, too.'],
   ['reconnect.backoff.max.ms', '`retry.backoff.ms` applies to connecting, too.'],
   ['retry.backoff.max.ms', 'The maximum backoff is fixed.'],
@@ -50,6 +45,10 @@ export const NOT_NEEDED: ReadonlyMap<string, string> = new Map([
  * is obvious.
  */
 export const NOT_SUPPORTED: ReadonlyMap<string, string> = new Map([
+  [
+    'client.dns.lookup',
+    "the client always works as with use_all_dns_ips, and TLS and Kerberos check the names as they are written, so list the brokers' own names in bootstrap.servers instead of an alias",
+  ],
   ['interceptor.classes', 'messages are delivered as they are stored'],
   [
     'internal.leave.group.on.close',

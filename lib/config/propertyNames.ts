@@ -156,11 +156,9 @@ export function unknownNameWarnings(
 }
 
 function isBuiltIn(name: string, value: unknown): boolean {
-  return (
-    name === 'sasl.login.callback.handler.class' &&
-    typeof value === 'string' &&
-    BUILT_IN_HANDLER.test(value.trim())
-  );
+  if (typeof value !== 'string') return false;
+  if (name === 'client.dns.lookup') return value.trim() === 'use_all_dns_ips';
+  return name === 'sasl.login.callback.handler.class' && BUILT_IN_HANDLER.test(value.trim());
 }
 
 /** The setting that an unknown name probably means. */

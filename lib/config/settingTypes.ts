@@ -50,6 +50,8 @@ interface IntRules {
   readonly below?: string;
   /** Smaller values are accepted, but count as this one. */
   readonly raisedTo?: number;
+  /** Java reads it as a long. Values beyond an int are accepted, but count as the largest int. */
+  readonly isLong?: true;
 }
 
 export interface IntSetting extends SettingBase, IntRules {

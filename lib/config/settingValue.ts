@@ -52,7 +52,8 @@ function check(setting: Setting, given: unknown): Checked {
 function checkInt(setting: IntSetting, given: unknown): Checked {
   const number = typeof given === 'string' ? numberOfText(given) : given;
   if (typeof number !== 'number' || !Number.isInteger(number)) return INVALID;
-  if (number < setting.min || number > MAX_INT) return INVALID;
+  if (number < setting.min || (number > MAX_INT && !setting.isLong)) return INVALID;
+  if (number > MAX_INT) return { value: MAX_INT };
   // Adding 0 turns -0 into 0.
   return { value: Math.max(number, setting.raisedTo ?? number) + 0 };
 }

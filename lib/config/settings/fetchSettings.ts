@@ -27,6 +27,15 @@ export const FETCH_SETTINGS = {
     doc: 'How long to wait for a broker to connect or respond. A response that is still arriving gets more time.',
     source: 'kafka.consumer.ConsumerConfig',
   },
+  'connections.max.idle.ms': {
+    type: 'int',
+    unit: 'ms',
+    default: 540_000,
+    min: -1,
+    isLong: true,
+    doc: 'A connection to a broker is closed after this long without a request, and opened again when it is needed. Keep it below the time after which a load balancer or firewall forgets idle connections. With -1 or 0 they stay open. Other values count as at least 1000, and larger ones than an int as the largest int.',
+    source: 'org.apache.kafka.clients.CommonClientConfigs',
+  },
   'socket.receive.buffer.bytes': {
     type: 'int',
     unit: 'bytes',

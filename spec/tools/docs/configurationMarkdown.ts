@@ -83,6 +83,8 @@ ${notNeeded()}
 
 These are not supported, and cause a warning:
 ${[...NOT_SUPPORTED.keys()].map((name) => `\`${name}\``).join(', ')}.
+
+\`client.dns.lookup=use_all_dns_ips\` causes none, because the client always works that way.
 `;
 
 /** The text of docs/reference/configuration.md. */

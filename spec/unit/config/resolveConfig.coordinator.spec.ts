@@ -146,11 +146,31 @@ describe("The properties of Java's consumer", () => {
     expect(warnings(properties)).toEqual([]);
   });
 
+  it('include client.dns.lookup, whose default is what the client does', () => {
+    expect(warnings({ 'client.dns.lookup': 'use_all_dns_ips' })).toEqual([]);
+    expect(warnings({ 'client.dns.lookup': 'resolve_canonical_bootstrap_servers_only' })).toEqual([
+      expect.stringContaining('always works as with use_all_dns_ips'),
+    ]);
+  });
+
+  it.each([
+    [undefined, 540_000],
+    ['-1', -1],
+    ['9223372036854775807', 2_147_483_647],
+  ])('include connections.max.idle.ms, which is a long: %s', (given, ms) => {
+    expect(resolve({ 'connections.max.idle.ms': given })['connections.max.idle.ms']).toBe(ms);
+  });
+
   it('are all known, and cause no warning unless something is missing without them', () => {
     const alarming = JAVA_CONSUMER_PROPERTIES.filter((name) => !(name in CONFIG_TABLE) && !isJavaName(name))
       .filter((name) => warnings({ [name]: 'x' }).length > 0)
       .sort();
-    expect(alarming).toEqual(['interceptor.classes', 'internal.leave.group.on.close', 'security.providers']);
+    expect(alarming).toEqual([
+      'client.dns.lookup',
+      'interceptor.classes',
+      'internal.leave.group.on.close',
+      'security.providers',
+    ]);
     expect(alarming.filter((name) => !NOT_SUPPORTED.has(name))).toEqual([]);
   });
 

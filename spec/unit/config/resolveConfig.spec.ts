@@ -57,6 +57,7 @@ describe('resolveConfig', () => {
         'retry.backoff.ms': 100,
         'refresh.leader.backoff.ms': 200,
         'consumer.timeout.ms': -1,
+        'connections.max.idle.ms': 540_000,
         'auto.commit.enable': true,
         'auto.commit.interval.ms': 60_000,
         'auto.offset.reset': 'largest',

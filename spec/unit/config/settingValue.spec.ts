@@ -107,20 +107,19 @@ const ints = TABLE.flatMap(([name, setting]) => {
       name,
       min: setting.min,
       raisedTo: setting.raisedTo,
+      isLong: setting.isLong === true,
       isLimited: setting.below !== undefined,
       unit: setting.unit === undefined ? '' : ` (${setting.unit})`,
     },
   ];
 });
 
-const wrongInts = ints.flatMap(({ name, min, unit }) =>
+const wrongInts = ints.flatMap(({ name, min, unit, isLong }) =>
   [
     min - 1,
     String(min - 1),
-    MAX_INT + 1,
-    String(MAX_INT + 1),
+    ...(isLong ? [] : [MAX_INT + 1, String(MAX_INT + 1), '99999999999999999999']),
     Infinity,
-    '99999999999999999999',
     'abc',
     '',
     ' ',
