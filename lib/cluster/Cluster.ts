@@ -20,6 +20,7 @@ import { lookUpOffsets, type OffsetLookUp } from './lookUpOffsets';
 import { MetadataCache, type Leader, type RefreshOptions } from './MetadataCache';
 import { ReachableListeners } from './ReachableListeners';
 import type { TopicIdentity } from './TopicIdentity';
+import { withinLoginLimit } from './withinLoginLimit';
 import { ZookeeperRegistry, type ExistingTopic, type TopicNode } from './ZookeeperRegistry';
 
 export type { Leader } from './MetadataCache';
@@ -337,7 +338,10 @@ export class Cluster {
 
   /** Opens a connection to a broker of our cluster. */
   async #connect(broker: BrokerEndpoint, signal: AbortSignal): Promise<BrokerConnection> {
-    const connection = await this.#options.connect(this.#withAge(broker), signal);
+    const { connect, serverTimeoutMs = this.#context.config['socket.timeout.ms'] } = this.#options;
+    const connection = await withinLoginLimit(new Deadline(serverTimeoutMs, signal), () =>
+      connect(this.#withAge(broker), signal),
+    );
     try {
       if ((connection.versions.of(METADATA) ?? 0) >= WITH_CLUSTER_ID) {
         this.#identity.check(broker, (await connection.request(metadataRequest([]), { signal })).clusterId);

@@ -22,6 +22,8 @@ import type { BrokerEndpoint, BrokerVersions } from './brokerVersions';
 
 /** A short timeout for brokers must not fail a mechanism that derives a key or starts a process on a busy machine. */
 const MIN_MECHANISM_LIMIT_MS = 10_000;
+/** Amazon MSK gives this reason with the error code of wrong credentials. */
+const RATE_LIMIT = /\bToo many connects\b/;
 
 /** The parts of a connection that authentication needs. */
 export interface LoginConnection {
@@ -58,7 +60,8 @@ export interface LoginValidity {
 
 /**
  * Authenticates a connection that has no request in progress. Rejects with BROKER_ERROR if the broker refuses or the
- * mechanism fails, and with BROKER_UNREACHABLE if the connection is lost or the signal is aborted.
+ * mechanism fails, and with BROKER_UNREACHABLE if the connection is lost, the signal is aborted, or the broker
+ * gets too many logins.
  */
 export function logIn(
   connection: LoginConnection,
@@ -109,6 +112,8 @@ class LoginAttempt {
       const response = await this.#connection.request(saslAuthenticateRequest(token), this.#options);
       if (response.errorCode !== NONE) {
         const why = `${errorName(response.errorCode)}: ${shown(response.errorMessage ?? 'no reason given')}`;
+        if (RATE_LIMIT.test(response.errorMessage ?? ''))
+          throw new TooManyLogins(this.#connection.address, why);
         throw loginRefused(this.#connection.address, this.#login, why, { brokerCode: response.errorCode });
       }
       if (response.lifetimeMs > 0) this.#validity = { fromMs, lifetimeMs: response.lifetimeMs };
@@ -180,6 +185,14 @@ const MAX_SHOWN_CHARACTERS = 300;
 /** The cause of a login that was aborted while it waited for its mechanism, not for the broker. */
 export class MechanismInterrupted extends Error {
   override readonly name = 'MechanismInterrupted';
+}
+
+/** A refusal that says nothing about the credentials, so a later login may succeed. */
+export class TooManyLogins extends ConnectorError {
+  constructor(broker: string, why: string) {
+    const text = `broker ${broker} limits the rate of logins (${why}); if this lasts, start fewer clients at a time`;
+    super('BROKER_UNREACHABLE', text, { broker });
+  }
 }
 
 function loginAborted(broker: string, reason: unknown): ConnectorError {
