@@ -8,6 +8,7 @@ import type { SessionState } from '../../common/lease';
 import type { TopicPartition } from '../../common/types';
 import type { Context } from '../../config/Context';
 import { sessionOffsets, type SessionOffsets } from '../../offsets/sessionOffsets';
+import { parseConnectString } from '../../zookeeper/connectString';
 import { BROKER_TOPICS_PATH, GroupPaths, KRAFT_MOVE_PATH } from '../../zookeeper/paths';
 import type { ZookeeperSession } from '../../zookeeper/ZookeeperSession';
 import { byTopic, oncePerList, type Assignment, type TopicToAssign } from '../Assignor';
@@ -19,6 +20,7 @@ import { type Subscription, warnOfAbsentTopics, warnOfEmptyFilter } from '../sub
 import { assignorOf, refusedByOldMembers, THREAD_ROUND_ROBIN } from './assignors';
 import { ConsumerRegistry, type RegisteredMember } from './ConsumerRegistry';
 import { PartitionOwnership, type AssignedPartition } from './PartitionOwnership';
+import { tooManyOwnerNodes } from './tooManyOwnerNodes';
 
 /** Callbacks of a member. */
 export interface GroupMemberEvents {
@@ -86,6 +88,7 @@ export class GroupMember {
   /** Topics that no filter selects. */
   readonly #excluded: readonly string[];
   #lastPlan: Pick<Plan, 'assignment' | 'members'> | null = null;
+  #hasWarnedOfOwnerNodes = false;
 
   private constructor(
     context: Context,
@@ -181,6 +184,7 @@ export class GroupMember {
         if (consumerOfThread(thread) === consumerId) list.push({ topic, partition, threadId: thread });
       }
     }
+    this.#warnOfOwnerNodes([...mine, ...unread]);
     return {
       mine,
       unread,
@@ -257,6 +261,16 @@ export class GroupMember {
       else logger.warn(`${found.message}. It is ignored until this is corrected`, { error: found });
     }
     return partitions;
+  }
+
+  #warnOfOwnerNodes(partitions: readonly TopicPartition[]): void {
+    if (this.#hasWarnedOfOwnerNodes) return;
+    const { config, logger } = this.#context;
+    const { chroot } = parseConnectString(config['zookeeper.connect']);
+    const warning = tooManyOwnerNodes(partitions, this.#paths, chroot);
+    if (warning === null) return;
+    this.#hasWarnedOfOwnerNodes = true;
+    logger.warn(warning);
   }
 
   #assign(topics: readonly TopicToAssign[]): Assignment {

@@ -1,0 +1,28 @@
+import { ZookeeperConsumerConnector } from '../../../lib';
+import { silentLogger } from '../../../lib/common/logger';
+import { EmbeddedCluster } from '../../../lib/testing';
+
+/** With it, each path takes a little more than 10,000 bytes. */
+const GROUP = 'g'.repeat(10_000);
+
+it.each([
+  [100, []],
+  [110, [expect.stringMatching(/110 owner nodes take 1\.1 MiB.*quorum/)]],
+])(
+  'a member warns once if the paths of its owner nodes exceed 1 MiB: %d partitions',
+  async (count, expected) => {
+    await using cluster = await EmbeddedCluster.start({ topics: { t: count, u: 1 } });
+    const warnings: string[] = [];
+    const connector = new ZookeeperConsumerConnector(
+      { 'zookeeper.connect': cluster.zookeeperConnect, 'group.id': GROUP, 'auto.offset.reset': 'smallest' },
+      { logger: { ...silentLogger, warn: (message) => void warnings.push(message) } },
+    );
+    try {
+      await connector.createMessageStreams({ t: 1 });
+      await connector.addMessageStreams({ u: 1 });
+    } finally {
+      await connector.shutdown();
+    }
+    expect(warnings.filter((text) => text.includes('owner nodes'))).toEqual(expected);
+  },
+);
