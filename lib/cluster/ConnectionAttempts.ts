@@ -43,7 +43,10 @@ export class ConnectionAttempts {
     this.#running.push(own);
     attempt(own.signal).then(
       (connection) => {
-        if (own.signal.aborted) return connection.close();
+        if (own.signal.aborted) {
+          connection.close();
+          return;
+        }
         this.#resolve(connection);
         for (const running of this.#running.splice(0)) if (running !== own) running.abort();
       },

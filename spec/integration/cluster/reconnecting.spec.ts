@@ -8,7 +8,7 @@ import { committedTo } from '../support/scene';
 const TOPIC = [{ topic: 't' }];
 
 /** A reader without a group, which sends nothing while it is paused. */
-async function readerWith(settings: Partial<ConnectorConfig>) {
+async function readerWith(settings: Pick<ConnectorConfig, 'connections.max.idle.ms' | 'fetch.wait.max.ms'>) {
   const cluster = await EmbeddedCluster.start({ topics: { t: 1 } });
   const sockets: Socket[] = [];
   const connector = new ZookeeperConsumerConnector(
