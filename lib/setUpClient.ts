@@ -1,6 +1,7 @@
 import { connectWith, type Connect } from './cluster/connectWith';
 import { openSessionWith, type OpenSession } from './cluster/openSessionWith';
 import { consoleLogger } from './common/consoleLogger';
+import { HostAddresses } from './common/HostAddresses';
 import { guarded, silentLogger, type Logger } from './common/logger';
 import { resolveConfig, type ResolvedConfig } from './config/resolveConfig';
 import { assertConnectorOptions, type ConnectorOptions } from './ConnectorOptions';
@@ -22,11 +23,12 @@ export function setUpClient(settings: unknown, options: ConnectorOptions): Clien
   const { logger: given = consoleLogger(config['group.id'] || '(none)') } = options;
   const logger: Logger = guarded(given ?? silentLogger);
   for (const warning of warnings) logger.warn(warning);
+  const network = { socketFactory: options.socketFactory, addresses: new HostAddresses(logger) };
   return {
     config,
     logger,
-    connect: withEachKey(security.tls, connectWith(config, security, options.socketFactory)),
-    openSession: withEachKey(zookeeper.tls, openSessionWith(resolved, options.socketFactory)),
+    connect: withEachKey(security.tls, connectWith(config, security, network)),
+    openSession: withEachKey(zookeeper.tls, openSessionWith(resolved, network)),
   };
 }
 

@@ -1,4 +1,4 @@
-import type { SocketFactory } from '../common/socketFactory';
+import type { Network } from '../common/socketFactory';
 import type { ResolvedConfig } from '../config/configTable';
 import { BrokerConnection } from '../kafka/connection/BrokerConnection';
 import type { BrokerEndpoint } from '../kafka/connection/brokerVersions';
@@ -12,11 +12,7 @@ export type Connect = (broker: BrokerEndpoint, signal: AbortSignal) => Promise<B
 const MIN_FRAME_LIMIT_BYTES = 128 * 1024 * 1024;
 
 /** How a connector opens connections to brokers. */
-export function connectWith(
-  config: ResolvedConfig,
-  security: BrokerSecurity,
-  socketFactory: SocketFactory | undefined,
-): Connect {
+export function connectWith(config: ResolvedConfig, security: BrokerSecurity, network: Network): Connect {
   const memory = new BrokerVersionsMemory();
   return (broker, signal) =>
     BrokerConnection.connect(broker, {
@@ -25,7 +21,7 @@ export function connectWith(
       maxFrameBytes: Math.max(MIN_FRAME_LIMIT_BYTES, 2 * config['fetch.max.bytes']),
       memory,
       security,
-      socketFactory,
+      ...network,
       signal,
     });
 }

@@ -2,6 +2,7 @@ import { setMaxListeners } from 'node:events';
 
 import { delay } from '../common/delay';
 import { ConnectorError } from '../common/errors';
+import type { Network } from '../common/socketFactory';
 import { respondsAsKafka } from '../kafka/connection/respondsAsKafka';
 import { parseConnectString, serverText } from '../zookeeper/connectString';
 import type { SessionOptions } from '../zookeeper/ZookeeperSession';
@@ -11,8 +12,11 @@ import type { SessionOptions } from '../zookeeper/ZookeeperSession';
  * requests or hang up, as a ZooKeeper in trouble does, so only a Kafka request can tell them apart. It is sent when half of
  * the time has passed without a session, and never delays the result.
  */
-export async function explainKafkaPorts<T>(opening: Promise<T>, options: SessionOptions): Promise<T> {
-  const { socketFactory, connectionTimeoutMs: timeoutMs } = options;
+export async function explainKafkaPorts<T>(
+  opening: Promise<T>,
+  options: SessionOptions & Network,
+): Promise<T> {
+  const { socketFactory, addresses, connectionTimeoutMs: timeoutMs } = options;
   const { servers } = parseConnectString(options.servers);
   const ending = new AbortController();
   const { signal } = ending;
@@ -21,7 +25,7 @@ export async function explainKafkaPorts<T>(opening: Promise<T>, options: Session
   void delay(timeoutMs / 2, signal).then(() =>
     Promise.all(
       servers.map(async (server) => {
-        if (await respondsAsKafka({ ...server, timeoutMs, socketFactory, signal }))
+        if (await respondsAsKafka({ ...server, timeoutMs, socketFactory, addresses, signal }))
           found.add(serverText(server));
       }),
     ),

@@ -1,4 +1,4 @@
-import type { SocketFactory } from '../common/socketFactory';
+import type { Network } from '../common/socketFactory';
 import type { ConfigResult } from '../config/resolveConfig';
 import { parseZookeeperAuth } from '../config/zookeeperAuth';
 import { parseConnectString } from '../zookeeper/connectString';
@@ -15,12 +15,12 @@ export type OpenSession = (
 /** How sessions are opened with these settings. */
 export function openSessionWith(
   { config, zookeeper: security }: ConfigResult,
-  socketFactory: SocketFactory | undefined,
+  network: Network,
 ): OpenSession {
   return (options, last) => {
     const { hosts: servers, chroot } = parseConnectString(config['zookeeper.connect']);
     const auth = config['zookeeper.auth'];
-    const sessionOptions: SessionOptions = {
+    const sessionOptions: SessionOptions & Network = {
       ...options,
       servers,
       chroot,
@@ -28,7 +28,7 @@ export function openSessionWith(
       connectionTimeoutMs: config['zookeeper.connection.timeout.ms'],
       credentials: auth === undefined ? undefined : parseZookeeperAuth(auth),
       security,
-      socketFactory,
+      ...network,
       // As in Kafka, everyone may create groups below the common parent.
       accessOf: (path) => (config['zookeeper.set.acl'] && path !== CONSUMERS_PATH ? 'creator' : 'open'),
     };

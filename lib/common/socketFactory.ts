@@ -2,6 +2,7 @@ import { once } from 'node:events';
 import { Socket } from 'node:net';
 
 import { errorText } from './errorText';
+import type { HostAddresses } from './HostAddresses';
 
 /**
  * Opens a connection to a broker or a ZooKeeper server, without TLS. `host` is the configured or advertised name, which
@@ -12,6 +13,12 @@ export type SocketFactory = (target: {
   readonly port: number;
   readonly signal: AbortSignal;
 }) => Socket | PromiseLike<Socket>;
+
+/** How a client reaches its servers: through the user's factory if there is one, and otherwise by their addresses. */
+export interface Network {
+  readonly socketFactory?: SocketFactory | undefined;
+  readonly addresses: HostAddresses;
+}
 
 /**
  * A connected socket from the user's factory. If the signal is aborted, the socket is destroyed, however late it comes.

@@ -1,11 +1,12 @@
 import { setMaxListeners } from 'node:events';
+import type { Socket } from 'node:net';
 
 import { backoff } from '../common/backoff';
 import { errorText } from '../common/errorText';
-import { addressAttempts } from '../common/hosts';
+import type { Server } from '../common/HostAddresses';
 import { thisMoment, type Moment } from '../common/lease';
 import type { Logger } from '../common/logger';
-import { socketFrom, type SocketFactory } from '../common/socketFactory';
+import { socketFrom, type Network } from '../common/socketFactory';
 import { ConnectionLogin } from './ConnectionLogin';
 import { probeServer } from './probeServer';
 import {
@@ -15,7 +16,7 @@ import {
   type AttemptStep,
   type ServerFailure,
 } from './ServerFailures';
-import { openServerSocket, type ServerAddress, type ServerRoute } from './serverSocket';
+import { openServerSocket } from './serverSocket';
 import { attachSocket, replaceConnect, type ConnectionManager } from './sessionGuards';
 import type { ZookeeperSecurity } from './sessionTypes';
 
@@ -25,16 +26,21 @@ const PROBE_INTERVAL_MS = 700;
 /** The number of logins that are tried only to close a session. */
 const MAX_LOGINS_TO_CLOSE = 2;
 
-export interface ServerAttemptsOptions {
+export interface ServerAttemptsOptions extends Network {
   readonly connections: ConnectionManager;
-  readonly servers: readonly ServerAddress[];
+  readonly servers: readonly Server[];
   readonly security: ZookeeperSecurity;
-  readonly socketFactory?: SocketFactory | undefined;
   /** The time from the start of an attempt to the server's response. Then the next server is tried. */
   readonly attemptTimeoutMs: number;
-  /** The pause between two rounds. Each round tries every server once. */
+  /** The pause between two rounds. Each round tries every address of every server. */
   readonly pauseMs: number;
   readonly logger: Logger;
+}
+
+/** Where an attempt goes. With a socket from the user's factory, the server has no address. */
+interface Route {
+  readonly server: Server;
+  readonly socket?: Socket;
 }
 
 /**
@@ -44,22 +50,24 @@ export interface ServerAttemptsOptions {
  *
  * There is one attempt at a time, and it may take a while: a busy server may need seconds to open a session, and each
  * additional attempt would open another one. But a server that was down when the attempt started may never respond to
- * it, even when it is available again. So meanwhile all servers are probed, which costs them nothing. The first one
- * that serves clients gets a new attempt, which replaces the hanging one.
+ * it, even when it is available again. So meanwhile all servers are probed at all their addresses, which costs them
+ * nothing. The first one that serves clients gets a new attempt, which replaces the hanging one.
  */
 export class ServerAttempts {
   /** When the current attempt started, or the one that led to the current connection. */
   started: Moment = { ms: 0, wallMs: 0 };
   /** The server of the current attempt or connection. */
-  server: ServerAddress | undefined;
+  server: Server | undefined;
   readonly failures: ServerFailures;
   readonly #options: ServerAttemptsOptions;
   /** In random order, so that clients spread over the ensemble. */
-  readonly #servers: readonly ServerAddress[];
+  readonly #servers: readonly Server[];
   /** The index of the next server to try. */
   #next = 0;
+  /** The most addresses that the name of a server has had. */
+  #mostAddresses = 1;
   /** A server that is known to serve clients. The next attempt goes there, without a pause. */
-  #serving: ServerAddress | undefined;
+  #serving: Server | undefined;
   /** The number of attempts since a lasting connection. The first round has no pauses. */
   #count = 0;
   /** The pause before the next attempt, or the deadline of the current one. */
@@ -136,6 +144,7 @@ export class ServerAttempts {
     this.#lastLogin = this.#login;
     this.#login = undefined;
     this.failures.clear();
+    if (this.server) this.#options.addresses.responded(this.server);
     this.#connectedAtMs = performance.now();
   }
 
@@ -159,7 +168,7 @@ export class ServerAttempts {
    * This server is known to serve clients. If there is no connection, it is tried at once, instead of the current
    * attempt.
    */
-  prefer(server: ServerAddress): void {
+  prefer(server: Server): void {
     this.#serving = server;
     if (this.#beginNext || !this.#isSettled) this.#giveUpAttempt();
   }
@@ -175,7 +184,7 @@ export class ServerAttempts {
   #schedule(): void {
     if (this.#stopped) return;
     const { pauseMs } = this.#options;
-    const { length } = this.#servers;
+    const length = this.#servers.length * this.#mostAddresses;
     const isPauseDue = this.#serving === undefined && this.#count >= length && this.#count % length === 0;
     this.#beginNext = () => {
       this.#endAttempt();
@@ -187,7 +196,9 @@ export class ServerAttempts {
   }
 
   async #begin(): Promise<void> {
-    const { attemptTimeoutMs, logger } = this.#options;
+    const { attemptTimeoutMs, addresses, logger } = this.#options;
+    // The last attempt has failed, or its connection was lost.
+    if (this.server) addresses.failed(this.server);
     const isKnownToServe = this.#serving !== undefined;
     const server = this.#serving ?? this.#servers[this.#next++ % this.#servers.length];
     if (server === undefined) return;
@@ -197,7 +208,7 @@ export class ServerAttempts {
     this.server = server;
     this.#isSettled = false;
     this.#timer = setTimeout(() => {
-      logger.warn('ZooKeeper server does not respond', { ...server, attemptTimeoutMs });
+      logger.warn('ZooKeeper server does not respond', { ...this.server, attemptTimeoutMs });
       this.#giveUpAttempt();
     }, attemptTimeoutMs);
     // If the server serves clients and still does not respond, it is slow, and another attempt would not be faster.
@@ -211,22 +222,33 @@ export class ServerAttempts {
       this.failed(route);
       // As after a refused connection, the package asks for the next attempt.
       this.#options.connections.onSocketClosed();
-    } else this.#connect(server, route);
+    } else this.#connect(route);
   }
 
-  async #routeTo(server: ServerAddress, signal: AbortSignal): Promise<ServerRoute> {
-    const { socketFactory, attemptTimeoutMs } = this.#options;
-    if (socketFactory) return { socket: await socketFrom(socketFactory, server, signal) };
-    return server.address === undefined ? addressAttempts(server.host, attemptTimeoutMs) : {};
+  async #routeTo(server: Server, signal: AbortSignal): Promise<Route> {
+    const { socketFactory } = this.#options;
+    if (socketFactory) return { server, socket: await socketFrom(socketFactory, server, signal) };
+    if (server.address !== undefined) return { server };
+    const [first = server] = await this.#addressesOf(server, signal);
+    return { server: first };
   }
 
-  #connect(server: ServerAddress, route: ServerRoute): void {
+  async #addressesOf(server: Server, signal: AbortSignal): Promise<readonly Server[]> {
+    const { socketFactory, addresses } = this.#options;
+    if (socketFactory) return [server];
+    const found = await addresses.of(server, signal);
+    this.#mostAddresses = Math.max(this.#mostAddresses, found.length);
+    this.failures.setAddresses(server, found);
+    return found;
+  }
+
+  #connect({ server, ...route }: Route): void {
     const { connections, security } = this.#options;
     const { tls } = security;
+    this.server = server;
     this.#step = tls ? 'TLS handshake' : 'plain response';
     const socket = openServerSocket(server, { tls, ...route }, () => {
       if (tls) this.#step = 'encrypted response';
-      this.server = { ...server, address: socket.remoteAddress };
       connections.onSocketConnected();
     });
     socket.on('error', (error) => {
@@ -238,7 +260,9 @@ export class ServerAttempts {
   }
 
   #giveUpAttempt(): void {
-    this.failed({ why: `no response within ${Math.round(performance.now() - this.started.ms)} ms` });
+    const isLookingUp = this.#routing !== undefined && !this.#options.socketFactory;
+    const what = isLookingUp ? 'the look-up of its name has not finished' : 'no response';
+    this.failed({ why: `${what} within ${Math.round(performance.now() - this.started.ms)} ms` });
     if (this.#beginNext) this.#beginNext();
     else this.#options.connections.socket?.destroy();
   }
@@ -247,11 +271,17 @@ export class ServerAttempts {
     const { security, socketFactory } = this.#options;
     this.#probes.abort();
     const { signal } = (this.#probes = new AbortController());
-    setMaxListeners(Infinity, signal); // one per server, which is not a leak
+    setMaxListeners(Infinity, signal); // one per address, which is not a leak
+    const probe = async (server: Server): Promise<void> => {
+      const isServing = await probeServer(server, { tls: security.tls, socketFactory }, signal);
+      if (isServing && !signal.aborted) this.prefer(server);
+    };
     for (const server of this.#servers) {
-      void probeServer(server, { tls: security.tls, socketFactory }, signal).then((serving) => {
-        if (serving && !signal.aborted) this.prefer(serving);
-      });
+      // If the look-up fails, the next attempt at this server reports it.
+      void this.#addressesOf(server, signal).then(
+        (found) => Promise.all(found.map(probe)),
+        () => undefined,
+      );
     }
   }
 

@@ -1,4 +1,5 @@
 import { errorText, isHangUp } from '../common/errorText';
+import { atAddress, type Server } from '../common/HostAddresses';
 import type { Logger } from '../common/logger';
 import { tlsAdvice } from '../security/tlsAdvice';
 import { serverText, type ZooKeeperServer } from './connectString';
@@ -45,49 +46,74 @@ export function socketFailure(error: unknown, step: AttemptStep): ServerFailure 
   return { why: `${errorText(error)}: ${advice}`, refusal: 'certain' };
 }
 
-/** The result of the last attempt at each server, since the last connection. */
+interface LastFailure extends ServerFailure {
+  /** `host:port` */
+  readonly server: string;
+  readonly repeats: number;
+}
+
+/** The result of the last attempt at each address of each server, since the last connection. */
 export class ServerFailures {
-  /** By `host:port`, in the order of the attempts. */
-  readonly #last = new Map<string, ServerFailure & { readonly repeats: number }>();
-  readonly #servers: readonly string[];
+  /** By `placeOf`, in the order of the attempts. */
+  readonly #last = new Map<string, LastFailure>();
+  /** By `host:port`: the `placeOf` each of its addresses. */
+  readonly #places: Map<string, readonly string[]>;
   readonly #logger: Logger;
 
   constructor(servers: readonly ZooKeeperServer[], logger: Logger) {
-    this.#servers = servers.map(serverText);
+    this.#places = new Map(servers.map((server) => [serverText(server), [placeOf(server)]]));
     this.#logger = logger;
   }
 
-  /** For the end of a sentence, such as ` (h1:2181: no response within 1500 ms)`. Empty if no attempt has failed. */
+  /** For the end of a sentence, such as ` (h1:2181 at 10.0.0.1: no response within 1500 ms)`. Empty if no attempt has failed. */
   get reasons(): string {
-    const all = Array.from(this.#last, ([server, { why }]) => `${server}: ${why}`);
+    const all = Array.from(this.#last, ([place, { why }]) => `${place}: ${why}`);
     return all.length === 0 ? '' : ` (${all.join('; ')})`;
   }
 
   get isRefusedByAny(): boolean {
-    return this.#servers.some((server) => this.#refuses(server));
+    return [...this.#last.values()].some(isRefusal);
   }
 
+  /** A server refuses if one of its addresses does, and the others have failed, too. */
   get isRefusedByAll(): boolean {
-    return this.#servers.every((server) => this.#refuses(server));
+    return [...this.#places.values()].every((places) => {
+      const failures = places.map((place) => this.#last.get(place));
+      return failures.some(isRefusal) && !failures.includes(undefined);
+    });
   }
 
-  add(address: ZooKeeperServer, failure: ServerFailure): void {
-    const server = serverText(address);
-    const previous = this.#last.get(server);
-    const isReported = this.#refuses(server);
+  /** Takes the result of a look-up. Forgets the failures of earlier look-ups, and of addresses that the server no longer has. */
+  setAddresses(name: Server, addresses: readonly Server[]): void {
+    const places = addresses.map(placeOf);
+    this.#places.set(serverText(name), places);
+    for (const [place, { server }] of this.#last)
+      if (server === serverText(name) && !places.includes(place)) this.#last.delete(place);
+  }
+
+  add(address: Server, failure: ServerFailure): void {
+    const [server, place] = [serverText(address), placeOf(address)];
+    const previous = this.#last.get(place);
+    const last = { ...failure, server, repeats: previous?.why === failure.why ? previous.repeats + 1 : 1 };
     // Move it to the end, to keep the order of the attempts.
-    this.#last.delete(server);
-    this.#last.set(server, { ...failure, repeats: previous?.why === failure.why ? previous.repeats + 1 : 1 });
-    if (!isReported && this.#refuses(server))
-      this.#logger.warn('authentication with a ZooKeeper server failed', { server, reason: failure.why });
+    this.#last.delete(place);
+    this.#last.set(place, last);
+    if (!isRefusal(previous) && isRefusal(last))
+      this.#logger.warn('authentication with a ZooKeeper server failed', {
+        server: place,
+        reason: failure.why,
+      });
   }
 
   clear(): void {
     this.#last.clear();
   }
+}
 
-  #refuses(server: string): boolean {
-    const last = this.#last.get(server);
-    return last?.refusal === 'certain' || (last?.refusal === 'possible' && last.repeats >= REFUSAL_THRESHOLD);
-  }
+function placeOf(server: Server): string {
+  return serverText(server) + atAddress(server);
+}
+
+function isRefusal(last: LastFailure | undefined): boolean {
+  return last?.refusal === 'certain' || (last?.refusal === 'possible' && last.repeats >= REFUSAL_THRESHOLD);
 }

@@ -11,13 +11,13 @@ import {
 } from 'node-zookeeper-client';
 
 import { errorText } from '../common/errorText';
+import type { Server } from '../common/HostAddresses';
 import type { Logger } from '../common/logger';
-import type { SocketFactory } from '../common/socketFactory';
+import type { Network } from '../common/socketFactory';
 import { parseConnectString } from './connectString';
 import { PendingRequests, type Callback } from './PendingRequests';
 import { ServerAttempts } from './ServerAttempts';
 import type { ServerFailures } from './ServerFailures';
-import type { ServerAddress } from './serverSocket';
 import {
   clearUnsent,
   resetZxidAndWatches,
@@ -69,7 +69,7 @@ const RECREATE_RESULTS = '2,1';
 /** As with a lost connection, it is unknown whether the transaction was made. */
 const WRONG_RESULTS = { code: -4, message: 'the response does not fit the transaction' };
 
-export interface ZookeeperClientOptions {
+export interface ZookeeperClientOptions extends Network {
   /** `h1:2181,h2:2181` */
   readonly servers: string;
   readonly chroot: string;
@@ -78,7 +78,6 @@ export interface ZookeeperClientOptions {
   readonly attemptTimeoutMs: number;
   readonly credentials: Credentials | undefined;
   readonly security: ZookeeperSecurity;
-  readonly socketFactory?: SocketFactory | undefined;
   readonly logger: Logger;
   readonly events: ClientEvents;
 }
@@ -125,6 +124,7 @@ export class ZookeeperClient {
       servers: parseConnectString(options.servers).servers,
       security: options.security,
       socketFactory: options.socketFactory,
+      addresses: options.addresses,
       attemptTimeoutMs,
       logger,
       pauseMs: Math.min(MAX_PAUSE_MS, sessionTimeoutMs / 20),
@@ -172,7 +172,7 @@ export class ZookeeperClient {
   }
 
   /** The server of the current connection. */
-  get server(): ServerAddress | undefined {
+  get server(): Server | undefined {
     return this.#attempts.server;
   }
 
@@ -181,7 +181,7 @@ export class ZookeeperClient {
   }
 
   /** This server is known to serve clients. If there is no connection, it is tried at once. */
-  prefer(server: ServerAddress): void {
+  prefer(server: Server): void {
     if (!this.#connected && !this.#givenUp) this.#attempts.prefer(server);
   }
 

@@ -1,7 +1,7 @@
 import { ConnectorError } from '../common/errors';
+import { HostAddresses, type Server } from '../common/HostAddresses';
 import type { Moment, SessionState } from '../common/lease';
 import { SessionLease } from '../common/SessionLease';
-import type { ServerAddress } from './serverSocket';
 import {
   chrootMissing,
   loginRequired,
@@ -91,6 +91,7 @@ export class ZookeeperSession {
       credentials,
       security: options.security ?? {},
       socketFactory: options.socketFactory,
+      addresses: options.addresses ?? new HostAddresses(logger),
       logger,
       // Every server is tried before the time is over.
       attemptTimeoutMs:
@@ -356,7 +357,7 @@ export class ZookeeperSession {
   }
 
   /** Like `close`, but with a server that is known to serve clients. */
-  #endAt(server: ServerAddress | undefined): Promise<void> {
+  #endAt(server: Server | undefined): Promise<void> {
     const ended = this.close();
     if (server) this.#client.prefer(server);
     return ended;

@@ -1,8 +1,9 @@
+import type { Server } from '../common/HostAddresses';
 import { socketFrom, type SocketFactory } from '../common/socketFactory';
 import type { TlsSettings } from '../security/connectionSecurity';
 import { ResponseFrames } from './ResponseFrames';
 import { checkConnectResponse } from './responseLayout';
-import { openServerSocket, type ServerAddress } from './serverSocket';
+import { openServerSocket } from './serverSocket';
 
 /**
  * A request to continue a session that no server has ever opened: its length, version 0, nothing seen, no timeout,
@@ -14,31 +15,28 @@ PROBE.writeInt32BE(44, 0);
 PROBE.writeBigInt64BE(1n, 20);
 PROBE.writeInt32BE(16, 28);
 
-/**
- * Returns the server with its address if it serves clients; null if it does not, or if the signal is aborted before it
- * has responded.
- */
+/** Whether the server serves clients at this address. False if the signal is aborted before it has responded. */
 export async function probeServer(
-  server: ServerAddress,
+  server: Server,
   {
     tls,
     socketFactory,
   }: { readonly tls: TlsSettings | undefined; readonly socketFactory: SocketFactory | undefined },
   signal: AbortSignal,
-): Promise<ServerAddress | null> {
+): Promise<boolean> {
   const given = socketFactory && (await socketFrom(socketFactory, server, signal).catch(() => null));
-  if (given === null || signal.aborted) return null;
+  if (given === null || signal.aborted) return false;
   return new Promise((resolve) => {
     const socket = openServerSocket(server, { tls, ...(given && { socket: given }) }, () =>
       socket.write(PROBE),
     );
     const frames = new ResponseFrames();
-    const settle = (serving: ServerAddress | null): void => {
+    const settle = (isServing: boolean): void => {
       signal.removeEventListener('abort', onAbort);
       socket.destroy();
-      resolve(serving);
+      resolve(isServing);
     };
-    const onAbort = (): void => settle(null);
+    const onAbort = (): void => settle(false);
     signal.addEventListener('abort', onAbort);
     socket.on('data', (chunk) => {
       try {
@@ -46,11 +44,11 @@ export async function probeServer(
         const response = frames.next();
         if (response === null) return;
         checkConnectResponse(response);
-        settle({ ...server, address: socket.remoteAddress });
+        settle(true);
       } catch {
-        settle(null); // another program listens there
+        settle(false); // another program listens there
       }
     });
-    socket.on('error', () => undefined).on('close', () => settle(null));
+    socket.on('error', () => undefined).on('close', () => settle(false));
   });
 }

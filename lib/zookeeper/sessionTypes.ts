@@ -1,3 +1,4 @@
+import type { HostAddresses } from '../common/HostAddresses';
 import type { SessionState, Moment } from '../common/lease';
 import type { Logger } from '../common/logger';
 import type { SocketFactory } from '../common/socketFactory';
@@ -64,6 +65,8 @@ export interface SessionOptions {
   readonly credentials?: Credentials | undefined;
   readonly security?: ZookeeperSecurity;
   readonly socketFactory?: SocketFactory | undefined;
+  /** Shared by all connections of a client. */
+  readonly addresses?: HostAddresses;
   /** The access to a node that is created at this path; default: open. */
   readonly accessOf?: ((path: string) => ZnodeAccess) | undefined;
   readonly logger: Logger;

@@ -1,8 +1,10 @@
 import { ConnectorError } from '../../common/errors';
+import { HostAddresses } from '../../common/HostAddresses';
 import type { SocketFactory } from '../../common/socketFactory';
 import { PLAINTEXT, type BrokerSecurity } from '../../security/connectionSecurity';
 import { apiVersionsRequest, type ApiVersionsResponse } from '../protocol/apiVersions';
 import { heartbeatRequest } from '../protocol/groupRequests';
+import { listOffsetsRequest } from '../protocol/listOffsets';
 import { SASL_HANDSHAKE } from '../protocol/saslRequests';
 import type { KafkaRequest } from '../protocol/wire';
 import { BrokerRequests, type RequestOptions } from './BrokerRequests';
@@ -17,6 +19,7 @@ import {
 import type { BrokerVersionsMemory } from './BrokerVersionsMemory';
 import { ExpiringLogin } from './ExpiringLogin';
 import { logIn } from './logIn';
+import { throughAnyAddress, type Route } from './throughAnyAddress';
 
 export type { BrokerEndpoint, BrokerVersions } from './brokerVersions';
 
@@ -33,7 +36,11 @@ export interface BrokerConnectionOptions {
   readonly signal?: AbortSignal;
   /** Remembers which brokers do not respond to ApiVersions. */
   readonly memory?: BrokerVersionsMemory;
+  /** Shared by all connections of a client. */
+  readonly addresses?: HostAddresses;
 }
+
+type AttemptOptions = BrokerConnectionOptions & Route;
 
 /** On ApiVersions, 0.8 closes the connection and 0.9 never responds. */
 const VERSIONS_TIMEOUT_MS = 2000;
@@ -58,11 +65,29 @@ export class BrokerConnection {
   }
 
   /**
-   * Connects, negotiates versions, and authenticates. If the broker does not respond to ApiVersions, this connects again and
+   * Connects, negotiates versions, and authenticates. If the host has several addresses, only the first one that responds
+   * gets a login, because brokers limit the rate of logins, and directories lock an account after a few wrong ones.
+   */
+  static async connect(broker: BrokerEndpoint, given: BrokerConnectionOptions): Promise<BrokerConnection> {
+    const options = { addresses: new HostAddresses(), ...given };
+    const connection = await throughAnyAddress(broker, options, (route) =>
+      BrokerConnection.#negotiate(broker, { ...options, ...route }),
+    );
+    try {
+      if (connection.versions.legacy === null) await connection.#logInIfRequired(options);
+      return connection;
+    } catch (error) {
+      connection.close();
+      throw error;
+    }
+  }
+
+  /**
+   * Connects to one address and negotiates versions. If the broker does not respond to ApiVersions, this connects again and
    * assumes 0.8 or 0.9. If its registration shows that it is newer, the missing response is an error instead: with the
    * old versions, the broker would have to convert every message, and messages would lose their timestamps.
    */
-  static async connect(broker: BrokerEndpoint, options: BrokerConnectionOptions): Promise<BrokerConnection> {
+  static async #negotiate(broker: BrokerEndpoint, options: AttemptOptions): Promise<BrokerConnection> {
     const { memory, signal, timeoutMs, security = PLAINTEXT } = options;
     const isKerberos = security.sasl?.mechanism === 'GSSAPI';
     // Brokers that do not respond to ApiVersions have no other mechanism.
@@ -78,9 +103,7 @@ export class BrokerConnection {
           ...(signal && { signal }),
         });
         hasResponse = true;
-        const connection = new BrokerConnection(broker, BrokerVersions.reported(broker, response), requests);
-        await connection.#logInIfRequired(options);
-        return connection;
+        return new BrokerConnection(broker, BrokerVersions.reported(broker, response), requests);
       } catch (error) {
         requests.close();
         const isSilent = !hasResponse && ConnectorError.is(error) && error.code === 'BROKER_UNREACHABLE';
@@ -99,7 +122,10 @@ export class BrokerConnection {
       await open(broker, options),
     );
     try {
+      // A broken address is as silent as an old broker. Only a login or another request can tell them apart.
       await connection.#logInIfRequired(options);
+      if (options.hasAlternatives && !security.sasl)
+        await connection.request(listOffsetsRequest([], 'read_uncommitted'), { ...(signal && { signal }) });
     } catch (error) {
       connection.close();
       throw error;
@@ -111,10 +137,7 @@ export class BrokerConnection {
   /**
    * Detects 0.9 with a probe instead of a timeout, so that a network problem cannot make a newer broker look like it.
    */
-  static async #connectSince09(
-    broker: BrokerEndpoint,
-    options: BrokerConnectionOptions,
-  ): Promise<BrokerConnection> {
+  static async #connectSince09(broker: BrokerEndpoint, options: AttemptOptions): Promise<BrokerConnection> {
     let requests = await open(broker, options);
     try {
       const response = await versionsSince09(requests, {
@@ -166,13 +189,14 @@ export class BrokerConnection {
   }
 }
 
-async function open(broker: BrokerEndpoint, options: BrokerConnectionOptions): Promise<BrokerRequests> {
-  const { clientId, timeoutMs, signal, memory, security = PLAINTEXT } = options;
+async function open(broker: BrokerEndpoint, options: AttemptOptions): Promise<BrokerRequests> {
+  const { clientId, timeoutMs, signal, memory, addresses, address, security = PLAINTEXT } = options;
   const { host, port } = broker;
   try {
     const socket = await openBrokerSocket({
       host,
       port,
+      address,
       timeoutMs,
       tls: security.tls,
       socketFactory: options.socketFactory,
@@ -180,10 +204,14 @@ async function open(broker: BrokerEndpoint, options: BrokerConnectionOptions): P
     });
     return new BrokerRequests(socket, {
       address: brokerAddress(broker),
+      ipAddress: address,
       clientId,
       timeoutMs,
       security,
-      onFailure: () => memory?.forget(broker),
+      onFailure: () => {
+        memory?.forget(broker);
+        addresses?.failed({ host, port, address });
+      },
     });
   } catch (error) {
     if (!signal?.aborted) memory?.forget(broker);

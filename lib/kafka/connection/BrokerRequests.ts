@@ -2,6 +2,7 @@ import type { Socket } from 'node:net';
 
 import { ConnectorError } from '../../common/errors';
 import { errorText, isHangUp } from '../../common/errorText';
+import { atAddress } from '../../common/HostAddresses';
 import type { BrokerSecurity } from '../../security/connectionSecurity';
 import { tlsAdvice } from '../../security/tlsAdvice';
 import { ByteWriter } from '../protocol/encoding/ByteWriter';
@@ -14,6 +15,8 @@ import type { LoginConnection } from './logIn';
 export interface BrokerRequestsOptions {
   /** `host:port`, for messages. */
   readonly address: string;
+  /** The address that a look-up of the host has returned, for messages. */
+  readonly ipAddress?: string | undefined;
   readonly clientId: string;
   /** Default timeout of a request. */
   readonly timeoutMs: number;
@@ -280,13 +283,17 @@ export class BrokerRequests implements LoginConnection {
   }
 
   #unreachable(why: string, cause?: unknown): ConnectorError {
-    const broker = this.address;
-    return new ConnectorError('BROKER_UNREACHABLE', `broker ${broker}: ${why}`, { broker, cause });
+    return this.#error('BROKER_UNREACHABLE', why, cause);
   }
 
   #refused(why: string, cause: unknown): ConnectorError {
+    return this.#error('BROKER_ERROR', why, cause);
+  }
+
+  #error(code: 'BROKER_UNREACHABLE' | 'BROKER_ERROR', why: string, cause: unknown): ConnectorError {
     const broker = this.address;
-    return new ConnectorError('BROKER_ERROR', `broker ${broker}: ${why}`, { broker, cause });
+    const text = `broker ${broker}${atAddress({ address: this.#options.ipAddress })}: ${why}`;
+    return new ConnectorError(code, text, { broker, cause });
   }
 }
 

@@ -1,21 +1,17 @@
-import type { LookupAddress } from 'node:dns';
 import type { OnReadOpts, Socket, TcpNetConnectOpts } from 'node:net';
 import { connect as connectWithTls, type ConnectionOptions } from 'node:tls';
 
 import { Deadline } from '../../common/Deadline';
 import { ConnectorError } from '../../common/errors';
 import { errorText, isHangUp } from '../../common/errorText';
-import { addressesOf } from '../../common/hosts';
+import { atAddress, type Server } from '../../common/HostAddresses';
 import { socketFrom, type SocketFactory } from '../../common/socketFactory';
 import { tlsOptions, type TlsSettings } from '../../security/connectionSecurity';
 import { tlsAdvice } from '../../security/tlsAdvice';
 import { brokerAddress } from './brokerVersions';
 import { EarlyBytes, type BytesSink } from './EarlyBytes';
-import { firstToConnect } from './firstToConnect';
 
-export interface BrokerSocketOptions {
-  readonly host: string;
-  readonly port: number;
+export interface BrokerSocketOptions extends Server {
   /** Timeout for connecting, including the TLS handshake. */
   readonly timeoutMs: number;
   /** Without it, the connection is plaintext. */
@@ -47,7 +43,7 @@ interface SocketSource {
 }
 
 /** With `onread`, Node reads into our own buffers. */
-interface ConnectingOptions extends Pick<TcpNetConnectOpts, 'lookup'> {
+interface ConnectingOptions {
   readonly onread: OnReadOpts;
 }
 
@@ -67,8 +63,6 @@ type SocketSourceClass = new (options: {
 }) => SocketSource;
 
 const MAX_PORT = 65_535;
-/** If an address has not connected after this time, the host's next address is tried in parallel. */
-const HEAD_START_MS = 250;
 /** As kafka-node sets it for its sockets. */
 const KEEP_ALIVE_MS = 60_000;
 
@@ -84,27 +78,11 @@ export function loadSocketSource(): SocketSourceClass {
   return require('kafka-node/lib/kafkaClient') as SocketSourceClass;
 }
 
-/**
- * Opens a connection to a broker through whichever address of its host is reachable. Node itself would try them one after the
- * other and allow each but the last only 250 ms, whatever the timeout is.
- */
+/** Opens a connection to one address of a broker, which `throughAnyAddress` has chosen. */
 export async function openBrokerSocket(options: BrokerSocketOptions): Promise<BrokerSocket> {
   if (options.socketFactory) return openWithFactory(options.socketFactory, options);
   const Source = loadSocketSource();
-  const { host, timeoutMs: limitMs, signal } = options;
-  const addresses = await new Deadline(limitMs, signal).run(() => addressesOf(host)).catch(() => []);
-  if (addresses.length < 2)
-    return openSocket(options, ({ onread }) => createSocket(Source, options, { onread }));
-  return firstToConnect({
-    among: addresses,
-    headStartMs: HEAD_START_MS,
-    signal,
-    attempt: (address, ending) =>
-      openSocket({ ...options, signal: ending }, ({ onread }) =>
-        createSocket(Source, options, { onread, lookup: alwaysTo(address) }),
-      ),
-    discard: ({ socket }) => socket.destroy(),
-  });
+  return openSocket(options, ({ onread }) => createSocket(Source, options, { onread }));
 }
 
 async function openWithFactory(factory: SocketFactory, options: BrokerSocketOptions): Promise<BrokerSocket> {
@@ -116,7 +94,7 @@ async function openWithFactory(factory: SocketFactory, options: BrokerSocketOpti
       () => new Error(`socketFactory has not connected within ${timeoutMs} ms`),
     );
   } catch (error) {
-    throw failure(options, errorText(error), error);
+    throw connectFailure(options, errorText(error), error);
   }
   try {
     return await openSocket(options, (bytes) => {
@@ -131,12 +109,16 @@ async function openWithFactory(factory: SocketFactory, options: BrokerSocketOpti
   }
 }
 
-function failure(options: BrokerSocketOptions, why: string, cause: unknown): ConnectorError {
+export function connectFailure(
+  options: Server & Pick<BrokerSocketOptions, 'tls'>,
+  why: string,
+  cause: unknown,
+): ConnectorError {
   const broker = brokerAddress(options);
   const advice = options.tls && tlsAdvice(cause);
   // Node's message about a certificate for another host may end with an empty list.
   const what = advice === undefined ? why : `${why.replace(/[: ]+$/, '')}: ${advice}`;
-  const text = `cannot connect to broker ${broker}: ${what}`;
+  const text = `cannot connect to broker ${broker}${atAddress(options)}: ${what}`;
   return new ConnectorError(advice === undefined ? 'BROKER_UNREACHABLE' : 'BROKER_ERROR', text, {
     broker,
     cause,
@@ -156,7 +138,7 @@ function openSocket(
   const opened = tls ? 'secureConnect' : 'connect';
   return new Promise((resolve, reject) => {
     if (signal?.aborted) {
-      reject(failure(options, 'aborted', signal.reason));
+      reject(connectFailure(options, 'aborted', signal.reason));
       return;
     }
     const bytes = new EarlyBytes();
@@ -164,7 +146,7 @@ function openSocket(
     try {
       socket = create(bytes);
     } catch (error) {
-      reject(failure(options, errorText(error), error));
+      reject(connectFailure(options, errorText(error), error));
       return;
     }
     socket.on('error', noop);
@@ -178,7 +160,7 @@ function openSocket(
     const fail = (why: string, cause?: unknown): void => {
       settle();
       socket.destroy();
-      reject(failure(options, why, cause));
+      reject(connectFailure(options, why, cause));
     };
     const onConnect = (): void => {
       settle();
@@ -201,14 +183,6 @@ function openSocket(
   });
 }
 
-/** Keeps the host name for the certificate check. */
-function alwaysTo({ address, family }: LookupAddress): NonNullable<TcpNetConnectOpts['lookup']> {
-  return (_host, { all }, callback) => {
-    if (all === true) callback(null, [{ address, family }]);
-    else callback(null, address, family);
-  };
-}
-
 /**
  * kafka-node creates the plaintext or TLS socket. After that, it no longer touches it: it neither writes to it, reads from it
  * nor reconnects. Its parser does not limit the length of a response and fails on malformed ones, and its retries would
@@ -216,7 +190,7 @@ function alwaysTo({ address, family }: LookupAddress): NonNullable<TcpNetConnect
  */
 function createSocket(
   Source: SocketSourceClass,
-  { host, port, tls }: BrokerSocketOptions,
+  { host, port, address = host, tls }: BrokerSocketOptions,
   connecting: ConnectingOptions,
 ): Socket {
   // Node rejects such a port too, but only after creating a handle that nothing could close.
@@ -224,11 +198,12 @@ function createSocket(
   const source = new Source({
     kafkaHost: `${host}:${port}`,
     autoConnect: false,
-    ...(tls && { sslOptions: { ...tlsOptions(host, tls), ...connecting } }),
+    // The certificate must match the name, not the address.
+    ...(tls && { sslOptions: { ...tlsOptions(host, tls), host: address, ...connecting } }),
   });
   source.closing = true;
   source.initializeBroker = noop;
-  const { socket } = source.createBroker(host, tls ? port : { host, port, ...connecting }, true);
+  const { socket } = source.createBroker(address, tls ? port : { host: address, port, ...connecting }, true);
   socket.closing = true;
   socket.removeAllListeners('data');
   return socket;

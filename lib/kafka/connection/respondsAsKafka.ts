@@ -1,12 +1,14 @@
+import type { Server } from '../../common/HostAddresses';
 import { PLAINTEXT } from '../../security/connectionSecurity';
 import { apiVersionsRequest } from '../protocol/apiVersions';
 import { listOffsetsRequest } from '../protocol/listOffsets';
 import type { KafkaRequest } from '../protocol/wire';
 import { BrokerRequests } from './BrokerRequests';
-import { openBrokerSocket, type BrokerSocketOptions } from './brokerSocket';
+import { openBrokerSocket } from './brokerSocket';
 import { brokerAddress } from './brokerVersions';
+import { throughAnyAddress, type AnyAddressOptions } from './throughAnyAddress';
 
-type Options = Omit<BrokerSocketOptions, 'tls'> & { readonly signal: AbortSignal };
+type Options = Server & AnyAddressOptions & { readonly signal: AbortSignal };
 
 /**
  * Whether a Kafka broker or controller listens at this address, without TLS. No request works with all of them: 0.8 and 0.9
@@ -20,22 +22,22 @@ export async function respondsAsKafka(options: Options): Promise<boolean> {
 }
 
 async function respondsTo(request: KafkaRequest<unknown>, options: Options): Promise<boolean> {
-  const { timeoutMs, signal } = options;
-  if (signal.aborted) return false;
-  let requests: BrokerRequests | undefined;
+  const { timeoutMs } = options;
+  if (options.signal.aborted) return false;
   try {
-    requests = new BrokerRequests(await openBrokerSocket({ ...options, tls: undefined }), {
-      address: brokerAddress(options),
-      clientId: '',
-      timeoutMs,
-      security: PLAINTEXT,
-      onFailure: () => undefined,
+    await throughAnyAddress(options, options, async ({ address, signal = options.signal }) => {
+      const requests = new BrokerRequests(await openBrokerSocket({ ...options, address, signal }), {
+        address: brokerAddress(options),
+        clientId: '',
+        timeoutMs,
+        security: PLAINTEXT,
+        onFailure: () => undefined,
+      });
+      await requests.request(request, { signal }).finally(() => requests.close());
+      return requests;
     });
-    await requests.request(request, { signal });
     return true;
   } catch {
     return false;
-  } finally {
-    requests?.close();
   }
 }

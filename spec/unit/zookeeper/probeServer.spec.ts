@@ -25,7 +25,7 @@ it('finds a server whose response arrives in pieces', async () => {
   const found = await probe((socket) =>
     socket.write(RESPONSE.subarray(0, 9), () => setTimeout(() => socket.write(RESPONSE.subarray(9)), 50)),
   );
-  expect(found).toMatchObject({ address: '127.0.0.1' });
+  expect(found).toBe(true);
 });
 
 it.each<[string, Parameters<typeof probe>[0]]>([
@@ -33,10 +33,10 @@ it.each<[string, Parameters<typeof probe>[0]]>([
   ['the server hangs up', (socket) => socket.end()],
   ['the caller gives up', (_, giveUp) => giveUp.abort()],
 ])('finds none if %s', async (_, respond) => {
-  expect(await probe(respond)).toBeNull();
+  expect(await probe(respond)).toBe(false);
 });
 
 it('does not connect directly if the socket factory fails', async () => {
   const failing: SocketFactory = () => Promise.reject(new Error('The proxy is down'));
-  expect(await probe((socket) => socket.write(RESPONSE), failing)).toBeNull();
+  expect(await probe((socket) => socket.write(RESPONSE), failing)).toBe(false);
 });

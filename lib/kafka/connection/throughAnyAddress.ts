@@ -1,0 +1,77 @@
+import { isIP } from 'node:net';
+
+import { Deadline } from '../../common/Deadline';
+import { errorText } from '../../common/errorText';
+import type { HostAddresses, Server } from '../../common/HostAddresses';
+import { untilAnyAborted } from '../../common/signals';
+import type { SocketFactory } from '../../common/socketFactory';
+import { connectFailure, loadSocketSource } from './brokerSocket';
+import { firstToConnect } from './firstToConnect';
+
+/** If an address has not responded after this time, the host's next address is tried in parallel. */
+const HEAD_START_MS = 250;
+
+export interface AnyAddressOptions {
+  readonly addresses: HostAddresses;
+  /** It gets the name, so nothing is looked up. */
+  readonly socketFactory?: SocketFactory | undefined;
+  /** The time for the look-up. */
+  readonly timeoutMs: number;
+  readonly signal?: AbortSignal | undefined;
+}
+
+/** One attempt to reach a broker. */
+export interface Route {
+  readonly address?: string | undefined;
+  /** Whether the host has other addresses. If so, the attempt may succeed only after a valid response. */
+  readonly hasAlternatives?: boolean;
+  readonly signal?: AbortSignal;
+}
+
+/** Connects to a broker through the first address of its host at which `attempt` succeeds. */
+export async function throughAnyAddress<T extends { close(): void }>(
+  { host, port }: Server,
+  { addresses, socketFactory, timeoutMs, signal = new AbortController().signal }: AnyAddressOptions,
+  attempt: (route: Route) => Promise<T>,
+): Promise<T> {
+  if (socketFactory || isIP(host) !== 0) return attempt({});
+  const broker = { host, port };
+  const race = (among: readonly Server[], ending: AbortSignal): Promise<T> =>
+    firstToConnect({
+      among,
+      headStartMs: HEAD_START_MS,
+      signal: ending,
+      discard: (surplus) => surplus.close(),
+      attempt: async (server, lost) => {
+        try {
+          const hasAlternatives = among.length > 1;
+          const connection = await attempt({ address: server.address, hasAlternatives, signal: lost });
+          addresses.responded(server);
+          return connection;
+        } catch (error) {
+          addresses.failed(server);
+          throw error;
+        }
+      },
+    });
+
+  loadSocketSource(); // before the deadline starts
+  const late = (): Error => new Error(`the look-up of its name has not finished within ${timeoutMs} ms`);
+  const known = await new Deadline(timeoutMs, signal)
+    .run((ending) => addresses.of(broker, ending), late)
+    .catch((error: unknown) => {
+      throw connectFailure(broker, signal.aborted ? 'aborted' : errorText(error), error);
+    });
+  // If the broker has moved, its last known address may stay silent for the whole timeout.
+  const moved = new AbortController();
+  const answer = addresses.lateAnswer(broker).then((found) => {
+    if (found.some(({ address }) => known.every((old) => old.address !== address))) moved.abort();
+    return found;
+  });
+  try {
+    return await untilAnyAborted([signal, moved.signal], (ending) => race(known, ending));
+  } catch (error) {
+    if (signal.aborted || !moved.signal.aborted) throw error;
+    return race(await answer, signal);
+  }
+}
