@@ -53,6 +53,7 @@ export const TIERS = {
     'integration/fetch/load.spec.ts',
     'integration/fetch/memory.spec.ts',
     'integration/lifecycle/processExit.spec.ts',
+    'integration/cluster/slowLookUps.spec.ts',
     'integration/cluster/longFaults.spec.ts',
     'integration/cluster/connections.spec.ts',
     'integration/cluster/recreatedTopic.spec.ts',

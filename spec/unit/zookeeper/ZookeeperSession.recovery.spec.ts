@@ -1,13 +1,8 @@
-import dns from 'node:dns';
-import net from 'node:net';
-
 import type { SessionState } from '../../../lib/common/lease';
 import { silentLogger } from '../../../lib/common/logger';
 import { ZookeeperSession, type SessionOptions } from '../../../lib/zookeeper/ZookeeperSession';
 import { waitFor } from '../../support/waitFor';
 import { FakeZookeeper, OP } from './support/FakeZookeeper';
-
-type Found = (error: null, found: readonly dns.LookupAddress[]) => void;
 
 /** Nothing in this spec may wait this long. */
 const LONG_MS = 60_000;
@@ -95,24 +90,6 @@ describe('a server that was silent', () => {
     expect(zookeeper.connectionCount).toBe(3);
     zookeeper.letIn();
     expect((await opening).state).toBe('connected');
-  });
-});
-
-describe('a server whose name has several addresses', () => {
-  it('is reached at each of them, which all get equal shares of the time', async () => {
-    const [host, port] = ['both.example', Number(zookeeper.address.split(':')[1])];
-    const found = ['127.0.0.2', '127.0.0.1'].map((address) => ({ address, family: 4 }));
-    jest
-      .spyOn(dns, 'lookup')
-      .mockImplementation(((_host: string, _options: unknown, callback: Found) =>
-        callback(null, found)) as never);
-    const connecting = jest.spyOn(net, 'connect');
-    const session = await open({ servers: `${host}:${port}` });
-    expect(session.state).toBe('connected');
-    // Half of the connection timeout for one attempt, and half of that for each address.
-    expect(connecting).toHaveBeenCalledWith(
-      expect.objectContaining({ autoSelectFamilyAttemptTimeout: LONG_MS / 4 }),
-    );
   });
 });
 

@@ -1,4 +1,3 @@
-import dns from 'node:dns';
 import net, { createServer, type AddressInfo } from 'node:net';
 
 import { openBrokerSocket } from '../../../../lib/kafka/connection/brokerSocket';
@@ -123,7 +122,6 @@ describe('openBrokerSocket', () => {
   });
 
   it.each([
-    ['a host that does not exist', { host: 'no-such-host.invalid', port: 9092 }],
     ['a negative port', { host: '127.0.0.1', port: -1 }],
     ['a port above 65535', { host: '127.0.0.1', port: 70_000 }],
   ])('rejects for %s', async (_name, address) => {
@@ -151,33 +149,6 @@ describe('openBrokerSocket', () => {
       ).rejects.toMatchObject({ code: 'BROKER_UNREACHABLE' });
       expect(connecting).toHaveBeenCalled();
       connecting.mockRestore();
-    });
-  });
-
-  it.each([
-    ['a plain connection', false],
-    ['a TLS connection', true],
-  ])('opens %s to the first address of a host that accepts it', async (_name, isTls) => {
-    await leavesNothing(async () => {
-      await using broker = await FakeBroker.start(() => undefined, isTls ? SERVER : undefined);
-      // The first two addresses refuse connections.
-      const addresses = ['127.0.0.2', '127.0.0.3', '127.0.0.1'].map((address) => ({ address, family: 4 }));
-      const lookup = jest
-        .spyOn(dns, 'lookup')
-        .mockImplementation(((
-          _host: string,
-          _options: unknown,
-          callback: (error: null, found: unknown) => void,
-        ) => callback(null, addresses)) as never);
-      try {
-        const { port } = broker.endpoint;
-        const tls = isTls ? tlsSettings() : undefined;
-        const { socket } = await openBrokerSocket({ host: 'localhost', port, ...options, tls });
-        expect(socket.remoteAddress).toBe('127.0.0.1');
-        socket.destroy();
-      } finally {
-        lookup.mockRestore();
-      }
     });
   });
 });

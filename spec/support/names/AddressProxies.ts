@@ -1,0 +1,72 @@
+import { once } from 'node:events';
+import { connect, createServer, type AddressInfo, type Server, type Socket } from 'node:net';
+
+import { errorCode } from '../../../lib/common/errorText';
+import type { ServerAddress } from '../cluster/clusterFiles';
+
+/** What an address does with a connection that it has accepted. */
+export type Behaviour = 'forwards' | 'hangs up' | 'is silent';
+
+export const ADDRESSES = ['127.0.0.2', '127.0.0.3', '127.0.0.1'] as const;
+
+/** A proxy to one server at each of `ADDRESSES`, all on the same port. */
+export class AddressProxies implements AsyncDisposable {
+  port = 0;
+  /** How many connections each address has accepted. */
+  readonly accepted = ADDRESSES.map(() => 0);
+  readonly #target: ServerAddress;
+  readonly #servers: Server[] = [];
+  readonly #sockets = new Set<Socket>();
+  #behaviours: readonly Behaviour[] = [];
+
+  private constructor(target: ServerAddress) {
+    this.#target = target;
+  }
+
+  static async to(target: ServerAddress, ...behaviours: readonly Behaviour[]): Promise<AddressProxies> {
+    const proxies = new AddressProxies(target);
+    proxies.become(...behaviours);
+    try {
+      for (const [index, address] of ADDRESSES.entries()) await proxies.#listen(address, index);
+      return proxies;
+    } catch (error) {
+      await proxies[Symbol.asyncDispose]();
+      // The system has chosen the port only for the first address.
+      if (errorCode(error) === 'EADDRINUSE') return AddressProxies.to(target, ...behaviours);
+      throw error;
+    }
+  }
+
+  /** Cuts all connections. Addresses without a behaviour forward. */
+  become(...behaviours: readonly Behaviour[]): void {
+    this.#behaviours = behaviours;
+    for (const socket of this.#sockets) socket.destroy();
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    this.become();
+    await Promise.all(this.#servers.map((server) => new Promise((resolve) => server.close(resolve))));
+  }
+
+  async #listen(address: string, index: number): Promise<void> {
+    const server = createServer((socket) => this.#accept(socket, index));
+    this.#servers.push(server);
+    await once(server.listen(this.port, address), 'listening');
+    this.port = (server.address() as AddressInfo).port;
+  }
+
+  #accept(near: Socket, index: number): void {
+    const ignore = (): void => undefined;
+    this.accepted[index] = (this.accepted[index] ?? 0) + 1;
+    this.#sockets.add(near.setNoDelay().on('error', ignore));
+    near.on('close', () => this.#sockets.delete(near));
+    const behaviour = this.#behaviours[index] ?? 'forwards';
+    if (behaviour === 'hangs up') near.destroy();
+    else if (behaviour === 'is silent') near.resume();
+    else {
+      const far = connect(this.#target.port, this.#target.host).setNoDelay().on('error', ignore);
+      near.on('close', () => far.destroy()).pipe(far);
+      far.on('close', () => near.end()).pipe(near);
+    }
+  }
+}
