@@ -10,14 +10,18 @@ export type Connect = (broker: BrokerEndpoint, signal: AbortSignal) => Promise<B
 
 /** The lowest limit for the size of a response. A single message may be larger than `fetch.max.bytes`. */
 const MIN_FRAME_LIMIT_BYTES = 128 * 1024 * 1024;
+/** With less, a new connection could be closed before its first request. */
+const MIN_IDLE_MS = 1_000;
 
 /** How a connector opens connections to brokers. */
 export function connectWith(config: ResolvedConfig, security: BrokerSecurity, network: Network): Connect {
   const memory = new BrokerVersionsMemory();
+  const idleMs = config['connections.max.idle.ms'];
   return (broker, signal) =>
     BrokerConnection.connect(broker, {
       clientId: config['client.id'],
       timeoutMs: config['socket.timeout.ms'],
+      maxIdleMs: idleMs > 0 ? Math.max(idleMs, MIN_IDLE_MS) : undefined,
       maxFrameBytes: Math.max(MIN_FRAME_LIMIT_BYTES, 2 * config['fetch.max.bytes']),
       memory,
       security,

@@ -27,6 +27,8 @@ export interface BrokerConnectionOptions {
   readonly clientId: string;
   /** Timeout of each wait in `connect`, and the default timeout of a request. */
   readonly timeoutMs: number;
+  /** The connection closes after this long without a request. Default: never. */
+  readonly maxIdleMs?: number | undefined;
   /** Longer responses are rejected. */
   readonly maxFrameBytes: number;
   /** Default: plaintext without authentication. */
@@ -207,6 +209,7 @@ async function open(broker: BrokerEndpoint, options: AttemptOptions): Promise<Br
       ipAddress: address,
       clientId,
       timeoutMs,
+      maxIdleMs: options.maxIdleMs,
       security,
       onFailure: () => {
         memory?.forget(broker);

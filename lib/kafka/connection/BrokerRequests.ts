@@ -20,6 +20,8 @@ export interface BrokerRequestsOptions {
   readonly clientId: string;
   /** Default timeout of a request. */
   readonly timeoutMs: number;
+  /** After `open`, the connection closes when no request has been pending for this long. */
+  readonly maxIdleMs?: number | undefined;
   readonly security: BrokerSecurity;
   /** Called when the connection is lost or a response is malformed, before any request is rejected. */
   readonly onFailure: () => void;
@@ -73,6 +75,8 @@ export class BrokerRequests implements LoginConnection {
   /** Why the connection was closed; null while it is open. */
   #closedBy: ConnectorError | null = null;
   readonly #closing = new AbortController();
+  /** Starts again with each response. */
+  #idleTimer: NodeJS.Timeout | undefined;
 
   /** @param socket - from `openBrokerSocket` */
   constructor({ socket, readInto }: BrokerSocket, options: BrokerRequestsOptions) {
@@ -86,6 +90,7 @@ export class BrokerRequests implements LoginConnection {
         this.#pending[0]?.respond(body, isCut);
         this.#pending.shift();
         this.#responses += 1;
+        this.#idleTimer?.refresh();
       },
     );
     socket.on('error', (error) => {
@@ -110,6 +115,12 @@ export class BrokerRequests implements LoginConnection {
   /** Accepts longer responses from now on, because authentication has succeeded. */
   open(maxFrameBytes: number): void {
     this.#maxFrameBytes = maxFrameBytes;
+    const { maxIdleMs } = this.#options;
+    if (maxIdleMs === undefined || this.isClosed) return;
+    // Load balancers forget idle connections without closing them, so the next request would wait for its whole timeout.
+    this.#idleTimer ??= setTimeout(() => {
+      if (this.#pending.length === 0) this.#end(this.#unreachable('connections.max.idle.ms has passed'));
+    }, maxIdleMs);
   }
 
   get isClosed(): boolean {
@@ -276,6 +287,7 @@ export class BrokerRequests implements LoginConnection {
   #end(error: ConnectorError): void {
     if (this.#closedBy !== null) return;
     this.#closedBy = error;
+    clearTimeout(this.#idleTimer);
     this.#frames.stop();
     this.#socket.destroy();
     for (const pending of this.#pending.splice(0)) pending.fail(error);
