@@ -12,7 +12,8 @@ export async function findCoordinator(
   group: string,
   options: AnyBrokerOptions,
 ): Promise<BrokerEndpoint> {
-  const found = await brokers.askAny(async (broker, signal) => {
+  let temporary: ConnectorError | undefined;
+  const asking = brokers.askAny(async (broker, signal) => {
     const { legacy } = await pool.versionsOf(broker, signal);
     const { errorCode, coordinator } = await pool
       .request(broker, findCoordinatorRequest(group), { signal })
@@ -24,8 +25,14 @@ export async function findCoordinator(
     const failure = coordinatorFailure(errorCode, 'FindCoordinator', group, brokerAddress(broker));
     // If one broker rejects the group for good, all of them do.
     if (isFinal(errorCode)) return failure;
+    temporary = failure;
     throw failure;
   }, options);
+  const found = await asking.catch((error: unknown) => {
+    // A broker that does not know yet counts for more than a server that never will, such as a controller.
+    const isPermanent = ConnectorError.is(error) && error.code === 'BROKER_ERROR';
+    throw isPermanent ? (temporary ?? error) : error;
+  });
   if (ConnectorError.is(found)) throw found;
   return found;
 }

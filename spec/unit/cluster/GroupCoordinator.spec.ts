@@ -10,7 +10,7 @@ import { waitFor } from '../../support/waitFor';
 import { leavesNothing } from '../kafka/support/leavesNothing';
 import { RawServer } from '../kafka/support/RawServer';
 import { AGAIN, kafkaStoreOf, ONCE, positions } from '../offsets/support/kafkaStoreOf';
-import { ScriptedCoordinator } from '../offsets/support/ScriptedCoordinator';
+import { APIS, ScriptedCoordinator } from '../offsets/support/ScriptedCoordinator';
 
 const AT = positions(['t/0', 5]);
 const RUNS = 5;
@@ -115,6 +115,17 @@ describe('the group coordinator', () => {
       message: expect.stringContaining(name) as string,
     });
     expect(lookUps(one, two)).toBe(1);
+  });
+
+  it('that a broker does not know yet is a temporary error, even if another server lacks the request', async () => {
+    await using broker = await ScriptedCoordinator.start({ id: 1 });
+    broker.findErrorCode = 15;
+    await using controller = await ScriptedCoordinator.start({ id: 2, apis: APIS.slice(0, -1) });
+    using store = kafkaStoreOf([broker.endpoint, controller.endpoint]);
+    expect((await store.write(AT, ONCE)).get('t/0')).toMatchObject({
+      code: 'BROKER_UNREACHABLE',
+      context: { brokerCode: 15 },
+    });
   });
 
   it('cannot be found without brokers', async () => {
