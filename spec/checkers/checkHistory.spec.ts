@@ -773,6 +773,21 @@ const WRONG: Record<Exclude<Rule, 'renewals wait for work'>, Cases> = {
       LARGEST,
     ],
   },
+  'look-ups are shared': {
+    'a second look-up of a name': [
+      {
+        lookUp: {
+          atMs: 5,
+          member: 'A',
+          type: 'look-up',
+          host: 'a.test',
+          delayMs: 1,
+          fails: false,
+          overlaps: true,
+        },
+      },
+    ],
+  },
   'no crash': {
     'an unhandled rejection': [{ crash: { atMs: 5, member: 'A', type: 'crash', text: 'Error' } }],
   },

@@ -112,6 +112,16 @@ export type MemberFact =
   | { readonly type: 'phase'; readonly phase: MigrationPhase }
   /** A command of the migration has succeeded. */
   | { readonly type: 'command done' }
+  /** It `overlaps` if the process has started another one for this name, which has not ended. */
+  | {
+      readonly type: 'look-up';
+      readonly host: string;
+      readonly delayMs: number;
+      readonly fails: boolean;
+      readonly overlaps: boolean;
+    }
+  /** The process has connected to an address that does not work. */
+  | { readonly type: 'bad address'; readonly behaviour: 'refuses' | 'hangs up' | 'is silent' }
   | { readonly type: 'leaving' }
   | { readonly type: 'left' }
   | { readonly type: 'leftover'; readonly what: string }

@@ -25,6 +25,7 @@ export type Rule =
   | 'calls succeed'
   | 'partitions take turns'
   | 'the event loop turns'
+  | 'look-ups are shared'
   | 'no crash'
   | 'shutdown in time'
   | 'nothing is left';

@@ -9,7 +9,7 @@ import {
 import { inOrder, nothingIsLostOrRepeated, oneReaderAtATime } from './deliveryRules';
 import { forgottenMs, offsetsLast } from './expiryRules';
 import type { History } from './History';
-import { cleanProcesses, eventLoopsTurn, shutdownInTime } from './memberRules';
+import { cleanProcesses, eventLoopsTurn, lookUpsAreShared, shutdownInTime } from './memberRules';
 import { endsAtTheLastGoal, nothingIsCalledOff } from './migrationRules';
 import { partitionHistories, type PartitionHistory } from './partitionHistories';
 import { loopsEndAfterTheirCommit, removalsEnd } from './removalRules';
@@ -38,6 +38,7 @@ const GROUP_RULES = [
   shutdownInTime,
   cleanProcesses,
   eventLoopsTurn,
+  lookUpsAreShared,
   checkScene,
 ];
 const OWNER_RULES = [

@@ -41,6 +41,12 @@ export function* eventLoopsTurn(history: History): Iterable<Violation> {
     yield { rule: 'the event loop turns', atMs, text: `${member} spins without a pause\n${stack}` };
 }
 
+export function* lookUpsAreShared(history: History): Iterable<Violation> {
+  for (const { member, host, overlaps, atMs } of history.all('look-up'))
+    if (overlaps)
+      yield { rule: 'look-ups are shared', atMs, text: `${member} looks up ${host} twice at a time` };
+}
+
 export function* cleanProcesses(history: History): Iterable<Violation> {
   for (const { member, text, atMs } of history.all('crash'))
     yield { rule: 'no crash', atMs, text: `${member}: ${text}` };

@@ -3,6 +3,8 @@ import { History, type Entry } from './History';
 
 /** The largest margin with which a member judges the age of a partition. */
 const OLD_MS = 5 * 60_000;
+/** Members do not wait longer for a look-up if they know addresses. */
+const SLOW_LOOK_UP_MS = 200;
 
 /** How often a run has really reached each situation. This is judged from its history, since a plan may miss its aim. */
 export function situationsOf(history: History): Record<string, number> {
@@ -15,6 +17,10 @@ export function situationsOf(history: History): Record<string, number> {
     'a compaction gap': gapsCrossed(history, 'compacted'),
     'work that fails and is retried': history.all('work retried').length,
     'a start in old history': startsInOldHistory(history),
+    'an address that hangs up': badAddresses(history, 'hangs up'),
+    'an address that is silent': badAddresses(history, 'is silent'),
+    'a slow look-up': history.all('look-up').filter(({ delayMs }) => delayMs > SLOW_LOOK_UP_MS).length,
+    'a look-up that fails': history.all('look-up').filter(({ fails }) => fails).length,
     'a rebalance at the end of a replay': replaysInterrupted(scene),
     'a position that retention has passed': scene
       .all('reset')
@@ -43,6 +49,10 @@ function gapsCrossed(history: History, kind: GapKind): number {
     .filter(({ partition, offset }) =>
       [offset - 1, offset].every((one) => delivered.has(`${partition} ${one}`)),
     ).length;
+}
+
+function badAddresses(history: History, kind: 'hangs up' | 'is silent'): number {
+  return history.all('bad address').filter(({ behaviour }) => behaviour === kind).length;
 }
 
 function startsInOldHistory(history: History): number {

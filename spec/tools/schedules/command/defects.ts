@@ -21,6 +21,7 @@ const MEMBERSHIP = 'lib/group/coordinator/classic/ClassicDriver.ts';
 const SESSION = 'lib/group/coordinator/classic/GroupSession.ts';
 const CONSUMER = 'lib/group/coordinator/consumer';
 const MIGRATING = 'lib/group/migration/MigratingMembership.ts';
+const ADDRESSES = 'lib/common/HostAddresses.ts';
 const COPIES = 'lib/group/migration/OffsetCopies.ts';
 
 function editsOf(fault: string): readonly Edit[] {
@@ -468,6 +469,24 @@ export const DEFECTS: readonly Defect[] = [
       "return this.#streams.activityOf(partition) === 'idle';",
       "if (activity === 'idle') return true;",
     ].map((find) => ({ file: 'lib/consumption/Renewals.ts', find, replace: 'return true;' })),
+  },
+  {
+    name: 'only the first address is tried',
+    searchFrom: 7,
+    rule: 'settles',
+    edits: [{ file: ADDRESSES, find: 'return [...addresses]', replace: 'return addresses.slice(0, 1)' }],
+  },
+  {
+    name: 'each connection has its own look-up',
+    searchFrom: 7,
+    rule: 'look-ups are shared',
+    edits: [
+      {
+        file: ADDRESSES,
+        find: 'this.#running.get(host) ?? this.#lookUp(host)',
+        replace: 'this.#lookUp(host)',
+      },
+    ],
   },
   {
     name: 'a loop spins in microtasks',

@@ -241,6 +241,8 @@ export interface Schedule {
   readonly gaps?: readonly GapKind[];
   /** How long the first messages are there before the first member starts. */
   readonly historyMs?: number;
+  /** Whether the servers have names with bad addresses and slow look-ups. See simulated/SimulatedNames.ts. */
+  readonly hasNames?: boolean;
   readonly scene?: Scene;
 }
 
@@ -250,6 +252,10 @@ export const TOPICS = ['a', 'b', 'c', 'd', 'e', 'f'];
 /** The processes are named m1, m2 and so on for members, s1, s2 and so on in a scene, and c1, c2 and so on for commands. */
 export function isCommand(name: string): boolean {
   return name.startsWith('c');
+}
+
+export function isInScene(name: string): boolean {
+  return name.startsWith('s');
 }
 
 export function usesZookeeper({ membership, store }: Pick<GroupPlan, 'membership' | 'store'>): boolean {

@@ -76,6 +76,8 @@ const VARIATIONS = 0x40aa_6ec0;
 const SITUATIONS = 0x205c_ee00;
 /** With this one, the scenes of the first 40 seeds reach every situation. */
 const SCENES = 0x5ce0_36c0;
+/** With this one, some of the first 40 seeds have names, but none that finds other planted defects. */
+const NAMES = 0x6e61_0340;
 
 type KindOfGroup = Omit<GroupPlan, 'reset' | 'commits'>;
 
@@ -88,6 +90,9 @@ export function scheduleOf(seed: number, cluster: ClusterKind): Schedule {
   if (cluster === 'real') return schedule;
   if (hasGaps) schedule = withGaps(draw, schedule);
   if (isOld) schedule = withOldHistory(draw, schedule);
+  // With two silent addresses, a seek needs longer for its connection than a short drain waits for it.
+  if (schedule.group.drainMs >= DEFAULT_GROUP.drainMs && new Draw(seed ^ NAMES).chance(0.2))
+    schedule = { ...schedule, hasNames: true };
   return { ...schedule, scene: drawScene(new Draw(seed ^ SCENES), seed) };
 }
 

@@ -3,7 +3,6 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { Command } from '../member/Application';
 import { programOf, type Program } from '../member/programOf';
 import type { Recorder } from '../member/recordEvents';
-import type { Routes } from '../network/redirect';
 import type { ProcessPlan } from '../plan/Schedule';
 import type { MemberProcess } from '../play/World';
 import { SimulatedProcess, type Simulation } from './Simulation';
@@ -16,9 +15,14 @@ export class SimulatedMember implements MemberProcess {
   readonly #process = new SimulatedProcess();
   readonly #program: Program;
 
-  constructor(simulation: Simulation, plan: ProcessPlan, routes: Routes, record: Recorder) {
+  constructor(
+    simulation: Simulation,
+    plan: ProcessPlan,
+    network: Pick<SimulatedProcess, 'routes' | 'names'>,
+    record: Recorder,
+  ) {
     this.#simulation = simulation;
-    this.#process.routes = routes;
+    Object.assign(this.#process, network);
     this.#program = programOf(plan, record);
     simulation.post(this.#process, 0, () => void this.#run(record));
   }

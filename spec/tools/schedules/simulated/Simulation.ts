@@ -1,4 +1,5 @@
 import type { Routes } from '../network/redirect';
+import type { SimulatedNames } from './SimulatedNames';
 
 /** Taken before it is replaced. */
 const realSetImmediate = setImmediate;
@@ -19,6 +20,7 @@ export interface Handle {
 export class SimulatedProcess {
   state: 'running' | 'stalled' | 'dead' = 'running';
   routes: Routes = {};
+  names: SimulatedNames | undefined;
   readonly handles = new Set<Handle>();
   /** Events that became due during a stall. */
   readonly overdue: SimulatedEvent[] = [];

@@ -3,8 +3,9 @@ import { EmbeddedKafka } from '../../../../lib/testing/kafka/EmbeddedKafka';
 import { BROKERS, GROUP, RETENTION_MS, type Schedule } from '../plan/Schedule';
 import { consumerProtocolTimes, OFFSETS_TOPIC_SIZE, type EmbeddedServers } from '../play/World';
 import { appendGap, reportAbortedTransactions } from './gaps';
+import { BROKER_NAME } from './SimulatedNames';
 
-type ClusterPlan = Pick<Schedule, 'seed' | 'kafka' | 'zookeepers' | 'group' | 'hasExpiry'> & {
+type ClusterPlan = Pick<Schedule, 'seed' | 'kafka' | 'zookeepers' | 'group' | 'hasExpiry' | 'hasNames'> & {
   readonly deletesTopics: boolean;
 };
 
@@ -28,6 +29,7 @@ async function start({
   zookeepers,
   group,
   hasExpiry,
+  hasNames = false,
   deletesTopics,
 }: ClusterPlan): Promise<EmbeddedServers> {
   const hasInitialDelay = ['1.1', '3.9', '4'].includes(kafka);
@@ -44,6 +46,7 @@ async function start({
         'offsets.retention.minutes': String(RETENTION_MS / 60_000),
         'offsets.retention.check.interval.ms': '1000',
       }),
+      ...(hasNames && { 'advertised.host.name': BROKER_NAME }),
       // Old brokers would create a deleted topic for a member that has not noticed the deletion yet.
       'auto.create.topics.enable': String(!deletesTopics),
       ...(hasInitialDelay && { 'group.initial.rebalance.delay.ms': '3000' }),

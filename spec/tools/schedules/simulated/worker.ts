@@ -1,5 +1,6 @@
 /** Plays seeds on embedded servers. Clock, sockets and random numbers are simulated, so a seed always has the same history. */
 import crypto from 'node:crypto';
+import dns from 'node:dns';
 import net, { type ServerOpts, type TcpNetConnectOpts } from 'node:net';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 
@@ -7,6 +8,7 @@ import { randomOf } from '../../../support/randomOf';
 import { isRetained, processListeners, recordCrashes } from '../member/processChecks';
 import { watchEventLoop } from '../member/watchEventLoop';
 import { redirect } from '../network/redirect';
+import { isInScene } from '../plan/Schedule';
 import type { Journal } from '../play/Journal';
 import { Player } from '../play/Player';
 import { serveSeeds } from '../play/serveSeeds';
@@ -14,6 +16,7 @@ import type { World } from '../play/World';
 import { embeddedServers } from './embeddedServers';
 import { recordExpiry } from './recordExpiry';
 import { SimulatedMember } from './SimulatedMember';
+import { byName, listenAtBadPorts, SimulatedNames, type LookUpCallback } from './SimulatedNames';
 import { SimulatedNetwork } from './SimulatedNetwork';
 import { simulateTime } from './simulateTime';
 import { Simulation } from './Simulation';
@@ -29,8 +32,16 @@ let journal: Journal | undefined;
 
 simulateTime(() => simulation);
 Object.assign(net, {
-  connect: (options: TcpNetConnectOpts) => network.connect(options),
+  connect: (options: TcpNetConnectOpts) =>
+    network.connect({
+      ...options,
+      port: simulation.current.names?.portAt(options.host, options.port) ?? options.port,
+    }),
   createServer: (options: ServerOpts, accept: () => void) => network.createServer(options, accept),
+});
+Object.assign(dns, {
+  lookup: (host: string, _options: unknown, callback: LookUpCallback) =>
+    simulation.current.names?.lookUp(host, callback),
 });
 // The ids of clusters and topics appear in the traces.
 Object.assign(crypto, {
@@ -46,13 +57,18 @@ const giveUp = serveSeeds('embedded', (schedule, next) => {
   network = new SimulatedNetwork(simulation);
   Math.random = randomOf(schedule.seed);
   const members: SimulatedMember[] = [];
+  let badPorts: ReturnType<typeof listenAtBadPorts> | undefined;
   const startMember: World['startMember'] = (plan, routes, record) => {
-    const member = new SimulatedMember(simulation, plan, routes, record);
+    const ports = 'name' in plan && isInScene(plan.name) ? undefined : badPorts;
+    const names = ports && new SimulatedNames(simulation, ports, plan.seed, record);
+    const settings = names ? byName(plan.settings) : plan.settings;
+    const member = new SimulatedMember(simulation, { ...plan, settings }, { routes, names }, record);
     members.push(member);
     return member;
   };
   const listeners = processListeners();
   return simulation.run(async () => {
+    if (schedule.hasNames === true) badPorts = listenAtBadPorts(network);
     await new Player(schedule, { servers: await embeddedServers(schedule), startMember }, next).play();
     await nextTurn();
     if (processListeners() > listeners)

@@ -1,0 +1,97 @@
+import type { LookupAddress } from 'node:dns';
+
+import { HOST } from '../../../support/cluster/clusterFiles';
+import { Draw } from '../../../support/Draw';
+import type { Recorder } from '../member/recordEvents';
+import type { Settings } from '../plan/Schedule';
+import type { SimulatedNetwork } from './SimulatedNetwork';
+import type { Simulation } from './Simulation';
+
+/** What the brokers advertise. */
+export const BROKER_NAME = 'broker.test';
+
+const ADDRESSES = ['127.0.0.2', '127.0.0.3', '127.0.0.4'];
+/** How often other addresses become the bad ones. Open connections are not affected. */
+const CHANGE_MS = 20_000;
+const BEHAVIOURS = ['works', 'refuses', 'hangs up', 'is silent'] as const;
+
+type Behaviour = (typeof BEHAVIOURS)[number];
+type BadPorts = Readonly<Record<Exclude<Behaviour, 'works'>, number>>;
+
+export type LookUpCallback = (error: Error | null, found?: readonly LookupAddress[]) => void;
+
+/** Starts the servers that stand behind all bad addresses. */
+export function listenAtBadPorts(network: SimulatedNetwork): BadPorts {
+  const listen = (accept: Parameters<SimulatedNetwork['createServer']>[1]): number =>
+    network.createServer({}, accept).listen(0).address().port;
+  return {
+    refuses: network.freePort(),
+    'hangs up': listen((socket) => socket.destroy()),
+    'is silent': listen((socket) => socket.on('error', () => undefined)),
+  };
+}
+
+/** The same settings, with names instead of addresses. */
+export function byName(settings: Settings): Settings {
+  const named = (key: string, name: string): Settings =>
+    key in settings ? { [key]: String(settings[key]).replaceAll(HOST, name) } : {};
+  return {
+    ...settings,
+    ...named('zookeeper.connect', 'zookeeper.test'),
+    ...named('bootstrap.servers', 'bootstrap.test'),
+  };
+}
+
+/**
+ * The names as one process sees them. Each has three addresses, of which at least one works. After the first, many look-ups
+ * are slow or fail. Unlike a fault, this never ends, so it excuses nothing.
+ */
+export class SimulatedNames {
+  readonly #simulation: Simulation;
+  readonly #badPorts: BadPorts;
+  readonly #draw: Draw;
+  readonly #record: Recorder;
+  readonly #answered = new Set<string>();
+  readonly #running = new Set<string>();
+  #behaviours: readonly Behaviour[] = [];
+  #changeAtMs = 0;
+
+  constructor(simulation: Simulation, badPorts: BadPorts, seed: number, record: Recorder) {
+    this.#simulation = simulation;
+    this.#badPorts = badPorts;
+    this.#draw = new Draw(~seed);
+    this.#record = record;
+  }
+
+  lookUp(host: string, callback: LookUpCallback): void {
+    const isKnown = this.#answered.has(host);
+    const delayMs = isKnown ? this.#draw.one([1, 1, 100, 800, 5_000]) : 1;
+    const fails = isKnown && this.#draw.chance(0.25);
+    this.#record({ type: 'look-up', host, delayMs, fails, overlaps: this.#running.has(host) });
+    this.#running.add(host);
+    // Not a timer, which would count as left behind: nobody can cancel a look-up.
+    this.#simulation.post(this.#simulation.current, delayMs, () => {
+      this.#running.delete(host);
+      this.#answered.add(host);
+      if (fails) callback(Object.assign(new Error(`getaddrinfo EAI_AGAIN ${host}`), { code: 'EAI_AGAIN' }));
+      else
+        callback(
+          null,
+          ADDRESSES.map((address) => ({ address, family: 4 })),
+        );
+    });
+  }
+
+  /** The port that a connection to this address really reaches. */
+  portAt(address: string | undefined, port: number): number {
+    if (this.#simulation.nowMs >= this.#changeAtMs) {
+      const good = this.#draw.number(ADDRESSES.length);
+      this.#behaviours = ADDRESSES.map((_, index) => (index === good ? 'works' : this.#draw.one(BEHAVIOURS)));
+      this.#changeAtMs = this.#simulation.nowMs + CHANGE_MS;
+    }
+    const behaviour = this.#behaviours[ADDRESSES.indexOf(address ?? '')] ?? 'works';
+    if (behaviour === 'works') return port;
+    this.#record({ type: 'bad address', behaviour });
+    return this.#badPorts[behaviour];
+  }
+}
