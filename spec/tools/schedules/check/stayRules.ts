@@ -12,6 +12,8 @@ const rule = 'what stays goes on';
 
 /** For a few fetches over the slowest network without a fault. */
 const PAUSE_LIMIT_MS = 300;
+/** How long a renewal may hold a message: a second for its read, and one for its write. */
+const LONGEST_HOLD_MS = 2_000;
 /** The largest `fetch.wait.max.ms` of a member. */
 const LONGEST_FETCH_MS = 2_000;
 /** They cause rebalances, or occupy a stream, but keep no message from the member. */
@@ -56,6 +58,7 @@ export function* nothingStayingPauses(
       const fromMs = Math.max(dueMs, firstFetchedMs(history, tenure));
       const pauseMs = Math.max(...idle.map((one) => Math.min(one.toMs, atMs) - Math.max(one.fromMs, fromMs)));
       if (pauseMs <= limitMs || tenure === undefined) continue;
+      if (pauseMs - heldMs(history, member, { fromMs, toMs: atMs }) <= limitMs) continue;
       // The fetch that has left out a resting partition may go on after the rest.
       if (restsOf(history, tenure).some((one) => one.fromMs <= atMs && one.toMs + LONGEST_FETCH_MS >= dueMs))
         continue;
@@ -65,6 +68,24 @@ export function* nothingStayingPauses(
       yield { rule, atMs, text };
     }
   }
+}
+
+/**
+ * With manual commits, a message waits for the renewal of its offset, which may itself wait for another commit
+ * (docs/reference/offsets.md). So the time in which commits were in flight does not count, up to the documented limit.
+ */
+function heldMs(history: History, member: string, { fromMs, toMs }: Period): number {
+  if (history.rules.commits === 'automatic') return 0;
+  const inFlight = history
+    .all('commit')
+    .filter((one) => one.member === member && one.store === 'kafka')
+    .map(({ sentMs, atMs }) => ({ fromMs: Math.max(sentMs, fromMs), toMs: Math.min(atMs, toMs) }));
+  // The records of one request have the same times.
+  const requests = new Map(inFlight.map((one) => [one.fromMs, Math.max(0, one.toMs - one.fromMs)]));
+  return Math.min(
+    LONGEST_HOLD_MS,
+    [...requests.values()].reduce((sum, ms) => sum + ms, 0),
+  );
 }
 
 /**
