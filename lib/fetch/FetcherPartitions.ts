@@ -28,6 +28,8 @@ export interface FetchChoice {
   /** Without the idle partitions, which the session has already. */
   readonly requested: readonly RequestedPartition[];
   readonly leftOut: LeftOut;
+  /** The smallest `BlockingQueue.sinceStarvedChunkMs` of the partitions that are left out. */
+  readonly starvedMs: number;
   /** The cap on `fetch.min.bytes`: the smallest request for a backlog that the memory limit has reduced. */
   readonly enoughBytes: number;
 }
@@ -149,6 +151,7 @@ export class FetcherPartitions {
   ): FetchChoice | null {
     const requested: RequestedPartition[] = [];
     let leftOut: LeftOut = 'nothing';
+    let starvedMs = Infinity;
     let sizeBytes = 0;
     let enoughBytes = Infinity;
     for (const assigned of candidates) {
@@ -167,6 +170,7 @@ export class FetcherPartitions {
         if (isInSession && !isBehind && unmoved?.loanBytes === 0)
           requested.push((assigned.requested = unmoved));
         else leftOut = 'full';
+        if (isBehind) starvedMs = Math.min(starvedMs, partition.queue.sinceStarvedChunkMs(partition));
         continue;
       }
       const { maxBytes, loanBytes } = allowance;
@@ -184,7 +188,7 @@ export class FetcherPartitions {
     if (sizeBytes === 0 && !(isInSession && this.#idleHaveSpace())) return null;
     if (!brokerLimits) for (const { assigned } of requested) this.moveToEnd(assigned);
     this.#requested = requested;
-    return { requested, leftOut, enoughBytes };
+    return { requested, leftOut, starvedMs, enoughBytes };
   }
 
   /** The fetch has failed, or its chunks are counted by now. */

@@ -20,6 +20,11 @@ const MAX_RESPONSE_BYTES = 16 * 1024 * 1024;
 const MAX_RESPONSE_MS = 500;
 /** The longest wait of a fetch that leaves out partitions: they must not wait for messages of the others. */
 export const SHORT_WAIT_MS = 10;
+/**
+ * A partition that has starved must be fetched as soon as it has space. So a fetch that leaves it out waits for at most this
+ * share of the time since that partition's last chunk.
+ */
+const STARVED_WAIT_SHARE = 1 / 3;
 /** If a response without messages arrives sooner than this, a pause follows. */
 const MIN_ROUND_MS = 10;
 /** These pauses grow to the time that a fetch waits for messages by default. */
@@ -135,6 +140,8 @@ export class FetchTiming {
   /** How many fetches have brought nothing since a stream last had space. While one is full, each waits longer. */
   #emptyRounds = 0;
   #savedMs = 0;
+  /** Whether the last wait was cut short for a starved partition, so that a quick response is no sign of a busy loop. */
+  #isHurried = false;
 
   constructor(fullWaitMs: number) {
     this.#fullWaitMs = fullWaitMs;
@@ -144,12 +151,13 @@ export class FetchTiming {
     this.#emptyRounds = 0;
   }
 
-  waitMs(leftOut: LeftOut): number {
+  /** @param starvedMs - see `FetchChoice` */
+  waitMs(leftOut: LeftOut, starvedMs = Infinity): number {
+    const hurriedMs = Math.max(1, Math.ceil(starvedMs * STARVED_WAIT_SHARE));
+    this.#isHurried = hurriedMs < MIN_ROUND_MS;
     if (leftOut === 'nothing') return this.#fullWaitMs;
-    return backoff(leftOut === 'full' ? this.#emptyRounds : 0, {
-      firstMs: SHORT_WAIT_MS,
-      maxMs: this.#fullWaitMs,
-    });
+    const limits = { firstMs: SHORT_WAIT_MS, maxMs: this.#fullWaitMs };
+    return Math.min(hurriedMs, backoff(leftOut === 'full' ? this.#emptyRounds : 0, limits));
   }
 
   /**
@@ -165,7 +173,7 @@ export class FetchTiming {
     const owedMs = Math.max(0, Math.floor(-savedMs));
     this.#savedMs = savedMs + owedMs;
     const restMs = hasMoved ? owedMs : busyMs + Math.min(2 * busyMs, MAX_IDLE_EXTRA_MS);
-    if (!hasMoved && tookMs < MIN_ROUND_MS)
+    if (!hasMoved && tookMs < (this.#isHurried ? 1 : MIN_ROUND_MS))
       return Math.max(restMs, backoff(this.#instantRounds++, EMPTY_BACKOFF));
     this.#instantRounds = 0;
     return restMs;

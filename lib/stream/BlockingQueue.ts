@@ -29,6 +29,10 @@ interface Entry {
   hasTurn: boolean;
   /** Chunks received so far, raised if needed so that it is at most `MAX_MISSED_CHUNKS` behind the leading partition. */
   received: number;
+  /** Whether it has run out of chunks in spite of a backlog, and has not caught up with the leading partition since. */
+  isStarved: boolean;
+  /** When it last received a chunk while it was starved. */
+  fedMs: MonotonicMs;
 }
 
 /**
@@ -92,6 +96,12 @@ export class BlockingQueue {
     return this.#hasSpaceFor(partition);
   }
 
+  /** For a partition that late fetches have starved: how long ago it received its last chunk. Infinity for any other. */
+  sinceStarvedChunkMs(partition: PartitionTopicInfo): number {
+    const entry = this.#entries.get(partition);
+    return entry?.isStarved === true ? performance.now() - entry.fedMs : Infinity;
+  }
+
   /** The partition has a new chunk or watermark. */
   added(partition: PartitionTopicInfo): void {
     this.#readAhead?.fetched();
@@ -103,7 +113,13 @@ export class BlockingQueue {
   /** Something has happened to the partition that may concern both sides, such as a seek or the end of a pause. */
   changed(partition: PartitionTopicInfo): void {
     if (partition.isRunning && !this.#entries.has(partition))
-      this.#entries.set(partition, { chunks: 0, hasTurn: false, received: this.#mostReceived });
+      this.#entries.set(partition, {
+        chunks: 0,
+        hasTurn: false,
+        received: this.#mostReceived,
+        isStarved: false,
+        fedMs: 0,
+      });
     this.added(partition);
     this.#settings.wakeFetchers(partition);
   }
@@ -188,7 +204,12 @@ export class BlockingQueue {
     if (chunks > entry.chunks) {
       entry.received = Math.max(entry.received, this.#mostReceived - MAX_MISSED_CHUNKS) + 1;
       this.#mostReceived = Math.max(this.#mostReceived, entry.received);
+      if (entry.isStarved) entry.fedMs = performance.now();
     }
+    const { reader, fetch } = partition;
+    if (entry.received === this.#mostReceived) entry.isStarved = false;
+    else if (reader.chunkCount === 0 && fetch.readableEnd > (fetch.offset ?? Infinity))
+      entry.isStarved = true;
     this.#chunks += chunks - entry.chunks;
     entry.chunks = chunks;
   }

@@ -65,6 +65,21 @@ describe('BlockingQueue', () => {
     expect(taken.filter((partition) => partition === busy.partition)).toHaveLength(20);
   });
 
+  it('counts a partition as starved from when it runs dry behind another one until it has caught up', () => {
+    const queue = queueOf();
+    const [late, leading] = infosOf(queue, 2) as [PartitionTopicInfo, PartitionTopicInfo];
+    const isStarved = (): boolean => queue.sinceStarvedChunkMs(late) < Infinity;
+    late.fetch.foundEnds(100, 100);
+    feed(late, 1);
+    for (let n = 0; n < 3; n += 1) feed(leading, 1);
+    expect(isStarved()).toBe(false);
+    takeAll(queue);
+    feed(late, 1);
+    expect(isStarved()).toBe(true);
+    feed(late, 1);
+    expect(isStarved()).toBe(false);
+  });
+
   it('wakes the fetchers only when there is space, not for each of many chunks', () => {
     const wakeFetchers = jest.fn();
     const queue = queueOf({ wakeFetchers });
