@@ -181,10 +181,9 @@ export class PartitionWork {
       this.end(task, 'done');
       return this.startNext(false);
     }
-    const position = this.#nextOffset;
     const messages = this.#take();
     if (messages === undefined) return undefined;
-    this.#partition.reader.markProcessed(position);
+    this.#partition.reader.markProcessed((messages[0] as Message).offset);
     task.renew(messages, (this.#startedIndex = this.#nextIndex++));
     return task;
   }
@@ -309,6 +308,8 @@ export class PartitionWork {
       if (this.#newest === null) this.#oldest = task;
       else this.#newest.next = task;
       this.#newest = task;
+      // An earlier loop may have finished the messages just before this one, out of order.
+      if (task === this.#oldest) partition.reader.markProcessed(task.offset);
       if (this.#keys === null || this.#keys.acquire(task)) return task;
     }
     return undefined;

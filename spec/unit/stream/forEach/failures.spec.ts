@@ -85,6 +85,18 @@ describe('forEach with work that fails', () => {
     expect(await read(stream, 4)).toEqual(['1', '3', '4', '5']);
   });
 
+  it('moves the position past messages that an earlier loop has finished out of order', async () => {
+    feed(a, 3);
+    const error = errorOf(stream.forEach(calls.work, { concurrency: 2, order: 'none' }));
+    await calls.finish('0@1');
+    await calls.fail('0@0');
+    await calls.fail('0@2');
+    await error;
+    void stream.forEach(calls.work);
+    expect(await calls.finish('0@0')).toEqual(['0@2']);
+    expect(a.reader.processedOffset).toBe(2);
+  });
+
   it('finishes earlier messages that wait for their key, but not later ones', async () => {
     feedKeys(a, 'xxyxy');
     const error = errorOf(stream.forEach(calls.work, { concurrency: 4, order: 'key' }));
