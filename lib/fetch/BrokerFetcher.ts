@@ -182,6 +182,7 @@ export class BrokerFetcher {
       if (link !== undefined) pool.giveBack(link.connection);
       this.#session.abandon();
       this.#partitions.settle();
+      this.#settings.budget.setBacklog(this, false);
       await this.#buffers.release(0);
     }
   }
@@ -218,7 +219,8 @@ export class BrokerFetcher {
     }
     const pace = (this.#pace ??= new FetchPace(version, this.#context.config));
     const probe = partitions.choose(this.#endProbe.dueAmong(active), pace, false);
-    const choice = probe ?? partitions.choose(active, pace, session.isOpen);
+    const { budget } = this.#settings;
+    const choice = probe ?? partitions.choose(active, pace, session.isOpen, budget.loanBytesFor(this));
     if (choice === null) return this.#waitForWork();
 
     const { requested, leftOut, starvedMs } = choice;
@@ -238,7 +240,10 @@ export class BrokerFetcher {
     const outcome = await this.#reader.read(response, tookMs);
     this.#follow(outcome);
     if (probe !== null) await this.#endEmpty(this.#endProbe.count(response), link);
-    const visited = outcome.hasMoved && partitions.hasBacklog ? 0 : session.size;
+    const { hasBacklog } = partitions;
+    // A fetch that has left out full partitions does not show whether they are behind.
+    if (hasBacklog || leftOut === 'nothing') budget.setBacklog(this, hasBacklog);
+    const visited = outcome.hasMoved && hasBacklog ? 0 : session.size;
     const pauseMs = Math.max(
       throttledMs,
       this.#timing.pauseMs(outcome.hasMoved, performance.now() - startedMs, visited),

@@ -148,11 +148,13 @@ export class FetcherPartitions {
     candidates: readonly AssignedPartition[],
     { brokerLimits, limitBytes }: FetchPace,
     isInSession: boolean,
+    maxLoanBytes = Infinity,
   ): FetchChoice | null {
     const requested: RequestedPartition[] = [];
     let leftOut: LeftOut = 'nothing';
     let starvedMs = Infinity;
     let sizeBytes = 0;
+    let leftToBorrow = maxLoanBytes;
     let enoughBytes = Infinity;
     for (const assigned of candidates) {
       const { partition, requested: last } = assigned;
@@ -162,7 +164,7 @@ export class FetcherPartitions {
       const unmoved = last?.offset === offset && last.revision === revision ? last : null;
       const isBehind = readableEnd > offset;
       const allowance = partition.queue.accepts(partition)
-        ? partition.memory.allowFetch(partition.fetch, isBehind)
+        ? partition.memory.allowFetch(partition.fetch, isBehind, leftToBorrow)
         : null;
       if (allowance === null) {
         // An idle partition goes on waiting for its next chunk, as in one long fetch. Otherwise thousands would leave
@@ -184,6 +186,7 @@ export class FetcherPartitions {
       assigned.requested = isSame ? unmoved : { assigned, revision, offset, maxBytes, loanBytes };
       requested.push(assigned.requested);
       partition.queue.budget.borrowedBytes += loanBytes;
+      leftToBorrow = Math.max(0, leftToBorrow - loanBytes);
     }
     if (sizeBytes === 0 && !(isInSession && this.#idleHaveSpace())) return null;
     if (!brokerLimits) for (const { assigned } of requested) this.moveToEnd(assigned);

@@ -33,6 +33,8 @@ export class MemoryBudget {
   batchBytes: number;
   readonly #limitBytes: number;
   readonly #logger: Logger;
+  /** The fetchers that have partitions with a backlog. */
+  readonly #borrowers = new Set<object>();
   #partitionCount = 1;
   #hasWarned = false;
 
@@ -63,6 +65,20 @@ export class MemoryBudget {
     return Math.floor(
       Math.max(0, Math.min(this.#freeBytes(), this.#limitBytes * LOANS - this.borrowedBytes)),
     );
+  }
+
+  /**
+   * What all partitions of this fetcher's next fetch may borrow together. A fetcher that took everything would get it back
+   * first, again and again. So while others have a backlog, it leaves them half.
+   */
+  loanBytesFor(fetcher: object): number {
+    const others = this.#borrowers.size - Number(this.#borrowers.has(fetcher));
+    return others > 0 ? Math.floor(this.loanBytes / 2) : Infinity;
+  }
+
+  setBacklog(fetcher: object, hasBacklog: boolean): void {
+    if (hasBacklog) this.#borrowers.add(fetcher);
+    else this.#borrowers.delete(fetcher);
   }
 
   /** Whether there is room for another reused buffer. Without one, reading is only slower. */

@@ -56,10 +56,11 @@ export class PartitionMemory {
   allowFetch(
     { sizeBytes: wantedBytes, neededBytes }: Pick<FetchCursor, 'sizeBytes' | 'neededBytes'>,
     isBehind: boolean,
+    maxLoanBytes = Infinity,
   ): FetchAllowance | null {
     const { shareBytes, loanBytes } = this.#budget;
     const ownBytes = Math.max(0, shareBytes - this.#fetchedBytes);
-    const freeBytes = ownBytes + (isBehind ? loanBytes : 0);
+    const freeBytes = ownBytes + (isBehind ? Math.min(loanBytes, maxLoanBytes) : 0);
     const minBytes = Math.min(wantedBytes, Math.max(neededBytes, shareBytes >> 1, MIN_FETCH_BYTES));
     this.#isFull = freeBytes < minBytes && this.#holdings.size > 0;
     if (this.#isFull) return null;

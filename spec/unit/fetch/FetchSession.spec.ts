@@ -224,6 +224,19 @@ describe('FetchTiming', () => {
     expect(pausesMs(false)).toEqual([0, 0, 30, 125]);
   });
 
+  it('waits briefly, and without a pause, just after a starved partition has had a chunk', () => {
+    const timing = new FetchTiming(100);
+    const rounds = [0, 12, 60].map((starvedMs) => {
+      const waitMs = timing.waitMs('full', starvedMs);
+      return [waitMs, timing.pauseMs(false, waitMs, 0)];
+    });
+    expect(rounds).toEqual([
+      [1, 0],
+      [4, 0],
+      [20, 0],
+    ]);
+  });
+
   it('counts the wait at the broker as a pause, and saves it for a short burst', () => {
     const timing = new FetchTiming(100);
     const tookMs = [500, 0, 0, 0, 0, 0, 0, 0, 0, 4, 10];
