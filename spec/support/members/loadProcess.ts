@@ -28,6 +28,8 @@ export interface LoadReport {
 }
 
 const SLOW_SECONDS = 5;
+/** Response buffers are kept for a second, and freed by the next fetch or timer after that. */
+const SECONDS_AFTER_FAST = 3;
 
 function memory(): MemoryReading {
   globalThis.gc?.();
@@ -42,6 +44,7 @@ async function run({ config, topics, count }: LoadOptions): Promise<LoadReport> 
   const [first, ...others] = [...(await connector.createMessageStreams(topics)).values()].flat();
   let slow = 0;
   let fast = 0;
+  let secondsAfterFast = 0;
   const readFast = async (stream: KafkaStream): Promise<void> => {
     for await (const { value } of stream) {
       if (value === null) throw new Error('a message without a value');
@@ -53,9 +56,10 @@ async function run({ config, topics, count }: LoadOptions): Promise<LoadReport> 
   for await (const { value } of first ?? []) {
     if (value === null) throw new Error('a message without a value');
     slow += 1;
+    if (fast >= count) secondsAfterFast += 1;
     await delay(1000);
     readings.push(memory());
-    if (slow >= SLOW_SECONDS && fast >= count) break;
+    if (slow >= SLOW_SECONDS && secondsAfterFast >= SECONDS_AFTER_FAST) break;
   }
   await connector.shutdown();
   await rest;
