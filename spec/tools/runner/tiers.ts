@@ -54,6 +54,8 @@ export const TIERS = {
     'integration/fetch/memory.spec.ts',
     'integration/lifecycle/processExit.spec.ts',
     'integration/cluster/slowLookUps.spec.ts',
+    'integration/zookeeperGroup/manyOwnerNodes.spec.ts',
+    'integration/lifecycle/mistakes.spec.ts',
     'integration/cluster/longFaults.spec.ts',
     'integration/cluster/connections.spec.ts',
     'integration/cluster/recreatedTopic.spec.ts',

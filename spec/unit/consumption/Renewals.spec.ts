@@ -265,7 +265,7 @@ describe('a renewal and the rebalance listener', () => {
     await using scene = await sceneOn('2.5');
     const { consumption } = scene.member;
     await consumption.stop(consumption.partitions);
-    let finish = (_: boolean): void => undefined;
+    let finish: (hasSucceeded: boolean) => void = () => undefined;
     consumption.start(new Promise((resolve) => (finish = resolve)));
     expect(await scene.rounds(3)).toEqual([]);
     finish(true);
