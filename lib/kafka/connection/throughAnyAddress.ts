@@ -1,6 +1,9 @@
 import { isIP } from 'node:net';
 
+import { backoff } from '../../common/backoff';
 import { Deadline } from '../../common/Deadline';
+import { delay } from '../../common/delay';
+import { ConnectorError } from '../../common/errors';
 import { errorText } from '../../common/errorText';
 import type { HostAddresses, Server } from '../../common/HostAddresses';
 import { untilAnyAborted } from '../../common/signals';
@@ -10,6 +13,7 @@ import { firstToConnect } from './firstToConnect';
 
 /** If an address has not responded after this time, the host's next address is tried in parallel. */
 const HEAD_START_MS = 250;
+const RETRY_BACKOFF = { firstMs: 1_000, maxMs: 4_000 };
 
 export interface AnyAddressOptions {
   readonly addresses: HostAddresses;
@@ -37,22 +41,16 @@ export async function throughAnyAddress<T extends { close(): void }>(
   if (socketFactory || isIP(host) !== 0) return attempt({});
   const broker = { host, port };
   const race = (among: readonly Server[], ending: AbortSignal): Promise<T> =>
-    firstToConnect({
-      among,
-      headStartMs: HEAD_START_MS,
-      signal: ending,
-      discard: (surplus) => surplus.close(),
-      attempt: async (server, lost) => {
-        try {
-          const hasAlternatives = among.length > 1;
-          const connection = await attempt({ address: server.address, hasAlternatives, signal: lost });
-          addresses.responded(server);
-          return connection;
-        } catch (error) {
-          addresses.failed(server);
-          throw error;
-        }
-      },
+    raceAddresses(among, ending, async (server, lost) => {
+      try {
+        const hasAlternatives = among.length > 1;
+        const connection = await attempt({ address: server.address, hasAlternatives, signal: lost });
+        addresses.responded(server);
+        return connection;
+      } catch (error) {
+        addresses.failed(server);
+        throw error;
+      }
     });
 
   loadSocketSource(); // before the deadline starts
@@ -74,4 +72,49 @@ export async function throughAnyAddress<T extends { close(): void }>(
     if (signal.aborted || !moved.signal.aborted) throw error;
     return race(await answer, signal);
   }
+}
+
+/**
+ * Connects to whichever address responds first. A silent one takes the whole timeout to fail. Meanwhile, those that could
+ * not be reached are tried again, because their broker may only have been restarting.
+ */
+function raceAddresses<T extends { close(): void }>(
+  servers: readonly Server[],
+  signal: AbortSignal,
+  connect: (server: Server, signal: AbortSignal) => Promise<T>,
+): Promise<T> {
+  const discard = (surplus: T): void => surplus.close();
+  const unreachable = new Set<Server>();
+  const attempt = (server: Server, lost: AbortSignal): Promise<T> =>
+    connect(server, lost).catch((error: unknown) => {
+      if (ConnectorError.is(error) && error.code === 'BROKER_UNREACHABLE') unreachable.add(server);
+      throw error;
+    });
+  const tryAll = (among: readonly Server[], ending: AbortSignal): Promise<T> =>
+    firstToConnect({ among, attempt, headStartMs: HEAD_START_MS, signal: ending, discard });
+  if (servers.length < 2) return tryAll(servers, signal);
+
+  const allFailed = new AbortController();
+  const first = (ending: AbortSignal): Promise<T> =>
+    tryAll(servers, ending).catch((error: unknown) => {
+      allFailed.abort();
+      throw error;
+    });
+  const again = (lost: AbortSignal): Promise<T> =>
+    untilAnyAborted([lost, allFailed.signal], async (ending) => {
+      for (let retries = 0; ; retries += 1) {
+        await delay(backoff(retries, RETRY_BACKOFF), ending);
+        // Not a ConnectorError, so the caller gets the errors of the first attempts.
+        if (ending.aborted) throw new Error('the first attempts have ended');
+        const connection = await tryAll([...unreachable], ending).catch(() => null);
+        if (connection !== null) return connection;
+      }
+    });
+  return firstToConnect({
+    among: [first, again],
+    attempt: (run, ending) => run(ending),
+    headStartMs: HEAD_START_MS,
+    signal,
+    discard,
+  });
 }

@@ -1,8 +1,10 @@
+import { ConnectorError } from '../../../../lib/common/errors';
 import { HostAddresses } from '../../../../lib/common/HostAddresses';
 import {
   BrokerConnection,
   type BrokerConnectionOptions,
 } from '../../../../lib/kafka/connection/BrokerConnection';
+import { throughAnyAddress } from '../../../../lib/kafka/connection/throughAnyAddress';
 import { ADDRESSES, AddressProxies } from '../../../support/names/AddressProxies';
 import { StandInResolver, type StandInName } from '../../../support/names/StandInResolver';
 import { waitFor } from '../../../support/waitFor';
@@ -51,6 +53,33 @@ describe('a broker whose name has several addresses', () => {
       });
     },
   );
+
+  it('is reached at an address that has failed at first, while another one stays silent', async () => {
+    await leavesNothing(async () => {
+      await using broker = await FakeBroker.start(modern());
+      await using silent = await FakeBroker.start(() => undefined);
+      let isRestarting = true;
+      const port = broker.endpoint.port;
+      const connection = await throughAnyAddress(
+        { host: HOST, port },
+        { addresses, timeoutMs: 600_000 },
+        (route) => {
+          const wasRestarting = isRestarting;
+          if (route.address === '127.0.0.1') isRestarting = false;
+          if (route.address === '127.0.0.1' && wasRestarting)
+            return Promise.reject(new ConnectorError('BROKER_UNREACHABLE', 'refused'));
+          const { endpoint } = route.address === '127.0.0.1' ? broker : silent;
+          const options = { clientId: 'spec', timeoutMs: 600_000, maxFrameBytes: 1_000 };
+          return BrokerConnection.connect(
+            { ...endpoint, registrationVersion: 5 },
+            { ...options, ...(route.signal && { signal: route.signal }) },
+          );
+        },
+      );
+      connection.close();
+      expect(connection.broker.port).toBe(port);
+    });
+  });
 
   it('must have a certificate for the name, not for the address', async () => {
     resolver.add('other.test', ['127.0.0.1']);
