@@ -253,6 +253,8 @@ export interface Rules extends GroupPlan {
   readonly kafka: Generation;
   /** How much a real machine may add to a time limit. 0 with a simulated clock. */
   readonly slackMs: number;
+  /** Whether the store that the group does not use had offsets before the group began. */
+  readonly hasStaleOffsets?: boolean;
 }
 
 export interface Period {

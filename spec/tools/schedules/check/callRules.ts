@@ -172,7 +172,7 @@ function awaitedSinceMs(
   if (origin.place === 'listener') {
     // A rebalance stops waiting for its listener when the assignment ends.
     const hasEnded = history
-      .all('rebalanced')
+      .all('rebalanced', 'lost')
       .some((one) => one.member === member && one.atMs > origin.sinceMs && one.atMs < atMs);
     return hasEnded ? Infinity : origin.sinceMs;
   }

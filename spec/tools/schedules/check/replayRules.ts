@@ -65,6 +65,8 @@ function wantedSinceMs(history: History, topic: string): number {
 function isInDoubt(history: History, topic: string, ageMs: number, atMs: number): boolean {
   const { membership, kafka } = history.rules;
   if (membership === 'zookeeper' && (kafka !== '4' || ageMs > CLOCK_MARGIN_MS)) return false;
+  // An offset in ZooKeeper counts as the group's first one, wherever the group stores its offsets now.
+  if (history.rules.hasStaleOffsets === true && history.rules.store === 'kafka' && kafka === '4') return true;
   return history
     .all('commit')
     .some((one) => one.partition.startsWith(`${topic}/`) && one.outcome !== 'refused' && one.sentMs < atMs);

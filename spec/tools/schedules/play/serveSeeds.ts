@@ -48,7 +48,8 @@ export function serveSeeds(cluster: ClusterKind, play: Play): () => void {
   const serve = async (job: Job): Promise<void> => {
     const schedule = scheduleOf(job.seed, cluster);
     const slackMs = cluster === 'real' ? WAIT_LIMIT_MS : 0;
-    const journal = new Journal({ ...schedule.group, kafka: schedule.kafka, slackMs });
+    const { group, kafka, hasStaleOffsets } = schedule;
+    const journal = new Journal({ ...group, kafka, hasStaleOffsets, slackMs });
     const seed = { job, schedule, journal };
     playing = seed;
     let violations: readonly Violation[] = [];
