@@ -149,8 +149,11 @@ export class Renewals {
     for (const partition of partitions) {
       const seen = this.#seen.get(partition);
       if (seen === undefined) continue;
-      if (renewed.has(partition)) this.#startAt(partition, seen.nextOffset);
-      else seen.pause = new Deadline(backoff(seen.attempts++, ATTEMPT_BACKOFF));
+      if (renewed.has(partition)) {
+        this.#startAt(partition, seen.nextOffset);
+        continue;
+      }
+      seen.pause = new Deadline(backoff(seen.attempts++, ATTEMPT_BACKOFF));
       if (seen.attempts === WARN_AT_FAILURES && this.#failures === 0) this.#warnOfBusy(partition);
     }
   }

@@ -272,3 +272,17 @@ describe('a renewal and the rebalance listener', () => {
     expect(await scene.rounds(3)).toContain(0);
   });
 });
+
+it('a renewal that succeeds after three failures causes no further warning', async () => {
+  await using scene = await sceneOn('2.5');
+  await scene.rounds(1);
+  scene.coordinator.commitErrorCode = () => GROUP_AUTHORIZATION_FAILED;
+  for (const minute of [1, 2, 3]) {
+    passMinutes(minute);
+    expect(await scene.rounds(1)).toEqual([0]);
+  }
+  scene.coordinator.commitErrorCode = () => 0;
+  passMinutes(4);
+  expect(await scene.rounds(1)).toEqual([0]);
+  expect(scene.member.warnings).toEqual([expect.stringContaining('stored offsets could not be renewed')]);
+});
