@@ -15,8 +15,8 @@ const THOROUGH_VIEWS = 2;
 const SURPRISED_VIEWS = 3;
 /** Topics with short lives must not fill the memory of a member with a filter. */
 export const MAX_DELETED_TOPICS = 10_000;
-/** A lagging broker may leave out any number of topics. So only those that are missing for this long count as deleted. */
-const DELETED_AFTER_MS = 60_000;
+/** A lagging broker may leave out any number of topics. So none is forgotten before it has been missing for this long. */
+const MIN_REMEMBERED_MS = 60_000;
 
 /** Where to read a partition. */
 export interface Leader {
@@ -213,7 +213,7 @@ export class MetadataCache {
 
   /** A deleted topic may return after any time, and only its id or node then shows that the old offsets do not count. */
   #forgetDeleted(): void {
-    const deleted = [...this.#topics].filter(([, { missingMs }]) => missingMs > DELETED_AFTER_MS);
+    const deleted = [...this.#topics].filter(([, { missingMs }]) => missingMs > MIN_REMEMBERED_MS);
     if (deleted.length <= MAX_DELETED_TOPICS) return;
     // Topics that this client has read are kept first, and then the latest ones.
     const ranked = deleted

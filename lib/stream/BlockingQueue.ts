@@ -44,7 +44,8 @@ interface Entry {
  * its limit by one chunk per partition.
  *
  * Free space goes to the fetcher that asks first, which is never one that is busy with a long poll for another stream.
- * So that its partitions do not starve, one that has missed chunks may be fetched although the queue is full.
+ * So that its partitions do not starve, one that has missed chunks may be fetched although the queue is full. In a
+ * stream that reads ahead, it may then have up to `MAX_MISSED_CHUNKS` waiting.
  */
 export class BlockingQueue {
   readonly budget: MemoryBudget;

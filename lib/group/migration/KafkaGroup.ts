@@ -83,7 +83,10 @@ export function hasGroupExpiry(versions: BrokerVersions | null | undefined): boo
   return (versions?.of(OFFSET_FETCH) ?? 0) >= WITH_GROUP_EXPIRY;
 }
 
-/** Whether Kafka is counting down to deleting all offsets, because the last member has left. With `group.protocol=consumer`, Kafka counts from each commit instead. */
+/**
+ * Whether Kafka is counting down to deleting all offsets, because the last member has left. With
+ * `group.protocol=consumer`, Kafka counts from each commit instead.
+ */
 export function isExpiring(group: CoordinatedGroup, versions: BrokerVersions | null | undefined): boolean {
   return group.members?.length === 0 && group.isConverted !== true && expiresAsWhole(group, versions);
 }
