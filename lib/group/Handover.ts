@@ -96,6 +96,12 @@ export class Handover {
     return this.#consumption.ownedPartitions();
   }
 
+  /** Also those whose release still waits for a commit. No other member may get them yet. */
+  get unreleased(): TopicPartition[] {
+    const { all } = this.#consumption.claimed;
+    return all.filter(({ isOwned, state }) => isOwned || state === 'releasing').map(barePartition);
+  }
+
   /** Whether exactly these partitions are being read, by these threads. */
   isReading(partitions: Claim['partitions']): boolean {
     const { isRunning, claimed } = this.#consumption;

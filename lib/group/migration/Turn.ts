@@ -73,6 +73,10 @@ class HandoverInTurn extends Handover {
     return this.#isWaiting ? [] : super.owned;
   }
 
+  override get unreleased(): TopicPartition[] {
+    return this.#isWaiting ? [] : super.unreleased;
+  }
+
   override abandon(loss?: Loss): void {
     if (!this.#isWaiting) super.abandon(loss);
   }

@@ -243,6 +243,49 @@ describe('a cooperative member', () => {
     },
   );
 
+  describe('that shuts down while its join and a commit are under way', () => {
+    /** Resolves when only the response to the commit keeps the member from releasing its partitions. */
+    async function beginRelease(scene: CoordinatedScene) {
+      const { group, tap } = scene;
+      const member = await scene.join({ properties: { 'auto.commit.enable': false } });
+      const { owned, connector } = member;
+      await scene.untilDelivered(member, owned);
+      const join = tap.hold('JoinGroup', member.consumerId);
+      const joining = scene.join({ topics: {} });
+      await join.arrived;
+      const commit = tap.hold('OffsetCommit', member.consumerId);
+      const committing = connector.commitOffsets();
+      await commit.arrived;
+      const leaving = group.leave(member);
+      await group.until('the start of the release', () => member.owned.length === 0);
+      return { member, owned, join, commit, committing, ended: Promise.all([joining, leaving]) };
+    }
+
+    it('still lists its partitions if it must join again, and completes the commit', async () => {
+      await using scene = await newScene();
+      const { member, owned, join, commit, committing, ended } = await beginRelease(scene);
+      const joins = scene.claimsOf(member).length;
+      join.release(REBALANCE_IN_PROGRESS);
+      await scene.group.until('the next join', () => scene.claimsOf(member).length > joins);
+      const claimed = scene.claimsOf(member)[joins];
+      commit.release();
+      await Promise.allSettled([committing, ended]);
+      expect(claimed).toEqual(owned);
+      expect([...committedBy(member).keys()].sort()).toEqual(owned);
+    });
+
+    it('does not join again once it has been removed', async () => {
+      await using scene = await newScene();
+      const { member, join, commit, committing, ended } = await beginRelease(scene);
+      const joins = scene.claimsOf(member).length;
+      join.release(ILLEGAL_GENERATION);
+      await scene.group.until('the loss', () => member.eventsOf('session:lost').length > 0);
+      commit.release();
+      await Promise.allSettled([committing, ended]);
+      expect(scene.claimsOf(member)).toHaveLength(joins);
+    });
+  });
+
   it('keeps its partitions if the coordinator moves while its join waits', async () => {
     await using group = await embeddedGroup({ kafka: '3.9', brokers: 2, topics: { t: 6 } });
     const { cluster } = group;

@@ -78,7 +78,7 @@ export class ClassicDriver extends CoordinatorDriver {
   #generationEnds = new AbortController();
   /** Aborted when the assignment may no longer be started. That of a cooperative member outlasts its generation. */
   #assignmentEnds = new AbortController();
-  /** Aborted after the last commit. */
+  /** Aborted after the last commit, or when a shutdown loses the chance of it. */
   readonly #leaving = new AbortController();
   /** Resolves when the last join has ended, which may be after its attempt. */
   #joinEnded: Promise<unknown> = Promise.resolve();
@@ -95,6 +95,8 @@ export class ClassicDriver extends CoordinatorDriver {
       onRebalance: () => this.#rejoin('members-changed'),
       onLost: (isRejoining) => {
         handover.abandon();
+        // Nothing can be committed any more, and another join would claim partitions that others may have by now.
+        if (this.context.signal.aborted) this.#leaving.abort();
         // The pending join still brings a valid assignment. Another one could start rebalances without end: each waits for
         // a static member that is gone, outlasts the leases of the others, and renews the session of that member.
         if (isRejoining) runs.trigger('session-lost');
@@ -268,12 +270,12 @@ export class ClassicDriver extends CoordinatorDriver {
     this.#assignmentEnds = new AbortController();
     const last = this.#lastAssigned;
     let owned: readonly TopicPartition[] = [];
-    const hasPartitions = (): boolean => this.parts.handover.owned.length > 0;
+    const hasPartitions = (): boolean => this.parts.handover.unreleased.length > 0;
     // The last commit needs a generation, so during a shutdown, a join with partitions goes on in the background.
     const goesOn = hasPartitions();
     const joining = joinGroup(this.session, {
       protocols: () => {
-        owned = this.parts.handover.owned;
+        owned = this.parts.handover.unreleased;
         const report = this.#reports.report(topics);
         return protocolsOf(config, {
           topics,

@@ -37,7 +37,7 @@ export interface LedGroup extends Pick<JoinGroupResponse, 'members' | 'protocolN
 export interface JoinOptions {
   /** What this member offers. Called for each request, because it may have lost its partitions since the last one. */
   readonly protocols: () => readonly { readonly name: string; readonly metadata: Buffer }[];
-  /** Whether it still reads any. */
+  /** Whether it still has any. */
   readonly hasPartitions: () => boolean;
   /** Called before each join without a member id, which creates the group if it is missing. */
   readonly beforeNewJoin?: () => Promise<void>;

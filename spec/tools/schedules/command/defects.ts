@@ -178,9 +178,9 @@ export const DEFECTS: readonly Defect[] = [
     edits: [
       {
         file: MEMBERSHIP,
-        find: 'owned = this.parts.handover.owned;',
+        find: 'owned = this.parts.handover.unreleased;',
         replace:
-          'owned = this.isCooperative && this.session.generation === null ? (last?.partitions ?? []) : this.parts.handover.owned;',
+          'owned = this.isCooperative && this.session.generation === null ? (last?.partitions ?? []) : this.parts.handover.unreleased;',
       },
     ],
   },
