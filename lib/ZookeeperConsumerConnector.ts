@@ -80,8 +80,6 @@ export class ZookeeperConsumerConnector implements AsyncDisposable {
   readonly #consumption: Consumption;
   readonly #positions: ManualPositions;
   readonly #monitor: Monitor;
-  /** Gives the event loop a turn between messages. Shared by all streams. */
-  readonly #turn = new EventLoopTurn();
   /** Calls the application's rebalance listener. */
   #callbacks: RebalanceCallbacks;
   /** Registers and rebalances; null until streams are created. */
@@ -461,7 +459,7 @@ export class ZookeeperConsumerConnector implements AsyncDisposable {
         ...options,
         groupId: this.groupId,
         topic,
-        turn: this.#turn,
+        turn: EventLoopTurn.shared,
         logger: this.#context.logger,
         commit: (stream) =>
           this.groupId === '' ? Promise.reject(noGroupId()) : this.#positions.commitAll(stream),

@@ -66,15 +66,15 @@ export abstract class Loop<K, V> {
   protected readonly filler: BatchFiller | null;
   /** Whether anything has happened since the loop last looked at the queue. */
   protected isWoken = true;
-  /** Whether the event loop must turn before the next delivery. */
+  /** Whether the next delivery waits for the event loop or for other streams. */
   protected waitsForTurn = false;
-  /** Whether it has just turned. One delivery follows then, even if other streams have already used up the time. */
-  protected hasTurn = false;
+  /** Whether it has been waiting for messages since its last delivery. A live message then needs no turn of the event loop. */
+  protected wasIdle = false;
   /** Date.now() in the last call of `mayDeliver`. */
   protected checkedMs = 0;
   readonly #signals: readonly AbortSignal[];
   readonly #isUntilEnd: boolean;
-  /** What the monotonic clock has said about the lease since the last wake-up. Each turn of the event loop brings one. */
+  /** Whether the lease is valid by the monotonic clock. That is read again after a wake-up, and when the wall clock has moved. */
   #wasValid = false;
   /** Ends `sleep`. A `Wakeup` would add and remove an abort listener for each message. */
   #resume: (() => void) | null = null;
@@ -177,10 +177,12 @@ export abstract class Loop<K, V> {
     if (this.waitsForTurn) return false;
     const { lease, isPaused, settings, wake } = this.source;
     // Check the clock at each delivery: when a stopped process resumes, no timer may have fired yet.
-    const nowMs = (this.checkedMs = Date.now());
-    if (!this.hasTurn && settings.turn.isDue(nowMs)) {
+    const nowMs = Date.now();
+    if (nowMs !== this.checkedMs) this.#wasValid = false;
+    this.checkedMs = nowMs;
+    if (!settings.turn.admits(this.source, nowMs, this.wasIdle)) {
       this.waitsForTurn = true;
-      settings.turn.schedule(this.#afterTurn);
+      settings.turn.wait(this.source, this.#afterTurn);
       return false;
     }
     this.#wasValid ||= lease.isValid;
@@ -191,7 +193,7 @@ export abstract class Loop<K, V> {
 
   /** Called for each delivery. */
   protected delivering(): void {
-    this.hasTurn = false;
+    this.wasIdle = false;
     if (this.#idleTimer !== undefined) this.#stopIdleTimer();
   }
 
@@ -236,7 +238,6 @@ export abstract class Loop<K, V> {
 
   readonly #afterTurn = (): void => {
     this.waitsForTurn = false;
-    this.hasTurn = true;
     this.wake();
   };
 

@@ -119,7 +119,7 @@ export class PullLoop<K, V, Item extends Message<K, V> | MessageBatch<K, V>>
           await this.sleep();
           if (!this.#hasBegun()) break;
           this.#state = 'running';
-          this.hasTurn = true; // live messages must not wait for a second one
+          this.wasIdle = true;
         }
         this.isWoken = false;
         const value = this.#take();

@@ -108,7 +108,7 @@ export class ForEachLoop<K, V, Item, Raw> extends Loop<K, V> implements TaskOwne
         if (this.#isOver()) break;
         const isIdle = this.#runningCount === 0;
         await this.sleep();
-        this.hasTurn ||= isIdle; // live messages must not wait for a second one
+        this.wasIdle ||= isIdle;
       }
     } finally {
       clearInterval(checks);
@@ -176,6 +176,12 @@ export class ForEachLoop<K, V, Item, Raw> extends Loop<K, V> implements TaskOwne
       );
     }
     this.wake();
+  }
+
+  waitForTurn(): Promise<void> | undefined {
+    const { source } = this;
+    const { turn } = source.settings;
+    return turn.admits(source, Date.now(), true) ? undefined : new Promise((go) => turn.wait(source, go));
   }
 
   countAsPoll(): void {

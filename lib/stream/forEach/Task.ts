@@ -87,6 +87,10 @@ export class Task {
     return this.#gone?.signal.aborted === true;
   }
 
+  get mayRetry(): boolean {
+    return this.#mayRetry;
+  }
+
   /** Becomes the next task of its partition. */
   renew(messages: readonly Message[], index: number): void {
     this.messages = messages;

@@ -33,6 +33,8 @@ export interface TaskOwner {
   readonly logger: Logger;
   /** Whether the loop is paused or ending. */
   readonly holdsBack: boolean;
+  /** Undefined if the work may be called now. Otherwise resolves when the task should ask again. See `EventLoopTurn`. */
+  waitForTurn(): Promise<void> | undefined;
   /** Called for a failed attempt and for a mark. Both show that the application is not stuck. */
   countAsPoll(): void;
   /** Called when the task is done. Returns the task that runs in its place, if there is one. Otherwise it must end. */

@@ -34,15 +34,19 @@ export async function runTask<Item, Raw>(
       let size = 1;
       try {
         // For each attempt, because the last one may have changed the item.
-        if (decodeAwaited === null) item = plan.decode(task.messages);
-        else {
+        if (decodeAwaited !== null) {
           item = await decodeAwaited(task, owner.logger);
           if (item !== undefined && !(await untilValid(task, owner))) break;
-          if (item === undefined || !mayCall(task, work, owner, retries > 0)) {
+        }
+        if (decodeAwaited !== null || retries > 0) {
+          // Several tasks may have waited. No await may come between the last check and the call, or their times add up.
+          for (let turn = owner.waitForTurn(); turn !== undefined; turn = owner.waitForTurn()) await turn;
+          if ((decodeAwaited !== null && item === undefined) || !mayCall(task, work, owner, retries > 0)) {
             outcome = 'split';
             break;
           }
         }
+        item ??= plan.decode(task.messages);
         size = plan.sizeOf(item);
         context.attempt = retries + 1;
         await call(item, context, task, work, owner);
@@ -119,11 +123,11 @@ function delayAfter(
   ]);
 }
 
-/** Anything may have happened while the decoders were awaited. A retry continues during a pause, as it always does. */
+/** Anything may have happened while the task has waited. A retry continues during a pause, as it always does. */
 function mayCall(task: Task, work: PartitionWork, owner: TaskOwner, isRetry: boolean): boolean {
   work.followSeek();
   if (!owner.isValid || !work.wants(task)) return false;
-  return isRetry || !(owner.holdsBack || work.partition.isPaused);
+  return isRetry ? task.mayRetry : !(owner.holdsBack || work.partition.isPaused);
 }
 
 function warnOfLateError(

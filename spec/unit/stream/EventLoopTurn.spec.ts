@@ -1,33 +1,144 @@
+import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promises';
+
+import type { KafkaStream, Message } from '../../../lib/common/types';
+import { decoders } from '../../../lib/stream/decoders';
 import { EventLoopTurn } from '../../../lib/stream/EventLoopTurn';
+import { holdUp, TurnMeter } from '../../support/TurnMeter';
+import { parts, read } from './support/messageStreams';
+import { feed } from './support/parts';
+
+/** Longer than the time slice. */
+const SLOW_MS = 5;
+
+type Read = (stream: KafkaStream, work: (message: Message) => void) => Promise<void>;
+
+const LOOPS: Record<string, Read> = {
+  async 'for await'(stream, work) {
+    for await (const message of stream) work(message);
+  },
+  async batches(stream, work) {
+    for await (const { messages } of stream.batches({ maxMessages: 1 })) messages.forEach(work);
+  },
+  async toReadable(stream, work) {
+    for await (const message of stream.toReadable()) work(message as Message);
+  },
+  forEach: (stream, work) => stream.forEach(work, { concurrency: 4, order: 'none' }),
+  'forEach that awaits first': (stream, work) =>
+    stream.forEach(async (message) => work(await Promise.resolve(message))),
+};
+
+afterEach(() => {
+  jest.restoreAllMocks();
+  jest.useRealTimers();
+});
+
+describe('the event loop', () => {
+  it('turns after a few messages if the application is slow, however many are ready', async () => {
+    const { stream, a } = parts();
+    feed(a, 200);
+    using turns = new TurnMeter();
+    for await (const { offset } of stream) {
+      turns.add();
+      holdUp(1);
+      if (offset === 199) break;
+    }
+    // 3 ms of work, and the message that was requested within them.
+    expect(turns.most).toBeLessThanOrEqual(4);
+  });
+
+  it.each(Object.entries(LOOPS))(
+    'turns after each slow message of four streams, which take turns: %s',
+    async (_, loop) => {
+      const turn = new EventLoopTurn();
+      const all = Array.from({ length: 4 }, () => parts({ turn }));
+      using turns = new TurnMeter();
+      const order: number[] = [];
+      const loops = all.map(({ stream }, index) =>
+        loop(stream, () => {
+          turns.add();
+          holdUp(SLOW_MS);
+          if (order.push(index) === 12) for (const one of all) one.stream.close();
+        }),
+      );
+      // One response wakes all of them.
+      await sleep(SLOW_MS);
+      for (const { a } of all) feed(a, 10);
+      await Promise.all(loops);
+      expect(turns.most).toBe(1);
+      expect(order.slice(4, 8).sort()).toEqual([0, 1, 2, 3]);
+      expect(order.slice(8)).toEqual(order.slice(4, 8));
+    },
+  );
+
+  it.each(['an awaited decoder', 'a retry'])(
+    'turns after each slow call that has waited for %s together with others',
+    async (cause) => {
+      const decoded = sleep(SLOW_MS);
+      const valueDecoder = decoders.awaited((bytes) => decoded.then(() => bytes));
+      const { stream, a } = parts(cause === 'a retry' ? {} : { valueDecoder });
+      feed(a, 4);
+      using turns = new TurnMeter();
+      let calls = 0;
+      await stream.forEach(
+        (_, { attempt }) => {
+          if (cause === 'a retry' && attempt === 1) throw new Error('not yet');
+          turns.add();
+          holdUp(SLOW_MS);
+          if (++calls === 4) stream.close();
+        },
+        { concurrency: 4, order: 'none', retries: 1, retryDelayMs: () => SLOW_MS },
+      );
+      expect([calls, turns.most]).toEqual([4, 1]);
+    },
+  );
+
+  it('runs the timers after a long message, even if it began outside of setImmediate', async () => {
+    const { stream, a } = parts();
+    const log: string[] = [];
+    setTimeout(() => feed(a, 2), SLOW_MS);
+    for await (const { offset } of stream) {
+      if (log.push(`message ${offset}`) > 1) break;
+      setTimeout(() => log.push('timer'), 20);
+      holdUp(30);
+    }
+    expect(log).toEqual(['message 0', 'timer', 'message 1']);
+  });
+
+  it('need not turn between streams whose work is quick', async () => {
+    jest.spyOn(Date, 'now').mockReturnValue(1_000);
+    const turn = new EventLoopTurn();
+    const all = Array.from({ length: 20 }, () => parts({ turn }));
+    for (const { a } of all) feed(a, 5);
+    using turns = new TurnMeter();
+    await Promise.all(all.map(({ stream }) => read(stream, 5).then(() => turns.add())));
+    expect(turns.most).toBe(20);
+  });
+});
 
 describe('EventLoopTurn', () => {
-  afterEach(() => jest.restoreAllMocks());
+  const [one, other] = [{}, {}];
 
-  it('is due after 3 ms of delivery, until there is a turn', async () => {
-    const clock = jest.spyOn(Date, 'now').mockReturnValue(1_000);
+  it('admits a stream for 3 ms, or until the clock is set back', () => {
     const turn = new EventLoopTurn();
-    expect([turn.isDue(1_002), turn.isDue(1_003)]).toEqual([false, true]);
-    clock.mockReturnValue(1_003);
-    await new Promise<void>((resolve) => turn.schedule(resolve));
-    expect([turn.isDue(1_005), turn.isDue(1_006)]).toEqual([false, true]);
+    const times = [1_000, 1_002, 1_003, 999];
+    expect(times.map((nowMs) => turn.admits(one, nowMs, true))).toEqual([true, true, false, false]);
   });
 
-  it('is due if the clock was set back, because the elapsed time is then unknown', () => {
-    jest.spyOn(Date, 'now').mockReturnValue(1_000);
-    expect(new EventLoopTurn().isDue(999)).toBe(true);
+  it('admits a resumed stream once, even if its slice is over by then', async () => {
+    const turn = new EventLoopTurn();
+    await new Promise<void>((resolve) => turn.wait(one, resolve));
+    const lateMs = Date.now() + 10;
+    expect([turn.admits(one, lateMs, false), turn.admits(one, lateMs, false)]).toEqual([true, false]);
   });
 
-  it('resumes all waiting callbacks in one turn', async () => {
+  it('recovers from fake timers that have dropped its callbacks', async () => {
     const turn = new EventLoopTurn();
-    const order: string[] = [];
-    await new Promise<void>((resolve) => {
-      turn.schedule(() => {
-        order.push('first');
-        queueMicrotask(() => order.push('what the first set off'));
-        turn.schedule(resolve);
-      });
-      turn.schedule(() => order.push('second'));
-    });
-    expect(order).toEqual(['first', 'second', 'what the first set off']);
+    jest.useFakeTimers();
+    turn.admits(one, Date.now(), true);
+    jest.useRealTimers();
+    const resume = jest.fn();
+    turn.wait(other, resume);
+    for (let turns = 0; turns < 3; turns += 1) await nextTurn();
+    expect(resume).toHaveBeenCalledTimes(1);
   });
 });

@@ -1,6 +1,4 @@
-import { EventLoopTurn } from '../../../lib/stream/EventLoopTurn';
 import { ALL } from '../../../lib/stream/partition/PartitionTopicInfo';
-import { holdUp, TurnMeter } from '../../support/TurnMeter';
 import { DONE, parts, read } from './support/messageStreams';
 import { FakeLease, feed, halt, isPending, restart, startStream, VALID_LEASE } from './support/parts';
 
@@ -139,38 +137,5 @@ describe('MessageStream, in a rebalance', () => {
     expect(await read(stream, 1)).toEqual([]);
     const other = stream.batches();
     expect([await other.next(), await other.next()]).toEqual([DONE, DONE]);
-  });
-});
-
-describe('MessageStream, the event loop', () => {
-  it('turns after a few messages if the application is slow, however many are ready', async () => {
-    const { stream, a } = parts();
-    feed(a, 200);
-    using turns = new TurnMeter();
-    for await (const { offset } of stream) {
-      turns.add();
-      holdUp(1);
-      if (offset === 199) break;
-    }
-    // 3 ms of work, and the message that was requested within them.
-    expect(turns.most).toBeLessThanOrEqual(4);
-  });
-
-  it('turns as often while several streams of one connector are busy', async () => {
-    const shared = new EventLoopTurn();
-    const all = Array.from({ length: 4 }, () => parts({ turn: shared }));
-    for (const { a } of all) feed(a, 50);
-    using turns = new TurnMeter();
-    await Promise.all(
-      all.map(async ({ stream }) => {
-        for await (const { offset } of stream) {
-          turns.add();
-          holdUp(1);
-          if (offset === 49) break;
-        }
-      }),
-    );
-    // At most one more message per stream. If each stream had 3 ms for itself, there would be 12 messages.
-    expect(turns.most).toBeLessThanOrEqual(8);
   });
 });

@@ -1,3 +1,4 @@
+import { EventLoopTurn } from '../../../../lib/stream/EventLoopTurn';
 import type { Routes } from '../network/redirect';
 import type { SimulatedNames } from './SimulatedNames';
 
@@ -21,6 +22,8 @@ export class SimulatedProcess {
   state: 'running' | 'stalled' | 'dead' = 'running';
   routes: Routes = {};
   names: SimulatedNames | undefined;
+  /** The connectors of one process share it. */
+  readonly turn = new EventLoopTurn();
   readonly handles = new Set<Handle>();
   /** Events that became due during a stall. */
   readonly overdue: SimulatedEvent[] = [];

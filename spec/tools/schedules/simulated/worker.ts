@@ -4,6 +4,7 @@ import dns from 'node:dns';
 import net, { type ServerOpts, type TcpNetConnectOpts } from 'node:net';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 
+import { EventLoopTurn } from '../../../../lib/stream/EventLoopTurn';
 import { randomOf } from '../../../support/randomOf';
 import { isRetained, processListeners, recordCrashes } from '../member/processChecks';
 import { watchEventLoop } from '../member/watchEventLoop';
@@ -47,6 +48,7 @@ Object.assign(dns, {
 Object.assign(crypto, {
   randomUUID: () => Array.from({ length: 32 }, () => Math.floor(Math.random() * 16).toString(16)).join(''),
 });
+Object.defineProperty(EventLoopTurn, 'shared', { get: () => simulation.current.turn });
 redirect(() => simulation.current.routes);
 recordCrashes((fact) => journal?.record({ member: SOMEBODY, ...fact }));
 recordExpiry((fact) => journal?.record(fact));
