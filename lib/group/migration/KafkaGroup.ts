@@ -69,13 +69,14 @@ export function canMigrate(versions: BrokerVersions): boolean {
 
 /**
  * Whether Kafka counts the retention of the group's offsets from when its last member has left, whatever is committed
- * later (KIP-211). Only deleting the group ends that.
+ * later (KIP-211). Only deleting the group ends that. With `group.protocol=consumer`, Kafka counts from each commit
+ * instead.
  */
 export function expiresAsWhole(
-  { isManaged }: CoordinatedGroup,
+  { isManaged, isConverted }: CoordinatedGroup,
   versions: BrokerVersions | null | undefined,
 ): boolean {
-  return isManaged && hasGroupExpiry(versions);
+  return isManaged && isConverted !== true && hasGroupExpiry(versions);
 }
 
 /** Whether the broker has Kafka 2.1 or later. */
@@ -83,12 +84,9 @@ export function hasGroupExpiry(versions: BrokerVersions | null | undefined): boo
   return (versions?.of(OFFSET_FETCH) ?? 0) >= WITH_GROUP_EXPIRY;
 }
 
-/**
- * Whether Kafka is counting down to deleting all offsets, because the last member has left. With
- * `group.protocol=consumer`, Kafka counts from each commit instead.
- */
+/** Whether Kafka is counting down to deleting all offsets, because the last member has left. */
 export function isExpiring(group: CoordinatedGroup, versions: BrokerVersions | null | undefined): boolean {
-  return group.members?.length === 0 && group.isConverted !== true && expiresAsWhole(group, versions);
+  return group.members?.length === 0 && expiresAsWhole(group, versions);
 }
 
 /** For a group that is back in ZooKeeper, and still expires as a whole. */

@@ -90,3 +90,21 @@ describe('reset-offsets and import-offsets', () => {
     },
   );
 });
+
+it.each([
+  { protocol: 'classic', warns: true },
+  { protocol: 'consumer', warns: false },
+] as const)(
+  'migrate status warns of the expiry only if the former members were classic ones: %j',
+  async ({ protocol, warns }) => {
+    await using group = await CommandedGroup.start({}, { kafka: '4' });
+    // Without nodes in ZooKeeper, it would count as a coordinator group.
+    await group.leave(await group.join());
+    const properties = { 'group.membership': 'coordinator', 'group.protocol': protocol } as const;
+    await group.leave(await group.joinAndCommit({ properties }));
+    await group.join({ properties: IN_KAFKA });
+    const { stdout, stderr } = await group.run('migrate status --json');
+    expect(JSON.parse(stdout)).toMatchObject({ phase: 'zookeeper', validStore: 'kafka' });
+    expect(stderr.includes(EXPIRY)).toBe(warns);
+  },
+);
