@@ -13,6 +13,7 @@ import { brokerAddress, type BrokerEndpoint } from '../../../../lib/kafka/connec
 import { NO_EPOCH } from '../../../../lib/kafka/protocol/leaderEpoch';
 import type { BlockingQueue } from '../../../../lib/stream/BlockingQueue';
 import { MessageDecoder } from '../../../../lib/stream/decoders';
+import type { MemoryBudget } from '../../../../lib/stream/memory/MemoryBudget';
 import type { PartitionTopicInfo } from '../../../../lib/stream/partition/PartitionTopicInfo';
 import { infoOf, queueOf } from '../../stream/support/parts';
 import type { ScriptedBroker } from './ScriptedBroker';
@@ -118,12 +119,17 @@ export class FetcherUnderTest implements AsyncDisposable {
   running: Promise<void> = Promise.resolve();
   readonly #cluster: Cluster;
 
-  constructor(broker: ScriptedBroker, settings: Partial<ConnectorConfig> = {}, timeoutMs?: number) {
+  constructor(
+    broker: ScriptedBroker,
+    settings: Partial<ConnectorConfig> = {},
+    timeoutMs?: number,
+    budget?: MemoryBudget,
+  ) {
     this.config = configOf(settings);
     const { events, recorded } = recordedEvents();
     this.recorded = recorded;
     this.#cluster = clusterOf([broker], timeoutMs);
-    this.queue = this.newQueue();
+    this.queue = this.newQueue(budget);
     this.leader = { broker: broker.endpoint, epoch: NO_EPOCH, topic: new TopicIdentity() };
     const logger = { ...silentLogger, warn: (text: string) => void this.warnings.push(text) };
     this.fetcher = new BrokerFetcher(contextOf({ config: this.config, events, logger }), {
@@ -148,8 +154,9 @@ export class FetcherUnderTest implements AsyncDisposable {
     });
   }
 
-  newQueue(): BlockingQueue {
+  newQueue(budget?: MemoryBudget): BlockingQueue {
     return queueOf({
+      ...(budget && { budget }),
       maxChunks: this.config['queued.max.message.chunks'],
       wakeFetchers: (changed) => this.fetcher.wake(changed),
       wakeLoop: () => this.onWakeLoop(),
