@@ -143,6 +143,20 @@ it('copies offsets from ZooKeeper to Kafka', async () => {
   expect(await scene.stored('kafka')).toEqual([1, 2, 3]);
 });
 
+it('suggests removing a row of totals that it has taken for a topic', async () => {
+  const scene = await AdminScene.create();
+  const errorWith = async (topic: string): Promise<string> => {
+    // The last row is not the sum of the others, so it cannot be skipped as a total.
+    writeFileSync(file, `${scene.topic},0,1\n${scene.topic},1,2\n${topic},1,9\n`);
+    const { code, stderr } = await scene.run(`import-offsets --from-file ${file}`);
+    expect([code, stderr]).toEqual([1, containing(`"${topic}" does not exist`)]);
+    return stderr;
+  };
+  expect(await errorWith('Total')).toMatch(keywords('row of totals … remove the row'));
+  expect(await errorWith('ordres')).not.toContain('totals');
+  expect(await scene.stored()).toEqual([-1, -1, -1]);
+});
+
 it('changes nothing if a part of the reset is impossible', async () => {
   const scene = await AdminScene.create();
   await scene.commit([5, 5]);

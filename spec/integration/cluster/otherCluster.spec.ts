@@ -15,6 +15,7 @@ import {
 import { GroupOffsets } from '../../support/GroupOffsets';
 import { withKeywords } from '../../support/keywords';
 import { FaultProxy } from '../../support/proxy/FaultProxy';
+import { waitFor } from '../../support/waitFor';
 import { KINDS_OF_TIER } from '../support/kindsOfTier';
 import { clusterIdOf, committedTo, redirect, startScene, storedIn, type Scene } from '../support/scene';
 
@@ -161,6 +162,29 @@ describe('a cluster that is replaced', () => {
     expect(committedOffsetsOf(green)).not.toContain(BLUE.length);
     expect(offsetsIn(green.cluster)).toEqual(['13']);
   });
+
+  it.concurrent(
+    'is read from its end with largest, although its topic has a higher transaction id than the old registration',
+    async () => {
+      // The nodes of the first topic use up more ids than blue's ZooKeeper ever does.
+      await using green = await startGreen({ topics: { first: 100, t: 1 } });
+      await using blue = await startScene();
+      await using toZookeeper = await FaultProxy.to(zookeeperOf(blue));
+      const member = await blue.group.join({
+        zookeeperConnect: toZookeeper.address,
+        properties: { 'auto.offset.reset': 'largest', 'zookeeper.session.timeout.ms': 2_000 },
+      });
+      redirect(toZookeeper, zookeeperOf(green));
+      const start = await waitFor(
+        () => {
+          const replacedAt = member.timedEventsOf('cluster:replaced')[0]?.at ?? Infinity;
+          return member.timedEventsOf('offset:reset').find(({ at }) => at > replacedAt);
+        },
+        { description: 'the start in the new cluster', details: () => member.log },
+      );
+      expect(start.payload.to).toBe(GREEN.length);
+    },
+  );
 
   it.concurrent('gets no commit of a message from the old one that was still being processed', async () => {
     await using green = await startGreen();

@@ -1,10 +1,12 @@
 import { setTimeout as delay } from 'node:timers/promises';
 
 import { ZookeeperConsumerConnector, type ConnectorConfig, type Message } from '../../../lib';
+import { GroupAdmin } from '../../../lib/admin';
 import { silentLogger } from '../../../lib/common/logger';
 import { EmbeddedCluster } from '../../../lib/testing';
 import { numbered, tappedGroup } from '../../support/group/embeddedGroup';
 import { waitFor } from '../../support/waitFor';
+import { LONG_TIMEOUT } from '../../support/zkconsumer';
 import { COOPERATIVE } from '../support/CoordinatedScene';
 
 const CLASSIC = { 'group.membership': 'coordinator', 'heartbeat.interval.ms': 100 } as const;
@@ -404,6 +406,21 @@ describe('between two attempts of an eager ZooKeeper member', () => {
       'offsets.channel.socket.timeout.ms': 100,
     });
     expect(await outcomeOf(group.second.commitOffsets())).toMatchObject({ code: 'COMMIT_FAILED' });
+  });
+
+  it('they go on waiting if the group switches to the coordinator meanwhile', async () => {
+    await using scene = await Scene.start({ ...ZOOKEEPER, ...CLASSIC, 'group.membership': 'migrating' });
+    // The join ends with the first failure, so the commit waits for an ordinary rebalance.
+    await using group = await blocked(scene, { 'rebalance.max.retries': 1, 'rebalance.backoff.ms': 50 });
+    const { second } = group;
+    const phase = (): unknown => second.health().migrationPhase;
+    const commit = outcomeOf(second.commitOffsets().then(() => expect(phase()).toBe('coordinator')));
+    const { zookeeperConnect, bootstrapServers } = scene.cluster;
+    const settings = { 'zookeeper.connect': zookeeperConnect, 'bootstrap.servers': bootstrapServers };
+    await new GroupAdmin(settings, LONG_TIMEOUT).switchToCoordinator('g');
+    await waitFor(() => phase() === 'switching', { description: 'the pause of the group' });
+    await group[Symbol.asyncDispose]();
+    expect(await commit).toBe('resolved');
   });
 
   it('they end with a shutdown', async () => {

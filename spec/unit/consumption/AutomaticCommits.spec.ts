@@ -97,3 +97,21 @@ it('a first position that a commit drops, because its topic was created again, i
   await automatic.storeFirstPositions(ending.signal);
   expect(commits).toBe(1);
 });
+
+it('a first position that a commit leaves unstored is tried again, after the event loop has had a turn', async () => {
+  const info = infoOf(queueOf(), { stored: null });
+  info.seek(5);
+  const context = contextOf();
+  const [partitions, offsetCommits] = [new ClaimedPartitions(1024), new OffsetCommits(context)];
+  jest.spyOn(partitions, 'owned', 'get').mockReturnValue([info]);
+  const ending = new AbortController();
+  const order: string[] = [];
+  jest.spyOn(offsetCommits, 'commit').mockImplementation(() => {
+    if (order.push('commit') === 1) setImmediate(() => order.push('turn'));
+    else ending.abort();
+    return Promise.resolve();
+  });
+  const automatic = new AutomaticCommits(context, partitions, offsetCommits, new Streams(context));
+  await automatic.storeFirstPositions(ending.signal);
+  expect(order).toEqual(['commit', 'turn', 'commit']);
+});

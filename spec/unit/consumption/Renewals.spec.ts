@@ -1,4 +1,4 @@
-import { setTimeout as delay } from 'node:timers/promises';
+import { setImmediate as turn, setTimeout as delay } from 'node:timers/promises';
 
 import type { ConnectorConfig, ConsumerRebalanceListener, KafkaStream } from '../../../lib';
 import { GROUP_AUTHORIZATION_FAILED } from '../../../lib/kafka/protocol/errorCodes';
@@ -102,7 +102,7 @@ function passMinutes(minutes: number): void {
   jest.spyOn(performance, 'now').mockImplementation(() => realNow() + minutes * 60_000);
 }
 
-afterEach(() => jest.restoreAllMocks());
+afterEach(() => jest.restoreAllMocks().useRealTimers());
 
 describe('with manual commits, a stored offset', () => {
   it('is renewed as the store has it, in each round without a message or commit, and at the release', async () => {
@@ -225,6 +225,42 @@ it('a coordinator that does not answer a renewal holds up delivery only briefly'
   await until('the write', () => scene.written().length > 0);
   await scene.receive();
   expect(scene.calls.started).toBe(2);
+});
+
+it('a message waits a full second for the write of a renewal, however long the read took', async () => {
+  await using scene = await sceneOn('2.5', { 'offsets.channel.socket.timeout.ms': 600_000 });
+  const { member, coordinator, calls } = scene;
+  await scene.rounds(1);
+  // Only intervals are faked, so the servers and the waits keep their real timers.
+  jest.useFakeTimers({
+    doNotFake: [
+      'Date',
+      'performance',
+      'hrtime',
+      'nextTick',
+      'queueMicrotask',
+      'setImmediate',
+      'clearImmediate',
+      'setTimeout',
+      'clearTimeout',
+    ],
+  });
+  let reads = 0;
+  coordinator.fate = (name) => {
+    // The first read only finds out what is due.
+    if (name === 'OffsetFetch' && ++reads === 2) jest.advanceTimersByTime(900);
+    return name === 'OffsetCommit' ? 'silence' : 'respond';
+  };
+  void scene.rounds(1);
+  await until('the write', () => scene.written().length > 0);
+  scene.send();
+  await until('the waiting message', () => member.stream.queue.size === 1);
+  jest.advanceTimersByTime(999);
+  await turn();
+  expect([member.stream.queue.partitions[0]?.isHeld, calls.started]).toEqual([true, 1]);
+  jest.advanceTimersByTime(1);
+  jest.useRealTimers();
+  await until('the delivery', () => calls.started === 2);
 });
 
 it('renewals that fail are tried less and less often', async () => {

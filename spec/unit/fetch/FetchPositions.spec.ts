@@ -234,3 +234,33 @@ describe('the age of a partition', () => {
     expect(broker.listed).toHaveLength(1);
   });
 });
+
+describe('a start at the first message in spite of auto.offset.reset=largest', () => {
+  const WARNING = expect.stringMatching(/cannot tell whether the messages of orders\/0 are new/) as string;
+
+  it('causes a warning if only timestamps could tell the age of the partition, and the broker has none', async () => {
+    await using broker = await ScriptedBroker.start({ kafka: '0.8' });
+    await using t = fetcherAt(broker, -1);
+    broker.produce('orders', 0, ...values(2));
+    jest
+      .spyOn(t.add(0, { stored: null }), 'evidence', 'get')
+      .mockReturnValue({ isAdded: false, hasCommitted: true, readSinceMs: 1 });
+    t.run();
+    await until('the messages', () => t.queue.size === 1);
+    expect([takeAll(t.queue), t.warnings]).toEqual([['0@0', '0@1'], [WARNING]]);
+  });
+
+  it.each([
+    ['causes a warning if the topic may have been recreated', 'assumeRecreated', [WARNING]],
+    ['causes no warning if the topic is known to be recreated', 'markRecreated', []],
+  ] as const)('%s', async (_, mark, warnings) => {
+    await using broker = await ScriptedBroker.start();
+    await using t = fetcherAt(broker, -1);
+    broker.produce('orders', 0, ...values(2));
+    t.leader.topic[mark]();
+    t.add(0, { stored: null });
+    t.run();
+    await until('the messages', () => t.queue.size === 1);
+    expect([takeAll(t.queue), t.warnings]).toEqual([['0@0', '0@1'], warnings]);
+  });
+});
