@@ -67,7 +67,10 @@ export class ServerFailures {
 
   /** For the end of a sentence, such as ` (h1:2181 at 10.0.0.1: no response within 1500 ms)`. Empty if no attempt has failed. */
   get reasons(): string {
-    const all = Array.from(this.#last, ([place, { why }]) => `${place}: ${why}`);
+    // A reason with its advice is long, and an ensemble without a quorum gives the same at every address.
+    const placesOf = new Map<string, readonly string[]>();
+    for (const [place, { why }] of this.#last) placesOf.set(why, [...(placesOf.get(why) ?? []), place]);
+    const all = Array.from(placesOf, ([why, places]) => `${places.join(', ')}: ${why}`);
     return all.length === 0 ? '' : ` (${all.join('; ')})`;
   }
 

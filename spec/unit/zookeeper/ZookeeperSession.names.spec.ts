@@ -64,7 +64,8 @@ describe('a ZooKeeper server whose name has several addresses', () => {
   it('is reported with the failure of each address', async () => {
     proxies.become('hangs up', 'hangs up', 'hangs up');
     const error = String(await open(1_500).catch((failure: unknown) => failure));
-    for (const address of ADDRESSES) expect(error).toContain(`${HOST}:${proxies.port} at ${address}: `);
+    for (const address of ADDRESSES) expect(error).toContain(`${HOST}:${proxies.port} at ${address}`);
+    expect(error).toContain(': it closed the connection without a response');
   });
 
   it('refuses the client only when all of its addresses have been tried', () => {

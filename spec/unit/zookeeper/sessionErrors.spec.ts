@@ -26,3 +26,14 @@ describe('a session that one server refuses while another is silent', () => {
     expect(openError(reason, OPTIONS, failures)).toBe(reason);
   });
 });
+
+describe('the reasons why servers have failed', () => {
+  it('name the servers with the same reason together', () => {
+    const third = { host: 'c', port: 1 };
+    const failures = new ServerFailures([FIRST, SECOND, third], silentLogger);
+    failures.add(FIRST, { why: 'it hangs up' });
+    failures.add(SECOND, { why: 'it is silent' });
+    failures.add(third, { why: 'it hangs up' });
+    expect(failures.reasons).toBe(' (a:1, c:1: it hangs up; b:1: it is silent)');
+  });
+});
