@@ -1,10 +1,10 @@
-import dns from 'node:dns';
 import { isIP } from 'node:net';
 
 import { Deadline } from './Deadline';
 import type { MonotonicMs } from './delay';
 import { errorCode, errorText } from './errorText';
 import { silentLogger, type Logger } from './logger';
+import { NameLookUps } from './NameLookUps';
 import { untilAborted } from './signals';
 
 /** A look-up gets this much time before the last known addresses are used. */
@@ -42,14 +42,12 @@ export function atAddress({ address }: Pick<Server, 'address'>): string {
 }
 
 /**
- * Looks up the host names of one client, and remembers which of their addresses have failed.
- *
- * Node cannot cancel a look-up, and by default runs only two at a time for the whole process. So there is at most one per
- * name, which all callers share, and its answer is kept even if they have all given up.
+ * Looks up the host names of one client, and remembers which of their addresses have failed. The answer of a look-up is
+ * kept even if all its callers have given up.
  */
 export class HostAddresses {
   readonly #logger: Logger;
-  /** By name. */
+  /** The look-ups that this client has started or joined, by name. */
   readonly #running = new Map<string, LookUp>();
   /** The last answer for each name. */
   readonly #known = new Map<string, Known>();
@@ -113,7 +111,7 @@ export class HostAddresses {
     const startedMs = performance.now();
     const known = this.#known.get(host);
     if (known) known.expiresMs = Math.min(known.expiresMs, startedMs + EXPIRY_MS);
-    const lookUp = { startedMs, answer: resolve(host) };
+    const lookUp = { startedMs, answer: NameLookUps.shared.addressesOf(host) };
     this.#running.set(host, lookUp);
     // These run before the callers continue.
     lookUp.answer.then(
@@ -134,14 +132,4 @@ export class HostAddresses {
     );
     return lookUp;
   }
-}
-
-function resolve(host: string): Promise<readonly string[]> {
-  return new Promise((answer, reject) => {
-    dns.lookup(host, { all: true }, (error, found) => {
-      if (error) reject(error);
-      else if (found.length === 0) reject(new Error(`the name "${host}" has no address`));
-      else answer([...new Set(found.map(({ address }) => address))]);
-    });
-  });
 }

@@ -35,13 +35,16 @@ function mostAtOnce({ names }: NamedCluster): number {
 }
 
 describe('every kind of member reads and commits again after its connections were cut', () => {
-  it.each([SLOW_MS, Infinity])('with look-ups of %d ms, of which each runs one per name', async (delayMs) => {
-    await using cluster = await startNamedCluster('3.9.1');
-    const members = await startMembers(cluster);
-    for (const name of cluster.names) Object.assign(name, { delayMs, mostAtOnce: 0 });
-    await reconnect(cluster, members, `look-ups of ${delayMs} ms`);
-    expect(mostAtOnce(cluster)).toBeLessThanOrEqual(members.length);
-  });
+  it.each([SLOW_MS, Infinity])(
+    'with look-ups of %d ms, of which one per name runs at a time',
+    async (delayMs) => {
+      await using cluster = await startNamedCluster('3.9.1');
+      const members = await startMembers(cluster);
+      for (const name of cluster.names) Object.assign(name, { delayMs, mostAtOnce: 0 });
+      await reconnect(cluster, members, `look-ups of ${delayMs} ms`);
+      expect(mostAtOnce(cluster)).toBe(1);
+    },
+  );
 
   it('while the name server is down', async () => {
     await using cluster = await startNamedCluster('3.9.1');
@@ -63,6 +66,6 @@ describe('every kind of member reads and commits again after its connections wer
     );
     cluster.names.forEach((name, index) => Object.assign(name, { answer: answers[index], delayMs: SLOW_MS }));
     await reconnect(cluster, members, 'slow look-ups without known addresses');
-    expect(mostAtOnce(cluster)).toBeLessThanOrEqual(members.length);
+    expect(mostAtOnce(cluster)).toBe(1);
   });
 });

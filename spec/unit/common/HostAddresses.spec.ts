@@ -74,6 +74,17 @@ describe('a look-up', () => {
     expect([one, other, name.lookUps]).toEqual([[A, B, C], [A, B, C], 1]);
   });
 
+  it('serves all clients of the process, each of which keeps the answer', async () => {
+    name.delayMs = 5_000;
+    const other = new HostAddresses();
+    const { signal } = new AbortController();
+    const [ofOther, found] = await Promise.all([other.of(SERVER, signal), after(5_000)]);
+    expect([ofOther.map(({ address }) => address), found, name.lookUps]).toEqual([[A, B, C], [A, B, C], 1]);
+    Object.assign(name, { answer: 'EAI_AGAIN', delayMs: 0 });
+    expect(await Promise.all([other.of(SERVER, signal), lookUp()])).toEqual([ofOther, found]);
+    expect([name.lookUps, warnings.length]).toEqual([2, 1]);
+  });
+
   it('that is slow gets 200 ms in all, and its answer serves the next attempt', async () => {
     await lookUp();
     Object.assign(name, { answer: [C], delayMs: 5_000 });

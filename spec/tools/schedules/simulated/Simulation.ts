@@ -1,3 +1,4 @@
+import { NameLookUps } from '../../../../lib/common/NameLookUps';
 import { EventLoopTurn } from '../../../../lib/stream/EventLoopTurn';
 import type { Routes } from '../network/redirect';
 import type { SimulatedNames } from './SimulatedNames';
@@ -22,8 +23,9 @@ export class SimulatedProcess {
   state: 'running' | 'stalled' | 'dead' = 'running';
   routes: Routes = {};
   names: SimulatedNames | undefined;
-  /** The connectors of one process share it. */
+  /** The connectors of one process share these two. */
   readonly turn = new EventLoopTurn();
+  readonly lookUps = new NameLookUps();
   readonly handles = new Set<Handle>();
   /** Events that became due during a stall. */
   readonly overdue: SimulatedEvent[] = [];
