@@ -1,5 +1,6 @@
 import { Deadline } from '../common/Deadline';
 import { ConnectorError } from '../common/errors';
+import { errorText } from '../common/errorText';
 import type { BrokerConnection } from '../kafka/connection/BrokerConnection';
 import {
   brokerAddress,
@@ -7,6 +8,7 @@ import {
   type BrokerEndpoint,
   type BrokerVersions,
 } from '../kafka/connection/brokerVersions';
+import { ConnectTimeout } from '../kafka/connection/ConnectTimeout';
 import { mayCreateTopics } from '../kafka/protocol/metadata';
 import type { KafkaRequest } from '../kafka/protocol/wire';
 import type { Connect } from './connectWith';
@@ -169,15 +171,22 @@ export class BrokerPool {
     if (serverTimeoutMs === undefined) return this.take(endpoint, signal);
     const mayBeOld = !this.#hasNewBroker && !supportsApiVersions(endpoint);
     const limitMs = Math.max(serverTimeoutMs, mayBeOld ? MIN_OLD_BROKER_MS : 0);
-    const broker = brokerAddress(endpoint);
-    const late = (): Error =>
-      new ConnectorError('BROKER_UNREACHABLE', `broker ${broker} did not respond within ${limitMs} ms`, {
-        broker,
-      });
+    const timeout = new ConnectTimeout(limitMs);
+    let attempt: Promise<BrokerConnection> | undefined;
     try {
-      return await new Deadline(limitMs, signal).run((ending) => this.take(endpoint, ending), late);
+      return await new Deadline(limitMs, signal).run(
+        (ending) => (attempt = this.take(endpoint, ending)),
+        () => timeout,
+      );
     } catch (error) {
-      throw signal.aborted ? (this.#closedBy ?? error) : this.#failed(endpoint, error);
+      if (signal.aborted) throw this.#closedBy ?? error;
+      if (error !== timeout || attempt === undefined) throw this.#failed(endpoint, error);
+      // The aborted attempt ends at once. Only its error tells whether the look-up or which addresses took the time.
+      return await attempt.catch((cause: unknown) => {
+        const text = `${errorText(cause)}; if it is only slow, raise timeoutMs (--timeout)`;
+        const broker = brokerAddress(endpoint);
+        throw this.#failed(endpoint, new ConnectorError('BROKER_UNREACHABLE', text, { broker, cause }));
+      });
     }
   }
 

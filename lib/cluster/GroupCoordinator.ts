@@ -3,6 +3,7 @@ import PQueue from 'p-queue';
 import { Deadline } from '../common/Deadline';
 import { MAX_INT } from '../common/delay';
 import { ConnectorError } from '../common/errors';
+import { atAddress } from '../common/HostAddresses';
 import { thisMoment, type Moment } from '../common/lease';
 import type { BrokerConnection } from '../kafka/connection/BrokerConnection';
 import { brokerAddress, type BrokerEndpoint, type BrokerVersions } from '../kafka/connection/brokerVersions';
@@ -147,7 +148,8 @@ export class GroupCoordinator {
     this.#versions = connection.versions;
     const sentAt = thisMoment();
     const message = request(connection.versions, connection.broker);
-    const late = `group coordinator ${broker} has not responded to ${message.api.name}`;
+    const place = broker + atAddress({ address: connection.ipAddress });
+    const late = `group coordinator ${place} has not responded to ${message.api.name}`;
     const response = await within(late, deadline, (signal) => {
       if (mayBeHeldBack) {
         const isHeldBack = (): Promise<boolean> => this.#isCoordinator(connection.broker, signal);

@@ -2,6 +2,8 @@ import { ConnectorError } from '../common/errors';
 import { usesZookeeper } from '../config/configTable';
 import type { Context } from '../config/Context';
 import type { BrokerEndpoint } from '../kafka/connection/brokerVersions';
+import { ConnectTimeout } from '../kafka/connection/ConnectTimeout';
+import { joinMessages } from '../kafka/connection/firstToConnect';
 import { MechanismInterrupted } from '../kafka/connection/logIn';
 import { BROKER_IDS_PATH } from '../zookeeper/paths';
 import type { BrokerPool } from './BrokerPool';
@@ -48,9 +50,10 @@ export async function assertServed(cluster: Cluster, { config, logger, signal }:
   const where = usesZookeeper(config) ? `no broker is registered in ${BROKER_IDS_PATH}, and ` : '';
   const isForeign = usesZookeeper(config) && failures.some((one) => one instanceof ForeignBroker);
   const advice = isForeign ? '. If it is right, see "Wrong addresses" in docs/reference/migrating.md' : '';
+  const what = refusal ? 'accepts this client' : 'is available';
   throw new ConnectorError(
     refusal?.code ?? 'BROKER_UNREACHABLE',
-    `${where}none of bootstrap.servers accepts this client: ${failures.map(({ message }) => message).join('; ')}${advice}`,
+    `${where}none of bootstrap.servers ${what}: ${joinMessages(failures)}${advice}`,
     { cause: refusal ?? failures[0] },
   );
 }
@@ -83,8 +86,7 @@ async function tryAll(
 ): Promise<readonly Error[]> {
   const stopping = new AbortController();
   const stop = (): void => stopping.abort(signal.reason);
-  const timer =
-    limitMs && setTimeout(() => stopping.abort(new Error(`no response within ${limitMs} ms`)), limitMs);
+  const timer = limitMs && setTimeout(() => stopping.abort(new ConnectTimeout(limitMs)), limitMs);
   signal.addEventListener('abort', stop);
   if (signal.aborted) stop();
   const tries = brokers.map((broker) => pool.take(broker, stopping.signal));

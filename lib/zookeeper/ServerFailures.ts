@@ -108,6 +108,11 @@ export class ServerFailures {
       });
   }
 
+  /** The caller gives up during an attempt at this address. An earlier failure there says more, and is kept. */
+  addUnfinished(address: Server): void {
+    if (!this.#last.has(placeOf(address))) this.add(address, { why: 'no response yet' });
+  }
+
   clear(): void {
     this.#last.clear();
   }

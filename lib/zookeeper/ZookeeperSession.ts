@@ -283,7 +283,9 @@ export class ZookeeperSession {
     } catch (error) {
       // Newer servers refuse `exists` without the right to read. The chroot is there, and nodes below it may be open.
       if (ConnectorError.is(error) && failureCode(error.cause) === 'NO_AUTH') return;
-      throw openError(error, this.#options, this.#client.failures);
+      const { server, failures } = this.#client;
+      if (server) failures.addUnfinished(server);
+      throw openError(error, this.#options, failures);
     } finally {
       signal?.removeEventListener('abort', abort);
     }

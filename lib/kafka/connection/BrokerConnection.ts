@@ -173,6 +173,11 @@ export class BrokerConnection {
     requests.open(maxFrameBytes);
   }
 
+  /** The address that a look-up of the host has returned, for messages. */
+  get ipAddress(): string | undefined {
+    return this.#requests.ipAddress;
+  }
+
   get closed(): boolean {
     return this.#requests.isClosed;
   }

@@ -9,6 +9,7 @@ import { ByteWriter } from '../protocol/encoding/ByteWriter';
 import { decodeResponse, encodeRequest, type KafkaRequest } from '../protocol/wire';
 import type { BrokerSocket } from './brokerSocket';
 import type { BrokerVersions } from './brokerVersions';
+import { abortText } from './ConnectTimeout';
 import { FrameReader, type ExpectedResponse } from './FrameReader';
 import type { LoginConnection } from './logIn';
 
@@ -123,6 +124,10 @@ export class BrokerRequests implements LoginConnection {
     }, maxIdleMs);
   }
 
+  get ipAddress(): string | undefined {
+    return this.#options.ipAddress;
+  }
+
   get isClosed(): boolean {
     return this.#closedBy !== null;
   }
@@ -216,7 +221,8 @@ export class BrokerRequests implements LoginConnection {
       };
       startTimer();
       const onAbort = (): void => {
-        this.#end(this.#unreachable(`${name} was aborted`, signal?.reason));
+        const why = abortText(signal?.reason, `no response to ${name}`, `${name} was aborted`);
+        this.#end(this.#unreachable(why, signal?.reason));
       };
       const settle = (): void => {
         isSettled = true;

@@ -9,6 +9,7 @@ import { socketFrom, type SocketFactory } from '../../common/socketFactory';
 import { tlsOptions, type TlsSettings } from '../../security/connectionSecurity';
 import { tlsAdvice } from '../../security/tlsAdvice';
 import { brokerAddress } from './brokerVersions';
+import { abortText } from './ConnectTimeout';
 import { EarlyBytes, type BytesSink } from './EarlyBytes';
 
 export interface BrokerSocketOptions extends Server {
@@ -175,7 +176,7 @@ function openSocket(
     };
     const onError = (error: Error): void => fail(`${errorText(error)}${isHangUp(error) ? hint : ''}`, error);
     const onClose = (): void => fail(`the connection was closed immediately${hint}`);
-    const onAbort = (): void => fail('aborted', signal?.reason);
+    const onAbort = (): void => fail(abortText(signal?.reason, 'not open'), signal?.reason);
     const timer = setTimeout(() => fail(`not open within ${timeoutMs} ms${hint}`), timeoutMs);
     signal?.addEventListener('abort', onAbort);
     socket.on(opened, onConnect).on('error', onError).on('close', onClose);

@@ -56,6 +56,11 @@ function joined(errors: readonly unknown[]): unknown {
   const known = errors.filter((error) => ConnectorError.is(error));
   const primary = known.find(({ code }) => code === 'BROKER_ERROR') ?? known[0];
   if (primary === undefined || known.length < 2) return primary ?? errors[0];
-  const text = [...new Set(known.map(({ message }) => message))].join('; ');
-  return new ConnectorError(primary.code, text, { ...primary.context, cause: primary.cause });
+  return new ConnectorError(primary.code, joinMessages(known), { ...primary.context, cause: primary.cause });
+}
+
+/** Advice follows a semicolon, and is often the same for all addresses. It then appears once, after the last of them. */
+export function joinMessages(errors: readonly Error[]): string {
+  const parts = [...new Set(errors.map(({ message }) => message))].flatMap((one) => one.split('; '));
+  return parts.filter((part, index) => parts.lastIndexOf(part) === index).join('; ');
 }

@@ -9,6 +9,7 @@ import type { HostAddresses, Server } from '../../common/HostAddresses';
 import { untilAnyAborted } from '../../common/signals';
 import type { SocketFactory } from '../../common/socketFactory';
 import { connectFailure, loadSocketSource } from './brokerSocket';
+import { abortText, ConnectTimeout } from './ConnectTimeout';
 import { firstToConnect } from './firstToConnect';
 
 /** If an address has not responded after this time, the host's next address is tried in parallel. */
@@ -54,11 +55,13 @@ export async function throughAnyAddress<T extends { close(): void }>(
     });
 
   loadSocketSource(); // before the deadline starts
-  const late = (): Error => new Error(`the look-up of its name has not finished within ${timeoutMs} ms`);
+  const late = (): Error => new ConnectTimeout(timeoutMs);
   const known = await new Deadline(timeoutMs, signal)
     .run((ending) => addresses.of(broker, ending), late)
     .catch((error: unknown) => {
-      throw connectFailure(broker, signal.aborted ? 'aborted' : errorText(error), error);
+      const otherwise = signal.aborted ? 'aborted' : errorText(error);
+      const why = abortText(error, 'the look-up of its name has not finished', otherwise);
+      throw connectFailure(broker, why, error);
     });
   // If the broker has moved, its last known address may stay silent for the whole timeout.
   const moved = new AbortController();

@@ -189,7 +189,7 @@ it('waits only once for a silent broker, shows progress, and has the figures of 
   expect({ code, groups, errors }).toMatchObject({
     code: 3,
     groups: [{ lag: 66, isLagComplete: false }],
-    errors: [containing('did not respond within 6000 ms')],
+    errors: [containing('within 6000 ms; if it is only slow, raise timeoutMs (--timeout)')],
   });
   expect(stderr).toMatch(/\r.\[K[a-z ]+ \(\d s\)/);
 });

@@ -74,7 +74,9 @@ describe('the check whether brokers accept this client', () => {
     await expect(check(new FakeNetwork().connect, {}, settings)).resolves.toEqual([]);
     await expect(check(new FakeNetwork(0).connect, {}, settings)).rejects.toMatchObject({
       code: 'BROKER_UNREACHABLE',
-      message: expect.stringMatching(/none of bootstrap\.servers .*connection refused/) as string,
+      message: expect.stringMatching(
+        /none of bootstrap\.servers is available: .*connection refused/,
+      ) as string,
     });
     const wrong = check(refusing(new FakeNetwork()), {}, settings);
     await expect(wrong).rejects.toMatchObject({ code: 'BROKER_ERROR', cause: refused });

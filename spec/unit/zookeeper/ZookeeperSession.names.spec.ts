@@ -68,6 +68,14 @@ describe('a ZooKeeper server whose name has several addresses', () => {
     expect(error).toContain(': it closed the connection without a response');
   });
 
+  it('is also reported with the address that was being tried when the time ran out', async () => {
+    proxies.become('is silent', 'is silent', 'is silent');
+    const error = String(await open(600).catch((failure: unknown) => failure));
+    // On a busy machine, the time may be over before the second attempt.
+    const tried = ADDRESSES.slice(0, proxies.accepted[1] === 0 ? 1 : 2);
+    for (const address of tried) expect(error).toContain(` at ${address}`);
+  });
+
   it('refuses the client only when all of its addresses have been tried', () => {
     const server = { host: HOST, port: 2181 };
     const [first, second] = [

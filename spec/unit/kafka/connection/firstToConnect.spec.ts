@@ -88,6 +88,16 @@ describe('firstToConnect', () => {
     });
   });
 
+  it('gives the same advice only once', async () => {
+    const failing = (text: string) => () => Promise.reject(new ConnectorError('BROKER_UNREACHABLE', text));
+    const ends = {
+      a: failing('a hangs up; check TLS'),
+      b: failing('b hangs up; check TLS'),
+      c: failing('c is away'),
+    };
+    await expect(play(ends).connected).rejects.toThrow('a hangs up; b hangs up; check TLS; c is away');
+  });
+
   it('rejects when it is aborted', async () => {
     const ending = new AbortController();
     const { connected } = play({}, { signal: ending.signal, headStartMs: 60_000 });
