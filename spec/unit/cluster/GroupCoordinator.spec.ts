@@ -6,6 +6,7 @@ import { ConnectorError } from '../../../lib/common/errors';
 import { untilAborted } from '../../../lib/common/signals';
 import { BrokerConnection } from '../../../lib/kafka/connection/BrokerConnection';
 import type { BrokerEndpoint } from '../../../lib/kafka/connection/brokerVersions';
+import { StandInResolver } from '../../support/names/StandInResolver';
 import { waitFor } from '../../support/waitFor';
 import { leavesNothing } from '../kafka/support/leavesNothing';
 import { RawServer } from '../kafka/support/RawServer';
@@ -335,6 +336,21 @@ describe('connecting to the group coordinator', () => {
     });
     expect(connections[1]?.closed).toBe(false);
     await waitFor(() => connections[1]?.closed, { description: 'the end of the silent connection' });
+  });
+
+  it('names the address at which the coordinator is silent', async () => {
+    await using broker = await ScriptedCoordinator.start();
+    broker.fate = (name) => (name === 'OffsetCommit' ? 'silence' : 'respond');
+    using resolver = new StandInResolver();
+    resolver.add('broker.test', [broker.endpoint.host]);
+    const options = { clientId: 'spec', timeoutMs: 20_000, maxFrameBytes: 1000 };
+    const connect: Connect = (endpoint, signal) =>
+      BrokerConnection.connect({ ...endpoint, host: 'broker.test' }, { ...options, signal });
+    using store = kafkaStoreOf([broker.endpoint], SHORT, { connect });
+    const text = `broker.test:${broker.endpoint.port} at 127.0.0.1 has not responded to OffsetCommit`;
+    await waitFor(async () => (await store.write(AT, ONCE)).get('t/0')?.message.includes(text), {
+      description: `the error "${text}"`,
+    });
   });
 
   it('keeps only the oldest and the newest attempt, and ends both when it is closed', async () => {

@@ -144,6 +144,7 @@ export class FakeNetwork {
     const connection: Pick<BrokerConnection, keyof BrokerConnection> = {
       broker,
       versions,
+      ipAddress: undefined,
       request,
       close: () => closing.abort(),
       get closed() {
