@@ -209,6 +209,19 @@ const RESTARTED: Lines = {
   restart: [attempt(5000, 'B'), commit(5010, 'B', 3), event(5020, 'B', 'released')],
   back: assigned(5030, 'B', 3),
 };
+/** After a message of 3 s, the partition goes to another stream of B. That takes long, and then it moves on to this stream. */
+const movedBetweenStreams = (lastThread: string): Lines => ({
+  ...COOPERATIVE,
+  assignedB: { ...assigned(1000, 'B'), side: 'coordinator' },
+  third: read(1100, 'B', 2, 4200),
+  away: [
+    { atMs: 4200, member: 'B', type: 'drained', sinceMs: 4150 },
+    commit(11_000, 'B', 3),
+    event(11_010, 'B', 'released'),
+    { ...assigned(11_020, 'B', 3, 'B-1'), side: 'coordinator' },
+  ],
+  back: [event(11_030, 'B', 'released'), { ...assigned(11_040, 'B', 3, lastThread), side: 'coordinator' }],
+});
 /** A loses its partition while the coordinator holds back the response to its join. */
 const LONG_JOIN: Lines = {
   ...COOPERATIVE,
@@ -586,6 +599,10 @@ const WRONG: Record<Exclude<Rule, 'renewals wait for work'>, Cases> = {
       { ...COOPERATIVE, assignment: assignment(890, 'A', [partition]) },
       COORDINATED,
     ],
+    'a partition that leaves a slow stream, and then moves on to a third one': [
+      movedBetweenStreams('B-2'),
+      { maxPollMs: 3000 },
+    ],
     'a loss without a fault': [{ ...COOPERATIVE, endOfA: event(930, 'A', 'lost') }],
     'a loss in a long rebalance': [LONG_JOIN, { ...COORDINATED, kafka: '3.9' }],
     'a loss after the owner node of another partition was deleted': [
@@ -919,6 +936,10 @@ const ALLOWED: Cases = {
   'a loss in a rebalance that outlasts max.poll.interval.ms': [
     LONG_JOIN,
     { ...COORDINATED, maxPollMs: 3000 },
+  ],
+  'a partition that returns to a slow stream long after its message': [
+    movedBetweenStreams('B-0'),
+    { maxPollMs: 3000 },
   ],
   'one more heartbeat to settle after an abandoned join': [
     { join: join(1900, 'C', [], true), survey: [survey(14_000, []), survey(17_000)] },

@@ -143,12 +143,20 @@ export function* nothingStayingIsGivenUp(
     if (end !== 'released' || isUnwanted(history, tenure) || wasDeleted(history, tenure)) continue;
     if (hasPaused(history, tenure) || hasFailedListener(history, tenure) || wasTooSlow(history, tenure))
       continue;
+    if (returnsToSlowStream(history, tenures, index)) continue;
     const hadToStay =
       tenure.side === 'coordinator'
         ? isStillAssigned(history, tenure)
         : comesStraightBack(history, tenure, tenures[index + 1]);
     if (hadToStay) yield { rule, atMs: toMs, text: `${member} released ${name}, which did not have to move` };
   }
+}
+
+/** A stream that was too slow gets its partition back from the member's other stream, however long the first move has taken. */
+function returnsToSlowStream(history: History, tenures: readonly Tenure[], index: number): boolean {
+  const [before, tenure, next] = [tenures[index - 1], tenures[index], tenures[index + 1]];
+  if (before === undefined || before.member !== tenure?.member) return false;
+  return before.thread !== tenure.thread && before.thread === next?.thread && wasTooSlow(history, before);
 }
 
 /** Whether a migration has stopped the side of this owner. */
