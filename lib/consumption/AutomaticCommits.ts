@@ -161,9 +161,14 @@ export class AutomaticCommits {
       const { leftMs } = deadline;
       if (missing.length === 0 && (hasClaim() || leftMs <= 0)) return;
       if (leftMs <= 0) {
-        this.#context.logger.warn(
+        const { config, logger } = this.#context;
+        const risk =
+          config['auto.offset.reset'] === 'largest'
+            ? ', but with auto.offset.reset=largest (or latest), messages that arrive before it succeeds may be skipped'
+            : '';
+        logger.warn(
           `the streams are ready, except for ${namesOf(missing)}: their start position has not been received from the brokers ` +
-            'or has not been stored yet. This is retried, but with auto.offset.reset=largest messages that arrive before that may be skipped',
+            `or has not been stored yet. This is retried${risk}`,
         );
         return;
       }

@@ -1,6 +1,5 @@
-import type { ConnectorConfig, Logger } from '../../../lib';
+import type { ConnectorConfig } from '../../../lib';
 import { TopicIdentity } from '../../../lib/cluster/TopicIdentity';
-import { silentLogger } from '../../../lib/common/logger';
 import { AutomaticCommits } from '../../../lib/consumption/AutomaticCommits';
 import { ClaimedPartitions } from '../../../lib/consumption/ClaimedPartitions';
 import { OffsetCommits } from '../../../lib/consumption/OffsetCommits';
@@ -16,13 +15,11 @@ const LIMIT_MS = 20_000;
 function memberOf(
   { zookeeperConnect }: EmbeddedCluster,
   properties: Partial<ConnectorConfig> = {},
-  logger: Logger = silentLogger,
 ): Promise<LocalMember> {
   return LocalMember.start({
     zookeeperConnect,
     group: 'g',
     topics: { t: 1 },
-    logger,
     properties: { 'auto.offset.reset': 'largest', ...properties },
   });
 }
@@ -58,12 +55,14 @@ it('a partition without a leader delays the start by only a few seconds, is logg
   await using cluster = await EmbeddedCluster.start({ kafka: '1.1', brokers: 2, topics: { t: 2 } });
   const leaders = cluster.describeTopic('t').map(({ leader }) => leader);
   await cluster.stopBroker(leaders[1] ?? 0);
-  const warnings: string[] = [];
-  const logger = { ...silentLogger, warn: (text: string) => void warnings.push(text) };
-  await using member = await memberOf(cluster, {}, logger);
-  expect(warnings.filter((text) => text.includes('the streams are ready'))).toEqual([
-    expect.stringMatching(/except for t\/1: /),
+  const fromStart = memberOf(cluster, { 'group.id': 'other', 'auto.offset.reset': 'earliest' });
+  await using member = await memberOf(cluster);
+  await using other = await fromStart;
+  const isLateStart = (text: string): boolean => text.includes('the streams are ready');
+  expect(member.logged.warnings.filter(isLateStart)).toEqual([
+    expect.stringMatching(/except for t\/1: .* may be skipped$/),
   ]);
+  expect(other.logged.warnings.filter(isLateStart)).toEqual([expect.stringMatching(/This is retried$/)]);
   cluster.produce('t', [{ value: 'a', partition: 0 }]);
   await waitFor(() => member.messages.length === 1, { timeoutMs: LIMIT_MS, description: 'one message' });
   await cluster.startBroker(leaders[1] ?? 0);
