@@ -347,10 +347,13 @@ describe('connecting to the group coordinator', () => {
     const connect: Connect = (endpoint, signal) =>
       BrokerConnection.connect({ ...endpoint, host: 'broker.test' }, { ...options, signal });
     using store = kafkaStoreOf([broker.endpoint], SHORT, { connect });
-    const text = `broker.test:${broker.endpoint.port} at 127.0.0.1 has not responded to OffsetCommit`;
-    await waitFor(async () => (await store.write(AT, ONCE)).get('t/0')?.message.includes(text), {
-      description: `the error "${text}"`,
-    });
+    let message: string | undefined;
+    const isUnanswered = async (): Promise<boolean | undefined> => {
+      message = (await store.write(AT, ONCE)).get('t/0')?.message;
+      return message?.includes('has not responded to OffsetCommit');
+    };
+    await waitFor(isUnanswered, { description: 'a commit without a response' });
+    expect(message).toContain(`group coordinator broker.test:${broker.endpoint.port} at 127.0.0.1 `);
   });
 
   it('keeps only the oldest and the newest attempt, and ends both when it is closed', async () => {
