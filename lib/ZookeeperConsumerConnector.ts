@@ -15,7 +15,7 @@ import type { ConnectorOptions } from './ConnectorOptions';
 import { Consumption } from './consumption/Consumption';
 import { ManualPositions } from './consumption/ManualPositions';
 import { startPeriodicTasks } from './consumption/periodicTasks';
-import { consumerIdString, threadId } from './group/consumerId';
+import { consumerIdString } from './group/consumerId';
 import { driverForProtocol } from './group/coordinator/driverForProtocol';
 import { currentKind, type GroupMembership } from './group/GroupMembership';
 import { Member, type CreateDriver } from './group/Member';
@@ -25,10 +25,9 @@ import { warnOfExpiry } from './group/migration/warnOfExpiry';
 import { OldPartitions } from './group/OldPartitions';
 import { OwnSubscription } from './group/OwnSubscription';
 import { RebalanceCallbacks } from './group/RebalanceCallbacks';
-import { selectedPartitions } from './group/standalone/selectedPartitions';
 import { StandaloneDriver } from './group/standalone/StandaloneDriver';
 import { noGroupId } from './group/standalone/UnstoredPositions';
-import { type Subscription, filterSubscriptionOf, subscriptionOf, topicsGiven } from './group/subscription';
+import { topicsGiven } from './group/subscription';
 import { ZKRebalanceListener } from './group/zookeeper/ZKRebalanceListener';
 import { codecsWith } from './kafka/compression/codecs';
 import { loadSocketSource } from './kafka/connection/brokerSocket';
@@ -36,10 +35,8 @@ import type { ConnectorMetrics } from './monitoring/metricTable';
 import { Monitor } from './monitoring/Monitor';
 import type { Health } from './monitoring/problems';
 import { setUpClient, type ClientSetup } from './setUpClient';
-import { withPromiseGuards } from './stream/decoders';
-import { EventLoopTurn } from './stream/EventLoopTurn';
-import { MessageStream, type ConnectorStream } from './stream/MessageStream';
-import { assertStreamOptions, warnOfUndefinedDecoders } from './stream/streamOptions';
+import type { ConnectorStream } from './stream/MessageStream';
+import { StreamFactory } from './StreamFactory';
 import type { TopicFilter } from './topicFilter/TopicFilter';
 
 const DRIVERS = {
@@ -80,6 +77,7 @@ export class ZookeeperConsumerConnector implements AsyncDisposable {
   readonly #consumption: Consumption;
   readonly #positions: ManualPositions;
   readonly #monitor: Monitor;
+  readonly #streamFactory: StreamFactory;
   /** Calls the application's rebalance listener. */
   #callbacks: RebalanceCallbacks;
   /** Registers and rebalances; null until streams are created. */
@@ -129,6 +127,12 @@ export class ZookeeperConsumerConnector implements AsyncDisposable {
       hasStreams: () => this.#phase !== 'idle',
       isListener: () => this.#callbacks.isCaller,
     });
+    this.#streamFactory = new StreamFactory(this.#context, {
+      consumerId: this.consumerId,
+      consumption: this.#consumption,
+      commit: (stream) =>
+        this.groupId === '' ? Promise.reject(noGroupId()) : this.#positions.commitAll(stream),
+    });
     this.#monitor = new Monitor(this.#context, {
       consumption: this.#consumption,
       membership: () => this.#membership,
@@ -176,7 +180,7 @@ export class ZookeeperConsumerConnector implements AsyncDisposable {
     options: StreamOptions<K, V> = {},
   ): Promise<Map<string, KafkaStream<K, V>[]>> {
     this.#assertNoStreams();
-    const { subscription, selected, byTopic } = this.#streamsFor(topicCountMap, options);
+    const { subscription, selected, byTopic } = this.#streamFactory.forTopics(topicCountMap, options);
     await this.#join(new OwnSubscription(subscription, selected), [...byTopic.values()].flat());
     return byTopic;
   }
@@ -194,10 +198,7 @@ export class ZookeeperConsumerConnector implements AsyncDisposable {
     options: StreamOptions<K, V> = {},
   ): Promise<KafkaStream<K, V>[]> {
     this.#assertNoStreams();
-    const subscription = filterSubscriptionOf(filter, numStreams);
-    const guarded = this.#checked(options);
-    const selected = selectedPartitions(options.partitions, filter, this.#context.config);
-    const streams = this.#makeStreams(null, numStreams, guarded);
+    const { subscription, selected, streams } = this.#streamFactory.forFilter(filter, numStreams, options);
     await this.#join(new OwnSubscription(subscription, selected), streams);
     return streams;
   }
@@ -215,7 +216,7 @@ export class ZookeeperConsumerConnector implements AsyncDisposable {
     topicCountMap: Record<string, number> | ReadonlyMap<string, number>,
     options: StreamOptions<K, V> = {},
   ): Promise<Map<string, KafkaStream<K, V>[]>> {
-    const { subscription, selected, byTopic } = this.#streamsFor(topicCountMap, options);
+    const { subscription, selected, byTopic } = this.#streamFactory.forTopics(topicCountMap, options);
     const streams = [...byTopic.values()].flat();
     for (const stream of streams) stream.isWithheld = true;
     await this.#changeTopics('addMessageStreams', async (own, membership) => {
@@ -401,35 +402,6 @@ export class ZookeeperConsumerConnector implements AsyncDisposable {
     throw new ConnectorError('STREAMS_EXIST', `streams already exist: ${advice}`);
   }
 
-  /** Checks the options of streams, and returns them with guarded decoders. */
-  #checked<K, V>(options: StreamOptions<K, V>): StreamOptions<K, V> {
-    const { logger } = this.#context;
-    assertStreamOptions(options);
-    warnOfUndefinedDecoders(options, logger);
-    return withPromiseGuards(options, logger);
-  }
-
-  /** Checks the arguments for topics by name, and makes their streams. */
-  #streamsFor<K, V>(
-    topicCountMap: Record<string, number> | ReadonlyMap<string, number>,
-    options: StreamOptions<K, V>,
-  ): Pick<OwnSubscription, 'selected'> & {
-    subscription: Subscription;
-    byTopic: Map<string, MessageStream<K, V>[]>;
-  } {
-    const subscription = subscriptionOf(topicCountMap);
-    const guarded = this.#checked(options);
-    const topics = new Set(subscription.subscription.keys());
-    const selected = selectedPartitions(options.partitions, topics, this.#context.config);
-    const byTopic = new Map(
-      Array.from(subscription.subscription, ([topic, count]) => [
-        topic,
-        this.#makeStreams(topic, count, guarded),
-      ]),
-    );
-    return { subscription, selected, byTopic };
-  }
-
   /** Runs a change after the earlier ones. A shutdown that begins meanwhile is no error. */
   #changeTopics(
     call: string,
@@ -447,33 +419,6 @@ export class ZookeeperConsumerConnector implements AsyncDisposable {
     });
     this.#lastChange = changing.catch(() => undefined);
     return changing;
-  }
-
-  #makeStreams<K, V>(
-    topic: string | null,
-    count: number,
-    options: StreamOptions<K, V>,
-  ): MessageStream<K, V>[] {
-    return Array.from({ length: count }, (_, n) => {
-      return new MessageStream<K, V>({
-        ...options,
-        groupId: this.groupId,
-        topic,
-        turn: EventLoopTurn.shared,
-        logger: this.#context.logger,
-        commit: (stream) =>
-          this.groupId === '' ? Promise.reject(noGroupId()) : this.#positions.commitAll(stream),
-        threadId: threadId(this.consumerId, n),
-        maxChunks: this.#context.config['queued.max.message.chunks'],
-        readsAhead: !this.#context.config.given.has('queued.max.message.chunks'),
-        budget: this.#consumption.budget,
-        wakeFetchers: this.#consumption.wakeFetchers,
-        isolationLevel: this.#context.config['isolation.level'],
-        timeoutMs: this.#context.config['consumer.timeout.ms'],
-        onFailure: ({ topic, partition }, error) =>
-          this.#context.events.emit('partition:failed', { topic, partition, error }),
-      });
-    });
   }
 
   #join(subscription: OwnSubscription, streams: readonly ConnectorStream[]): Promise<void> {

@@ -90,7 +90,7 @@ export interface LoopOptions {
 
 /** The size of batches. */
 export interface BatchOptions {
-  /** The largest size of a batch. Default: 1,000, or `minMessages` if that is more. */
+  /** The largest size of a batch. Default: `max.poll.records` (1,000), or `minMessages` if that is more. */
   maxMessages?: number;
   /**
    * A batch waits until it has this many messages, or for `maxWaitMs`. The memory limit and `until: 'end'` end the wait
@@ -197,7 +197,8 @@ export interface KafkaStream<K = Buffer, V = Buffer> extends AsyncIterable<Messa
   messages(options?: LoopOptions): AsyncIterableIterator<Message<K, V>>;
   /**
    * Batches of consecutive messages of one partition. This is the fastest way to consume. A batch has at most
-   * `maxMessages` messages (default 1,000). With `minMessages` it waits for more messages.
+   * `maxMessages` messages, and fewer if the work has blocked the event loop for too long. With `minMessages` it waits for
+   * more messages.
    */
   batches(options?: LoopOptions & BatchOptions): AsyncIterableIterator<MessageBatch<K, V>>;
   /**

@@ -293,7 +293,7 @@ export interface ConnectorConfig {
   /**
    * A connection to a broker is closed after this long without a request, and opened again when it is needed.
    * Keep it below the time after which a load balancer or firewall forgets idle connections. With -1 or 0
-   * they stay open. Other values count as at least 1000, and larger ones than an int as the largest int.
+   * they stay open. Values from 1 to 999 count as 1000, and values above 2147483647 as 2147483647.
    * - Allowed: a whole number from -1 to 2147483647 (ms)
    * - Default: 540000
    */
@@ -404,6 +404,14 @@ export interface ConnectorConfig {
    * - Default in coordinator groups: the value of `retry.backoff.ms`
    */
   readonly 'refresh.leader.backoff.ms'?: number | string;
+
+  /**
+   * The default of `maxMessages` in `batches` and `forEachBatch`, unless `minMessages` is larger. Other loops
+   * deliver one message at a time.
+   * - Allowed: a whole number from 1 to 2147483647
+   * - Default: 1000
+   */
+  readonly 'max.poll.records'?: number | string;
 
   /**
    * How long a stream waits for a message before it rejects with CONSUMER_TIMEOUT. With -1 it waits forever.

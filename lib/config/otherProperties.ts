@@ -5,7 +5,6 @@
 export const NOT_NEEDED: ReadonlyMap<string, string> = new Map([
   ['key.deserializer', 'Pass a `keyDecoder` to `createMessageStreams`.'],
   ['value.deserializer', 'Pass a `valueDecoder` to `createMessageStreams`.'],
-  ['max.poll.records', 'Messages are delivered one by one, and `max.poll.interval.ms` applies to each.'],
   ['allow.auto.create.topics', 'This client never creates topics.'],
   ['check.crcs', 'Checksums are always checked.'],
   ['bootstrap.resolve.timeout.ms', '`request.timeout.ms` includes looking up the host.'],

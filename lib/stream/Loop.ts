@@ -5,7 +5,9 @@ import type { Lease } from '../common/lease';
 import type { Logger } from '../common/logger';
 import type { BatchOptions, LoopOptions, Message, TopicPartition } from '../common/types';
 import { Alarm } from './Alarm';
-import { BatchFiller } from './BatchFiller';
+import { BatchFiller } from './batches/BatchFiller';
+import type { BatchLimits } from './batches/BatchLimits';
+import { BatchTimer } from './batches/BatchTimer';
 import type { BlockingQueue } from './BlockingQueue';
 import type { MessageDecoder } from './decoders';
 import type { EndOffsets } from './EndOffsets';
@@ -20,6 +22,9 @@ export interface LoopSettings {
   readonly signal?: AbortSignal;
   /** `consumer.timeout.ms`; negative: wait forever. */
   readonly timeoutMs: number;
+  /** `max.poll.records` */
+  readonly maxPollRecords: number;
+  readonly batchLimits: BatchLimits;
   readonly turn: EventLoopTurn;
   readonly logger: Logger;
   /** Called when a partition cannot be read. */
@@ -59,6 +64,8 @@ export interface LoopSource<K, V> {
 
 /** What all kinds of loops share: when they may deliver, how they wait, and when they end. */
 export abstract class Loop<K, V> {
+  /** Null unless the loop delivers batches whose work could cost the session. */
+  readonly batchTimer: BatchTimer | null;
   protected readonly source: LoopSource<K, V>;
   /** For messages that wait for their time. */
   protected readonly alarm = new Alarm(() => this.source.queue.lineUpAll());
@@ -74,6 +81,7 @@ export abstract class Loop<K, V> {
   protected checkedMs = 0;
   readonly #signals: readonly AbortSignal[];
   readonly #isUntilEnd: boolean;
+  readonly #minMessages: number;
   /** Whether the lease is valid by the monotonic clock. That is read again after a wake-up, and when the wall clock has moved. */
   #wasValid = false;
   /** Ends `sleep`. A `Wakeup` would add and remove an abort listener for each message. */
@@ -82,8 +90,14 @@ export abstract class Loop<K, V> {
   #idleTimer: NodeJS.Timeout | undefined;
   #hasTimedOut = false;
 
-  constructor(source: LoopSource<K, V>, options: LoopOptions & BatchOptions) {
+  constructor(source: LoopSource<K, V>, options: LoopOptions & BatchOptions, deliversBatches: boolean) {
+    const { batchLimits, turn } = source.settings;
     this.source = source;
+    this.batchTimer =
+      deliversBatches && batchLimits.dangerousMs < Infinity
+        ? new BatchTimer(batchLimits, () => turn.heldByOthersMs(source))
+        : null;
+    this.#minMessages = options.minMessages ?? 1;
     this.filler = options.minMessages === undefined ? null : new BatchFiller(options, this.alarm);
     this.#signals = [source.settings.signal, options.signal].filter((signal) => signal !== undefined);
     this.#isUntilEnd = options.until === 'end';
@@ -116,6 +130,12 @@ export abstract class Loop<K, V> {
     this.resume();
   }
 
+  /** Lowers the size of a batch if earlier ones have blocked the event loop for too long. */
+  safeSize(partition: TopicPartition, maxMessages: number): number {
+    if (this.batchTimer === null) return maxMessages;
+    return Math.min(maxMessages, Math.max(this.#minMessages, this.source.settings.batchLimits.of(partition)));
+  }
+
   /** The next messages of the partition's open chunk, or with `minMessages` its next batch, unless that must wait. */
   take<K2, V2>(
     partition: PartitionTopicInfo,
@@ -126,12 +146,13 @@ export abstract class Loop<K, V> {
     if (partition.isDeliveryPaused) return undefined;
     const { reader, queue } = partition;
     const maxBytes = queue.budget.batchBytes / concurrency;
+    const size = this.safeSize(partition, maxMessages);
     if (this.filler !== null) {
       // A reset, an error and the end of the loop do not wait for the batch to fill up.
-      if (reader.fill(decoder, maxMessages, maxBytes) && this.filler.mustWait(partition)) return undefined;
+      if (reader.fill(decoder, size, maxBytes) && this.filler.mustWait(partition)) return undefined;
       this.filler.forget(partition);
     }
-    return reader.take(decoder, maxMessages, maxBytes);
+    return reader.take(decoder, size, maxBytes);
   }
 
   /** See `PartitionTopicInfo.catchUp`. Also tells the connector of an error. */
@@ -167,6 +188,7 @@ export abstract class Loop<K, V> {
     for (const signal of this.#signals) signal.removeEventListener('abort', source.wake);
     this.#stopIdleTimer();
     this.alarm.clear();
+    this.batchTimer?.clear();
     source.leave();
     source.ends.clear();
     source.queue.limitEach(false);

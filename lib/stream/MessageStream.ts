@@ -130,7 +130,7 @@ export class MessageStream<K, V> implements KafkaStream<K, V>, LoopSource<K, V> 
     assertWork('forEachBatch', work);
     assertLoopOptions('forEachBatch', options);
     const call = markingWork(tracedWork(work, this.settings), this.settings.logger);
-    await new ForEachLoop(this, batchPlan(call, options, this.decoder), options).run();
+    await new ForEachLoop(this, batchPlan(call, options, this), options).run();
   }
 
   async commitOffsets(...given: readonly unknown[]): Promise<void> {

@@ -1,5 +1,6 @@
 import { keyOf } from '../common/partitionNames';
 import type { BatchOptions, LoopOptions, Message, MessageBatch, TopicPartition } from '../common/types';
+import type { TimedBatch } from './batches/BatchTimer';
 import { Decoding } from './Decoding';
 import { placeOf, type TaskPlace } from './forEach/SlowTasks';
 import { Loop, streamBusy, type Activity, type LoopSource } from './Loop';
@@ -31,10 +32,12 @@ export class PullLoop<K, V, Item extends Message<K, V> | MessageBatch<K, V>>
   #awaited: Awaited<K, V> | null = null;
   /** The partition of the last single message, as long as nothing else has happened. */
   #following: PartitionTopicInfo | null = null;
+  /** The batch that the application is processing, if batches are timed. */
+  #timed: TimedBatch | undefined;
 
   constructor(source: LoopSource<K, V>, items: 'messages' | 'batches', options: LoopOptions & BatchOptions) {
-    super(source, options);
-    this.#maxMessages = items === 'messages' ? null : maxMessagesOf(options);
+    super(source, options, items === 'batches');
+    this.#maxMessages = items === 'messages' ? null : maxMessagesOf(options, source.settings);
   }
 
   get isWaiting(): boolean {
@@ -54,6 +57,7 @@ export class PullLoop<K, V, Item extends Message<K, V> | MessageBatch<K, V>>
   next(): Promise<IteratorResult<Item, undefined>> {
     if (this.#state !== 'running') return this.#nextAfterBegin();
     this.source.poll();
+    if (this.#timed !== undefined) this.#endTiming();
     try {
       const value = this.#takeFollowing() ?? this.#take();
       return value === undefined ? this.#untilItem() : Promise.resolve({ value, done: false });
@@ -139,8 +143,14 @@ export class PullLoop<K, V, Item extends Message<K, V> | MessageBatch<K, V>>
     if (!hasBegun) return;
     this.#following = null;
     this.#cancelDecoding();
+    this.#endTiming();
     this.end();
     this.resume();
+  }
+
+  #endTiming(): void {
+    if (this.#timed !== undefined) this.batchTimer?.end(this.#timed);
+    this.#timed = undefined;
   }
 
   /** The short way to the next message of a chunk. */
@@ -186,6 +196,7 @@ export class PullLoop<K, V, Item extends Message<K, V> | MessageBatch<K, V>>
       return this.#takeMessage(partition);
     }
     const { jumps } = partition.reader;
+    const startMs = this.batchTimer?.now();
     const messages = decoder.awaits
       ? this.#takeAwaited(partition)
       : this.take(partition, decoder, this.#maxMessages ?? 1);
@@ -194,6 +205,7 @@ export class PullLoop<K, V, Item extends Message<K, V> | MessageBatch<K, V>>
     const nextOffset = last.offset + 1;
     this.#deliver(partition, jumps, nextOffset);
     if (this.#maxMessages === null) return last as Item;
+    this.#timed = this.batchTimer?.start(partition, messages.length, startMs);
     // A batch that fills up goes on into the next chunks, so its partition would never end its turn.
     if (this.filler !== null) {
       this.source.queue.lineUp(partition);

@@ -5,8 +5,6 @@ import type { BatchOptions, ForEachOptions, KafkaStream, StreamOptions } from '.
 import { unknownNameProblems, wrongArguments } from '../common/wrongArguments';
 import { decoders, isAwaited } from './decoders';
 
-const DEFAULT_BATCH_MESSAGES = 1000;
-
 /** The methods that read a stream, and their options. */
 interface OptionsOfLoops {
   readonly messages: NonNullable<Parameters<KafkaStream['messages']>[0]>;
@@ -123,8 +121,11 @@ function retryProblems(loop: string, { retries, retryDelayMs }: ForEachOptions):
     : [];
 }
 
-export function maxMessagesOf({ minMessages = 1, maxMessages }: BatchOptions): number {
-  return maxMessages ?? Math.max(minMessages, DEFAULT_BATCH_MESSAGES);
+export function maxMessagesOf(
+  { minMessages = 1, maxMessages }: BatchOptions,
+  { maxPollRecords }: { readonly maxPollRecords: number },
+): number {
+  return maxMessages ?? Math.max(minMessages, maxPollRecords);
 }
 
 /** What is wrong with a signal. Checks for the method, because signals of another realm are valid, too. */

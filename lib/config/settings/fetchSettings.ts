@@ -33,7 +33,7 @@ export const FETCH_SETTINGS = {
     default: 540_000,
     min: -1,
     isLong: true,
-    doc: 'A connection to a broker is closed after this long without a request, and opened again when it is needed. Keep it below the time after which a load balancer or firewall forgets idle connections. With -1 or 0 they stay open. Other values count as at least 1000, and larger ones than an int as the largest int.',
+    doc: 'A connection to a broker is closed after this long without a request, and opened again when it is needed. Keep it below the time after which a load balancer or firewall forgets idle connections. With -1 or 0 they stay open. Values from 1 to 999 count as 1000, and values above 2147483647 as 2147483647.',
     source: 'org.apache.kafka.clients.CommonClientConfigs',
   },
   'socket.receive.buffer.bytes': {
@@ -139,6 +139,14 @@ export const FETCH_SETTINGS = {
     inCoordinatorGroups: { default: { from: 'retry.backoff.ms' } },
     doc: 'How long to wait before looking up leaders again. While a partition has none, the pause grows to 1 s.',
     source: 'kafka.consumer.ConsumerConfig',
+  },
+  'max.poll.records': {
+    type: 'int',
+    default: 1000,
+    min: 1,
+    emptyIsUnset: true,
+    doc: 'The default of `maxMessages` in `batches` and `forEachBatch`, unless `minMessages` is larger. Other loops deliver one message at a time.',
+    source: 'org.apache.kafka.clients.consumer.ConsumerConfig',
   },
   'consumer.timeout.ms': {
     type: 'int',

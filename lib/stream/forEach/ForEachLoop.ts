@@ -48,7 +48,7 @@ export class ForEachLoop<K, V, Item, Raw> extends Loop<K, V> implements TaskOwne
   #hasEnded = false;
 
   constructor(source: LoopSource<K, V>, plan: Plan<Item, Raw>, options: LoopOptions & BatchOptions) {
-    super(source, options);
+    super(source, options, plan.deliversBatches);
     this.#plan = plan;
     this.#workSource = { schedule: plan, loop: this, raw: source.decoder.raw, alarm: this.alarm };
   }

@@ -23,7 +23,7 @@ const STATE_AFTER = {
 /** What the partitions of one loop share. */
 export interface WorkSource {
   readonly schedule: Schedule;
-  readonly loop: Pick<Loop<unknown, unknown>, 'take' | 'catchUp'>;
+  readonly loop: Pick<Loop<unknown, unknown>, 'take' | 'catchUp' | 'safeSize'>;
   readonly raw: MessageDecoder<Buffer, Buffer>;
   readonly alarm: Alarm;
 }
@@ -275,7 +275,11 @@ export class PartitionWork {
   /** The work may have left the task's messages because it needs the following ones, too. Adds those that are at hand and fit. */
   #extend(task: Task): void {
     const { reader, queue, isDeliveryPaused } = this.#partition;
-    const count = this.#schedule.maxMessages - task.messages.length;
+    const { maxMessages } = this.#schedule;
+    // Work that has marked nothing may need more messages than is safe. It would never get further without them.
+    const size =
+      task.callsWithoutMark > 0 ? maxMessages : this.#source.loop.safeSize(this.#partition, maxMessages);
+    const count = size - task.messages.length;
     const batchBytes = queue.budget.batchBytes / this.#schedule.concurrency;
     const bytes = task.messages.reduce((left, message) => left - bytesOf(message), batchBytes);
     if (isDeliveryPaused || count <= 0 || bytes <= 0) return;

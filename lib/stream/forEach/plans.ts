@@ -6,8 +6,10 @@ import type {
   Message,
   MessageBatch,
 } from '../../common/types';
+import type { BatchTimer } from '../batches/BatchTimer';
 import type { Decoded, MessageDecoder } from '../decoders';
 import { Decoding } from '../Decoding';
+import type { LoopSource } from '../Loop';
 import { maxMessagesOf } from '../streamOptions';
 import type { PartitionWork } from './PartitionWork';
 import type { Outcome, Task } from './Task';
@@ -31,6 +33,7 @@ export interface TaskOwner {
   /** Whether the lease is valid. */
   readonly isValid: boolean;
   readonly logger: Logger;
+  readonly batchTimer: BatchTimer | null;
   /** Whether the loop is paused or ending. */
   readonly holdsBack: boolean;
   /** Undefined if the work may be called now. Otherwise resolves when the task should ask again. See `EventLoopTurn`. */
@@ -53,6 +56,8 @@ export type Call<Item> = (
 
 /** What a loop does with its items: messages or batches. */
 export interface Plan<Item, Raw> extends Schedule {
+  /** Whether the work runs on this event loop, a batch per call. */
+  readonly deliversBatches: boolean;
   readonly call: Call<Item>;
   readonly retries: number;
   readonly retryDelayMs: ForEachOptions['retryDelayMs'];
@@ -78,6 +83,7 @@ export function messagePlan<K, V>(
 ): Plan<Message<K, V>, Message> {
   return {
     ...withDefaults(options),
+    deliversBatches: false,
     call,
     maxAhead: options.maxAhead ?? DEFAULT_MESSAGES_AHEAD,
     maxMessages: 1,
@@ -93,14 +99,15 @@ export function messagePlan<K, V>(
 export function batchPlan<K, V>(
   call: Call<MessageBatch<K, V>>,
   options: ForEachBatchOptions<K, V>,
-  decoder: MessageDecoder<K, V>,
+  { decoder, settings }: LoopSource<K, V>,
 ): Plan<MessageBatch<K, V>, MessageBatch> {
   return {
     ...withDefaults(options),
+    deliversBatches: true,
     call,
     order: options.order === 'none' ? 'none' : 'partition', // a batch has many keys
     maxAhead: options.maxAhead ?? DEFAULT_BATCHES_AHEAD,
-    maxMessages: maxMessagesOf(options),
+    maxMessages: maxMessagesOf(options, settings),
     autoMark: options.autoMark ?? true,
     decode: (messages) => batchOf(messagesOf(decoder.decodeAll(messages))),
     decodeAwaited: awaitedDecodeOf(decoder, batchOf),

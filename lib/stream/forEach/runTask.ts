@@ -4,8 +4,8 @@ import { errorText } from '../../common/errorText';
 import { keyOf } from '../../common/partitionNames';
 import { shownValue } from '../../common/shownValue';
 import { wrongArguments } from '../../common/wrongArguments';
-import { catchIfPromise } from '../decoders';
-import { isWrongDecoder } from '../decoders';
+import type { TimedBatch } from '../batches/BatchTimer';
+import { catchIfPromise, isWrongDecoder } from '../decoders';
 import type { PartitionWork } from './PartitionWork';
 import type { Plan, TaskOwner } from './plans';
 import { RETRY_BACKOFF, TaskContext, type Outcome, type Task } from './Task';
@@ -32,6 +32,7 @@ export async function runTask<Item, Raw>(
       let item: Item | undefined;
       /** How many of the task's messages this attempt is about. */
       let size = 1;
+      let timed: TimedBatch | undefined;
       try {
         // For each attempt, because the last one may have changed the item.
         if (decodeAwaited !== null) {
@@ -46,11 +47,13 @@ export async function runTask<Item, Raw>(
             break;
           }
         }
+        timed = owner.batchTimer?.start(work.partition, task.messages.length);
         item ??= plan.decode(task.messages);
         size = plan.sizeOf(item);
         context.attempt = retries + 1;
         await call(item, context, task, work, owner);
         task.call = null;
+        if (timed !== undefined) owner.batchTimer?.end(timed);
         if (task.markedCount > 0 || task.needsMarks || !plan.autoMark) {
           if (task.markedCount === 0) task.callsWithoutMark += 1;
           size -= task.dropMarked();
@@ -62,6 +65,7 @@ export async function runTask<Item, Raw>(
         }
       } catch (error) {
         task.call = null;
+        if (timed !== undefined) owner.batchTimer?.end(timed);
         task.lastError = error;
         owner.countAsPoll();
         work.followSeek();

@@ -25,6 +25,7 @@ describe('resolveConfig', () => {
         'session.timeout.ms': 10_000,
         'heartbeat.interval.ms': 3000,
         'max.poll.interval.ms': 300_000,
+        'max.poll.records': 1000,
         'consumer.id': undefined,
         'client.id': 'g',
         'exclude.internal.topics': true,

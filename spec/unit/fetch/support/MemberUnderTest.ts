@@ -14,6 +14,7 @@ import { OldPartitions } from '../../../../lib/group/OldPartitions';
 import { RebalanceCallbacks } from '../../../../lib/group/RebalanceCallbacks';
 import { RebalanceRuns } from '../../../../lib/group/RebalanceRuns';
 import { builtInCodecs } from '../../../../lib/kafka/compression/codecs';
+import { BatchLimits } from '../../../../lib/stream/batches/BatchLimits';
 import { EventLoopTurn } from '../../../../lib/stream/EventLoopTurn';
 import { MessageStream } from '../../../../lib/stream/MessageStream';
 import { ALL } from '../../../../lib/stream/partition/PartitionTopicInfo';
@@ -93,6 +94,8 @@ export class MemberUnderTest implements AsyncDisposable {
         threadId: `g_a-${thread}`,
         topic,
         turn,
+        maxPollRecords: config['max.poll.records'],
+        batchLimits: new BatchLimits(Infinity, context.logger),
         logger,
         commit: (own) => this.positions.commitAll(own),
         readsAhead: false,

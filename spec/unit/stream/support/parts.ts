@@ -6,6 +6,7 @@ import type { Lease } from '../../../../lib/common/lease';
 import { silentLogger } from '../../../../lib/common/logger';
 import { NO_EPOCH } from '../../../../lib/kafka/protocol/leaderEpoch';
 import { MessageCursor } from '../../../../lib/kafka/records/MessageCursor';
+import { BatchLimits } from '../../../../lib/stream/batches/BatchLimits';
 import { BlockingQueue, type BlockingQueueSettings } from '../../../../lib/stream/BlockingQueue';
 import { EventLoopTurn } from '../../../../lib/stream/EventLoopTurn';
 import { MemoryBudget } from '../../../../lib/stream/memory/MemoryBudget';
@@ -98,6 +99,8 @@ export function streamOf(settings: Partial<MessageStreamSettings<Buffer, Buffer>
     isolationLevel: 'read_uncommitted',
     ...queueSettings(),
     timeoutMs: -1,
+    maxPollRecords: 1000,
+    batchLimits: new BatchLimits(Infinity, silentLogger),
     turn: new EventLoopTurn(),
     logger: silentLogger,
     commit: () => Promise.reject(new Error('this stream has no connector')),

@@ -1,7 +1,7 @@
-import type { MonotonicMs } from '../common/delay';
-import type { BatchOptions, Message } from '../common/types';
-import type { Alarm } from './Alarm';
-import type { PartitionTopicInfo } from './partition/PartitionTopicInfo';
+import type { MonotonicMs } from '../../common/delay';
+import type { BatchOptions, Message } from '../../common/types';
+import type { Alarm } from '../Alarm';
+import type { PartitionTopicInfo } from '../partition/PartitionTopicInfo';
 
 const DEFAULT_MAX_WAIT_MS = 1000;
 

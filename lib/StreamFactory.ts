@@ -1,0 +1,107 @@
+import type { StreamOptions } from './common/types';
+import type { Context } from './config/Context';
+import type { Consumption } from './consumption/Consumption';
+import { threadId } from './group/consumerId';
+import type { OwnSubscription } from './group/OwnSubscription';
+import { selectedPartitions } from './group/standalone/selectedPartitions';
+import { filterSubscriptionOf, subscriptionOf, type Subscription } from './group/subscription';
+import { BatchLimits } from './stream/batches/BatchLimits';
+import { withPromiseGuards } from './stream/decoders';
+import { EventLoopTurn } from './stream/EventLoopTurn';
+import { MessageStream, type ConnectorStream } from './stream/MessageStream';
+import { assertStreamOptions, warnOfUndefinedDecoders } from './stream/streamOptions';
+import type { TopicFilter } from './topicFilter/TopicFilter';
+
+/** What the streams need from their connector. */
+interface StreamOwner {
+  readonly consumerId: string;
+  readonly consumption: Pick<Consumption, 'budget' | 'wakeFetchers'>;
+  readonly commit: (stream: ConnectorStream) => Promise<void>;
+}
+
+/** What the member must subscribe to for some new streams. */
+type Interest = Pick<OwnSubscription, 'selected'> & { readonly subscription: Subscription };
+
+/** Checks the arguments of the calls that create streams, and builds the streams. */
+export class StreamFactory {
+  readonly #context: Context;
+  readonly #owner: StreamOwner;
+  readonly #batchLimits: BatchLimits;
+
+  constructor(context: Context, owner: StreamOwner) {
+    this.#context = context;
+    this.#owner = owner;
+    this.#batchLimits = new BatchLimits(dangerousBlockMs(context), context.logger);
+  }
+
+  forTopics<K, V>(
+    topicCountMap: Record<string, number> | ReadonlyMap<string, number>,
+    options: StreamOptions<K, V>,
+  ): Interest & { readonly byTopic: Map<string, MessageStream<K, V>[]> } {
+    const subscription = subscriptionOf(topicCountMap);
+    const guarded = this.#checked(options);
+    const topics = new Set(subscription.subscription.keys());
+    const selected = selectedPartitions(options.partitions, topics, this.#context.config);
+    const byTopic = new Map(
+      Array.from(subscription.subscription, ([topic, count]) => [topic, this.#build(topic, count, guarded)]),
+    );
+    return { subscription, selected, byTopic };
+  }
+
+  forFilter<K, V>(
+    filter: TopicFilter,
+    count: number,
+    options: StreamOptions<K, V>,
+  ): Interest & { readonly streams: MessageStream<K, V>[] } {
+    const subscription = filterSubscriptionOf(filter, count);
+    const guarded = this.#checked(options);
+    const selected = selectedPartitions(options.partitions, filter, this.#context.config);
+    return { subscription, selected, streams: this.#build(null, count, guarded) };
+  }
+
+  /** Checks the options of streams, and returns them with guarded decoders. */
+  #checked<K, V>(options: StreamOptions<K, V>): StreamOptions<K, V> {
+    const { logger } = this.#context;
+    assertStreamOptions(options);
+    warnOfUndefinedDecoders(options, logger);
+    return withPromiseGuards(options, logger);
+  }
+
+  #build<K, V>(topic: string | null, count: number, options: StreamOptions<K, V>): MessageStream<K, V>[] {
+    const { config, logger, events } = this.#context;
+    const { consumerId, consumption, commit } = this.#owner;
+    return Array.from({ length: count }, (_, n) => {
+      return new MessageStream<K, V>({
+        ...options,
+        groupId: config['group.id'],
+        topic,
+        turn: EventLoopTurn.shared,
+        logger,
+        commit,
+        threadId: threadId(consumerId, n),
+        maxChunks: config['queued.max.message.chunks'],
+        readsAhead: !config.given.has('queued.max.message.chunks'),
+        budget: consumption.budget,
+        wakeFetchers: consumption.wakeFetchers,
+        isolationLevel: config['isolation.level'],
+        timeoutMs: config['consumer.timeout.ms'],
+        maxPollRecords: config['max.poll.records'],
+        batchLimits: this.#batchLimits,
+        onFailure: ({ topic, partition }, error) =>
+          events.emit('partition:failed', { topic, partition, error }),
+      });
+    });
+  }
+}
+
+/** Well below what a session survives ("Lost session" in docs/reference/delivery.md), because the next block may be longer. */
+function dangerousBlockMs({ config }: Context): number {
+  const inZookeeper = config['zookeeper.session.timeout.ms'] / 6;
+  const atCoordinator = config['session.timeout.ms'] / 3;
+  return {
+    zookeeper: inZookeeper,
+    coordinator: atCoordinator,
+    migrating: Math.min(inZookeeper, atCoordinator),
+    none: Infinity,
+  }[config['group.membership']];
+}

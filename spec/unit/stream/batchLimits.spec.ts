@@ -1,0 +1,176 @@
+import { performance } from 'node:perf_hooks';
+
+import { silentLogger } from '../../../lib/common/logger';
+import type { BatchOptions, KafkaStream, MessageBatch } from '../../../lib/common/types';
+import { BatchLimits } from '../../../lib/stream/batches/BatchLimits';
+import { EventLoopTurn } from '../../../lib/stream/EventLoopTurn';
+import { parts } from './support/messageStreams';
+import { feed } from './support/parts';
+import { rebalance } from './support/recordingParts';
+import { pass, useStoppedClock } from './support/stoppedClock';
+
+const DANGEROUS_MS = 1_000;
+
+type Work = (batch: MessageBatch) => Promise<void> | undefined;
+type Read = (stream: KafkaStream, work: Work, options: BatchOptions) => Promise<void>;
+
+const LOOPS: Record<string, Read> = {
+  async batches(stream, work, options) {
+    for await (const batch of stream.batches(options)) await work(batch);
+  },
+  forEachBatch: (stream, work, options) => stream.forEachBatch(work, options),
+};
+
+let blockedMs = 0;
+let idleMs = 0;
+const warn = jest.fn<undefined, [string]>();
+
+useStoppedClock();
+beforeEach(() => {
+  blockedMs = idleMs = 0;
+  warn.mockClear();
+  jest.spyOn(performance, 'now').mockImplementation(() => globalThis.performance.now() + blockedMs);
+  jest
+    .spyOn(performance, 'eventLoopUtilization')
+    .mockImplementation(() => ({ idle: idleMs, active: 0, utilization: 0 }));
+});
+afterEach(() => jest.restoreAllMocks());
+
+/** Moves both clocks, and lets no timer fire. */
+function block(ms: number): undefined {
+  blockedMs += ms;
+  jest.setSystemTime(Date.now() + ms);
+}
+
+const sleep = (ms: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, ms));
+const limitsOf = (): BatchLimits => new BatchLimits(DANGEROUS_MS, { ...silentLogger, warn });
+
+describe.each(Object.entries(LOOPS))('the size of batches in %s', (_, read) => {
+  /** The sizes of the first batches of a long backlog. */
+  async function sizesOf(
+    count: number,
+    work: (size: number, index: number) => ReturnType<Work>,
+    options: BatchOptions = { maxMessages: 400 },
+    settings: Parameters<typeof parts>[0] = {},
+  ): Promise<number[]> {
+    const { stream, a } = parts({ batchLimits: limitsOf(), ...settings });
+    feed(a, 3_000);
+    const sizes: number[] = [];
+    const measure: Work = ({ messages }) => {
+      if (sizes.push(messages.length) === count) stream.close();
+      return work(messages.length, sizes.length - 1);
+    };
+    let hasEnded = false as boolean;
+    const loop = read(stream, measure, options).finally(() => (hasEnded = true));
+    while (!hasEnded) await pass(sizes.length > 0 ? 50 : 0);
+    await loop;
+    return sizes;
+  }
+
+  it('shrinks to half of the dangerous time, with one warning, and stays there', async () => {
+    expect(await sizesOf(5, (size) => block(10 * size))).toEqual([400, 50, 50, 50, 50]);
+    expect(warn.mock.calls).toEqual([
+      [expect.stringMatching(/blocked for 4000 ms .* orders\/0 \(size 400\).* limited to 50 .*maxMessages/)],
+    ]);
+  });
+
+  it('grows back when the work gets faster, and shrinks again without a second warning', async () => {
+    const sizes = await sizesOf(8, (size, index) => block([0, 6].includes(index) ? 10 * size : 0));
+    expect(sizes).toEqual([400, 50, 100, 200, 400, 400, 400, 50]);
+    expect(warn).toHaveBeenCalledTimes(1);
+  });
+
+  it('does not fall below minMessages, or below one message', async () => {
+    const options = { minMessages: 120, maxMessages: 400 };
+    expect(await sizesOf(3, (size) => block(10 * size), options)).toEqual([400, 120, 120]);
+    expect(await sizesOf(3, (size) => block(2_000 * size))).toEqual([400, 1, 1]);
+  });
+
+  it('counts computing between two awaits', async () => {
+    const sizes = await sizesOf(2, async (size) => {
+      await sleep(200);
+      block(10 * size);
+      await sleep(200);
+    });
+    expect(sizes[1]).toBeGreaterThan(45);
+    expect(sizes[1]).toBeLessThanOrEqual(50);
+  });
+
+  it.each<[string, () => Promise<void>]>([
+    ['awaiting', () => sleep(3_000)],
+    [
+      'many short blocks',
+      async () => {
+        for (let step = 0; step < 10; step += 1) await sleep(150).then(() => block(300));
+      },
+    ],
+    [
+      'a suspension of the idle process',
+      async () => {
+        await sleep(10);
+        block(5_000);
+        idleMs += 5_000;
+      },
+    ],
+  ])('does not count %s', async (_what, work) => {
+    expect(await sizesOf(2, work)).toEqual([400, 400]);
+    expect(warn).not.toHaveBeenCalled();
+  });
+
+  it('does not count what another stream computes meanwhile', async () => {
+    const turn = new EventLoopTurn();
+    const other = parts({ turn });
+    const computing = other.stream.forEach(() => block(5_000));
+    const work = (): Promise<void> => {
+      feed(other.a, 1);
+      return sleep(300);
+    };
+    expect(await sizesOf(2, work, { maxMessages: 400 }, { turn })).toEqual([400, 400]);
+    expect(blockedMs).toBeGreaterThanOrEqual(5_000);
+    other.stream.close();
+    await computing;
+  });
+
+  it('keeps its limit through a rebalance, for the next loop and for other partitions', async () => {
+    const tested = parts({ batchLimits: limitsOf() });
+    const sizes: number[] = [];
+    for (const partition of [tested.a, tested.b]) {
+      const ending = new AbortController();
+      feed(partition, 400);
+      const work: Work = ({ messages }) => {
+        sizes.push(messages.length);
+        ending.abort();
+        return block(10 * messages.length);
+      };
+      await read(tested.stream, work, { signal: ending.signal } as BatchOptions);
+      await rebalance(tested);
+    }
+    expect(sizes).toEqual([400, 50]);
+  });
+
+  it.each<[BatchOptions, number]>([
+    [{}, 30],
+    [{ maxMessages: 70 }, 70],
+    [{ minMessages: 10 }, 30],
+    [{ minMessages: 60 }, 60],
+  ])('with max.poll.records=30 and the options %j is %i', async (options, size) => {
+    expect(await sizesOf(1, () => undefined, options, { maxPollRecords: 30 })).toEqual([size]);
+  });
+});
+
+describe('BatchLimits', () => {
+  it('lets a fast partition raise only its own limit, and limits no other topic', () => {
+    const limits = limitsOf();
+    const [slow, fast] = [
+      { topic: 't', partition: 0 },
+      { topic: 't', partition: 1 },
+    ];
+    limits.adjust(slow, 1_000, 10_000);
+    limits.adjust(fast, 50, 1);
+    expect([slow, fast, { topic: 'u', partition: 0 }].map((at) => limits.of(at))).toEqual([
+      50,
+      100,
+      Infinity,
+    ]);
+  });
+});
