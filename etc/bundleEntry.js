@@ -1,6 +1,7 @@
 /**
  * `node bundleEntry.js FOLDER`: joins the modules of the compiled index.js into that file, because Node takes longer to
- * open 400 files than to run them. The other entry points use the single files. All share the class of their errors.
+ * open 400 files than to run them. The other entry points use the single files. All share the class of their errors,
+ * and the running look-ups of names. threadScript.js stays a file, because it finds the program of the threads beside itself.
  */
 const path = require('node:path');
 
@@ -14,5 +15,5 @@ buildSync({
   bundle: true,
   platform: 'node',
   packages: 'external',
-  external: ['./common/errors.js'],
+  external: ['./common/errors.js', './common/NameLookUps.js', './stream/thread/threadScript.js'],
 });

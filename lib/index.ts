@@ -24,6 +24,7 @@ export type { ConnectorMetrics } from './monitoring/metricTable';
 export type { Health, HealthProblem, HealthProblemCode } from './monitoring/problems';
 export { registerMetrics, type MetricsRegistry } from './registerMetrics';
 export { decoders, type JsonDecoder } from './stream/decoders';
+export { forEachInThread } from './stream/thread/forEachInThread';
 export { Blacklist, TopicFilter, Whitelist } from './topicFilter/TopicFilter';
 export type {
   AttemptContext,
@@ -36,6 +37,7 @@ export type {
   Decoder,
   FailureContext,
   ForEachBatchOptions,
+  ForEachInThreadOptions,
   ForEachOptions,
   KafkaStream,
   LoopOptions,

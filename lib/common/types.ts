@@ -179,6 +179,12 @@ export interface ForEachBatchOptions<K = Buffer, V = Buffer>
   autoMark?: boolean;
 }
 
+/** Options of `forEachInThread`. Its functions run on the main thread. */
+export interface ForEachInThreadOptions extends Omit<ForEachOptions, 'concurrency' | 'order' | 'maxAhead'> {
+  /** A value that is cloned for the thread. The module imports it as `workerData` from `node:worker_threads`. */
+  workerData?: unknown;
+}
+
 /**
  * The messages of one consumer thread (Scala's KafkaStream). Read it with `for await`, or concurrently with `forEach`.
  *

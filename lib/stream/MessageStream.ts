@@ -142,6 +142,7 @@ export class MessageStream<K, V> implements KafkaStream<K, V>, LoopSource<K, V> 
 
   pause(): void {
     this.#isPaused = true;
+    this.wake();
   }
 
   resume(): void {

@@ -1,7 +1,13 @@
 import { MAX_INT } from '../common/delay';
 import type { Logger } from '../common/logger';
 import { shownValue } from '../common/shownValue';
-import type { BatchOptions, ForEachOptions, KafkaStream, StreamOptions } from '../common/types';
+import type {
+  BatchOptions,
+  ForEachInThreadOptions,
+  ForEachOptions,
+  KafkaStream,
+  StreamOptions,
+} from '../common/types';
 import { unknownNameProblems, wrongArguments } from '../common/wrongArguments';
 import { decoders, isAwaited } from './decoders';
 
@@ -12,6 +18,7 @@ interface OptionsOfLoops {
   readonly toReadable: NonNullable<Parameters<KafkaStream['toReadable']>[0]>;
   readonly forEach: NonNullable<Parameters<KafkaStream['forEach']>[1]>;
   readonly forEachBatch: NonNullable<Parameters<KafkaStream['forEachBatch']>[1]>;
+  readonly forEachInThread: ForEachInThreadOptions;
 }
 
 /** Returns what the value must be, or null if it is valid. */
@@ -34,14 +41,17 @@ const BATCH_RULES = {
   maxWaitMs: (value: unknown) =>
     wholeFrom(0)(value) === null && Number(value) <= MAX_INT ? null : `a whole number from 0 to ${MAX_INT}`,
 };
-const FOR_EACH_RULES = {
+const WORK_RULES = {
   until,
-  concurrency: wholeFrom(1),
-  order: oneOf('partition', 'key', 'none'),
-  maxAhead: wholeFrom(1),
   retries: (value: unknown) => (value === Infinity ? null : wholeFrom(0)(value)),
   retryDelayMs: aFunction,
   onFailure: aFunction,
+};
+const FOR_EACH_RULES = {
+  ...WORK_RULES,
+  concurrency: wholeFrom(1),
+  order: oneOf('partition', 'key', 'none'),
+  maxAhead: wholeFrom(1),
 };
 
 /** All of them also take a signal. */
@@ -57,6 +67,7 @@ const RULES: {
     ...BATCH_RULES,
     autoMark: (value) => (typeof value === 'boolean' ? null : 'true or false'),
   },
+  forEachInThread: { ...WORK_RULES, workerData: () => null },
 };
 
 /** Rejects options that would only fail at the first message, or silently have no effect. */

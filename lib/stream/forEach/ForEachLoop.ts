@@ -76,6 +76,11 @@ export class ForEachLoop<K, V, Item, Raw> extends Loop<K, V> implements TaskOwne
     return !this.#mayStart || this.source.isPaused;
   }
 
+  /** While this is true, no task starts, and only an abort, a shutdown or a failure ends the loop. Its change needs a `wake`. */
+  protected get isStarting(): boolean {
+    return false;
+  }
+
   get #mayStart(): boolean {
     return this.#state === 'running' || this.#state === 'failing';
   }
@@ -234,6 +239,11 @@ export class ForEachLoop<K, V, Item, Raw> extends Loop<K, V> implements TaskOwne
     this.resume();
   }
 
+  /** Lets the loop reject with an error that is no failure of a message. */
+  protected fail(error: unknown): void {
+    this.#fail({ error });
+  }
+
   #checkQueue(): void {
     if (!this.isWoken) return;
     this.isWoken = false;
@@ -255,6 +265,7 @@ export class ForEachLoop<K, V, Item, Raw> extends Loop<K, V> implements TaskOwne
   #startTasks(): void {
     const { concurrency } = this.#plan;
     const ready = this.#ready;
+    if (this.isStarting) return;
     while (this.#freeCount > 0 && ready.length > 0 && this.#mayStart && this.mayDeliver()) {
       const work = ready.shift() as PartitionWork;
       // Slow tasks would take over all calls in the end. So a partition gets only its share while others are waiting.
@@ -281,7 +292,7 @@ export class ForEachLoop<K, V, Item, Raw> extends Loop<K, V> implements TaskOwne
     try {
       return work.startNext(this.#state === 'failing');
     } catch (error) {
-      this.#fail({ error });
+      this.fail(error);
       return undefined;
     }
   }
@@ -299,7 +310,9 @@ export class ForEachLoop<K, V, Item, Raw> extends Loop<K, V> implements TaskOwne
   #isOver(): boolean {
     if (this.#state === 'closed') return true;
     if (this.#runningCount > this.#abortedCount || this.waitsForTurn) return false;
-    if (this.#state !== 'running' || this.source.ends.areReached()) return true;
+    if (this.#state !== 'running') return true;
+    if (this.isStarting) return false;
+    if (this.source.ends.areReached()) return true;
     // Messages may be waiting for interrupted work.
     if (this.#runningCount === 0 && this.source.interrupted.count === 0)
       this.checkTimeout(() => this.#select(ALL).some((one) => one.hasWaitingMessages));

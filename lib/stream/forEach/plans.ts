@@ -2,6 +2,7 @@ import type { Logger } from '../../common/logger';
 import type {
   AttemptContext,
   ForEachBatchOptions,
+  ForEachInThreadOptions,
   ForEachOptions,
   Message,
   MessageBatch,
@@ -58,6 +59,8 @@ export type Call<Item> = (
 export interface Plan<Item, Raw> extends Schedule {
   /** Whether the work runs on this event loop, a batch per call. */
   readonly deliversBatches: boolean;
+  /** Whether an error of the call concerns only the first unmarked message, and not the rest of the batch. */
+  readonly failsFirstOnly: boolean;
   readonly call: Call<Item>;
   readonly retries: number;
   readonly retryDelayMs: ForEachOptions['retryDelayMs'];
@@ -84,6 +87,7 @@ export function messagePlan<K, V>(
   return {
     ...withDefaults(options),
     deliversBatches: false,
+    failsFirstOnly: false,
     call,
     maxAhead: options.maxAhead ?? DEFAULT_MESSAGES_AHEAD,
     maxMessages: 1,
@@ -104,6 +108,7 @@ export function batchPlan<K, V>(
   return {
     ...withDefaults(options),
     deliversBatches: true,
+    failsFirstOnly: false,
     call,
     order: options.order === 'none' ? 'none' : 'partition', // a batch has many keys
     maxAhead: options.maxAhead ?? DEFAULT_BATCHES_AHEAD,
@@ -114,6 +119,32 @@ export function batchPlan<K, V>(
     sizeOf: ({ messages }) => messages.length,
     restOf: (batch, from) => ({ ...batch, messages: batch.messages.filter(({ offset }) => offset >= from) }),
     rawOf: batchOf,
+  };
+}
+
+/** The work gets one message at a time, but the call gets many, so that they can travel to its thread together. */
+export function threadPlan(
+  call: Call<readonly Message[]>,
+  options: ForEachInThreadOptions,
+  batchSize: () => number,
+): Plan<readonly Message[], Message> {
+  const { onFailure } = options;
+  return {
+    ...withDefaults(options),
+    deliversBatches: false,
+    failsFirstOnly: true,
+    call,
+    onFailure: onFailure && ((_, error, context) => onFailure(context.raw, error, context)),
+    maxAhead: DEFAULT_BATCHES_AHEAD,
+    get maxMessages() {
+      return batchSize();
+    },
+    autoMark: false,
+    decode: (messages) => messages,
+    decodeAwaited: null,
+    sizeOf: ({ length }) => length,
+    restOf: (messages, from) => messages.filter(({ offset }) => offset >= from),
+    rawOf: firstOf,
   };
 }
 

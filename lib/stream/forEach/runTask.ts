@@ -74,6 +74,7 @@ export async function runTask<Item, Raw>(
           item = plan.restOf(item, task.offset);
           retries = 0; // another message has failed than before
         }
+        if (plan.failsFirstOnly) size = 1;
         if (size === 0) {
           if (onFailure === undefined && plan.retries === 0) throw error;
           warnOfLateError(task, work, owner);

@@ -83,6 +83,7 @@ export const TIERS = {
     'unit/kafka/records/MessageCursor.damaged.spec.ts',
     'unit/stream/forEach/schedules.property.spec.ts',
     'unit/stream/batches.property.spec.ts',
+    'unit/stream/thread/forEachInThread.spec.ts',
     'unit/group/coordinator/classic/sticky/stickyAssignment.property.spec.ts',
     'integration/offsets/startPositions',
     'integration/withoutGroup/faults.spec.ts',

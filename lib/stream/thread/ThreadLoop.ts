@@ -1,0 +1,137 @@
+import type { ForEachInThreadOptions, Message } from '../../common/types';
+import { ForEachLoop } from '../forEach/ForEachLoop';
+import type { PartitionWork } from '../forEach/PartitionWork';
+import { threadPlan } from '../forEach/plans';
+import type { Task } from '../forEach/Task';
+import type { LoopSource } from '../Loop';
+import type { Selection } from '../partition/PartitionTopicInfo';
+import { pack } from './packedMessages';
+import { MAX_BATCH_MS } from './threadMessages';
+import { loadError, WorkThread, type WorkThreadSettings } from './WorkThread';
+
+const MAX_BATCH_MESSAGES = 1000;
+/** How often finished messages are marked while their batch runs. */
+const MARK_INTERVAL_MS = 100;
+
+/** The batch that the thread has. */
+interface Batch {
+  readonly thread: WorkThread;
+  readonly task: Task;
+  readonly work: PartitionWork;
+  /** Those of the partition's reader when the batch was sent. A seek changes them. */
+  readonly jumps: number;
+  readonly isRetry: boolean;
+}
+
+/**
+ * One call of `forEachInThread`: a loop over batches, whose work is to send the batch to the thread and to mark what the
+ * thread has finished. `ForEachLoop` then retries a failed message, and delivers the rest of a batch that has stopped early.
+ */
+export class ThreadLoop extends ForEachLoop<Buffer, Buffer, readonly Message[], Message> {
+  readonly #threadSettings: WorkThreadSettings;
+  #thread: WorkThread | null = null;
+  #isLoaded = false;
+  #batch: Batch | null = null;
+  /** Follows the speed of the work, so that the thread usually gets through its batch in time. */
+  #batchSize = 1;
+
+  constructor(source: LoopSource<Buffer, Buffer>, url: string, options: ForEachInThreadOptions) {
+    const plan = threadPlan(
+      (messages, { attempt }, task, work) => this.#runBatch(messages, attempt, task, work),
+      options,
+      () => this.#batchSize,
+    );
+    super(source, plan, options);
+    this.#threadSettings = {
+      url,
+      workerData: options.workerData,
+      logger: source.settings.logger,
+      onLoaded: (error) => {
+        if (error !== null) this.fail(error);
+        this.#isLoaded = true;
+        this.wake();
+      },
+    };
+  }
+
+  protected override get isStarting(): boolean {
+    return !this.#isLoaded;
+  }
+
+  override async run(): Promise<void> {
+    this.#liveThread();
+    try {
+      await super.run();
+    } finally {
+      await this.#thread?.close();
+    }
+  }
+
+  /** Every pause, seek, drain and abort wakes the loop, so the thread learns of it before that call returns. */
+  override wake(): void {
+    super.wake();
+    this.#updatePermission();
+  }
+
+  override interrupt(which: Selection, why: string): void {
+    const batch = this.#batch?.task.isAborted === false ? this.#batch : null;
+    // Later marks would be ignored.
+    if (batch !== null && which(batch.work.partition)) this.#markFinished();
+    super.interrupt(which, why);
+    if (batch?.task.isAborted === true) batch.thread.abort(batch.task.signal.reason);
+  }
+
+  /** Starts a thread if there is none, or the last one has exited. Null if that fails, which ends the loop. */
+  #liveThread(): WorkThread | null {
+    try {
+      if (this.#thread?.hasExited !== false) this.#thread = new WorkThread(this.#threadSettings);
+      return this.#thread;
+    } catch (error) {
+      this.fail(loadError(this.#threadSettings.url, error));
+      return null;
+    }
+  }
+
+  async #runBatch(
+    messages: readonly Message[],
+    attempt: number,
+    task: Task,
+    work: PartitionWork,
+  ): Promise<void> {
+    const { partition } = work;
+    const isRetry = attempt > 1;
+    const thread = this.#liveThread();
+    if (thread === null) return;
+    this.#batch = { thread, task, work, jumps: partition.reader.jumps, isRetry };
+    this.#updatePermission();
+    const running = thread.run(pack(partition, messages.slice(0, isRetry ? 1 : this.#batchSize)), attempt);
+    const marking = setInterval(() => this.#markFinished(), MARK_INTERVAL_MS).unref();
+    const { failure, durationMs } = await running;
+    clearInterval(marking);
+    this.#markFinished();
+    this.#batch = null;
+    if (failure !== null) throw failure.error;
+    const { finished } = thread.progress;
+    if (durationMs !== null && finished > 0)
+      this.#batchSize = Math.min(Math.ceil(((MAX_BATCH_MS / 2) * finished) / durationMs), MAX_BATCH_MESSAGES);
+  }
+
+  #updatePermission(): void {
+    if (this.#batch === null) return;
+    const { thread, task, work, jumps, isRetry } = this.#batch;
+    const { state, reader, isPaused } = work.partition;
+    const isCurrent = !task.isVoid && state === 'reading' && reader.jumps === jumps;
+    // As in `forEach`, a retry goes on during a pause.
+    const isWanted = isRetry ? task.mayRetry : !(this.holdsBack || isPaused);
+    thread.progress.permit(isCurrent && isWanted && this.isValid ? this.source.lease.endsAtMs : 0);
+  }
+
+  #markFinished(): void {
+    if (this.#batch === null) return;
+    const { thread, task, work } = this.#batch;
+    const last = task.messages[thread.progress.finished - 1];
+    if (last === undefined || !task.mark(last.offset)) return;
+    work.followMark();
+    this.countAsPoll();
+  }
+}

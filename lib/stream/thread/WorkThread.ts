@@ -1,0 +1,158 @@
+import { Worker } from 'node:worker_threads';
+
+import { ConnectorError } from '../../common/errors';
+import { errorText } from '../../common/errorText';
+import type { Logger } from '../../common/logger';
+import { packError, unpackError } from './packedError';
+import type { PackedMessages } from './packedMessages';
+import { SharedProgress } from './SharedProgress';
+import type { Command, Report } from './threadMessages';
+import { threadScript } from './threadScript';
+
+const SLOW_LOAD_MS = 10_000;
+/** How long aborted work may react to its signal before its thread is terminated. */
+const ABORT_GRACE_MS = 250;
+/** How long `close` waits for the thread to end. */
+const CLOSE_MS = 1_000;
+
+export interface WorkThreadSettings {
+  /** Of the application's module. */
+  readonly url: string;
+  readonly workerData: unknown;
+  readonly logger: Logger;
+  /** Called once, unless the thread is stopped first. The error is null if the module has been loaded. */
+  readonly onLoaded: (error: ConnectorError | null) => void;
+}
+
+export interface BatchResult {
+  /** Why the message after the finished ones has failed. Null if it has not started. */
+  readonly failure: { readonly error: unknown } | null;
+  /** Null if the thread has exited. */
+  readonly durationMs: number | null;
+}
+
+/**
+ * - `loading`: a batch waits in the thread's port
+ * - `ready`
+ * - `stopping`: we have asked for the exit, so it needs no warning
+ * - `exited`
+ *
+ * The state only moves down this list.
+ */
+type State = 'loading' | 'ready' | 'stopping' | 'exited';
+
+/** One worker thread, from its start to its exit. It runs one batch at a time. */
+export class WorkThread {
+  readonly progress = new SharedProgress();
+  readonly #settings: WorkThreadSettings;
+  readonly #worker: Worker;
+  #state: State = 'loading';
+  /** The uncaught error that ends the thread. */
+  #crash: { readonly error: unknown } | null = null;
+  #endBatch: ((result: BatchResult) => void) | null = null;
+  readonly #loadWarning: NodeJS.Timeout;
+  #termination: NodeJS.Timeout | undefined;
+
+  constructor(settings: WorkThreadSettings) {
+    const { url, workerData, logger } = (this.#settings = settings);
+    this.#worker = new Worker(threadScript(), { eval: true, workerData });
+    this.#worker.on('message', (report: Report | null | undefined) => this.#onReport(report));
+    this.#worker.on('error', (error) => (this.#crash ??= { error }));
+    this.#worker.on('exit', (code) => this.#onExit(code));
+    this.#post({ command: 'load', url, memory: this.progress.memory });
+    this.#loadWarning = setTimeout(() => {
+      logger.warn(
+        `forEachInThread has been loading ${url} for ${SLOW_LOAD_MS / 1000} s, and messages wait for that`,
+      );
+    }, SLOW_LOAD_MS);
+  }
+
+  get hasExited(): boolean {
+    return this.#state === 'exited';
+  }
+
+  /** Resolves when the thread no longer works on the batch, also if it exits. */
+  run(messages: PackedMessages, attempt: number): Promise<BatchResult> {
+    this.progress.resetCounts();
+    this.#worker.postMessage({ command: 'run', messages, attempt } satisfies Command, [
+      messages.numbers.buffer,
+      messages.bytes.buffer,
+    ]);
+    return new Promise((resolve) => (this.#endBatch = resolve));
+  }
+
+  /** Aborts the signal of the current message. If the batch does not end soon, terminates the thread. */
+  abort(reason: unknown): void {
+    this.#post({ command: 'abort', reason: packError(reason) });
+    this.#termination ??= setTimeout(() => this.#terminate(), ABORT_GRACE_MS);
+  }
+
+  /** Ends the thread. One that is stuck in native code cannot be stopped, and is left behind. */
+  async close(): Promise<void> {
+    if (this.#state === 'exited') return;
+    if (this.#state === 'ready') this.#post({ command: 'end' });
+    else this.#terminate();
+    this.#state = 'stopping';
+    let timer: NodeJS.Timeout | undefined;
+    await new Promise((resolve) => {
+      this.#worker.once('exit', resolve);
+      timer = setTimeout(resolve, CLOSE_MS);
+    });
+    clearTimeout(timer);
+    this.#terminate();
+    this.#worker.unref();
+  }
+
+  #post(command: Command): void {
+    this.#worker.postMessage(command);
+  }
+
+  #terminate(): void {
+    clearTimeout(this.#loadWarning);
+    if (this.#state === 'exited') return;
+    this.#state = 'stopping';
+    void this.#worker.terminate();
+  }
+
+  /** The application's module may post messages, too. */
+  #onReport(report: Report | null | undefined): void {
+    if (report?.report === 'loaded') this.#loaded(report.error && { error: unpackError(report.error) });
+    // A thread that is being terminated must get no further batch, so its current one ends with the exit.
+    if (report?.report === 'done' && this.#state === 'ready')
+      this.#finish({
+        failure: report.error && { error: unpackError(report.error) },
+        durationMs: report.durationMs,
+      });
+  }
+
+  #onExit(code: number): void {
+    const { url, logger } = this.#settings;
+    const crash = this.#crash ?? { error: new Error(`the thread of ${url} has exited with code ${code}`) };
+    const { isWorking } = this.progress;
+    if (this.#state === 'loading') this.#loaded(crash);
+    else if (this.#state === 'ready' && (!isWorking || this.#endBatch === null))
+      logger.warn(`the thread of ${url} has ended between two messages, and will be replaced`, crash);
+    this.#state = 'exited';
+    this.#finish({ failure: isWorking ? crash : null, durationMs: null });
+  }
+
+  #loaded(failure: { readonly error: unknown } | null): void {
+    if (this.#state !== 'loading') return;
+    clearTimeout(this.#loadWarning);
+    this.#state = 'ready';
+    if (failure !== null) this.#terminate();
+    this.#settings.onLoaded(failure && loadError(this.#settings.url, failure.error));
+  }
+
+  #finish(result: BatchResult): void {
+    clearTimeout(this.#termination);
+    this.#termination = undefined;
+    this.#endBatch?.(result);
+    this.#endBatch = null;
+  }
+}
+
+export function loadError(url: string, cause: unknown): ConnectorError {
+  const text = `forEachInThread cannot load ${url}: ${errorText(cause)}`;
+  return new ConnectorError('CONFIG_INVALID', text, { cause, faults: [text] });
+}

@@ -1,0 +1,63 @@
+import { pathToFileURL } from 'node:url';
+
+import { shownValue } from '../../common/shownValue';
+import type { ForEachInThreadOptions, KafkaStream } from '../../common/types';
+import { wrongArguments } from '../../common/wrongArguments';
+import { decoders } from '../decoders';
+import type { MessageStream } from '../MessageStream';
+import { assertLoopOptions } from '../streamOptions';
+import { ThreadLoop } from './ThreadLoop';
+
+/**
+ * Like `stream.forEach` with a concurrency of 1, but the work runs in a worker thread. It may compute for minutes without
+ * delaying heartbeats, and several streams use several cores. The thread ends with the loop.
+ *
+ * ```ts
+ * await forEachInThread(stream, new URL('./work.mjs', import.meta.url), { retries: 3 });
+ *
+ * // work.mjs
+ * export default function (message, { signal, attempt }) {}
+ * ```
+ *
+ * @param stream - a stream without decoders. The work gets Buffers, and decodes them itself
+ * @param module - the path or file URL of a module whose default export is the work
+ * @throws ConnectorError CONFIG_INVALID for wrong arguments, or a module that cannot be loaded; and what `forEach` throws
+ */
+export async function forEachInThread(
+  stream: KafkaStream,
+  module: string | URL,
+  options: ForEachInThreadOptions = {},
+): Promise<void> {
+  assertPlainStream(stream);
+  const url = urlOf(module);
+  assertLoopOptions('forEachInThread', options);
+  await new ThreadLoop(stream, url, options).run();
+}
+
+function assertPlainStream(given: unknown): asserts given is MessageStream<Buffer, Buffer> {
+  const { settings, queue } = (given ?? {}) as Partial<MessageStream<unknown, unknown>>;
+  if (settings === undefined || queue === undefined) {
+    const shown = Array.isArray(given) ? 'an array: call it for each stream' : shownValue(given);
+    throw wrongArguments([`forEachInThread takes a stream of createMessageStreams first, not ${shown}`]);
+  }
+  const names = (['keyDecoder', 'valueDecoder'] as const).filter(
+    (name) => (settings[name] ?? decoders.view) !== decoders.view,
+  );
+  if (names.length === 0) return;
+  throw wrongArguments([
+    `forEachInThread takes a stream without decoders, but this one has a ${names.join(' and a ')}. ` +
+      'Create the stream without them, and decode the Buffers in the module, as in JSON.parse(message.value)',
+  ]);
+}
+
+function urlOf(module: unknown): string {
+  // A URL of another realm is no instance of this one's class.
+  const text = typeof module === 'object' && module !== null && 'href' in module ? module.href : module;
+  if (typeof text === 'string' && text.startsWith('file:')) return text;
+  if (typeof module === 'string' && module !== '') return pathToFileURL(module).href;
+  const shown =
+    typeof module === 'function'
+      ? 'a function. A function cannot move to another thread, so export it from a file of its own'
+      : shownValue(text);
+  throw wrongArguments([`forEachInThread takes the path or file URL of a module second, not ${shown}`]);
+}

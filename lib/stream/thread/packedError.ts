@@ -1,0 +1,48 @@
+import { inspect, types } from 'node:util';
+
+/** A chain of causes may be a cycle. */
+const MAX_CAUSES = 8;
+
+/** Whatever was thrown, in a form that another thread can receive. Cloning an Error would lose its `code` and its name. */
+export type PackedError =
+  | { readonly kind: 'value'; readonly value: unknown }
+  | {
+      readonly kind: 'error';
+      readonly message: string;
+      readonly stack: string | undefined;
+      readonly fields: Readonly<Record<string, unknown>>;
+      readonly cause: PackedError | undefined;
+    };
+
+export function packError(thrown: unknown, depth = 0): PackedError {
+  if (!(thrown instanceof Error || types.isNativeError(thrown)))
+    return { kind: 'value', value: isCloneable(thrown) ? thrown : inspect(thrown) };
+  const { name, message, stack, cause } = thrown;
+  // The code of a DOMException is no own property.
+  const entries = Object.entries({ name, code: Reflect.get(thrown, 'code') as unknown }).concat(
+    Object.entries(thrown),
+  );
+  const kept = entries.filter(([key, value]) => key !== 'cause' && value !== undefined && isCloneable(value));
+  return {
+    kind: 'error',
+    message,
+    stack,
+    fields: Object.fromEntries(kept),
+    cause: cause === undefined || depth === MAX_CAUSES ? undefined : packError(cause, depth + 1),
+  };
+}
+
+export function unpackError(packed: PackedError): unknown {
+  if (packed.kind === 'value') return packed.value;
+  const { message, stack, fields, cause } = packed;
+  return Object.assign(new Error(message, cause && { cause: unpackError(cause) }), fields, { stack });
+}
+
+function isCloneable(value: unknown): boolean {
+  try {
+    structuredClone(value);
+    return true;
+  } catch {
+    return false;
+  }
+}

@@ -1,0 +1,71 @@
+import { randomUUID } from 'node:crypto';
+import path from 'node:path';
+import { BroadcastChannel, receiveMessageOnPort, type MessagePort } from 'node:worker_threads';
+
+import { forEachInThread, type ForEachInThreadOptions, type KafkaStream } from '../../../lib';
+import { waitFor } from '../waitFor';
+
+// Jest compiles only what the main thread loads. This lets the package's threads load lib/ as they do under tsx.
+process.execArgv.push('--import=tsx');
+
+export interface ThreadCall {
+  readonly partition: number;
+  readonly offset: number;
+  readonly attempt: number;
+  readonly threadId: number;
+}
+
+type Report = ThreadCall | { readonly aborted: string | undefined };
+
+/** Runs scriptedWork.mjs in real threads, and records its calls. */
+export class ThreadProbe implements Disposable {
+  readonly #channel = new BroadcastChannel(randomUUID());
+  readonly #gate = new Int32Array(new SharedArrayBuffer(4));
+  readonly #reports: Report[] = [];
+
+  constructor() {
+    this.#channel.onmessage = (event) => this.#reports.push((event as { data: Report }).data);
+  }
+
+  /** The calls that have started so far. */
+  get calls(): ThreadCall[] {
+    return this.#received().filter((report) => 'offset' in report);
+  }
+
+  get offsets(): number[] {
+    return this.calls.map(({ offset }) => offset);
+  }
+
+  /** The code of the signal's reason, for each call that has noticed an abort. */
+  get aborts(): (string | undefined)[] {
+    return this.#received().flatMap((report) => ('aborted' in report ? [report.aborted] : []));
+  }
+
+  read(stream: KafkaStream, options: ForEachInThreadOptions = {}): Promise<void> {
+    const workerData = { channel: this.#channel.name, memory: this.#gate.buffer };
+    return forEachInThread(stream, path.join(__dirname, 'scriptedWork.mjs'), { ...options, workerData });
+  }
+
+  async untilCalls(count: number): Promise<void> {
+    const details = (): string => JSON.stringify(this.calls);
+    await waitFor(() => this.calls.length >= count, { description: `${count} calls in threads`, details });
+  }
+
+  /** Lets the messages "block" finish, now and later. */
+  openGate(): void {
+    Atomics.store(this.#gate, 0, 1);
+  }
+
+  [Symbol.dispose](): void {
+    this.openGate();
+    this.#channel.close();
+  }
+
+  /** Includes what the event loop has not delivered yet, so that a spec can be sure that a call has not started. */
+  #received(): Report[] {
+    const port = this.#channel as unknown as MessagePort;
+    for (let next = receiveMessageOnPort(port); next !== undefined; next = receiveMessageOnPort(port))
+      this.#reports.push(next.message as Report);
+    return this.#reports;
+  }
+}

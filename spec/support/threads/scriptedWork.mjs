@@ -1,0 +1,41 @@
+/** Work for `forEachInThread` that does what the value of each message says. See ThreadProbe.ts. */
+import { pbkdf2Sync } from 'node:crypto';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { threadId, workerData } from 'node:worker_threads';
+
+const { channel, memory } = workerData;
+const gate = new Int32Array(memory);
+const calls = new BroadcastChannel(channel);
+calls.unref();
+
+/** Blocks the thread, as a computation would, until the spec opens the gate. */
+function waitAtGate(isOver = () => false) {
+  while (Atomics.load(gate, 0) === 0 && !isOver()) Atomics.wait(gate, 0, 0, 5);
+}
+
+const ACTIONS = {
+  block: () => waitAtGate(),
+  compute: (ms) => Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, Number(ms)),
+  fail(times, { attempt }) {
+    if (attempt <= Number(times ?? Infinity))
+      throw Object.assign(new RangeError('broken', { cause: new Error('deeper') }), { code: 'E_BROKEN' });
+  },
+  exit(times, { attempt }) {
+    if (attempt <= Number(times ?? Infinity)) process.exit(7);
+  },
+  exitLater: () => void setTimeout(() => process.exit(8), 20),
+  crash: () => sleep(1).then(() => new Promise(() => setTimeout(() => JSON.parse('{')))),
+  hash: (rounds) => pbkdf2Sync('a', 'b', Number(rounds), 64, 'sha512'),
+  blockUntilAborted(_, { signal }) {
+    waitAtGate(() => signal.aborted);
+    calls.postMessage({ aborted: signal.reason?.code });
+  },
+  awaitAbort: (_, { signal }) =>
+    sleep(600_000, null, { signal }).finally(() => calls.postMessage({ aborted: signal.reason?.code })),
+};
+
+export default function ({ partition, offset, value }, context) {
+  calls.postMessage({ partition, offset, attempt: context.attempt, threadId });
+  const [action, argument] = value.toString().split(' ');
+  return ACTIONS[action]?.(argument, context);
+}

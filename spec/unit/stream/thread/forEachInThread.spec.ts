@@ -1,0 +1,288 @@
+import { mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import path from 'node:path';
+import { pathToFileURL } from 'node:url';
+
+import { decoders, forEachInThread, type KafkaStream } from '../../../../lib';
+import { ALL, type PartitionTopicInfo } from '../../../../lib/stream/partition/PartitionTopicInfo';
+import { ThreadProbe } from '../../../support/threads/ThreadProbe';
+import { waitFor } from '../../../support/waitFor';
+import { messageSet } from '../../kafka/support/encodeMessageSet';
+import { FakeLease, feedRecords, halt, restart, startStream } from '../support/parts';
+import { recordingParts } from '../support/recordingParts';
+
+/** Queues messages whose values are actions of scriptedWork.mjs. */
+function feedActions(partition: PartitionTopicInfo, ...actions: string[]): void {
+  const from = partition.fetch.offset ?? 0;
+  const messages = actions.map((action, n) => ({ offset: from + n, value: Buffer.from(action) }));
+  feedRecords(partition, messageSet(messages), from + actions.length);
+}
+
+function untilProcessed({ reader }: PartitionTopicInfo, nextOffset: number): Promise<boolean> {
+  return waitFor(() => reader.processedOffset === nextOffset, { description: `position ${nextOffset}` });
+}
+
+/** A loop whose thread is busy with offset 2. It has got offsets 1 to 4 in one batch, unless the machine is very slow. */
+async function blockedLoop(action = 'block', lease = new FakeLease(Infinity)) {
+  const tested = recordingParts();
+  const probe = new ThreadProbe();
+  const ending = new AbortController();
+  const onFailure = jest.fn();
+  startStream(tested.stream, lease);
+  feedActions(tested.a, 'ok', 'ok', action, 'ok', 'ok');
+  const loop = probe.read(tested.stream, { signal: ending.signal, onFailure });
+  await probe.untilCalls(3);
+  return {
+    ...tested,
+    probe,
+    ending,
+    onFailure,
+    loop,
+    async [Symbol.asyncDispose]() {
+      tested.stream.close();
+      await loop;
+      probe[Symbol.dispose]();
+    },
+  };
+}
+
+describe('forEachInThread, while a message computes', () => {
+  it('counts the messages before it as processed, and keeps the order', async () => {
+    await using blocked = await blockedLoop();
+    const { a, probe, stream } = blocked;
+    await untilProcessed(a, 2);
+    expect(stream.oldestTasks).toEqual([{ topic: 'orders', partition: 0, offset: 2 }]);
+    probe.openGate();
+    await untilProcessed(a, 5);
+    expect(probe.offsets).toEqual([0, 1, 2, 3, 4]);
+  });
+
+  type Blocked = Awaited<ReturnType<typeof blockedLoop>>;
+  const isIdle = ({ stream, a }: Blocked): Promise<boolean> =>
+    waitFor(() => stream.activityOf(a) === 'idle', { description: 'the end of the batch' });
+
+  it('starts no further message during a pause of the stream or of the partition', async () => {
+    for (const paused of ['stream', 'partition']) {
+      await using blocked = await blockedLoop();
+      const { a, probe, stream } = blocked;
+      if (paused === 'stream') stream.pause();
+      else a.setPaused(true);
+      probe.openGate();
+      await isIdle(blocked);
+      expect([probe.offsets, a.reader.processedOffset]).toEqual([[0, 1, 2], 3]);
+      stream.resume();
+      a.setPaused(false);
+      await untilProcessed(a, 5);
+      expect(probe.offsets).toEqual([0, 1, 2, 3, 4]);
+    }
+  });
+
+  it('starts no further message without a lease', async () => {
+    const lease = new FakeLease(Infinity);
+    await using blocked = await blockedLoop('block', lease);
+    const { a, probe, stream } = blocked;
+    lease.endsAtMs = Date.now();
+    stream.wake();
+    probe.openGate();
+    await isIdle(blocked);
+    expect(probe.offsets).toEqual([0, 1, 2]);
+    lease.extend(Infinity);
+    await untilProcessed(a, 5);
+  });
+
+  it('follows a seek after that message, whose result does not count', async () => {
+    await using blocked = await blockedLoop();
+    const { a, probe } = blocked;
+    a.seek(1);
+    probe.openGate();
+    await isIdle(blocked);
+    expect(a.reader.processedOffset).toBe(1);
+    feedActions(a, 'ok');
+    await untilProcessed(a, 2);
+    expect(probe.offsets).toEqual([0, 1, 2, 1]);
+  });
+
+  it('lets a rebalance wait for that message only', async () => {
+    await using blocked = await blockedLoop();
+    const { a, probe, stream, warnings } = blocked;
+    halt(stream);
+    const drained = stream.drained(ALL);
+    probe.openGate();
+    await drained;
+    stream.interrupt(ALL, 'the rebalance continues');
+    expect([probe.offsets, a.reader.processedOffset, warnings]).toEqual([[0, 1, 2], 3, []]);
+  });
+
+  it('ends after that message when its signal is aborted, and leaves the rest to the next loop', async () => {
+    await using blocked = await blockedLoop();
+    const { probe, stream, ending, loop } = blocked;
+    ending.abort();
+    probe.openGate();
+    await loop;
+    expect(probe.offsets).toEqual([0, 1, 2]);
+    expect((await stream.messages().next()).value).toMatchObject({ offset: 3 });
+  });
+
+  it.each([
+    ['block', []],
+    ['blockUntilAborted', ['NOT_OWNED']],
+    ['awaitAbort', ['NOT_OWNED']],
+  ])('repeats only that message if it outlasts the drain, as no failure: %s', async (action, aborts) => {
+    await using blocked = await blockedLoop(action);
+    const { a, probe, stream, warnings, onFailure } = blocked;
+    const partitions = halt(stream);
+    // On a busy machine, the thread could be terminated before its work has noticed the abort.
+    if (aborts.length > 0)
+      jest.useFakeTimers({ doNotFake: ['Date', 'performance', 'setImmediate', 'nextTick'] });
+    stream.interrupt(ALL, 'too slow');
+    jest.useRealTimers();
+    expect(a.reader.processedOffset).toBe(2);
+    restart(stream, partitions);
+    feedActions(a, 'ok');
+    await untilProcessed(a, 3);
+    expect(probe.offsets).toEqual([0, 1, 2, 2]);
+    expect(probe.aborts).toEqual(aborts);
+    expect(warnings).toEqual([
+      'processing orders/0 at offset 2 was interrupted and will be repeated: too slow',
+    ]);
+    expect(onFailure).not.toHaveBeenCalled();
+  });
+});
+
+describe('forEachInThread', () => {
+  it('lets partitions take turns, although a fast message has made the batches large', async () => {
+    const { stream, a, b } = recordingParts();
+    using probe = new ThreadProbe();
+    feedActions(a, 'ok');
+    const loop = probe.read(stream);
+    await untilProcessed(a, 1);
+    for (const partition of [a, b]) feedActions(partition, 'compute 60', 'compute 60', 'compute 60');
+    await Promise.all([untilProcessed(a, 4), untilProcessed(b, 3)]);
+    stream.close();
+    await loop;
+    expect(probe.calls.map(({ partition }) => partition)).toEqual([0, 0, 1, 0, 1, 0, 1]);
+  });
+
+  it('retries only the failed message, and gives only that one to onFailure, with its error', async () => {
+    const { stream, a } = recordingParts();
+    using probe = new ThreadProbe();
+    const onFailure = jest.fn<undefined, unknown[]>();
+    feedActions(a, 'ok', 'ok', 'fail 1', 'ok', 'fail', 'ok');
+    const loop = probe.read(stream, { retries: 2, retryDelayMs: () => 0, onFailure });
+    await untilProcessed(a, 6);
+    stream.close();
+    await loop;
+    const attempts = probe.calls.map(({ offset, attempt }) => `${offset}#${attempt}`);
+    expect(attempts.join(' ')).toBe('0#1 1#1 2#1 2#2 3#1 4#1 4#2 4#3 5#1');
+    const message = { offset: 4, value: Buffer.from('fail') };
+    const stack = expect.stringContaining('scriptedWork.mjs') as unknown;
+    const error = {
+      name: 'RangeError',
+      message: 'broken',
+      code: 'E_BROKEN',
+      stack,
+      cause: { message: 'deeper' },
+    };
+    expect(onFailure.mock.calls).toMatchObject([[message, error, { raw: message, attempt: 3 }]]);
+  });
+
+  it('rejects without onFailure, and the next loop starts with the failed message', async () => {
+    const { stream, a } = recordingParts();
+    using probe = new ThreadProbe();
+    feedActions(a, 'ok', 'ok', 'fail', 'ok');
+    await expect(probe.read(stream)).rejects.toMatchObject({ code: 'E_BROKEN' });
+    expect(a.reader.processedOffset).toBe(2);
+    expect((await stream.messages().next()).value).toMatchObject({ offset: 2 });
+  });
+
+  it('replaces a thread that exits or crashes, and fails only the message that it had', async () => {
+    const { stream, a, warnings } = recordingParts();
+    using probe = new ThreadProbe();
+    const failures: string[] = [];
+    feedActions(a, 'ok', 'ok', 'exit', 'crash', 'exitLater');
+    const loop = probe.read(stream, {
+      onFailure: ({ offset }, error) => failures.push(`${offset}: ${String(error)}`),
+    });
+    await waitFor(() => warnings.some((text) => text.includes('between two messages')), {
+      description: 'the exit',
+    });
+    feedActions(a, 'ok');
+    await untilProcessed(a, 6);
+    stream.close();
+    await loop;
+    expect(probe.offsets).toEqual([0, 1, 2, 3, 4, 5]);
+    expect(failures).toEqual([
+      expect.stringMatching(/^2: .*exited with code 7/),
+      expect.stringMatching(/^3: SyntaxError/),
+    ]);
+  });
+});
+
+describe('the module of forEachInThread', () => {
+  let folder: string;
+  beforeAll(async () => void (folder = await mkdtemp(path.join(tmpdir(), 'thread work #'))));
+  afterAll(() => rm(folder, { recursive: true }));
+
+  async function moduleOf(name: string, text: string | null): Promise<string> {
+    if (text !== null) await writeFile(path.join(folder, name), text);
+    return path.join(folder, name);
+  }
+
+  it.each([
+    ['plain.cjs', 'module.exports = ({ value }) => { throw new Error(`got ${value}`); };'],
+    ['typed.ts', 'export default ({ value }: { value: Buffer }) => { throw new Error(`got ${value}`); };'],
+  ])('may be %s, by its URL', async (name, text) => {
+    const { stream, a } = recordingParts();
+    feedActions(a, 'it');
+    const url = pathToFileURL(await moduleOf(name, text));
+    await expect(forEachInThread(stream, url)).rejects.toThrow('got it');
+  });
+
+  it.each([
+    ['missing.mjs', null, 'Cannot find module'],
+    ['named.mjs', 'export function work() {}', 'it must export a function'],
+    ['exits.mjs', 'process.exit(3);', 'has exited with code 3'],
+  ])('rejects the call if it is %s, with or without messages, as no failure', async (name, text, why) => {
+    const { stream, a } = recordingParts();
+    const onFailure = jest.fn();
+    if (text !== null) feedActions(a, 'ok');
+    const loop = forEachInThread(stream, await moduleOf(name, text), { onFailure, retries: Infinity });
+    await expect(loop).rejects.toMatchObject({ code: 'CONFIG_INVALID' });
+    await expect(loop).rejects.toThrow(new RegExp(`cannot load file:.*${name}: .*${why}`));
+    expect([onFailure.mock.calls, a.reader.processedOffset, stream.hasLoop]).toEqual([[], 0, false]);
+  });
+
+  it('holds up neither a rebalance nor a shutdown while it is loading', async () => {
+    const { stream, a } = recordingParts();
+    feedActions(a, 'ok');
+    const loop = forEachInThread(stream, await moduleOf('endless.mjs', 'for (;;);'));
+    halt(stream);
+    await stream.drained(ALL);
+    stream.close();
+    await expect(loop).resolves.toBeUndefined();
+  });
+});
+
+describe('the arguments of forEachInThread', () => {
+  const plain = (): KafkaStream => recordingParts().stream;
+  it.each<[string, () => unknown[]]>([
+    ['not an array: call it for each stream', () => [[plain()], 'work.mjs']],
+    [
+      'has a valueDecoder. Create the stream without them, and decode',
+      () => [recordingParts({ valueDecoder: decoders.copy }).stream, 'work.mjs'],
+    ],
+    ['A function cannot move to another thread', () => [plain(), () => undefined]],
+    ['path or file URL of a module second, not', () => [plain(), new URL('data:text/javascript,')]],
+    [
+      'Unknown name "concurrency" in the options of forEachInThread',
+      () => [plain(), 'work.mjs', { concurrency: 2 }],
+    ],
+    ['could not be cloned', () => [plain(), 'work.mjs', { workerData: () => undefined }]],
+  ])('are refused: %s', async (text, args) => {
+    const call = forEachInThread(...(args() as Parameters<typeof forEachInThread>));
+    await expect(call).rejects.toMatchObject({
+      code: 'CONFIG_INVALID',
+      message: expect.stringContaining(text) as unknown,
+    });
+  });
+});
