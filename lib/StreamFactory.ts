@@ -96,7 +96,7 @@ export class StreamFactory {
 
 /** Well below what a session survives ("Lost session" in docs/reference/delivery.md), because the next block may be longer. */
 function dangerousBlockMs({ config }: Context): number {
-  const inZookeeper = config['zookeeper.session.timeout.ms'] / 6;
+  const inZookeeper = config['zookeeper.session.timeout.ms'] / 8;
   const atCoordinator = config['session.timeout.ms'] / 3;
   return {
     zookeeper: inZookeeper,

@@ -55,7 +55,7 @@ it('a partition without a leader delays the start by only a few seconds, is logg
   await using cluster = await EmbeddedCluster.start({ kafka: '1.1', brokers: 2, topics: { t: 2 } });
   const leaders = cluster.describeTopic('t').map(({ leader }) => leader);
   await cluster.stopBroker(leaders[1] ?? 0);
-  const fromStart = memberOf(cluster, { 'group.id': 'other', 'auto.offset.reset': 'earliest' });
+  const fromStart = memberOf(cluster, { 'group.id': 'other', 'auto.offset.reset': 'smallest' });
   await using member = await memberOf(cluster);
   await using other = await fromStart;
   const isLateStart = (text: string): boolean => text.includes('the streams are ready');
