@@ -486,6 +486,7 @@ export const DEFECTS: readonly Defect[] = [
         find: 'this.#running.get(host) ?? this.#lookUp(host)',
         replace: 'this.#lookUp(host)',
       },
+      { file: 'lib/common/NameLookUps.ts', find: 'this.#running.get(host) ?? ', replace: '' },
     ],
   },
   {
