@@ -2,6 +2,7 @@ import type { Cluster, Leader } from '../cluster/Cluster';
 import type { TopicIdentity } from '../cluster/TopicIdentity';
 import { delay, type MonotonicMs } from '../common/delay';
 import { ConnectorError } from '../common/errors';
+import { atAddress } from '../common/HostAddresses';
 import { keyOf } from '../common/partitionNames';
 import { Wakeup } from '../common/Wakeup';
 import type { Context } from '../config/Context';
@@ -103,6 +104,8 @@ export class BrokerFetcher {
   /** The share of the memory with which the idle partitions were requested. */
   #shareBytes = 0;
   #hasConnected = false;
+  /** The IP address of the last connection, for error messages. */
+  #address: string | undefined;
 
   constructor(context: Context, settings: BrokerFetcherSettings) {
     const { source, codecs, onRead } = settings;
@@ -129,9 +132,8 @@ export class BrokerFetcher {
     const broker = this.#broker;
     const sinceMs = this.#dueMs;
     if (sinceMs > performance.now()) return this.#endProbe.stalls;
-    const error = new ConnectorError('BROKER_UNREACHABLE', `broker ${broker} has not responded to a fetch`, {
-      broker,
-    });
+    const text = `broker ${broker}${atAddress({ address: this.#address })} has not responded to a fetch`;
+    const error = new ConnectorError('BROKER_UNREACHABLE', text, { broker });
     const overdue = this.#partitions.all.filter(({ requested }) => requested !== null);
     return [...overdue.map(({ partition }) => ({ partition, error, sinceMs })), ...this.#endProbe.stalls];
   }
@@ -195,6 +197,7 @@ export class BrokerFetcher {
     try {
       const connection = await pool.take(this.#settings.broker, this.#stopping.signal);
       this.#hasConnected = true;
+      this.#address = connection.ipAddress;
       return new BrokerLink(this.#context, pool, connection, codecs);
     } finally {
       clearTimeout(timer);

@@ -9,8 +9,12 @@ import {
   type HealthProblem,
   type HealthProblemCode,
 } from '../../../lib';
+import { EmbeddedCluster } from '../../../lib/testing';
 import { ZookeeperAdmin } from '../../support/cluster/ZookeeperAdmin';
+import { LocalMember } from '../../support/members/LocalMember';
 import { monitoredMember, type MonitoredMember } from '../../support/members/MonitoredMember';
+import { StandInResolver } from '../../support/names/StandInResolver';
+import { KafkaTap } from '../../support/proxy/KafkaTap';
 import { BUSY_MS, waitFor } from '../../support/waitFor';
 import { containing } from '../../support/zkconsumer';
 
@@ -19,7 +23,10 @@ const KINDS = ['zookeeper', 'coordinator'] as const;
 const SECOND = { topic: 'orders', partition: 1 };
 
 /** Waits for a problem as long as the docs promise. */
-async function reported({ connector }: MonitoredMember, code: HealthProblemCode): Promise<HealthProblem> {
+async function reported(
+  { connector }: Pick<MonitoredMember, 'connector'>,
+  code: HealthProblemCode,
+): Promise<HealthProblem> {
   const seconds = Number(new RegExp(`^\\| \`${code}\` +\\| (\\d+) s`, 'm').exec(PAGE)?.[1]);
   expect(seconds).toBeGreaterThan(0);
   const problem = await waitFor(() => connector.health().problems.find((one) => one.code === code), {
@@ -209,6 +216,33 @@ it.concurrent('keeps reporting a silent broker when its connection times out', a
   await waitFor(() => scene.member.eventsOf('fetch:failed').length > 0, { description: 'the timeout' });
   expect(scene.connector.health().problems).toMatchObject([{ code: 'BROKER_UNREACHABLE', since }]);
 });
+
+it.concurrent(
+  'names the IP address at which a broker with a host name does not respond to a fetch',
+  async () => {
+    using resolver = new StandInResolver();
+    resolver.add('broker.test', ['127.0.0.1']);
+    await using tap = await KafkaTap.start();
+    const broker = tap.proxy.address.replace('127.0.0.1', 'broker.test');
+    const brokerProperties = { 'advertised.listeners': `PLAINTEXT://${broker}` };
+    await using cluster = await EmbeddedCluster.start({
+      kafka: '3.9',
+      topics: { orders: 1 },
+      brokerProperties,
+    });
+    tap.proxy.target = cluster.brokers[0] ?? tap.proxy.target;
+    const { zookeeperConnect } = cluster;
+    await using member = await LocalMember.start({
+      zookeeperConnect,
+      group: 'billing',
+      topics: { orders: 1 },
+    });
+    const fetch = tap.hold('Fetch');
+    const { message } = await reported(member, 'BROKER_UNREACHABLE');
+    fetch.release();
+    expect(message).toContain(`broker ${broker} at 127.0.0.1 has not responded to a fetch`);
+  },
+);
 
 it.concurrent('follows the leader of a partition while the queue is full', async () => {
   await using scene = await monitoredMember('zookeeper', { properties: { 'queued.max.message.chunks': 1 } });
