@@ -176,6 +176,18 @@ const SLOW: Lines = { ...REPEATED, second: read(200, 'A', 1, 1500) };
 const ZOMBIE: Lines = { endOfA: event(1300, 'A', 'lost'), zombie: read(1200, 'A', 2) };
 const STALL = fault(950, 1199, { kind: 'stall', member: 'A' });
 const SWAPPED: Lines = { first: read(120, 'A', 0), second: read(100, 'A', 1) };
+const STREAM_OF_A = { member: 'A', scope: { thread: 'A-0', topic: 'a' } };
+/** An aborted loop has finished only the second message. The next loop finishes the first, and B repeats the second. */
+const LEFT_AHEAD: Lines = {
+  started: started('A', { loop: 'forEach', order: 'key' }),
+  ending: { atMs: 300, type: 'loop ending', ...STREAM_OF_A },
+  starting: { atMs: 400, type: 'loop starting', ...STREAM_OF_A },
+  first: read(500, 'A', 0),
+  earlyCommit: [],
+  lastCommit: commit(920, 'A', 1),
+  assignedB: assigned(1000, 'B', 1),
+  again: read(1050, 'B', 1),
+};
 const REFUSED: Lines = {
   created: node(500, 'B', 'created'),
   refused: [attempt(400, 'B'), event(600, 'B', 'claim refused')],
@@ -667,6 +679,10 @@ const WRONG: Record<Exclude<Rule, 'renewals wait for work'>, Cases> = {
     'a repeat of what a lost owner had committed': [
       { CUT_OFF, again: read(1050, 'B', 1), endOfA: event(930, 'A', 'lost') },
     ],
+    'a repeat of what an aborted loop has finished in order': [{ ...LEFT_AHEAD, first: read(100, 'A', 0) }],
+    'a repeat of what an aborted loop has finished, although the next loop has passed it': [
+      { ...LEFT_AHEAD, passed: read(600, 'A', 2) },
+    ],
     'a repeat of work that got less than the drain timeout': [SLOW],
     'a repeat of finished work before the slow one': [
       {
@@ -951,6 +967,7 @@ const ALLOWED: Cases = {
   'a repeat after a fault has prevented the last commit': [
     { ...REPEATED, CUT_OFF, failed: event(925, 'A', 'not committed') },
   ],
+  'a repeat of what an aborted loop has finished out of order': [LEFT_AHEAD],
   'a repeat of work that outlasted the drain timeout': [
     { ...SLOW, drained: { atMs: 910, member: 'A', type: 'drained', sinceMs: 400 } },
   ],

@@ -7,6 +7,7 @@ import {
   firstUnprocessed,
   isSkipped,
   positionOf,
+  seekOf,
   type Delivery,
   type PartitionHistory,
   type Seek,
@@ -183,7 +184,29 @@ function firstUnfinished(history: History, partition: PartitionHistory, owner: T
   )
     return positionOf(partition, owner, Math.min(owner.stopMs, owner.toMs));
   const drainedMs = owner.stopMs + history.rules.drainMs - TIMER_MS;
-  return owner.toMs < drainedMs ? Infinity : positionOf(partition, owner, drainedMs);
+  return Math.min(
+    owner.toMs < drainedMs ? Infinity : positionOf(partition, owner, drainedMs),
+    firstLeftAhead(history, partition, owner),
+  );
+}
+
+/**
+ * An aborted loop may have finished messages out of order (docs/reference/streams.md). The position passes them only when the
+ * next loop reaches a later one. Returns the first that it has not passed, or Infinity.
+ */
+function firstLeftAhead(history: History, partition: PartitionHistory, owner: Tenure): number {
+  const own = partition.deliveries.filter(({ tenure }) => tenure === owner);
+  const offsets = restsOf(history, owner)
+    .filter(({ cause, toMs }) => cause === 'no loop' && toMs > owner.fromMs && toMs < owner.toMs)
+    .flatMap(({ toMs }) => {
+      const seek = seekOf(partition, owner, toMs);
+      const reached = Math.max(
+        positionOf(partition, owner, toMs),
+        ...own.filter(({ atMs }) => atMs >= toMs).map(({ offset }) => offset),
+      );
+      return own.filter((one) => one.seek === seek && one.offset > reached).map(({ offset }) => offset);
+    });
+  return Math.min(...offsets);
 }
 
 /** No retry starts once a release has begun. */
