@@ -10,10 +10,15 @@ export const ROOT = path.resolve(__dirname, '..');
 export const CLIENTS_FOLDER = path.join(__dirname, 'build', 'bench', 'clients');
 
 const JAVA_FOLDER = path.join(__dirname, 'java');
-/** The programs that a release cannot compile: `poll(Duration)` exists since Kafka 2.0, and `poll(long)` until 3.9. */
+/**
+ * The programs that a release cannot compile: `poll(Duration)` exists since Kafka 2.0, and `poll(long)` until 3.9. Only
+ * 1.1.1 has both the Scala connector and Jackson.
+ */
 const LEFT_OUT: Readonly<Record<string, readonly string[]>> = {
-  '0.10.2.2': ['Group.java', 'HeaderLoader.java'],
-  '4.4.0': ['ConsumerClient.java', 'Member.java'],
+  '0.10.2.2': ['Group.java', 'HeaderLoader.java', 'ScalaClient.java'],
+  '1.1.1': ['Group.java'],
+  '3.9.1': ['ScalaClient.java'],
+  '4.4.0': ['ConsumerClient.java', 'Member.java', 'ScalaClient.java'],
 };
 const TSC = path.join(ROOT, 'node_modules', 'typescript', 'bin', 'tsc');
 
@@ -25,7 +30,9 @@ const run = promisify(execFile);
  */
 export async function buildClients(): Promise<void> {
   try {
-    await run(process.execPath, [TSC, '-p', path.join(__dirname, 'tsconfig.build.json')], { cwd: ROOT });
+    await run(process.execPath, [TSC, '-p', path.join(__dirname, 'tsconfig.build.json'), '--noCheck'], {
+      cwd: ROOT,
+    });
     await run(process.execPath, ['etc/bundleEntry.js', 'bench/build/lib'], { cwd: ROOT });
   } catch (error) {
     throw new Error(`the build failed:\n${(error as { stdout?: string }).stdout ?? ''}`, { cause: error });

@@ -14,8 +14,8 @@ export const PARTITIONS = 12;
 export interface Cell {
   /** For --cells and the tables. */
   readonly name: string;
-  /** throughput/markdown.ts describes them. */
-  readonly kind: 'backlog' | 'tiny' | 'headers' | 'large' | 'keys' | 'live' | 'seeks' | 'require';
+  /** throughput/markdown.ts describes them, and threads/markdown.ts the last one. */
+  readonly kind: 'backlog' | 'tiny' | 'headers' | 'large' | 'keys' | 'live' | 'seeks' | 'require' | 'work';
   readonly kafka: KafkaVersion;
   readonly sizeBytes: number;
   readonly codec: Codec;
@@ -25,6 +25,8 @@ export interface Cell {
   readonly messages: number;
   /** The rate of live traffic. */
   readonly perSecond?: number;
+  /** Steps of computing for each message, in a cell of the kind 'work'. Without them, the work is to parse its JSON. */
+  readonly steps?: number;
 }
 
 /** The other cells are variations of this one. Its release is the last one that has both ZooKeeper and coordinators. */

@@ -7,7 +7,17 @@ interface Traits extends Manner {
   readonly title: string;
   /** A file in clients/, or the program in java/ or go/. */
   readonly program:
-    'connector' | 'require' | 'bare' | 'java' | 'go' | 'confluent' | 'platformatic' | 'kafkajs' | 'kafkaNode';
+    | 'connector'
+    | 'connectorWork'
+    | 'require'
+    | 'bare'
+    | 'java'
+    | 'scala'
+    | 'go'
+    | 'confluent'
+    | 'platformatic'
+    | 'kafkajs'
+    | 'kafkaNode';
   /** Default: 'zookeeper' in cells of the kind 'backlog', and otherwise 'coordinator'. */
   readonly membership?: Job['membership'];
   /** Runs on the Node of bench/package.json, and not on the one that runs the benchmark. */
@@ -101,11 +111,27 @@ const CLIENTS = {
   },
 } satisfies Record<string, Traits>;
 
-export type ClientName = keyof typeof CLIENTS;
+const WORK = { delivery: 'forEach', kinds: ['work'], membership: 'zookeeper', streams: 2 } as const;
+
+/** The clients of the part "threads", which --clients does not select. */
+const WORK_CLIENTS = {
+  'work-foreach': { ...WORK, title: 'connector, forEach() on the event loop', program: 'connectorWork' },
+  'work-threads': {
+    ...WORK,
+    title: 'connector, forEachInThread(), two threads',
+    program: 'connectorWork',
+    isInThreads: true,
+  },
+  'work-scala-1': { ...WORK, title: 'Scala connector, one thread', program: 'scala', streams: 1 },
+  'work-scala-2': { ...WORK, title: 'Scala connector, two threads', program: 'scala' },
+} satisfies Record<string, Traits>;
+
+export type ClientName = keyof typeof CLIENTS | keyof typeof WORK_CLIENTS;
+export const WORK_CLIENT_NAMES = Object.keys(WORK_CLIENTS) as readonly ClientName[];
 export const CLIENT_NAMES = Object.keys(CLIENTS) as readonly ClientName[];
 
 export function clientNamed(name: ClientName): Client {
-  return { name, ...CLIENTS[name] };
+  return { name, ...{ ...CLIENTS, ...WORK_CLIENTS }[name] };
 }
 
 export function canRead({ kinds = BACKLOGS, supports }: Client, cell: Cell): boolean {

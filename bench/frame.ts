@@ -15,6 +15,7 @@ const BUILD = path.join(__dirname, 'build');
 const PAGES: Readonly<Record<Part, string>> = {
   throughput: 'latest',
   brokers: 'latest',
+  threads: 'latest',
   targets: 'groups',
   rebalance: 'groups',
   migration: 'groups',

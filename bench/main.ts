@@ -3,8 +3,8 @@ import path from 'node:path';
 
 import { measureAdmin } from './admin';
 import { buildClients, javaClasspath } from './build';
-import { KAFKAS, LATENCIES, TOPIC_KIND } from './cells';
-import { canRead, clientNamed, type Client } from './clientTable';
+import { KAFKAS, LATENCIES, scaled, TOPIC_KIND } from './cells';
+import { canRead, clientNamed, WORK_CLIENT_NAMES, type Client } from './clientTable';
 import { measureEmbedded } from './embedded';
 import { isRed } from './figures';
 import { frameOf, RESULTS, type Frame } from './frame';
@@ -34,6 +34,9 @@ import { compare } from './targets/compare';
 import { targetsMarkdown } from './targets/markdown';
 import { DEFAULT_ROUNDS as TARGET_ROUNDS } from './targets/plan';
 import { verdictsOf, type Verdict } from './targets/verdicts';
+import { threadsMarkdown } from './threads/markdown';
+import { CLUSTER_KIND, SCALA_KAFKA, WORK_CELLS } from './threads/plan';
+import { threadVerdictsOf } from './threads/verdicts';
 import { CHART_FILE, chartSvg, hasChart } from './throughput/chart';
 import { throughputMarkdown } from './throughput/markdown';
 import { entriesOf } from './throughput/plan';
@@ -45,6 +48,7 @@ const log = (line: string): void => void process.stderr.write(`${line}\n`);
 const MEASURE: Readonly<Record<Part, (options: BenchOptions, frame: Frame) => Promise<boolean>>> = {
   throughput: measureThroughput,
   brokers: measureThroughput,
+  threads: measureThreads,
   targets: measureTargets,
   load: measureLoad,
   rebalance: measureRebalances,
@@ -91,8 +95,32 @@ async function measureThroughput(options: BenchOptions, frame: Frame): Promise<b
     }
   }
   await publish(true);
-  if (cells.some((cell) => cell.clients.some(({ runs }) => runs.some(isRed)))) return false;
-  return areMet(throughputVerdictsOf(cells));
+  return !cells.some(hasRedRun) && areMet(throughputVerdictsOf(cells));
+}
+
+async function measureThreads(options: BenchOptions, frame: Frame): Promise<boolean> {
+  const rounds = options.rounds ?? MIN_ROUNDS;
+  const scalaClasspath = await javaClasspath(SCALA_KAFKA);
+  const cells: CellResult[] = [];
+  await withCluster(CLUSTER_KIND, log, async (surroundings) => {
+    for (const whole of WORK_CELLS) {
+      const cell = scaled(whole, options.percent);
+      const entries = WORK_CLIENT_NAMES.map((name) => ({
+        client: clientNamed(name),
+        messages: cell.messages,
+        rounds,
+      }));
+      log(cell.name);
+      cells.push(await measureCell({ ...surroundings, javaClasspath: scalaClasspath }, cell, entries));
+    }
+  });
+  const results = await frame.keep({ rounds, cells });
+  await frame.publish(results, threadsMarkdown(results));
+  return areMet(threadVerdictsOf(results)) && !cells.some(hasRedRun);
+}
+
+function hasRedRun({ clients }: CellResult): boolean {
+  return clients.some(({ runs }) => runs.some(isRed));
 }
 
 async function measureTargets(options: BenchOptions, frame: Frame): Promise<boolean> {
@@ -157,6 +185,15 @@ async function profileOne(options: BenchOptions, client: Client): Promise<number
   return 0;
 }
 
+/** Whether the run may need the packages of bench/package.json, which are large. */
+function needsPeers({ parts, clients, profile: profiled }: BenchOptions): boolean {
+  const named = profiled === null ? clients : [profiled];
+  if (named === null) return parts.some((part) => part !== 'threads');
+  return named
+    .map(clientNamed)
+    .some(({ program, isOnNode24 }) => program !== 'connector' || isOnNode24 === true);
+}
+
 async function main(): Promise<number> {
   // Exit explicitly, so that the exit handler also ends the running client.
   for (const signal of ['SIGINT', 'SIGTERM'] as const) process.once(signal, () => process.exit(1));
@@ -166,7 +203,7 @@ async function main(): Promise<number> {
       process.stdout.write(HELP);
       return 0;
     }
-    await installPeers();
+    if (needsPeers(options)) await installPeers();
     if (!options.isBuilt) await buildClients();
     if (options.profile !== null) return await profileOne(options, clientNamed(options.profile));
     let exitCode = 0;

@@ -4,7 +4,7 @@ import { CELLS, isNamed, scaled, type Cell } from './cells';
 import { CLIENT_NAMES, type ClientName } from './clientTable';
 
 const CELL_PARTS = ['throughput', 'brokers'] as const;
-const QUICK_PARTS = [...CELL_PARTS, 'targets', 'load', 'rebalance', 'migration'] as const;
+const QUICK_PARTS = [...CELL_PARTS, 'threads', 'targets', 'load', 'rebalance', 'migration'] as const;
 export const PARTS = [...QUICK_PARTS, 'metrics', 'admin', 'monitor', 'embedded'] as const;
 /** Options that do not apply to the other parts, whose clients and topics are fixed. */
 const THROUGHPUT_OPTIONS = ['cells', 'clients', 'core'] as const;
@@ -56,8 +56,9 @@ Cells: ${CELLS.map(({ name }) => name).join(', ')}
 Clients: ${CLIENT_NAMES.join(', ')}
 
 "throughput" compares the clients in the cells, and "brokers" does so in the cells old and distant. --core, --cells and
---clients apply only to these two. The last four parts have a fixed size, so --quick leaves them out. "monitor" needs
-Chromium, and a broker with 10,000 partitions needs as many open files.
+--clients apply only to these two. "threads" compares forEachInThread with forEach and the Scala connector. The last
+four parts have a fixed size, so --quick leaves them out. "monitor" needs Chromium, and a broker with 10,000 partitions
+needs as many open files.
 
 A part fails if a target is missed. A full run, or one with --save, rewrites the part's section in bench/results/.
 `;

@@ -66,11 +66,13 @@ async function figuresOf(settings: RunSettings, signal: AbortSignal): Promise<Ru
 }
 
 function commandOf({ client, job, javaClasspath }: RunSettings): Command {
-  const { broker, topic, group, messages } = job;
+  const { zookeeper, broker, topic, group, messages, streams = 1, steps } = job;
   const args = [`${broker.host}:${broker.port}`, topic, group, String(messages)];
   switch (client.program) {
     case 'java':
       return javaCommand(javaClasspath, 'ConsumerClient', args);
+    case 'scala':
+      return javaCommand(javaClasspath, 'ScalaClient', [zookeeper, topic, group, messages, streams, steps]);
     case 'go':
       return [GO_CLIENT, [...args, job.isLive ? 'live' : 'backlog']];
     case 'bare':

@@ -90,7 +90,7 @@ function int32At(bytes: Buffer, at: number): number {
 }
 
 /** On Linux, `maxRSS` is at least what the parent had when it started this process. */
-function maxRssBytes(): number {
+export function maxRssBytes(): number {
   const status = existsSync('/proc/self/status') ? readFileSync('/proc/self/status', 'utf8') : '';
   return Number(/VmHWM:\s*(\d+)/.exec(status)?.[1] ?? process.resourceUsage().maxRSS) * 1024;
 }

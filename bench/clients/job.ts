@@ -7,6 +7,10 @@ export interface Manner {
   readonly forEachOptions?: Pick<ForEachOptions, 'concurrency' | 'order'> | undefined;
   /** What require.ts loads. Default: this package. */
   readonly module?: string | undefined;
+  /** For connectorWork.ts and the Scala connector. Default: 1. */
+  readonly streams?: number | undefined;
+  /** Whether connectorWork.ts uses `forEachInThread`. */
+  readonly isInThreads?: true | undefined;
 }
 
 /** What a client has to read. It gets this as JSON in its first argument. */
@@ -22,6 +26,8 @@ export interface Job extends Manner {
   readonly messages: number;
   /** Whether to start at the end of the topic, and wait for the messages. */
   readonly isLive: boolean;
+  /** Steps of computing for each message, for clients that do work. With 0, they parse its JSON instead. */
+  readonly steps: number;
   /** The kind of group, for the connector. */
   readonly membership: 'zookeeper' | 'coordinator';
   /** Fetch version, for clients that do not negotiate it. */

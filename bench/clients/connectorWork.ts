@@ -1,0 +1,56 @@
+/** Works on the messages of several streams, on the event loop or in a thread for each, like java/ScalaClient.java. */
+import path from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+
+import { forEachInThread, ZookeeperConsumerConnector, type KafkaStream } from '../../lib';
+import { cpuMs } from '../../spec/support/cpuMs';
+import { failAndExit, readJob, reportAndExit } from './job';
+import { maxRssBytes } from './Measure';
+import { newTally, TALLY, workOf } from './work';
+
+const POLL_MS = 5;
+
+const { zookeeper, group, topic, messages, steps, streams: streamCount = 1, isInThreads } = readJob();
+const tallies: Int32Array[] = [];
+
+function read(stream: KafkaStream): Promise<unknown> {
+  const settings = { steps, tally: newTally() };
+  tallies.push(settings.tally);
+  return isInThreads
+    ? forEachInThread(stream, path.join(__dirname, 'threadWork.js'), { workerData: settings })
+    : stream.forEach(workOf(settings));
+}
+
+function totalOf(field: keyof typeof TALLY): number {
+  return tallies.reduce((sum, tally) => (sum + Atomics.load(tally, TALLY[field])) | 0, 0);
+}
+
+/** Resolves with the time and the processor time at which so many messages are finished. */
+async function timesAfter(count: number): Promise<{ ms: number; cpuMs: number }> {
+  while (totalOf('messages') < count) await sleep(POLL_MS);
+  return { ms: performance.now(), cpuMs: cpuMs() };
+}
+
+async function main(): Promise<void> {
+  const connector = new ZookeeperConsumerConnector({
+    'zookeeper.connect': zookeeper,
+    'group.id': group,
+    'auto.offset.reset': 'smallest',
+  });
+  const streams = (await connector.createMessageStreams({ [topic]: streamCount })).get(topic) ?? [];
+  const loops = Promise.all(streams.map(read)).catch(failAndExit);
+  const first = await timesAfter(1);
+  const last = await timesAfter(messages);
+  await connector.shutdown();
+  await loops;
+  reportAndExit({
+    messages: totalOf('messages'),
+    checksum: totalOf('checksum'),
+    tookMs: last.ms - first.ms,
+    steadyCpuMs: last.cpuMs - first.cpuMs,
+    cpuMs: last.cpuMs,
+    maxRssBytes: maxRssBytes(),
+  });
+}
+
+main().catch(failAndExit);

@@ -1,0 +1,44 @@
+import type { Message } from '../../lib';
+import { checksumOf } from './Measure';
+
+/** What the work of one stream needs. It can be cloned for a thread. */
+export interface WorkSettings {
+  /** See `Job`. */
+  readonly steps: number;
+  /** In shared memory, with the fields of TALLY. Only this stream's work writes to it. */
+  readonly tally: Int32Array;
+}
+
+/** `result` is stored so that the compiler cannot leave the work out. */
+export const TALLY = { messages: 0, checksum: 1, result: 2 } as const;
+/** Keeps the tallies of two threads in different cache lines. */
+const TALLY_BYTES = 256;
+
+export const newTally = (): Int32Array => new Int32Array(new SharedArrayBuffer(TALLY_BYTES));
+
+/** Returns the work, which is the same function on the event loop and in a thread. */
+export function workOf({ steps, tally }: WorkSettings): (message: Message) => void {
+  let [messages, checksum] = [0, 0];
+  return ({ value }) => {
+    if (value === null) throw new Error('a message without a value');
+    tally[TALLY.result] = steps > 0 ? compute(messages + 1, steps) : parse(value);
+    checksum = (checksum + checksumOf(value)) | 0;
+    tally[TALLY.checksum] = checksum;
+    tally[TALLY.messages] = ++messages;
+  };
+}
+
+/** Runs a xorshift generator. Each step needs the one before, so no compiler can skip steps or run them in parallel. */
+function compute(seed: number, steps: number): number {
+  let state = seed | 0;
+  for (let step = 0; step < steps; step++) {
+    state ^= state << 13;
+    state ^= state >>> 17;
+    state ^= state << 5;
+  }
+  return state;
+}
+
+function parse(value: Buffer): number {
+  return (JSON.parse(value.toString()) as { user: number }).user;
+}
