@@ -1,4 +1,5 @@
 import { ConnectorError } from '../common/errors';
+import { ResponseTimer } from '../common/ResponseTimer';
 import { usesZookeeper } from '../config/configTable';
 import type { Context } from '../config/Context';
 import type { BrokerEndpoint } from '../kafka/connection/brokerVersions';
@@ -82,11 +83,11 @@ async function tryAll(
   brokers: readonly BrokerEndpoint[],
   pool: Pool,
   signal: AbortSignal,
-  limitMs?: number,
+  limitMs = Infinity,
 ): Promise<readonly Error[]> {
   const stopping = new AbortController();
   const stop = (): void => stopping.abort(signal.reason);
-  const timer = limitMs && setTimeout(() => stopping.abort(new ConnectTimeout(limitMs)), limitMs);
+  const timer = new ResponseTimer(limitMs, () => stopping.abort(new ConnectTimeout(limitMs)));
   signal.addEventListener('abort', stop);
   if (signal.aborted) stop();
   const tries = brokers.map((broker) => pool.take(broker, stopping.signal));
@@ -98,7 +99,7 @@ async function tryAll(
   } catch (failure) {
     return (failure as { errors: readonly Error[] }).errors;
   } finally {
-    clearTimeout(timer);
+    timer.clear();
     signal.removeEventListener('abort', stop);
     stop();
   }

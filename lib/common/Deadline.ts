@@ -1,21 +1,35 @@
-import { delay, MAX_INT, type MonotonicMs } from './delay';
+import { delay, type MonotonicMs } from './delay';
+import { ResponseTimer } from './ResponseTimer';
 import { untilAborted } from './signals';
 
-/** A time limit that starts now, and a signal that ends the work earlier. The reason of the signal must be an Error. */
+/**
+ * A time limit that starts now, and a signal that ends the work earlier. The reason of the signal must be an Error.
+ *
+ * While something waits under it (`run`, `during`, `watch` or `retry`), a `ResponseTimer` counts the time, so a blocked event
+ * loop does not use it up. Otherwise it follows the clock.
+ */
 export class Deadline {
   readonly limitMs: number;
-  readonly signal: AbortSignal;
-  readonly #endMs: MonotonicMs;
+  #signal: AbortSignal | undefined;
+  #endMs: MonotonicMs;
+  /** One for each wait. The oldest tells the time. */
+  readonly #timers = new Set<ResponseTimer>();
 
-  constructor(limitMs: number, signal: AbortSignal = new AbortController().signal) {
+  constructor(limitMs: number, signal?: AbortSignal) {
     this.limitMs = limitMs;
-    this.signal = signal;
+    this.#signal = signal;
     this.#endMs = performance.now() + limitMs;
+  }
+
+  /** Created only when needed, because each ZooKeeper request has a deadline, and signals are expensive. */
+  get signal(): AbortSignal {
+    return (this.#signal ??= new AbortController().signal);
   }
 
   /** 0 once the time is over. */
   get leftMs(): number {
-    return Math.max(0, this.#endMs - performance.now());
+    const [oldest] = this.#timers;
+    return oldest?.leftMs ?? Math.max(0, this.#endMs - performance.now());
   }
 
   get isOver(): boolean {
@@ -32,6 +46,27 @@ export class Deadline {
     return new Deadline(this.limitMs, signal);
   }
 
+  /** Calls back when the time is over. Returns the function that ends the wait, which must be called in either case. */
+  watch(onOver: () => void): () => void {
+    const timer = new ResponseTimer(this.leftMs, onOver);
+    this.#timers.add(timer);
+    return () => {
+      this.#endMs = performance.now() + this.leftMs;
+      this.#timers.delete(timer);
+      timer.clear();
+    };
+  }
+
+  /** Returns the result of work that keeps this deadline by itself, for example with shorter ones for its parts. */
+  async during<T>(work: () => Promise<T>): Promise<T> {
+    const endWait = this.watch(() => undefined);
+    try {
+      return await work();
+    } finally {
+      endWait();
+    }
+  }
+
   /**
    * Returns the result of the work. When the time is over, aborts its signal and rejects at once, whether the work reacts
    * to the signal or not.
@@ -43,13 +78,13 @@ export class Deadline {
     const { signal } = this;
     signal.throwIfAborted();
     const ending = new AbortController();
-    const timer = setTimeout(() => ending.abort(late()), Math.min(Math.ceil(this.leftMs), MAX_INT));
+    const endWait = this.watch(() => ending.abort(late()));
     const stop = (): void => ending.abort(signal.reason);
     signal.addEventListener('abort', stop, { once: true });
     try {
       return await untilAborted(work(ending.signal), ending.signal);
     } finally {
-      clearTimeout(timer);
+      endWait();
       signal.removeEventListener('abort', stop);
     }
   }
@@ -66,17 +101,19 @@ export interface RetryPolicy<T> {
  * Repeats an attempt until its result is final, or the pause would pass the deadline. Returns the last result. Rejects if
  * an attempt does, or with the reason of the signal if that is aborted during a pause.
  */
-export async function retry<T>(
+export function retry<T>(
   deadline: Deadline,
   attempt: (retries: number) => Promise<T>,
   policy: RetryPolicy<T>,
 ): Promise<T> {
-  for (let retries = 0; ; retries += 1) {
-    const result = await attempt(retries);
-    const pauseMs = policy.pauseMs(result, retries);
-    if (pauseMs === null || pauseMs >= deadline.leftMs) return result;
-    policy.onRetry?.(result, pauseMs);
-    await delay(pauseMs, deadline.signal);
-    deadline.signal.throwIfAborted();
-  }
+  return deadline.during(async () => {
+    for (let retries = 0; ; retries += 1) {
+      const result = await attempt(retries);
+      const pauseMs = policy.pauseMs(result, retries);
+      if (pauseMs === null || pauseMs >= deadline.leftMs) return result;
+      policy.onRetry?.(result, pauseMs);
+      await delay(pauseMs, deadline.signal);
+      deadline.signal.throwIfAborted();
+    }
+  });
 }

@@ -1,3 +1,5 @@
+import { ResponseTimer } from './ResponseTimer';
+
 /** Waits for the result, but rejects with the reason of the signal as soon as that is aborted. */
 export function untilAborted<T>(result: Promise<T>, signal: AbortSignal): Promise<T> {
   return new Promise((resolve, reject) => {
@@ -34,9 +36,9 @@ export async function withGracePeriod<T>(
   work: (signal: AbortSignal) => Promise<T>,
 ): Promise<T> {
   const ending = new AbortController();
-  let timer: NodeJS.Timeout | undefined;
+  let timer: ResponseTimer | undefined;
   const start = (): void => {
-    timer = setTimeout(() => ending.abort(signal.reason), graceMs);
+    timer = new ResponseTimer(graceMs, () => ending.abort(signal.reason));
   };
   if (signal.aborted) start();
   else signal.addEventListener('abort', start, { once: true });
@@ -44,6 +46,6 @@ export async function withGracePeriod<T>(
     return await work(ending.signal);
   } finally {
     signal.removeEventListener('abort', start);
-    clearTimeout(timer);
+    timer?.clear();
   }
 }

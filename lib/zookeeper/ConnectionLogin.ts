@@ -1,4 +1,5 @@
 import { errorText } from '../common/errorText';
+import { ResponseTimer } from '../common/ResponseTimer';
 import type { SaslExchange, SaslLogin } from '../security/sasl/SaslExchange';
 import type { ZooKeeperServer } from './connectString';
 import { readSaslResponse } from './responseLayout';
@@ -39,7 +40,7 @@ export class ConnectionLogin {
   /** Changed only by `#enter`. */
   #state: State = 'computing';
   /** The deadline of the current state. */
-  #timer: NodeJS.Timeout | undefined;
+  #timer: ResponseTimer | undefined;
   /** Also serves as the id of the last request. */
   #sentCount = 0;
 
@@ -117,12 +118,12 @@ export class ConnectionLogin {
   #enter(next: State): void {
     const { sasl, responseTimeoutMs, tokenTimeoutMs } = this.#options;
     this.#state = next;
-    clearTimeout(this.#timer);
+    this.#timer?.clear();
     if (next === 'over') return;
     const [missing, limitMs] =
       next === 'waiting' ? ['response to', responseTimeoutMs] : ['token for', tokenTimeoutMs];
     const why = `no ${missing} the ${sasl.mechanism} login within ${Math.round(limitMs)} ms`;
-    this.#timer = setTimeout(() => this.#fail({ why }), limitMs);
+    this.#timer = new ResponseTimer(limitMs, () => this.#fail({ why }));
   }
 }
 

@@ -1,3 +1,4 @@
+import type { Deadline } from '../common/Deadline';
 import { codeOfResponse, ZookeeperFailure, type FailureCode } from './sessionTypes';
 
 /** A Node callback. The package calls it at most once, or never. */
@@ -18,19 +19,17 @@ export class PendingRequests {
   }
 
   /** `start` sends the request, and the callback receives the response. */
-  send<T>(deadlineMs: number, start: (callback: Callback<T>) => void): Promise<T> {
+  send<T>(deadline: Deadline, start: (callback: Callback<T>) => void): Promise<T> {
     return new Promise((resolve, reject) => {
       const finish = (): boolean => {
-        clearTimeout(timer);
+        endWait();
         return this.#inFlight.delete(fail);
       };
       const fail = (failure: ZookeeperFailure): void => {
         if (finish()) reject(failure);
       };
-      const timer = setTimeout(
-        // Wait one more turn, so that a response that is already in the socket after a blocked event loop still counts.
-        () => setImmediate(() => fail(new ZookeeperFailure('DEADLINE', 'ZooKeeper did not respond in time'))),
-        Math.max(0, deadlineMs - performance.now()),
+      const endWait = deadline.watch(() =>
+        fail(new ZookeeperFailure('DEADLINE', 'ZooKeeper did not respond in time')),
       );
       this.#inFlight.add(fail);
       try {

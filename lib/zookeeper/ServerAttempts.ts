@@ -6,6 +6,7 @@ import { errorText } from '../common/errorText';
 import type { Server } from '../common/HostAddresses';
 import { thisMoment, type Moment } from '../common/lease';
 import type { Logger } from '../common/logger';
+import { ResponseTimer } from '../common/ResponseTimer';
 import { socketFrom, type Network } from '../common/socketFactory';
 import { ConnectionLogin } from './ConnectionLogin';
 import { probeServer } from './probeServer';
@@ -70,14 +71,16 @@ export class ServerAttempts {
   #serving: Server | undefined;
   /** The number of attempts since a lasting connection. The first round has no pauses. */
   #count = 0;
-  /** The pause before the next attempt, or the deadline of the current one. */
-  #timer: NodeJS.Timeout | undefined;
+  /** The pause before the next attempt. */
+  #pauseTimer: NodeJS.Timeout | undefined;
+  /** The time limit of the current attempt. */
+  #attemptTimer: ResponseTimer | undefined;
   /** Starts the next attempt at once. Set while there is no socket: in a pause, or while a route is being found. */
   #beginNext: (() => void) | undefined;
   /** Set while a route is being found. */
   #routing: AbortController | undefined;
   /** Probes the servers while a connection attempt is pending. */
-  #probeTimer: NodeJS.Timeout | undefined;
+  #probeTimer: ResponseTimer | undefined;
   #probes = new AbortController();
   /** Whether the current attempt has failed or led to a connection. */
   #isSettled = true;
@@ -192,7 +195,7 @@ export class ServerAttempts {
     };
     // The pause does not grow, so that a member resumes soon after an outage of any length.
     const limits = { firstMs: pauseMs, maxMs: pauseMs };
-    this.#timer = setTimeout(this.#beginNext, isPauseDue ? backoff(this.#count / length, limits) : 0);
+    this.#pauseTimer = setTimeout(this.#beginNext, isPauseDue ? backoff(this.#count / length, limits) : 0);
   }
 
   async #begin(): Promise<void> {
@@ -207,12 +210,12 @@ export class ServerAttempts {
     this.started = thisMoment();
     this.server = server;
     this.#isSettled = false;
-    this.#timer = setTimeout(() => {
+    this.#attemptTimer = new ResponseTimer(attemptTimeoutMs, () => {
       logger.warn('ZooKeeper server does not respond', { ...this.server, attemptTimeoutMs });
       this.#giveUpAttempt();
-    }, attemptTimeoutMs);
+    });
     // If the server serves clients and still does not respond, it is slow, and another attempt would not be faster.
-    if (!isKnownToServe) this.#probeTimer = setInterval(() => this.#probeAll(), PROBE_INTERVAL_MS);
+    if (!isKnownToServe) this.#probeTimer = this.#scheduleProbes();
     const { signal } = (this.#routing = new AbortController());
     const route = await this.#routeTo(server, signal).catch((error: unknown) => ({ why: errorText(error) }));
     if (signal.aborted) return;
@@ -267,6 +270,14 @@ export class ServerAttempts {
     else this.#options.connections.socket?.destroy();
   }
 
+  /** Each round of probes has until the next one. */
+  #scheduleProbes(): ResponseTimer {
+    return new ResponseTimer(PROBE_INTERVAL_MS, () => {
+      this.#probeTimer = this.#scheduleProbes();
+      this.#probeAll();
+    });
+  }
+
   #probeAll(): void {
     const { security, socketFactory } = this.#options;
     this.#probes.abort();
@@ -286,8 +297,9 @@ export class ServerAttempts {
   }
 
   #endAttempt(): void {
-    clearTimeout(this.#timer);
-    clearInterval(this.#probeTimer);
+    clearTimeout(this.#pauseTimer);
+    this.#attemptTimer?.clear();
+    this.#probeTimer?.clear();
     this.#routing?.abort();
     this.#probes.abort();
   }

@@ -10,9 +10,11 @@ import {
   type Stat,
 } from 'node-zookeeper-client';
 
+import type { Deadline } from '../common/Deadline';
 import { errorText } from '../common/errorText';
 import type { Server } from '../common/HostAddresses';
 import type { Logger } from '../common/logger';
+import { ResponseTimer } from '../common/ResponseTimer';
 import type { Network } from '../common/socketFactory';
 import { parseConnectString } from './connectString';
 import { PendingRequests, type Callback } from './PendingRequests';
@@ -189,30 +191,27 @@ export class ZookeeperClient {
    * Resolves with true at once or with the next connection; with false at the deadline, or when `failRequests` or
    * `giveUp` ends the wait.
    */
-  untilConnected(deadlineMs = Infinity): Promise<boolean> {
+  untilConnected(deadline?: Deadline): Promise<boolean> {
     if (this.#connected || this.#givenUp) return Promise.resolve(this.#connected);
     return new Promise((resolve) => {
       const settle = (connected: boolean): void => {
-        clearTimeout(timer);
+        endWait?.();
         this.#waiting.delete(settle);
         resolve(connected);
       };
-      const timer =
-        deadlineMs === Infinity
-          ? undefined
-          : setTimeout(settle, Math.max(0, deadlineMs - performance.now()), false);
+      const endWait = deadline?.watch(() => settle(false));
       this.#waiting.add(settle);
     });
   }
 
-  exists(path: string, watch: boolean, deadlineMs: number): Promise<ZnodeStat | null> {
-    return this.#request<Stat | null>(deadlineMs, (callback) =>
+  exists(path: string, watch: boolean, deadline: Deadline): Promise<ZnodeStat | null> {
+    return this.#request<Stat | null>(deadline, (callback) =>
       watch ? this.#client.exists(path, this.#watcher, callback) : this.#client.exists(path, callback),
     ).then((stat) => (stat ? statOf(stat) : null));
   }
 
-  read(path: string, watch: boolean, deadlineMs: number): Promise<Znode> {
-    return this.#request<Znode>(deadlineMs, (callback) => {
+  read(path: string, watch: boolean, deadline: Deadline): Promise<Znode> {
+    return this.#request<Znode>(deadline, (callback) => {
       const onData = (error: unknown, data: Buffer | undefined, stat: Stat): void =>
         error ? callback(error) : callback(null, { data: data ?? EMPTY, ...statOf(stat) });
       if (watch) this.#client.getData(path, this.#watcher, onData);
@@ -220,8 +219,8 @@ export class ZookeeperClient {
     });
   }
 
-  children(path: string, watch: boolean, deadlineMs: number): Promise<string[]> {
-    return this.#request<string[] | undefined>(deadlineMs, (callback) =>
+  children(path: string, watch: boolean, deadline: Deadline): Promise<string[]> {
+    return this.#request<string[] | undefined>(deadline, (callback) =>
       watch
         ? this.#client.getChildren(path, this.#watcher, callback)
         : this.#client.getChildren(path, callback),
@@ -233,28 +232,28 @@ export class ZookeeperClient {
     data: Buffer | null,
     kind: ZnodeKind,
     access: ZnodeAccess,
-    deadlineMs: number,
+    deadline: Deadline,
   ): Promise<unknown> {
     const mode = kind === 'ephemeral' ? CreateMode.EPHEMERAL : CreateMode.PERSISTENT;
     const acls = ACLS[access];
-    return this.#request(deadlineMs, (callback) =>
+    return this.#request(deadline, (callback) =>
       data === null
         ? this.#client.create(path, acls, mode, callback)
         : this.#client.create(path, data, acls, mode, callback),
     );
   }
 
-  write(path: string, data: Buffer, version: number, deadlineMs: number): Promise<unknown> {
-    return this.#request(deadlineMs, (callback) => this.#client.setData(path, data, version, callback));
+  write(path: string, data: Buffer, version: number, deadline: Deadline): Promise<unknown> {
+    return this.#request(deadline, (callback) => this.#client.setData(path, data, version, callback));
   }
 
-  remove(path: string, version: number, deadlineMs: number): Promise<unknown> {
-    return this.#request(deadlineMs, (callback) => this.#client.remove(path, version, callback));
+  remove(path: string, version: number, deadline: Deadline): Promise<unknown> {
+    return this.#request(deadline, (callback) => this.#client.remove(path, version, callback));
   }
 
   /** A transaction that deletes a node, whatever its version is, and creates an ephemeral one in its place. */
-  recreate(path: string, data: Buffer, access: ZnodeAccess, deadlineMs: number): Promise<unknown> {
-    return this.#request(deadlineMs, (callback) =>
+  recreate(path: string, data: Buffer, access: ZnodeAccess, deadline: Deadline): Promise<unknown> {
+    return this.#request(deadline, (callback) =>
       this.#client
         .transaction()
         .remove(path, -1)
@@ -268,10 +267,8 @@ export class ZookeeperClient {
   }
 
   /** A transaction that only checks a node. The leader of the ensemble must process it. */
-  check(path: string, deadlineMs: number): Promise<unknown> {
-    return this.#request(deadlineMs, (callback) =>
-      this.#client.transaction().check(path, -1).commit(callback),
-    );
+  check(path: string, deadline: Deadline): Promise<unknown> {
+    return this.#request(deadline, (callback) => this.#client.transaction().check(path, -1).commit(callback));
   }
 
   /** Cuts the current connection. The session stays alive, and the next server is tried. */
@@ -318,7 +315,7 @@ export class ZookeeperClient {
     this.#closed?.();
   }
 
-  #request<T>(deadlineMs: number, start: (callback: Callback<T>) => void): Promise<T> {
+  #request<T>(deadline: Deadline, start: (callback: Callback<T>) => void): Promise<T> {
     if (!this.#connected)
       return Promise.reject(new ZookeeperFailure('NOT_CONNECTED', 'not connected to ZooKeeper'));
     // The package writes each request by itself. A rebalance sends hundreds, which then take one system call.
@@ -327,7 +324,7 @@ export class ZookeeperClient {
       socket.cork();
       process.nextTick(() => socket.uncork());
     }
-    return this.#pending.send(deadlineMs, start);
+    return this.#pending.send(deadline, start);
   }
 
   #requestFailed(code: FailureCode): void {
@@ -339,13 +336,13 @@ export class ZookeeperClient {
 
   /** Returns false if the connection broke before the response. */
   async #closeOnce(): Promise<boolean> {
-    const timer = setTimeout(() => this.dropConnection(), CLOSE_RESPONSE_TIMEOUT_MS);
+    const timer = new ResponseTimer(CLOSE_RESPONSE_TIMEOUT_MS, () => this.dropConnection());
     await new Promise<void>((resolve) => {
       this.#hasCloseResponse = false;
       this.#closed = resolve;
       this.#client.close();
     });
-    clearTimeout(timer);
+    timer.clear();
     this.#closed = undefined;
     return this.#hasCloseResponse || this.#givenUp;
   }

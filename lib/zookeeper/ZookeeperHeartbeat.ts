@@ -1,3 +1,5 @@
+import { Deadline } from '../common/Deadline';
+import type { MonotonicMs } from '../common/delay';
 import { thisMoment, type Moment } from '../common/lease';
 import type { Logger } from '../common/logger';
 import { failureCode, type FailureCode } from './sessionTypes';
@@ -63,7 +65,7 @@ export class ZookeeperHeartbeat {
   start(): void {
     this.stop();
     this.#sent = [];
-    this.#beat(this.#run);
+    this.#beat(this.#run, 0);
   }
 
   stop(): void {
@@ -71,11 +73,13 @@ export class ZookeeperHeartbeat {
     clearTimeout(this.#timer);
   }
 
-  #beat(run: number): void {
+  #beat(run: number, dueMs: MonotonicMs): void {
     const { client, logger } = this.#options;
     const sent = thisMoment();
-    const nextMs = sent.ms + client.timeoutMs / BEATS_PER_TIMEOUT;
-    void this.#send(nextMs).then((hasResponse) => {
+    const intervalMs = client.timeoutMs / BEATS_PER_TIMEOUT;
+    // An early heartbeat may not extend the lease, so it must not postpone the one that is due.
+    const nextMs = sent.ms < dueMs ? dueMs : sent.ms + intervalMs;
+    void this.#send(new Deadline(intervalMs)).then((hasResponse) => {
       if (hasResponse) this.#isKindKnown = true;
       else if (!this.#isKindKnown) this.#kind = this.#kind === 'transaction' ? 'write' : 'transaction';
       if (run !== this.#run) return;
@@ -89,7 +93,7 @@ export class ZookeeperHeartbeat {
       this.#acknowledged(sent);
       const nowMs = performance.now();
       const waitMs = nextMs - nowMs;
-      if (waitMs <= nowMs - sent.ms) this.#beat(run);
+      if (waitMs <= nowMs - sent.ms) this.#beat(run, nextMs);
       else this.#wait(run, nextMs);
     });
   }
@@ -101,7 +105,7 @@ export class ZookeeperHeartbeat {
     const waitMs = Math.max(0, wakeMs - performance.now());
     this.#timer = setTimeout(() => {
       const nowMs = performance.now();
-      if (nowMs >= nextMs || nowMs - wakeMs > stepMs / 2) this.#beat(run);
+      if (nowMs >= nextMs || nowMs - wakeMs > stepMs / 2) this.#beat(run, nextMs);
       else this.#wait(run, nextMs);
     }, waitMs);
   }
@@ -115,11 +119,11 @@ export class ZookeeperHeartbeat {
   }
 
   /** Returns true if the leader responded. */
-  async #send(deadlineMs: number): Promise<boolean> {
+  async #send(deadline: Deadline): Promise<boolean> {
     const { client } = this.#options;
     try {
-      if (this.#kind === 'transaction') await client.check(this.heartbeatPath, deadlineMs);
-      else await client.write(ABSENT_PATH, Buffer.alloc(0), IMPOSSIBLE_VERSION, deadlineMs);
+      if (this.#kind === 'transaction') await client.check(this.heartbeatPath, deadline);
+      else await client.write(ABSENT_PATH, Buffer.alloc(0), IMPOSSIBLE_VERSION, deadline);
       return true;
     } catch (error) {
       return LEADER_RESPONSES.has(failureCode(error));

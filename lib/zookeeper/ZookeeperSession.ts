@@ -1,3 +1,4 @@
+import { Deadline } from '../common/Deadline';
 import { ConnectorError } from '../common/errors';
 import { HostAddresses, type Server } from '../common/HostAddresses';
 import type { Moment, SessionState } from '../common/lease';
@@ -121,7 +122,7 @@ export class ZookeeperSession {
     this.#requests = new SessionRequests({
       client: this.#client,
       accessOf: options.accessOf ?? (() => 'open'),
-      ready: (path, deadlineMs) => this.#ready(path, deadlineMs),
+      ready: (path, deadline) => this.#ready(path, deadline),
       finalError: (path) => this.#finalError(path),
     });
   }
@@ -269,7 +270,7 @@ export class ZookeeperSession {
 
   async #open(): Promise<void> {
     const { signal, connectionTimeoutMs } = this.#options;
-    const deadlineMs = performance.now() + connectionTimeoutMs;
+    const deadline = new Deadline(connectionTimeoutMs);
     const closed = new ConnectorError(
       'CONNECTOR_CLOSED',
       'The connector was closed while it connected to ZooKeeper.',
@@ -279,7 +280,7 @@ export class ZookeeperSession {
     signal?.addEventListener('abort', abort, { once: true });
     try {
       this.#client.connect();
-      if ((await this.#requests.exists('/', false, deadlineMs)) === null) throw chrootMissing(this.#options);
+      if ((await this.#requests.exists('/', false, deadline)) === null) throw chrootMissing(this.#options);
     } catch (error) {
       // Newer servers refuse `exists` without the right to read. The chroot is there, and nodes below it may be open.
       if (ConnectorError.is(error) && failureCode(error.cause) === 'NO_AUTH') return;
@@ -372,15 +373,15 @@ export class ZookeeperSession {
     clearTimeout(timer);
   }
 
-  async #ready(path: string, deadlineMs: number): Promise<void> {
+  async #ready(path: string, deadline: Deadline): Promise<void> {
     for (;;) {
       this.#loseIfLeaseOver();
       const finalError = this.#finalError(path);
       if (finalError) throw finalError;
       if (this.#client.isConnected && this.isValid) return;
-      if (performance.now() >= deadlineMs) throw noConnection(path, this.#client.failures);
+      if (deadline.isOver) throw noConnection(path, this.#client.failures);
       if (this.#client.isConnected) await this.#untilDropped();
-      else await this.#client.untilConnected(deadlineMs);
+      else await this.#client.untilConnected(deadline);
     }
   }
 

@@ -1,3 +1,4 @@
+import { Deadline } from '../common/Deadline';
 import { ConnectorError } from '../common/errors';
 import { requestError } from './sessionErrors';
 import {
@@ -23,14 +24,14 @@ export interface RequestGate {
   /** The access to a node that is created at this path. */
   accessOf(path: string): ZnodeAccess;
   /** Resolves when connected. Rejects at the deadline, or when the session is over. */
-  ready(path: string, deadlineMs: number): Promise<void>;
+  ready(path: string, deadline: Deadline): Promise<void>;
   /** Why no more requests are possible; undefined while the session is alive. */
   finalError(path: string): ConnectorError | undefined;
 }
 
 interface Change<Result> {
   readonly path: string;
-  readonly deadlineMs: number;
+  readonly deadline: Deadline;
   /** To check the size limit. */
   readonly data: Buffer | null;
   /** Called with a connection, before each attempt. If it rejects, so does the change. */
@@ -55,16 +56,16 @@ export class SessionRequests {
     this.#gate = gate;
   }
 
-  exists(path: string, watch: boolean, deadlineMs = this.#deadlineMs()): Promise<ZnodeStat | null> {
-    return this.#retryRead(path, deadlineMs, () => this.#gate.client.exists(path, watch, deadlineMs));
+  exists(path: string, watch: boolean, deadline = this.#deadline()): Promise<ZnodeStat | null> {
+    return this.#retryRead(path, deadline, () => this.#gate.client.exists(path, watch, deadline));
   }
 
-  read(path: string, watch: boolean, deadlineMs = this.#deadlineMs()): Promise<Znode | null> {
-    return this.#orAbsent(path, watch, deadlineMs, () => this.#gate.client.read(path, watch, deadlineMs));
+  read(path: string, watch: boolean, deadline = this.#deadline()): Promise<Znode | null> {
+    return this.#orAbsent(path, watch, deadline, () => this.#gate.client.read(path, watch, deadline));
   }
 
-  children(path: string, watch: boolean, deadlineMs = this.#deadlineMs()): Promise<string[] | null> {
-    return this.#orAbsent(path, watch, deadlineMs, () => this.#gate.client.children(path, watch, deadlineMs));
+  children(path: string, watch: boolean, deadline = this.#deadline()): Promise<string[] | null> {
+    return this.#orAbsent(path, watch, deadline, () => this.#gate.client.children(path, watch, deadline));
   }
 
   create(
@@ -72,20 +73,20 @@ export class SessionRequests {
     data: Buffer | null,
     kind: ZnodeKind,
     check?: () => Promise<void>,
-    deadlineMs = this.#deadlineMs(),
+    deadline = this.#deadline(),
   ): Promise<'created' | 'exists' | 'no-parent'> {
     const { client } = this.#gate;
     const access = this.#gate.accessOf(path);
     return this.#change({
       path,
       data,
-      deadlineMs,
+      deadline,
       check,
-      attempt: () => client.create(path, data, kind, access, deadlineMs),
+      attempt: () => client.create(path, data, kind, access, deadline),
       done: 'created',
       results: { NODE_EXISTS: 'exists', NO_NODE: 'no-parent' },
       settle: async () => {
-        const node = await this.read(path, false, deadlineMs);
+        const node = await this.read(path, false, deadline);
         if (node === null) return 'repeat';
         const isOwn = kind === 'ephemeral' && node.ephemeralOwner === client.sessionId;
         return isOwn && node.data.equals(data ?? Buffer.alloc(0)) ? 'created' : 'exists';
@@ -98,15 +99,15 @@ export class SessionRequests {
     data: Buffer | null,
     kind: ZnodeKind,
     check?: () => Promise<void>,
-    deadlineMs = this.#deadlineMs(),
+    deadline = this.#deadline(),
   ): Promise<'created' | 'exists'> {
     for (let round = 0; round < MAX_ROUNDS; round += 1) {
-      const result = await this.create(path, data, kind, check, deadlineMs);
+      const result = await this.create(path, data, kind, check, deadline);
       if (result !== 'no-parent') return result;
       const parent = path.slice(0, path.lastIndexOf('/'));
       // The chroot itself is gone. A consumer must not create it.
       if (parent === '') break;
-      await this.createWithParents(parent, null, 'persistent', undefined, deadlineMs);
+      await this.createWithParents(parent, null, 'persistent', undefined, deadline);
     }
     throw new ConnectorError('ZOOKEEPER_UNREACHABLE', `The parents of ${path} keep disappearing.`, {
       path,
@@ -114,13 +115,13 @@ export class SessionRequests {
   }
 
   write(path: string, data: Buffer, check?: () => Promise<void>): Promise<'written' | 'absent'> {
-    const deadlineMs = this.#deadlineMs();
+    const deadline = this.#deadline();
     return this.#change({
       path,
       data,
-      deadlineMs,
+      deadline,
       check,
-      attempt: () => this.#gate.client.write(path, data, -1, deadlineMs),
+      attempt: () => this.#gate.client.write(path, data, -1, deadline),
       done: 'written',
       results: { NO_NODE: 'absent' },
       settle: () => Promise.resolve('repeat'),
@@ -128,12 +129,12 @@ export class SessionRequests {
   }
 
   replace(path: string, data: Buffer, version: number): Promise<'written' | 'absent' | 'changed'> {
-    const deadlineMs = this.#deadlineMs();
+    const deadline = this.#deadline();
     return this.#change({
       path,
       data,
-      deadlineMs,
-      attempt: () => this.#gate.client.write(path, data, version, deadlineMs),
+      deadline,
+      attempt: () => this.#gate.client.write(path, data, version, deadline),
       done: 'written',
       results: { NO_NODE: 'absent', BAD_VERSION: 'changed' },
       settle: () => Promise.resolve('repeat'),
@@ -141,17 +142,17 @@ export class SessionRequests {
   }
 
   remove(path: string, version = -1): Promise<'removed' | 'absent' | 'changed'> {
-    const deadlineMs = this.#deadlineMs();
+    const deadline = this.#deadline();
     const { client } = this.#gate;
     return this.#change({
       path,
       data: null,
-      deadlineMs,
-      attempt: () => client.remove(path, version, deadlineMs),
+      deadline,
+      attempt: () => client.remove(path, version, deadline),
       done: 'removed',
       results: { NO_NODE: 'absent', BAD_VERSION: 'changed' },
       settle: async () => {
-        const node = await this.exists(path, false, deadlineMs);
+        const node = await this.exists(path, false, deadline);
         if (node === null) return 'removed';
         if (version !== -1 && node.version !== version) return 'changed';
         // Another session may have created its node after the deletion. Repeating the request would delete that one.
@@ -163,26 +164,26 @@ export class SessionRequests {
   }
 
   recreate(path: string, data: Buffer): Promise<'recreated' | 'absent'> {
-    const deadlineMs = this.#deadlineMs();
+    const deadline = this.#deadline();
     const { client } = this.#gate;
     /** The node that the last transaction was to replace. */
     let old: ZnodeStat | undefined;
     return this.#change({
       path,
       data,
-      deadlineMs,
+      deadline,
       attempt: async () => {
         // A transaction cannot check the owner, so this does, right before it and on the same connection.
-        const node = await client.exists(path, false, deadlineMs);
+        const node = await client.exists(path, false, deadline);
         if (node?.ephemeralOwner !== client.sessionId)
           throw new ZookeeperFailure('NO_NODE', 'this session has no such node');
         old = node;
-        await client.recreate(path, data, this.#gate.accessOf(path), deadlineMs);
+        await client.recreate(path, data, this.#gate.accessOf(path), deadline);
       },
       done: 'recreated',
       results: { NO_NODE: 'absent' },
       settle: async () => {
-        const node = await this.read(path, false, deadlineMs);
+        const node = await this.read(path, false, deadline);
         if (node?.ephemeralOwner !== client.sessionId) return 'absent';
         const isNew = old !== undefined && node.createdBy !== old.createdBy;
         return isNew && node.data.equals(data) ? 'recreated' : 'repeat';
@@ -190,14 +191,14 @@ export class SessionRequests {
     });
   }
 
-  #deadlineMs(): number {
-    return performance.now() + this.#gate.client.timeoutMs;
+  #deadline(): Deadline {
+    return new Deadline(this.#gate.client.timeoutMs);
   }
 
   /** A read can be repeated on the next connection. */
-  async #retryRead<T>(path: string, deadlineMs: number, attempt: () => Promise<T>): Promise<T> {
+  async #retryRead<T>(path: string, deadline: Deadline, attempt: () => Promise<T>): Promise<T> {
     for (;;) {
-      await this.#gate.ready(path, deadlineMs);
+      await this.#gate.ready(path, deadline);
       try {
         return await attempt();
       } catch (error) {
@@ -210,30 +211,30 @@ export class SessionRequests {
   async #orAbsent<T>(
     path: string,
     watch: boolean,
-    deadlineMs: number,
+    deadline: Deadline,
     attempt: () => Promise<T>,
   ): Promise<T | null> {
     for (;;) {
-      const result = await this.#retryRead(path, deadlineMs, () =>
+      const result = await this.#retryRead(path, deadline, () =>
         attempt().catch((error: unknown) => {
           if (failureCode(error) === 'NO_NODE') return null;
           throw error;
         }),
       );
-      if (result !== null || !watch || (await this.exists(path, true, deadlineMs)) === null) return result;
+      if (result !== null || !watch || (await this.exists(path, true, deadline)) === null) return result;
       // The node was created in between.
     }
   }
 
   async #change<Result>(change: Change<Result>): Promise<Result> {
-    const { path, deadlineMs, data } = change;
+    const { path, deadline, data } = change;
     const sizeBytes = Buffer.byteLength(path) + (data?.length ?? 0);
     if (sizeBytes > MAX_BYTES) {
       const limit = `the path and data of a node can have ${MAX_BYTES} bytes together, but these have ${sizeBytes}`;
       throw new ConnectorError('CONFIG_INVALID', `${path} cannot be written: ${limit}.`, { path });
     }
     for (;;) {
-      await this.#gate.ready(path, deadlineMs);
+      await this.#gate.ready(path, deadline);
       if (change.check) await change.check();
       try {
         await change.attempt();

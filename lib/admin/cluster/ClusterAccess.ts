@@ -5,6 +5,7 @@ import type { MetadataCache } from '../../cluster/MetadataCache';
 import { ConnectorError } from '../../common/errors';
 import { Events } from '../../common/events';
 import { orError, orNull } from '../../common/orError';
+import { ResponseTimer } from '../../common/ResponseTimer';
 import type { Codecs } from '../../kafka/compression/codecs';
 import { loadSocketSource } from '../../kafka/connection/brokerSocket';
 import type { ClientSetup } from '../../setUpClient';
@@ -57,7 +58,7 @@ export async function withCluster<T>(
     cluster.close(reason);
     orNull(zookeeper)?.session.end();
   };
-  const timer = setTimeout(end, setup.timeoutMs);
+  const timer = new ResponseTimer(setup.timeoutMs, end);
   setup.signal.addEventListener('abort', end);
   try {
     const call = { ...setup, signal };
@@ -67,7 +68,7 @@ export async function withCluster<T>(
     if (ConnectorError.is(metadata) && orNull(zookeeper) === null) throw metadata;
     return await work({ ...call, zookeeper, cluster, metadata });
   } finally {
-    clearTimeout(timer);
+    timer.clear();
     setup.signal.removeEventListener('abort', end);
     end();
     await orNull(zookeeper)?.session.close();

@@ -3,6 +3,7 @@ import type { Socket } from 'node:net';
 import { ConnectorError } from '../../common/errors';
 import { errorText, isHangUp } from '../../common/errorText';
 import { atAddress } from '../../common/HostAddresses';
+import { ResponseTimer } from '../../common/ResponseTimer';
 import type { BrokerSecurity } from '../../security/connectionSecurity';
 import { tlsAdvice } from '../../security/tlsAdvice';
 import { ByteWriter } from '../protocol/encoding/ByteWriter';
@@ -204,8 +205,7 @@ export class BrokerRequests implements LoginConnection {
       }
       const { id, frame, headBytes, read } = prepare();
       let seenBytes = 0;
-      let timer: NodeJS.Timeout | undefined;
-      let grace: NodeJS.Immediate | undefined;
+      let timer: ResponseTimer | undefined;
       let isSettled = false;
       const expire = async (): Promise<void> => {
         // A long response on a slow link is fine as long as bytes keep arriving (like SO_TIMEOUT in the JVM).
@@ -216,8 +216,7 @@ export class BrokerRequests implements LoginConnection {
       };
       const startTimer = (): void => {
         seenBytes = this.#receivedBytes;
-        // After a blocked event loop, timers run before I/O, so the response may already be in the socket.
-        timer = setTimeout(() => (grace = setImmediate(() => void expire())), timeoutMs);
+        timer = new ResponseTimer(timeoutMs, () => void expire());
       };
       startTimer();
       const onAbort = (): void => {
@@ -226,8 +225,7 @@ export class BrokerRequests implements LoginConnection {
       };
       const settle = (): void => {
         isSettled = true;
-        clearTimeout(timer);
-        clearImmediate(grace);
+        timer?.clear();
         signal?.removeEventListener('abort', onAbort);
       };
       signal?.addEventListener('abort', onAbort);

@@ -5,6 +5,7 @@ import { Deadline } from '../../common/Deadline';
 import { ConnectorError } from '../../common/errors';
 import { errorText, isHangUp } from '../../common/errorText';
 import { atAddress, type Server } from '../../common/HostAddresses';
+import { ResponseTimer } from '../../common/ResponseTimer';
 import { socketFrom, type SocketFactory } from '../../common/socketFactory';
 import { tlsOptions, type TlsSettings } from '../../security/connectionSecurity';
 import { tlsAdvice } from '../../security/tlsAdvice';
@@ -154,7 +155,7 @@ function openSocket(
     tls?.contexts.watch(socket);
     socket.pause();
     const settle = (): void => {
-      clearTimeout(timer);
+      timer.clear();
       signal?.removeEventListener('abort', onAbort);
       socket.off(opened, onConnect).off('error', onError).off('close', onClose);
     };
@@ -177,7 +178,7 @@ function openSocket(
     const onError = (error: Error): void => fail(`${errorText(error)}${isHangUp(error) ? hint : ''}`, error);
     const onClose = (): void => fail(`the connection was closed immediately${hint}`);
     const onAbort = (): void => fail(abortText(signal?.reason, 'not open'), signal?.reason);
-    const timer = setTimeout(() => fail(`not open within ${timeoutMs} ms${hint}`), timeoutMs);
+    const timer = new ResponseTimer(timeoutMs, () => fail(`not open within ${timeoutMs} ms${hint}`));
     signal?.addEventListener('abort', onAbort);
     socket.on(opened, onConnect).on('error', onError).on('close', onClose);
     if (options.socketFactory && !tls) onConnect();

@@ -1,4 +1,7 @@
+import { setImmediate as nextTurn } from 'node:timers/promises';
+
 import { Deadline, retry } from '../../../lib/common/Deadline';
+import { amidBlocks, blockEventLoop } from '../../support/blockEventLoop';
 import { leavesNothing } from '../kafka/support/leavesNothing';
 
 const LATE = new Error('late');
@@ -35,6 +38,33 @@ describe('work with a deadline', () => {
       await expect(deadline.restarted().run(work)).rejects.toBe(LATE);
       expect(work).toHaveBeenCalledTimes(1);
     });
+  });
+});
+
+describe('a deadline that is shorter than a block of the event loop', () => {
+  const [LIMIT_MS, BLOCK_MS] = [80, 90];
+
+  it('lasts for several waits in a row that each cost a block', async () => {
+    const deadline = new Deadline(LIMIT_MS);
+    const blocked = async (): Promise<void> => {
+      blockEventLoop(BLOCK_MS);
+      await nextTurn();
+    };
+    await deadline.during(async () => {
+      for (let waits = 0; waits < 3; waits += 1) await deadline.atMost(LIMIT_MS).run(blocked);
+      expect(deadline.isOver).toBe(false);
+    });
+  });
+
+  it('is not used up by the pauses between attempts', async () => {
+    const pauseMs = (result: number): number | null => (result === 2 ? null : 1);
+    expect(await amidBlocks(BLOCK_MS, retry(new Deadline(LIMIT_MS), count, { pauseMs }))).toBe(2);
+  });
+
+  it('follows the clock while nothing waits under it', () => {
+    const deadline = new Deadline(LIMIT_MS);
+    blockEventLoop(BLOCK_MS);
+    expect(deadline.isOver).toBe(true);
   });
 });
 

@@ -12,7 +12,7 @@ let addresses: HostAddresses;
 let warnings: string[];
 
 beforeEach(() => {
-  jest.useFakeTimers({ doNotFake: ['nextTick'] });
+  jest.useFakeTimers({ doNotFake: ['setImmediate', 'nextTick'] });
   resolver = new StandInResolver();
   name = resolver.add(SERVER.host, [A, B, C]);
   warnings = [];

@@ -77,7 +77,7 @@ describe('a request with a timeout of minutes', () => {
     connection.close();
     await expect(pending).rejects.toThrow('connection closed');
     const started = starts.mock.results.filter(
-      (_, index) => starts.mock.calls[index]?.[1] === minutes.timeoutMs,
+      (_, index) => (starts.mock.calls[index]?.[1] ?? 0) > options.timeoutMs,
     );
     expect(started).toHaveLength(2);
     const ended = ends.mock.calls.map(([timer]) => timer);

@@ -107,7 +107,9 @@ describe("An application's mechanism", () => {
   it('causes BROKER_ERROR in the check before a start if it hangs', async () => {
     await using broker = await FakeBroker.start(echoing());
     jest.useFakeTimers({ doNotFake: ['setImmediate', 'nextTick'] });
-    const options = optionsWith(hanging(() => jest.advanceTimersToNextTimer()));
+    // The limit of the check, and then that of the mechanism.
+    const limitsMs = [5_000, 20_000];
+    const options = optionsWith(hanging(() => jest.advanceTimersByTime(limitsMs.shift() ?? 0)));
     const failures = await connectionErrors(
       [broker.endpoint],
       {

@@ -1,0 +1,19 @@
+import { setImmediate as nextTurn } from 'node:timers/promises';
+
+/** Like synchronous work of this length, but without using the processor. */
+export function blockEventLoop(ms: number): void {
+  Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, ms);
+}
+
+/** Blocks the event loop in each of its turns, until the work has ended. */
+export async function amidBlocks<T>(blockMs: number, work: Promise<T>): Promise<T> {
+  const state = { isPending: true };
+  const ended = (): void => void (state.isPending = false);
+  work.then(ended, ended);
+  await nextTurn();
+  while (state.isPending) {
+    blockEventLoop(blockMs);
+    await nextTurn();
+  }
+  return work;
+}
