@@ -97,12 +97,15 @@ export class GroupCoordinator {
     return this.#turns.add(() => work({ connect: this.#connect, send: this.#send }));
   }
 
-  /** While the coordinator holds back a request: sends it another one, on the shared connection. Null without a response. */
-  async sendMeanwhile<T>(request: KafkaRequest<T>, signal: AbortSignal): Promise<T | null> {
+  /** Sends the coordinator a request on the shared connection, so that it needs no turn. Null without a response. */
+  async sendMeanwhile<T>(
+    request: (coordinator: BrokerEndpoint) => KafkaRequest<T>,
+    signal: AbortSignal,
+  ): Promise<T | null> {
     const broker = this.#connection?.broker;
     if (broker === undefined) return null;
     return new Deadline(CHECK_LIMIT_MS, signal)
-      .run((ending) => this.#cluster.pool.request(broker, request, { signal: ending }))
+      .run((ending) => this.#cluster.pool.request(broker, request(broker), { signal: ending }))
       .catch(() => null);
   }
 
@@ -135,7 +138,7 @@ export class GroupCoordinator {
       }
     }
     // The long wait is for the response. A silent broker must not use it up before the request is sent.
-    const connection = await this.#open(deadline.atMost(checkAfterMs ?? Infinity));
+    const connection = await deadline.during(() => this.#open(deadline.atMost(checkAfterMs ?? Infinity)));
     return this.#sendOn(connection, request, limits);
   };
 

@@ -37,6 +37,8 @@ export class SessionLease implements Lease {
   #hasReportedJump = false;
   /** Called at the next renewal. */
   readonly #waiting = new Set<() => void>();
+  /** Called at the next renewal, or at the end. */
+  readonly #undecided: (() => void)[] = [];
 
   constructor(events: SessionLeaseEvents) {
     this.#events = events;
@@ -63,6 +65,14 @@ export class SessionLease implements Lease {
     this.check();
   }
 
+  /**
+   * After a blocked event loop, the lease may have expired although the response that renews it is waiting in the socket.
+   * Resolves when it has been renewed or ended, which takes at most a turn of the event loop; at once if it has not expired.
+   */
+  async untilDecided(): Promise<void> {
+    if (this.#isUndecided) await new Promise<void>((resolve) => this.#undecided.push(resolve));
+  }
+
   /** Extends the lease. The leader started the session's timeout at this moment or later. */
   extend(from: Moment, timeoutMs: number): void {
     this.renewedAtMs = from.ms;
@@ -71,6 +81,7 @@ export class SessionLease implements Lease {
     this.#hasReportedJump = false;
     this.#blocks = new EventLoopBlocks();
     this.#watch(timeoutMs / CHECKS_PER_TIMEOUT);
+    this.#decide();
     this.check();
     if (!this.isValid) return;
     const waiting = [...this.#waiting];
@@ -91,6 +102,15 @@ export class SessionLease implements Lease {
     this.endsAtMs = 0;
     clearTimeout(this.#timer);
     this.#waiting.clear();
+    this.#decide();
+  }
+
+  get #isUndecided(): boolean {
+    return this.validUntilMs !== 0 && this.isOver;
+  }
+
+  #decide(): void {
+    for (const resolve of this.#undecided.splice(0)) resolve();
   }
 
   #watch(stepMs: number): void {
@@ -104,7 +124,7 @@ export class SessionLease implements Lease {
       }
       // Wait one more turn: a response that is already in the socket may renew the lease.
       setImmediate(() => {
-        if (this.validUntilMs !== 0 && this.isOver) this.#events.over();
+        if (this.#isUndecided) this.#events.over();
       });
     }, waitMs);
   }
@@ -131,6 +151,8 @@ class EventLoopBlocks {
   }
 
   #currentMs(): number {
-    return performance.eventLoopUtilization(this.#noted).active;
+    // Fake timers replace this function with one that returns nothing.
+    const used = performance.eventLoopUtilization(this.#noted) as { active: number } | undefined;
+    return used?.active ?? 0;
   }
 }

@@ -7,6 +7,7 @@ import { Deadline, retry } from '../common/Deadline';
 import { ConnectorError } from '../common/errors';
 import { keyOf, namesOf } from '../common/partitionNames';
 import type { TopicPartition } from '../common/types';
+import type { SessionLease } from '../common/SessionLease';
 import { untilAnyAborted } from '../common/signals';
 import type { Context } from '../config/Context';
 import {
@@ -51,6 +52,7 @@ const JOIN_BACKOFF = { firstMs: 10, maxMs: 250 };
 /** The coordinator accepts commits of a managed group only from members of the current generation. */
 export interface CommittingMember {
   readonly generation: GenerationIdentity | null;
+  readonly lease: Pick<SessionLease, 'untilDecided'>;
   /** Whether this member has had its partitions without a break since that generation. */
   hasOwnedSince(generation: GenerationIdentity): boolean;
   /** Whether a commit was refused only because this member was moving on to its next generation, with its partitions. */
@@ -398,6 +400,7 @@ export class KafkaOffsetStore implements OffsetStore {
     pending: readonly P[],
     { name, assertAllowed, request, omitted, turn, deadline }: Exchange<P, A>,
   ): Promise<PartitionResults<A>> {
+    await this.#options.member?.lease.untilDecided();
     try {
       assertAllowed(pending);
       const { response, broker } = await turn.send(() => {

@@ -96,6 +96,7 @@ export const TIERS = {
     'integration/migration/',
     'integration/consumerProtocol/',
     'integration/coordinatorGroup/lateAssignment.spec.ts',
+    'integration/streams/longBlocks.spec.ts',
     'unit/admin/judge.model.spec.ts',
   ],
 };

@@ -305,8 +305,11 @@ export class GroupSession implements CommittingMember {
       const sinceMs = generation.hurriesSinceMs;
       await generation.wakeup.wait(signal, pauseMs);
       if (this.#generation !== generation) return;
+      const startedMs = performance.now();
       // A hurry only shortens the pause: no member can have released its partitions yet.
       const hasResponse = generation.hurriesSinceMs !== sinceMs || (await this.#heartbeat());
+      // If a blocked event loop has delayed the response, even the shortest timer may fire only after the next block.
+      if (performance.now() - startedMs >= intervalMs) generation.wakeup.wake();
       const { phase, hurriesSinceMs } = generation;
       const waitedMs =
         phase === 'stable' && hurriesSinceMs !== null ? performance.now() - hurriesSinceMs : Infinity;

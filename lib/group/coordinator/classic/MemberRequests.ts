@@ -224,7 +224,7 @@ export class MemberRequests {
     const id = this.#options.memberId();
     const isHeldBack = async (): Promise<boolean> => {
       const request = describeGroupRequest(this.#context.config['group.id']);
-      const group = await this.#main.sendMeanwhile(request, signal);
+      const group = await this.#main.sendMeanwhile(() => request, signal);
       return (
         group !== null &&
         states.includes(group.state) &&

@@ -253,6 +253,16 @@ export class ConsumerSession implements CommittingMember {
     return Math.min(this.#timeout.ms, rebalanceTimeoutOf(this.#context.config));
   }
 
+  /** The time since the last accepted heartbeat was sent. */
+  get #leaseAgeMs(): number {
+    return performance.now() - (this.lease.renewedAtMs ?? 0);
+  }
+
+  /** Whether the event loop may be blocked for so long that other requests before the next heartbeat would cost the lease. */
+  get #isShortOfTime(): boolean {
+    return this.state === 'connected' && this.#leaseAgeMs > this.#leaseMs / MIN_HEARTBEATS;
+  }
+
   #enter(result: Response): void {
     const member: Member = {
       name: 'member',
@@ -276,7 +286,7 @@ export class ConsumerSession implements CommittingMember {
     /** The first heartbeat since the last accepted one that was sent with nothing left to release. */
     let releasedMs: number | null = null;
     for (let retries = 0; ;) {
-      if (retries === 0) await member.wakeup.wait(signal, this.#pauseMs(member));
+      if (retries === 0) await this.#untilNextBeat(member);
       else await delay(Math.min(backoff(retries - 1, RETRY_BACKOFF), this.#pauseMs(member)), signal);
       if (this.#state !== member) return;
       if (!member.grants.mustRelease) releasedMs ??= performance.now();
@@ -338,11 +348,25 @@ export class ConsumerSession implements CommittingMember {
     this.lease.extend(sentAt, Math.min(this.#timeout.ms, releaseByMs - sentAt.ms));
   }
 
+  /**
+   * The interval counts from when the last heartbeat was sent, because a blocked event loop may have delayed its response. If
+   * the next one is overdue, it waits for no timer: even the shortest may fire only after the next block.
+   */
+  async #untilNextBeat(member: Member): Promise<void> {
+    const dueInMs = this.#intervalMs(member) - this.#leaseAgeMs;
+    if (dueInMs <= 0) member.wakeup.wake();
+    await member.wakeup.wait(member.ending.signal, Math.min(dueInMs, this.#pauseMs(member)));
+  }
+
+  #intervalMs({ intervalMs }: Member): number {
+    return Math.min(intervalMs, this.#leaseMs / MIN_HEARTBEATS);
+  }
+
   /** The owners of the awaited partitions hear of this member within one interval. After that, the pauses grow. */
-  #pauseMs({ intervalMs }: Member): number {
+  #pauseMs(member: Member): number {
     const waitedMs = performance.now() - (this.#hurriesSinceMs ?? -Infinity);
     const hurriedMs = Math.max(HURRIED_PAUSE_MS, (waitedMs - this.noticeMs) / 4);
-    return Math.min(intervalMs, this.#leaseMs / MIN_HEARTBEATS, hurriedMs);
+    return Math.min(this.#intervalMs(member), hurriedMs);
   }
 
   #beatNow(): void {
@@ -360,7 +384,10 @@ export class ConsumerSession implements CommittingMember {
       return this.#request({ memberEpoch: member.identity.generationId, owned: member.grants.owned });
     };
     try {
-      if (this.#timeout.isDue) await this.#timeout.update(deadline);
+      if (this.#timeout.isDue) {
+        if (this.#isShortOfTime) this.#timeout.updateMeanwhile(deadline.signal);
+        else await this.#timeout.update(deadline);
+      }
       const result = await sendInOrder(this.#options.coordinator, request, deadline);
       this.#timeouts = 0;
       return result;

@@ -3,6 +3,7 @@ import type { GroupCoordinator } from '../../../cluster/GroupCoordinator';
 import type { Deadline } from '../../../common/Deadline';
 import type { MonotonicMs } from '../../../common/delay';
 import type { Context } from '../../../config/Context';
+import type { BrokerEndpoint } from '../../../kafka/connection/brokerVersions';
 import { describeConfigRequest, type DescribedConfig } from '../../../kafka/protocol/describeConfigs';
 import {
   CLUSTER_AUTHORIZATION_FAILED,
@@ -10,6 +11,7 @@ import {
   NONE,
 } from '../../../kafka/protocol/errorCodes';
 import { errorName } from '../../../kafka/protocol/errorNames';
+import type { KafkaRequest } from '../../../kafka/protocol/wire';
 import { sendInOrder } from './sendInOrder';
 
 const OF_GROUP = 'consumer.session.timeout.ms';
@@ -26,6 +28,9 @@ const MAX_AGE_MS = 30_000;
 const DENIED_PAUSE_MS = 3_600_000;
 
 type ServerSetting = typeof OF_GROUP | typeof OF_BROKER;
+type Send = (
+  request: (coordinator: BrokerEndpoint) => KafkaRequest<DescribedConfig>,
+) => Promise<DescribedConfig | null>;
 
 /**
  * After how long without a heartbeat the coordinator removes a member. Responses to heartbeats do not contain it, so this is
@@ -67,11 +72,25 @@ export class SessionTimeout {
   }
 
   /** Asks the coordinator. If that refuses to tell, the last values stay. Rejects if there is no response. */
-  async update(deadline: Deadline): Promise<void> {
+  update(deadline: Deadline): Promise<void> {
+    return this.#update(async (request) => {
+      const result = await sendInOrder(this.#coordinator, request, deadline).catch(nullIfRefused);
+      this.#broker = result?.broker ?? this.#broker;
+      return result?.response ?? null;
+    });
+  }
+
+  /** Like `update`, but on another connection, so that no heartbeat waits for it. Without a response, the last values stay. */
+  updateMeanwhile(signal: AbortSignal): void {
+    this.#askedMs = performance.now();
+    void this.#update((request) => this.#coordinator.sendMeanwhile(request, signal));
+  }
+
+  async #update(send: Send): Promise<void> {
     const { config, logger } = this.#context;
-    const ofGroup = await this.#read(OF_GROUP, deadline);
+    const ofGroup = await this.#read(OF_GROUP, send);
     // The default of the brokers never exceeds their maximum.
-    if (ofGroup?.isOfGroup === true) await this.#read(OF_BROKER, deadline);
+    if (ofGroup?.isOfGroup === true) await this.#read(OF_BROKER, send);
     else if (isTold(ofGroup)) this.#values.delete(OF_BROKER);
     const isFirst = this.#askedMs === null;
     this.#askedMs = performance.now();
@@ -98,17 +117,13 @@ export class SessionTimeout {
   }
 
   /** Null if the coordinator lacks the request, or has denied it recently. */
-  async #read(setting: ServerSetting, deadline: Deadline): Promise<DescribedConfig | null> {
+  async #read(setting: ServerSetting, send: Send): Promise<DescribedConfig | null> {
     if (performance.now() - (this.#deniedMs.get(setting) ?? -Infinity) < DENIED_PAUSE_MS) return null;
     const group = this.#context.config['group.id'];
-    const result = await sendInOrder(
-      this.#coordinator,
-      ({ id = -1 }) => describeConfigRequest(setting === OF_GROUP ? { group } : { brokerId: id }, setting),
-      deadline,
-    ).catch(nullIfRefused);
-    if (result === null) return null;
-    const { response, broker } = result;
-    this.#broker = broker;
+    const response = await send(({ id = -1 }) =>
+      describeConfigRequest(setting === OF_GROUP ? { group } : { brokerId: id }, setting),
+    );
+    if (response === null) return null;
     if (isTold(response)) this.#values.set(setting, Number(response.value));
     if ([GROUP_AUTHORIZATION_FAILED, CLUSTER_AUTHORIZATION_FAILED].includes(response.errorCode))
       this.#deniedMs.set(setting, performance.now());
