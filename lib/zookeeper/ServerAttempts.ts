@@ -211,7 +211,10 @@ export class ServerAttempts {
     this.server = server;
     this.#isSettled = false;
     this.#attemptTimer = new ResponseTimer(attemptTimeoutMs, () => {
-      logger.warn('ZooKeeper server does not respond', { ...this.server, attemptTimeoutMs });
+      const text = this.#isLookingUp
+        ? "the look-up of a ZooKeeper server's name has not finished"
+        : 'ZooKeeper server does not respond';
+      logger.warn(text, { ...this.server, attemptTimeoutMs });
       this.#giveUpAttempt();
     });
     // If the server serves clients and still does not respond, it is slow, and another attempt would not be faster.
@@ -262,9 +265,12 @@ export class ServerAttempts {
     attachSocket(connections, socket);
   }
 
+  get #isLookingUp(): boolean {
+    return this.#routing !== undefined && !this.#options.socketFactory;
+  }
+
   #giveUpAttempt(): void {
-    const isLookingUp = this.#routing !== undefined && !this.#options.socketFactory;
-    const what = isLookingUp ? 'the look-up of its name has not finished' : 'no response';
+    const what = this.#isLookingUp ? 'the look-up of its name has not finished' : 'no response';
     this.failed({ why: `${what} within ${Math.round(performance.now() - this.started.ms)} ms` });
     if (this.#beginNext) this.#beginNext();
     else this.#options.connections.socket?.destroy();

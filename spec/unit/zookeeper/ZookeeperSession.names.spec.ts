@@ -1,4 +1,4 @@
-import { silentLogger } from '../../../lib/common/logger';
+import { silentLogger, type Logger } from '../../../lib/common/logger';
 import { ServerFailures } from '../../../lib/zookeeper/ServerFailures';
 import { ZookeeperSession } from '../../../lib/zookeeper/ZookeeperSession';
 import { ADDRESSES, AddressProxies } from '../../support/names/AddressProxies';
@@ -31,13 +31,13 @@ afterEach(async () => {
   await zookeeper[Symbol.asyncDispose]();
 });
 
-async function open(connectionTimeoutMs = LONG_MS): Promise<void> {
+async function open(connectionTimeoutMs = LONG_MS, logger: Logger = silentLogger): Promise<void> {
   session = await ZookeeperSession.open({
     servers: `${HOST}:${proxies.port}`,
     chroot: '',
     sessionTimeoutMs: LONG_MS,
     connectionTimeoutMs,
-    logger: silentLogger,
+    logger,
     onWatch: () => undefined,
     onState: () => undefined,
   });
@@ -102,9 +102,12 @@ describe('a look-up that does not end', () => {
     expect(name.lookUps).toBe(1);
   });
 
-  it('is named in the error if no address is known', async () => {
+  it('is named in the warning and the error if no address is known', async () => {
     name.delayMs = Infinity;
-    await expect(open(200)).rejects.toThrow('the look-up of its name has not finished');
+    const warnings = new Set<string>();
+    const logger = { ...silentLogger, warn: (message: string) => void warnings.add(message) };
+    await expect(open(200, logger)).rejects.toThrow('the look-up of its name has not finished');
+    expect([...warnings]).toEqual(["the look-up of a ZooKeeper server's name has not finished"]);
     expect(name.lookUps).toBe(1);
   });
 });
