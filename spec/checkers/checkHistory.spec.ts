@@ -49,6 +49,7 @@ const started = (member: string, more: Partial<EntryOf<'started'>>): Entry => ({
   marks: false,
   fillMs: 0,
   decodeMs: 0,
+  hasLittleMemory: false,
   ...more,
 });
 const attempt = (atMs: number, member: string): Entry => ({
@@ -444,6 +445,7 @@ const COMMIT = { kind: 'commit', positions: { [partition]: 1 }, isExact: false }
 const rejected = (atMs: number, request: Request, code: string, origin?: Origin): Entry[] =>
   call(atMs, atMs + 1, request, origin, { error: `${code}: why` });
 
+const LITTLE_MEMORY: Lines = { started: started('C', { hasLittleMemory: true }) };
 /** C reads two equal backlogs. In each turn, a partition delivers this many messages. */
 const backlog = (...perTurn: [number, number]): Lines => {
   const names = perTurn.map((_, n) => `${BACKLOG_TOPIC}/${n}`);
@@ -492,6 +494,7 @@ const WRONG: Record<Exclude<Rule, 'renewals wait for work'>, Cases> = {
   },
   'partitions take turns': {
     'a partition that gets a third of the share of another': [backlog(15, 5)],
+    'a fifth of that share with little memory': [{ ...backlog(15, 3), ...LITTLE_MEMORY }],
     'a backlog that nobody reads': [
       {
         backlog: { atMs: 30_000, type: 'produced', partition: `${BACKLOG_TOPIC}/0`, offset: 0, value: 'v0' },
@@ -946,6 +949,7 @@ const ALLOWED: Cases = {
     { call: rejected(850, COMMIT, 'COMMIT_FAILED'), CUT_OFF },
   ],
   'partitions that deliver a fetch each in turn': [backlog(15, 15)],
+  'a third of the share of another partition with little memory': [{ ...backlog(15, 5), ...LITTLE_MEMORY }],
   'a commit that a position from after a seek has replaced': [
     { ...SOUGHT, call: call(790, 925, { ...COMMIT, positions: { [partition]: 2 } }) },
   ],

@@ -44,7 +44,10 @@ export type Request =
 
 /** What the rules need to know about an application. */
 export type Traits = Pick<MemberPlan, 'loop' | 'order' | 'isCooperative' | 'latency' | 'topics'> &
-  Pick<Habits, 'marks' | 'fillMs' | 'decodeMs'>;
+  Pick<Habits, 'marks' | 'fillMs' | 'decodeMs'> & {
+    /** Whether `queued.max.bytes` has room for only about one fetch per partition. */
+    readonly hasLittleMemory: boolean;
+  };
 
 /** What a member's application sees. Partitions are named "topic/number". */
 export type MemberFact =

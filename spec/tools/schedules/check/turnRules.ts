@@ -11,6 +11,14 @@ const rule = 'partitions take turns';
  */
 const WINDOW = 8 * MESSAGES_PER_FETCH;
 
+/**
+ * The docs allow less if memory is short. A partition with room for only one fetch cannot fetch ahead. If it shares its broker
+ * with an idle stream, each of its fetches also waits for one of that stream, which alone halves its share.
+ */
+function leastShareOf(history: History, member: string): number {
+  return WINDOW / (history.traitsOf(member)?.hasLittleMemory === true ? 4 : 2);
+}
+
 /** The partitions of the backlog have one stream, equal messages and equally fast brokers, and no fault hits them. */
 export function* partitionsTakeTurns(history: History): Iterable<Violation> {
   const isBacklog = ({ partition }: { partition: string }): boolean =>
@@ -31,7 +39,7 @@ export function* partitionsTakeTurns(history: History): Iterable<Violation> {
     if (first === undefined) continue;
     for (const [other, its] of turns) {
       const share = its.filter((one) => one >= first).length;
-      if (share >= WINDOW / 2) continue;
+      if (share >= leastShareOf(history, member)) continue;
       const text = `${member} delivered ${WINDOW} messages of ${partition}, but only ${share} of ${other}, which had the same backlog`;
       yield { rule, atMs, text };
       return;

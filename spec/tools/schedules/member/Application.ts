@@ -76,7 +76,9 @@ export class Application {
     this.#remains.push(new WeakRef(connector));
     const { loop, order, isCooperative, latency, topics, habits } = this.#plan;
     const { marks, fillMs, decodeMs, listener } = habits;
-    record({ type: 'started', loop, order, isCooperative, latency, topics, marks, fillMs, decodeMs });
+    const hasLittleMemory = 'queued.max.bytes' in this.#plan.settings;
+    const traits = { loop, order, isCooperative, latency, topics, marks, fillMs, decodeMs, hasLittleMemory };
+    record({ type: 'started', ...traits });
     const recordOwned = recordEvents(connector, record);
     if (listener !== null)
       connector.setConsumerRebalanceListener(
