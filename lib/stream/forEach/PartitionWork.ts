@@ -227,7 +227,7 @@ export class PartitionWork {
 
   /** Why the oldest task cannot finish before a release, if it is not for lack of time. */
   whyUnfinished(isStreamPaused: boolean): string | null {
-    if (this.#oldest?.state === 'unfinished') return 'it has failed, and its partition is released';
+    if (this.#oldest?.state === 'unfinished') return 'its work has thrown, and its partition is released';
     if (this.#oldest !== null && this.#unmarked.has(this.#oldest))
       return 'the work has not marked it, so the later batches that have overtaken it are repeated';
     if (!this.hasOvertaken || !(isStreamPaused || this.#partition.isPaused)) return null;

@@ -19,7 +19,7 @@ export type TaskState = 'waiting' | 'running' | 'done' | 'unfinished';
  * - `done`
  * - `split`: the work has not seen its messages, because they come after one that cannot be decoded, or had to stay back after decoding
  * - `left`: the work has returned, and left messages unmarked
- * - `interrupted`: there must be no further attempt
+ * - `interrupted`: there must be no further attempt, or the work has thrown after it was told to stop
  * - `failed`: the loop must reject with the task's last error
  */
 export type Outcome = 'done' | 'split' | 'left' | 'interrupted' | 'failed';
@@ -85,6 +85,11 @@ export class Task {
 
   get isAborted(): boolean {
     return this.#gone?.signal.aborted === true;
+  }
+
+  /** Whether the work has been told to stop. Every abort of a signal that the work knows leads here, so its errors are no failures. */
+  get isStopped(): boolean {
+    return this.#draining?.signal.aborted === true;
   }
 
   get mayRetry(): boolean {

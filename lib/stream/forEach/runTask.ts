@@ -75,7 +75,10 @@ export async function runTask<Item, Raw>(
           retries = 0; // another message has failed than before
         }
         if (plan.failsFirstOnly) size = 1;
-        if (size === 0) {
+        if (task.isStopped) {
+          logStop(task, work, owner);
+          if (size > 0) break;
+        } else if (size === 0) {
           if (onFailure === undefined && plan.retries === 0) throw error;
           warnOfLateError(task, work, owner);
         } else {
@@ -105,7 +108,8 @@ export async function runTask<Item, Raw>(
     }
   } catch (error) {
     task.lastError = error;
-    if (!task.isVoid) outcome = 'failed';
+    if (task.isStopped) logStop(task, work, owner);
+    else if (!task.isVoid) outcome = 'failed';
   }
   work.spareContexts.push(context);
   owner.taskEnded(task, work, outcome);
@@ -133,6 +137,13 @@ function mayCall(task: Task, work: PartitionWork, owner: TaskOwner, isRetry: boo
   work.followSeek();
   if (!owner.isValid || !work.wants(task)) return false;
   return isRetry ? task.mayRetry : !(owner.holdsBack || work.partition.isPaused);
+}
+
+function logStop({ offset, lastError }: Task, { partition }: PartitionWork, owner: TaskOwner): void {
+  owner.logger.info(
+    `processing ${keyOf(partition)} at offset ${offset} has thrown after it was told to stop, which does not count as a failure`,
+    { error: lastError },
+  );
 }
 
 function warnOfLateError(
