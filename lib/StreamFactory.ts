@@ -8,6 +8,7 @@ import { filterSubscriptionOf, subscriptionOf, type Subscription } from './group
 import { BatchLimits } from './stream/batches/BatchLimits';
 import { withPromiseGuards } from './stream/decoders';
 import { EventLoopTurn } from './stream/EventLoopTurn';
+import { WorkFailures } from './stream/forEach/WorkFailures';
 import { MessageStream, type ConnectorStream } from './stream/MessageStream';
 import { assertStreamOptions, warnOfUndefinedDecoders } from './stream/streamOptions';
 import type { TopicFilter } from './topicFilter/TopicFilter';
@@ -24,11 +25,14 @@ type Interest = Pick<OwnSubscription, 'selected'> & { readonly subscription: Sub
 
 /** Checks the arguments of the calls that create streams, and builds the streams. */
 export class StreamFactory {
+  /** Of all its streams. */
+  readonly workFailures: WorkFailures;
   readonly #context: Context;
   readonly #owner: StreamOwner;
   readonly #batchLimits: BatchLimits;
 
   constructor(context: Context, owner: StreamOwner) {
+    this.workFailures = new WorkFailures(context.logger);
     this.#context = context;
     this.#owner = owner;
     this.#batchLimits = new BatchLimits(dangerousBlockMs(context), context.logger);
@@ -87,6 +91,7 @@ export class StreamFactory {
         timeoutMs: config['consumer.timeout.ms'],
         maxPollRecords: config['max.poll.records'],
         batchLimits: this.#batchLimits,
+        workFailures: this.workFailures,
         onFailure: ({ topic, partition }, error) =>
           events.emit('partition:failed', { topic, partition, error }),
       });

@@ -135,6 +135,7 @@ export class ZookeeperConsumerConnector implements AsyncDisposable {
     });
     this.#monitor = new Monitor(this.#context, {
       consumption: this.#consumption,
+      workFailures: this.#streamFactory.workFailures,
       membership: () => this.#membership,
       cluster: () => this.#cluster,
       state: () => this.state,

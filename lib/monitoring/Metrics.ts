@@ -81,7 +81,7 @@ export class Metrics {
 
   read(): ConnectorMetrics {
     this.sample();
-    const { consumption, membership } = this.#source;
+    const { consumption, membership, workFailures } = this.#source;
     const { owned } = consumption.claimed;
     const lags = owned.map(({ fetch, reader }) => distance(reader.deliveredOffset, fetch.readableEnd));
     const chunks = Array.from(consumption.streams, ({ queue }) => queue.size);
@@ -94,6 +94,9 @@ export class Metrics {
       'records-consumed-rate': this.#records.read().sumRate,
       'bytes-consumed-total': this.#bytes.sum,
       'bytes-consumed-rate': this.#bytes.read().sumRate,
+      'failed-call-total': workFailures.totals.failedCalls,
+      'retry-total': workFailures.totals.retries,
+      'records-failed-total': workFailures.totals.failedMessages,
       'fetch-total': this.#fetchMs.count,
       'fetch-rate': fetch.countRate,
       'fetch-latency-avg': fetch.avg,

@@ -3,10 +3,12 @@ import type { MonotonicMs } from '../common/delay';
 import type { ConnectorState } from '../common/types';
 import type { Consumption } from '../consumption/Consumption';
 import type { GroupMembership } from '../group/GroupMembership';
+import type { WorkFailures } from '../stream/forEach/WorkFailures';
 
 /** The parts of a connector that metrics and health look at. */
 export interface Monitored {
   readonly consumption: Pick<Consumption, 'claimed' | 'stalls' | 'streams' | 'budget' | 'isCooperative'>;
+  readonly workFailures: Pick<WorkFailures, 'totals'>;
   readonly membership: () => Pick<
     GroupMembership,
     'lastHeartbeatMs' | 'absentTopics' | 'absentPartitions' | 'findUnowned' | 'migration'

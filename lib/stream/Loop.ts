@@ -14,6 +14,7 @@ import type { EndOffsets } from './EndOffsets';
 import type { EventLoopTurn } from './EventLoopTurn';
 import type { InterruptedWork } from './forEach/InterruptedWork';
 import type { TaskPlace } from './forEach/SlowTasks';
+import type { WorkFailures } from './forEach/WorkFailures';
 import type { PartitionTopicInfo, Selection } from './partition/PartitionTopicInfo';
 
 export interface LoopSettings {
@@ -25,6 +26,7 @@ export interface LoopSettings {
   /** `max.poll.records` */
   readonly maxPollRecords: number;
   readonly batchLimits: BatchLimits;
+  readonly workFailures: WorkFailures;
   readonly turn: EventLoopTurn;
   readonly logger: Logger;
   /** Called when a partition cannot be read. */

@@ -7,16 +7,35 @@ import { metricsOf } from '../../lib/cli/monitor/metrics';
 import { runCommand } from '../support/clients/runCommand';
 import { report, survey } from '../support/madeUpSurvey';
 
-/* The alert rules of docs/reference/monitor-page.md, on the metrics that the monitor writes. */
+/* The alert rules of the docs: those of monitor-page.md on the metrics that the monitor writes, and that of monitoring.md. */
 
 let folder: string;
 let rules: string;
 
+/** Writes the rules of a page to a file, and returns its path. */
+async function rulesOf(name: string): Promise<string> {
+  const page = await readFile(path.resolve(__dirname, `../../docs/reference/${name}.md`), 'utf8');
+  const file = path.join(folder, `${name}.yml`);
+  await writeFile(file, /```yaml\n(groups:.*?)```/s.exec(page)?.[1] ?? '');
+  return file;
+}
+
+/** Returns what promtool prints when it checks that exactly these alerts fire after an hour. */
+async function testAlerts(ruleFile: string, series: object[], alerts: string[]): Promise<string> {
+  const firing = {
+    expr: 'count by (alertname) (ALERTS{alertstate="firing"})',
+    eval_time: '65m',
+    exp_samples: alerts.map((name) => ({ labels: `{alertname="${name}"}`, value: 1 })),
+  };
+  const tests = [{ interval: '1m', input_series: series, promql_expr_test: [firing] }];
+  const file = path.join(folder, 'test.yml');
+  await writeFile(file, JSON.stringify({ rule_files: [ruleFile], tests }));
+  return (await runCommand('promtool', ['test', 'rules', file])).stdout;
+}
+
 beforeAll(async () => {
-  const page = await readFile(path.resolve(__dirname, '../../docs/reference/monitor-page.md'), 'utf8');
   folder = await mkdtemp(path.join(tmpdir(), 'promtool-'));
-  rules = path.join(folder, 'rules.yml');
-  await writeFile(rules, /```yaml\n(groups:.*?)```/s.exec(page)?.[1] ?? '');
+  rules = await rulesOf('monitor-page');
 });
 afterAll(() => rm(folder, { recursive: true }));
 
@@ -40,13 +59,16 @@ it.each<[string[], Survey | null]>([
     series: name,
     values: `${value}+0x70`,
   }));
-  const firing = {
-    expr: 'count by (alertname) (ALERTS{alertstate="firing"})',
-    eval_time: '65m',
-    exp_samples: alerts.map((name) => ({ labels: `{alertname="${name}"}`, value: 1 })),
-  };
-  const tests = [{ interval: '1m', input_series: series, promql_expr_test: [firing] }];
-  const file = path.join(folder, 'test.yml');
-  await writeFile(file, JSON.stringify({ rule_files: [rules], tests }));
-  expect((await runCommand('promtool', ['test', 'rules', file])).stdout).toContain('SUCCESS');
+  expect(await testAlerts(rules, series, alerts)).toContain('SUCCESS');
+});
+
+it.each([
+  [[], 1],
+  [['MessagesAreFailing'], 10],
+])('fires %j if %i of 100 messages go to onFailure', async (alerts, failed) => {
+  const series = [
+    { series: 'kafka_consumer_records_consumed_total{group="g"}', values: '0+100x70' },
+    { series: 'kafka_consumer_records_failed_total{group="g"}', values: `0+${failed}x70` },
+  ];
+  expect(await testAlerts(await rulesOf('monitoring'), series, alerts)).toContain('SUCCESS');
 });

@@ -10,6 +10,7 @@ import type { Plan, TaskOwner } from './plans';
 import { runTask } from './runTask';
 import { oldestTasksOf, SLOW_CHECK_MS, SlowTasks, type TaskPlace } from './SlowTasks';
 import type { Outcome, Task } from './Task';
+import type { WorkFailures } from './WorkFailures';
 
 /** While other partitions wait, one keeps its turn for at most this many calls, which all start in the same millisecond. */
 const MAX_RUN_CALLS = 64;
@@ -70,6 +71,10 @@ export class ForEachLoop<K, V, Item, Raw> extends Loop<K, V> implements TaskOwne
 
   get logger(): Logger {
     return this.source.settings.logger;
+  }
+
+  get failures(): WorkFailures {
+    return this.source.settings.workFailures;
   }
 
   get holdsBack(): boolean {

@@ -14,6 +14,7 @@ import type { LoopSource } from '../Loop';
 import { maxMessagesOf } from '../streamOptions';
 import type { PartitionWork } from './PartitionWork';
 import type { Outcome, Task } from './Task';
+import type { WorkFailures } from './WorkFailures';
 
 const DEFAULT_MESSAGES_AHEAD = 1000;
 const DEFAULT_BATCHES_AHEAD = 100;
@@ -34,6 +35,7 @@ export interface TaskOwner {
   /** Whether the lease is valid. */
   readonly isValid: boolean;
   readonly logger: Logger;
+  readonly failures: WorkFailures;
   readonly batchTimer: BatchTimer | null;
   /** Whether the loop is paused or ending. */
   readonly holdsBack: boolean;

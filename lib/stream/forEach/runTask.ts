@@ -8,6 +8,7 @@ import type { TimedBatch } from '../batches/BatchTimer';
 import { catchIfPromise, isWrongDecoder } from '../decoders';
 import type { PartitionWork } from './PartitionWork';
 import type { Plan, TaskOwner } from './plans';
+import type { TaskPlace } from './SlowTasks';
 import { RETRY_BACKOFF, TaskContext, type Outcome, type Task } from './Task';
 
 /** How often a task that waits for the lease checks it. */
@@ -24,6 +25,7 @@ export async function runTask<Item, Raw>(
   owner: TaskOwner,
 ): Promise<void> {
   const { call, onFailure, decodeAwaited } = plan;
+  const { failures } = owner;
   let task = first;
   let context = TaskContext.for(task, work.spareContexts.pop());
   let outcome: Outcome = 'interrupted';
@@ -75,8 +77,9 @@ export async function runTask<Item, Raw>(
           retries = 0; // another message has failed than before
         }
         if (plan.failsFirstOnly) size = 1;
-        if (task.isStopped) {
-          logStop(task, work, owner);
+        if (item !== undefined && !task.isStopped && !task.isVoid) failures.callFailed();
+        if (task.isStopped || task.isVoid) {
+          logIgnoredError(task, work, owner);
           if (size > 0) break;
         } else if (size === 0) {
           if (onFailure === undefined && plan.retries === 0) throw error;
@@ -85,11 +88,13 @@ export async function runTask<Item, Raw>(
           const attempt = ++retries;
           const delayMs = item === undefined ? null : delayAfter(attempt, error, plan);
           if (delayMs !== null) {
+            failures.retrying(placeOfTask(task, work), error);
             if ((await task.waitForRetry(delayMs)) && (await untilValid(task, owner))) continue;
             break;
           }
           if (onFailure === undefined || (item === undefined && isWrongDecoder(error))) throw error;
           if (!(await untilValid(task, owner))) break;
+          failures.givingUp(placeOfTask(task, work), error, size);
           const raw = plan.rawOf(task.messages.slice(0, size));
           await onFailure(item ?? raw, error, { raw, signal: task.signal, attempt });
         }
@@ -108,8 +113,8 @@ export async function runTask<Item, Raw>(
     }
   } catch (error) {
     task.lastError = error;
-    if (task.isStopped) logStop(task, work, owner);
-    else if (!task.isVoid) outcome = 'failed';
+    if (task.isStopped || task.isVoid) logIgnoredError(task, work, owner);
+    else outcome = 'failed';
   }
   work.spareContexts.push(context);
   owner.taskEnded(task, work, outcome);
@@ -139,19 +144,22 @@ function mayCall(task: Task, work: PartitionWork, owner: TaskOwner, isRetry: boo
   return isRetry ? task.mayRetry : !(owner.holdsBack || work.partition.isPaused);
 }
 
-function logStop({ offset, lastError }: Task, { partition }: PartitionWork, owner: TaskOwner): void {
+function placeOfTask({ offset }: Task, { partition: { topic, partition } }: PartitionWork): TaskPlace {
+  return { topic, partition, offset };
+}
+
+function logIgnoredError(
+  { offset, lastError, isStopped }: Task,
+  { partition }: PartitionWork,
+  owner: TaskOwner,
+): void {
   owner.logger.info(
-    `processing ${keyOf(partition)} at offset ${offset} has thrown after it was told to stop, which does not count as a failure`,
+    `processing ${keyOf(partition)} at offset ${offset} has thrown after ${isStopped ? 'it was told to stop' : 'a seek'}, which does not count as a failure`,
     { error: lastError },
   );
 }
 
-function warnOfLateError(
-  { isVoid, offset, lastError }: Task,
-  { partition }: PartitionWork,
-  owner: TaskOwner,
-): void {
-  if (isVoid) return;
+function warnOfLateError({ offset, lastError }: Task, { partition }: PartitionWork, owner: TaskOwner): void {
   owner.logger.warn(
     `the work on ${keyOf(partition)} has failed after it had marked its whole batch, so the loop continues at offset ${offset}`,
     { error: lastError },

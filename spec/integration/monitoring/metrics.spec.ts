@@ -30,6 +30,33 @@ async function drain(loop: AsyncIterator<unknown>): Promise<void> {
   while ((await loop.next()).done !== true);
 }
 
+it('the metrics count failures, but not the errors of work that a shutdown has cancelled', async () => {
+  await using cluster = await EmbeddedCluster.start({ topics: { orders: 1 } });
+  cluster.produce('orders', ['bad', 'slow']);
+  const ending = new AbortController();
+  const { signal } = ending;
+  const settings = {
+    'zookeeper.connect': cluster.zookeeperConnect,
+    'group.id': 'g',
+    'auto.offset.reset': 'smallest',
+  } as const;
+  await using connector = new ZookeeperConsumerConnector(settings, { logger: null, signal });
+  const [stream] = (await connector.createMessageStreams({ orders: 1 })).get('orders') ?? [];
+  await stream?.forEach(
+    ({ offset }) => {
+      if (offset === 1) ending.abort();
+      throw new Error('no database');
+    },
+    { retries: 2, retryDelayMs: () => 0, onFailure: () => undefined },
+  );
+  expect(connector.metrics()).toMatchObject({
+    'failed-call-total': 3,
+    'retry-total': 2,
+    'records-failed-total': 1,
+  });
+  expect([...cluster.znodes('/consumers/g/offsets/orders/0').values()]).toEqual(['1']);
+});
+
 describe.each(['zookeeper', 'coordinator'] as const)('the metrics in a %s group', (kind) => {
   it.each(Object.entries(LOOPS))('count what %s reads and commits', async (_, loop) => {
     await using scene = await monitoredMember(kind, {

@@ -16,6 +16,7 @@ import { RebalanceRuns } from '../../../../lib/group/RebalanceRuns';
 import { builtInCodecs } from '../../../../lib/kafka/compression/codecs';
 import { BatchLimits } from '../../../../lib/stream/batches/BatchLimits';
 import { EventLoopTurn } from '../../../../lib/stream/EventLoopTurn';
+import { WorkFailures } from '../../../../lib/stream/forEach/WorkFailures';
 import { MessageStream } from '../../../../lib/stream/MessageStream';
 import { ALL } from '../../../../lib/stream/partition/PartitionTopicInfo';
 import { waitFor } from '../../../support/waitFor';
@@ -94,6 +95,7 @@ export class MemberUnderTest implements AsyncDisposable {
         threadId: `g_a-${thread}`,
         topic,
         turn,
+        workFailures: new WorkFailures(context.logger),
         maxPollRecords: config['max.poll.records'],
         batchLimits: new BatchLimits(Infinity, context.logger),
         logger,

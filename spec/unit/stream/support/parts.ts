@@ -9,6 +9,7 @@ import { MessageCursor } from '../../../../lib/kafka/records/MessageCursor';
 import { BatchLimits } from '../../../../lib/stream/batches/BatchLimits';
 import { BlockingQueue, type BlockingQueueSettings } from '../../../../lib/stream/BlockingQueue';
 import { EventLoopTurn } from '../../../../lib/stream/EventLoopTurn';
+import { WorkFailures } from '../../../../lib/stream/forEach/WorkFailures';
 import { MemoryBudget } from '../../../../lib/stream/memory/MemoryBudget';
 import {
   MessageStream,
@@ -101,6 +102,7 @@ export function streamOf(settings: Partial<MessageStreamSettings<Buffer, Buffer>
     timeoutMs: -1,
     maxPollRecords: 1000,
     batchLimits: new BatchLimits(Infinity, silentLogger),
+    workFailures: new WorkFailures(silentLogger),
     turn: new EventLoopTurn(),
     logger: silentLogger,
     commit: () => Promise.reject(new Error('this stream has no connector')),

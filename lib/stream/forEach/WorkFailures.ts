@@ -1,0 +1,57 @@
+import type { MonotonicMs } from '../../common/delay';
+import type { Logger } from '../../common/logger';
+import { keyOf } from '../../common/partitionNames';
+import type { TaskPlace } from './SlowTasks';
+
+/** An outage can fail thousands of calls per second. Each kind of warning comes at most once in this time. */
+const WARN_EVERY_MS = 10_000;
+
+type Consequence = 'is retried' | 'goes to onFailure';
+
+/** Counts and logs the failures of a connector's work, which retries and `onFailure` would otherwise hide. */
+export class WorkFailures {
+  readonly #totals = { failedCalls: 0, retries: 0, failedMessages: 0 };
+  readonly #logger: Logger;
+  /** When each warning was last logged, and how often it has been left out since. */
+  readonly #warnings = new Map<Consequence, { readonly atMs: MonotonicMs; omitted: number }>();
+
+  constructor(logger: Logger) {
+    this.#logger = logger;
+  }
+
+  get totals(): Readonly<Record<'failedCalls' | 'retries' | 'failedMessages', number>> {
+    return this.#totals;
+  }
+
+  callFailed(): void {
+    this.#totals.failedCalls += 1;
+  }
+
+  /** Called before the delay of a retry. */
+  retrying(at: TaskPlace, error: unknown): void {
+    this.#totals.retries += 1;
+    this.#warn('is retried', at, error);
+  }
+
+  /** Called before `onFailure` gets this many messages. */
+  givingUp(at: TaskPlace, error: unknown, count: number): void {
+    this.#totals.failedMessages += count;
+    this.#warn('goes to onFailure', at, error);
+  }
+
+  #warn(consequence: Consequence, at: TaskPlace, error: unknown): void {
+    const atMs = performance.now();
+    const last = this.#warnings.get(consequence);
+    if (last !== undefined && atMs - last.atMs < WARN_EVERY_MS) {
+      last.omitted += 1;
+      return;
+    }
+    this.#warnings.set(consequence, { atMs, omitted: 0 });
+    const omitted =
+      last !== undefined && last.omitted > 0 ? ` (and ${last.omitted} more since the last such warning)` : '';
+    this.#logger.warn(
+      `the message at offset ${at.offset} of ${keyOf(at)} has failed, and ${consequence}${omitted}`,
+      { error },
+    );
+  }
+}

@@ -1,0 +1,63 @@
+import { silentLogger } from '../../../../lib/common/logger';
+import { WorkFailures } from '../../../../lib/stream/forEach/WorkFailures';
+import { parts } from '../support/messageStreams';
+import { feed } from '../support/parts';
+import { pass, useStoppedClock } from '../support/stoppedClock';
+
+const error = new Error('the database is down');
+const fails = (): Promise<never> => Promise.reject(error);
+
+useStoppedClock();
+
+function failingParts(settings: Parameters<typeof parts>[0] = {}) {
+  const warn = jest.fn<undefined, [string, object?]>();
+  const workFailures = new WorkFailures({ ...silentLogger, warn });
+  return { ...parts({ workFailures, ...settings }), warn, totals: workFailures.totals };
+}
+
+it('counts failed calls, retries and messages for onFailure, and warns of each kind once in 10 s', async () => {
+  const { stream, a, warn, totals } = failingParts();
+  const options = { concurrency: 10, order: 'none', retries: 2, retryDelayMs: () => 1 } as const;
+  const loop = stream.forEach(fails, { ...options, onFailure: () => undefined });
+  for (const count of [10, 1]) {
+    feed(a, count);
+    for (const ms of [1, 1, 10_000]) await pass(ms);
+  }
+  stream.close();
+  await loop;
+  expect(totals).toEqual({ failedCalls: 33, retries: 22, failedMessages: 11 });
+  expect(warn.mock.calls).toEqual(
+    [
+      'the message at offset 0 of orders/0 has failed, and is retried',
+      'the message at offset 0 of orders/0 has failed, and goes to onFailure',
+      'the message at offset 10 of orders/0 has failed, and is retried (and 19 more since the last such warning)',
+      'the message at offset 10 of orders/0 has failed, and goes to onFailure (and 9 more since the last such warning)',
+    ].map((text) => [text, { error }]),
+  );
+});
+
+it('counts each message of a batch for onFailure, and a message that cannot be decoded as no call', async () => {
+  const { stream, a, totals } = failingParts({
+    valueDecoder: (bytes, { offset }) => (offset === 5 ? (JSON.parse('{') as Buffer) : bytes),
+  });
+  feed(a, 6);
+  const loop = stream.forEachBatch(fails, { onFailure: () => undefined });
+  await pass();
+  stream.close();
+  await loop;
+  expect(totals).toEqual({ failedCalls: 1, retries: 0, failedMessages: 6 });
+});
+
+it('counts nothing for work that was told to stop, or that a seek has left behind', async () => {
+  const { stream, a, b, warn, totals } = failingParts();
+  const ending = new AbortController();
+  feed(a, 1);
+  feed(b, 1);
+  const work = ({ partition }: { partition: number }): Promise<never> => {
+    if (partition === 0) a.seek(7);
+    else ending.abort();
+    return fails();
+  };
+  await stream.forEach(work, { retries: 1, onFailure: () => undefined, signal: ending.signal });
+  expect([totals, warn.mock.calls]).toEqual([{ failedCalls: 0, retries: 0, failedMessages: 0 }, []]);
+});
