@@ -170,6 +170,11 @@ export interface ForEachOptions<Item = Message, Raw = Message> extends LoopOptio
    * counts as done. If it throws, the loop rejects with its error.
    */
   onFailure?: (item: Item | Raw, error: unknown, context: FailureContext<Raw> & AttemptContext) => unknown;
+  /**
+   * Returns when a message may be processed, in milliseconds since 1970. Its partition waits until then, and the others go
+   * on. Gets the message before it is decoded. If it throws or returns no number, the loop rejects.
+   */
+  notBefore?: (raw: Message) => number;
 }
 
 /** Options of `forEachBatch`. A batch has many keys, so `order: 'key'` runs one batch of a partition at a time. */

@@ -93,6 +93,8 @@ export class BlockingQueue {
 
   /** Whether another chunk of this partition may be fetched. */
   accepts(partition: PartitionTopicInfo): boolean {
+    // A delay may last for months, in which further chunks would only take memory from other partitions.
+    if (partition.reader.isDelayed) return false;
     if (partition.reader.waitingChunks > 0 && partition.isDeliveryPaused) return false;
     return this.#hasSpaceFor(partition);
   }

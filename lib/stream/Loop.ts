@@ -144,6 +144,7 @@ export abstract class Loop<K, V> {
     decoder: MessageDecoder<K2, V2>,
     maxMessages: number,
     concurrency = 1,
+    isDue?: (raw: Message) => boolean,
   ): Message<K2, V2>[] | undefined {
     if (partition.isDeliveryPaused) return undefined;
     const { reader, queue } = partition;
@@ -154,7 +155,7 @@ export abstract class Loop<K, V> {
       if (reader.fill(decoder, size, maxBytes) && this.filler.mustWait(partition)) return undefined;
       this.filler.forget(partition);
     }
-    return reader.take(decoder, size, maxBytes);
+    return reader.take(decoder, size, maxBytes, isDue);
   }
 
   /** See `PartitionTopicInfo.catchUp`. Also tells the connector of an error. */

@@ -46,6 +46,7 @@ const WORK_RULES = {
   retries: (value: unknown) => (value === Infinity ? null : wholeFrom(0)(value)),
   retryDelayMs: aFunction,
   onFailure: aFunction,
+  notBefore: aFunction,
 };
 const FOR_EACH_RULES = {
   ...WORK_RULES,

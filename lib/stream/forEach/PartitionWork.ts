@@ -5,6 +5,7 @@ import type { MessageDecoder } from '../decoders';
 import type { Loop } from '../Loop';
 import { bytesOf } from '../partition/PartitionReader';
 import type { PartitionTopicInfo } from '../partition/PartitionTopicInfo';
+import { DueTimes } from './DueTimes';
 import { KeyOrder } from './KeyOrder';
 import { UnmarkedBatches } from './UnmarkedBatches';
 import type { Schedule } from './plans';
@@ -44,6 +45,8 @@ export class PartitionWork {
   readonly #schedule: Schedule;
   /** Null unless the order is `key`. */
   readonly #keys: KeyOrder | null;
+  /** Null without `notBefore`. */
+  readonly #dueTimes: DueTimes | null;
   /** A rebalance may replace it while interrupted calls are still running. */
   #partition: PartitionTopicInfo;
   /** Those of the reader when the tasks were read. */
@@ -71,6 +74,8 @@ export class PartitionWork {
     this.#schedule = source.schedule;
     this.#unmarked = new UnmarkedBatches(source.alarm);
     this.#keys = source.schedule.order === 'key' ? new KeyOrder() : null;
+    const { notBefore } = source.schedule;
+    this.#dueTimes = notBefore === undefined ? null : new DueTimes(notBefore, source.alarm);
   }
 
   get partition(): PartitionTopicInfo {
@@ -99,7 +104,8 @@ export class PartitionWork {
 
   /** Whether it has messages that only wait for their time. */
   get hasWaitingMessages(): boolean {
-    return !this.#partition.isDeliveryPaused && !this.#unmarked.isEmpty;
+    const { isDeliveryPaused, reader } = this.#partition;
+    return !isDeliveryPaused && (!this.#unmarked.isEmpty || reader.isDelayed);
   }
 
   /** Whether the partition is gone, and nothing is left of its work. */
@@ -145,7 +151,7 @@ export class PartitionWork {
    *
    * @param isFailing - whether the loop has failed. It still finishes the messages before the failed one, so that the
    *   next loop can start there.
-   * @throws ConnectorError if the partition cannot be read
+   * @throws ConnectorError if the partition cannot be read, and the error of `notBefore`
    */
   startNext(isFailing: boolean): Task | undefined {
     this.followSeek();
@@ -282,14 +288,19 @@ export class PartitionWork {
     const count = size - task.messages.length;
     const batchBytes = queue.budget.batchBytes / this.#schedule.concurrency;
     const bytes = task.messages.reduce((left, message) => left - bytesOf(message), batchBytes);
-    if (isDeliveryPaused || count <= 0 || bytes <= 0) return;
+    if (isDeliveryPaused || count <= 0 || bytes <= 0 || this.#dueTimes?.holdsBack(reader) === true) return;
     reader.fill(this.#source.raw, count, bytes);
-    task.messages = [...task.messages, ...(this.#taken(reader.take(this.#source.raw, count, bytes)) ?? [])];
+    const more = this.#taken(reader.take(this.#source.raw, count, bytes, this.#dueTimes?.isDue));
+    task.messages = [...task.messages, ...(more ?? [])];
   }
 
   #take(): Message[] | undefined {
     const { loop, raw, schedule } = this.#source;
-    return this.#taken(loop.take(this.#partition, raw, schedule.maxMessages, schedule.concurrency));
+    const dueTimes = this.#dueTimes;
+    if (dueTimes?.holdsBack(this.#partition.reader) === true) return undefined;
+    return this.#taken(
+      loop.take(this.#partition, raw, schedule.maxMessages, schedule.concurrency, dueTimes?.isDue),
+    );
   }
 
   #taken(messages: Message[] | undefined): Message[] | undefined {
@@ -302,6 +313,7 @@ export class PartitionWork {
     while (!this.isFull) {
       const messages = this.#take();
       if (messages === undefined) {
+        this.#dueTimes?.assertNoError(partition.reader);
         if (this.#oldest === null) this.#source.loop.catchUp(partition);
         this.followSeek();
         if (partition.isDeliveryPaused || !partition.reader.open()) break;

@@ -28,6 +28,7 @@ export interface Schedule {
   readonly maxMessages: number;
   /** Whether a task is done if its work returns without a mark. */
   readonly autoMark: boolean;
+  readonly notBefore: ForEachOptions['notBefore'];
 }
 
 /** What a task needs from its loop. */
@@ -152,9 +153,9 @@ export function threadPlan(
 
 function withDefaults<Item, Raw>(
   options: ForEachOptions<Item, Raw>,
-): Pick<Plan<Item, Raw>, 'concurrency' | 'order' | 'retries' | 'retryDelayMs' | 'onFailure'> {
-  const { concurrency = 1, order = 'partition', retries = 0, retryDelayMs, onFailure } = options;
-  return { concurrency, order, retries, retryDelayMs, onFailure };
+): Pick<Plan<Item, Raw>, 'concurrency' | 'order' | 'retries' | 'retryDelayMs' | 'onFailure' | 'notBefore'> {
+  const { concurrency = 1, order = 'partition', retries = 0, retryDelayMs, onFailure, notBefore } = options;
+  return { concurrency, order, retries, retryDelayMs, onFailure, notBefore };
 }
 
 function awaitedDecodeOf<K, V, Item>(

@@ -38,6 +38,7 @@ export class PartitionReader {
   /** The index of the next message in the buffer, and the bytes from there on. */
   #bufferAt = 0;
   #bufferBytes = 0;
+  #isDelayed = false;
   /** The position after everything that has left its chunk. */
   #readOffset = 0;
   /** Earlier messages are in the metrics already. */
@@ -141,6 +142,11 @@ export class PartitionReader {
     return { first: this.#buffer[at], count: this.#buffer.length - at, bytes: this.#bufferBytes };
   }
 
+  /** Whether the next message was not due when a loop last looked (`notBefore`). */
+  get isDelayed(): boolean {
+    return this.#isDelayed;
+  }
+
   /** Whether a loop would find nothing to do. */
   get isEmpty(): boolean {
     return (
@@ -189,14 +195,21 @@ export class PartitionReader {
     }
   }
 
-  /** As many of the next messages as `read` returns, until one of the limits is reached. */
+  /**
+   * As many of the next messages as `read` returns, until one of the limits is reached.
+   *
+   * @param isDue - only with a raw decoder. The first message that it refuses comes next.
+   */
   take<K, V>(
     decoder: MessageDecoder<K, V>,
     maxMessages: number,
     maxBytes: number,
+    isDue?: (raw: Message) => boolean,
   ): Message<K, V>[] | undefined {
+    const jumps = this.#jumps;
     const first = this.read(decoder);
-    if (first === undefined) return undefined;
+    if (first === undefined || (isDue !== undefined && !this.#admits(first as Message, isDue)))
+      return undefined;
     const messages = [first];
     for (
       let bytes = this.#lastBytes;
@@ -204,10 +217,11 @@ export class PartitionReader {
       bytes += this.#lastBytes
     ) {
       const message = this.read(decoder);
-      if (message === undefined) break;
+      if (message === undefined || (isDue !== undefined && !this.#admits(message as Message, isDue))) break;
       messages.push(message);
     }
-    return messages;
+    // `isDue` may have called seek.
+    return isDue === undefined || jumps === this.#jumps ? messages : undefined;
   }
 
   /**
@@ -279,11 +293,24 @@ export class PartitionReader {
     return isForNextLoop ? null : cursor;
   }
 
+  #admits(raw: Message, isDue: (raw: Message) => boolean): boolean {
+    const jumps = this.#jumps;
+    if (isDue(raw)) return true;
+    if (jumps !== this.#jumps) return false;
+    this.unread([raw]);
+    this.#isDelayed = true;
+    return false;
+  }
+
   #shiftBuffer(): Message | undefined {
     const raw = this.#buffer[this.#bufferAt] as Message;
     if (this.#partition.isBeyondEnd(raw.offset)) return undefined;
     this.#count(raw.offset, bytesOf(raw));
     this.#bufferBytes -= this.#lastBytes;
+    if (this.#isDelayed) {
+      this.#isDelayed = false;
+      this.#partition.queue.freed(this.#partition);
+    }
     if (++this.#bufferAt === this.#buffer.length) this.#setBuffer([]);
     return raw;
   }
@@ -296,6 +323,7 @@ export class PartitionReader {
   #setBuffer(messages: Message[]): void {
     this.#buffer = messages;
     this.#bufferAt = 0;
+    this.#isDelayed = false;
     this.#bufferBytes = messages.reduce((sum, message) => sum + bytesOf(message), 0);
   }
 

@@ -41,6 +41,42 @@ afterEach(async () => {
   await cluster.stop();
 });
 
+it('a retry topic gives a failed message a second attempt a minute later, and then sends it to the dead letters', async () => {
+  for (const topic of ['orders', 'orders.retry', 'orders.dead']) cluster.createTopic(topic);
+  cluster.produce('orders', ['flaky', 'good', 'bad']);
+  const attempts: string[] = [];
+  const sent: string[] = [];
+  const dueMs = Date.now() + 1_000;
+  let retriedMs = 0;
+  const store = ({ topic, value }: Message): void => {
+    attempts.push(`${topic} ${String(value)}`);
+    if (topic === 'orders.retry') retriedMs ||= Date.now();
+    if (String(value) === 'bad' || attempts.length === 1) throw new Error('no database');
+  };
+  const producer = {
+    send({ topic, messages }: { topic: string; messages: Pick<Message, 'key' | 'value'>[] }): void {
+      // Most of the minute has passed already.
+      cluster.produce(
+        topic,
+        messages.map((one) => ({ ...one, timestampMs: dueMs - 60_000 })),
+      );
+      sent.push(`${topic} ${String(messages[0]?.value)}`);
+    },
+  };
+  const running = run(recipe('Retry topics'), { connector: new Connector(inGroup()), store, producer });
+  await waitFor(() => sent.length === 3, { description: 'the dead letter' });
+  await Promise.all([shutDown(), running]);
+  expect(attempts.sort()).toEqual([
+    'orders bad',
+    'orders flaky',
+    'orders good',
+    'orders.retry bad',
+    'orders.retry flaky',
+  ]);
+  expect(sent).toEqual(['orders.retry flaky', 'orders.retry bad', 'orders.dead bad']);
+  expect(retriedMs).toBeGreaterThanOrEqual(dueMs);
+});
+
 describe('bulk inserts', () => {
   /** The first insert fails. Returns the sizes of the others. */
   async function insert(count: number, waitMs: number): Promise<number[]> {

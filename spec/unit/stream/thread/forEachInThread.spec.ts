@@ -186,6 +186,17 @@ describe('forEachInThread', () => {
     expect(onFailure.mock.calls).toMatchObject([[message, error, { raw: message, attempt: 3 }]]);
   });
 
+  it('sends no message to the thread before it is due', async () => {
+    const { stream, a } = recordingParts();
+    using probe = new ThreadProbe();
+    feedActions(a, 'ok', 'ok', 'ok', 'ok');
+    const loop = probe.read(stream, { notBefore: ({ offset }) => (offset === 2 ? Infinity : 0) });
+    await waitFor(() => a.reader.isDelayed && stream.activityOf(a) === 'idle', { description: 'the delay' });
+    stream.close();
+    await loop;
+    expect([probe.offsets, a.reader.processedOffset]).toEqual([[0, 1], 2]);
+  });
+
   it('rejects without onFailure, and the next loop starts with the failed message', async () => {
     const { stream, a } = recordingParts();
     using probe = new ThreadProbe();
