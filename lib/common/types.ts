@@ -55,6 +55,8 @@ export interface MessageBatch<K = Buffer, V = Buffer> extends NextOffset {
 export interface DecodedField extends TopicPartition {
   readonly offset: number;
   readonly field: 'key' | 'value';
+  /** The headers of the message. A stream always supplies them; they are optional so that you can call a decoder without any. */
+  readonly headers?: Message['headers'];
 }
 
 /** Converts the bytes of a key or value. Not called for `null`. If it throws, the loop rejects with DECODE_FAILED. */

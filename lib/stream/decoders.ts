@@ -229,17 +229,17 @@ export class MessageDecoder<K, V> {
 
   #message(origin: Origin, fields: MessageFields, key: Buffer | null, value: Buffer | null): Message<K, V> {
     const { topic, partition } = origin;
-    const { offset } = fields;
+    const { offset, headers } = fields;
     // Without a decoder K and V are Buffer.
     return new PlainMessage(
       origin,
       fields,
       key === null || this.#key === undefined
         ? (key as K | null)
-        : decodeField(this.#key, key, { topic, partition, offset, field: 'key' }),
+        : decodeField(this.#key, key, { topic, partition, offset, field: 'key', headers }),
       value === null || this.#value === undefined
         ? (value as V | null)
-        : decodeField(this.#value, value, { topic, partition, offset, field: 'value' }),
+        : decodeField(this.#value, value, { topic, partition, offset, field: 'value', headers }),
     );
   }
 }
@@ -262,9 +262,9 @@ async function decodeAnyField<T>(
   raw: Message,
   field: DecodedField['field'],
 ): Promise<[T | null]> {
-  const { topic, partition, offset, [field]: bytes } = raw;
+  const { topic, partition, offset, headers, [field]: bytes } = raw;
   if (bytes === null || decoder === undefined) return [bytes as T | null];
-  const at = { topic, partition, offset, field };
+  const at = { topic, partition, offset, field, headers };
   try {
     return [typeof decoder === 'function' ? decoder(bytes, at) : await decoder.awaited(bytes, at)];
   } catch (cause) {

@@ -14,6 +14,7 @@ const ID = { name: 'id', type: 'int' };
 /** The fields of each version of an order, by the path of its schema. */
 const FIELDS = new Map([
   ['/schemas/ids/1', [ID]],
+  ['/schemas/guids/07070707-0707-0707-0707-070707070707', [ID]],
   ['/schemas/ids/2', [ID, { name: 'item', type: 'string' }]],
 ]);
 
@@ -67,6 +68,10 @@ it("the recipe for a schema registry reads Avro with Confluent's client", async 
     'orders',
     values.map((value) => ({ value })),
   );
+  const schemaGuid = Buffer.concat([Buffer.of(1), Buffer.alloc(16, 7)]);
+  cluster.produce('orders', [
+    { value: Buffer.of(2 * 11), headers: [{ key: '__value_schema_id', value: schemaGuid }] },
+  ]);
   const registry = await startRegistry();
   try {
     const address = `http://127.0.0.1:${(registry.address() as AddressInfo).port}`;
@@ -83,6 +88,7 @@ it("the recipe for a schema registry reads Avro with Confluent's client", async 
       { offset: 2, code: 'DECODE_FAILED', status: 404 },
       null,
       { id: 10 },
+      { id: 11 },
     ]);
   } finally {
     await promisify(registry.close.bind(registry))();

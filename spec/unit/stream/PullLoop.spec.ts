@@ -119,8 +119,8 @@ describe('PullLoop, message by message', () => {
     expect(await p.puller.message()).toMatchObject({ key: Buffer.from('k1'), value: null });
     expect(await p.puller.message()).toMatchObject({ key: null, value: Buffer.from('v2') });
     expect(seen).toEqual([
-      { topic: 'orders', partition: 0, offset: 0, field: 'key' },
-      { topic: 'orders', partition: 0, offset: 1, field: 'value' },
+      { topic: 'orders', partition: 0, offset: 0, field: 'key', headers: [] },
+      { topic: 'orders', partition: 0, offset: 1, field: 'value', headers: [] },
     ]);
   });
 
