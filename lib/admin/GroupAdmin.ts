@@ -4,12 +4,20 @@ import { LogDeduplicator } from '../common/LogDeduplicator';
 import { assertOffset, partitionsGiven } from '../common/partitionArguments';
 import type { NextOffset, TopicPartition } from '../common/types';
 import { wrongArguments } from '../common/wrongArguments';
-import { assertGroup, assertInstanceId, assertOptions, assertTopics } from './arguments';
+import {
+  assertGroup,
+  assertInstanceId,
+  assertLogPlace,
+  assertOptions,
+  assertTopic,
+  assertTopics,
+} from './arguments';
 import { withCluster, type AdminSetup, type ClusterAccess } from './cluster/ClusterAccess';
 import { deleteGroup } from './deleteGroup';
 import { deleteOffsets } from './deleteOffsets';
 import { listOf, readList, readOne } from './describe';
 import { LagHistory } from './LagHistory';
+import { listOffsets } from './listOffsets';
 import { listMembers, removeMember } from './members';
 import { finishMigration } from './migration/finish';
 import { migrationStatus } from './migration/status';
@@ -129,6 +137,18 @@ export class GroupAdmin {
     assertOptions('resetOffsets', options, ['topics', 'to', 'execute']);
     if (options.topics !== 'all') assertTopics(options.topics);
     return this.#call(group, (access) => resetOffsets(access, group, options));
+  }
+
+  /**
+   * An offset for each partition of a topic: its start, its end, or the first message that is at least as new as a time (the
+   * end if there is none). Pass them to `seek`, or as `until` to a loop.
+   *
+   * @throws ConnectorError BROKER_ERROR (no such topic, or no timestamps), BROKER_UNREACHABLE
+   */
+  async listOffsets(topic: string, at: 'earliest' | 'latest' | Date): Promise<NextOffset[]> {
+    assertTopic(topic);
+    assertLogPlace(at);
+    return withCluster(this.#setup, (access) => listOffsets(access, topic, at));
   }
 
   /**

@@ -36,6 +36,15 @@ export function assertTopics(topics: readonly (string | TopicPartition)[]): void
   );
 }
 
+export function assertTopic(topic: unknown): void {
+  check(typeof topic === 'string', 'topic', topic, 'the name of a topic');
+}
+
+export function assertLogPlace(at: unknown): void {
+  const isPlace = types.isDate(at) ? !Number.isNaN(at.getTime()) : at === 'earliest' || at === 'latest';
+  check(isPlace, 'at', at, "'earliest', 'latest' or a Date");
+}
+
 export function assertMilliseconds(name: string, ms: unknown): void {
   check(typeof ms === 'number' && ms >= 1 && ms <= MAX_INT, name, ms, `milliseconds from 1 to ${MAX_INT}`);
 }
@@ -44,8 +53,9 @@ const OPTIONS = {
   group: (value: unknown) => {
     if (value !== undefined) assertGroup(value);
   },
-  topic: (value: unknown) =>
-    check(value === undefined || typeof value === 'string', 'topic', value, 'the name of a topic'),
+  topic: (value: unknown) => {
+    if (value !== undefined) assertTopic(value);
+  },
   intervalMs: (value: unknown) => assertMilliseconds('intervalMs', value ?? 1),
   waitMs: (value: unknown) => assertMilliseconds('waitMs', value === undefined ? 1 : value),
   execute: (value: unknown) =>

@@ -70,7 +70,11 @@ export async function targetOffsets(
 ): Promise<(log: LogRange) => number> {
   if (to === 'earliest') return ({ start }) => start;
   if (to === 'latest') return ({ end }) => end;
-  if (types.isDate(to)) return offsetsAt(access, logs, to.getTime());
+  if (types.isDate(to)) {
+    if (to.getTime() > Date.now())
+      access.logger.warn(`${to.toISOString()} is in the future, which skips all messages`);
+    return offsetsAt(access, logs, to.getTime());
+  }
   if ('offset' in to) return () => to.offset;
   const positions = positionsOf(record, access.storage);
   return (log) => {
@@ -84,13 +88,12 @@ export async function targetOffsets(
   };
 }
 
-async function offsetsAt(
+/** The first message of each log that is at least as new as the time, or else its end. */
+export async function offsetsAt(
   access: ClusterAccess,
   logs: readonly LogRange[],
   timeMs: number,
 ): Promise<(log: LogRange) => number> {
-  if (timeMs > Date.now())
-    access.logger.warn(`${new Date(timeMs).toISOString()} is in the future, which skips all messages`);
   const found = await offsetsAtTime(access, logs, timeMs);
   return (log) => {
     const { offset } = orThrow(found.get(keyOf(log)) ?? noOffset(log));

@@ -85,9 +85,10 @@ export interface LoopOptions {
   signal?: AbortSignal;
   /**
    * Ends the loop when each partition of the stream has reached the end that it had when the loop started, or when it
-   * was assigned. With `read_committed`, the end is the last stable offset.
+   * was assigned. With `read_committed`, the end is the last stable offset. With a list, as from
+   * `GroupAdmin.listOffsets`, the listed partitions end before these offsets, if that is earlier.
    */
-  until?: 'end';
+  until?: 'end' | readonly NextOffset[];
 }
 
 /** The size of batches. */

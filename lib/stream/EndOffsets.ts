@@ -6,6 +6,7 @@ import { delay } from '../common/delay';
 import { ConnectorError } from '../common/errors';
 import type { Logger } from '../common/logger';
 import { keyOf, namesOf } from '../common/partitionNames';
+import type { NextOffset } from '../common/types';
 import type { IsolationLevel } from '../kafka/protocol/isolationLevel';
 import { END_UNKNOWN, NO_END, type PartitionTopicInfo } from './partition/PartitionTopicInfo';
 
@@ -18,7 +19,7 @@ const WARN_AFTER_MS = 5_000;
 type Leaders = Pick<Cluster, 'lookUpOffsets'>;
 
 /**
- * Where a loop with `until: 'end'` stops. A partition delivers nothing while its end is looked up, so messages that the
+ * Where a loop with `until` stops. A partition delivers nothing while its end is looked up, so messages that the
  * loop itself causes are never part of it.
  */
 export class EndOffsets {
@@ -30,6 +31,8 @@ export class EndOffsets {
   #cluster: Leaders | null = null;
   /** Ends the look-up; null unless a loop reads to the end. */
   #lookUp: AbortController | null = null;
+  /** The offsets that the loop has listed, by key. */
+  #limits: ReadonlyMap<string, number> = new Map();
 
   constructor(
     settings: { readonly logger: Logger; readonly isolationLevel: IsolationLevel },
@@ -46,15 +49,13 @@ export class EndOffsets {
     this.clear();
     this.#partitions = partitions;
     this.#cluster = cluster;
-    if (isSet) this.set(known);
+    if (isSet) this.#start(known);
   }
 
-  /** Makes the partitions stop at their current ends, or at these known ones. */
-  set(known: ReadonlyMap<string, number> = new Map()): void {
-    const { signal } = (this.#lookUp = new AbortController());
-    setMaxListeners(Infinity, signal); // asking many brokers at once is not a leak
-    for (const partition of this.#partitions) partition.setEnd(known.get(keyOf(partition)) ?? END_UNKNOWN);
-    if (this.#cluster !== null) void this.#keepEnds(this.#cluster, signal);
+  /** Makes the partitions stop at their current ends, or at these offsets if they come first. */
+  set(limits: readonly NextOffset[]): void {
+    this.#limits = new Map(limits.map((at) => [keyOf(at), at.nextOffset]));
+    this.#start(new Map());
   }
 
   /**
@@ -78,6 +79,14 @@ export class EndOffsets {
     for (const partition of this.#partitions) partition.setEnd(NO_END);
   }
 
+  /** @param known - the ends that need no look-up */
+  #start(known: ReadonlyMap<string, number>): void {
+    const { signal } = (this.#lookUp = new AbortController());
+    setMaxListeners(Infinity, signal); // asking many brokers at once is not a leak
+    for (const partition of this.#partitions) partition.setEnd(known.get(keyOf(partition)) ?? END_UNKNOWN);
+    if (this.#cluster !== null) void this.#keepEnds(this.#cluster, signal);
+  }
+
   /** Looks up the ends. A log may become shorter (a recreated topic, an unclean election), and then never reach its end. */
   async #keepEnds(cluster: Leaders, signal: AbortSignal): Promise<void> {
     const { logger, isolationLevel } = this.#settings;
@@ -91,7 +100,8 @@ export class EndOffsets {
     const onOffset = (partition: PartitionTopicInfo, offset: number): void => {
       const { endOffset } = partition;
       unanswered.delete(partition);
-      if (!signal.aborted) partition.setEnd(endOffset === END_UNKNOWN ? offset : Math.min(offset, endOffset));
+      const limit = endOffset === END_UNKNOWN ? (this.#limits.get(keyOf(partition)) ?? NO_END) : endOffset;
+      if (!signal.aborted) partition.setEnd(Math.min(offset, limit));
     };
     const onError = (partition: PartitionTopicInfo, cause: unknown): void => {
       error = cause;

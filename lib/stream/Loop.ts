@@ -82,7 +82,7 @@ export abstract class Loop<K, V> {
   /** Date.now() in the last call of `mayDeliver`. */
   protected checkedMs = 0;
   readonly #signals: readonly AbortSignal[];
-  readonly #isUntilEnd: boolean;
+  readonly #until: LoopOptions['until'];
   readonly #minMessages: number;
   /** Whether the lease is valid by the monotonic clock. That is read again after a wake-up, and when the wall clock has moved. */
   #wasValid = false;
@@ -102,7 +102,7 @@ export abstract class Loop<K, V> {
     this.#minMessages = options.minMessages ?? 1;
     this.filler = options.minMessages === undefined ? null : new BatchFiller(options, this.alarm);
     this.#signals = [source.settings.signal, options.signal].filter((signal) => signal !== undefined);
-    this.#isUntilEnd = options.until === 'end';
+    this.#until = options.until;
   }
 
   /** Whether it waits for a message, and not only for the application. */
@@ -179,7 +179,7 @@ export abstract class Loop<K, V> {
     const { source } = this;
     source.enter(this);
     source.queue.limitEach(readsSeveral);
-    if (this.#isUntilEnd) source.ends.set();
+    if (this.#until !== undefined) source.ends.set(this.#until === 'end' ? [] : this.#until);
     for (const signal of this.#signals) {
       setMaxListeners(Infinity, signal); // all streams of a connector may share it, which is not a leak
       signal.addEventListener('abort', source.wake);

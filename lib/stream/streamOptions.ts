@@ -6,6 +6,7 @@ import type {
   ForEachInThreadOptions,
   ForEachOptions,
   KafkaStream,
+  NextOffset,
   StreamOptions,
 } from '../common/types';
 import { unknownNameProblems, wrongArguments } from '../common/wrongArguments';
@@ -33,7 +34,10 @@ const STREAM_OPTION_NAMES = Object.keys({
 
 const DECODER_OPTIONS = ['keyDecoder', 'valueDecoder'] as const;
 
-const until = oneOf('end');
+const until: Rule = (value) =>
+  value === 'end' || (Array.isArray(value) && value.every(isNextOffset))
+    ? null
+    : "'end' or a list of { topic, partition, nextOffset } with whole numbers, as admin.listOffsets returns it";
 const aFunction: Rule = (value) => (typeof value === 'function' ? null : 'a function');
 const BATCH_RULES = {
   maxMessages: wholeFrom(1),
@@ -163,6 +167,11 @@ export function assertNoOffsets(given: readonly unknown[]): void {
   throw wrongArguments([
     'stream.commitOffsets takes no arguments; pass positions to connector.commitOffsets',
   ]);
+}
+
+function isNextOffset(entry: unknown): boolean {
+  const { topic, partition, nextOffset } = (entry ?? {}) as Partial<Record<keyof NextOffset, unknown>>;
+  return typeof topic === 'string' && [partition, nextOffset].every((one) => wholeFrom(0)(one) === null);
 }
 
 function wholeFrom(min: number): Rule {

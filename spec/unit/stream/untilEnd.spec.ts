@@ -1,4 +1,4 @@
-import type { KafkaStream, Message } from '../../../lib/common/types';
+import type { KafkaStream, LoopOptions, Message } from '../../../lib/common/types';
 import { TOPIC_AUTHORIZATION_FAILED } from '../../../lib/kafka/protocol/errorCodes';
 import { brokerWith, range, until } from '../fetch/support/consumption';
 import { MemberUnderTest } from '../fetch/support/MemberUnderTest';
@@ -7,20 +7,45 @@ import { SkippingClock } from '../fetch/support/SkippingClock';
 import { CRC_AT, damaged, entry } from '../kafka/support/encodeMessageSet';
 import { isPending } from './support/parts';
 
-type Loop = (stream: KafkaStream, see: (message: Message) => void) => Promise<void>;
+type Loop = (stream: KafkaStream, see: (message: Message) => void, end?: LoopOptions) => Promise<void>;
 
-const END = { until: 'end' } as const;
+const END: LoopOptions = { until: 'end' };
 const NOT_LEADER = 6;
 const LOOPS: Record<string, Loop> = {
-  messages: async (stream, see) => {
-    for await (const message of stream.messages(END)) see(message);
+  messages: async (stream, see, end = END) => {
+    for await (const message of stream.messages(end)) see(message);
   },
-  batches: async (stream, see) => {
-    for await (const { messages } of stream.batches(END)) messages.forEach(see);
+  batches: async (stream, see, end = END) => {
+    for await (const { messages } of stream.batches(end)) messages.forEach(see);
   },
-  forEach: (stream, see) => stream.forEach(see, { ...END, concurrency: 4, order: 'none' }),
-  forEachBatch: (stream, see) => stream.forEachBatch(({ messages }) => messages.forEach(see), END),
+  forEach: (stream, see, end = END) => stream.forEach(see, { ...end, concurrency: 4, order: 'none' }),
+  forEachBatch: (stream, see, end = END) => stream.forEachBatch(({ messages }) => messages.forEach(see), end),
 };
+
+it.each(Object.entries(LOOPS))(
+  '%s with a list of offsets ends before them, or at the end if that comes first',
+  async (_, loop) => {
+    await using broker = await brokerWith(4, 5);
+    await using member = new MemberUnderTest(clusterOf([broker]));
+    member.store.stored.set('orders/3', 4);
+    // Partition 1 is shorter than its limit, 2 is not listed, 3 is past its limit, and 7 is not this stream's.
+    const limits = [
+      [0, 2],
+      [1, 100],
+      [3, 1],
+      [7, 1],
+    ] as const;
+    const list = limits.map(([partition, nextOffset]) => ({ topic: 'orders', partition, nextOffset }));
+    const seen: string[] = [];
+    const see = ({ partition, offset }: Message): void => void seen.push(`${partition}@${offset}`);
+    const reading = loop(member.stream, see, { until: list });
+    await member.claim([0, 1, 2, 3]);
+    await reading;
+    expect(seen.splice(0).sort()).toEqual([...range(0, 0, 1), ...range(1, 0, 4), ...range(2, 0, 4)]);
+    await loop(member.stream, see);
+    expect(seen.sort()).toEqual([...range(0, 2, 4), '3@4']);
+  },
+);
 
 describe.each(Object.entries(LOOPS))("%s with until: 'end'", (_, loop) => {
   async function readAll({ stream }: MemberUnderTest, seen: string[] = []): Promise<string[]> {
