@@ -313,8 +313,11 @@ export class PartitionWork {
     while (!this.isFull) {
       const messages = this.#take();
       if (messages === undefined) {
-        this.#dueTimes?.assertNoError(partition.reader);
-        if (this.#oldest === null) this.#source.loop.catchUp(partition);
+        // Errors wait until the earlier messages are done.
+        if (this.#oldest === null) {
+          this.#dueTimes?.assertNoError(partition.reader);
+          this.#source.loop.catchUp(partition);
+        }
         this.followSeek();
         if (partition.isDeliveryPaused || !partition.reader.open()) break;
         continue;

@@ -116,7 +116,7 @@ describe.each(Object.entries(LOOPS))('%s with notBefore', (_, loop) => {
 
   it.each<[string, () => unknown]>([
     ['no header', () => JSON.parse('no header') as unknown],
-    ['returned NaN for offset 2 of orders/0', () => NaN],
+    ['returned NaN (number) for offset 2 of orders/0', () => NaN],
     ['returned undefined', () => undefined],
     ['returned a promise', () => Promise.reject(new Error('late'))],
     ['must return a number, the milliseconds since 1970', () => new Date()],
