@@ -25,7 +25,7 @@ const LOOPS: Record<string, Loop> = {
 it.each(Object.entries(LOOPS))(
   '%s with a list of offsets ends before them, or at the end if that comes first',
   async (_, loop) => {
-    await using broker = await brokerWith(4, 5);
+    await using broker = await brokerWith(5, 4);
     await using member = new MemberUnderTest(clusterOf([broker]));
     member.store.stored.set('orders/3', 4);
     // Partition 1 is shorter than its limit, 2 is not listed, 3 is past its limit, and 7 is not this stream's.
