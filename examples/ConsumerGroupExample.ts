@@ -4,14 +4,19 @@
  *
  *   node --import tsx examples/ConsumerGroupExample.ts --zookeeper localhost:2181/kafka --group my-group --topic test
  *   node --import tsx examples/ConsumerGroupExample.ts --bootstrap-server localhost:9092 --group my-group --topic test
+ *
+ * The loops of all streams share the event loop. With --worker-threads, each stream gets a real thread, as in Java.
  */
+import path from 'node:path';
+
 import {
-  decoders,
+  forEachInThread,
   ZookeeperConsumerConnector,
   type KafkaStream,
   type Logger,
   type OwnedPartition,
 } from 'zookeeper-consumer-connector';
+import { printMessage } from './printMessage';
 import { runExample, type Arguments } from './runExample';
 
 /** Messages go to stdout, everything else to stderr. */
@@ -28,7 +33,7 @@ const logger: Logger = {
   },
 };
 
-async function main({ config, topic, threads }: Arguments): Promise<void> {
+async function main({ config, topic, threads, usesWorkerThreads }: Arguments): Promise<void> {
   const connector = new ZookeeperConsumerConnector(config, { logger });
   reportRebalances(connector);
 
@@ -36,11 +41,8 @@ async function main({ config, topic, threads }: Arguments): Promise<void> {
   for (const signal of ['SIGINT', 'SIGTERM']) process.on(signal, () => void connector.shutdown());
 
   try {
-    const streams = await connector.createMessageStreams(
-      { [topic]: threads },
-      { keyDecoder: decoders.utf8, valueDecoder: decoders.utf8 },
-    );
-    const loops = streams.get(topic)?.map((stream) => consume(stream)) ?? [];
+    const streams = await connector.createMessageStreams({ [topic]: threads });
+    const loops = streams.get(topic)?.map(usesWorkerThreads ? consumeInThread : consume) ?? [];
     await Promise.all([...loops, connector.closed]);
   } finally {
     await connector.shutdown();
@@ -50,11 +52,15 @@ async function main({ config, topic, threads }: Arguments): Promise<void> {
 }
 
 /** A message counts as processed when the loop asks for the next one. Only processed messages are committed. */
-async function consume(stream: KafkaStream<string, string>): Promise<void> {
-  for await (const { topic, partition, offset, key, value } of stream) {
-    const content = `key ${JSON.stringify(key)}  value ${JSON.stringify(value)}`;
-    console.log(`${stream.threadId}  ${topic}/${partition}  offset ${offset}  ${content}`);
-  }
+async function consume(stream: KafkaStream): Promise<void> {
+  for await (const message of stream) printMessage(stream.threadId, message);
+}
+
+/** Here, a message counts as processed when the default export of printMessage.ts has returned. */
+async function consumeInThread(stream: KafkaStream): Promise<void> {
+  // Unlike __dirname and import.meta.url, this works in both ESM and CommonJS projects.
+  const work = path.join(path.dirname(process.argv[1] ?? ''), 'printMessage.ts');
+  await forEachInThread(stream, work, { workerData: { threadId: stream.threadId } });
 }
 
 function reportRebalances(connector: ZookeeperConsumerConnector): void {
@@ -80,4 +86,6 @@ function byThread(owned: readonly OwnedPartition[]): Map<string, string[]> {
   return threads;
 }
 
-void runExample('Consumes a topic as a member of a group and prints the messages of each thread.', main);
+void runExample('Consumes a topic as a member of a group and prints the messages of each thread.', main, {
+  offersWorkerThreads: true,
+});

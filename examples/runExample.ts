@@ -8,11 +8,15 @@ export interface Arguments {
   readonly config: ConnectorSettings;
   readonly topic: string;
   readonly threads: number;
+  readonly usesWorkerThreads: boolean;
 }
 
 const NAMED = ['zookeeper', 'group', 'topic', 'threads'] as const;
 
-const helpFor = (purpose: string, file: string): string => `${purpose}
+const WORKER_THREADS_HELP =
+  '\n  --worker-threads      run the work of each stream in a worker thread of its own';
+
+const helpFor = (purpose: string, file: string, offersWorkerThreads: boolean): string => `${purpose}
 
   node --import tsx ${file} --zookeeper CONNECT --group GROUP --topic TOPIC [option]...
   node --import tsx ${file} --bootstrap-server BROKERS --group GROUP --topic TOPIC [option]...
@@ -24,7 +28,7 @@ const helpFor = (purpose: string, file: string): string => `${purpose}
                         as in Kafka 4
   --group GROUP         name of the consumer group; its members share the partitions of the topic
   --topic TOPIC         name of the topic
-  --threads N           number of streams, each read by a separate loop (default 1)
+  --threads N           number of streams, each read by a separate loop (default 1)${offersWorkerThreads ? WORKER_THREADS_HELP : ''}
   --from-beginning      start at the oldest message if the group has no offset yet
   --consumer-id ID      name of this member, unique in its group (default: generated)
   --property KEY=VALUE  any other setting of the connector; can be repeated
@@ -34,10 +38,14 @@ Ctrl-C commits, leaves the group and exits.
 `;
 
 /** Parses the command line and runs an example. The exit code is 2 for wrong arguments and 1 after a ConnectorError. */
-export async function runExample(purpose: string, run: (args: Arguments) => Promise<void>): Promise<void> {
+export async function runExample(
+  purpose: string,
+  run: (args: Arguments) => Promise<void>,
+  { offersWorkerThreads = false } = {},
+): Promise<void> {
   let args: Arguments | 'help';
   try {
-    args = readArguments(process.argv.slice(2));
+    args = readArguments(process.argv.slice(2), offersWorkerThreads);
   } catch (error) {
     console.error(
       `${error instanceof Error ? error.message : String(error)}\n--help explains the arguments.`,
@@ -46,7 +54,7 @@ export async function runExample(purpose: string, run: (args: Arguments) => Prom
     return;
   }
   if (args === 'help') {
-    process.stdout.write(helpFor(purpose, path.relative('', process.argv[1] ?? '')));
+    process.stdout.write(helpFor(purpose, path.relative('', process.argv[1] ?? ''), offersWorkerThreads));
     return;
   }
   try {
@@ -58,7 +66,7 @@ export async function runExample(purpose: string, run: (args: Arguments) => Prom
   }
 }
 
-function readArguments(args: string[]): Arguments | 'help' {
+function readArguments(args: string[], offersWorkerThreads: boolean): Arguments | 'help' {
   const { values, positionals } = parseArgs({
     args,
     allowPositionals: true,
@@ -68,6 +76,7 @@ function readArguments(args: string[]): Arguments | 'help' {
       group: { type: 'string' },
       topic: { type: 'string' },
       threads: { type: 'string' },
+      'worker-threads': { type: 'boolean', default: false },
       'from-beginning': { type: 'boolean', default: false },
       'consumer-id': { type: 'string' },
       property: { type: 'string', multiple: true, default: [] },
@@ -75,6 +84,10 @@ function readArguments(args: string[]): Arguments | 'help' {
     },
   });
   if (values.help) return 'help';
+  const usesWorkerThreads = values['worker-threads'];
+  if (usesWorkerThreads && !offersWorkerThreads) {
+    throw new Error('--worker-threads is an option of ConsumerGroupExample.ts only');
+  }
   if (positionals.length > 0) {
     // The argument order of Kafka's ConsumerGroupExample.
     if (positionals.length !== NAMED.length || NAMED.some((name) => values[name] !== undefined)) {
@@ -107,7 +120,7 @@ function readArguments(args: string[]): Arguments | 'help' {
     ...(consumerId === undefined ? {} : { 'consumer.id': consumerId }),
     ...(values['from-beginning'] ? { 'auto.offset.reset': 'smallest' } : {}),
   } as ConnectorSettings;
-  return { config, topic, threads: Number(threads) };
+  return { config, topic, threads: Number(threads), usesWorkerThreads };
 }
 
 function readProperties(pairs: readonly string[]): Record<string, string> {

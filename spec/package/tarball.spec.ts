@@ -15,6 +15,7 @@ const EXAMPLES = [
   'kubernetes',
   'openTelemetry',
   'poisonMessages',
+  'printMessage',
   'recipes',
   'runExample',
   'topicFilter',

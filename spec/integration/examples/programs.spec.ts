@@ -59,6 +59,7 @@ describe.each(EXAMPLES)('the command line of %s', (file) => {
     const text = example.stdout.join('\n');
     for (const option of [...OPTIONS, '--property', '--help']) expect(text).toContain(`  ${option} `);
     expect(text).toContain(`tsx examples/${file} CONNECT GROUP TOPIC THREADS`);
+    expect(text.includes('  --worker-threads ')).toBe(file === 'ConsumerGroupExample.ts');
     expect(example.stderr).toEqual([]);
   });
 });
@@ -93,6 +94,36 @@ describe('wrong arguments', () => {
     await expect(ended(example)).resolves.toBe(2);
     expect(example.stderr).toEqual([expect.stringContaining(says), '--help explains the arguments.']);
     expect(example.stdout).toEqual([]);
+  });
+});
+
+describe('--worker-threads', () => {
+  it('gives ConsumerGroupExample a thread for each stream, which prints the same lines', async () => {
+    await using kafka = await EmbeddedCluster.start({ topics: { t: 2 } });
+    kafka.produce('t', [
+      { partition: 0, key: 'k', value: 'one' },
+      { partition: 1, value: 'two' },
+    ]);
+    const options = ['--worker-threads', '--from-beginning', '--consumer-id', 'm'];
+    const args = [kafka.zookeeperConnect, 'g', 't', '2', ...options];
+    const example = new ExampleProcess('ConsumerGroupExample.ts', args, { NODE_DEBUG: 'worker' });
+    running.push(example);
+    await until('both messages', () => example.stdout.length === 2);
+    await expect(stopped(example, 'SIGINT')).resolves.toBe(0);
+    expect([...example.stdout].sort()).toEqual([
+      'g_m-0  t/0  offset 0  key "k"  value "one"',
+      'g_m-1  t/1  offset 0  key null  value "two"',
+    ]);
+    expect(example.stderr).toContainEqual(expect.stringContaining('threadMain'));
+    expect(example.stderr).toContain('committed and left the group');
+    const offsets = kafka.znodes('/consumers');
+    expect([0, 1].map((n) => offsets.get(`/consumers/g/offsets/t/${n}`))).toEqual(['1', '1']);
+  });
+
+  it('is refused by the examples that would ignore it', async () => {
+    const example = start('batches.ts', 'localhost:2181', 'g', 't', '1', '--worker-threads');
+    await expect(ended(example)).resolves.toBe(2);
+    expect(example.stderr[0]).toBe('--worker-threads is an option of ConsumerGroupExample.ts only');
   });
 });
 
