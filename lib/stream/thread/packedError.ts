@@ -18,10 +18,9 @@ export function packError(thrown: unknown, depth = 0): PackedError {
   if (!(thrown instanceof Error || types.isNativeError(thrown)))
     return { kind: 'value', value: isCloneable(thrown) ? thrown : inspect(thrown) };
   const { name, message, stack, cause } = thrown;
-  // The code of a DOMException is no own property.
-  const entries = Object.entries({ name, code: Reflect.get(thrown, 'code') as unknown }).concat(
-    Object.entries(thrown),
-  );
+  // `Object.entries` would miss the code of a DOMException, and the errors of an AggregateError.
+  const { code, errors } = thrown as { code?: unknown; errors?: unknown };
+  const entries = Object.entries<unknown>({ name, code, errors }).concat(Object.entries(thrown));
   const kept = entries.filter(([key, value]) => key !== 'cause' && value !== undefined && isCloneable(value));
   return {
     kind: 'error',

@@ -48,6 +48,10 @@ describe('a packed error', () => {
     expect(received).not.toHaveProperty('retry');
   });
 
+  it('keeps the errors of an AggregateError, whose own message may be empty', () => {
+    expect(sent(new AggregateError([new Error('refused')]))).toHaveProperty('errors.0.message', 'refused');
+  });
+
   it('may be its own cause', () => {
     const error = new Error('again');
     error.cause = error;
