@@ -1,5 +1,5 @@
 /** Work for `forEachInThread` that does what the value of each message says. See ThreadProbe.ts. */
-import { pbkdf2Sync } from 'node:crypto';
+import { readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { threadId, workerData } from 'node:worker_threads';
 
@@ -25,7 +25,8 @@ const ACTIONS = {
   },
   exitLater: () => void setTimeout(() => process.exit(8), 20),
   crash: () => sleep(1).then(() => new Promise(() => setTimeout(() => JSON.parse('{')))),
-  hash: (rounds) => pbkdf2Sync('a', 'b', Number(rounds), 64, 'sha512'),
+  /** Stays in a native call, where Node cannot terminate the thread, until the spec has written to this FIFO. */
+  readFifo: (file) => readFileSync(file),
   blockUntilAborted(_, { signal }) {
     waitAtGate(() => signal.aborted);
     calls.postMessage({ aborted: signal.reason?.code });

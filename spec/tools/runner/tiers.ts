@@ -46,6 +46,7 @@ export const TIERS = {
     'integration/coordinatorGroup/cooperative',
     'integration/zookeeperGroup/cooperative',
     'integration/streams/changingTopics.spec.ts',
+    'integration/streams/threadsInGroups.spec.ts',
     'integration/admin/migration',
     'integration/migration/basics.spec.ts',
     'integration/migration/withoutZookeeper.spec.ts',
@@ -97,6 +98,7 @@ export const TIERS = {
     'integration/consumerProtocol/',
     'integration/coordinatorGroup/lateAssignment.spec.ts',
     'integration/streams/longBlocks.spec.ts',
+    'integration/streams/longComputations.spec.ts',
     'unit/admin/judge.model.spec.ts',
   ],
 };
