@@ -51,8 +51,8 @@ interface Route {
  *
  * There is one attempt at a time, and it may take a while: a busy server may need seconds to open a session, and each
  * additional attempt would open another one. But a server that was down when the attempt started may never respond to
- * it, even when it is available again. So meanwhile all servers are probed at all their addresses, which costs them
- * nothing. The first one that serves clients gets a new attempt, which replaces the hanging one.
+ * it, even when it is available again. So meanwhile all servers are probed at all their addresses, which opens no
+ * session. The first one that serves clients gets a new attempt, which replaces the hanging one.
  */
 export class ServerAttempts {
   /** When the current attempt started, or the one that led to the current connection. */
@@ -276,10 +276,13 @@ export class ServerAttempts {
     else this.#options.connections.socket?.destroy();
   }
 
-  /** Each round of probes has until the next one. */
-  #scheduleProbes(): ResponseTimer {
-    return new ResponseTimer(PROBE_INTERVAL_MS, () => {
-      this.#probeTimer = this.#scheduleProbes();
+  /**
+   * Each round of probes has until the next one. With TLS the interval doubles, because each probe costs the server a
+   * handshake. At a fixed rate, they would keep an overloaded server from ever responding to the attempt.
+   */
+  #scheduleProbes(intervalMs = PROBE_INTERVAL_MS): ResponseTimer {
+    return new ResponseTimer(intervalMs, () => {
+      this.#probeTimer = this.#scheduleProbes(this.#options.security.tls ? 2 * intervalMs : intervalMs);
       this.#probeAll();
     });
   }
