@@ -4,7 +4,7 @@ import path from 'node:path';
 import { pathToFileURL } from 'node:url';
 
 /** Finds "tsx" or the path of one of its files in an option such as `--import`. */
-const TSX_OPTION = /(?:^|=)(tsx(?:\/esm)?$|[^=]*[/\\]tsx[/\\]dist[/\\].*)/;
+const TSX_OPTION = /(?:^|=)(tsx(?:\/esm|\/cjs)?$|[^=]*[/\\]tsx[/\\]dist[/\\].*)/;
 
 /** The code with which a worker thread starts. */
 export function threadScript(): string {
