@@ -116,6 +116,7 @@ export class WorkThread {
 
   /** The application's module may post messages, too. */
   #onReport(report: Report | null | undefined): void {
+    if (report?.report === 'output') process[report.to].write(report.chunk, report.encoding);
     if (report?.report === 'loaded') this.#loaded(report.error && { error: unpackError(report.error) });
     // A thread that is being terminated must get no further batch, so its current one ends with the exit.
     if (report?.report === 'done' && this.#state === 'ready')

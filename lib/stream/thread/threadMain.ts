@@ -80,10 +80,22 @@ async function run(
 /** Handles the commands that can arrive during a batch. */
 function obey(command: Command): void {
   if (command.command === 'abort') (controller ??= new AbortController()).abort(unpackError(command.reason));
-  if (command.command !== 'end') return;
-  // What the work has printed is still on its way to the main thread.
   // The exit ends only this thread, whose work may have left timers and sockets open.
-  process.stdout.write('', () => process.stderr.write('', () => process.exit()));
+  if (command.command === 'end') process.exit();
+}
+
+/**
+ * Node holds back a thread's output until the main thread has asked for more, which a thread that computes does not hear.
+ * The output would come late, and be lost if the thread were terminated.
+ */
+function postOutputAtOnce(to: 'stdout' | 'stderr'): void {
+  process[to]._writev = (
+    chunks: readonly { chunk: string | Uint8Array; encoding: BufferEncoding }[],
+    done: () => void,
+  ): void => {
+    for (const { chunk, encoding } of chunks) post({ report: 'output', to, chunk, encoding });
+    done();
+  };
 }
 
 /** Work that computes gets no events, so its signal looks for the abort whenever the work asks. */
@@ -103,5 +115,7 @@ function pollingController(): AbortController {
   return created;
 }
 
+postOutputAtOnce('stdout');
+postOutputAtOnce('stderr');
 // Later commands stay in the port until it has a listener again.
 port.once('message', (command: Command & { command: 'load' }) => void main(command));

@@ -10,6 +10,12 @@ export type Command =
 
 /** What the worker thread posts. `SharedProgress` says how many messages of a batch are finished. */
 export type Report =
+  | {
+      readonly report: 'output';
+      readonly to: 'stdout' | 'stderr';
+      readonly chunk: string | Uint8Array;
+      readonly encoding: BufferEncoding;
+    }
   | { readonly report: 'loaded'; readonly error: PackedError | null }
   | { readonly report: 'done'; readonly error: PackedError | null; readonly durationMs: number };
 

@@ -27,6 +27,11 @@ const ACTIONS = {
   crash: () => sleep(1).then(() => new Promise(() => setTimeout(() => JSON.parse('{')))),
   /** Stays in a native call, where Node cannot terminate the thread, until the spec has written to this FIFO. */
   readFifo: (file) => readFileSync(file),
+  printAndBlock() {
+    console.error('first');
+    process.stderr.write(Buffer.from('second\n'));
+    waitAtGate();
+  },
   blockUntilAborted(_, { signal }) {
     waitAtGate(() => signal.aborted);
     calls.postMessage({ aborted: signal.reason?.code });

@@ -47,6 +47,8 @@ async function blockedLoop(action = 'block', lease = new FakeLease(Infinity)) {
 }
 
 describe('forEachInThread, while a message computes', () => {
+  afterEach(() => jest.restoreAllMocks());
+
   it('counts the messages before it as processed, and keeps the order', async () => {
     await using blocked = await blockedLoop();
     const { a, probe, stream } = blocked;
@@ -55,6 +57,18 @@ describe('forEachInThread, while a message computes', () => {
     probe.openGate();
     await untilProcessed(a, 5);
     expect(probe.offsets).toEqual([0, 1, 2, 3, 4]);
+  });
+
+  it('prints what the work has written so far', async () => {
+    let printed = '';
+    jest.spyOn(process.stderr, 'write').mockImplementation((chunk) => {
+      printed += Buffer.from(chunk).toString();
+      return true;
+    });
+    await using blocked = await blockedLoop('printAndBlock');
+    await waitFor(() => printed.includes('second'), { description: 'the second line' });
+    expect(printed).toContain('first\nsecond\n');
+    blocked.probe.openGate();
   });
 
   type Blocked = Awaited<ReturnType<typeof blockedLoop>>;
