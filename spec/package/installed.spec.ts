@@ -8,14 +8,13 @@ import { build } from 'esbuild';
 
 import { EmbeddedCluster } from '../../lib/testing';
 import { waitFor } from '../support/waitFor';
-import { isFull } from '../support/isFull';
 import { npmInstall, ROOT, run } from './support/commands';
 import { installedIn } from './support/installedIn';
+import { installNodes, nodeIn, NODES } from './support/nodes';
 import { allReadWithout, NATIVE_LIBRARIES, READ_CODECS, WASM_LIBRARIES } from './support/readCodecs';
 import { TARBALL } from './support/tarball';
+import { runThreadProgram, threadProgram } from './support/threadProgram';
 
-/** The oldest that is supported, and the newest of each line. CI tries only both ends. */
-const NODES = ['20.0.0', ...(isFull() ? ['20.20.2', '22.23.5'] : []), '24.22.3'];
 /** Older ones have no Symbol.asyncDispose. */
 const WITH_DISPOSE = NODES.filter((version) => version !== '20.0.0');
 
@@ -51,17 +50,13 @@ describe('the package, installed in an empty folder', () => {
   let folder: string;
   /** Beside the other one, whose packages would be found from inside it. */
   let folderApart: string;
-  const nodeBinary = (version: string): string =>
-    path.join(folderApart, 'nodes', 'node_modules', `node-${version}`, 'bin', 'node');
+  const nodeBinary = (version: string): string => nodeIn(folderApart, version);
 
   beforeAll(async () => {
     folder = await mkdtemp(path.join(tmpdir(), 'package-'));
     folderApart = await mkdtemp(path.join(tmpdir(), 'package-apart-'));
     await npmInstall(folder, ['--ignore-scripts', TARBALL, ...TYPES]);
-    const platform = `${process.platform}-${process.arch}`;
-    await mkdir(path.join(folderApart, 'nodes'));
-    const nodes = NODES.map((version) => `node-${version}@npm:node-${platform}@${version}`);
-    await npmInstall(path.join(folderApart, 'nodes'), nodes);
+    await installNodes(folderApart);
     await copyPrograms(folder);
   });
 
@@ -159,6 +154,17 @@ describe('the package, installed in an empty folder', () => {
         expect(printed).toEqual(LOADED);
       },
     );
+
+    it.each([
+      { format: 'esm', extension: 'mjs', exported: 'export default' },
+      { format: 'cjs', extension: 'cjs', exported: 'module.exports =' },
+    ] as const)('runs work in a thread ($format)', async ({ format, extension, exported }) => {
+      const [main, work] = [`inThread.${extension}`, `work.${extension}`];
+      await writeFile(path.join(folder, main), threadProgram(format, work));
+      await writeFile(path.join(folder, work), `${exported} ({ value }) => console.log(String(value));`);
+      const result = await runThreadProgram(nodeBinary(version), [main], folder);
+      expect(result).toEqual({ lines: ['a', 'b'], committed: 2 });
+    });
 
     it('has the command zkconsumer, and its functions in /admin', async () => {
       await using cluster = await EmbeddedCluster.start({ topics: { orders: 1 } });

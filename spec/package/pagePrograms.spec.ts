@@ -77,13 +77,18 @@ describe('the programs on the pages', () => {
   });
 
   /** Runs a program until it has the message, stops it as a service manager does, and resolves with its exit code. */
-  async function runUntilRead({ group, code }: Program): Promise<number | null> {
+  async function runUntilRead(
+    { group, code }: Pick<Program, 'group' | 'code'>,
+    otherFiles: Readonly<Record<string, string>> = {},
+    expected = /4711/,
+  ): Promise<number | null> {
     const home = await mkdtemp(path.join(folder, group));
     const file = path.join(home, code.includes('require(') ? 'program.cjs' : 'program.mjs');
     const connected = code
       .replace(ZOOKEEPER_ADDRESS, cluster.zookeeperConnect)
       .replace(BROKER_ADDRESS, cluster.bootstrapServers);
     await writeFile(file, connected);
+    for (const [name, text] of Object.entries(otherFiles)) await writeFile(path.join(home, name), text);
     const child = spawn(process.execPath, [file], { cwd: home, stdio: ['ignore', 'pipe', 'pipe'] });
     let output = '';
     for (const stream of [child.stdout, child.stderr]) stream.on('data', (data) => (output += String(data)));
@@ -91,7 +96,7 @@ describe('the programs on the pages', () => {
     try {
       const description = `the message in what ${file} writes`;
       const hasMessage = async (): Promise<boolean> =>
-        /4711/.test(output) || (await readFile(path.join(home, WRITTEN_FILE), 'utf8')).includes('4711');
+        expected.test(output) || (await readFile(path.join(home, WRITTEN_FILE), 'utf8')).includes('4711');
       await waitFor(hasMessage, { description, details: () => output });
       // A program that reads to the end exits by itself. A signal during its exit would kill it.
       if (!code.includes("until: 'end'")) child.kill('SIGTERM');
@@ -127,6 +132,19 @@ describe('the programs on the pages', () => {
       const result = { page, group, exitCode, members, stored };
       expect(result).toEqual({ page, group, exitCode: 0, members: [], stored: 1 });
     }
+  });
+
+  it('run the work in threads, if they are from the guide to processing', async () => {
+    const blocks = await blocksOf('docs/guide/processing.md');
+    const at = blocks.findIndex((code) => code.includes('forEachInThread('));
+    const [loop = '', work = ''] = blocks.slice(at);
+    const start = `import { ZookeeperConsumerConnector } from 'zookeeper-consumer-connector';
+      const settings = { 'zookeeper.connect': '${ZOOKEEPER_ADDRESS}', 'auto.offset.reset': 'smallest' };
+      const connector = new ZookeeperConsumerConnector({ ...settings, 'group.id': 'threads' });
+      process.on('SIGTERM', () => connector.shutdown());`;
+    const program = { group: 'threads', code: `${start}\n${loop}` };
+    expect(await runUntilRead(program, { 'work.mjs': work }, /^0@0 shrinks to \d+ bytes$/m)).toBe(0);
+    expect(cluster.znodes('/consumers').get('/consumers/threads/offsets/images/0')).toBe('1');
   });
 
   it("pass as tests in Node's runner, if they are from the guide to testing", async () => {
