@@ -140,7 +140,8 @@ describe.each(Object.entries(LOOPS))('the size of batches in %s', (_, read) => {
       const work: Work = ({ messages }) => {
         sizes.push(messages.length);
         ending.abort();
-        return block(10 * messages.length);
+        block(10 * messages.length);
+        return undefined;
       };
       await read(tested.stream, work, { signal: ending.signal } as BatchOptions);
       await rebalance(tested);
