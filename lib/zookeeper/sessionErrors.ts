@@ -69,7 +69,7 @@ export function whyExpired(timeoutMs: number, lease: SessionLease, { reasons }: 
   if (busyMs < timeoutMs / 2) return why + reasons;
   return (
     `${why}, because this process was busy for ${(busyMs / 1000).toFixed(1)} s and could not respond: divide long work into ` +
-    'smaller pieces, move it to a worker thread, or raise zookeeper.session.timeout.ms'
+    'smaller pieces, move it to a worker thread with forEachInThread, or raise zookeeper.session.timeout.ms'
   );
 }
 

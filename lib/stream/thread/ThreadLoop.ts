@@ -1,4 +1,7 @@
+import type { ConnectorError } from '../../common/errors';
+import { errorText } from '../../common/errorText';
 import type { ForEachInThreadOptions, Message } from '../../common/types';
+import { wrongArguments } from '../../common/wrongArguments';
 import { ForEachLoop } from '../forEach/ForEachLoop';
 import type { PartitionWork } from '../forEach/PartitionWork';
 import { threadPlan } from '../forEach/plans';
@@ -7,7 +10,7 @@ import type { LoopSource } from '../Loop';
 import type { Selection } from '../partition/PartitionTopicInfo';
 import { pack } from './packedMessages';
 import { MAX_BATCH_MS } from './threadMessages';
-import { loadError, WorkThread, type WorkThreadSettings } from './WorkThread';
+import { WorkThread, type WorkThreadSettings } from './WorkThread';
 
 const MAX_BATCH_MESSAGES = 1000;
 /** How often finished messages are marked while their batch runs. */
@@ -87,7 +90,7 @@ export class ThreadLoop extends ForEachLoop<Buffer, Buffer, readonly Message[], 
       if (this.#thread?.hasExited !== false) this.#thread = new WorkThread(this.#threadSettings);
       return this.#thread;
     } catch (error) {
-      this.fail(loadError(this.#threadSettings.url, error));
+      this.fail(startError(error));
       return null;
     }
   }
@@ -134,4 +137,10 @@ export class ThreadLoop extends ForEachLoop<Buffer, Buffer, readonly Message[], 
     work.followMark();
     this.countAsPoll();
   }
+}
+
+function startError(cause: unknown): ConnectorError {
+  const isOfData = (cause as Partial<Error>).name === 'DataCloneError';
+  const what = isOfData ? 'cannot pass workerData to its thread' : 'cannot start a thread';
+  return wrongArguments([`forEachInThread ${what}: ${errorText(cause)}`]);
 }

@@ -153,7 +153,7 @@ export class WorkThread {
   }
 }
 
-export function loadError(url: string, cause: unknown): ConnectorError {
+function loadError(url: string, cause: unknown): ConnectorError {
   const text = `forEachInThread cannot load ${url}: ${errorText(cause)}`;
   return new ConnectorError('CONFIG_INVALID', text, { cause, faults: [text] });
 }

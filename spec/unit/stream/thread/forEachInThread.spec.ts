@@ -302,7 +302,7 @@ describe('the arguments of forEachInThread', () => {
       'Unknown name "concurrency" in the options of forEachInThread',
       () => [plain(), 'work.mjs', { concurrency: 2 }],
     ],
-    ['could not be cloned', () => [plain(), 'work.mjs', { workerData: () => undefined }]],
+    ['cannot pass workerData to its thread', () => [plain(), 'work.mjs', { workerData: () => undefined }]],
   ])('are refused: %s', async (text, args) => {
     const call = forEachInThread(...(args() as Parameters<typeof forEachInThread>));
     await expect(call).rejects.toMatchObject({
