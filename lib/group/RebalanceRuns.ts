@@ -8,7 +8,7 @@ import { LogDeduplicator } from '../common/LogDeduplicator';
 import { tracers } from '../common/tracing';
 import { Wakeup } from '../common/Wakeup';
 import type { Context } from '../config/Context';
-import { asRebalanceError, kindOfFailure, logFailure, pauseAfter } from './attemptFailures';
+import { asRebalanceError, growingPauses, kindOfFailure, logFailure } from './attemptFailures';
 import { CallWait } from './CallWait';
 
 export interface RebalanceRunsOptions {
@@ -184,11 +184,10 @@ export class RebalanceRuns {
         },
       );
     };
+    const pauseAfter = growingPauses(config);
     const failure = await retry(new Deadline(limitMs, signal), attempt, {
-      pauseMs: (error, retries) =>
-        error === null || signal.aborted || kindOfFailure(error) === 'permanent'
-          ? null
-          : pauseAfter(error, retries + 1, config),
+      pauseMs: (error) =>
+        error === null || signal.aborted || kindOfFailure(error) === 'permanent' ? null : pauseAfter(error),
       onRetry: (error) => logger.warn('the group cannot be joined yet', { error }),
     }).catch(closedWhileStarting);
     if (failure !== null) throw failure;
@@ -197,6 +196,7 @@ export class RebalanceRuns {
   async #run(trigger: RebalanceTrigger): Promise<void> {
     const { config, events } = this.context;
     const { rebalance, pauseFor } = this.#options;
+    const pauseAfter = growingPauses(config);
     let failingSinceMs: number | null = null;
     for (let attempt = 1; !this.#isClosing(); attempt += 1) {
       this.#retryNow = new Wakeup(); // earlier events, above all the trigger of this run, must not shorten the pause
@@ -221,7 +221,7 @@ export class RebalanceRuns {
           this.#joining.reject(error);
           return;
         }
-        const retryInMs = pauseAfter(error, attempt, config);
+        const retryInMs = pauseAfter(error);
         events.emit('rebalance:failed', { attempt, error, retryInMs });
         this.#callWait?.attemptFailed(error);
         failingSinceMs ??= performance.now();

@@ -1,6 +1,7 @@
 import { backoff } from '../common/backoff';
 import { ConnectorError, type ConnectorErrorCode } from '../common/errors';
 import type { Logger } from '../common/logger';
+import type { ResolvedConfig } from '../config/configTable';
 import {
   COORDINATOR_LOAD_IN_PROGRESS,
   COORDINATOR_NOT_AVAILABLE,
@@ -55,19 +56,27 @@ export function kindOfFailure({ code }: ConnectorError): FailureKind {
   return KINDS[code] ?? 'contention';
 }
 
+type BackoffConfig = Pick<ResolvedConfig, 'rebalance.backoff.ms' | 'rebalance.max.retries'>;
+
 /**
  * `rebalance.backoff.ms` for the first `rebalance.max.retries` attempts, then twice as long each time. During an outage,
  * it doubles from the start, but only up to half a second.
  */
-export function pauseAfter(
-  error: ConnectorError,
-  attempt: number,
-  config: { readonly 'rebalance.backoff.ms': number; readonly 'rebalance.max.retries': number },
-): number {
+export function pauseAfter(error: ConnectorError, attempt: number, config: BackoffConfig): number {
   const firstMs = config['rebalance.backoff.ms'];
   if (kindOfFailure(error) === 'outage') return backoff(attempt - 1, { firstMs, maxMs: MAX_OUTAGE_PAUSE_MS });
   const retries = Math.max(0, attempt - config['rebalance.max.retries']);
   return Math.max(firstMs, backoff(retries, { firstMs, maxMs: MAX_BACKOFF_MS }));
+}
+
+/**
+ * Returns a function that gives the pause after each of a series of failures. It counts outages separately: they have many
+ * attempts, after which any other failure would get the longest pause.
+ */
+export function growingPauses(config: BackoffConfig): (error: ConnectorError) => number {
+  let outages = 0;
+  let others = 0;
+  return (error) => pauseAfter(error, kindOfFailure(error) === 'outage' ? ++outages : ++others, config);
 }
 
 /** Whether a healthy group has such failures, too: members join and leave, sessions end, and coordinators move. */
