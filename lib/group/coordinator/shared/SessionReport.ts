@@ -46,6 +46,6 @@ export function whyExpired(lease: SessionLease, setting: string, ms: number): st
   const limit = `${setting} (${ms})`;
   // While the event loop is blocked, no heartbeat can be sent.
   return lease.blockedMs(ms / 2) > 0
-    ? `the event loop of this process was blocked, so no heartbeat was sent within ${limit}: divide long synchronous work, or increase that setting`
+    ? `the event loop of this process was blocked, so no heartbeat was sent within ${limit}: divide long synchronous work, move it to a worker thread with forEachInThread, or increase that setting`
     : `the coordinator has not confirmed this member within ${limit}, or it did not join a rebalance within max.poll.interval.ms`;
 }
