@@ -20,4 +20,4 @@ export type Report =
   | { readonly report: 'done'; readonly error: PackedError | null; readonly durationMs: number };
 
 /** No further message of a batch starts after this time, so that the other partitions of the stream get their turns. */
-export const MAX_BATCH_MS = 50;
+export const MAX_BATCH_MS = 100;

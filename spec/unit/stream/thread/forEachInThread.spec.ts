@@ -170,7 +170,7 @@ describe('forEachInThread', () => {
     feedActions(a, 'ok');
     const loop = probe.read(stream);
     await untilProcessed(a, 1);
-    for (const partition of [a, b]) feedActions(partition, 'compute 60', 'compute 60', 'compute 60');
+    for (const partition of [a, b]) feedActions(partition, 'compute 110', 'compute 110', 'compute 110');
     await Promise.all([untilProcessed(a, 4), untilProcessed(b, 3)]);
     stream.close();
     await loop;
