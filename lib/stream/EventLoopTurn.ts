@@ -77,9 +77,14 @@ export class EventLoopTurn {
     this.#holder = stream;
     this.#heldSinceMs = nowMs;
     if (this.#pendingTurn === null) this.#scheduleTurn();
-    // Twice, because the reader of `toReadable` gets its message only in a later tick.
-    afterMicrotasks(() => afterMicrotasks(this.#passOn));
+    afterMicrotasks(this.#onHolderWaits);
   }
+
+  /** Another stream waits one tick longer, because the reader of `toReadable` gets its message only then. */
+  readonly #onHolderWaits = (): void => {
+    if (this.#waiting.length > 0) afterMicrotasks(this.#passOn);
+    else this.#passOn();
+  };
 
   readonly #passOn = (): void => {
     const nowMs = Date.now();
