@@ -139,6 +139,9 @@ export class ZookeeperClient {
         // Checked here, because it may be the response to a request that the package has made by itself.
         if (codeOfResponse(error) === 'LOGIN_REQUIRED') options.events.loginRequired();
       },
+      watchesRefused: (paths) => {
+        for (const path of paths) this.#fired(path);
+      },
       invalidResponse: (error) => {
         logger.warn('invalid response from the ZooKeeper server', { error });
         this.#attempts.failed({

@@ -36,6 +36,9 @@ export interface ConnectionManager extends EventEmitter {
 /** The package knows the watch events 1 to 4. */
 const MAX_EVENT_TYPE = 4;
 
+/** The type of the request that restores the watches on a new connection. */
+const SET_WATCHES = 101;
+
 /** The value of `state` while the response to the connect request is due. */
 const CONNECTING = 1;
 
@@ -77,6 +80,8 @@ export interface SocketDataGuard {
   accepted(timeoutMs: number, proceed: () => void): Receiver | undefined;
   /** Called after each response to a request, with its error code. */
   frameRead(error: number): void;
+  /** Called when the server has not restored these watches on a new connection. The package ignores that. */
+  watchesRefused(paths: readonly string[]): void;
   /** Called when a response is invalid, so that the connection is useless. */
   invalidResponse(error: unknown): void;
   /**
@@ -112,8 +117,10 @@ export function guardSocketData(connections: ConnectionManager, guard: SocketDat
     else login = guard.accepted(timeoutMs, () => guarded(() => readFrame(frame)));
   };
   const readResponse = (frame: Buffer): void => {
-    const error = checkResponse(frame, connections.pendingQueue[0]?.request.header.type);
+    const type = connections.pendingQueue[0]?.request.header.type;
+    const error = checkResponse(frame, type);
     readFrame(frame);
+    if (type === SET_WATCHES && error !== 0) guard.watchesRefused(takeWatches(connections));
     guard.frameRead(error);
   };
   const readFrames = (): void => {
@@ -184,13 +191,22 @@ export function resetZxidAndWatches(connections: ConnectionManager): void {
  * their paths.
  */
 export function takeExcessWatches(connections: ConnectionManager, chroot: string): string[] {
-  const watchers = connections.watcherManager;
-  const kinds = [watchers.dataWatchers, watchers.existenceWatchers, watchers.childWatchers];
-  const paths = kinds.flatMap((watched) => Object.keys(watched));
+  const paths = watchedPaths(connections);
   const sizeBytes = paths.reduce((sum, path) => sum + 4 + Buffer.byteLength(chroot + path), 0);
-  if (sizeBytes <= MAX_WATCH_BYTES) return [];
+  return sizeBytes <= MAX_WATCH_BYTES ? [] : takeWatches(connections);
+}
+
+/** Forgets all watches, and returns their paths. */
+function takeWatches(connections: ConnectionManager): string[] {
+  const paths = new Set(watchedPaths(connections));
   forgetWatches(connections);
-  return [...new Set(paths)];
+  return [...paths];
+}
+
+/** A path appears once for each kind of watch on it. */
+function watchedPaths({ watcherManager: watchers }: ConnectionManager): string[] {
+  const kinds = [watchers.dataWatchers, watchers.existenceWatchers, watchers.childWatchers];
+  return kinds.flatMap((watched) => Object.keys(watched));
 }
 
 function forgetWatches({ watcherManager }: ConnectionManager): void {

@@ -79,6 +79,17 @@ describe('credentials', () => {
   });
 });
 
+it('watches that the server refuses to restore on a new connection are reported as fired', async () => {
+  const THROTTLED = -127;
+  const fired: string[] = [];
+  const session = await open({ onWatch: (path) => fired.push(path) });
+  await Promise.all(['/a', '/b'].map((path) => session.exists(path, { watch: true })));
+  zookeeper.respond = ({ op }) => (op === OP.setWatches ? THROTTLED : 0);
+  zookeeper.cut();
+  await until('both watches', () => fired.length >= 2);
+  expect(fired).toEqual(['/a', '/b']);
+});
+
 describe('closing', () => {
   it('before there is a socket creates none', async () => {
     const abort = new AbortController();
@@ -180,6 +191,7 @@ describe('many responses', () => {
       requestedTimeoutMs: 1_000,
       accepted: () => undefined,
       frameRead: () => (told += 1),
+      watchesRefused: () => undefined,
       invalidResponse: (error) => {
         throw error;
       },

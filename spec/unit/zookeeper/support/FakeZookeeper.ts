@@ -135,7 +135,7 @@ export class FakeZookeeper implements AsyncDisposable {
     const path = op === OP.create || op === OP.exists ? textAt(bytes, 8) : '';
     const frame = { op, path, connection, atMs: performance.now() };
     this.frames.push(frame);
-    const isUnderSpec = op === OP.create || op === OP.exists || op === OP.multi;
+    const isUnderSpec = op === OP.create || op === OP.exists || op === OP.multi || op === OP.setWatches;
     const code = isUnderSpec ? this.respond(frame) : 0;
     if (code === null) return;
     socket.write(framed(Buffer.concat([ints(xid, 0, 1, code), code === 0 ? bodyOf(op, path) : NOTHING])));
