@@ -144,6 +144,7 @@ export const FETCH_SETTINGS = {
     type: 'int',
     default: 1000,
     min: 1,
+    // Version 1.0 ignored this setting, so a file with a blank value must keep working.
     emptyIsUnset: true,
     doc: 'The default of `maxMessages` in `batches` and `forEachBatch`, unless `minMessages` is larger. Other loops deliver one message at a time.',
     source: 'org.apache.kafka.clients.consumer.ConsumerConfig',

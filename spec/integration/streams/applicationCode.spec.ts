@@ -224,7 +224,10 @@ it('a decoder that returns a promise gets one warning, and its rejection is hand
   });
   expect(promises.map(({ mock }) => mock.calls.length)).toEqual(range(0, 100).map(() => 1));
   expect(failed).toEqual([7]);
-  expect(scene.warnings).toEqual([expect.stringContaining('value decoder returns a promise')]);
+  expect(scene.warnings).toEqual([
+    expect.stringContaining('value decoder returns a promise'),
+    'the message at offset 7 of t/0 has failed, and goes to onFailure',
+  ]);
 });
 
 it('the rejection of an asynchronous check of decoders.json is handled', () => {

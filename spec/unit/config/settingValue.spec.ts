@@ -84,7 +84,7 @@ describe('A value of the wrong type', () => {
 describe('null', () => {
   const names = TABLE.map(([name]) => name);
   const optional = names.filter((name) =>
-    /^(zookeeper\.(ssl|sasl|client)|java\.|sasl\.(kerberos|oauth|username|password)|ssl\.(\w+\.type|enabled|cipher)|group\.(protocol|remote))/.test(
+    /^(zookeeper\.(ssl|sasl|client)|java\.|sasl\.(kerberos|oauth|username|password)|ssl\.(\w+\.type|enabled|cipher)|group\.(protocol|remote)|max\.poll\.records)/.test(
       name,
     ),
   );
@@ -108,21 +108,21 @@ const ints = TABLE.flatMap(([name, setting]) => {
       min: setting.min,
       raisedTo: setting.raisedTo,
       isLong: setting.isLong === true,
+      mayBeBlank: setting.emptyIsUnset === true,
       isLimited: setting.below !== undefined,
       unit: setting.unit === undefined ? '' : ` (${setting.unit})`,
     },
   ];
 });
 
-const wrongInts = ints.flatMap(({ name, min, unit, isLong }) =>
+const wrongInts = ints.flatMap(({ name, min, unit, isLong, mayBeBlank }) =>
   [
     min - 1,
     String(min - 1),
     ...(isLong ? [] : [MAX_INT + 1, String(MAX_INT + 1), '99999999999999999999']),
     Infinity,
     'abc',
-    '',
-    ' ',
+    ...(mayBeBlank ? [] : ['', ' ']),
     '1.0',
     '1e3',
     '0x10',
