@@ -120,6 +120,8 @@ describe('forEach in a rebalance', () => {
     await until('an attempt', () => work.mock.calls.length);
     await member.release();
     expect(member.store.stored.get('orders/0')).toBe(0);
-    expect(member.warnings).toContainEqual(expect.stringMatching(/offset 0 .* repeated: its work has thrown/));
+    expect(member.warnings).toContainEqual(
+      expect.stringMatching(/offset 0 .* repeated: its work has thrown/),
+    );
   });
 });
