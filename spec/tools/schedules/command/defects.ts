@@ -45,7 +45,7 @@ export const DEFECTS: readonly Defect[] = [
   },
   {
     name: 'delivery after a lost session',
-    searchFrom: 408,
+    searchFrom: 24,
     rule: 'one reader at a time',
     edits: [
       {
