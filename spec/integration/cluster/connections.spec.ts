@@ -66,6 +66,25 @@ describe.each(['0.10.2', '3.9'] as const)('a member on Kafka %s', (kafka) => {
 });
 
 it.concurrent(
+  'a cooperative member opens its connection for heartbeats before it gets partitions',
+  async () => {
+    const properties = { 'heartbeat.interval.ms': 100_000, 'session.timeout.ms': 300_000 };
+    await using scene = await startScene();
+    const tap = scene.taps.of(1);
+    const assignment = tap.hold('SyncGroup');
+    const joining = joinAs(scene.group, 'cooperative-sticky', 'g', { properties });
+    // One each for commits, for membership and for heartbeats.
+    await scene.group.until(
+      'three look-ups of the coordinator',
+      () => tap.requests('FindCoordinator').length >= 3,
+    );
+    expect(tap.requests('Heartbeat')).toEqual([]);
+    assignment.release();
+    await joining;
+  },
+);
+
+it.concurrent(
   'an eager member keeps its connection if it joins while a heartbeat is on its way',
   async () => {
     await using scene = await startScene({ topics: { t: 1, u: 1 } });

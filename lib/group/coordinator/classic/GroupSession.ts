@@ -192,6 +192,7 @@ export class GroupSession implements CommittingMember {
     this.#generation = generation;
     this.#unbroken.add(identity);
     this.lastGenerationId = identity.generationId;
+    if (!isOwner) this.#requests.prepareHeartbeats(this.#heartbeatDeadline(generation));
     void this.#beat(generation);
   }
 
@@ -321,13 +322,17 @@ export class GroupSession implements CommittingMember {
     }
   }
 
+  /** If a response is lost, there is time for more heartbeats before the session ends. */
+  #heartbeatDeadline({ ending }: Generation): Deadline {
+    return new Deadline(this.#context.config['session.timeout.ms'] / 3, ending.signal);
+  }
+
   /** Resolves with whether there was a response. */
   async #heartbeat(): Promise<boolean> {
     const generation = this.#generation;
     if (generation === null) return true;
     const { config, logger } = this.#context;
-    // If a response is lost, there is time for more heartbeats before the session ends.
-    const deadline = new Deadline(config['session.timeout.ms'] / 3, generation.ending.signal);
+    const deadline = this.#heartbeatDeadline(generation);
     try {
       const collectedAt = await this.#seenCollecting(generation, deadline);
       let sentIn = generation.phase;

@@ -130,6 +130,15 @@ export class MemberRequests {
     });
   }
 
+  /**
+   * Opens the second connection in the background, before the first message. Later, work that blocks the event loop could
+   * delay each of its round trips. If this fails, the first heartbeat tries again.
+   */
+  prepareHeartbeats(deadline: Deadline): void {
+    if (this.#urgent !== this.#main)
+      this.#urgent.inTurn((turn) => turn.connect(deadline)).catch(() => undefined);
+  }
+
   close(): void {
     this.#main.close();
     this.#urgent.close();
