@@ -416,6 +416,15 @@ const WITH_OFFSETS: Lines = {
 const MANUAL = { commits: 'manual' } as const;
 /** Only the application commits. */
 const BY_HAND: Lines = { ...REPEATED, call: commitCall(149, 1), finalCommit: [] };
+/** The log loses A's commit. A reads past that offset in the new log, but only renews it. So B starts where the logs diverge. */
+const RENEWED_AFTER_TRUNCATION: Lines = {
+  ...rewritten('election', 1, 400),
+  earlyCommit: [...commitCall(299, 2), commit(300, 'A', 2, IN_KAFKA)],
+  readOn: [...read(500, 'A', 1).map((one) => ({ ...one, value: 'new1' })), ...read(510, 'A', 2)],
+  lastCommit: commit(920, 'A', 2, IN_KAFKA),
+  back: [...commitCall(1019, 1).map((one) => ({ ...one, member: 'B' })), commit(1020, 'B', 1, IN_KAFKA)],
+  finalCommit: [],
+};
 
 const expired = (atMs: number, offset = 4): Lines => ({
   expired: { atMs, type: 'offset expired', partition, offset },
@@ -992,6 +1001,7 @@ const ALLOWED: Cases = {
     IN_KAFKA,
   ],
   'a member that continues where the logs diverge': [{ ...TRUNCATED, back: commit(1020, 'B', 1) }, IN_KAFKA],
+  'the same after the renewal of a truncated offset': [RENEWED_AFTER_TRUNCATION, { ...IN_KAFKA, ...MANUAL }],
   'a member that reads a recreated topic from its start': [rewritten('recreation', 0)],
   'a skip after a truncation, with brokers that have no epochs': [SKIPPED, { ...IN_KAFKA, kafka: '1.1' }],
   'a skip after a truncation, by a new owner with an offset from ZooKeeper': [SKIPPED],
@@ -1102,6 +1112,11 @@ describe('the checker of schedules', () => {
   it('reports a classic member that reads a recreated topic although it knows of the conversion', () => {
     const conversion = [heartbeat(-100, 'B', [], 0), heartbeat(-50, 'B', [])];
     expect(brokenRules({ ...UNCONVERTED, conversion }, MIXED)).toContain('one reader at a time');
+  });
+
+  it('reports a step back to a truncation if the application has committed the same offset in the new log', () => {
+    const changes = { ...RENEWED_AFTER_TRUNCATION, call: commitCall(919, 2) };
+    expect(brokenRules(changes, { ...IN_KAFKA, ...MANUAL })).toContain('offsets never go back');
   });
 
   it('excuses a member that is refused for its strategies only if the coordinator may have moved', () => {

@@ -68,7 +68,7 @@ export class RewrittenLog {
       tenures: [...movedTenures.values()],
       deliveries: this.#deliveries.map((one) => ({ ...one, tenure: movedTenures.get(one.tenure) })),
       commits: commits.map((one) =>
-        this.#isOld(one.offset, firstTryOf(one, this.#partition).sentMs)
+        this.#isOld(one.offset, firstTryOf(this.#renewedBy(one), this.#partition).sentMs)
           ? { ...one, offset: endOffset }
           : one,
       ),
@@ -180,7 +180,27 @@ export class RewrittenLog {
   }
 
   #startsInOldLog({ position, fromMs }: Tenure): boolean {
-    return this.#isOld(position, fromMs);
+    const stored = this.#partition.commits.findLast((one) => one.outcome === 'stored' && one.atMs < fromMs);
+    const origin = stored?.offset === position ? this.#renewedBy(stored) : stored;
+    return this.#isOld(position, origin === stored ? fromMs : (origin?.sentMs ?? fromMs));
+  }
+
+  /**
+   * The commit that this one renews, or else itself. A renewal keeps the leader epoch, so a truncated position remains one,
+   * however far its member has read in the new log.
+   */
+  #renewedBy(commit: Commit): Commit {
+    if (this.#history.rules.commits !== 'manual' || this.#rewrite.cause !== 'election') return commit;
+    const { member, partition, store, offset, sentMs } = commit;
+    const before = this.#partition.commits.findLast(
+      (one) => one.store === store && one.outcome === 'stored' && one.atMs < sentMs,
+    );
+    if (store !== 'kafka' || before?.offset !== offset) return commit;
+    const isRequested = this.#history
+      .all('call')
+      .filter((one) => one.member === member && one.atMs > this.#rewrite.atMs && one.atMs <= sentMs)
+      .some(({ request }) => request.kind === 'commit' && request.positions[partition] === offset);
+    return isRequested ? commit : this.#renewedBy(before);
   }
 
   /** Whether only removed messages can explain this position at this time. */
