@@ -907,6 +907,14 @@ const ALLOWED: Cases = {
       call: call(940, 1600, { kind: 'commit', positions: {}, isExact: false }, { place: 'work', partition }),
     },
   ],
+  'a call of a lost owner after a drain that has ended': [
+    {
+      ...REPEATED,
+      CUT_OFF,
+      endOfA: event(930, 'A', 'lost'),
+      call: call(940, 1600, { kind: 'commit', positions: {}, isExact: false }, { place: 'work', partition }),
+    },
+  ],
   'a message that a seek has passed': [{ second: seek(200, { offset: 2 }) }],
   'a seek that is lost with its owner': [
     { seek: seek(925, { offset: 1 }), endOfA: event(930, 'A', 'killed') },

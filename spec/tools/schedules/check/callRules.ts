@@ -180,7 +180,11 @@ function awaitedSinceMs(
   const owner = tenures.findLast(
     (one) => one.member === member && one.partition === origin.partition && one.fromMs <= atMs,
   );
-  if (owner?.end !== 'lost' || owner.stopMs < owner.toMs) return owner?.stopMs ?? Infinity;
+  // A cooperative member can lose all its partitions after a drain that was only about others.
+  const isDrainOver = history
+    .all('drained')
+    .some((one) => one.member === member && one.sinceMs === owner?.stopMs && one.atMs < atMs);
+  if (owner?.end !== 'lost' || (owner.stopMs < owner.toMs && !isDrainOver)) return owner?.stopMs ?? Infinity;
   // A loss interrupts the work of `forEach`. A loop body is left to the next rebalance.
   if (history.traitsOf(member)?.loop.startsWith('forEach') === true) return Infinity;
   const drain = history.all('drained').find((one) => one.member === member && one.atMs >= owner.toMs);
