@@ -3,7 +3,7 @@ import { Fuzzer } from '../tools/fuzz/Fuzzer';
 import { FuzzedCopy } from './support/FuzzedCopy';
 import { PLANTED_BUGS } from './support/plantedBugs';
 
-/** The seed and the number of cases in fuzz.spec.ts, which every change must pass. */
+/** The seed and the number of cases in fuzz.ci.spec.ts, which every change must pass. */
 const SEED = 6;
 const CASES = 20_000;
 // A busy machine must not look like a hang.

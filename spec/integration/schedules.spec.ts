@@ -1,6 +1,6 @@
 import { hasFailed, runSeeds } from '../tools/schedules/command/runSeeds';
 
-// schedules.moreSeeds.spec.ts continues from here.
+// schedules.moreSeeds.ci.spec.ts continues from here.
 it('the first ten random schedules on embedded servers break no rule', async () => {
   const results = await runSeeds({ cluster: 'embedded', from: 1, count: 10, parallel: 1 });
   expect(results.filter(hasFailed)).toEqual([]);

@@ -14,7 +14,7 @@ const read = (file: string): string => readFileSync(path.join(ROOT, file), 'utf8
 /** The seeds that find the planted defects, and the spec that shows it. */
 const SCHEDULES = [
   'integration/schedules.spec.ts',
-  'integration/schedules.moreSeeds.spec.ts',
+  'integration/schedules.moreSeeds.ci.spec.ts',
   'checkers/schedules.plantedDefects.spec.ts',
 ];
 

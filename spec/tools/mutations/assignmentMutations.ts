@@ -22,7 +22,7 @@ export const ASSIGNMENT_MUTATIONS: readonly Mutation[] = [
       { file: 'lib/group/zookeeper/GroupMember.ts', find: 'comparable(own)', replace: 'comparable(topics)' },
     ],
     spec: {
-      file: 'integration/zookeeperGroup/restartingMember.spec.ts',
+      file: 'integration/zookeeperGroup/restartingMember.ci.spec.ts',
       test: 'a member that joins and leaves every 100 ms does not interrupt the readers of other topics (roundrobin, by name)',
     },
   },

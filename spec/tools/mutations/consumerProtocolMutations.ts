@@ -8,7 +8,7 @@ const edit = (file: string, find: string, replace: string): Edit => ({
 const spec =
   (file: string) =>
   (test: string): NamedSpec => ({
-    file: `integration/consumerProtocol/${file}.spec.ts`,
+    file: `integration/consumerProtocol/${file}.ci.spec.ts`,
     test: `on Kafka 4.0.0, a member with the consumer protocol ${test}`,
   });
 const rebalances = spec('rebalances');

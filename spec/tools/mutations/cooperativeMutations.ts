@@ -8,9 +8,9 @@ const edit = (file: string, find: string, replace: string): Edit => ({
 const spec =
   (file: string) =>
   (test: string): NamedSpec => ({ file: `${file}.spec.ts`, test });
-const cooperative = spec('integration/coordinatorGroup/cooperative');
-const faults = spec('integration/coordinatorGroup/cooperativeFaults');
-const inZookeeper = spec('integration/zookeeperGroup/cooperativeFaults');
+const cooperative = spec('integration/coordinatorGroup/cooperative.ci');
+const faults = spec('integration/coordinatorGroup/cooperativeFaults.ci');
+const inZookeeper = spec('integration/zookeeperGroup/cooperativeFaults.ci');
 
 /** Faults in cooperative rebalances. The schedules have more, as planted defects. */
 export const COOPERATIVE_MUTATIONS: readonly Mutation[] = [

@@ -20,7 +20,7 @@ const spec =
   (file: string) =>
   (test: string): NamedSpec => ({ file: `integration/${file}.spec.ts`, test });
 const members = spec('coordinatorGroup/members');
-const faults = spec('coordinatorGroup/faults');
+const faults = spec('coordinatorGroup/faults.ci');
 const offsets = spec('coordinatorGroup/offsets');
 const topics = spec('coordinatorGroup/topics');
 

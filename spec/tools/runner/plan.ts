@@ -2,10 +2,27 @@ import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import path from 'node:path';
 
 import type { ClusterKind } from '../../support/cluster/clusterKinds';
-import { ENTRIES, entryOf, REAL_IN_CI, tierOf, type Tier } from './tiers';
+import { REAL_IN_CI, tierOf, type Tier } from './tiers';
 
 const SPEC = path.resolve(__dirname, '../..');
 const RELATIVE_IMPORT = /\b(?:from |import |import\()'(\.[^']*)'/g;
+
+/** Slow specs start first, so that no worker is left alone with one at the end. */
+const START_ORDER = [
+  'package/lint',
+  'package/checks',
+  'integration/schedules',
+  'package/',
+  'checkers/',
+  'real/',
+  'interop/',
+  'differential/',
+  'browser/',
+  'integration/',
+  'unit/',
+  'repository/',
+];
+const startRank = (file: string): number => START_ORDER.findIndex((start) => file.startsWith(start));
 
 /** One run of a spec file. */
 export interface Run {
@@ -20,14 +37,11 @@ export function allRuns(): Run[] {
   const files = readdirSync(SPEC, { recursive: true, encoding: 'utf8' })
     .filter((file) => file.endsWith('.spec.ts'))
     .map((file) => file.replaceAll(path.sep, '/'))
-    .sort((a, b) => ENTRIES.indexOf(entryOf(a)) - ENTRIES.indexOf(entryOf(b)) || a.localeCompare(b));
+    .sort((a, b) => startRank(a) - startRank(b) || a.localeCompare(b));
   const repeated = files.filter(
     (file) => file.startsWith('integration/') && imports(file, 'support/cluster/startCluster.ts'),
   );
-  const stale = [
-    ...ENTRIES.filter((entry) => !files.some((file) => entryOf(file) === entry)),
-    ...REAL_IN_CI.filter((file) => !repeated.includes(file)),
-  ];
+  const stale = REAL_IN_CI.filter((file) => !repeated.includes(file));
   if (stale.length > 0) throw new Error(`No spec for these entries of tiers.ts: ${stale.join(', ')}`);
   return [
     ...repeated.map((file): Run => ({ file, clusters: 'real' })),

@@ -1,4 +1,4 @@
-// The runner repeats these on real servers. startPositions.faults.spec.ts has the cases that need embedded ones.
+// The runner repeats these on real servers. startPositions.faults.ci.spec.ts has the cases that need embedded ones.
 import type { KafkaStream } from '../../../lib';
 import { cluster, producer, useCluster } from '../../support/cluster/useCluster';
 import { joinAs } from '../../support/group/everyKind';
