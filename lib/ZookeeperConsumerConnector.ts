@@ -6,8 +6,8 @@ import { closedError, ConnectorError } from './common/errors';
 import { logEvents } from './common/eventLog';
 import { Events, type ConnectorEvents } from './common/events';
 import type { GroupMetadata } from './common/GroupMetadata';
-import type { PauseTarget, SeekTarget } from './common/positionTypes';
-import type { ConnectorState, KafkaStream, NextOffset, OwnedPartition, StreamOptions } from './common/types';
+import type { NextOffsetLike, PauseTarget, SeekTarget } from './common/positionTypes';
+import type { ConnectorState, KafkaStream, OwnedPartition, StreamOptions } from './common/types';
 import { wrongArguments } from './common/wrongArguments';
 import type { ConnectorSettings } from './config/ConnectorConfig';
 import type { Context } from './config/Context';
@@ -308,7 +308,7 @@ export class ZookeeperConsumerConnector implements AsyncDisposable {
    * @throws ConnectorError COMMIT_FAILED, NOT_OWNED, OFFSET_INVALID, CONNECTOR_CLOSED, CONFIG_INVALID (wrong arguments,
    *   or no `group.id`)
    */
-  commitOffsets(offsets?: Iterable<NextOffset>): Promise<void> {
+  commitOffsets(offsets?: Iterable<NextOffsetLike>): Promise<void> {
     if (this.groupId === '') return Promise.reject(noGroupId());
     return offsets === undefined ? this.#positions.commitAll() : this.#positions.commitExactly(offsets);
   }
@@ -340,7 +340,7 @@ export class ZookeeperConsumerConnector implements AsyncDisposable {
    * @throws ConnectorError NOT_OWNED, OFFSET_INVALID, BROKER_UNREACHABLE, BROKER_ERROR (no timestamps), SESSION_LOST,
    *   ZOOKEEPER_UNREACHABLE (if leaders are looked up there), CONFIG_INVALID (wrong arguments)
    */
-  seek(to: SeekTarget): Promise<void> {
+  seek(to: SeekTarget | NextOffsetLike): Promise<void> {
     return this.#positions.seek(to);
   }
 

@@ -13,7 +13,7 @@ export type {
 } from './common/events';
 export type { GroupMetadata } from './common/GroupMetadata';
 export type { CodecName, Codecs, Decompressor } from './kafka/compression/codecs';
-export type { PauseTarget, SeekTarget } from './common/positionTypes';
+export type { NextOffsetLike, PauseTarget, SeekTarget } from './common/positionTypes';
 export type { CommitTrace, RebalanceTrace, WorkTrace } from './common/tracing';
 export type { Logger } from './common/logger';
 export type { SocketFactory } from './common/socketFactory';

@@ -1,7 +1,7 @@
 import { delay } from '../common/delay';
 import { ConnectorError } from '../common/errors';
 import { LogDeduplicator } from '../common/LogDeduplicator';
-import { assertOffset, partitionsGiven } from '../common/partitionArguments';
+import { nextOffsetGiven, partitionsGiven } from '../common/partitionArguments';
 import type { NextOffset, TopicPartition } from '../common/types';
 import { wrongArguments } from '../common/wrongArguments';
 import {
@@ -168,8 +168,8 @@ export class GroupAdmin {
   ): Promise<OffsetReset> {
     assertOptions('importOffsets', options, ['execute']);
     const given = partitionsGiven(offsets, 'importOffsets takes a list of { topic, partition, nextOffset }');
-    for (const at of given) assertOffset('importOffsets', at, at.nextOffset);
-    return this.#call(group, (access) => importOffsets(access, group, given, options.execute ?? true));
+    const checked = given.map((at) => nextOffsetGiven('importOffsets', at));
+    return this.#call(group, (access) => importOffsets(access, group, checked, options.execute ?? true));
   }
 
   /**

@@ -1,10 +1,12 @@
 import { types } from 'node:util';
 
 import { ConnectorError } from './errors';
-import type { PauseTarget, SeekTarget } from './positionTypes';
+import type { NextOffsetLike, PauseTarget, SeekTarget } from './positionTypes';
 import { shownValue } from './shownValue';
-import type { TopicPartition } from './types';
+import type { NextOffset, TopicPartition } from './types';
 import { wrongArguments } from './wrongArguments';
+
+const OFFSET_RANGE = 'a whole number from 0 to 2^53 - 1';
 
 /** A place in a log whose offset only its leader knows. A number is a time, in milliseconds since 1970. */
 export type LogPlace = 'smallest' | 'largest' | number;
@@ -30,14 +32,15 @@ export function pauseTargetsGiven(call: 'pause' | 'resume', list: Iterable<Pause
   return entriesGiven(list, `${call} takes a list of { topic, partition } or { topic }`, pauseProblemOf);
 }
 
-/** @throws ConnectorError OFFSET_INVALID for an invalid position */
-export function assertOffset(
-  call: 'commitOffsets' | 'importOffsets',
-  at: TopicPartition,
-  nextOffset: number,
-): void {
-  if (!isOffset(nextOffset))
-    throw invalidOffset(call, at, `a whole number from 0, not ${shownValue(nextOffset)}`);
+/**
+ * Returns the position with its offset as a number.
+ *
+ * @throws ConnectorError OFFSET_INVALID
+ */
+export function nextOffsetGiven(call: 'commitOffsets' | 'importOffsets', at: NextOffsetLike): NextOffset {
+  const nextOffset = asNumber(at.nextOffset);
+  if (isOffset(nextOffset)) return { topic: at.topic, partition: at.partition, nextOffset };
+  throw invalidOffset(call, at, `${OFFSET_RANGE}, not ${shownValue(at.nextOffset)}`);
 }
 
 /**
@@ -45,16 +48,22 @@ export function assertOffset(
  *
  * @throws ConnectorError OFFSET_INVALID
  */
-export function seekTargetGiven(
-  at: TopicPartition,
-  to: SeekTarget['nextOffset'],
-): number | { readonly place: LogPlace } {
-  if (isOffset(to)) return to;
+export function seekTargetGiven(at: SeekTarget | NextOffsetLike): number | { readonly place: LogPlace } {
+  const to = at.nextOffset;
+  const offset = asNumber(to);
+  if (isOffset(offset)) return offset;
   if (to === 'smallest' || to === 'earliest') return { place: 'smallest' };
   if (to === 'largest' || to === 'latest') return { place: 'largest' };
   if (types.isDate(to) && !Number.isNaN(to.getTime())) return { place: to.getTime() };
-  const wanted = 'a whole number from 0, a Date, "smallest" ("earliest") or "largest" ("latest")';
+  const wanted = `${OFFSET_RANGE}, a Date, "smallest" ("earliest") or "largest" ("latest")`;
   throw invalidOffset('seek', at, `${wanted}, not ${types.isDate(to) ? 'an invalid Date' : shownValue(to)}`);
+}
+
+/** Converts a bigint or a string of digits. One that is too large gives an unsafe integer, which is no valid offset. */
+function asNumber(value: unknown): unknown {
+  return typeof value === 'bigint' || (typeof value === 'string' && /^\d+$/.test(value))
+    ? Number(value)
+    : value;
 }
 
 function isOffset(value: unknown): value is number {

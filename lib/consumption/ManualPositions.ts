@@ -2,7 +2,7 @@ import type { Cluster } from '../cluster/Cluster';
 import { closedError, ConnectorError } from '../common/errors';
 import { excerpt } from '../common/excerpt';
 import {
-  assertOffset,
+  nextOffsetGiven,
   partitionGiven,
   partitionsGiven,
   pauseTargetsGiven,
@@ -10,8 +10,8 @@ import {
   type LogPlace,
 } from '../common/partitionArguments';
 import { keyOf } from '../common/partitionNames';
-import type { PauseTarget, SeekTarget } from '../common/positionTypes';
-import type { NextOffset, TopicPartition } from '../common/types';
+import type { NextOffsetLike, PauseTarget, SeekTarget } from '../common/positionTypes';
+import type { TopicPartition } from '../common/types';
 import type { Context } from '../config/Context';
 import { lookUpOffset } from '../fetch/lookUpOffset';
 import { offsetsOf, type OffsetSource } from '../fetch/offsetSource';
@@ -86,12 +86,12 @@ export class ManualPositions {
   }
 
   /** Stores these positions. If a partition is listed several times, the last one counts. */
-  async commitExactly(offsets: Iterable<NextOffset>): Promise<void> {
+  async commitExactly(offsets: Iterable<NextOffsetLike>): Promise<void> {
     const given = partitionsGiven(offsets, 'commitOffsets takes a list of { topic, partition, nextOffset }');
-    for (const at of given) assertOffset('commitOffsets', at, at.nextOffset);
+    const checked = given.map((at) => nextOffsetGiven('commitOffsets', at));
     this.#warnOfMetadata(given);
     if (this.#consumption.claimed.claim === null) await this.#untilClaimed();
-    const positions = new Map(given.map((at) => [this.#owned(at), at.nextOffset]));
+    const positions = new Map(checked.map((at) => [this.#owned(at), at.nextOffset]));
     const wanted = [...positions].flatMap(([partition, nextOffset]) => {
       if (partition.commits.isLost(nextOffset)) {
         const why =
@@ -107,12 +107,12 @@ export class ManualPositions {
   }
 
   /** Moves the position, and restarts a partition that has stopped after an error. */
-  async seek(to: SeekTarget): Promise<void> {
+  async seek(to: SeekTarget | NextOffsetLike): Promise<void> {
     const { claimed, automaticCommits } = this.#consumption;
     partitionGiven(to, 'seek takes { topic, partition, nextOffset }');
-    const target = seekTargetGiven(to, to.nextOffset);
+    const target = seekTargetGiven(to);
     const at = { topic: to.topic, partition: to.partition };
-    this.#warnOfMistakes(to);
+    this.#warnOfMistakes(at, target);
     const number = (this.#seekCount += 1);
     for (;;) {
       if (claimed.claim === null) await this.#untilClaimed();
@@ -198,7 +198,7 @@ export class ManualPositions {
   }
 
   /** kafkajs stores such a text with an offset. */
-  #warnOfMetadata(given: readonly NextOffset[]): void {
+  #warnOfMetadata(given: readonly TopicPartition[]): void {
     if (this.#hasWarnedOfMetadata || !given.some((at) => 'metadata' in at && Boolean(at.metadata))) return;
     this.#hasWarnedOfMetadata = true;
     this.#context.logger.warn(
@@ -206,12 +206,12 @@ export class ManualPositions {
     );
   }
 
-  #warnOfMistakes(to: SeekTarget): void {
+  #warnOfMistakes(to: TopicPartition, target: ReturnType<typeof seekTargetGiven>): void {
     const { logger } = this.#context;
     const { claimed, isCooperative } = this.#consumption;
-    if (typeof to.nextOffset === 'number' && Math.abs(to.nextOffset - Date.now()) < YEAR_MS)
+    if (typeof target === 'number' && Math.abs(target - Date.now()) < YEAR_MS)
       logger.warn(
-        `seek takes ${to.nextOffset} as an offset, but it looks like a time. To start at a time, pass a Date`,
+        `seek takes ${target} as an offset, but it looks like a time. To start at a time, pass a Date`,
       );
     if (this.#options.isListener() && isCooperative && claimed.get(to)?.state === 'reading')
       logger.warn(

@@ -137,6 +137,17 @@ describe.each([
     await connector.seek({ topic: 'commits', partition, nextOffset: 2 });
     await connector.commitOffsets([{ topic: 'commits', partition, nextOffset: 2 }]);
     expect((await stored()).get(partition)).toBe(2);
+    // Database drivers return 64-bit integers as bigints or as text.
+    for (const given of [3n, '4']) {
+      await connector.commitOffsets([{ topic: 'commits', partition, nextOffset: given }]);
+      expect((await stored()).get(partition)).toBe(Number(given));
+    }
+    for (const given of [1n, '2']) {
+      await connector.seek({ topic: 'commits', partition, nextOffset: given });
+      expect(connector.ownedPartitions()).toContainEqual(
+        expect.objectContaining({ partition, nextOffset: Number(given) }),
+      );
+    }
 
     const before = await stored();
     for (const wrong of [at(7, 1), { topic: 'foreign', partition: 0, nextOffset: 1 }]) {
@@ -144,7 +155,19 @@ describe.each([
         code: 'NOT_OWNED',
       });
     }
-    for (const wrong of [-1, 1.5, Number.NaN, 2 ** 53, '3']) {
+    for (const wrong of [
+      -1,
+      1.5,
+      Number.NaN,
+      2 ** 53,
+      -1n,
+      2n ** 53n,
+      '9007199254740992',
+      '',
+      '-1',
+      '3.5',
+      '1e3',
+    ]) {
       await expect(connector.commitOffsets([at(partition, wrong as number)] as never)).rejects.toMatchObject({
         code: 'OFFSET_INVALID',
       });

@@ -257,7 +257,7 @@ describe('Consumption, pause and seek', () => {
       await expect(member.positions.seek({ ...member.at(0), nextOffset: to })).rejects.toMatchObject({
         code: 'OFFSET_INVALID',
         message: expect.stringMatching(
-          /^seek: nextOffset of orders\/0 must be a whole number from 0, a Date, "smallest" .* "largest" .*, not /,
+          /^seek: nextOffset of orders\/0 must be a whole number from 0 to 2\^53 - 1, a Date, "smallest" .* "largest" .*, not /,
         ) as string,
       });
     }
